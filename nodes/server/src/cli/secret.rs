@@ -4,23 +4,38 @@
 use anyhow::{Context, bail};
 use replica::Secret;
 use std::fs::{self, OpenOptions};
-use std::io::{ErrorKind, Write};
+use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::Path;
 
 /// Its name in the data folder of a cluster in one process.
 pub(super) const FILE: &str = "secret";
 
-/// Makes the file with a new secret, unless there is one.
-#[allow(clippy::disallowed_methods, reason = "the binary makes it before there is a node")]
+/// Errors of a folder in which an operator provides the secret: it is mounted read-only, or may not be listed.
+const CANNOT_SYNC: [ErrorKind; 3] =
+    [ErrorKind::ReadOnlyFilesystem, ErrorKind::InvalidInput, ErrorKind::PermissionDenied];
+
+/// Makes the file with a new secret, unless there is one. Either way it is durable afterwards.
 pub(super) fn make(file: &Path) -> anyhow::Result<()> {
-    if file.exists() {
-        read(file)?;
-        return Ok(());
+    make_with(file, rt::disk::sync_dir)
+}
+
+fn make_with(file: &Path, sync_dir: fn(&Path) -> io::Result<()>) -> anyhow::Result<()> {
+    let is_ours = !file.exists() && create(file)?;
+    read(file)?;
+    // Another process that made it may die before its own sync.
+    match sync_dir(file.parent().unwrap_or(Path::new(""))) {
+        Err(error) if !is_ours && CANNOT_SYNC.contains(&error.kind()) => Ok(()),
+        synced => synced.with_context(|| format!("cannot sync the folder of {}", file.display())),
     }
+}
+
+/// False if another process was faster: its secret is the one.
+#[allow(clippy::disallowed_methods, reason = "the binary makes it before there is a node")]
+fn create(file: &Path) -> anyhow::Result<bool> {
     let failed = || format!("cannot make {}", file.display());
-    if let Some(folder) = file.parent().filter(|folder| !folder.as_os_str().is_empty()) {
-        fs::create_dir_all(folder).with_context(failed)?;
+    if let Some(folder) = file.parent() {
+        rt::disk::create_durable_dir(folder).with_context(failed)?;
     }
     // Whole or not at all, under its name: others may be waiting for it.
     // In a container the next process has the same number: what one left that was killed here must not stop it.
@@ -32,12 +47,8 @@ pub(super) fn make(file: &Path) -> anyhow::Result<()> {
     let named = fs::hard_link(&unfinished, file);
     fs::remove_file(&unfinished).with_context(failed)?;
     match named {
-        // Another process was faster: its secret is the one.
-        Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(()),
-        named => {
-            named.with_context(failed)?;
-            rt::disk::sync_dir(file.parent().unwrap_or(Path::new(""))).with_context(failed)
-        }
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(false),
+        named => named.map(|()| true).with_context(failed),
     }
 }
 
@@ -59,6 +70,16 @@ pub fn read(file: &Path) -> anyhow::Result<Secret> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_folder_is_synced_whoever_made_the_file() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("new").join(FILE);
+        assert_eq!((create(&file).unwrap(), create(&file).unwrap()), (true, false));
+        let error = make_with(&file, |_| Err(io::Error::other("a bad disk"))).unwrap_err();
+        assert!(error.to_string().starts_with("cannot sync"), "{error}");
+        make_with(&file, |_| Err(ErrorKind::ReadOnlyFilesystem.into())).unwrap();
+    }
 
     #[test]
     fn what_a_killed_process_of_the_same_number_left_stops_nobody() {
