@@ -451,6 +451,30 @@ fn how_fast_a_mirror_is_and_what_it_says_of_strange_streams() {
     assert_eq!((first.received(), second.received()), (received, received));
 }
 
+/// The broker remembers the ids of purged messages for two minutes, which is longer than [`PATIENCE`].
+#[test]
+fn publishing_goes_on_after_its_stream_is_purged() {
+    let _alone = ALONE.lock();
+    let folder = tempfile::tempdir().unwrap();
+    let nats = Nats::start(folder.path());
+    nats.make_stream("feed");
+    let (first, second) = regions(folder.path(), &nats);
+    let mut wire = nats.wire();
+    // No id is used again if the position was noted just before a purge, which happens once in ten seconds.
+    for round in 0..4 {
+        let values = round * SERIES..(round + 1) * SERIES;
+        nats.publish_for_certain(&mut wire, "feed.x", round, &body(values.clone()));
+        second.wait_received(values.end);
+        let began = Instant::now();
+        while !values.clone().all(|value| second.values(value % SERIES).contains(&value)) {
+            assert!(began.elapsed() < PATIENCE, "stalled after {round} purges: {}", first.logs());
+            std::thread::sleep(Duration::from_millis(20));
+        }
+        let purged = wire.ask("$JS.API.STREAM.PURGE.eu", &json!({})).unwrap();
+        assert!(purged["purged"].as_u64() > Some(0), "{purged}");
+    }
+}
+
 #[test]
 fn settings_that_make_no_sense_keep_a_node_from_starting() {
     let folder = tempfile::tempdir().unwrap();
