@@ -1,6 +1,6 @@
 //! A node that gets no more than 256 MiB of memory, under every attack of `storm abuse`, under clients that send as
 //! much as they may, and under those that fill it. It has to live, and to serve others as quickly as a node that nobody
-//! attacks.
+//! attacks. And nodes with few file handles, under idle clients.
 
 use super::{NODE, one_at_a_time};
 use conform::abuse::{self, Options};
@@ -144,4 +144,41 @@ fn a_node_with_little_memory_refuses_more_data_than_it_can_hold() {
         client.post("/metrics", r#"{"metric_name":"new","value":1.0}"#).status != 422
     });
     assert_eq!(node.terminate().code(), Some(0), "{}", node.log());
+}
+
+/// Three equal nodes with 128 file handles each. The shell sets the hard limit too, so they cannot raise it.
+fn short_of_handles(folder: &Path) -> [NodeProcess; 3] {
+    let peers = [1, 2, 3].map(|id| format!("{id}={}", ports::free_address())).join(",");
+    ["1", "2", "3"].map(|id| {
+        let (api, data) = (ports::free_address(), folder.join(id).display().to_string());
+        let shell = ["-c", "ulimit -n 128 && exec \"$0\" \"$@\"", NODE];
+        let run = ["run", "--role", "all", "--id", id, "--peers", &peers, "--listen", &api, "--data", &data];
+        let arguments = shell.into_iter().chain(run).map(str::to_owned).collect();
+        NodeProcess::new("sh", arguments, &api, folder.join(format!("{id}.log")))
+    })
+}
+
+#[test]
+fn idle_clients_leave_file_handles_for_peers_and_newcomers() {
+    let _alone = one_at_a_time();
+    let folder = tempfile::tempdir().unwrap();
+    let mut nodes = short_of_handles(folder.path());
+    nodes.iter_mut().for_each(NodeProcess::start);
+    nodes.iter_mut().for_each(NodeProcess::wait_ready);
+    nodes[1..].iter_mut().for_each(NodeProcess::kill);
+    let mut idle: Vec<Client> = (0..200).map(|_| nodes[0].client()).collect();
+    for client in &mut idle {
+        assert_eq!(client.get("/livez").status, 200);
+    }
+    // A majority needs new connections to and from the crowded node.
+    nodes[1].start();
+    let write = Request::post("/metrics", r#"{"metric_name":"crowded","value":1.0}"#);
+    wait::until("a majority takes a write", || {
+        nodes[0].client().try_send(&write).is_ok_and(|answer| answer.status < 300)
+    });
+    let log = std::fs::read_to_string(nodes[0].log_file()).unwrap();
+    for line in ["too few file handles", "places for connections are short"] {
+        assert!(log.contains(line), "{line}: {log}");
+    }
+    assert!(!log.contains("Too many open files"), "{log}");
 }
