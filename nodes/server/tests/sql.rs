@@ -5,6 +5,9 @@
 #![allow(clippy::disallowed_methods, reason = "it starts and kills real processes")]
 
 use bytes::Bytes;
+use conform::document::Document;
+use conform::session::Options;
+use conform::systems::System;
 use http::{Request, Response};
 use serde_json::{Value, json};
 use std::fs;
@@ -346,4 +349,29 @@ fn it_refuses_what_it_should() {
         assert_eq!((answer.status().as_u16(), problem["code"].as_str()), (status, Some(code)), "{problem}");
         assert_eq!(answer.headers()["content-type"], "application/problem+json");
     }
+}
+
+#[test]
+fn everything_documented_of_sql_is_answered_as_the_model_says() {
+    let folder = tempfile::tempdir().unwrap();
+    let dev = Dev::start_as("unified", folder.path());
+    let document = Document::new(&platform::http::openapi::together(&apps::CATALOGUE).unwrap()).unwrap();
+    let options = Options {
+        endpoints: dev.hosts.clone(),
+        token: client::DEV_TOKEN.into(),
+        seed: 1,
+        name: "conform".into(),
+        requests: 600,
+        largest_body: usize::MAX,
+        patience: PATIENCE,
+        pause: Duration::ZERO,
+        stop: Default::default(),
+        now_ns: None,
+    };
+    let outcome = dev.runtime.block_on(System::named("analytics").unwrap().run(&document, &options));
+    assert_eq!(outcome.wrong, []);
+    assert_eq!(outcome.unanswered, 0);
+    let mut missing = outcome.coverage.missing;
+    missing.retain(|part| part.starts_with("POST /sql"));
+    assert!(missing.is_empty(), "nobody compares:\n{missing:#?}");
 }

@@ -41,7 +41,7 @@ fn everything_documented_is_answered_as_documented() {
         assert_eq!(outcome.unanswered, 0, "{}", system.name);
         coverage.add(&outcome.coverage);
     }
-    // No node here runs DuckDB.
+    // No node here runs DuckDB: `nodes/server/tests/sql.rs` holds the same of those that do.
     coverage.missing.retain(|part| !part.starts_with("POST /sql"));
     assert!(coverage.missing.is_empty(), "nobody compares:\n{:#?}", coverage.missing);
 }
