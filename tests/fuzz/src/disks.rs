@@ -1,7 +1,7 @@
 //! What lies on disks: rows and journals of stores, pieces of snapshots, back-ups, certificates.
 //!
 //! Checksums stand before nearly all of it. They are made right here: what is behind them is read, too.
-//! Leaves out the store's file as a whole, which tests of `nodes/replica/src/store` damage.
+//! Leaves out the store's file itself, see [`crate::store`].
 
 use crate::{Target, comes_back};
 use platform::backup::{Begin, FileCheck, Group, Parser, Piece, format};

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | [`peers`] | other nodes: the handshake, frames, what logs hold |
 //! | [`disks`] | stores, snapshots, back-ups |
+//! | [`store`] | the head and the blocks of a store's file, rows of logs |
 //! | [`machines`] | commands, queries and rows of all state machines |
 //! | [`clients`] | HTTP, messages of the five systems, message queues |
 //! | [`files`] | plans, histories, Prometheus text |
@@ -21,6 +22,7 @@ pub mod files;
 pub mod machines;
 pub mod mutate;
 pub mod peers;
+pub mod store;
 
 /// What a decoder may ask for in any case, in bytes, and for each byte of its input. An empty object of JSON takes some
 /// hundred bytes, and a scrape of Prometheus' text a few hundred KiB.
@@ -39,8 +41,15 @@ pub struct Target {
 
 /// All of them.
 pub fn targets() -> impl Iterator<Item = &'static Target> {
-    let all =
-        [peers::TARGETS, disks::TARGETS, machines::TARGETS, clients::TARGETS, files::TARGETS, files::PLANS];
+    let all = [
+        peers::TARGETS,
+        disks::TARGETS,
+        store::TARGETS,
+        machines::TARGETS,
+        clients::TARGETS,
+        files::TARGETS,
+        files::PLANS,
+    ];
     all.into_iter().flatten()
 }
 

@@ -94,7 +94,7 @@ fn batch(is_timed: bool) -> Batch {
     Batch { at_ms: 1_764_000_000_000, keys, room, envelopes: vec![envelope(), envelope()] }
 }
 
-fn entry() -> Entry {
+pub(crate) fn entry() -> Entry {
     Entry { index: 7, term: 2, data: batch(true).encode().into(), ..Entry::default() }
 }
 

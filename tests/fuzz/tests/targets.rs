@@ -33,6 +33,7 @@ macro_rules! each {
 each! {
     handshake frame raft_message log_entry batch members
     group_record journal snapshot_rows key_row backup certificate
+    store_head store_blocks log_row
     command query group_rows
     http analytics_message distri_frame distri_proof distri_selector metric_batch queue_message
     history exposition rate_limit

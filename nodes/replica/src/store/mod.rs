@@ -10,6 +10,7 @@ mod blocks;
 mod changes;
 mod commit;
 mod error;
+pub(crate) mod fuzz;
 mod head;
 mod journal;
 mod latest;
