@@ -13,6 +13,7 @@ use platform::{META_GROUP, Sizes, host};
 use replica::codec::to_bytes;
 use replica::machine::{Room, Row, RowMap};
 use replica::{GroupId, GroupSpec, StateMachine};
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 /// The decoders.
@@ -44,9 +45,14 @@ fn filled(group: GroupId) -> (Box<dyn StateMachine>, RowMap) {
     (machine, rows)
 }
 
+/// A group, after its hash.
+type Hashed = (u64, Box<dyn StateMachine>);
+
 thread_local! {
     /// Each group as it was filled. Nobody changes them.
     static FILLED: Vec<(Box<dyn StateMachine>, RowMap)> = GROUPS.into_iter().map(filled).collect();
+    /// Restored groups that no command has changed: most inputs change nothing, and need no new one.
+    static UNCHANGED: RefCell<BTreeMap<GroupId, Hashed>> = const { RefCell::new(BTreeMap::new()) };
 }
 
 /// The group that these rows are.
@@ -60,15 +66,27 @@ fn restored(group: GroupId, rows: &RowMap) -> Box<dyn StateMachine> {
 fn apply(bytes: &[u8]) {
     FILLED.with(|groups| {
         for (group, (_, rows)) in GROUPS.into_iter().zip(groups) {
-            let (mut machine, mut rows) = (restored(group, rows), rows.clone());
-            machine.time_is_agreed(NOW_MS);
-            machine.memory_is(Room::Bounded);
-            machine.apply(bytes, NOW_MS + 1);
-            rows.write(machine.take_changes());
-            let again = restored(group, &rows);
-            assert_eq!(again.hash(), machine.hash(), "the rows of group {group} are not all of it");
+            apply_to(group, rows, bytes);
         }
     });
+}
+
+fn apply_to(group: GroupId, rows: &RowMap, bytes: &[u8]) {
+    let (hash, mut machine) = UNCHANGED.with_borrow_mut(|kept| kept.remove(&group)).unwrap_or_else(|| {
+        let machine = restored(group, rows);
+        (machine.hash(), machine)
+    });
+    machine.time_is_agreed(NOW_MS);
+    machine.memory_is(Room::Bounded);
+    machine.apply(bytes, NOW_MS + 1);
+    let changes = machine.take_changes();
+    if changes.is_empty() && machine.hash() == hash {
+        UNCHANGED.with_borrow_mut(|kept| kept.insert(group, (hash, machine)));
+        return;
+    }
+    let mut rows = rows.clone();
+    rows.write(changes);
+    assert_eq!(restored(group, &rows).hash(), machine.hash(), "the rows of group {group} are not all of it");
 }
 
 fn ask(bytes: &[u8]) {
@@ -81,13 +99,13 @@ fn ask(bytes: &[u8]) {
 
 fn restore(bytes: &[u8]) {
     let Ok(rows) = replica::store::decode_rows(bytes) else { return };
-    let rows: BTreeMap<Vec<u8>, Vec<u8>> = rows.into_iter().collect();
+    let rows = RowMap(rows.into_iter().collect());
     for group in GROUPS {
         let mut machine = empty(group);
-        if machine.restore(&mut rows.clone().into_iter()).is_ok() {
+        if machine.restore(&mut rows.0.clone().into_iter()).is_ok() {
             machine.hash();
             for query in questions_to_metrics() {
-                machine.query(&query, &RowMap(rows.clone()));
+                machine.query(&query, &rows);
             }
         }
     }
