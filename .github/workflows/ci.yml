@@ -120,6 +120,37 @@ jobs:
           path: reports/out/mutants.html
           if-no-files-found: ignore
 
+  fuzz:
+    # A debug build, which notices integer overflows.
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+
+      - name: Rust
+        run: rustup toolchain install stable --profile minimal && rustup default stable
+
+      - name: A minute for each decoder
+        shell: bash
+        run: |
+          cargo build --locked -p fuzz --features sim
+          target/debug/fuzz --list |
+            xargs -P "$(nproc)" -n 1 target/debug/fuzz --seconds 60 --from "$((GITHUB_RUN_NUMBER << 32))"
+
+      - name: Inputs that broke one
+        if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: fuzz
+          path: reports/out/fuzz
+          if-no-files-found: ignore
+
+      - name: The programs for libFuzzer compile
+        # Only their instrumentation needs a nightly toolchain.
+        run: |
+          cp Cargo.lock tests/fuzz/libfuzzer/
+          cargo check --manifest-path tests/fuzz/libfuzzer/Cargo.toml --features sim --bins
+
   advisories:
     # Apart from the checks: a new advisory turns this red without a change of ours.
     runs-on: ubuntu-latest

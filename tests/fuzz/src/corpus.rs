@@ -1,5 +1,5 @@
 //! What inputs begin with: what the product itself writes today, and files that are kept in `corpus/TARGET`. These
-//! hold texts that nobody's encoder writes, and whatever has once broken a decoder.
+//! hold texts that nobody's encoder writes, seeds as they once were, and whatever has once broken a decoder.
 
 use crate::{Target, mutate};
 use std::panic;
@@ -8,6 +8,9 @@ use std::{fs, io};
 
 /// Inputs that broke a decoder are written here.
 const FOUND: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../reports/out/fuzz");
+
+/// Seeds of a target that are written at a time.
+const KEPT_SEEDS: usize = 4;
 
 /// The folder of all kept files.
 pub fn folder() -> &'static Path {
@@ -34,7 +37,24 @@ pub fn kept(target: &Target) -> io::Result<Vec<Vec<u8>>> {
 /// # Errors
 /// If a kept file cannot be read.
 pub fn all(target: &Target) -> io::Result<Vec<Vec<u8>>> {
-    Ok([(target.seeds)(), kept(target)?].concat())
+    let (seeds, mut kept) = ((target.seeds)(), kept(target)?);
+    kept.retain(|bytes| !seeds.contains(bytes));
+    Ok([seeds, kept].concat())
+}
+
+/// Writes a target's shortest seeds to its folder in `corpus`. They are named after their content, so that those of
+/// older encoders stay.
+///
+/// # Errors
+/// If one cannot be written.
+pub fn keep_seeds(corpus: &Path, target: &Target) -> io::Result<()> {
+    let (folder, mut seeds) = (corpus.join(target.name), (target.seeds)());
+    fs::create_dir_all(&folder)?;
+    seeds.sort_by_key(Vec::len);
+    for seed in seeds.iter().take(KEPT_SEEDS) {
+        fs::write(folder.join(format!("seed-{:08x}", crc32c::crc32c(seed))), seed)?;
+    }
+    Ok(())
 }
 
 /// Feeds a target with inputs that are made of `corpus`, by their numbers.

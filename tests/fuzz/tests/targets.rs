@@ -59,3 +59,12 @@ fn no_decoder_and_no_file_is_forgotten() {
         assert!(is_tested(&name), "tests/fuzz/corpus/{name} belongs to no target");
     }
 }
+
+#[test]
+fn few_seeds_are_kept_and_each_once() {
+    let folder = tempfile::tempdir().unwrap();
+    for _ in 0..2 {
+        corpus::keep_seeds(folder.path(), Target::named("frame").unwrap()).unwrap();
+        assert_eq!(folder.path().join("frame").read_dir().unwrap().count(), 4);
+    }
+}
