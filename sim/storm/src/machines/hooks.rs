@@ -1,7 +1,7 @@
 //! What faults need that know what a machine runs: second processes under a node's id, liars,
 //! hostile clients, older versions.
 
-use super::hostile::Hostile;
+use super::hostile::{Attackers, Hostile};
 use super::liar::{Liar, topic};
 use super::place::Lives;
 use crate::judges::watch::{Double, Watch};
@@ -37,6 +37,7 @@ struct State {
     /// Set when what runs on a stranger's machine was noticed.
     noticed: BTreeMap<MachineId, Arc<AtomicBool>>,
     strangers: u8,
+    attackers: Attackers,
     /// By machine: when an older version was put on it, and what was on its disk then.
     before: BTreeMap<String, (u64, Files)>,
     rollbacks: Vec<RollbackFacts>,
@@ -106,12 +107,15 @@ impl Hooks {
             }
         })
     }
-}
 
-impl FaultHooks for Hooks {
-    fn stranger(&self, fault: &FaultKind, machine: &str) -> Option<MachineId> {
-        let node = (1..).zip(machine_names(self.knobs.cluster.workers)).find(|(_, name)| name == machine)?.0;
-        let noticed = Arc::<AtomicBool>::default();
+    /// A new machine for a second process or a liar.
+    fn false_peer(
+        &self,
+        fault: &FaultKind,
+        machine: &str,
+        node: NodeId,
+        noticed: &Arc<AtomicBool>,
+    ) -> Option<MachineId> {
         let number = {
             let mut state = self.state();
             state.strangers = state.strangers.checked_add(1)?;
@@ -135,17 +139,28 @@ impl FaultHooks for Hooks {
                 let name = format!("liar-{number}");
                 self.world.add_machine(&name, stranger_ip(number), move || liar.clone().run())
             }
-            FaultKind::Hostile { how, .. } => {
-                let hostile = Hostile { target: api_of(node), how: *how, noticed: noticed.clone() };
-                let name = format!("hostile-{number}");
-                self.world.add_machine(&name, stranger_ip(number), move || hostile.clone().run())
-            }
             _ => return None,
         };
         // It is there, and waits for its entrance.
         self.world.crash(stranger);
-        self.state().noticed.insert(stranger, noticed);
         Some(stranger)
+    }
+}
+
+impl FaultHooks for Hooks {
+    fn strangers(&self, fault: &FaultKind, machine: &str) -> Vec<MachineId> {
+        let mut nodes = (1..).zip(machine_names(self.knobs.cluster.workers));
+        let Some((node, _)) = nodes.find(|(_, name)| name == machine) else { return Vec::new() };
+        let noticed = Arc::<AtomicBool>::default();
+        let strangers = match fault {
+            FaultKind::Hostile { how, .. } => {
+                let hostile = Hostile { target: api_of(node), how: *how, noticed: noticed.clone() };
+                self.state().attackers.assign(&self.world, &hostile)
+            }
+            _ => self.false_peer(fault, machine, node, &noticed).into_iter().collect(),
+        };
+        self.state().noticed.extend(strangers.iter().map(|stranger| (*stranger, noticed.clone())));
+        strangers
     }
 
     fn was_noticed(&self, stranger: MachineId) -> bool {

@@ -6,11 +6,11 @@ use rt::sim::machine::MachineId;
 /// Helps the [`super::Nemesis`] with faults that need a program. Every part may be left out: the fault then
 /// does not fire.
 pub trait FaultHooks: Send + Sync {
-    /// A machine on which nothing runs, and which runs what `fault` says about `machine` once it is started.
-    /// It is another one each time.
-    fn stranger(&self, fault: &FaultKind, machine: &str) -> Option<MachineId> {
+    /// Machines on which nothing runs, and which run what `fault` says about `machine` once they are started.
+    /// They are crashed when the fault ends.
+    fn strangers(&self, fault: &FaultKind, machine: &str) -> Vec<MachineId> {
         let _ = (fault, machine);
-        None
+        Vec::new()
     }
 
     /// True if what ran on that machine was noticed by anybody.

@@ -15,32 +15,40 @@ impl Nemesis {
         };
         match kind {
             FaultKind::Rollback { .. } => self.roll_back(&name, machine, pause).await,
-            _ => match self.hooks.stranger(kind, &name) {
-                Some(stranger) => self.stranger(kind, machine, stranger, pause).await,
-                None => Effect::default(),
-            },
+            _ => self.run_strangers(kind, &name, machine, pause).await,
         }
     }
 
-    async fn stranger(
+    async fn run_strangers(
         &self,
         kind: &FaultKind,
+        name: &str,
         machine: MachineId,
-        stranger: MachineId,
         pause: Duration,
     ) -> Effect {
+        let strangers = self.hooks.strangers(kind, name);
+        if strangers.is_empty() {
+            return Effect::default();
+        }
         let copied = matches!(kind, FaultKind::Impostor { folder: Folder::Copied, .. });
         let mut left = pause;
         if copied {
             // A back-up is older than what is there when it is restored.
-            self.world.copy_disk(machine, stranger);
+            for stranger in &strangers {
+                self.world.copy_disk(machine, *stranger);
+            }
             time::sleep(pause / 2).await;
             left = pause / 2;
         }
-        self.world.start(stranger);
+        for stranger in &strangers {
+            self.world.start(*stranger);
+        }
         time::sleep(left).await;
-        self.world.crash(stranger);
-        Effect { hit: vec![machine], bit: self.hooks.was_noticed(stranger), ..Effect::default() }
+        for stranger in &strangers {
+            self.world.crash(*stranger);
+        }
+        let bit = strangers.iter().any(|stranger| self.hooks.was_noticed(*stranger));
+        Effect { hit: vec![machine], bit, ..Effect::default() }
     }
 
     async fn roll_back(&self, name: &str, machine: MachineId, pause: Duration) -> Effect {

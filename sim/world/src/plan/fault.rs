@@ -93,7 +93,7 @@ pub enum Hostility {
     SlowWriter,
     /// It connects, and says nothing.
     Silent,
-    /// It connects without end.
+    /// It connects without end, from many addresses.
     Flood,
 }
 
