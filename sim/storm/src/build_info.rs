@@ -60,6 +60,7 @@ fn arguments(scenario: &Scenario) -> String {
 }
 
 /// How this program is called.
-fn program(build: &BuildInfo) -> &'static str {
+/// The command that runs this build.
+pub(crate) fn program(build: &BuildInfo) -> &'static str {
     if build.profile == "release" { "cargo storm" } else { "cargo run --features sim --bin storm --" }
 }

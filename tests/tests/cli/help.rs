@@ -158,6 +158,7 @@ fn storm_explains_itself() {
         &["debug", "--seed", "3", "--at", "noon"],
         &["explain", "/no/such/plan.toml"],
         &["abuse"],
+        &["abuse", "--simulated", "25h"],
         &["abuse", "--target", "nowhere"],
         &["abuse", "--target", "https://127.0.0.1:1"],
         &["abuse", "--target", "http://192.0.2.1:80"],

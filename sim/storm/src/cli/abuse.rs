@@ -1,5 +1,8 @@
-//! `storm abuse`: whether a running service stands what no document allows.
+//! `storm abuse`: whether a running service, or the simulated cluster, stands what no document allows.
 
+use super::one::print_outcome;
+use crate::run::Keep;
+use crate::{build_info, scenario};
 use clap::Args;
 use conform::abuse::{self, Finding, Options};
 use std::process::ExitCode;
@@ -11,17 +14,25 @@ Examples:
   cargo storm abuse --target http://127.0.0.1:8080             twelve attacks, in about two minutes
   cargo storm abuse --target http://127.0.0.1:8080 --connections 10000 --p99 20ms
   cargo storm abuse --target http://10.0.0.1:8080 --i-own-this-host --token \"$TOKEN\"
+  cargo storm abuse --simulated 24h                            a day of attacks on nodes with 256 MiB
 
 Attacks come one after the other, while a well-behaved client asks for --path over a new connection each time. Only this
 machine is attacked, unless --i-own-this-host says that another one is yours. What is written has the name `abuse`.
 
 Exit codes: 0 it stood everything; 1 it did not; 2 wrong usage, or nobody answered.";
 
+/// Wall time after which a simulation is given up.
+const WALL_LIMIT: Duration = Duration::from_secs(30 * 60);
+
 #[derive(Args)]
 pub(super) struct Abuse {
     /// Address of the API, without TLS.
-    #[arg(long)]
-    target: String,
+    #[arg(long, required_unless_present = "simulated")]
+    target: Option<String>,
+    /// Attacks the simulated cluster instead, for 1m to 24h of simulated time, and judges its memory and p99.
+    #[arg(long, value_name = "LENGTH", value_parser = length_ms)]
+    #[arg(conflicts_with_all = ["target", "i_own_this_host", "path", "p99", "connections", "patience"])]
+    simulated: Option<u64>,
     /// Attacks another machine too. Ask whoever owns it, and the network in between.
     #[arg(long)]
     i_own_this_host: bool,
@@ -37,7 +48,7 @@ pub(super) struct Abuse {
     /// How long the service may take to end a connection that gets nowhere.
     #[arg(long, default_value = "45s", value_parser = humantime::parse_duration)]
     patience: Duration,
-    /// Draws the same random bytes again.
+    /// Draws the same random bytes, or the same simulation, again.
     #[arg(long, default_value_t = 0)]
     seed: u64,
     /// Bearer token.
@@ -47,8 +58,11 @@ pub(super) struct Abuse {
 
 impl Abuse {
     pub(super) fn run(self) -> anyhow::Result<ExitCode> {
+        if let Some(duration_ms) = self.simulated {
+            return simulate(self.seed, duration_ms);
+        }
         let options = Options {
-            target: self.target,
+            target: self.target.unwrap_or_default(),
             anywhere: self.i_own_this_host,
             token: self.token,
             path: self.path,
@@ -73,6 +87,24 @@ impl Abuse {
         server::println!("{stood} of {all} attacks stood");
         Ok(ExitCode::from(u8::from(stood < all)))
     }
+}
+
+fn length_ms(text: &str) -> Result<u64, String> {
+    match humantime::parse_duration(text).map_err(|error| error.to_string())?.as_secs() {
+        seconds @ 60..=86_400 => Ok(seconds * 1000),
+        _ => Err("not within 1m to 24h".into()),
+    }
+}
+
+fn simulate(seed: u64, duration_ms: u64) -> anyhow::Result<ExitCode> {
+    let program = build_info::program(&build_info::current());
+    let replay = format!("{program} abuse --simulated {}s --seed {seed}", duration_ms / 1000);
+    let keep = Keep { wall_limit: Some(WALL_LIMIT), ..Keep::default() };
+    let outcomes = crate::run::run(scenario::abuse::plan(seed, duration_ms), keep, replay)?;
+    let code = print_outcome(&outcomes);
+    let is_judged = outcomes.latency.is_some_and(|latency| latency.unjudged.is_none());
+    anyhow::ensure!(code != 0 || is_judged, "the p99 could not be judged");
+    Ok(ExitCode::from(code))
 }
 
 fn text(finding: &Finding) -> String {

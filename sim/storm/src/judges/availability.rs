@@ -2,6 +2,7 @@
 //!
 //! The clients of the workload do not notice when a node lets nobody in any more: they go on to the next one.
 
+use super::latency::{Latency, UNSERVED};
 use crate::recovery::aftermath::{PAUSE, tell};
 use crate::scenario::TOKEN;
 use check::{AvailabilityFacts, Violation, judge_availability};
@@ -12,12 +13,15 @@ use rt::time;
 use seedstorm::phases::Course;
 use seedstorm::{FaultKind, Plan};
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 /// Longest time in which a node may leave all requests unanswered: three of them.
 const BOUND: Duration = Duration::from_secs(4);
+/// Leaves time within the bound for one request that gets no answer.
+const LONGEST_PAUSE: Duration = Duration::from_millis(2_700);
 
 /// By node: when it answered, in nanoseconds of simulated time.
 pub(crate) type Answers = BTreeMap<String, Vec<u64>>;
@@ -28,27 +32,78 @@ pub(crate) fn is_wanted(plan: &Plan) -> bool {
     !plan.faults.is_empty() && plan.faults.iter().all(|fault| is_hostile(&fault.kind))
 }
 
+/// When a node is asked.
+pub(crate) struct Schedule {
+    /// When it is under attack, from the start of the load. A selector may mean any node.
+    attacks: Vec<Range<Duration>>,
+    /// Between two requests at other times: longer in long lives, which could not afford more of them.
+    calm_pause: Duration,
+}
+
+impl Schedule {
+    pub(crate) fn of(plan: &Plan, node: &str, pace: u32) -> Self {
+        let is_meant = |name: &str| name == node || name.starts_with('@');
+        let faults = plan.faults.iter().filter(|fault| fault.kind.machines().into_iter().any(is_meant));
+        let ms = Duration::from_millis;
+        let attacks = faults.map(|fault| ms(fault.at_ms)..ms(fault.at_ms + fault.for_ms)).collect();
+        Schedule { attacks, calm_pause: (PAUSE * pace).min(LONGEST_PAUSE) }
+    }
+
+    fn is_attacked(&self, at: Duration) -> bool {
+        self.attacks.iter().any(|attack| attack.contains(&at))
+    }
+
+    /// Short during an attack, and just before it.
+    fn pause(&self, at: Duration) -> Duration {
+        let is_near =
+            self.attacks.iter().any(|attack| attack.start < at + self.calm_pause && at < attack.end);
+        if is_near { PAUSE } else { self.calm_pause }
+    }
+}
+
 /// What nodes have answered so far. Clones share it.
 #[derive(Clone, Default)]
-pub(crate) struct Probe(Arc<Mutex<Answers>>);
+pub(crate) struct Probe {
+    answers: Arc<Mutex<Answers>>,
+    /// Of requests to nodes under attack.
+    latencies: Arc<Mutex<Vec<Duration>>>,
+}
 
 impl Probe {
     /// Asks a node until `stop` is set, over a new connection each time: newcomers are who can be kept out.
-    pub(crate) async fn ask(self, world: Arc<World>, node: String, endpoint: String, stop: Arc<AtomicBool>) {
-        self.0.lock().entry(node.clone()).or_default();
+    pub(crate) async fn ask(
+        self,
+        world: Arc<World>,
+        node: String,
+        endpoint: String,
+        schedule: Schedule,
+        stop: Arc<AtomicBool>,
+    ) {
+        self.answers.lock().entry(node.clone()).or_default();
+        let began = time::Instant::now();
         while !stop.load(Ordering::Relaxed) {
-            let client = Client::new(ClientOptions::default());
+            let (client, asked) = (Client::new(ClientOptions::default()), began.elapsed());
             let is_served = tell(&client, &endpoint, "/livez", TOKEN).await.is_some_and(|(agrees, _)| agrees);
+            drop(client);
+            let now = began.elapsed();
             if is_served {
-                self.0.lock().entry(node.clone()).or_default().push(world.now_ns());
+                self.answers.lock().entry(node.clone()).or_default().push(world.now_ns());
             }
-            time::sleep(PAUSE).await;
+            if schedule.is_attacked(asked) {
+                self.latencies.lock().push(if is_served { now - asked } else { UNSERVED });
+            }
+            time::sleep(if is_served { schedule.pause(now) } else { PAUSE }).await;
         }
     }
 
     /// All answers.
     pub(crate) fn answers(&self) -> Answers {
-        self.0.lock().clone()
+        self.answers.lock().clone()
+    }
+
+    /// How long nodes under attack took, if any was asked.
+    pub(crate) fn latency(&self, plan: &Plan) -> Option<Latency> {
+        Latency::of(self.latencies.lock().clone(), &plan.world)
     }
 }
 

@@ -1,6 +1,7 @@
 //! What is known of our cluster when a simulation ends, beside what is known of every run.
 
 use super::availability::Answers;
+use super::latency::Latency;
 use super::replicas::Replicas;
 use super::watch::{Found, Observations};
 use crate::scenario::workload::{OperationSpan, Workload};
@@ -34,6 +35,8 @@ pub(crate) struct Facts {
     pub(crate) rollbacks: Vec<RollbackFacts>,
     /// What nodes answered beside hostile clients, if nothing else was wrong.
     pub(crate) served: Answers,
+    /// How long that took at those under attack.
+    pub(crate) latency: Option<Latency>,
     /// What nodes took for damaged and set aside: machines and files.
     pub(crate) aside: Vec<(String, String)>,
     /// The cluster's machines.
@@ -63,6 +66,7 @@ impl Facts {
             ruin: None,
             rollbacks: Vec::new(),
             served: Answers::new(),
+            latency: None,
             aside: Vec::new(),
             machines: machine_names(knobs.cluster.workers),
             memory_limit: knobs.memory_bytes(),

@@ -7,6 +7,7 @@
 //! | `replicas` | replicas as their last steps have left them |
 //! | `facts` | what is known of our cluster when a simulation ends |
 //! | `availability` | who is served while hostile clients are at work |
+//! | `latency` | how long they wait |
 //! | `leaders` | who led while all machines but one at most were well |
 //! | `outages` | how long nothing was read or written |
 //! | `true_time` | what the clocks were like |
@@ -14,6 +15,7 @@
 
 pub(crate) mod availability;
 pub(crate) mod facts;
+pub(crate) mod latency;
 pub(crate) mod leaders;
 pub(crate) mod origin;
 pub(crate) mod outages;

@@ -1,7 +1,7 @@
 //! Our cluster on a stage: its machines, who may hurt them and how, and its phases.
 
 use super::BOOT;
-use crate::judges::availability::{self, Probe};
+use crate::judges::availability::{self, Probe, Schedule};
 use crate::judges::facts::{Facts, Left};
 use crate::judges::true_time;
 use crate::judges::watch::Watch;
@@ -114,6 +114,7 @@ impl Cluster {
         facts.course = course;
         facts.rollbacks = self.hooks.rollbacks();
         facts.served = self.probe.answers();
+        facts.latency = self.probe.latency(&self.plan);
         facts.aside = ruined::set_aside(&world, &self.machines);
         facts.operations = self.system.operations();
         facts.observations = self.watch.observations(&self.names);
@@ -155,7 +156,9 @@ impl Phases for Cluster {
         let asked = self.aftermath.endpoints.iter().filter(|_| is_wanted);
         let probe = asked.map(|(node, endpoint)| {
             let world = self.stage.world();
-            let asking = self.probe.clone().ask(world.clone(), node.clone(), endpoint.clone(), stop.clone());
+            let schedule = Schedule::of(&self.plan, node, self.knobs.pace());
+            let asking =
+                self.probe.clone().ask(world.clone(), node.clone(), endpoint.clone(), schedule, stop.clone());
             world.spawn_on(self.clients[0], asking).into()
         });
         workload.chain(probe).collect()

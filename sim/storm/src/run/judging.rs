@@ -2,6 +2,7 @@
 
 use super::BOOT;
 use crate::judges::facts::Facts;
+use crate::judges::latency::Latency;
 use crate::judges::outages::outages;
 use crate::judges::{availability, leaders, origin, true_time};
 use crate::scenario::workload::{OperationSpan, OutcomeKind};
@@ -25,6 +26,7 @@ pub(crate) fn judge(result: &mut SeedResult, observed: &Observed<Facts>) {
     findings.extend(leaders::judge(observed).iter().map(Finding::from));
     findings.extend(calm(observed).iter().flat_map(judge_availability).map(|violation| (&violation).into()));
     findings.extend(availability::judge(&facts.served, &facts.course).iter().map(Finding::from));
+    findings.extend(facts.latency.and_then(Latency::judge).iter().map(Finding::from));
     findings.extend(judge_stored(observed));
     let ordered = if facts.course.collected { facts.system.linearizability() } else { Judgement::default() };
     findings.extend(ordered.violations.iter().map(Finding::from));

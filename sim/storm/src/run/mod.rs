@@ -11,6 +11,7 @@ pub(crate) mod judging;
 mod recording;
 
 use crate::judges::facts::{Facts, Left};
+pub use crate::judges::latency::Latency;
 use crate::recovery::aftermath::{RECOVERY, REPLACEMENT};
 use crate::scenario::workload::OperationSpan;
 use crate::scenario::{ClusterKnobs, Knobs};
@@ -55,6 +56,8 @@ pub struct Outcomes {
     pub plan: Plan,
     /// The most bytes of memory that each node held; empty in a program that does not count them.
     pub memory: BTreeMap<String, u64>,
+    /// What a well-behaved client saw at nodes under attack, if all faults were hostile clients.
+    pub latency: Option<Latency>,
     /// Wall time by section, if it was measured.
     pub profile: Option<SectionTimes>,
 }
@@ -148,6 +151,7 @@ fn outcomes(plan: Plan, keep: Keep, ended: Result<Observed<Facts>, Unfinished>, 
                     recording,
                     plan,
                     memory,
+                    latency: None,
                     profile,
                 };
             };
@@ -164,9 +168,9 @@ fn outcomes(plan: Plan, keep: Keep, ended: Result<Observed<Facts>, Unfinished>, 
     let history = if keep.events { observed.output.system.history() } else { Vec::new() };
     let recording = if keep.events { recording::of(&observed, &history) } else { Recording::default() };
     let Observed { output, events, machines: names, mut memory, .. } = observed;
-    let Facts { operations, machines, .. } = output;
+    let Facts { operations, machines, latency, .. } = output;
     memory.retain(|machine, _| machines.contains(machine));
-    Outcomes { result, operations, history, events, names, recording, plan, memory, profile }
+    Outcomes { result, operations, history, events, names, recording, plan, memory, latency, profile }
 }
 
 /// A run ends when the load, the faults, the recovery and the reading of every series have; twice that is

@@ -10,7 +10,7 @@ use rt::sim::rng::{Purpose, Rng};
 use seedstorm::{FaultKind, FaultProfile, Plan};
 
 /// Raft's unit of time in a long life: forty times the usual one.
-const LONG_TICK_MS: u64 = 4000;
+pub(super) const LONG_TICK_MS: u64 = 4000;
 const MINUTE_MS: u64 = 60_000;
 const WEEK_MS: i64 = 7 * 24 * 60 * 60_000;
 

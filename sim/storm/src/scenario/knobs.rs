@@ -12,6 +12,7 @@ use seedstorm::plan::{Key, Values};
 use seedstorm::{Fault, FaultKind, Plan, PlanError};
 use server::modes::Mode;
 use server::options::Tuning;
+use server::options::budgets::{Budgets, LEAST_BYTES};
 use server::{NodeOptions, Role};
 use std::time::Duration;
 
@@ -210,6 +211,9 @@ impl Knobs {
         options.request_deadline = Duration::from_secs(2);
         options.tuning = self.tuning();
         options.mode = self.mode();
+        if let Some(bytes) = self.memory_bytes().filter(|bytes| *bytes >= LEAST_BYTES) {
+            options.memory = Budgets::of(bytes);
+        }
         if self.is_besieged {
             options.http.limits.connections = SHORT_OF_PLACES;
         }

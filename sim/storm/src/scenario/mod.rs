@@ -1,6 +1,7 @@
 //! The cluster as a scenario: which machines, which knobs, which plan for a seed. What there is to choose from is in
 //! [`crate::catalogue`].
 
+pub mod abuse;
 mod deposed;
 mod draw;
 mod knobs;

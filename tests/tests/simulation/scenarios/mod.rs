@@ -13,8 +13,10 @@
 //! | [`kinds`] | every kind of fault, alone |
 //! | [`beyond`] | damage beyond the atlas, and who does not belong |
 //! | [`long_lives`] | hours with few operations |
+//! | [`abuse`] | a long life among hostile clients |
 //! | [`restored`] | what every system holds, read from a back-up |
 
+mod abuse;
 mod analytics;
 mod beyond;
 mod distri;
