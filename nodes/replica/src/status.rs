@@ -2,6 +2,7 @@
 
 use crate::members::Members;
 use crate::{GroupId, NodeId};
+use std::time::Duration;
 
 /// How a node's replicas are.
 #[derive(Clone, Debug, Default)]
@@ -10,10 +11,30 @@ pub struct Status {
     pub groups: Vec<GroupStatus>,
     /// Writes to the disk since the start, each with its sync.
     pub commits: u64,
+    /// From proposing an entry here until it is known to be committed.
+    pub commit_latency: Timing,
+    /// Writes of log entries, each with its sync, that a round waited for.
+    pub fsync_latency: Timing,
     /// How full the disk is.
     pub room: RoomStatus,
     /// What lies in memory.
     pub memory: MemoryStatus,
+}
+
+/// How often something was timed since the start, and how long it took in all.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
+pub struct Timing {
+    /// How often.
+    pub count: u64,
+    /// How long.
+    pub total_us: u64,
+}
+
+impl Timing {
+    pub(crate) fn add(&mut self, took: Duration) {
+        self.count += 1;
+        self.total_us = self.total_us.saturating_add(took.as_micros() as u64);
+    }
 }
 
 /// How a replica is.

@@ -7,7 +7,7 @@ use axum::Json;
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use client::raftmetrics::Health;
-use replica::status::{GroupStatus, Status};
+use replica::status::{GroupStatus, Status, Timing};
 use replica::{GroupSpec, NodeId};
 use serde::Serialize;
 
@@ -81,6 +81,10 @@ struct Stats {
     node: u64,
     name: String,
     commits: u64,
+    commit_latency: Timing,
+    fsync_latency: Timing,
+    /// Processor time of the whole process.
+    process_cpu_us: u64,
     /// The cluster's time in milliseconds since the Unix epoch; `null` as long as it is not known here.
     cluster_time_ms: Option<u64>,
     /// By how much this machine's clock is ahead of it.
@@ -138,6 +142,9 @@ pub async fn replicas(State(cluster): State<Cluster>) -> Response {
         node: cluster.node(),
         name: options.name.clone(),
         commits: status.commits,
+        commit_latency: status.commit_latency,
+        fsync_latency: status.fsync_latency,
+        process_cpu_us: rt::process::usage().cpu.as_micros() as u64,
         cluster_time_ms: cluster.agreed_ms(),
         clock_offset_ms: cluster.clock_offset_ms(),
         disk_free_bytes: status.room.free_bytes,

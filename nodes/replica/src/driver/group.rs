@@ -27,6 +27,7 @@ const APPLY_NS: u64 = 2_000;
 
 /// A proposal in the log whose fate is open.
 pub(crate) struct Proposed {
+    pub(crate) since: Instant,
     pub(crate) term: u64,
     /// Who waits, and how many of the entry's commands are theirs.
     pub(crate) waiting: Vec<(ReplyTo, usize)>,

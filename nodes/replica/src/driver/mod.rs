@@ -29,7 +29,7 @@ use crate::gateway::Routes;
 use crate::machine::StateMachine;
 use crate::observe::Step;
 use crate::reads::QueryPool;
-pub use crate::status::{GroupStatus, MemoryStatus, RoomStatus, Status};
+pub use crate::status::{GroupStatus, MemoryStatus, RoomStatus, Status, Timing};
 use crate::store::{GroupRecord, Store, StoreError};
 use crate::transport::Transport;
 use crate::{GroupId, NodeId, ReplicaOptions};
@@ -95,6 +95,8 @@ pub struct Driver {
     pub(crate) rows_need: Option<u32>,
     pub(crate) read_number: u64,
     pub(crate) commits: u64,
+    pub(crate) commit_latency: Timing,
+    pub(crate) fsync_latency: Timing,
     pub(crate) snapshots: BTreeMap<GroupId, u64>,
     pub(crate) stopping: Option<u32>,
     pub(crate) ticks: u64,
@@ -143,6 +145,8 @@ impl Driver {
             // Contexts of reads are never used twice, not even after a restart.
             read_number: rt::random::u64() & (u64::MAX >> 1),
             commits: 0,
+            commit_latency: Timing::default(),
+            fsync_latency: Timing::default(),
             snapshots: BTreeMap::new(),
             stopping: None,
             ticks: 0,
@@ -258,7 +262,8 @@ impl Driver {
             }
         });
         let (commits, room, memory) = (self.commits, self.disk_space.status(), self.memory);
-        Status { groups: groups.collect(), commits, room, memory }
+        let (commit_latency, fsync_latency) = (self.commit_latency, self.fsync_latency);
+        Status { groups: groups.collect(), commits, commit_latency, fsync_latency, room, memory }
     }
 }
 

@@ -161,6 +161,9 @@ impl Driver {
             if entry.entry_type == EntryType::EntryConfChangeV2 {
                 change::apply(group, &entry, self.options.node);
             }
+            if let Some(own) = group.proposed.get(&entry.index).filter(|own| own.term == entry.term) {
+                self.commit_latency.add(own.since.elapsed());
+            }
             group.apply(&entry);
             if let Some(observer) = &self.options.observer {
                 let node = self.options.node;

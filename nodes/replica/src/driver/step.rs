@@ -242,7 +242,8 @@ impl Driver {
                 None => {
                     let index = group.raw.raft.raft_log.last_index();
                     let term = group.raw.raft.term;
-                    let before = group.proposed.insert(index, Proposed { term, waiting });
+                    let since = Instant::now();
+                    let before = group.proposed.insert(index, Proposed { since, term, waiting });
                     // What stood there once is gone from this log, and may come back from another one.
                     before.into_iter().for_each(|before| before.refuse(Refusal::Unknown));
                 }

@@ -13,6 +13,7 @@ use crate::store::{Appended, Changes, GroupChanges, Position, RowChanges, Store,
 use raft::eraftpb::Entry;
 use rt::disk::Space;
 use rt::task::{JoinError, JoinHandle};
+use rt::time::Instant;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -65,6 +66,7 @@ fn write(
 impl Driver {
     /// Adds new entries and hard states to the journal. What was applied meanwhile stays in memory.
     pub(super) async fn append(&mut self, parts: &[Part]) -> Result<(), DriverError> {
+        let since = Instant::now();
         let mut appended = Vec::with_capacity(parts.len());
         for part in parts {
             let Some(group) = self.groups.get_mut(&part.group) else { continue };
@@ -84,6 +86,7 @@ impl Driver {
         .await?;
         self.commits += 1;
         self.journaled = true;
+        self.fsync_latency.add(since.elapsed());
         for Appended { group, term, vote, commit, entries, .. } in shown.into_iter().flatten() {
             self.observe_entries(group, &entries);
             self.observe(group, Step::HardState { term, vote, commit });
@@ -95,6 +98,7 @@ impl Driver {
     /// said so to the observer.
     pub(super) async fn write(&mut self, parts: &[Part], mut changes: Changes) -> Result<(), DriverError> {
         self.settle().await?;
+        let since = Instant::now();
         self.gather(parts, &mut changes);
         let entries = changes.groups.iter().flat_map(|group| &group.entries);
         let needs = entries.filter_map(format_of).chain(self.rows_need).max();
@@ -107,6 +111,7 @@ impl Driver {
         (self.journaled, self.none_waited) = (false, self.ticks);
         self.rows_need = None;
         self.staged_room.clear();
+        self.fsync_latency.add(since.elapsed());
         written.changes.groups.iter().for_each(|group| self.observe_written(group));
         self.wrote(written);
         Ok(())

@@ -37,6 +37,9 @@ fn all_who_wait_for_overwritten_entries_hear_so_with_the_first_entry_of_the_next
         let overwritten = Response::Refused(Refusal::Overwritten);
         assert!(matches!(answers[0], Response::Proposed { index: 2, .. }), "{answers:?}");
         assert_eq!(answers[1..], [overwritten.clone(), overwritten]);
+        let status = node.driver.status();
+        assert_eq!(status.commit_latency.count, 1, "what was overwritten is not timed");
+        assert!(status.fsync_latency.count >= 3, "{status:?}");
     });
 }
 
