@@ -11,6 +11,9 @@ pub struct ExactLatencies {
     pub service: String,
     /// As `queue`.
     pub queue: String,
+    /// As `first_byte`.
+    #[serde(default)]
+    pub first_byte: String,
     /// As `pacer_lag`.
     pub pacer_lag: String,
 }

@@ -148,6 +148,7 @@ fn step(parts: &[&LoadStep]) -> Option<LoadStep> {
         intended: latency(|exact| &exact.intended)?,
         service: latency(|exact| &exact.service)?,
         queue: latency(|exact| &exact.queue)?,
+        first_byte: latency(|exact| &exact.first_byte)?,
         pacer_lag: latency(|exact| &exact.pacer_lag)?,
         exact: None,
         client_cpus: parts.iter().map(|part| part.client_cpus).sum(),
@@ -199,6 +200,7 @@ mod tests {
             intended: text.clone(),
             service: text.clone(),
             queue: text.clone(),
+            first_byte: text.clone(),
             pacer_lag: text,
         };
         let count = ms.len() as u64;
@@ -232,6 +234,7 @@ mod tests {
             record(&mut all, Duration::from_millis(ms));
         }
         assert_eq!(step.intended, summary(&all));
+        assert_eq!(step.first_byte, summary(&all));
         assert_eq!((step.offered, step.ok, step.carried), (10, 10, true));
         assert_eq!((load.seconds[0].ok, load.seconds[0].intended_p99_us, load.shard), (10, 80, None));
     }

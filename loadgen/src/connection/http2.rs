@@ -10,6 +10,7 @@ use hyper::Request;
 use hyper::body::Bytes;
 use hyper::client::conn::http2::{SendRequest, handshake};
 use hyper_util::rt::{TokioExecutor, TokioIo};
+use std::time::Instant;
 
 /// Headers that a request may have.
 const HEADERS_MAX: usize = 64;
@@ -35,11 +36,16 @@ impl Http2 {
     }
 
     /// [`Failure::Connect`] if the connection was closed before the request left.
-    pub(super) async fn exchange(&mut self, request: &[u8]) -> Result<Answer, Failure> {
+    pub(super) async fn exchange(
+        &mut self,
+        request: &[u8],
+        first_byte: &mut Option<Instant>,
+    ) -> Result<Answer, Failure> {
         let request = converted(request, self.scheme).ok_or(Failure::Transport)?;
         let answer = self.sender.send_request(request).await;
         let answer = answer
             .map_err(|error| if error.is_canceled() { Failure::Connect } else { Failure::Transport })?;
+        *first_byte = Some(Instant::now());
         let status = answer.status().as_u16();
         let body = Limited::new(answer.into_body(), ANSWER_BYTES_MAX).collect().await;
         let body =
@@ -78,7 +84,7 @@ mod tests {
     use hyper::body::Incoming;
     use hyper::service::service_fn;
     use std::convert::Infallible;
-    use std::time::{Duration, Instant};
+    use std::time::Duration;
     use tokio::net::TcpListener;
 
     /// Says what was asked, and with which host and body.

@@ -88,12 +88,19 @@ pub(crate) struct Connections {
     request_timeout: Duration,
     /// One for all requests.
     timer: Pin<Box<Sleep>>,
+    first_byte: Option<Instant>,
 }
 
 impl Connections {
     /// None yet. Needs a runtime around it.
     pub(crate) fn new(request_timeout: Duration) -> Self {
-        Self { kept: Vec::new(), request_timeout, timer: Box::pin(tokio::time::sleep(request_timeout)) }
+        let timer = Box::pin(tokio::time::sleep(request_timeout));
+        Self { kept: Vec::new(), request_timeout, timer, first_byte: None }
+    }
+
+    /// When the latest answer began to arrive. `None` if it came in one piece, which saves a look at the clock.
+    pub(crate) fn first_byte(&self) -> Option<Instant> {
+        self.first_byte
     }
 
     /// Sends `request`, head and body, to `target` and waits for the whole answer, from `now` on for as long
@@ -104,6 +111,7 @@ impl Connections {
         request: &[u8],
         now: Instant,
     ) -> Result<Answer, Failure> {
+        self.first_byte = None;
         let kept = self.kept.get_mut(target.number).and_then(Option::take);
         let mut idle = kept.and_then(|mut connection| connection.is_idle().then_some(connection));
         loop {
@@ -112,8 +120,8 @@ impl Connections {
                 Some(connection) => connection,
                 None => self.open(target, now).await?,
             };
-            let answer =
-                until(&mut self.timer, now + self.request_timeout, connection.exchange(request)).await;
+            let exchange = connection.exchange(request, &mut self.first_byte);
+            let answer = until(&mut self.timer, now + self.request_timeout, exchange).await;
             match answer.unwrap_or(Err(Failure::Timeout)) {
                 // The server had closed it.
                 Err(Failure::Connect) if !is_fresh => {}
@@ -193,11 +201,15 @@ impl Connection {
     }
 
     /// [`Failure::Connect`] if the connection was closed before a byte of the request left.
-    async fn exchange(&mut self, request: &[u8]) -> Result<Answer, Failure> {
+    async fn exchange(
+        &mut self,
+        request: &[u8],
+        first_byte: &mut Option<Instant>,
+    ) -> Result<Answer, Failure> {
         match self {
-            Self::Http1(connection) => connection.exchange(request).await,
+            Self::Http1(connection) => connection.exchange(request, first_byte).await,
             // In a box, since it would make the future of every request larger.
-            Self::Http2(connection) => Box::pin(connection.exchange(request)).await,
+            Self::Http2(connection) => Box::pin(connection.exchange(request, first_byte)).await,
         }
     }
 }
@@ -209,7 +221,11 @@ struct Http1 {
 }
 
 impl Http1 {
-    async fn exchange(&mut self, request: &[u8]) -> Result<Answer, Failure> {
+    async fn exchange(
+        &mut self,
+        request: &[u8],
+        first_byte: &mut Option<Instant>,
+    ) -> Result<Answer, Failure> {
         let sent = self.stream.write(request).await.map_err(|_| Failure::Connect)?;
         self.stream.write_all(&request[sent..]).await.map_err(|_| Failure::Transport)?;
         self.stream.flush().await.map_err(|_| Failure::Transport)?;
@@ -219,7 +235,9 @@ impl Http1 {
             let read = self.stream.read_buf(&mut self.buffer).await.map_err(|_| Failure::Transport)?;
             match parse(&self.buffer, read == 0) {
                 Ok(Some(answer)) => return Ok(answer),
-                Ok(None) if read > 0 => {}
+                Ok(None) if read > 0 => {
+                    first_byte.get_or_insert_with(Instant::now);
+                }
                 _ => return Err(Failure::Transport),
             }
         }

@@ -184,3 +184,13 @@ async fn a_request_has_its_whole_time_whatever_the_timer_was_set_to() {
     assert_eq!(ask(&mut connections, &server).await, Err(Failure::Timeout));
     assert!(sent.elapsed() >= timeout);
 }
+
+#[tokio::test]
+async fn the_first_byte_is_timed_before_the_answer_is_whole() {
+    let server = Server::start(First::SayAndClose(&["HTTP/1.1 200 OK\r\n\r\ngood"])).await;
+    let mut connections = Connections::new(Duration::from_secs(30));
+    assert_eq!(ask(&mut connections, &server).await, good());
+    assert!(connections.first_byte().is_some(), "only the end of the connection ended the body");
+    assert_eq!(ask(&mut connections, &server).await, good());
+    assert_eq!(connections.first_byte(), None, "in one piece");
+}

@@ -36,7 +36,8 @@ impl Work {
             let end = Instant::now();
             let status = answer.as_ref().ok().map(|answer| answer.status);
             let result = answer.and_then(|answer| self.traffic.judge(kind, &answer));
-            self.recorder.answered(&ticket, kind, (sent, end), result);
+            let first_byte = connections.first_byte().unwrap_or(end);
+            self.recorder.answered(&ticket, kind, (sent, first_byte, end), result);
             if let Some(user) = &mut user {
                 let outcome = Outcome { took: end - sent, status, result };
                 tell(user, self.traffic.label(kind), &outcome).await;

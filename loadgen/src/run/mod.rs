@@ -386,6 +386,7 @@ fn figures(rate: f64, measured: Duration, paced: &Paced, tally: &StepTally) -> L
         intended: summary(&tally.intended),
         service: summary(&tally.service),
         queue: summary(&tally.queue),
+        first_byte: summary(&tally.first_byte),
         pacer_lag: summary(&paced.lag),
         ..LoadStep::default()
     }
@@ -397,6 +398,7 @@ fn exact(paced: &Paced, tally: &StepTally) -> ExactLatencies {
         intended: to_text(&tally.intended),
         service: to_text(&tally.service),
         queue: to_text(&tally.queue),
+        first_byte: to_text(&tally.first_byte),
         pacer_lag: to_text(&paced.lag),
     }
 }

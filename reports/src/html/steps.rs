@@ -7,13 +7,14 @@ use crate::totals::{error_classes, errors, goodput, is_valid, percentiles};
 use maud::{Markup, html};
 
 /// Columns of the table.
-const COLUMNS: usize = 18;
+const COLUMNS: usize = 19;
 
 pub(super) fn panel(load: &LoadReport) -> Markup {
     html! {
         div.panel id="steps" {
             h3 { "Steps" }
             p.remark { "Each step holds one rate" (held_for(load)) "; of a schedule it is the mean. On time: sent within 10 ms of the due time." }
+            p.remark { "TTFB: from sending a request to the first byte of its answer." }
             @if load.steps.is_empty() {
                 p { "No step was measured." }
             } @else {
@@ -43,7 +44,7 @@ fn head() -> Markup {
         ("Sent", 1),
         ("Answers", 3),
         ("Intended", 3),
-        ("Service", 3),
+        ("Service", 4),
         ("Generator", 2),
         ("CPUs", 2),
     ];
@@ -60,6 +61,7 @@ fn head() -> Markup {
         "p50",
         "p99",
         "p99.9",
+        "TTFB p99",
         "queue p99",
         "lag p99",
         "client",
@@ -100,11 +102,12 @@ fn row(step: &LoadStep) -> Markup {
     }
 }
 
-fn figures(step: &LoadStep) -> [String; 15] {
+fn figures(step: &LoadStep) -> [String; 16] {
     let [intended, service, queue, lag] =
         [&step.intended, &step.service, &step.queue, &step.pacer_lag].map(percentiles);
     let ([p50, p99, p999], [service_p50, service_p99, service_p999]) = (intended, service);
     let ([_, queue, _], [_, lag, _]) = (queue, lag);
+    let [_, first_byte, _] = percentiles(&step.first_byte);
     [
         count(step.offered),
         percent(step.sent_on_time, step.offered),
@@ -117,6 +120,7 @@ fn figures(step: &LoadStep) -> [String; 15] {
         service_p50,
         service_p99,
         service_p999,
+        first_byte,
         queue,
         lag,
         cpus(step.client_cpus),

@@ -97,9 +97,12 @@ pub struct LoadStep {
     pub service: LatencySummary,
     /// Time of sending minus due time: what the generator owes.
     pub queue: LatencySummary,
+    /// First byte of the answer minus time of sending; over HTTP/2, its headers.
+    #[serde(default)]
+    pub first_byte: LatencySummary,
     /// How late the pacer thread woke.
     pub pacer_lag: LatencySummary,
-    /// The same four as whole histograms; only in reports that are to be merged.
+    /// The same five as whole histograms; only in reports that are to be merged.
     #[serde(default)]
     pub exact: Option<ExactLatencies>,
     /// Processor use of the load generator's threads over the step, 1.0 is one processor.

@@ -60,6 +60,7 @@ fn step(rate: f64) -> LoadStep {
         intended,
         service,
         queue,
+        first_byte: latency(offered, 850.0 + rate * 0.12, 9.0),
         pacer_lag: latency(offered, 19.0, if late_generator { 700.0 } else { 12.0 }),
         exact: None,
         client_cpus: 0.08 + rate * 0.000_088,

@@ -29,6 +29,7 @@ pub(crate) struct StepTally {
     pub(crate) intended: Latencies,
     pub(crate) service: Latencies,
     pub(crate) queue: Latencies,
+    pub(crate) first_byte: Latencies,
 }
 
 impl Default for StepTally {
@@ -42,6 +43,7 @@ impl Default for StepTally {
             intended: latencies(),
             service: latencies(),
             queue: latencies(),
+            first_byte: latencies(),
         }
     }
 }
@@ -93,6 +95,7 @@ enum Gathered {
     Answer {
         intended: Duration,
         service: Duration,
+        first_byte: Duration,
         counts: bool,
     },
 }
@@ -111,12 +114,13 @@ impl Shard {
         for latency in self.gathered.drain(..) {
             match latency {
                 Gathered::Queue(late) => record(&mut self.step.queue, late),
-                Gathered::Answer { intended, service, counts } => {
+                Gathered::Answer { intended, service, first_byte, counts } => {
                     record(&mut self.second.intended, intended);
                     record(&mut self.second.service, service);
                     if counts {
                         record(&mut self.step.intended, intended);
                         record(&mut self.step.service, service);
+                        record(&mut self.step.first_byte, first_byte);
                     }
                 }
             }
@@ -171,7 +175,7 @@ impl Recorder {
         &self,
         ticket: &Ticket,
         series: usize,
-        (sent, end): (Instant, Instant),
+        (sent, first_byte, end): (Instant, Instant, Instant),
         result: Result<(), Failure>,
     ) {
         match result {
@@ -181,6 +185,7 @@ impl Recorder {
         };
         let intended = end.saturating_duration_since(ticket.due);
         let service = end.saturating_duration_since(sent);
+        let first_byte = first_byte.saturating_duration_since(sent);
         {
             let mut shard = self.shard();
             if self.keeps_answers {
@@ -195,7 +200,7 @@ impl Recorder {
             } else {
                 shard.second.ok += 1;
                 shard.step.ok += u64::from(counts);
-                shard.gathered.push(Gathered::Answer { intended, service, counts });
+                shard.gathered.push(Gathered::Answer { intended, service, first_byte, counts });
             }
             // Not where a request is about to be sent: it would be late.
             if shard.gathered.len() >= GATHERED {
@@ -259,6 +264,7 @@ impl Recorder {
             add(&mut all.intended, &step.intended);
             add(&mut all.service, &step.service);
             add(&mut all.queue, &step.queue);
+            add(&mut all.first_byte, &step.first_byte);
         }
         all
     }

@@ -22,8 +22,9 @@ fn shards_of_several_threads_become_one() {
                     let sent = due + Duration::from_millis(1);
                     recorder.sent(&ticket, (k % 2) as usize, sent, true);
                     let result = if thread == 0 { Err(Failure::Status(503)) } else { Ok(()) };
+                    let first_byte = sent + Duration::from_micros(70);
                     let end = sent + Duration::from_micros(100 * (k + 1));
-                    recorder.answered(&ticket, (k % 2) as usize, (sent, end), result);
+                    recorder.answered(&ticket, (k % 2) as usize, (sent, first_byte, end), result);
                 }
             });
         }
@@ -37,6 +38,7 @@ fn shards_of_several_threads_become_one() {
     assert_eq!(step.failures, BTreeMap::from([(Failure::Status(503), 1_000)]));
     let service = summary(&step.service);
     assert_eq!(service.count, 5_000);
+    assert_eq!((step.first_byte.len(), step.first_byte.max()), (5_000, 70));
     assert!(service.p50_us.abs_diff(50_000) < 100, "{}", service.p50_us);
     assert!(service.max_us.abs_diff(100_000) < 100, "{}", service.max_us);
     assert!(summary(&step.intended).p50_us.abs_diff(51_000) < 100);
@@ -51,13 +53,13 @@ fn the_settle_window_and_closed_steps_stay_out_of_a_step() {
     let recorder = Recorder::new(1, 1);
     let now = Instant::now();
     recorder.sent(&ticket(0, false, now), 0, now, true);
-    recorder.answered(&ticket(0, false, now), 0, (now, now), Ok(()));
+    recorder.answered(&ticket(0, false, now), 0, (now, now, now), Ok(()));
     recorder.sent(&ticket(0, true, now), 0, now, true);
     let first = recorder.close_step();
     assert_eq!((first.sent, first.ok), (1, 0));
     assert!(recorder.is_closed(&ticket(0, true, now)));
     assert!(!recorder.is_closed(&ticket(1, true, now)));
-    recorder.answered(&ticket(0, true, now), 0, (now, now), Ok(()));
+    recorder.answered(&ticket(0, true, now), 0, (now, now, now), Ok(()));
     assert_eq!(recorder.take_second().ok, 2);
     assert_eq!(recorder.close_step().ok, 0);
 }
@@ -81,7 +83,7 @@ fn answers_are_kept_only_if_asked_for() {
         let recorder = Recorder::new(1, 3).keeping_answers(keeps);
         let due = Instant::now();
         let end = due + Duration::from_millis(7);
-        recorder.answered(&ticket(0, false, due), 2, (due, end), Err(Failure::Timeout));
+        recorder.answered(&ticket(0, false, due), 2, (due, end, end), Err(Failure::Timeout));
         recorder.never_sent(&ticket(0, true, due), 1);
         let found: Vec<_> = recorder.take_answers().iter().map(|one| (one.kind, one.ok, one.end)).collect();
         assert_eq!(found, if keeps { vec![(2, false, end), (1, false, due)] } else { Vec::new() });
