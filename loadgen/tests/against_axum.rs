@@ -180,7 +180,8 @@ fn refusals_are_counted_by_class() {
     let report = drive(|| once(Server::start(behaviour), 200.0, 1.0));
     let step = &report.steps[0];
     assert_eq!((step.offered, step.ok), (200, 180));
-    assert_eq!(step.errors, [ErrorCount { class: "status 503".to_owned(), count: 20 }]);
+    let [class, stage, cause] = ["status 503", "answer", "shed"].map(String::from);
+    assert_eq!(step.errors, [ErrorCount { class, stage, cause, count: 20 }]);
     assert!(!step.carried);
     // A 503 may have been stored, as far as anybody can tell.
     let consistency = report.consistency.expect("the server can be read");
@@ -234,7 +235,8 @@ fn nobody_there_fails_every_request_and_ends_in_time() {
     });
     let step = &report.steps[0];
     assert_eq!((step.offered, step.ok), (500, 0));
-    assert_eq!(step.errors, [ErrorCount { class: "connect".to_owned(), count: 500 }]);
+    let [class, stage, cause] = ["connect", "connect", "unreachable"].map(String::from);
+    assert_eq!(step.errors, [ErrorCount { class, stage, cause, count: 500 }]);
     assert!(step.missed.as_ref().is_some_and(|reason| reason.contains("connect")), "{:?}", step.missed);
     assert_eq!((report.consistency, report.unchecked), (None, None));
     assert!(begin.get().elapsed() < Duration::from_secs(10), "{:?}", begin.get().elapsed());

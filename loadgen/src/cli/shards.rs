@@ -125,11 +125,11 @@ fn step(parts: &[&LoadStep]) -> Option<LoadStep> {
         }
         Some(summary(&all))
     };
-    let mut errors: BTreeMap<&str, u64> = BTreeMap::new();
+    let mut errors: BTreeMap<&str, ErrorCount> = BTreeMap::new();
     for error in parts.iter().flat_map(|part| &part.errors) {
-        *errors.entry(&error.class).or_default() += error.count;
+        errors.entry(&error.class).or_insert_with(|| ErrorCount { count: 0, ..error.clone() }).count +=
+            error.count;
     }
-    let errors = errors.into_iter().map(|(class, count)| ErrorCount { class: class.to_owned(), count });
     let of_shard = |(number, reason): (usize, &String)| format!("shard {number}: {reason}");
     let invalid = (1..).zip(parts).find_map(|(number, part)| match &part.validity {
         Validity::Invalid(reason) => Some(of_shard((number, reason))),
@@ -144,7 +144,7 @@ fn step(parts: &[&LoadStep]) -> Option<LoadStep> {
         sent: sum(|part| part.sent),
         sent_on_time: sum(|part| part.sent_on_time),
         ok: sum(|part| part.ok),
-        errors: errors.collect(),
+        errors: errors.into_values().collect(),
         intended: latency(|exact| &exact.intended)?,
         service: latency(|exact| &exact.service)?,
         queue: latency(|exact| &exact.queue)?,

@@ -82,7 +82,7 @@ pub(crate) fn judge(answer: &Answer) -> Result<(), Failure> {
         success: bool,
     }
     if answer.status != 200 {
-        return Err(Failure::Status(answer.status));
+        return Err(Failure::of_status(answer));
     }
     match serde_json::from_slice(&answer.body) {
         Ok(Outcome { success: true }) => Ok(()),

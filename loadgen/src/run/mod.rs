@@ -411,7 +411,7 @@ fn errors(paced: &Paced, tally: &StepTally) -> Vec<ErrorCount> {
     failures.insert(Failure::Shed, paced.shed);
     failures.insert(Failure::NeverSent, paced.offered.saturating_sub(paced.shed + tally.sent));
     failures.retain(|_, count| *count > 0);
-    failures.iter().map(|(failure, count)| ErrorCount { class: failure.to_string(), count: *count }).collect()
+    failures.iter().map(|(failure, count)| failure.counted(*count)).collect()
 }
 
 #[cfg(test)]

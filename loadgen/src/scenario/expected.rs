@@ -41,7 +41,7 @@ impl Expected {
             statuses => statuses.contains(&status),
         };
         if !fits {
-            return Err(Failure::Status(status));
+            return Err(Failure::of_status(answer));
         }
         if let Some(text) = &self.contains
             && !String::from_utf8_lossy(&answer.body).contains(text)

@@ -30,6 +30,7 @@ pub(super) fn section(load: &LoadReport, half: &Half, report: &Report) -> Markup
             }
             @if !load.faults.is_empty() { (under_load::panel(load)) }
             (steps::panel(load))
+            (super::errors::panel(load))
         }
     }
 }

@@ -20,6 +20,7 @@
 //! | `chart`, `parts` | what the panels are drawn with |
 
 mod consistency;
+mod errors;
 mod faults;
 mod glossary;
 mod header;

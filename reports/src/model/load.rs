@@ -122,6 +122,12 @@ pub struct LoadStep {
 pub struct ErrorCount {
     /// Class, for example `timeout`, `status 503`, `connect`, `shed by generator`.
     pub class: String,
+    /// How far they got: `queue`, `connect`, `exchange` or `answer`.
+    #[serde(default)]
+    pub stage: String,
+    /// `generator`, `unreachable`, `shed`, `not leader`, `rejected`, `wrong answer` or `ambiguous`.
+    #[serde(default)]
+    pub cause: String,
     /// How many.
     pub count: u64,
 }

@@ -83,14 +83,22 @@ fn step(rate: f64) -> LoadStep {
 }
 
 fn errors(failed: u64, overloaded: bool) -> Vec<ErrorCount> {
-    let classes: &[(&str, u64)] = if overloaded {
-        &[("status 503", 62), ("timeout", 30), ("shed by generator", 8)]
+    let timeout = ["timeout", "exchange", "ambiguous"];
+    let classes = if overloaded {
+        vec![
+            (["status 503", "answer", "shed"], 62),
+            (timeout, 30),
+            (["shed by generator", "queue", "generator"], 8),
+        ]
     } else {
-        &[("timeout", 100)]
+        vec![(timeout, 100)]
     };
     classes
         .iter()
-        .map(|(class, share)| ErrorCount { class: (*class).to_owned(), count: failed * share / 100 })
+        .map(|(words, share)| {
+            let [class, stage, cause] = words.map(String::from);
+            ErrorCount { class, stage, cause, count: failed * share / 100 }
+        })
         .filter(|error| error.count > 0)
         .collect()
 }
