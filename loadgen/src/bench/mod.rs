@@ -13,6 +13,7 @@ use anyhow::{Context, bail};
 use echo::{Echo, Seen};
 use parking_lot::Mutex;
 use reports::model::{LoadReport, LoadSecond};
+use reports::terminal::DUE;
 use rivals::{Extent, Rival};
 use server::{eprintln, print, println};
 use std::collections::BTreeSet;
@@ -58,6 +59,7 @@ pub(crate) struct BenchArguments {
 
 /// Measures, prints the table, and returns the exit code.
 pub(crate) fn bench(arguments: &BenchArguments, cancel: CancelToken) -> anyhow::Result<u8> {
+    println!("{DUE}");
     let folder = tempfile::tempdir().context("no folder for the echo server")?;
     let scenario = folder.path().join("echo.toml");
     std::fs::write(&scenario, SCENARIO).context("cannot write the scenario")?;

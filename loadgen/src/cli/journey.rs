@@ -5,8 +5,9 @@ use crate::run::run_on;
 use crate::{Bars, CancelToken, LoadError, LoadOptions, Progress, Slo};
 use anyhow::Context;
 use reports::journey::{Stage, text};
+use reports::terminal::DUE;
 use server::embedded::EmbeddedOptions;
-use server::{Mode, eprintln, print};
+use server::{Mode, eprintln, print, println};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -69,6 +70,7 @@ pub(crate) struct JourneyArguments {
 pub(crate) fn journey(arguments: &JourneyArguments, cancel: &CancelToken) -> anyhow::Result<u8> {
     let files = [&arguments.json, &arguments.page];
     files.into_iter().flatten().try_for_each(|path| check_writable(path))?;
+    println!("{DUE}");
     let folder = tempfile::tempdir().context("no folder for the scenario")?;
     let scenario = write_scenario(folder.path())?;
     let mut stages = Vec::new();

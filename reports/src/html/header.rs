@@ -1,6 +1,6 @@
 //! The top of the page: what was asked, both answers, and where they come from.
 
-use super::parts::{Tone, answer, sign};
+use super::parts::{Tone, answer, due, sign};
 use crate::format::{duration, plural};
 use crate::model::{BuildInfo, Report};
 use crate::verdict::{Half, HalfVerdict, Verdict};
@@ -9,6 +9,7 @@ use maud::{Markup, html};
 pub(super) fn panel(report: &Report, verdict: &Verdict) -> Markup {
     html! {
         header {
+            @if report.load.is_some() { (due()) }
             div.title {
                 h1 { "Seedstorm" }
                 p { "Does the cluster stay correct when everything goes wrong, and how much load does it carry?" }

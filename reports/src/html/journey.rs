@@ -1,7 +1,7 @@
 //! The page of a journey: what each stage of an architecture carries.
 
 use super::document::document;
-use super::parts::table;
+use super::parts::{due, table};
 use crate::format::duration;
 use crate::journey::{Reach, Stage, reached};
 use maud::{Markup, html};
@@ -10,6 +10,7 @@ use maud::{Markup, html};
 pub fn page(title: &str, stages: &[Stage]) -> String {
     let content = html! {
         header {
+            (due())
             div.title {
                 h1 { (title) }
                 p { "The highest rate that each stage carries" }

@@ -1,7 +1,7 @@
 //! The page of loads over time: the highest rate that each run carried, and how long users waited there.
 
 use super::document::document;
-use super::parts::table;
+use super::parts::{due, table};
 use super::trend::chart;
 use crate::format::{count, rate};
 use crate::model::{LoadReport, LoadStep, Report};
@@ -22,6 +22,7 @@ pub fn page(reports: &[Report]) -> String {
         ["#No.", "Commit", "Started", "Target", "#Asked/s", "#Carried/s", "#p50 there", "#p99", "#p99.9"];
     let content = html! {
         header {
+            (due())
             div.title {
                 h1 { "Seedstorm" }
                 p { "What load was carried, run by run" }

@@ -50,6 +50,11 @@ pub(super) fn sign(tone: Tone) -> Markup {
     }
 }
 
+/// The first line of every page with a load on it.
+pub(super) fn due() -> Markup {
+    html! { p.remark { (crate::terminal::DUE) } }
+}
+
 /// A word in a tone.
 pub(super) fn badge(tone: Tone, word: &str) -> Markup {
     html! { span class={ "badge " (tone.class()) } { (sign(tone)) (word) } }

@@ -154,6 +154,14 @@ fn where_nothing_succeeds_there_is_no_latency() {
 }
 
 #[test]
+fn pages_of_loads_begin_with_where_latency_counts_from() {
+    let first = format!(r#"<body><header><p class="remark">{}"#, crate::terminal::DUE);
+    let pages = [page(&sample::report()), loads::page(&[]), journey::page("", &[])];
+    assert!(pages.iter().all(|page| page.contains(&first)));
+    assert!(!page(&Report::default()).contains(&first));
+}
+
+#[test]
 fn says_when_it_was_interrupted() {
     let report = Report { interrupted: true, ..sample::report() };
     assert!(page(&report).contains("<strong>INTERRUPTED</strong>"));
