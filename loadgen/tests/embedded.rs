@@ -20,6 +20,9 @@ fn a_cluster_in_this_process_answers_and_keeps_what_it_acknowledged() {
     assert!(report.target.starts_with("embedded cluster: 1 control + 3 workers, "), "{}", report.target);
     let step = &report.steps[0];
     assert_eq!((step.offered, step.ok), (50, 50), "{:?}", step.errors);
+    let counted: u64 = report.detail.slices.iter().flat_map(|slice| slice.latencies.values()).sum();
+    assert_eq!(counted, report.seconds.iter().map(|second| second.ok).sum::<u64>());
+    assert!(!report.detail.leaderships.is_empty(), "the nodes were observed");
     let consistency = report.consistency.expect("the cluster can be read");
     assert!(consistency.held, "{consistency:?}");
     assert!(consistency.acknowledged >= 75, "{consistency:?}");

@@ -19,6 +19,7 @@
 //! | [`trend`] | campaigns over time |
 //! | [`journey`] | what each stage of an architecture carries |
 //! | `folded` | results of long campaigns, taken in one by one |
+//! | `slices` | a load over time, in bounded space |
 //! | [`histograms`] | histograms that several generators can be merged from |
 //! | [`extremes`] | the longest outages and the slowest seeds |
 //! | `changes` | what is different from an earlier report |
@@ -51,6 +52,7 @@ mod format;
 pub mod histograms;
 pub mod journey;
 pub mod shards;
+mod slices;
 mod smallest;
 mod totals;
 pub mod trend;

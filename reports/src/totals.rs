@@ -4,8 +4,8 @@
 
 use crate::format::{NONE, count, micros, micros_f64};
 use crate::model::{
-    FoldedFault, LatencySummary, LoadFault, LoadReport, LoadStep, OperationCounts, SeedResult, SeedVerdict,
-    SimulationReport, Validity,
+    FoldedFault, LatencySummary, LoadFault, LoadReport, LoadStep, NewLeader, OperationCounts, SeedResult,
+    SeedVerdict, SimulationReport, Validity,
 };
 
 /// A campaign in figures.
@@ -218,6 +218,15 @@ pub(crate) fn error_classes(step: &LoadStep) -> String {
 pub(crate) fn fault_name(fault: &LoadFault) -> String {
     let hit = if fault.nodes.is_empty() { "nobody".to_owned() } else { fault.nodes.join(", ") };
     format!("{} {hit}", fault.kind)
+}
+
+/// The time to a new leader, if the fault hit one.
+pub(crate) fn new_leader(fault: &LoadFault) -> Option<String> {
+    Some(match fault.new_leader? {
+        NewLeader::Unchanged => "no change".to_owned(),
+        NewLeader::AfterUs(us) => micros(us),
+        NewLeader::NotSeen => "none seen".to_owned(),
+    })
 }
 
 /// When a fault began and how long it lasted, the silence, the next success, p99, failures, and when the load was

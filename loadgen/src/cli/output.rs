@@ -20,7 +20,7 @@ pub(crate) struct Output {
     #[arg(long, value_name = "FILE")]
     junit: Option<PathBuf>,
 
-    /// Write it as a page
+    /// Write it as a page, with charts of latency, errors and the nodes over time
     #[arg(long, value_name = "FILE")]
     page: Option<PathBuf>,
 

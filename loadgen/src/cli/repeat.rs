@@ -28,6 +28,7 @@ fn join(all: &mut LoadReport, one: LoadReport) {
     let from = all.seconds.last().map_or(0.0, |last| last.at_seconds + 1.0);
     let later = |second: LoadSecond| LoadSecond { at_seconds: from + second.at_seconds, ..second };
     all.seconds.extend(one.seconds.into_iter().map(later));
+    all.detail.append(one.detail, from as u64);
     all.steps.extend(one.steps);
     all.consistency = match (all.consistency.take(), one.consistency) {
         (Some(left), Some(right)) => Some(together(left, right)),

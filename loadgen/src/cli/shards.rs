@@ -6,7 +6,8 @@ use crate::measurement::latency::{Latencies, add, from_text, latencies, summary}
 use crate::run::consistency::{reasons, together};
 use reports::histograms::ExactLatencies;
 use reports::model::{
-    ErrorCount, LatencySummary, LoadConsistency, LoadReport, LoadSecond, LoadStep, Report, Validity,
+    ErrorCount, LatencySummary, LoadConsistency, LoadDetail, LoadReport, LoadSecond, LoadStep, Report,
+    Validity,
 };
 use reports::shards::Shard;
 use server::eprintln;
@@ -108,6 +109,7 @@ fn merged(parts: &[LoadReport]) -> Result<LoadReport, String> {
         target_rps: first.target_rps,
         steps: steps.collect::<Result<_, _>>()?,
         seconds: (0..longest).map(second).collect(),
+        detail: parts.iter().map(|part| part.detail.clone()).reduce(LoadDetail::beside).unwrap_or_default(),
         consistency: consistency(parts),
         unchecked: reasons(&unchecked.collect::<Vec<String>>()),
         elapsed_seconds: parts.iter().map(|part| part.elapsed_seconds).fold(0.0, f64::max),

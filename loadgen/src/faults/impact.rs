@@ -53,6 +53,7 @@ pub(crate) fn impacts(
             to_seconds: seconds(fault.to),
             silence_seconds: silence(&answers, fault.from, until, &partition).as_secs_f64(),
             next_success_seconds: next_success(after, fault.from, &partition).map(|time| time.as_secs_f64()),
+            new_leader: None,
             failed: failed(&answers, fault),
             p99_us: p99(during).map(|time| time.as_micros() as u64),
             carried_again_seconds: again.map(|time| time.as_secs_f64()),

@@ -10,7 +10,9 @@
 //! | `links` | connections between nodes, which can be cut and slowed down |
 //! | `nemesis` | carries the faults out |
 //! | `impact` | what each fault cost: pure |
+//! | `elections` | how long it took until there was a new leader: pure |
 
+mod elections;
 mod impact;
 mod links;
 mod nemesis;
@@ -20,6 +22,7 @@ mod plan;
 mod ports;
 mod process;
 
+pub(crate) use elections::time_elections;
 pub(crate) use impact::impacts;
 pub use impact::simulated_impacts;
 pub(crate) use nemesis::Nemesis;

@@ -1,6 +1,7 @@
 //! The same load against the real cluster in this process.
 
 use super::drive;
+use super::polling::Observed;
 use crate::live::progress::Progress;
 use crate::{LoadError, LoadOptions};
 use reports::model::LoadReport;
@@ -40,8 +41,14 @@ pub(crate) fn run_on(
     options.check()?;
     let data = Data::new(options.data.as_deref())?;
     let settings = EmbeddedOptions { data: data.path().to_owned(), ..settings };
+    // A server that takes one request after the other should not wait for an observer.
+    let is_observed = !settings.mode.is_alone();
     let cluster = Cluster::start(settings).map_err(|error| LoadError::Cluster(error.to_string()))?;
-    let result = load(options, target, &cluster, progress);
+    let mut observed = Observed { token: cluster.token().to_owned(), ..Observed::default() };
+    if is_observed {
+        observed.nodes.extend(cluster.names().into_iter().zip(cluster.api_urls()));
+    }
+    let result = load(options, target, &cluster, &observed, progress);
     cluster.stop();
     // Only now: the nodes write to it until they stop.
     drop(data);
@@ -52,6 +59,7 @@ fn load(
     mut options: LoadOptions,
     target: String,
     cluster: &Cluster,
+    observed: &Observed,
     progress: &dyn Progress,
 ) -> Result<LoadReport, LoadError> {
     if !cluster.wait_ready(READY) {
@@ -63,7 +71,7 @@ fn load(
     }
     options.token = cluster.token().to_owned();
     let plan = options.plan()?;
-    drive(&plan, target, progress, None)
+    drive(&plan, target, progress, observed, None)
 }
 
 /// Where the cluster keeps its data.

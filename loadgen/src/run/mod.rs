@@ -5,6 +5,7 @@
 //! | `consistency` | after the load: is every acknowledged write stored? |
 //! | `embedded` | a run against a cluster in this process |
 //! | `processes` | a run against a cluster of processes, while faults happen |
+//! | `observer`, `polling` | how the generator and the nodes are doing meanwhile |
 
 use crate::connection::{Address, Failure, reach};
 use crate::faults::{Nemesis, PARTITIONS, impacts};
@@ -19,7 +20,9 @@ use crate::scenario::Session;
 use crate::schedule::{Schedule, Ticket};
 use crate::{LoadError, LoadOptions, os};
 use consistency::Checked;
+use observer::Observer;
 use parking_lot::Mutex;
+use polling::Observed;
 use reports::histograms::ExactLatencies;
 use reports::model::{ErrorCount, LoadReport, LoadSecond, LoadStep, Validity};
 use std::collections::BTreeMap;
@@ -30,6 +33,8 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 pub(crate) mod consistency;
 mod embedded;
+mod observer;
+mod polling;
 mod processes;
 
 pub use embedded::run_embedded;
@@ -53,7 +58,7 @@ const QUEUE_MIN: usize = 1_000;
 pub fn run(options: LoadOptions, progress: &dyn Progress) -> Result<LoadReport, LoadError> {
     let plan = options.plan()?;
     let target = options.targets.join(", ");
-    drive(&plan, target, progress, None)
+    drive(&plan, target, progress, &Observed::default(), None)
 }
 
 /// Drives a plan, while the nemesis, if there is one, does its work. `target` is what the report calls it.
@@ -61,6 +66,7 @@ pub(crate) fn drive(
     plan: &Plan,
     target: String,
     progress: &dyn Progress,
+    observed: &Observed,
     mut nemesis: Option<&mut Nemesis>,
 ) -> Result<LoadReport, LoadError> {
     let traffic = Arc::new(Traffic::new(plan, &run_id())?);
@@ -83,19 +89,16 @@ pub(crate) fn drive(
     if let Some(handicap) = pacer.handicap() {
         progress.note(handicap);
     }
-    if Snapshot::take().is_none() {
-        progress.note("how much processor the generator takes cannot be measured here, and does not count");
-    }
     let begin = begin(plan)?;
     if let Some(nemesis) = &mut nemesis {
         nemesis.begin(begin);
     }
-    let (measured, seconds) = (begin..begin, Vec::new());
-    let mut load =
-        Load { plan, progress, executor: &executor, pacer, emission, recorder, begin, measured, seconds };
+    let observer = Observer::start(observed, begin)?;
+    let mut load = Load::new(plan, progress, &executor, pacer, emission, recorder, observer);
     let steps = load.steps()?;
     load.close_last_second();
-    let Load { pacer, emission, recorder, seconds, .. } = load;
+    let Load { pacer, emission, recorder, seconds, observer, .. } = load;
+    let detail = observer.finish();
     let elapsed_seconds = begin.elapsed().as_secs_f64();
     pacer.stop();
     // The figures are complete already: how goose ends does not change them.
@@ -119,7 +122,17 @@ pub(crate) fn drive(
     let target_rps = plan.target_rps;
     let start_at = plan.options.start_at.map(|time| humantime::format_rfc3339(time).to_string());
     let rest = LoadReport { unchecked, shard: plan.options.shard, start_at, ..LoadReport::default() };
-    Ok(LoadReport { target, target_rps, steps, seconds, faults, consistency, elapsed_seconds, ..rest })
+    Ok(LoadReport {
+        target,
+        target_rps,
+        steps,
+        seconds,
+        detail,
+        faults,
+        consistency,
+        elapsed_seconds,
+        ..rest
+    })
 }
 
 /// What became of the arrivals, where that was kept. One that was shed has failed when it was due.
@@ -154,6 +167,9 @@ fn open(
     if users < wanted {
         let reason = "for more connections, raise the limit of open files (ulimit -n)";
         progress.note(&format!("only {users} of {wanted} users: {reason}"));
+    }
+    if Snapshot::take().is_none() {
+        progress.note("how much processor the generator takes cannot be measured here, and does not count");
     }
     for (url, address) in plan.targets.iter().zip(Address::all(&plan.targets, plan.wire)?) {
         if let Err(reason) = executor.block_on(reach(&address.target)) {
@@ -193,9 +209,24 @@ struct Load<'a> {
     /// The measured part of the latest step.
     measured: Range<Instant>,
     seconds: Vec<LoadSecond>,
+    observer: Observer,
 }
 
-impl Load<'_> {
+impl<'a> Load<'a> {
+    fn new(
+        plan: &'a Plan,
+        progress: &'a dyn Progress,
+        executor: &'a Executor,
+        pacer: Pacer,
+        emission: Arc<Emission>,
+        recorder: Arc<Recorder>,
+        observer: Observer,
+    ) -> Self {
+        let begin = observer.begin;
+        let (measured, seconds) = (begin..begin, Vec::new());
+        Self { plan, progress, executor, pacer, emission, recorder, begin, measured, seconds, observer }
+    }
+
     /// Drives one rate after the other, as long as the run is not cancelled.
     fn steps(&mut self) -> Result<Vec<LoadStep>, LoadError> {
         let (mut climb, mut number) = (self.plan.climb.clone(), 0);
@@ -362,13 +393,15 @@ impl Load<'_> {
         };
         let under_way = self.under_way();
         let in_flight = under_way.min(self.executor.users() as u64);
-        self.progress.second(&Interval {
+        let interval = Interval {
             second: &second,
             intended: &tally.intended,
             in_flight,
             waiting: under_way - in_flight,
             pacer_lag: Duration::from_micros(self.emission.lag_us.swap(0, Ordering::Relaxed)),
-        });
+        };
+        self.observer.second(&interval, &tally.failures);
+        self.progress.second(&interval);
         self.seconds.push(second);
     }
 }

@@ -2,7 +2,8 @@
 
 use super::drive;
 use super::embedded::Data;
-use crate::faults::{Fault, Nemesis, NodeSettings, PARTITIONS};
+use super::polling::Observed;
+use crate::faults::{Fault, Nemesis, NodeSettings, PARTITIONS, time_elections};
 use crate::live::progress::Progress;
 use crate::schedule::Shape;
 use crate::{LoadError, LoadOptions};
@@ -64,18 +65,23 @@ pub fn run_with_faults(
         let refuse = |reason| LoadError::Option { option: "--fault", reason };
         fault.check(&names, PARTITIONS).map_err(refuse)?;
     }
+    let spans = faults.iter().map(|fault| fault.at..fault.end().saturating_add(RECOVERY)).collect();
     let mut nemesis = Nemesis::start(&settings, faults)?;
+    let nodes = names.into_iter().zip(nemesis.api_urls()).collect();
+    let observed = Observed { nodes, token: options.token.clone(), are_processes: true, faults: spans };
     options.targets = nemesis.api_urls();
     if !options.spread {
         options.targets.truncate(1);
     }
     let target =
         format!("cluster of processes: 1 control + {} workers, {PARTITIONS} partitions", options.workers);
-    let report = drive(&options.plan()?, target, progress, Some(&mut nemesis));
+    let report = drive(&options.plan()?, target, progress, &observed, Some(&mut nemesis));
     drop(nemesis);
     // Only now: the nodes write to it until they end.
     drop(data);
-    report
+    let mut report = report?;
+    time_elections(&mut report.faults, &report.detail.leaderships);
+    Ok(report)
 }
 
 #[cfg(test)]

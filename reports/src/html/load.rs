@@ -2,9 +2,9 @@
 
 use super::header::section_title;
 use super::parts::{Tone, badge, table, tile};
-use super::{consistency, knee, over_time, percentiles, steps, under_load};
+use super::{consistency, gauges, heat, knee, over_time, percentiles, steps, terms, under_load};
 use crate::format::{count, duration, micros, percent, plural, rate};
-use crate::model::{LoadReport, LoadStep, Report};
+use crate::model::{Gauge, LoadReport, LoadStep, Report};
 use crate::totals::{errors, highest_carried, is_valid};
 use crate::verdict::{Half, consistency_held, reaches};
 use maud::{Markup, html};
@@ -22,15 +22,31 @@ pub(super) fn section(load: &LoadReport, half: &Half, report: &Report) -> Markup
                 (rules(load))
                 (consistency::panel(load))
             }
+            (charts_over_time(load))
             div.pair {
-                (over_time::rates(load))
-                (over_time::latencies(load))
                 (percentiles::panel(load))
                 (knee::panel(load))
             }
             @if !load.faults.is_empty() { (under_load::panel(load)) }
             (steps::panel(load))
             (super::errors::panel(load))
+        }
+    }
+}
+
+/// All on the same time axis.
+fn charts_over_time(load: &LoadReport) -> Markup {
+    html! {
+        div.pair id="over-time" {
+            (over_time::rates(load))
+            (over_time::latencies(load))
+            (gauges::panel(load, Gauge::Requests))
+            (heat::panel(load))
+            (gauges::panel(load, Gauge::Errors))
+            (terms::panel(load))
+            @for gauge in [Gauge::CpuPercent, Gauge::PacerLagUs, Gauge::CommitUs, Gauge::FsyncUs] {
+                (gauges::panel(load, gauge))
+            }
         }
     }
 }

@@ -10,6 +10,7 @@
 //! | `simulation`, `seeds`, `faults`, `violations` | the campaign |
 //! | `timeline` | what happened when, for single seeds |
 //! | `load`, `over_time`, `percentiles`, `knee`, `steps`, `consistency`, `under_load` | the load run |
+//! | `heat`, `gauges`, `terms`, `errors` | what explains its latencies and failures |
 //! | `glossary` | what the words mean |
 //! | [`trend`] | a page of its own: campaigns over time |
 //! | [`loads`] | a page of its own: loads over time |
@@ -22,8 +23,10 @@
 mod consistency;
 mod errors;
 mod faults;
+mod gauges;
 mod glossary;
 mod header;
+mod heat;
 pub mod journey;
 mod knee;
 mod load;
@@ -35,6 +38,7 @@ pub mod score;
 mod seeds;
 mod simulation;
 mod steps;
+mod terms;
 mod timeline;
 pub mod trend;
 mod under_load;

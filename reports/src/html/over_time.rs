@@ -6,21 +6,25 @@ use super::chart::scale::Scale;
 use super::chart::{area, line, num, thin};
 use super::parts::figure;
 use crate::format::{NONE, count, instant, micros, micros_f64, rate};
-use crate::model::{LoadReport, LoadSecond};
+use crate::model::{Gauge, LoadReport, LoadSecond};
 use maud::{Markup, html};
+use std::collections::BTreeSet;
 
 /// Points that are drawn.
 const MOST: usize = 600;
-const FRAME: Frame = Frame::HALF;
+pub(super) const FRAME: Frame = Frame::HALF;
 /// A fault that is over at once is drawn this wide.
 const LEAST: f64 = 2.5;
+
+/// Why nothing is known of the nodes.
+pub(super) const UNOBSERVED: &str = "Not measured: only a cluster that the generator starts is observed.";
 
 /// Offered, sent, answered, failed.
 pub(super) fn rates(load: &LoadReport) -> Markup {
     let (seconds, width) = thin::seconds(&load.seconds, MOST);
     let most = seconds.iter().flat_map(|second| [second.offered, second.sent, second.ok, second.failed]);
     let y = Scale::linear_to(most.map(|value| value as f64), FRAME.upward());
-    let x = time_scale(&seconds);
+    let x = time_scale(load);
     let place = |of: fn(&LoadSecond) -> u64| -> Vec<Option<(f64, f64)>> {
         seconds.iter().map(|second| Some((x.at(second.at_seconds)?, y.at(of(second) as f64)?))).collect()
     };
@@ -64,7 +68,7 @@ pub(super) fn latencies(load: &LoadReport) -> Markup {
         [second.intended_p50_us, second.intended_p99_us, second.service_p50_us, second.service_p99_us]
     });
     let y = Scale::log_over(all.map(|value| value as f64), FRAME.upward());
-    let x = time_scale(&seconds);
+    let x = time_scale(load);
     let path = |of: fn(&LoadSecond) -> u64| {
         line(seconds.iter().map(|second| Some((x.at(second.at_seconds)?, y.at(of(second) as f64)?))))
     };
@@ -102,7 +106,7 @@ pub(super) fn latencies(load: &LoadReport) -> Markup {
 }
 
 /// What went wrong on purpose, shaded over the whole height.
-fn faults(load: &LoadReport, x: &Scale) -> Markup {
+pub(super) fn faults(load: &LoadReport, x: &Scale) -> Markup {
     let (floor, ceiling) = FRAME.upward();
     html! {
         @for fault in &load.faults {
@@ -115,6 +119,24 @@ fn faults(load: &LoadReport, x: &Scale) -> Markup {
     }
 }
 
+/// Class of the colour of a node or another series, by its place among them.
+pub(super) fn colour(place: usize) -> &'static str {
+    ["group-1", "group-2", "group-3", "group-4", "group-5", "group-6", "c-sent"][place % 7]
+}
+
+/// The nodes that were observed, in the order of their colours.
+pub(super) fn nodes(load: &LoadReport) -> Vec<&str> {
+    let synced = load.detail.slices.iter().filter_map(|slice| slice.gauges.get(&Gauge::FsyncUs));
+    let leaders = load.detail.leaderships.iter().map(|led| &led.node);
+    let names: BTreeSet<&String> = synced.flat_map(|readings| readings.keys()).chain(leaders).collect();
+    names.into_iter().map(String::as_str).collect()
+}
+
+/// In place of a chart that would be empty.
+pub(super) fn without_chart(title: &str, reason: &str) -> Markup {
+    figure(title, reason, html! {}, html! {})
+}
+
 fn drawn(title: &str, seconds: &[LoadSecond], drawing: Markup) -> Markup {
     if seconds.is_empty() {
         return html! { p { "No second was recorded." } };
@@ -122,13 +144,14 @@ fn drawn(title: &str, seconds: &[LoadSecond], drawing: Markup) -> Markup {
     svg(FRAME, title, drawing)
 }
 
-fn time_scale(seconds: &[LoadSecond]) -> Scale {
-    let places = || seconds.iter().map(|second| second.at_seconds).filter(|at| at.is_finite());
-    Scale::linear(places().fold(0.0, f64::min), places().fold(0.0, f64::max), FRAME.across())
+/// The same for every chart over time: up to the end of the last second.
+pub(super) fn time_scale(load: &LoadReport) -> Scale {
+    let places = || load.seconds.iter().map(|second| second.at_seconds).filter(|at| at.is_finite());
+    Scale::linear(places().fold(0.0, f64::min), places().fold(0.0, f64::max) + 1.0, FRAME.across())
 }
 
-fn time_axis(x: &Scale) -> Axis<'static> {
-    Axis { scale: *x, ticks: x.ticks(8), text: rate, name: "seconds since the load began" }
+pub(super) fn time_axis(x: &Scale) -> Axis<'static> {
+    Axis { scale: *x, ticks: x.ticks(6), text: rate, name: "seconds since the load began" }
 }
 
 fn hints(seconds: &[LoadSecond], x: &Scale, text: impl Fn(&LoadSecond) -> String) -> Vec<(f64, String)> {
@@ -139,7 +162,7 @@ fn hints(seconds: &[LoadSecond], x: &Scale, text: impl Fn(&LoadSecond) -> String
     seconds.iter().filter_map(place).collect()
 }
 
-fn thinned(width: usize, how: &str) -> String {
+pub(super) fn thinned(width: usize, how: &str) -> String {
     if width == 1 { String::new() } else { format!(" Each point is the {how} of {width} seconds.") }
 }
 

@@ -107,6 +107,7 @@ fn shows_what_matters() {
         "violation: durability at 31.407 s",
         "INVALID: 97.30 %",
         "highest carried",
+        "worker-2 leads group 1 in term 2",
         "3,000 of 6,400 operations are drawn",
     ] {
         assert!(page.contains(text), "{text}");
@@ -138,7 +139,7 @@ fn faults_under_load_are_shaded_and_listed() {
     report.load.as_mut().unwrap().faults = vec![fault, odd];
     let with = page(&report);
     let bands = |page: &str| page.matches("class=\"fault-band\"").count();
-    assert_eq!(bands(&with), bands(&page(&sample::report())) + 2, "one in each chart over time");
+    assert_eq!(bands(&with), bands(&page(&sample::report())) + 10, "one in each chart over time");
     assert!(with.contains("&lt;b&gt;crash&lt;/b&gt; nobody") && !with.contains("<b>crash"));
     check_coordinates(&with);
 }

@@ -1,6 +1,6 @@
 //! What a load run leaves: its steps, its seconds, and what failed.
 
-use super::Shard;
+use super::{LoadDetail, NewLeader, Shard};
 use crate::comparison::LoadComparison;
 use crate::histograms::ExactLatencies;
 use serde::{Deserialize, Serialize};
@@ -16,6 +16,9 @@ pub struct LoadReport {
     pub steps: Vec<LoadStep>,
     /// One point a second over the whole run.
     pub seconds: Vec<LoadSecond>,
+    /// What else was seen over time, of the generator and of the nodes.
+    #[serde(default)]
+    pub detail: LoadDetail,
     /// What went wrong on purpose meanwhile, in the order in which it began.
     #[serde(default)]
     pub faults: Vec<LoadFault>,
@@ -66,6 +69,9 @@ pub struct LoadFault {
     pub silence_seconds: f64,
     /// From its beginning to the first success of a write that was due after it; `None` if there was none.
     pub next_success_seconds: Option<f64>,
+    /// What became of the groups that its nodes led; `None` if they were not seen to lead any.
+    #[serde(default)]
+    pub new_leader: Option<NewLeader>,
     /// Arrivals that were due or under way while it lasted, and failed.
     pub failed: u64,
     /// 99th percentile of what users waited for the others; `None` if all failed.

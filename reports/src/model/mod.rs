@@ -2,8 +2,10 @@
 //! The JSON form of [`Report`] is `report.json`. [`SCHEMA_VERSION`] rises if a reader of an older file would notice.
 
 mod load;
+mod load_detail;
 
 pub use load::*;
+pub use load_detail::*;
 
 pub use crate::smallest::SmallestCase;
 use serde::{Deserialize, Serialize};

@@ -10,10 +10,12 @@ pub(super) fn run() -> LoadReport {
     let mut rng = Rng::new(0x10ad);
     let steps: Vec<LoadStep> = RATES.iter().map(|rate| step(*rate)).collect();
     let acknowledged = steps.iter().map(|step| step.ok).sum::<u64>() / 2;
+    let seconds: Vec<LoadSecond> = (0..RATES.len() as u64 * 30).map(|at| second(&mut rng, at)).collect();
     LoadReport {
         target: "embedded cluster: 1 control + 3 workers, 4 groups, fsync on".to_owned(),
         target_rps: 10_000.0,
-        seconds: (0..RATES.len() as u64 * 30).map(|at| second(&mut rng, at)).collect(),
+        detail: super::load_detail::of(&seconds),
+        seconds,
         faults: Vec::new(),
         consistency: Some(LoadConsistency {
             acknowledged,

@@ -5,6 +5,7 @@
 //! interface, hence hidden from the documentation.
 
 mod load;
+mod load_detail;
 pub mod pull_request;
 pub mod recording;
 mod rng;

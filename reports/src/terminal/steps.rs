@@ -4,7 +4,7 @@ use super::WIDTH;
 use super::paint::{Colour, Paint, plain};
 use crate::format::{clip, count, duration, percent, rate};
 use crate::model::{LoadConsistency, LoadFault, LoadReport, LoadStep, Validity};
-use crate::totals::{errors, fault_figures, fault_name, goodput, percentiles};
+use crate::totals::{errors, fault_figures, fault_name, goodput, new_leader, percentiles};
 use crate::verdict::consistency_held;
 
 /// Steps that are shown; of more, the highest rates.
@@ -32,7 +32,10 @@ pub(super) fn lines(load: &LoadReport, paint: Paint) -> Vec<String> {
     }
     if !load.faults.is_empty() {
         lines.push(paint.dim(&fault_row("fault", FAULT_TITLES)));
-        lines.extend(load.faults.iter().take(MOST_FAULTS).map(|fault| fault_line("", fault)));
+        for fault in load.faults.iter().take(MOST_FAULTS) {
+            lines.push(fault_line("", fault));
+            lines.extend(new_leader(fault).map(|time| format!("    time to a new leader: {time}")));
+        }
     }
     if load.faults.len() > MOST_FAULTS {
         lines.push(format!("  {} later faults are on the page", load.faults.len() - MOST_FAULTS));

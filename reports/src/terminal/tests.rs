@@ -112,6 +112,7 @@ fn faults_under_load_have_a_line_each() {
         to_seconds: 12.1,
         silence_seconds: 0.871,
         next_success_seconds: Some(0.874),
+        new_leader: Some(crate::model::NewLeader::AfterUs(850_000)),
         failed: 12,
         p99_us: Some(880_000),
         carried_again_seconds: None,
@@ -121,6 +122,7 @@ fn faults_under_load_have_a_line_each() {
     let line = text.lines().find(|line| line.contains("crash worker-2")).expect("a line");
     let words: Vec<&str> = line.split_whitespace().skip(2).collect();
     assert_eq!(words.join(" "), "10.0 s 2.10 s 871 ms 874 ms 880 ms 12 never");
+    assert!(text.contains("time to a new leader: 850 ms"), "{text}");
     assert!(text.lines().all(|line| line.chars().count() <= WIDTH), "{text}");
 }
 

@@ -1,7 +1,7 @@
 //! The load generator and the processes that it starts, kills, pauses and cuts off.
 
 use super::{NODE, one_at_a_time};
-use reports::model::LoadReport;
+use reports::model::{Gauge, LoadReport, NewLeader};
 use reports::verdict::consistency_held;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -48,6 +48,11 @@ fn faults_of_processes_are_told_one_by_one() {
     for fault in [killed, paused] {
         assert!(fault.nodes.len() == 1 && fault.nodes[0].starts_with("worker-"), "{fault:?}");
         assert!(fault.next_success_seconds.is_some(), "{fault:?}");
+    }
+    assert!(matches!(killed.new_leader, Some(NewLeader::AfterUs(_))), "{killed:?}");
+    for gauge in [Gauge::CpuPercent, Gauge::CommitUs, Gauge::FsyncUs] {
+        let mut readings = load.detail.slices.iter().filter_map(|slice| slice.gauges.get(&gauge));
+        assert!(readings.any(|nodes| nodes.contains_key(&killed.nodes[0])), "{gauge:?}");
     }
     // Whoever is killed is missed at once; of a silent leader, only the election timeout tells.
     assert!(paused.silence_seconds > 0.5, "{paused:?}");

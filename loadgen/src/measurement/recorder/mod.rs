@@ -53,13 +53,22 @@ pub(crate) struct SecondTally {
     pub(crate) sent: u64,
     pub(crate) ok: u64,
     pub(crate) failed: u64,
+    /// Of those that were sent.
+    pub(crate) failures: BTreeMap<Failure, u64>,
     pub(crate) intended: Latencies,
     pub(crate) service: Latencies,
 }
 
 impl Default for SecondTally {
     fn default() -> Self {
-        Self { sent: 0, ok: 0, failed: 0, intended: latencies(), service: latencies() }
+        Self {
+            sent: 0,
+            ok: 0,
+            failed: 0,
+            failures: BTreeMap::new(),
+            intended: latencies(),
+            service: latencies(),
+        }
     }
 }
 
@@ -194,6 +203,7 @@ impl Recorder {
             let counts = self.counts(ticket);
             if let Err(failure) = result {
                 shard.second.failed += 1;
+                *shard.second.failures.entry(failure).or_default() += 1;
                 if counts {
                     *shard.step.failures.entry(failure).or_default() += 1;
                 }
@@ -243,6 +253,9 @@ impl Recorder {
             all.sent += second.sent;
             all.ok += second.ok;
             all.failed += second.failed;
+            for (failure, count) in second.failures {
+                *all.failures.entry(failure).or_default() += count;
+            }
             add(&mut all.intended, &second.intended);
             add(&mut all.service, &second.service);
         }

@@ -36,6 +36,7 @@ fn shards_of_several_threads_become_one() {
     let step = recorder.close_step();
     assert_eq!((step.sent, step.sent_on_time, step.ok), (6_000, 6_000, 5_000));
     assert_eq!(step.failures, BTreeMap::from([(Failure::Status(503), 1_000)]));
+    assert_eq!(second.failures, step.failures);
     let service = summary(&step.service);
     assert_eq!(service.count, 5_000);
     assert_eq!((step.first_byte.len(), step.first_byte.max()), (5_000, 70));
