@@ -1,8 +1,9 @@
-//! The timeline of one seed in a real browser: `CHROMIUM` names it, else it is `chromium` on the path.
+//! The timeline of one seed and the page of a load in a real browser: `CHROMIUM`, else `chromium` on the path.
 //!
 //! Needs the feature `browser`, as not every machine has one.
 #![allow(clippy::disallowed_methods, reason = "it starts a browser and writes a page for it")]
 
+use reports::model::{LoadFault, Report};
 use reports::{html, sample};
 use serde_json::Value;
 use std::fs;
@@ -11,14 +12,21 @@ use std::process::Command;
 
 /// What a frame of 50,000 events may take in a browser that draws without a graphics card, beside other tests.
 const MOST_MS: f64 = 100.0;
+/// Goes before the scripts of a page.
+const CATCH_ERRORS: &str = "<script>const failed = []; onerror = (text) => failed.push(text);</script>";
 
 /// Opens the sample in a window of this size, and gives what the script in `timeline.js` found.
 fn opened(width: u32, height: u32) -> Value {
     let seeds = sample::report().simulation.unwrap().seeds;
     let seed = seeds.iter().find(|seed| seed.seed == 18).unwrap();
     let page = html::recording::page(seed, &sample::recording::of(18, 60_000));
-    let script = format!("<script>{}</script></body>", include_str!("timeline.js"));
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("timeline-{width}"));
+    outcome("timeline", &page, include_str!("timeline.js"), width, height)
+}
+
+/// What a script at the end of a page found.
+fn outcome(name: &str, page: &str, script: &str, width: u32, height: u32) -> Value {
+    let script = format!("<script>{script}</script></body>");
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("{name}-{width}"));
     fs::create_dir_all(&folder).unwrap();
     fs::write(folder.join("page.html"), page.replace("</body>", &script)).unwrap();
     let browser = std::env::var("CHROMIUM").unwrap_or_else(|_| "chromium".into());
@@ -44,5 +52,20 @@ fn a_reader_finds_the_way_on_wide_and_narrow_screens() {
         assert_eq!(found["failed"], serde_json::json!([]), "{width} pixels wide");
         assert_eq!(found["events"], 50_000);
         assert!(found["frame_ms"].as_f64().unwrap() < MOST_MS, "{width} pixels wide: {found}");
+    }
+}
+
+#[test]
+fn the_page_of_a_load_fits_wide_and_narrow_screens() {
+    let mut report = Report { simulation: None, ..sample::report() };
+    let fault =
+        LoadFault { kind: "crash".into(), from_seconds: 160.0, to_seconds: 165.0, ..LoadFault::default() };
+    report.load.as_mut().unwrap().faults.push(fault);
+    for (width, height) in [(1400, 900), (390, 844)] {
+        // A window may refuse to be as narrow as a phone.
+        let first = format!("<body style='max-width:{width}px'>{CATCH_ERRORS}");
+        let page = html::page(&report).replace("<body>", &first);
+        let failed = outcome("load", &page, include_str!("load.js"), width, height);
+        assert_eq!(failed, serde_json::json!([]), "{width} pixels wide");
     }
 }
