@@ -1,0 +1,33 @@
+#!/usr/bin/env bash
+# Takes docs/load-wide.png and docs/load-narrow.png: the page of a real run with three faults.
+#
+#   docs/screenshots.sh             builds loadgen first
+#   docs/screenshots.sh PROGRAM     with a loadgen that is there already
+#
+# Needs chromium on the path, or a browser named by CHROMIUM.
+set -euo pipefail
+# Before the folder changes, as it may be relative.
+loadgen=${1:+$(realpath "$1")}
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+browser=${CHROMIUM:-chromium}
+if ! command -v "$browser" >/dev/null; then
+    echo "$browser is missing: apt-get install chromium" >&2
+    exit 2
+fi
+if [ -z "$loadgen" ]; then
+    cargo build --release --bin loadgen
+    loadgen="${CARGO_TARGET_DIR:-target}/release/loadgen"
+fi
+
+work="$(mktemp -d)"
+trap 'rm -rf "$work"' EXIT
+# 3 is a limit that was missed. The page is still true.
+"$loadgen" --rps 500 --duration 40s --slo 'errors<5%' --quiet --page "$work/load.html" \
+    --fault 'at 8s crash @leader for 3s' --fault 'at 19s pause @leader for 3s' \
+    --fault 'at 30s isolate @leader for 3s' || [ $? -eq 3 ]
+
+for shot in wide:1400,4200 narrow:500,5600; do
+    "$browser" --headless --no-sandbox --disable-gpu --hide-scrollbars --user-data-dir="$work/profile" \
+        --window-size="${shot#*:}" --screenshot="$PWD/docs/load-${shot%:*}.png" "file://$work/load.html"
+done
