@@ -82,7 +82,7 @@ impl LoadDetail {
         self.leaderships.truncate(MOST_LEADERSHIPS);
     }
 
-    /// With what another generator saw at the same time. Requests add up; processor use and lag are the worst one's.
+    /// With what another generator saw at the same time. Requests add up; of the rest the worst stays.
     #[must_use]
     pub fn beside(mut self, mut other: Self) -> Self {
         self.widen_to(other.doublings);

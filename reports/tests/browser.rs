@@ -1,4 +1,4 @@
-//! The timeline of one seed and the page of a load in a real browser: `CHROMIUM`, else `chromium` on the path.
+//! The timeline of one seed and the page of a load in a browser: `CHROMIUM`, else `chromium` on the path.
 //!
 //! Needs the feature `browser`, as not every machine has one.
 #![allow(clippy::disallowed_methods, reason = "it starts a browser and writes a page for it")]

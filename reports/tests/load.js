@@ -14,7 +14,8 @@ for (const chart of charts) {
   const marks = [...chart.querySelectorAll(".line, .box, .leader")];
   check(`${name}: something is drawn`, marks.some((mark) => mark.getBBox().width > 100));
   check(`${name}: the fault is where the others have it`, faultAt(chart) && faultAt(chart) === faultAt(charts[0]));
-  check(`${name}: ticks can be read`, parseFloat(getComputedStyle(chart.querySelector(".grid text")).fontSize) * zoom >= 9);
+  const { fontSize } = getComputedStyle(chart.querySelector(".grid text"));
+  check(`${name}: ticks can be read`, parseFloat(fontSize) * zoom >= 9);
 }
 
 const outcome = document.createElement("pre");

@@ -98,7 +98,7 @@ impl Connections {
         Self { kept: Vec::new(), request_timeout, timer, first_byte: None }
     }
 
-    /// When the latest answer began to arrive. `None` if it came in one piece, which saves a look at the clock.
+    /// When the latest answer began to arrive. `None` if it came in one piece, which saves a clock read.
     pub(crate) fn first_byte(&self) -> Option<Instant> {
         self.first_byte
     }

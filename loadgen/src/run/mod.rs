@@ -119,20 +119,10 @@ pub(crate) fn drive(
         }
     };
     let target = target + &plan.remark;
-    let target_rps = plan.target_rps;
+    let (target_rps, shard) = (plan.target_rps, plan.options.shard);
     let start_at = plan.options.start_at.map(|time| humantime::format_rfc3339(time).to_string());
-    let rest = LoadReport { unchecked, shard: plan.options.shard, start_at, ..LoadReport::default() };
-    Ok(LoadReport {
-        target,
-        target_rps,
-        steps,
-        seconds,
-        detail,
-        faults,
-        consistency,
-        elapsed_seconds,
-        ..rest
-    })
+    let rest = LoadReport { unchecked, detail, shard, start_at, ..LoadReport::default() };
+    Ok(LoadReport { target, target_rps, steps, seconds, faults, consistency, elapsed_seconds, ..rest })
 }
 
 /// What became of the arrivals, where that was kept. One that was shed has failed when it was due.

@@ -88,7 +88,7 @@ fn errors(failed: u64, overloaded: bool) -> Vec<ErrorCount> {
     let timeout = ["timeout", "exchange", "ambiguous"];
     let classes = if overloaded {
         vec![
-            (["status 503", "answer", "shed"], 62),
+            (["status 503", "answer", "shed"], 62_u64),
             (timeout, 30),
             (["shed by generator", "queue", "generator"], 8),
         ]
