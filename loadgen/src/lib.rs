@@ -13,6 +13,7 @@
 //! | `generator` | from the schedule to requests: pacer, queue, and users on goose |
 //! | `run`, `cancel` | the ladder from its first step to its last, also against a cluster that it starts |
 //! | `faults` | what goes wrong with a cluster of processes, and what each fault cost |
+//! | `sampling` | clients beside the load, whose history goes to the simulation's judges |
 //! | `live` | what operators and their tools get while a run goes on |
 //! | `cli` | the command line, and what is made of several reports |
 //! | `bench` | how accurate all this is, beside `wrk` and `hey` |
@@ -41,6 +42,7 @@ mod options;
 mod os;
 mod random;
 mod run;
+mod sampling;
 mod scenario;
 mod text;
 

@@ -91,6 +91,11 @@ pub struct LoadOptions {
     #[arg(long, value_name = "COUNT", default_value_t = 64)]
     pub series: usize,
 
+    /// Run a few clients beside the load, and judge their history
+    #[arg(long = "no-sampling", action = ArgAction::SetFalse)]
+    #[arg(help = "No sampling clients beside the load: no history is judged")]
+    pub sampling: bool,
+
     /// Worker nodes of the cluster that it starts
     #[arg(long, value_name = "COUNT", default_value_t = 3, conflicts_with = "targets")]
     pub workers: usize,
@@ -150,6 +155,7 @@ impl Default for LoadOptions {
             users: None,
             first_rps: 200.0,
             series: 64,
+            sampling: true,
             ladder: true,
             knee: false,
             schedule: None,

@@ -37,11 +37,14 @@ struct Behaviour {
 
 const STALL: Duration = Duration::from_millis(300);
 
+/// Values by the name of their series.
+type Series = HashMap<String, Vec<f64>>;
+
 #[derive(Clone)]
 struct Server {
     behaviour: Behaviour,
     begin: Arc<Mutex<Option<Instant>>>,
-    stored: Arc<Mutex<(u64, HashMap<String, u64>)>>,
+    stored: Arc<Mutex<(u64, Series)>>,
 }
 
 impl Server {
@@ -95,7 +98,7 @@ async fn write(
         return (StatusCode::SERVICE_UNAVAILABLE, Json(json!({ "success": false })));
     }
     if !hits(server.behaviour.lose_each) {
-        *series.entry(name).or_default() += 1;
+        series.entry(name).or_default().extend(body["value"].as_f64());
     }
     (StatusCode::OK, Json(json!({ "success": true, "message": "Metric recorded on worker 1" })))
 }
@@ -106,7 +109,10 @@ async fn read(State(server): State<Server>, Path(name): Path<String>) -> (Status
     }
     let stored = server.stored.lock();
     match stored.1.get(&name) {
-        Some(count) => (StatusCode::OK, Json(json!({ "metric_name": name, "count": count }))),
+        Some(all) => {
+            let sum: f64 = all.iter().sum();
+            (StatusCode::OK, Json(json!({ "metric_name": name, "count": all.len(), "sum": sum })))
+        }
         None => (StatusCode::NOT_FOUND, Json(json!({ "success": false }))),
     }
 }

@@ -23,6 +23,7 @@ fn a_cluster_in_this_process_answers_and_keeps_what_it_acknowledged() {
     let counted: u64 = report.detail.slices.iter().flat_map(|slice| slice.latencies.values()).sum();
     assert_eq!(counted, report.seconds.iter().map(|second| second.ok).sum::<u64>());
     assert!(!report.detail.leaderships.is_empty(), "the nodes were observed");
+    assert!(report.judged.operations > 0 && report.judged.violations.is_empty(), "{:?}", report.judged);
     let consistency = report.consistency.expect("the cluster can be read");
     assert!(consistency.held, "{consistency:?}");
     assert!(consistency.acknowledged >= 75, "{consistency:?}");

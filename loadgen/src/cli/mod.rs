@@ -61,7 +61,7 @@ const EXAMPLES: &str = "Examples:
   loadgen --rps 500 --fault 'at 5s crash @leader' --fault 'at 12s pause worker-1 for 3s'
                                              what faults of real processes cost; docs/load.md
 
-Exit codes: 0 the target was carried; 1 acknowledged writes are lost; 2 wrong usage, a fault of the
+Exit codes: 0 the target was carried; 1 lost writes or a violation; 2 wrong usage, a fault of the
 harness, results that could not be read or written, or interrupted before anything was shown; 3 the
 target or a limit of --slo was missed, it went worse than in --baseline, or the generator could not
 offer the load (INVALID: then the figures say nothing about the cluster).";

@@ -36,6 +36,7 @@ fn join(all: &mut LoadReport, one: LoadReport) {
     };
     let unchecked: Vec<String> = all.unchecked.take().into_iter().chain(one.unchecked).collect();
     all.unchecked = reasons(&unchecked);
+    all.judged.add(one.judged);
     all.elapsed_seconds += one.elapsed_seconds;
 }
 

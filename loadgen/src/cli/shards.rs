@@ -111,6 +111,7 @@ fn merged(parts: &[LoadReport]) -> Result<LoadReport, String> {
         seconds: (0..longest).map(second).collect(),
         detail: parts.iter().map(|part| part.detail.clone()).reduce(LoadDetail::beside).unwrap_or_default(),
         consistency: consistency(parts),
+        judged: parts.iter().map(|part| part.judged.clone()).collect(),
         unchecked: reasons(&unchecked.collect::<Vec<String>>()),
         elapsed_seconds: parts.iter().map(|part| part.elapsed_seconds).fold(0.0, f64::max),
         ..LoadReport::default()

@@ -5,10 +5,8 @@
 
 use crate::LoadError;
 use crate::connection::{Address, Answer, Failure, Target};
+use crate::measurement::VALUES;
 use crate::options::Plan;
-
-/// Different values of a series. All are small multiples of a quarter, so their sums are exact.
-const VALUES: usize = 4;
 
 /// Every request of the run, as the bytes that go over the wire.
 pub(crate) struct Requests {
@@ -26,8 +24,8 @@ impl Requests {
         let addresses = Address::all(&plan.targets, plan.wire)?;
         let mut writes = Vec::new();
         for address in &addresses {
-            for (name, value) in (0..VALUES).flat_map(|value| names.iter().map(move |name| (name, value))) {
-                let body = serde_json::json!({ "metric_name": name, "value": 12.5 + 0.25 * value as f64 });
+            for (name, value) in VALUES.iter().flat_map(|value| names.iter().map(move |name| (name, value))) {
+                let body = serde_json::json!({ "metric_name": name, "value": value });
                 writes.push(bytes("POST", address, "metrics", &plan.options.token, &body.to_string()));
             }
         }
@@ -50,7 +48,7 @@ impl Requests {
     /// The request of ticket `seq`, and where it goes.
     pub(crate) fn request(&self, seq: u64) -> (&Target, &[u8]) {
         let series = self.names.len();
-        let bodies = series * VALUES;
+        let bodies = series * VALUES.len();
         let body = (seq % bodies as u64) as usize;
         // The round is added so that a series does not always meet the same target.
         let round = seq / series as u64;

@@ -1,13 +1,14 @@
 //! After the load: is every acknowledged write stored?
 //!
-//! Each series is read back and its count compared with what was acknowledged. A write without an answer
+//! Each series is read back and its count and sum compared with what was acknowledged. A write without an answer
 //! may be stored or not, so it widens what is allowed; one that was refused for good does not.
 
 use crate::connection::{Answer, Connections, Target};
 use crate::generator::{Executor, Requests};
-use crate::measurement::{Recorder, SeriesTally};
+use crate::measurement::{Recorder, SeriesTally, VALUES};
 use crate::options::Plan;
-use reports::model::LoadConsistency;
+use crate::sampling::Sampled;
+use reports::model::{Judged, LoadConsistency, ViolationReport};
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
@@ -24,6 +25,15 @@ pub(crate) struct Checked {
     pub(crate) found: Option<LoadConsistency>,
     /// Why it is not known.
     pub(crate) unchecked: Option<String>,
+    pub(crate) judged: Judged,
+}
+
+impl Checked {
+    /// With what the sampling clients found.
+    pub(crate) fn and(self, (mut judged, unread): Sampled) -> Self {
+        judged.add(self.judged);
+        Self { found: self.found, unchecked: self.unchecked.or(unread), judged }
+    }
 }
 
 /// Reads every series that was written to.
@@ -32,6 +42,7 @@ pub(crate) fn check(plan: &Plan, executor: &Executor, requests: &Requests, recor
         let mut connections = Connections::new(plan.request_timeout);
         let (mut all, mut unread) =
             (LoadConsistency { held: true, ..LoadConsistency::default() }, Vec::new());
+        let mut judged = Judged::default();
         for (series, (name, tally)) in requests.names().iter().zip(&recorder.series).enumerate() {
             let written = Written::of(tally);
             if written.acknowledged + written.unknown == 0 {
@@ -40,7 +51,11 @@ pub(crate) fn check(plan: &Plan, executor: &Executor, requests: &Requests, recor
             // Whoever does not answer for one is not waited for again and again.
             let patience = if unread.is_empty() { PATIENCE } else { Duration::ZERO };
             match read(&mut connections, requests.read(series), patience).await {
-                Ok(stored) => add(&mut all, &written, stored),
+                Ok((stored, sum)) => {
+                    add(&mut all, &written, stored);
+                    judged.violations.extend(written.violation(name, stored, sum));
+                    all.held &= judged.violations.is_empty();
+                }
                 Err(reason) => unread.push(format!("{name}: {reason}")),
             }
             if unread.len() >= MOST_UNREAD {
@@ -48,13 +63,13 @@ pub(crate) fn check(plan: &Plan, executor: &Executor, requests: &Requests, recor
             }
         }
         // Without an acknowledged write there is none to be lost: that nobody answers is said by the steps.
-        let acknowledged = |tally: &SeriesTally| tally.acknowledged.load(Ordering::Relaxed) > 0;
-        let Checked { found, unchecked } = summed(all, &unread);
-        Checked { found, unchecked: unchecked.filter(|_| recorder.series.iter().any(acknowledged)) }
+        let acknowledged = |tally: &SeriesTally| Written::of(tally).acknowledged > 0;
+        let Checked { found, unchecked, .. } = summed(all, &unread);
+        Checked { found, unchecked: unchecked.filter(|_| recorder.series.iter().any(acknowledged)), judged }
     })
 }
 
-fn add(all: &mut LoadConsistency, Written { acknowledged, unknown }: &Written, stored: u64) {
+fn add(all: &mut LoadConsistency, Written { acknowledged, unknown, .. }: &Written, stored: u64) {
     all.acknowledged += acknowledged;
     all.unknown += unknown;
     all.stored += stored;
@@ -64,7 +79,7 @@ fn add(all: &mut LoadConsistency, Written { acknowledged, unknown }: &Written, s
 /// One series that has lost writes is enough; that none has is known only if all were read.
 fn summed(all: LoadConsistency, unread: &[String]) -> Checked {
     let is_known = !all.held || (unread.is_empty() && all.acknowledged + all.unknown > 0);
-    Checked { found: is_known.then_some(all), unchecked: reasons(unread) }
+    Checked { found: is_known.then_some(all), unchecked: reasons(unread), ..Checked::default() }
 }
 
 /// Why something is not known; `None` if there is no reason.
@@ -86,36 +101,61 @@ pub(crate) fn together(one: LoadConsistency, other: LoadConsistency) -> LoadCons
 struct Written {
     acknowledged: u64,
     unknown: u64,
+    /// Of the acknowledged values.
+    sum: f64,
 }
 
 impl Written {
     fn of(tally: &SeriesTally) -> Self {
-        let acknowledged = tally.acknowledged.load(Ordering::Relaxed);
+        let counts = tally.acknowledged.each_ref().map(|count| count.load(Ordering::Relaxed));
+        let acknowledged: u64 = counts.iter().sum();
+        let sum = counts.iter().zip(VALUES).map(|(count, value)| *count as f64 * value).sum();
         let without_effect = tally.without_effect.load(Ordering::Relaxed);
         // What was under way at the end has no answer either.
         let unknown = tally.sent.load(Ordering::Relaxed).saturating_sub(acknowledged + without_effect);
-        Self { acknowledged, unknown }
+        Self { acknowledged, unknown, sum }
+    }
+
+    /// What is wrong with a series of this count and sum. Each unknown write that is stored may have any of the values.
+    fn violation(&self, name: &str, stored: u64, sum: f64) -> Option<ViolationReport> {
+        let Self { acknowledged, unknown, sum: expected } = *self;
+        let [least, .., most] = VALUES;
+        let extra =
+            stored.checked_sub(acknowledged).filter(|extra| *extra <= unknown).map(|extra| extra as f64);
+        if extra.is_some_and(|extra| (extra * least..=extra * most).contains(&(sum - expected))) {
+            return None;
+        }
+        let evidence = format!(
+            "{name:?} holds {stored} values that sum to {sum}, but {acknowledged} that sum to {expected} \
+             were acknowledged, and {unknown} are unknown"
+        );
+        Some(ViolationReport {
+            judge: ::check::Judge::Conservation.to_string(),
+            evidence,
+            ..ViolationReport::default()
+        })
     }
 }
 
-/// Reads one count. A series that the cluster does not know holds nothing.
+/// Reads count and sum. A series that the cluster does not know holds nothing.
 async fn read(
     connections: &mut Connections,
     (target, request): (&Target, &[u8]),
     patience: Duration,
-) -> Result<u64, String> {
+) -> Result<(u64, f64), String> {
     #[derive(serde::Deserialize)]
     struct Aggregate {
         count: u64,
+        sum: f64,
     }
     let give_up = Instant::now() + patience;
     loop {
         let reason = match connections.ask(target, request, Instant::now()).await {
-            Ok(Answer { status: 404, .. }) => return Ok(0),
+            Ok(Answer { status: 404, .. }) => return Ok((0, 0.0)),
             Ok(Answer { status: 200, body, .. }) => {
                 let aggregate: Aggregate = serde_json::from_slice(&body)
-                    .map_err(|error| format!("no count in the answer: {error}"))?;
-                return Ok(aggregate.count);
+                    .map_err(|error| format!("no count and sum in the answer: {error}"))?;
+                return Ok((aggregate.count, aggregate.sum));
             }
             Ok(Answer { status, .. }) => format!("status {status}"),
             Err(failure) => failure.to_string(),
@@ -133,18 +173,24 @@ mod tests {
 
     #[test]
     fn what_was_not_answered_is_unknown() {
-        let tally = SeriesTally { sent: 10.into(), acknowledged: 6.into(), without_effect: 1.into() };
+        let acknowledged = [3.into(), 0.into(), 2.into(), 1.into()];
+        let tally = SeriesTally { sent: 10.into(), acknowledged, without_effect: 1.into() };
         let written = Written::of(&tally);
         assert_eq!((written.acknowledged, written.unknown), (6, 3));
+        let fits = |stored, sum| written.violation("a", stored, sum).is_none();
+        assert!(fits(6, 76.75) && fits(7, 89.25) && fits(7, 90.0));
+        assert!(!fits(6, 76.5) && !fits(7, 90.25) && !fits(10, 128.0));
     }
 
     #[test]
     fn what_was_not_read_does_not_hold() {
         let sum = |stored: &[u64], unread: &[&str]| {
             let mut all = LoadConsistency { held: true, ..LoadConsistency::default() };
-            stored.iter().for_each(|stored| add(&mut all, &Written { acknowledged: 5, unknown: 1 }, *stored));
+            stored.iter().for_each(|stored| {
+                add(&mut all, &Written { acknowledged: 5, unknown: 1, sum: 0.0 }, *stored)
+            });
             let unread: Vec<String> = unread.iter().map(|reason| (*reason).to_owned()).collect();
-            let Checked { found, unchecked } = summed(all, &unread);
+            let Checked { found, unchecked, .. } = summed(all, &unread);
             (found.map(|found| found.held), unchecked)
         };
         assert_eq!(sum(&[5, 6], &[]), (Some(true), None));

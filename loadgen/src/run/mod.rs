@@ -16,6 +16,7 @@ use crate::measurement::latency::{summary, to_text};
 use crate::measurement::step::{StepFacts, judge};
 use crate::measurement::{Answered, Recorder, StepTally};
 use crate::options::Plan;
+use crate::sampling::Sampler;
 use crate::scenario::Session;
 use crate::schedule::{Schedule, Ticket};
 use crate::{LoadError, LoadOptions, os};
@@ -55,7 +56,9 @@ const QUEUE_MIN: usize = 1_000;
 ///
 /// Blocks until the load is over, and makes its own runtime: call it from a thread outside any. Runs in
 /// one process go one after the other. A cancelled run returns what it has.
-pub fn run(options: LoadOptions, progress: &dyn Progress) -> Result<LoadReport, LoadError> {
+pub fn run(mut options: LoadOptions, progress: &dyn Progress) -> Result<LoadReport, LoadError> {
+    // Somebody else's service gets no request that its scenario does not name.
+    options.sampling &= options.scenario.is_none();
     let plan = options.plan()?;
     let target = options.targets.join(", ");
     drive(&plan, target, progress, &Observed::default(), None)
@@ -90,6 +93,7 @@ pub(crate) fn drive(
         progress.note(handicap);
     }
     let begin = begin(plan)?;
+    let sampler = Sampler::start(plan, run_id(), begin, nemesis.as_deref())?;
     if let Some(nemesis) = &mut nemesis {
         nemesis.begin(begin);
     }
@@ -111,17 +115,15 @@ pub(crate) fn drive(
     };
     let answers = answers(&recorder, &emission, &traffic);
     let faults = impacts(&happened, answers, begin, |kind| traffic.partition(kind, PARTITIONS));
-    let Checked { found: consistency, unchecked } = match traffic.as_ref() {
+    let checked = match traffic.as_ref() {
         Traffic::Metrics(requests) => consistency::check(plan, &executor, requests, &recorder),
-        Traffic::Scenario(session) => {
-            close(session, plan, &executor, progress);
-            Checked::default()
-        }
+        Traffic::Scenario(session) => close(session, plan, &executor, progress),
     };
+    let Checked { found: consistency, unchecked, judged } = checked.and(sampler.finish());
     let target = target + &plan.remark;
     let (target_rps, shard) = (plan.target_rps, plan.options.shard);
     let start_at = plan.options.start_at.map(|time| humantime::format_rfc3339(time).to_string());
-    let rest = LoadReport { unchecked, detail, shard, start_at, ..LoadReport::default() };
+    let rest = LoadReport { unchecked, judged, detail, shard, start_at, ..LoadReport::default() };
     Ok(LoadReport { target, target_rps, steps, seconds, faults, consistency, elapsed_seconds, ..rest })
 }
 
@@ -171,14 +173,15 @@ fn open(
     set_up.map_err(|reason| LoadError::Scenario(format!("setup failed: {reason}")))
 }
 
-/// Ends a scenario, and says what its writer should know.
-fn close(session: &Session, plan: &Plan, executor: &Executor, progress: &dyn Progress) {
+/// Ends a scenario, and says what its writer should know. Its writes are not read back.
+fn close(session: &Session, plan: &Plan, executor: &Executor, progress: &dyn Progress) -> Checked {
     if let Some(failure) = session.first_failure() {
         progress.note(&format!("the first answer that was not expected: {failure}"));
     }
     if let Err(reason) = executor.block_on(session.tear_down(plan.request_timeout)) {
         progress.note(&format!("teardown failed: {reason}"));
     }
+    Checked::default()
 }
 
 /// A short word that no other run has: metrics of earlier runs may still be in the cluster.

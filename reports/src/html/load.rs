@@ -28,6 +28,7 @@ pub(super) fn section(load: &LoadReport, half: &Half, report: &Report) -> Markup
                 (knee::panel(load))
             }
             @if !load.faults.is_empty() { (under_load::panel(load)) }
+            (super::judges::panel(&[("Under load", &load.judged)]))
             (steps::panel(load))
             (super::errors::panel(load))
         }

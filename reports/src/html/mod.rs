@@ -11,6 +11,7 @@
 //! | `timeline` | what happened when, for single seeds |
 //! | `load`, `over_time`, `percentiles`, `knee`, `steps`, `consistency`, `under_load` | the load run |
 //! | `heat`, `gauges`, `terms`, `errors` | what explains its latencies and failures |
+//! | `judges` | each judge's verdict on a load run |
 //! | `glossary` | what the words mean |
 //! | [`trend`] | a page of its own: campaigns over time |
 //! | [`loads`] | a page of its own: loads over time |
@@ -28,6 +29,7 @@ mod glossary;
 mod header;
 mod heat;
 pub mod journey;
+mod judges;
 mod knee;
 mod load;
 pub mod loads;

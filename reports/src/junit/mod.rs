@@ -120,6 +120,15 @@ fn load_suite(report: &Report, load: &LoadReport, half: &Half) -> TestSuite {
         case.set_classname("load.consistency");
         suite.add_test_case(case);
     }
+    for judge in load.judged.names() {
+        let status = match load.judged.found_by(judge).as_slice() {
+            [] => TestCaseStatus::success(),
+            evidence => non_success(NonSuccessKind::Failure, &evidence.join("; "), judge),
+        };
+        let mut case = TestCase::new(judge, status);
+        case.set_classname("load.judge");
+        suite.add_test_case(case);
+    }
     suite
 }
 

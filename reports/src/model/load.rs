@@ -1,6 +1,6 @@
 //! What a load run leaves: its steps, its seconds, and what failed.
 
-use super::{LoadDetail, NewLeader, Shard};
+use super::{Judged, LoadDetail, NewLeader, Shard};
 use crate::comparison::LoadComparison;
 use crate::histograms::ExactLatencies;
 use serde::{Deserialize, Serialize};
@@ -27,6 +27,9 @@ pub struct LoadReport {
     /// Why they could not be compared, although there were some.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unchecked: Option<String>,
+    /// What the judges say of the sampling clients' history, and of the sums of the load.
+    #[serde(default)]
+    pub judged: Judged,
     /// Which part of the load it is, if several generators share it.
     #[serde(default)]
     pub shard: Option<Shard>,
@@ -49,7 +52,7 @@ pub struct LoadConsistency {
     pub unknown: u64,
     /// Writes that the cluster holds at the end.
     pub stored: u64,
-    /// `acknowledged <= stored <= acknowledged + unknown`.
+    /// `acknowledged <= stored <= acknowledged + unknown` in every series, and its sum fits.
     pub held: bool,
 }
 

@@ -1,9 +1,11 @@
 //! What a report is made of: plain data, no behaviour. Writers fill it, renderers read it.
 //! The JSON form of [`Report`] is `report.json`. [`SCHEMA_VERSION`] rises if a reader of an older file would notice.
 
+mod judged;
 mod load;
 mod load_detail;
 
+pub use judged::Judged;
 pub use load::*;
 pub use load_detail::*;
 

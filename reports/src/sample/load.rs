@@ -24,6 +24,7 @@ pub(super) fn run() -> LoadReport {
             held: true,
         }),
         unchecked: None,
+        judged: Default::default(),
         shard: None,
         start_at: None,
         comparison: None,

@@ -45,6 +45,7 @@ pub(super) fn lines(load: &LoadReport, paint: Paint) -> Vec<String> {
         lines.extend(compared.iter().take(MOST_STEPS + 1).map(|line| plain(line)));
     }
     lines.extend(load.consistency.as_ref().map(|found| consistency_line(found, paint)));
+    lines.extend(judge_lines(load, paint));
     lines.extend(load.unchecked.as_ref().map(|reason| {
         let reason = clip(&plain(reason), WIDTH - 24);
         format!("  writes: {} {reason}", paint.colour(Colour::Yellow, "NOT COMPARED:"))
@@ -100,6 +101,24 @@ pub fn faults_beside(simulated: &[LoadFault], real: &[LoadFault]) -> String {
 fn fault_line(world: &str, fault: &LoadFault) -> String {
     let figures = fault_figures(fault);
     fault_row(&plain(&format!("{world}{}", fault_name(fault))), figures.each_ref().map(String::as_str))
+}
+
+/// That the judges agree, or the first evidence of each that does not.
+fn judge_lines(load: &LoadReport, paint: Paint) -> Vec<String> {
+    let (judged, mut lines) = (&load.judged, Vec::new());
+    for judge in judged.names() {
+        if let Some(evidence) = judged.found_by(judge).first() {
+            lines.push(format!("  {}: {}", plain(judge), paint.colour(Colour::Red, "VIOLATED")));
+            lines
+                .extend(super::wrap(&plain(evidence), WIDTH - 4, 4).iter().map(|line| format!("    {line}")));
+        }
+    }
+    if lines.is_empty() && !judged.judges.is_empty() {
+        let held = paint.colour(Colour::Green, "held:");
+        let (judges, operations) = (judged.judges.len(), count(judged.operations));
+        lines.push(format!("  history: {held} {operations} sampled operations, {judges} judges"));
+    }
+    lines
 }
 
 fn consistency_line(found: &LoadConsistency, paint: Paint) -> String {

@@ -186,6 +186,9 @@ fn judge_load(load: &LoadReport, interrupted: bool) -> Half {
             .unwrap_or_default();
         return half(HalfVerdict::Violated, format!("{lead}{}{best}", broken_consistency(broken)));
     }
+    if let Some(found) = load.judged.violations.first() {
+        return half(HalfVerdict::Violated, format!("{lead}Judge {}: {}.", found.judge, found.evidence));
+    }
     if let Some(reason) = &load.unchecked {
         let text = format!("{lead}Nobody knows whether all acknowledged writes are stored: {reason}.");
         return half(HalfVerdict::HarnessFault, text);

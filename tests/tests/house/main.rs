@@ -29,7 +29,7 @@ const EDGES: [(&str, &str, &[&str]); 17] = [
     ("server", "nodes/server", &["rt", "client", "replica", "platform", "apps"]),
     ("seedstorm-macros", "sim/macros", &[]),
     ("seedstorm", "sim/world", &["rt", "check", "seedstorm-macros"]),
-    ("loadgen", "loadgen", &["client", "reports", "server"]),
+    ("loadgen", "loadgen", &["check", "client", "reports", "server"]),
     ("conform", "sim/conform", &["rt", "check"]),
     ("storm", "sim/storm", &ALL),
     ("tests", "tests", &ALL_AND_STORM),

@@ -33,6 +33,7 @@ fn assert_nothing_lost(finished: &Finished, load: &LoadReport) {
     assert!(matches!(finished.code, Some(0 | 3)), "{finished:?}");
     let consistency = load.consistency.as_ref().unwrap_or_else(|| panic!("not checked: {finished:?}"));
     assert!(consistency_held(consistency) && consistency.acknowledged > 500, "{consistency:?}");
+    assert!(load.judged.operations > 0 && load.judged.violations.is_empty(), "{:?}", load.judged);
 }
 
 #[test]

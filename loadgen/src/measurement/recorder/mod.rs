@@ -72,11 +72,15 @@ impl Default for SecondTally {
     }
 }
 
+/// The values that are written to a series in turn, ascending. They are multiples of a quarter, so sums are exact.
+pub(crate) const VALUES: [f64; 4] = [12.5, 12.75, 13.0, 13.25];
+
 /// What became of the writes to one series, over the whole run.
 #[derive(Default)]
 pub(crate) struct SeriesTally {
     pub(crate) sent: AtomicU64,
-    pub(crate) acknowledged: AtomicU64,
+    /// By value.
+    pub(crate) acknowledged: [AtomicU64; VALUES.len()],
     pub(crate) without_effect: AtomicU64,
 }
 
@@ -188,7 +192,10 @@ impl Recorder {
         result: Result<(), Failure>,
     ) {
         match result {
-            Ok(()) => self.series[series].acknowledged.fetch_add(1, Ordering::Relaxed),
+            Ok(()) => {
+                let value = (ticket.seq / self.series.len() as u64) as usize % VALUES.len();
+                self.series[series].acknowledged[value].fetch_add(1, Ordering::Relaxed)
+            }
             Err(failure) if failure.may_have_taken_effect() => 0,
             Err(_) => self.series[series].without_effect.fetch_add(1, Ordering::Relaxed),
         };

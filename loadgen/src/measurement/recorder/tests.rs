@@ -45,7 +45,8 @@ fn shards_of_several_threads_become_one() {
     assert!(summary(&step.intended).p50_us.abs_diff(51_000) < 100);
     assert_eq!(service.curve.last().map(|point| point.0), Some(100.0));
     assert_eq!(recorder.series[1].sent.load(Ordering::Relaxed), 3_000);
-    assert_eq!(recorder.series[1].acknowledged.load(Ordering::Relaxed), 2_500);
+    let by_value = recorder.series[1].acknowledged.iter().map(|count| count.load(Ordering::Relaxed));
+    assert_eq!(by_value.sum::<u64>(), 2_500);
     assert_eq!(recorder.series[1].without_effect.load(Ordering::Relaxed), 0);
 }
 

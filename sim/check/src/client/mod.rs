@@ -24,7 +24,11 @@ mod tests;
 
 use crate::final_state::FinalState;
 use crate::history::Operation;
-use crate::violation::Violation;
+use crate::violation::{Judge, Violation};
+
+/// The judges of [`judge_history`].
+pub const JUDGES: [Judge; 5] =
+    [Judge::Durability, Judge::ExactlyOnce, Judge::Conservation, Judge::RealTimeReads, Judge::AppendOrder];
 
 /// Judges a history by all client laws. `state` must have been read after the last operation ended.
 pub fn judge_history(history: &[Operation], state: &FinalState) -> Vec<Violation> {
