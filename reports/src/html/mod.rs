@@ -17,6 +17,7 @@
 //! | [`loads`] | a page of its own: loads over time |
 //! | [`recording`] | a page of its own for a single seed: every event |
 //! | [`journey`] | a page of its own: what each stage of an architecture carries |
+//! | [`side_by_side`] | a page of its own: one plan, simulated and in real processes |
 //! | [`score`] | a page of its own: the detection score |
 //! | `document` | what all pages have in common |
 //! | `chart`, `parts` | what the panels are drawn with |
@@ -38,6 +39,7 @@ mod percentiles;
 pub mod recording;
 pub mod score;
 mod seeds;
+pub mod side_by_side;
 mod simulation;
 mod steps;
 mod terms;

@@ -167,11 +167,12 @@ fn a_run_stands_still_and_shows_how_everything_is() {
 fn a_plan_goes_through_both_worlds() {
     let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
+    let page = file(&folder, "both.html", "");
     let both = |kind: &str| {
         let times = "at_ms = 1000\nfor_ms = 1500";
         let fault = format!("[[fault]]\n{times}\nkind = \"{kind}\"\nnodes = [\"worker-1\"]\n");
         let plan = format!("scenario = \"storm\"\nseed = 3\nduration_ms = 3000\n[world]\n{fault}");
-        storm(&["run", "--real", "--plan", &file(&folder, "case.toml", &plan)])
+        storm(&["run", "--real", "--html", &page, "--plan", &file(&folder, "case.toml", &plan)])
     };
     let refused = both("power_loss");
     assert!(refused.code == Some(2) && refused.stderr.contains("`power_loss`"), "{refused:?}");
@@ -180,6 +181,10 @@ fn a_plan_goes_through_both_worlds() {
     for text in ["seed 3 held", "  simulated crash worker-1 ", "  real      crash worker-1 "] {
         assert!(done.stdout.contains(text), "{text}: {done:?}");
     }
+    let page = fs::read_to_string(&page).unwrap();
+    assert!(page.contains("simulated crash worker-1") && page.contains("real crash worker-1"));
+    let row = page.split_once(">durability<").unwrap().1.split_once("</tr>").unwrap().0;
+    assert_eq!(row.matches(">held<").count(), 2, "{row}");
 }
 
 #[test]

@@ -198,6 +198,9 @@ struct RunSeed {
     /// Brings its faults about in real processes under load as well, and compares what they cost.
     #[arg(long)]
     real: bool,
+    /// The page that shows both side by side [default: reports/out/side-by-side.html].
+    #[arg(long, value_name = "FILE", requires = "real")]
+    html: Option<PathBuf>,
     #[command(flatten)]
     wall: WallLimit,
     #[command(flatten)]

@@ -17,13 +17,13 @@ use std::process::ExitCode;
 pub(super) fn run_seed(seed: &RunSeed) -> anyhow::Result<ExitCode> {
     let (plan, line) = picked(seed.plan.as_deref(), seed.seed, seed.which, &build_info::current())?;
     // Before the simulation: faults that are refused need not be waited for.
-    let real = if seed.real { Some(Real::of(&plan)?) } else { None };
+    let real = if seed.real { Some(Real::of(&plan, seed.html.as_deref())?) } else { None };
     let wall_limit = Some(*seed.wall.seed_wall_limit);
     let keep = Keep { wall_limit, timeline: real.is_some(), ..Keep::default() };
     let outcomes = crate::run::run(plan, keep, line)?;
     let code = print_outcome(&outcomes);
     let code = match real {
-        Some(real) => worst(code, real.beside(outcomes.result.timeline.as_ref())),
+        Some(real) => worst(code, real.beside(&outcomes.result)),
         None => code,
     };
     Ok(ExitCode::from(code))

@@ -1,42 +1,69 @@
 //! `storm run --real`: the faults of a plan in real processes, beside the simulation.
 
-use crate::scenario::ClusterKnobs;
+use super::campaign::worst;
+use crate::scenario::Knobs;
 use anyhow::Context;
+use check::Judge;
 use loadgen::{Bars, CancelToken, Fault, FaultPlan, LoadOptions, run_with_faults, simulated_impacts};
-use reports::model::{Report, Timeline};
+use reports::html::side_by_side;
+use reports::model::{Judged, Report, SeedResult, SeedVerdict};
 use reports::terminal::faults_beside;
 use reports::verdict::{HalfVerdict, Verdict};
 use seedstorm::Plan;
 use server::{eprintln, print, println};
+use std::path::{Path, PathBuf};
 
 /// Load of metrics, in requests a second.
 const RPS: f64 = 200.0;
+/// Where the page goes unless `--html` says otherwise.
+const PAGE: &str = "reports/out/side-by-side.html";
+/// Judges that look inside the replicas, which only the simulation can.
+const RAFT_JUDGES: [Judge; 6] = [
+    Judge::ElectionSafety,
+    Judge::LogMatching,
+    Judge::LeaderCompleteness,
+    Judge::StateMachineSafety,
+    Judge::Monotonic,
+    Judge::ReplicaEquality,
+];
 
 /// Load on real processes, and what happens to them.
 pub(super) struct Real {
     options: LoadOptions,
     faults: Vec<Fault>,
+    /// Judges of the simulated run.
+    judges: Vec<Judge>,
+    page: PathBuf,
 }
 
 impl Real {
     /// # Errors
-    /// If a fault can only be simulated.
-    pub(super) fn of(plan: &Plan) -> anyhow::Result<Self> {
+    /// If a fault can only be simulated, or the page has no folder.
+    pub(super) fn of(plan: &Plan, page: Option<&Path>) -> anyhow::Result<Self> {
         let read = FaultPlan::parse(&plan.to_toml()).map_err(anyhow::Error::msg);
         let faults = read.context("real processes cannot go through this plan")?.faults;
+        let knobs = Knobs::of(plan)?;
+        let mut judges = RAFT_JUDGES.to_vec();
+        if knobs.system.name() == "raftmetrics" && knobs.cluster.models == 0 {
+            judges.extend(check::client::JUDGES);
+        }
+        let page = page.unwrap_or(Path::new(PAGE)).to_owned();
+        if let Some(folder) = page.parent() {
+            std::fs::create_dir_all(folder).with_context(|| format!("creating {}", folder.display()))?;
+        }
         let options = LoadOptions {
             rps: RPS,
             step_seconds: plan.duration_ms as f64 / 1e3,
-            workers: ClusterKnobs::of(&plan.knobs).workers as usize,
+            workers: knobs.cluster.workers as usize,
             cancel: CancelToken::on_ctrl_c(),
             ..LoadOptions::default()
         };
-        Ok(Real { options, faults })
+        Ok(Real { options, faults, judges, page })
     }
 
-    /// Runs the load, and prints what each fault cost here and there. Gives an exit code: 1 if a write is lost here, 2 if
-    /// nobody knows. What else the load comes to is not asked.
-    pub(super) fn beside(self, simulated: Option<&Timeline>) -> u8 {
+    /// Runs the load, prints what each fault cost here and there, and writes the page. Gives an exit code: 1 for a
+    /// violation here, 2 if nobody knows. What else the load comes to is not asked.
+    pub(super) fn beside(self, simulated: &SeedResult) -> u8 {
         let load = match run_with_faults(self.options, self.faults, None, &Bars::new()) {
             Ok(load) => load,
             Err(error) => {
@@ -44,15 +71,30 @@ impl Real {
                 return 2;
             }
         };
-        if let Some(simulated) = simulated {
-            print!("\n{}", faults_beside(&simulated_impacts(simulated), &load.faults));
-        }
-        let verdict = Verdict::of(&Report { load: Some(load), ..Report::default() }).load;
+        let faults = simulated.timeline.as_ref().map(simulated_impacts).unwrap_or_default();
+        print!("\n{}", faults_beside(&faults, &load.faults));
+        let real = Report { build: crate::build_info::current(), load: Some(load), ..Report::default() };
+        let verdict = Verdict::of(&real).load;
         println!("\nreal processes under {RPS} requests/s: {}", verdict.sentence);
-        match verdict.verdict {
+        let code = match verdict.verdict {
             HalfVerdict::Violated => 1,
             HalfVerdict::HarnessFault | HalfVerdict::NotRun => 2,
             _ => 0,
+        };
+        let title = format!("Seed {}, simulated and real", simulated.seed);
+        let page = side_by_side::page(&title, &judged(&self.judges, simulated), &faults, &real);
+        if let Err(error) = std::fs::write(&self.page, page) {
+            eprintln!("error: writing {}: {error}", self.page.display());
+            return worst(code, 2);
         }
+        println!("both side by side: {}", self.page.display());
+        code
     }
+}
+
+/// A run that did not hold may have ended before all judges looked: then only those that object have a verdict.
+fn judged(judges: &[Judge], run: &SeedResult) -> Judged {
+    let judges =
+        judges.iter().filter(|_| run.verdict == SeedVerdict::Held).map(ToString::to_string).collect();
+    Judged { operations: run.operations.ok, judges, violations: run.violations.clone() }
 }
