@@ -58,8 +58,8 @@ const EXAMPLES: &str = "Examples:
   loadgen path                               to 10,000 requests/s, and on to the knee
   loadgen --rps 2000 --repeat 3 --baseline old.json --json new.json
                                              better or worse than three earlier runs, or noise
-  loadgen --rps 500 --fault 'at 5s crash @leader' --fault 'at 12s pause worker-1 for 3s'
-                                             what faults of real processes cost; docs/load.md
+  loadgen --rps 500 --fault 'at 5s crash @leader' --fault 'at 12s slow_disk worker-1 by 50ms'
+                                             process, link, disk, clock faults; docs/load-faults.md
 
 Exit codes: 0 the target was carried; 1 lost writes or a violation; 2 wrong usage, a fault of the
 harness, results that could not be read or written, or interrupted before anything was shown; 3 the

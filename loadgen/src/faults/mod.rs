@@ -8,6 +8,7 @@
 //! | `ports` | addresses that stay free for a process that was killed |
 //! | `nodes` | the cluster: starting it, and who leads |
 //! | `links` | connections between nodes, which can be cut and slowed down |
+//! | `shim`, `machine` | a preloaded library, and the faults of disks and clocks that it brings about |
 //! | `nemesis` | carries the faults out |
 //! | `impact` | what each fault cost: pure |
 //! | `elections` | how long it took until there was a new leader: pure |
@@ -15,12 +16,14 @@
 mod elections;
 mod impact;
 mod links;
+mod machine;
 mod nemesis;
 mod nodes;
 mod notation;
 mod plan;
 mod ports;
 mod process;
+mod shim;
 
 pub(crate) use elections::time_elections;
 pub(crate) use impact::impacts;

@@ -43,6 +43,12 @@ impl Nemesis {
         self.nodes.api_urls()
     }
 
+    /// By how much the faults move wall clocks, all added up. Ask before [`Nemesis::begin`].
+    pub(crate) fn clock_shift(&self) -> Duration {
+        let shifts = self.faults.iter().filter_map(|fault| fault.kind.clock_ms());
+        Duration::from_millis(shifts.map(i64::unsigned_abs).fold(0, u64::saturating_add))
+    }
+
     /// The load has begun: from now on the faults' times count.
     pub(crate) fn begin(&mut self, begin: Instant) {
         self.begin = begin;
@@ -87,6 +93,7 @@ impl Nemesis {
 /// Brings a fault about, waits, and ends it.
 async fn carry_out(nodes: &Nodes, fault: &Fault) -> io::Result<Happened> {
     let (kind, lasts) = (&fault.kind, fault.lasts);
+    let mut over = None;
     let (from, hit) = match kind {
         FaultKind::Crash { nodes: names } => {
             let hit = nodes.find(names).await;
@@ -134,9 +141,14 @@ async fn carry_out(nodes: &Nodes, fault: &Fault) -> io::Result<Happened> {
             nodes.change(&ways, |condition| condition.delay = condition.delay.saturating_sub(delay));
             (from, [left, right].concat())
         }
+        _ => {
+            let (from, hit, to) = super::machine::carry_out(nodes, fault).await?;
+            over = Some(to);
+            (from, hit)
+        }
     };
     let (kind, nodes) = (kind.name().to_owned(), nodes.names(&hit));
-    Ok(Happened { kind, nodes, from, to: Instant::now() })
+    Ok(Happened { kind, nodes, from, to: over.unwrap_or_else(Instant::now) })
 }
 
 async fn revive_after(nodes: &Nodes, hit: &[usize], pause: Duration) -> io::Result<()> {

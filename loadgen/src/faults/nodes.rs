@@ -4,6 +4,7 @@ use super::links::{Condition, Links, Way};
 use super::plan::group_led;
 use super::ports::free_address;
 use super::process::Process;
+use super::shim::{Control, Shim};
 use crate::connection::{Answer, Connections, Target};
 use crate::os::Signal;
 use parking_lot::Mutex;
@@ -42,6 +43,8 @@ pub(crate) struct NodeSettings {
     pub(crate) token: String,
     /// Links between nodes can be cut and slowed down.
     pub(crate) has_links: bool,
+    /// Disks and clocks can be made to misbehave.
+    pub(crate) has_shim: bool,
 }
 
 impl NodeSettings {
@@ -96,6 +99,7 @@ impl Node {
 pub(super) struct Nodes {
     nodes: Vec<Node>,
     links: Option<Links>,
+    shim: Option<Shim>,
     token: String,
 }
 
@@ -105,6 +109,7 @@ impl Nodes {
         let names = settings.names();
         let peers = names.iter().map(|_| free_address()).collect::<io::Result<Vec<_>>>()?;
         let links = if settings.has_links { Some(Links::new(&peers, free_address).await?) } else { None };
+        let shim = settings.has_shim.then(|| Shim::build(names.len())).transpose()?;
         let mut nodes = Vec::new();
         for (place, name) in names.into_iter().enumerate() {
             // Each has its own view of where the others are.
@@ -114,11 +119,12 @@ impl Nodes {
             };
             let peers: Vec<String> = peers.iter().enumerate().map(address).collect();
             let (port, mut process) = prepare(settings, place, &name, &peers.join(","))?;
+            process.set_environment(shim.iter().flat_map(|shim| shim.environment(place)));
             process.start()?;
             let api = Target { host: HOST.to_owned(), port, ..Target::default() };
             nodes.push(Node::new(name, api, process));
         }
-        Ok(Self { nodes, links, token: settings.token.clone() })
+        Ok(Self { nodes, links, shim, token: settings.token.clone() })
     }
 
     /// Base addresses of the nodes' APIs, the control node's first.
@@ -265,6 +271,17 @@ impl Nodes {
         }
     }
 
+    /// What steers the disk and the clock of a node.
+    pub(super) fn control(&self, place: usize) -> io::Result<&Control> {
+        let control = self.shim.as_ref().and_then(|shim| shim.controls.get(place));
+        control.ok_or_else(|| io::Error::other("the node was started without the shim"))
+    }
+
+    /// True if its process does not run.
+    pub(super) fn has_ended(&self, place: usize) -> bool {
+        self.nodes[place].process.lock().has_ended()
+    }
+
     /// Places of all nodes but one.
     pub(super) fn others(&self, place: usize) -> Vec<usize> {
         (0..self.nodes.len()).filter(|other| *other != place).collect()
@@ -278,6 +295,7 @@ impl Nodes {
         if let Some(links) = &self.links {
             links.mend();
         }
+        self.shim.iter().try_for_each(Shim::heal).map_err(|error| format!("cannot heal a disk: {error}"))?;
         for (place, node) in self.nodes.iter().enumerate() {
             node.dead.store(0, Ordering::Relaxed);
             node.still.store(0, Ordering::Relaxed);
@@ -324,7 +342,7 @@ mod tests {
             let api = Target { number, host: HOST.to_owned(), port: 1, ..Target::default() };
             Node::new(number.to_string(), api, process)
         };
-        Nodes { nodes: (0..2).map(node).collect(), links: None, token: String::new() }
+        Nodes { nodes: (0..2).map(node).collect(), links: None, shim: None, token: String::new() }
     }
 
     #[tokio::test]

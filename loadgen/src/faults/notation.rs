@@ -5,8 +5,9 @@ use std::str::FromStr;
 use std::time::Duration;
 
 const EXAMPLES: &str = "for example `at 10s crash @leader for 2s`, `at 10s terminate worker-1,worker-2`, \
-    `at 10s pause control`, `at 10s isolate @leader`, `at 10s cut_symmetric control worker-1,worker-2` or \
-    `at 10s slow_link control worker-1 by 50ms`";
+    `at 10s pause control`, `at 10s isolate @leader`, `at 10s cut_symmetric control worker-1,worker-2`, \
+    `at 10s slow_link control worker-1 by 50ms`, `at 10s slow_disk @leader by 50ms`, \
+    `at 10s disk_full worker-1`, `at 10s sync_error worker-1` or `at 10s clock_jump control by -1h`";
 
 /// Length of a fault that does not say it.
 const LASTS: Duration = Duration::from_secs(2);
@@ -19,17 +20,17 @@ impl FromStr for Fault {
         let ["at", at, kind, rest @ ..] = &words[..] else {
             return Err(format!("a fault begins with `at` and a time; {EXAMPLES}"));
         };
-        let (mut lasts, mut delay) = (LASTS, Duration::ZERO);
+        let (mut lasts, mut by_ms) = (LASTS, 0);
         let mut sides: Vec<Vec<String>> = Vec::new();
         let mut rest = rest.iter().copied();
         while let Some(word) = rest.next() {
             match word {
                 "for" => lasts = time(rest.next())?,
-                "by" => delay = time(rest.next())?,
+                "by" => by_ms = signed_ms(rest.next().unwrap_or_default())?,
                 names => sides.push(names.split(',').map(str::to_owned).collect()),
             }
         }
-        let kind = kind_of(kind, sides, delay)
+        let kind = kind_of(kind, sides, by_ms)
             .ok_or_else(|| format!("real nodes have no fault `{kind}` of this form; {EXAMPLES}"))?;
         Ok(Self { at: time(Some(*at))?, lasts, kind })
     }
@@ -40,11 +41,18 @@ fn time(text: Option<&str>) -> Result<Duration, String> {
     humantime::parse_duration(text).map_err(|error| format!("`{text}` is no time: {error}; {EXAMPLES}"))
 }
 
-fn kind_of(name: &str, sides: Vec<Vec<String>>, delay: Duration) -> Option<FaultKind> {
+fn signed_ms(text: &str) -> Result<i64, String> {
+    let (sign, length) = text.strip_prefix('-').map_or((1, text), |length| (-1, length));
+    let ms = i64::try_from(time(Some(length))?.as_millis());
+    ms.map(|ms| sign * ms).map_err(|_| format!("`{text}` is too long; {EXAMPLES}"))
+}
+
+fn kind_of(name: &str, sides: Vec<Vec<String>>, by_ms: i64) -> Option<FaultKind> {
     let mut sides = sides.into_iter();
     let (first, second) = (sides.next()?, sides.next());
     let one = |mut nodes: Vec<String>| nodes.pop().filter(|_| nodes.is_empty());
-    if sides.next().is_some() || delay.is_zero() == (name == "slow_link") {
+    let takes_by = name.starts_with("slow_") || name.starts_with("clock_");
+    if sides.next().is_some() || (by_ms == 0) == takes_by {
         return None;
     }
     Some(match (name, second) {
@@ -54,9 +62,20 @@ fn kind_of(name: &str, sides: Vec<Vec<String>>, delay: Duration) -> Option<Fault
         ("isolate", None) => FaultKind::Isolate { node: one(first)? },
         ("cut_symmetric", Some(right)) => FaultKind::CutSymmetric { left: first, right },
         ("slow_link", Some(to)) => {
-            let ms = u64::try_from(delay.as_millis()).ok()?;
+            let ms = u64::try_from(by_ms).ok()?;
             FaultKind::SlowLink { from: first, to, shape: LinkShape::Fixed, typical_ms: ms, worst_ms: ms }
         }
+        ("slow_disk", None) => {
+            let ms = u64::try_from(by_ms).ok()?;
+            FaultKind::SlowDisk { node: one(first)?, min_ms: ms, max_ms: ms }
+        }
+        ("stalled_disk", None) => FaultKind::StalledDisk { node: one(first)? },
+        ("disk_full", None) => FaultKind::DiskFull { node: one(first)?, free_bytes: 0 },
+        ("disks_full", None) => FaultKind::DisksFull { nodes: first, free_bytes: 0 },
+        ("write_error", None) => FaultKind::WriteError { node: one(first)?, after: 1 },
+        ("sync_error", None) => FaultKind::SyncError { node: one(first)?, after: 1 },
+        ("clock_offset", None) => FaultKind::ClockOffset { node: one(first)?, ms: by_ms },
+        ("clock_jump", None) => FaultKind::ClockJump { node: one(first)?, ms: by_ms },
         _ => return None,
     })
 }
@@ -75,6 +94,7 @@ mod tests {
             ("at 10s crash @leader", 2, FaultKind::Crash { nodes: names("@leader") }),
             ("at 10s terminate a,b for 5s", 5, FaultKind::Terminate { nodes: names("a,b") }),
             ("at 10s pause a for 1s", 1, FaultKind::Pause { node: "a".to_owned() }),
+            ("at 10s clock_jump a by -3s", 2, FaultKind::ClockJump { node: "a".to_owned(), ms: -3_000 }),
             ("at 10s isolate a", 2, FaultKind::Isolate { node: "a".to_owned() }),
             (
                 "at 10s cut_symmetric a b,c",
@@ -111,6 +131,8 @@ mod tests {
             "at 10s pause a,b",
             "at 10s pause a by 50ms",
             "at 10s power_loss a",
+            "at 10s slow_disk a by -5ms",
+            "at 10s clock_offset a",
             "at 10s slow_link a b",
             "at 10s cut_symmetric a",
         ] {

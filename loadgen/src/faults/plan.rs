@@ -1,6 +1,7 @@
 //! What goes wrong, and when. The format is that of the simulator's plans, of which only the faults are read.
 //! Kinds that nobody can bring about in real processes are refused by name.
 
+use super::shim::Row;
 use serde::Deserialize;
 use std::time::Duration;
 use toml::{Table, Value};
@@ -35,6 +36,22 @@ pub enum FaultKind {
     CutSymmetric { left: Vec<String>, right: Vec<String> },
     /// What one side sends to the other arrives later.
     SlowLink { from: Vec<String>, to: Vec<String>, shape: LinkShape, typical_ms: u64, worst_ms: u64 },
+    /// Each write and sync takes this much longer.
+    SlowDisk { node: String, min_ms: u64, max_ms: u64 },
+    /// Writes and syncs do not return until the end.
+    StalledDisk { node: String },
+    /// The disk has room for `free_bytes` more.
+    DiskFull { node: String, free_bytes: u64 },
+    /// The same on several nodes.
+    DisksFull { nodes: Vec<String>, free_bytes: u64 },
+    /// The n-th write from now fails with `EIO`, once.
+    WriteError { node: String, after: u64 },
+    /// The n-th sync from now fails with `EIO`, once.
+    SyncError { node: String, after: u64 },
+    /// The wall clock is off by this much for a while.
+    ClockOffset { node: String, ms: i64 },
+    /// The wall clock jumps by this much and stays so.
+    ClockJump { node: String, ms: i64 },
 }
 
 /// How a slow link's latency is spread.
@@ -136,6 +153,14 @@ impl FaultKind {
             Self::Isolate { .. } => "isolate",
             Self::CutSymmetric { .. } => "cut_symmetric",
             Self::SlowLink { .. } => "slow_link",
+            Self::SlowDisk { .. } => "slow_disk",
+            Self::StalledDisk { .. } => "stalled_disk",
+            Self::DiskFull { .. } => "disk_full",
+            Self::DisksFull { .. } => "disks_full",
+            Self::WriteError { .. } => "write_error",
+            Self::SyncError { .. } => "sync_error",
+            Self::ClockOffset { .. } => "clock_offset",
+            Self::ClockJump { .. } => "clock_jump",
         }
     }
 
@@ -144,11 +169,48 @@ impl FaultKind {
         matches!(self, Self::Isolate { .. } | Self::CutSymmetric { .. } | Self::SlowLink { .. })
     }
 
+    /// True for what happens to a disk or a clock.
+    pub(crate) fn needs_shim(&self) -> bool {
+        self.disk().is_some() || self.clock_ms().is_some()
+    }
+
+    /// Of a fault of the disk: its row in the shim, with value and spread.
+    pub(super) fn disk(&self) -> Option<(Row, u64, u64)> {
+        Some(match *self {
+            Self::SlowDisk { min_ms, max_ms, .. } => (Row::Slow, min_ms, max_ms.saturating_sub(min_ms)),
+            Self::StalledDisk { .. } => (Row::Stall, 0, 0),
+            Self::DiskFull { free_bytes, .. } | Self::DisksFull { free_bytes, .. } => {
+                (Row::Full, free_bytes, 0)
+            }
+            Self::WriteError { after, .. } => (Row::Write, after, 0),
+            Self::SyncError { after, .. } => (Row::Sync, after, 0),
+            _ => return None,
+        })
+    }
+
+    /// Of a fault of the clock: by how much it is moved.
+    pub(super) fn clock_ms(&self) -> Option<i64> {
+        match *self {
+            Self::ClockOffset { ms, .. } | Self::ClockJump { ms, .. } => Some(ms),
+            _ => None,
+        }
+    }
+
     /// Whom it names.
-    fn nodes(&self) -> Vec<&str> {
+    pub(super) fn nodes(&self) -> Vec<&str> {
         let names: Vec<&String> = match self {
-            Self::Crash { nodes } | Self::Terminate { nodes } => nodes.iter().collect(),
-            Self::Pause { node } | Self::Isolate { node } => vec![node],
+            Self::Crash { nodes } | Self::Terminate { nodes } | Self::DisksFull { nodes, .. } => {
+                nodes.iter().collect()
+            }
+            Self::Pause { node }
+            | Self::Isolate { node }
+            | Self::SlowDisk { node, .. }
+            | Self::StalledDisk { node, .. }
+            | Self::DiskFull { node, .. }
+            | Self::WriteError { node, .. }
+            | Self::SyncError { node, .. }
+            | Self::ClockOffset { node, .. }
+            | Self::ClockJump { node, .. } => vec![node],
             Self::CutSymmetric { left: one, right: other } | Self::SlowLink { from: one, to: other, .. } => {
                 one.iter().chain(other).collect()
             }

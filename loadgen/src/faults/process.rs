@@ -33,6 +33,11 @@ impl Process {
         Ok(Self { command, log: log.to_owned(), child: None })
     }
 
+    /// Adds to the environment of each start.
+    pub(crate) fn set_environment(&mut self, variables: impl IntoIterator<Item = (&'static str, PathBuf)>) {
+        self.command.envs(variables);
+    }
+
     /// Starts it, unless it runs.
     pub(crate) fn start(&mut self) -> io::Result<()> {
         if self.has_ended() {

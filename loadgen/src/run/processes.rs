@@ -59,6 +59,7 @@ pub fn run_with_faults(
         folder: data.path().to_owned(),
         token: options.token.clone(),
         has_links: faults.iter().any(|fault| fault.kind.is_of_links()),
+        has_shim: faults.iter().any(|fault| fault.kind.needs_shim()),
     };
     let names = settings.names();
     for fault in &faults {

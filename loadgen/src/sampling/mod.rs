@@ -33,6 +33,8 @@ const TURNS: u32 = 300;
 const PAUSE: Duration = Duration::from_millis(400);
 /// Attempts at a write.
 const ATTEMPTS: u32 = 3;
+/// Clocks that are moved this far may age a key by its ten minutes: a retry would then rightly be a new write.
+const KEYS_SAFE: Duration = Duration::from_secs(300);
 /// How long the last reading is tried after the load.
 const PATIENCE: Duration = Duration::from_secs(15);
 
@@ -58,10 +60,11 @@ impl Sampler {
             Some(nemesis) => nemesis.api_urls().iter().filter_map(|url| url.parse().ok()).collect(),
             None => plan.targets.clone(),
         };
+        let keys_may_expire = nemesis.is_some_and(|nemesis| nemesis.clock_shift() >= KEYS_SAFE);
         let clients = Arc::new(Clients {
             addresses: Address::all(&urls, plan.wire)?,
             token: plan.options.token.clone(),
-            attempts: ATTEMPTS,
+            attempts: if keys_may_expire { 1 } else { ATTEMPTS },
             run,
             begin,
             stopped: OnceLock::new(),

@@ -77,6 +77,26 @@ fn links_between_processes_are_cut() {
     assert!(slow.p99_us.is_some_and(|p99| p99 >= 150_000), "{slow:?}");
 }
 
+#[cfg(target_os = "linux")]
+#[test]
+fn disks_and_clocks_of_processes_misbehave() {
+    let _alone = one_at_a_time();
+    let faults = [
+        "at 1s slow_disk worker-1 by 150ms",
+        "at 1s slow_disk worker-2 by 150ms",
+        "at 2s clock_jump worker-3 by -1m",
+        "at 4s disks_full worker-1,worker-2,worker-3",
+        "at 7s write_error worker-1 for 3s",
+    ];
+    let arguments: Vec<&str> = faults.into_iter().flat_map(|fault| ["--fault", fault]).collect();
+    let (finished, load) = suffer(&arguments);
+    // A fault that was not injected, or a node that stayed down, would be exit code 2.
+    assert_nothing_lost(&finished, &load);
+    let [slow, _, _, full, _] = &load.faults[..] else { panic!("five faults: {:?}", load.faults) };
+    assert!(slow.p99_us.is_some_and(|p99| p99 >= 150_000), "{slow:?}");
+    assert!(full.failed > 0, "{full:?}");
+}
+
 #[test]
 fn a_lost_write_fails_the_run() {
     let _alone = one_at_a_time();
