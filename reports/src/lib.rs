@@ -9,6 +9,7 @@
 //! | [`model`] | the data; its JSON form is `report.json` |
 //! | [`verdict`] | what the data amounts to, and the exit code |
 //! | [`causes`] | failures that seem to have one cause |
+//! | `repeats` | what counts of a rate that was driven several times |
 //! | [`comparison`] | a load against that of an earlier report |
 //! | [`json`], [`junit`], [`markdown`], [`terminal`], [`html`] | one form each |
 //! | [`csv`], [`hgrm`] | the figures of a load, for other programs |
@@ -51,6 +52,7 @@ mod folded;
 mod format;
 pub mod histograms;
 pub mod journey;
+mod repeats;
 pub mod shards;
 mod slices;
 mod smallest;

@@ -179,12 +179,9 @@ pub(crate) fn is_valid(step: &LoadStep) -> bool {
     step.validity == Validity::Valid
 }
 
-/// The step with the highest rate among those that are valid and carried.
+/// The worst step of the highest rate that was carried in every valid repeat.
 pub(crate) fn highest_carried(load: &LoadReport) -> Option<&LoadStep> {
-    load.steps
-        .iter()
-        .filter(|step| is_valid(step) && step.carried)
-        .max_by(|left, right| left.target_rps.total_cmp(&right.target_rps))
+    crate::repeats::highest_passing(load, |step| step.carried)
 }
 
 /// Requests of a step that failed, all classes.

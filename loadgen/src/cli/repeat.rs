@@ -29,6 +29,7 @@ fn join(all: &mut LoadReport, one: LoadReport) {
     let later = |second: LoadSecond| LoadSecond { at_seconds: from + second.at_seconds, ..second };
     all.seconds.extend(one.seconds.into_iter().map(later));
     all.detail.append(one.detail, from as u64);
+    all.repeats_from.push(all.steps.len());
     all.steps.extend(one.steps);
     all.consistency = match (all.consistency.take(), one.consistency) {
         (Some(left), Some(right)) => Some(together(left, right)),
@@ -92,6 +93,7 @@ mod tests {
         };
         let all = repeat(3, &CancelToken::new(), drive).expect("no run fails");
         assert_eq!((all.steps.len(), all.elapsed_seconds), (3, 7.5));
+        assert_eq!(all.repeats_from, [1, 2]);
         let at: Vec<f64> = all.seconds.iter().map(|second| second.at_seconds).collect();
         assert_eq!(at, [0.0, 1.0, 2.0, 3.0, 4.0, 5.0]);
         // Unknown writes of other runs make up for what is lost, but not for its verdict.

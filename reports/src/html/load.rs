@@ -108,7 +108,7 @@ fn target_rule(load: &LoadReport) -> Rule {
     let best = highest_carried(load);
     let held = best.is_some_and(|step| reaches(step, load));
     Rule {
-        law: "A valid step at the target rate is carried",
+        law: "The target rate is carried in every valid repeat",
         asked: format!("{}/s", rate(load.target_rps)),
         seen: best.map_or_else(|| "none carried".to_owned(), |step| format!("{}/s", rate(step.target_rps))),
         tone: if held { Tone::Good } else { Tone::Bad },

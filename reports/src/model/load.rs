@@ -14,6 +14,9 @@ pub struct LoadReport {
     pub target_rps: f64,
     /// The steps, in the order in which they ran.
     pub steps: Vec<LoadStep>,
+    /// Indexes into `steps` at which the second and later runs begin, if the load was repeated.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub repeats_from: Vec<usize>,
     /// One point a second over the whole run.
     pub seconds: Vec<LoadSecond>,
     /// What else was seen over time, of the generator and of the nodes.

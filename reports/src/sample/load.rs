@@ -30,6 +30,7 @@ pub(super) fn run() -> LoadReport {
         comparison: None,
         elapsed_seconds: 199.1,
         steps,
+        ..LoadReport::default()
     }
 }
 

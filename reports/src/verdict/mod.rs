@@ -7,6 +7,7 @@
 use crate::comparison::LoadChange;
 use crate::format::{capital, count, list, rate};
 use crate::model::{LoadConsistency, LoadReport, LoadStep, Report, SimulationReport, Validity};
+use crate::repeats::{at_rate, lowest_failing};
 use crate::totals::{Campaign, highest_carried, is_valid};
 
 /// How one half ended.
@@ -22,7 +23,7 @@ pub enum HalfVerdict {
     HarnessFault,
     /// Everything held, but a fault never bit or a state was never reached: about that, nothing is shown.
     Vacuous,
-    /// No valid step at or above the target rate was carried.
+    /// No rate at or above the target was carried in all of its valid steps.
     LoadMissed,
     /// As `LoadMissed`, but only because the generator did not keep its schedule there.
     LoadInvalid,
@@ -201,6 +202,7 @@ fn judge_load(load: &LoadReport, interrupted: bool) -> Half {
     let best = match highest_carried(load) {
         Some(_) if verdict == HalfVerdict::Held => String::new(),
         Some(step) => format!(" Highest rate carried: {}/s.", rate(step.target_rps)),
+        None if load.steps.iter().any(|step| is_valid(step) && step.carried) => String::new(),
         None => " No step was carried.".to_owned(),
     };
     let Some(comparison) = &load.comparison else { return half(verdict, format!("{lead}{reason}{best}")) };
@@ -211,24 +213,31 @@ fn judge_load(load: &LoadReport, interrupted: bool) -> Half {
 
 fn judge_steps(load: &LoadReport, interrupted: bool) -> (HalfVerdict, String) {
     let target = format!("{}/s", rate(load.target_rps));
-    if let Some(best) = highest_carried(load).filter(|step| reaches(step, load)) {
+    let highest = highest_carried(load);
+    if let Some(best) = highest.filter(|step| reaches(step, load)) {
         let above = if best.target_rps > load.target_rps {
             format!(", target {target}")
         } else {
             ", the target".to_owned()
         };
-        return (HalfVerdict::Held, format!("{}/s carried{above}.", rate(best.target_rps)));
+        let times = times(load, best);
+        return (HalfVerdict::Held, format!("{}/s carried{times}{above}.", rate(best.target_rps)));
     }
     let at_target: Vec<&LoadStep> = load.steps.iter().filter(|step| reaches(step, load)).collect();
-    if let Some(missed) = at_target.iter().find(|step| is_valid(step)) {
-        let reason = missed.missed.as_deref().unwrap_or("no reason given");
-        return (
-            HalfVerdict::LoadMissed,
-            format!("Target {target} missed: {}.", reason.trim_end_matches('.')),
-        );
+    // A run may have ended below the target, at the cluster's limit or at the generator's.
+    let ended_below = at_target.iter().any(|step| is_valid(step)) || (at_target.is_empty() && !interrupted);
+    let below = lowest_failing(&load.steps, highest, |step| step.carried).filter(|_| ended_below);
+    if let Some(missed) = at_target.iter().copied().find(|step| is_valid(step) && !step.carried).or(below) {
+        let reason = missed.missed.as_deref().unwrap_or("no reason given").trim_end_matches('.');
+        let at =
+            if reaches(missed, load) { String::new() } else { format!(" at {}/s", rate(missed.target_rps)) };
+        let times = times(load, missed);
+        return (HalfVerdict::LoadMissed, format!("Target {target} missed{at}{times}: {reason}."));
     }
     if !interrupted {
-        let Some(Validity::Invalid(reason)) = at_target.first().map(|step| &step.validity) else {
+        let fastest = load.steps.iter().max_by(|left, right| left.target_rps.total_cmp(&right.target_rps));
+        let nearest = at_target.first().copied().or(fastest);
+        let Some(Validity::Invalid(reason)) = nearest.map(|step| &step.validity) else {
             let text = format!("Target {target} missed: no step of that rate was measured.");
             return (HalfVerdict::LoadMissed, text);
         };
@@ -242,6 +251,20 @@ fn judge_steps(load: &LoadReport, interrupted: bool) -> (HalfVerdict, String) {
             (HalfVerdict::LoadMissed, text)
         }
         None => (HalfVerdict::NotRun, format!("The target {target} was not reached.")),
+    }
+}
+
+/// ` in 2 of 3 repeats`: how often the rate of a valid step ended as that step did. Empty if it was driven once.
+fn times(load: &LoadReport, step: &LoadStep) -> String {
+    let all = load.steps.iter().filter(|other| other.target_rps == step.target_rps).count();
+    if all < 2 {
+        return String::new();
+    }
+    let valid = || at_rate(&load.steps, step.target_rps);
+    let alike = valid().filter(|other| other.carried == step.carried).count();
+    match all - valid().count() {
+        0 => format!(" in {alike} of {all} repeats"),
+        invalid => format!(" in {alike} of {all} repeats ({invalid} INVALID)"),
     }
 }
 

@@ -164,6 +164,27 @@ fn the_target_needs_one_step_that_is_both_valid_and_carried() {
 }
 
 #[test]
+fn the_worst_repeat_counts() {
+    let said = |load| verdict(None, Some(load), false).load.sentence;
+    let repeated = load([true, false, false].map(|carried| step(1_000.0, true, carried)).to_vec());
+    assert_eq!(verdict(None, Some(repeated.clone()), false).exit_code(), 3);
+    assert!(said(repeated).starts_with("Target 1,000/s missed in 2 of 3 repeats: too slow."));
+    let late = load([true, false, true].map(|valid| step(1_000.0, valid, valid)).to_vec());
+    assert_eq!(said(late), "1,000/s carried in 2 of 3 repeats (1 INVALID), the target.");
+    // The second search for the knee never came as far as the first.
+    let steps = [(200.0, true), (1_100.0, true), (200.0, true), (500.0, false)];
+    let steps = steps.map(|(rps, carried)| step(rps, true, carried)).to_vec();
+    let searches = LoadReport { repeats_from: vec![2], ..load(steps) };
+    assert_eq!(said(searches), "Target 1,000/s missed at 500/s: too slow. Highest rate carried: 200/s.");
+}
+
+#[test]
+fn a_generator_that_gives_up_below_the_target_does_not_blame_the_cluster() {
+    let steps = vec![step(200.0, true, true), step(500.0, false, false)];
+    assert_eq!(load_verdict(load(steps), false), HalfVerdict::LoadInvalid);
+}
+
+#[test]
 fn missed_and_invalid_are_told_apart_in_the_text() {
     let missed = verdict(None, Some(load(vec![step(1_000.0, true, false)])), false).load.sentence;
     let invalid = verdict(None, Some(load(vec![step(1_000.0, false, true)])), false).load.sentence;
