@@ -39,8 +39,9 @@ pub struct LoadOptions {
     #[arg(long, value_name = "RATE", default_value_t = 10_000.0)]
     pub rps: f64,
 
-    /// Length of each step's measured part, for example `10s` or `1m`
+    /// Length of each step's measured part, for example `10s` or `1m`; for `path`, 5s by default
     #[arg(long = "duration", value_name = "TIME", default_value = "10s", value_parser = seconds)]
+    #[arg(default_value_if("walk", "path", "5s"))]
     pub step_seconds: f64,
 
     /// Window before it whose figures do not count
@@ -58,6 +59,10 @@ pub struct LoadOptions {
     /// Climb on until the cluster's knee is found
     #[arg(skip)]
     pub knee: bool,
+
+    /// Find it in fewer steps: to within a tenth, and without repeats
+    #[arg(skip)]
+    pub coarse: bool,
 
     /// How the rate changes, instead of constant rates: SHAPE:RATES, see the examples
     #[arg(long, value_name = "SCHEDULE", value_parser = parse, conflicts_with_all = ["rps", "ladder", "first_rps"])]
@@ -158,6 +163,7 @@ impl Default for LoadOptions {
             sampling: true,
             ladder: true,
             knee: false,
+            coarse: false,
             schedule: None,
             scenario: None,
             seed: 1,
@@ -240,7 +246,9 @@ impl LoadOptions {
         match &self.schedule {
             Some(_) => Climb::ladder(vec![self.schedule_at(self.rps).mean()]),
             None if self.knee => {
-                Climb::beyond(ladder(self.first_rps, self.rps), (KNEE_REACH * self.rps).min(RPS_MAX))
+                let climb =
+                    Climb::beyond(ladder(self.first_rps, self.rps), (KNEE_REACH * self.rps).min(RPS_MAX));
+                if self.coarse { climb.coarse() } else { climb }
             }
             None if self.ladder => Climb::ladder(ladder(self.first_rps, self.rps)),
             None => Climb::ladder(vec![self.rps]),

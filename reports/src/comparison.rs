@@ -9,7 +9,7 @@ use crate::format::{clip, list, plural, rate};
 use crate::model::{LoadReport, LoadStep};
 use crate::totals::is_valid;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// How often an unchanged cluster may be called worse, and how often better.
 const CHANCE: f64 = 0.05;
@@ -66,8 +66,15 @@ type Runs<'a> = BTreeMap<u64, Vec<&'a LoadStep>>;
 
 fn runs(load: &LoadReport) -> Runs<'_> {
     let mut runs = Runs::new();
-    for step in &load.steps {
-        runs.entry((step.target_rps * 1e3).round() as u64).or_default().push(step);
+    for run in crate::repeats::runs(load) {
+        let mut seen = BTreeSet::new();
+        for step in run {
+            let rate = (step.target_rps * 1e3).round() as u64;
+            // Repeats at the knee are no runs of their own.
+            if seen.insert(rate) || load.knees.is_empty() {
+                runs.entry(rate).or_default().push(step);
+            }
+        }
     }
     runs
 }
@@ -326,5 +333,12 @@ mod tests {
         let lines = found.lines();
         assert_eq!(lines[1].split_whitespace().collect::<Vec<_>>(), ["200", "+20", "%", "+20", "%", "-"]);
         assert_eq!(lines.len(), 3);
+    }
+
+    #[test]
+    fn repeats_at_the_knee_are_no_runs() {
+        let mut path = LoadReport { repeats_from: vec![2], ..load(&[1.0; 4]) };
+        path.knees = crate::knee::knees(&path);
+        assert_eq!(count(&runs(&path)), 2);
     }
 }

@@ -10,6 +10,7 @@
 //! | [`verdict`] | what the data amounts to, and the exit code |
 //! | [`causes`] | failures that seem to have one cause |
 //! | `repeats` | what counts of a rate that was driven several times |
+//! | [`knee`] | where a load bends, by three rules |
 //! | [`comparison`] | a load against that of an earlier report |
 //! | [`json`], [`junit`], [`markdown`], [`terminal`], [`html`] | one form each |
 //! | [`csv`], [`hgrm`] | the figures of a load, for other programs |
@@ -30,6 +31,7 @@
 
 pub mod causes;
 pub mod comparison;
+pub mod knee;
 pub mod model;
 pub mod verdict;
 

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 pub(crate) const EXAMPLES: &str = "Examples:
-  loadgen journey                            five to ten minutes
+  loadgen journey                            a few minutes
   loadgen journey --duration 10s --page journey.html
   loadgen journey --slo 'p99<20ms'           what each mode carries if users are less patient
 
@@ -46,7 +46,7 @@ pub(crate) struct JourneyArguments {
     first_rps: f64,
 
     /// Length of each step's measured part
-    #[arg(long, value_name = "TIME", default_value = "3s", value_parser = humantime::parse_duration)]
+    #[arg(long, value_name = "TIME", default_value = "2s", value_parser = humantime::parse_duration)]
     duration: Duration,
 
     /// Limits that a rate has to keep
@@ -83,6 +83,7 @@ pub(crate) fn journey(arguments: &JourneyArguments, cancel: &CancelToken) -> any
             rps: arguments.rps,
             first_rps: arguments.first_rps,
             knee: true,
+            coarse: true,
             step_seconds: arguments.duration.as_secs_f64(),
             slo: arguments.slo.clone(),
             workers: arguments.workers,

@@ -279,6 +279,7 @@ mod tests {
         assert_eq!(options.targets, ["http://a", "http://b"]);
         let slo = Arguments::parse_from(["loadgen", "path", "--slo", "p99<5ms"]).options(CancelToken::new());
         assert_eq!((slo.knee, slo.slo.to_string().ends_with("p99<5ms")), (true, true));
+        assert_eq!(slo.step_seconds, 5.0);
         let schedule =
             Arguments::parse_from(["loadgen", "--schedule", "ramp:1..9"]).options(CancelToken::new());
         assert_eq!(schedule.schedule.map(|pattern| pattern.text).as_deref(), Some("ramp:1..9"));

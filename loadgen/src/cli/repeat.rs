@@ -31,6 +31,9 @@ fn join(all: &mut LoadReport, one: LoadReport) {
     all.detail.append(one.detail, from as u64);
     all.repeats_from.push(all.steps.len());
     all.steps.extend(one.steps);
+    if !all.knees.is_empty() {
+        all.knees = reports::knee::knees(all);
+    }
     all.consistency = match (all.consistency.take(), one.consistency) {
         (Some(left), Some(right)) => Some(together(left, right)),
         (left, right) => left.or(right),

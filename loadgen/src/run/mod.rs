@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `consistency` | after the load: is every acknowledged write stored? |
 //! | `embedded` | a run against a cluster in this process |
+//! | `limits` | what a run does about its limits, and says of them |
 //! | `processes` | a run against a cluster of processes, while faults happen |
 //! | `observer`, `polling` | how the generator and the nodes are doing meanwhile |
 
@@ -34,6 +35,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 pub(crate) mod consistency;
 mod embedded;
+mod limits;
 mod observer;
 mod polling;
 mod processes;
@@ -124,7 +126,9 @@ pub(crate) fn drive(
     let (target_rps, shard) = (plan.target_rps, plan.options.shard);
     let start_at = plan.options.start_at.map(|time| humantime::format_rfc3339(time).to_string());
     let rest = LoadReport { unchecked, judged, detail, shard, start_at, ..LoadReport::default() };
-    Ok(LoadReport { target, target_rps, steps, seconds, faults, consistency, elapsed_seconds, ..rest })
+    let load =
+        LoadReport { target, target_rps, steps, seconds, faults, consistency, elapsed_seconds, ..rest };
+    Ok(limits::conclude(load, &plan.options))
 }
 
 /// What became of the arrivals, where that was kept. One that was shed has failed when it was due.
@@ -232,20 +236,13 @@ impl<'a> Load<'a> {
             if let Some(step) = self.step(number, rate, &schedule)? {
                 number += 1;
                 self.progress.step_done(&step);
-                let is_told = step.validity == Validity::Valid || self.is_cancelled();
-                if !is_told && climb.repeat(rate) {
+                let is_valid = step.validity == Validity::Valid;
+                if !is_valid && !self.is_cancelled() && climb.repeat(rate) {
                     continue;
                 }
-                climb.learn(rate, step.carried);
+                climb.learn(rate, is_valid.then_some(step.carried));
                 steps.push(step);
             }
-        }
-        if let Some(finding) = climb.finding().filter(|_| !self.is_cancelled()) {
-            let is_ours = |step: &LoadStep| step.validity != Validity::Valid;
-            let doubt =
-                if steps.iter().any(is_ours) { "; the generator fell short at an INVALID rate" } else { "" };
-            self.progress
-                .note(&format!("{finding}; carried is: sent on time, and {}{doubt}", self.plan.options.slo));
         }
         Ok(steps)
     }

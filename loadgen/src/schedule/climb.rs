@@ -1,14 +1,29 @@
 //! On to the knee: the rates of a ladder, then a tenth more each time until two in a row were not carried, then
-//! halving what lies between the highest rate carried and the lowest above it that was not.
+//! halving what lies between the highest rate carried and the lowest above it that was not, then repeats of the
+//! rate that was found. Leaves out what the steps amount to: that is `reports::knee`.
 
 use std::collections::VecDeque;
 
-/// From one rate to the next, beyond the ladder.
-const GROWTH: f64 = 1.1;
 /// Rates that must be missed in a row: one alone may be the machine's.
 const BREACHES: usize = 2;
-/// The knee is found when it lies between two rates as close as this.
-const CLOSE: f64 = 1.02;
+/// After a repeat has breached, the next candidate is at most this share of its rate lower.
+const RETREAT: f64 = 0.05;
+/// Rates that are repeated at most, so that the search ends on a cluster that gets ever slower.
+const CANDIDATES: usize = 4;
+
+/// How exactly the knee is searched for.
+#[derive(Clone, Copy, Debug)]
+struct Precision {
+    /// From one rate to the next, beyond the ladder.
+    growth: f64,
+    /// The knee is found when it lies between two rates as close as this.
+    close: f64,
+    /// Steps at the knee.
+    repeats: usize,
+}
+
+const FINE: Precision = Precision { growth: 1.1, close: 1.02, repeats: 3 };
+const COARSE: Precision = Precision { growth: 1.4, close: 1.1, repeats: 1 };
 
 /// Which rate comes next.
 #[derive(Clone, Debug)]
@@ -16,8 +31,11 @@ pub(crate) struct Climb {
     planned: VecDeque<f64>,
     /// Highest rate that is tried in search of the knee; `None`: the ladder is all.
     limit: Option<f64>,
-    /// What was driven, and whether it was carried.
-    driven: Vec<(f64, bool)>,
+    /// What was driven, and whether it was carried; `None` if the step was INVALID.
+    driven: Vec<(f64, Option<bool>)>,
+    precision: Precision,
+    /// Rates that were taken for the knee, the present one last.
+    candidates: Vec<f64>,
     is_halving: bool,
     /// The rate under way comes for the second time.
     is_repeated: bool,
@@ -26,12 +44,25 @@ pub(crate) struct Climb {
 impl Climb {
     /// Only these rates.
     pub(crate) fn ladder(rates: Vec<f64>) -> Self {
-        Self { planned: rates.into(), limit: None, driven: Vec::new(), is_halving: false, is_repeated: false }
+        Self {
+            planned: rates.into(),
+            limit: None,
+            driven: Vec::new(),
+            precision: FINE,
+            candidates: Vec::new(),
+            is_halving: false,
+            is_repeated: false,
+        }
     }
 
     /// These rates, and on to the knee, which is looked for up to `limit`.
     pub(crate) fn beyond(rates: Vec<f64>, limit: f64) -> Self {
         Self { limit: Some(limit), ..Self::ladder(rates) }
+    }
+
+    /// In fewer steps: to within a tenth, and without repeats.
+    pub(crate) fn coarse(self) -> Self {
+        Self { precision: COARSE, ..self }
     }
 
     /// How many steps are certain, those driven included.
@@ -44,8 +75,8 @@ impl Climb {
         self.planned.iter().copied().fold(self.limit.unwrap_or_default(), f64::max)
     }
 
-    /// What came of the last rate.
-    pub(crate) fn learn(&mut self, rate: f64, carried: bool) {
+    /// What came of the last rate; `None` if its step was INVALID.
+    pub(crate) fn learn(&mut self, rate: f64, carried: Option<bool>) {
         self.driven.push((rate, carried));
         self.is_repeated = false;
     }
@@ -56,7 +87,7 @@ impl Climb {
             return false;
         }
         self.is_repeated = true;
-        // Halving comes to the same rate by itself.
+        // Halving and repeating come to the same rate by themselves.
         if !self.is_halving {
             self.planned.push_front(rate);
         }
@@ -66,50 +97,62 @@ impl Climb {
     /// The next rate, if there is one.
     pub(crate) fn next_rate(&mut self) -> Option<f64> {
         let Some(limit) = self.limit else { return self.planned.pop_front() };
-        let breaches = self.driven.iter().rev().take_while(|(_, carried)| !carried).count();
+        // Rates that the generator cannot offer end the ascent, too.
+        let breaches = self.driven.iter().rev().take_while(|(_, carried)| *carried != Some(true)).count();
         if breaches >= BREACHES {
             self.planned.clear();
             self.is_halving = true;
         }
         if self.is_halving {
-            return self.halve();
+            return self.close_in();
         }
         if let Some(rate) = self.planned.pop_front() {
             return Some(rate);
         }
         let highest = self.driven.iter().map(|(rate, _)| *rate).fold(0.0, f64::max);
         // Of few requests a second, a tenth more is no whole one more.
-        let next = (highest * GROWTH).round().max(highest + 1.0);
+        let next = (highest * self.precision.growth).round().max(highest + 1.0);
         self.is_halving = next > limit;
-        if self.is_halving { self.halve() } else { Some(next) }
+        if self.is_halving { self.close_in() } else { Some(next) }
+    }
+
+    /// Halves, then repeats the rate that was found; a lower one if a repeat breaches.
+    fn close_in(&mut self) -> Option<f64> {
+        if self.candidates.is_empty()
+            && let Some(between) = self.halve()
+        {
+            return Some(between);
+        }
+        let last = self.candidates.last().copied();
+        if last.is_none_or(|rate| self.has_breached(rate)) {
+            let (carried, _) = self.knee().filter(|_| self.candidates.len() < CANDIDATES)?;
+            let lower = last.map_or(0.0, |rate| (rate * (1.0 - RETREAT)).floor());
+            self.candidates.push(carried.max(lower));
+        }
+        let candidate = *self.candidates.last()?;
+        let steps = self.driven.iter().filter(|(rate, _)| *rate == candidate).count();
+        (steps < self.precision.repeats).then_some(candidate)
+    }
+
+    fn has_breached(&self, rate: f64) -> bool {
+        self.driven.contains(&(rate, Some(false)))
     }
 
     fn halve(&self) -> Option<f64> {
         let (carried, missed) = self.knee()?;
-        let missed = missed.filter(|missed| missed / carried > CLOSE)?;
+        let missed = missed.filter(|missed| missed / carried > self.precision.close)?;
         let between = (carried * missed).sqrt().round();
         // Whole rates leave nothing between 20 and 21.
         (carried < between && between < missed).then_some(between)
     }
 
-    /// What was found; `None` for a mere ladder.
-    pub(crate) fn finding(&self) -> Option<String> {
-        self.limit?;
-        Some(match self.knee() {
-            None => "no knee: no rate was carried".to_owned(),
-            Some((carried, None)) => format!("no knee: all was carried up to {carried:.0}/s"),
-            Some((carried, Some(missed))) => {
-                format!("knee: {carried:.0}/s is the highest rate carried, {missed:.0}/s was not")
-            }
-        })
-    }
-
-    /// The highest rate carried, and the lowest above it that was not. `None` if none was carried.
-    pub(crate) fn knee(&self) -> Option<(f64, Option<f64>)> {
-        let carried = self.driven.iter().filter(|(_, carried)| *carried).map(|(rate, _)| *rate);
-        let carried = carried.max_by(f64::total_cmp)?;
-        let missed = self.driven.iter().filter(|(rate, is_carried)| !is_carried && *rate > carried);
-        Some((carried, missed.map(|(rate, _)| *rate).min_by(f64::total_cmp)))
+    /// The highest rate that was carried and never breached, and the lowest that was driven above it.
+    fn knee(&self) -> Option<(f64, Option<f64>)> {
+        let carried =
+            self.driven.iter().filter(|(rate, carried)| *carried == Some(true) && !self.has_breached(*rate));
+        let carried = carried.map(|(rate, _)| *rate).max_by(f64::total_cmp)?;
+        let above = self.driven.iter().map(|(rate, _)| *rate).filter(|rate| *rate > carried);
+        Some((carried, above.min_by(f64::total_cmp)))
     }
 }
 
@@ -123,7 +166,7 @@ mod tests {
         let mut climb = Climb::beyond(ladder(200.0, 10_000.0), 40_000.0);
         while let Some(rate) = climb.next_rate() {
             assert!(climb.driven.len() < 60, "no end: {climb:?}");
-            climb.learn(rate, carries(rate));
+            climb.learn(rate, Some(carries(rate)));
         }
         climb
     }
@@ -157,11 +200,12 @@ mod tests {
         let mut tried = Vec::new();
         while let Some(rate) = climb.next_rate() {
             assert!(tried.len() < 120, "no end: {climb:?}");
-            let is_first = !tried.contains(&rate);
+            let is_first = !climb.is_repeated;
+            assert!(is_first || tried.last() == Some(&rate), "{rate}: {tried:?}");
             tried.push(rate);
             assert_eq!(climb.repeat(rate), is_first, "{rate}: {tried:?}");
             if !is_first {
-                climb.learn(rate, rate <= 12_345.0);
+                climb.learn(rate, Some(rate <= 12_345.0));
             }
         }
         let (carried, missed) = climb.knee().expect("200/s are carried");
@@ -183,10 +227,10 @@ mod tests {
         let mut driven = Vec::new();
         while let Some(rate) = climb.next_rate() {
             assert!(driven.len() < 20, "no end: {driven:?}");
-            climb.learn(rate, true);
+            climb.learn(rate, Some(true));
             driven.push(rate);
         }
-        assert_eq!(driven, [1.0, 2.0, 3.0, 4.0, 5.0, 6.0, 7.0, 8.0]);
+        assert_eq!(driven, [1.0, 2.0, 3.0, 4.0, 5.0, 6.0, 7.0, 8.0, 8.0, 8.0]);
     }
 
     #[test]
@@ -194,9 +238,32 @@ mod tests {
         let mut climb = Climb::ladder(vec![1.0, 2.0, 3.0]);
         let mut driven = Vec::new();
         while let Some(rate) = climb.next_rate() {
-            climb.learn(rate, false);
+            climb.learn(rate, Some(false));
             driven.push(rate);
         }
         assert_eq!(driven, [1.0, 2.0, 3.0]);
+    }
+
+    #[test]
+    fn a_knee_that_breaches_when_repeated_gives_way_to_a_lower_one() {
+        let mut seen = Vec::new();
+        let climb = climb(|rate| {
+            let most = if seen.contains(&rate) { 11_500.0 } else { 12_345.0 };
+            seen.push(rate);
+            rate <= most
+        });
+        let (knee, _) = climb.knee().expect("200/s are carried");
+        assert!((11_000.0..=11_500.0).contains(&knee), "{climb:?}");
+        assert_eq!(seen.iter().filter(|rate| **rate == knee).count(), 3);
+    }
+
+    #[test]
+    fn an_invalid_repeat_does_not_lower_the_knee() {
+        let mut climb = Climb::beyond(vec![50.0, 100.0], 100.0);
+        for carried in [Some(true), Some(true), None, Some(true)] {
+            let rate = climb.next_rate().expect("two rungs and two repeats");
+            climb.learn(rate, carried);
+        }
+        assert_eq!((climb.next_rate(), climb.knee()), (None, Some((100.0, None))));
     }
 }

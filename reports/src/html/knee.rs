@@ -8,7 +8,7 @@ use super::chart::plot::{Axis, Frame, axes, columns, svg};
 use super::chart::scale::Scale;
 use super::chart::{line, num};
 use super::over_time::micros_tick;
-use super::parts::figure;
+use super::parts::{figure, table};
 use crate::format::{percent, rate};
 use crate::model::{LoadReport, LoadStep};
 use crate::totals::{highest_carried, is_valid, percentiles};
@@ -24,6 +24,7 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
     steps.sort_by(|left, right| left.target_rps.total_cmp(&right.target_rps));
     let x = Scale::log_over(steps.iter().map(|step| step.target_rps), UPPER.across());
     let drawing = html! {
+        (intervals(load, &x))
         (upper(&steps, &x))
         (lower(&steps, &x))
         @if let Some(at) = highest_carried(load).and_then(|step| x.at(step.target_rps)) {
@@ -45,9 +46,32 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
     let drawn = if steps.is_empty() {
         html! { p { "No step was measured." } }
     } else {
-        svg(UPPER, title, drawing)
+        html! {
+            (svg(UPPER, title, drawing))
+            @if !load.knees.is_empty() { (rules(load)) }
+        }
     };
     figure("Knee", remark, key, drawn)
+}
+
+fn rules(load: &LoadReport) -> Markup {
+    let rows = html! {
+        @for knee in &load.knees {
+            tr { th scope="row" { (knee.rule.name()) } td { (knee.text()) } }
+        }
+    };
+    table(&["Rule", "Knee; intervals are shaded above"], &rows)
+}
+
+/// A band for each knee that is bounded on both sides.
+fn intervals(load: &LoadReport, x: &Scale) -> Markup {
+    let bands = load.knees.iter().filter_map(|knee| Some((x.at(knee.low_rps?)?, x.at(knee.high_rps?)?)));
+    html! {
+        @for (from, to) in bands {
+            rect class="knee-interval" x=(num(from)) y=(num(UPPER.top)) width=(num((to - from).max(1.0)))
+                height=(num(LOWER.upward().0 - UPPER.top)) {}
+        }
+    }
 }
 
 fn upper(steps: &[&LoadStep], x: &Scale) -> Markup {

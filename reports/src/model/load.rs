@@ -3,6 +3,7 @@
 use super::{Judged, LoadDetail, NewLeader, Shard};
 use crate::comparison::LoadComparison;
 use crate::histograms::ExactLatencies;
+use crate::knee::Knee;
 use serde::{Deserialize, Serialize};
 
 /// Result of a load run.
@@ -17,6 +18,9 @@ pub struct LoadReport {
     /// Indexes into `steps` at which the second and later runs begin, if the load was repeated.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub repeats_from: Vec<usize>,
+    /// The knee by each rule, if it was searched for.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub knees: Vec<Knee>,
     /// One point a second over the whole run.
     pub seconds: Vec<LoadSecond>,
     /// What else was seen over time, of the generator and of the nodes.

@@ -30,6 +30,9 @@ pub(super) fn lines(load: &LoadReport, paint: Paint) -> Vec<String> {
     if left_out > 0 {
         lines.push(format!("  {left_out} earlier steps are on the page"));
     }
+    for knee in &load.knees {
+        lines.push(clip(&format!("  knee by {:<16}{}", knee.rule.name(), knee.text()), WIDTH));
+    }
     if !load.faults.is_empty() {
         lines.push(paint.dim(&fault_row("fault", FAULT_TITLES)));
         for fault in load.faults.iter().take(MOST_FAULTS) {
