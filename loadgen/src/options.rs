@@ -80,6 +80,10 @@ pub struct LoadOptions {
     #[arg(skip)]
     pub slo: Slo,
 
+    /// End the run as soon as a step can no longer keep its limits
+    #[arg(long, conflicts_with_all = ["walk", "shard", "fault", "plan"])]
+    pub abort_on_breach: bool,
+
     /// How long an answer may take
     #[arg(long = "timeout", value_name = "TIME", default_value = "5s", value_parser = seconds)]
     pub request_timeout_seconds: f64,
@@ -168,6 +172,7 @@ impl Default for LoadOptions {
             scenario: None,
             seed: 1,
             slo: Slo::default(),
+            abort_on_breach: false,
             request_timeout_seconds: 5.0,
             goose_report: None,
             shard: None,

@@ -282,6 +282,20 @@ fn limits_take_the_place_of_no_errors_at_all() {
 }
 
 #[test]
+fn a_breach_aborts_the_step_and_the_ladder() {
+    let report = drive(|| LoadOptions {
+        slo: "max<1us".parse().expect("a limit"),
+        abort_on_breach: true,
+        ladder: true,
+        first_rps: 20.0,
+        ..once(Server::start(Behaviour::default()), 40.0, 60.0)
+    });
+    let [step] = &report.steps[..] else { panic!("{:?}", report.steps) };
+    assert!(report.aborted && !step.carried && step.offered < 1_200, "{step:?}");
+    assert_eq!(report.slo[0].text, "max<1us");
+}
+
+#[test]
 fn a_scenario_sends_what_its_file_says() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path().join("scenario.toml");

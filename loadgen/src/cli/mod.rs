@@ -214,7 +214,7 @@ fn load(arguments: &Arguments) -> anyhow::Result<u8> {
     let begin = Instant::now();
     let mut load = repeat(times, &cancel, || drive(options.clone(), arguments, &live))?;
     let logged = live.end();
-    let baseline = baseline.filter(|_| !cancel.is_cancelled());
+    let baseline = baseline.filter(|_| !cancel.is_cancelled() && !load.aborted);
     let compared = baseline.map_or(Ok(()), |baseline| baseline.compare(&mut load));
     let report = Report {
         schema_version: SCHEMA_VERSION,

@@ -16,7 +16,7 @@ pub(crate) fn repeat(
 ) -> Result<LoadReport, LoadError> {
     let mut all = drive()?;
     for _ in 1..times {
-        if cancel.is_cancelled() {
+        if cancel.is_cancelled() || all.aborted {
             break;
         }
         join(&mut all, drive()?);
@@ -29,6 +29,7 @@ fn join(all: &mut LoadReport, one: LoadReport) {
     let later = |second: LoadSecond| LoadSecond { at_seconds: from + second.at_seconds, ..second };
     all.seconds.extend(one.seconds.into_iter().map(later));
     all.detail.append(one.detail, from as u64);
+    all.aborted |= one.aborted;
     all.repeats_from.push(all.steps.len());
     all.steps.extend(one.steps);
     if !all.knees.is_empty() {
@@ -120,5 +121,11 @@ mod tests {
             Ok(run(0))
         };
         assert_eq!(repeat(3, &cancel, drive).expect("no run fails").steps.len(), 1);
+    }
+
+    #[test]
+    fn an_aborted_run_is_not_repeated() {
+        let drive = || Ok(LoadReport { aborted: true, ..run(0) });
+        assert_eq!(repeat(3, &CancelToken::new(), drive).expect("no run fails").steps.len(), 1);
     }
 }

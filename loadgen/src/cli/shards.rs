@@ -107,6 +107,7 @@ fn merged(parts: &[LoadReport]) -> Result<LoadReport, String> {
         target: format!("{targets}, {} generators", parts.len()),
         start_at: first.start_at.clone(),
         target_rps: first.target_rps,
+        slo: first.slo.clone(),
         steps: steps.collect::<Result<_, _>>()?,
         seconds: (0..longest).map(second).collect(),
         detail: parts.iter().map(|part| part.detail.clone()).reduce(LoadDetail::beside).unwrap_or_default(),

@@ -11,7 +11,7 @@ use crate::schedule::{Schedule, Ticket};
 use crate::{CancelToken, LoadError, os};
 use parking_lot::Mutex;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc;
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
@@ -49,6 +49,8 @@ pub(crate) struct Emission {
     pub(crate) shed_this_second: AtomicU64,
     /// The latest wake of the pacer since somebody last asked, in microseconds after its time.
     pub(crate) lag_us: AtomicU64,
+    /// The rest of the present step is not to be sent.
+    pub(crate) is_cut_short: AtomicBool,
     /// Every ticket that was shed, where somebody asks for them.
     pub(crate) shed: Option<Mutex<Vec<Ticket>>>,
 }
@@ -159,10 +161,10 @@ impl Pace {
         paced
     }
 
-    /// Sleeps to the moment and says when it woke, or `None` when the run was cancelled.
+    /// Sleeps to the moment and says when it woke, or `None` when the run was cancelled or the step cut short.
     fn sleep_until(&self, wake: Instant) -> Option<Instant> {
         loop {
-            if self.cancel.is_cancelled() {
+            if self.cancel.is_cancelled() || self.emission.is_cut_short.load(Ordering::Relaxed) {
                 return None;
             }
             let now = Instant::now();

@@ -1,6 +1,6 @@
 //! What users are promised: limits on latency and errors, as `p99<50ms,errors<0.1%`. Pure.
 
-use reports::model::LatencySummary;
+use reports::model::{LatencySummary, SloFigure, SloLimit};
 use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
@@ -10,25 +10,7 @@ const ALLOWED: &str = "p50, p90, p99, p99.9, max and errors, for example 'p99<50
 /// Limits that a step has to keep. None by default: then every request must be answered with success, however late.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Slo {
-    limits: Vec<Limit>,
-}
-
-#[derive(Clone, Debug, PartialEq)]
-struct Limit {
-    /// As it was written.
-    text: String,
-    figure: Figure,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq)]
-enum Figure {
-    P50(Duration),
-    P90(Duration),
-    P99(Duration),
-    P999(Duration),
-    Max(Duration),
-    /// A share of all arrivals, 0.0 to 1.0.
-    Errors(f64),
+    pub(crate) limits: Vec<SloLimit>,
 }
 
 impl fmt::Display for Slo {
@@ -52,53 +34,70 @@ impl FromStr for Slo {
     }
 }
 
-fn limit(text: &str) -> Result<Limit, String> {
+fn limit(text: &str) -> Result<SloLimit, String> {
     let (name, limit) = text.split_once('<').ok_or_else(|| format!("`{text}` is no limit; {ALLOWED}"))?;
     let limit = limit.trim();
     let time = || humantime::parse_duration(limit).map_err(|error| format!("`{text}`: {error}; {ALLOWED}"));
-    let figure = match name.trim() {
-        "p50" => Figure::P50(time()?),
-        "p90" => Figure::P90(time()?),
-        "p99" => Figure::P99(time()?),
-        "p99.9" => Figure::P999(time()?),
-        "max" => Figure::Max(time()?),
+    let time_us = || time().map(|time: Duration| time.as_nanos() as f64 / 1e3);
+    let (figure, below) = match name.trim() {
+        "p50" => (SloFigure::P50, time_us()?),
+        "p90" => (SloFigure::P90, time_us()?),
+        "p99" => (SloFigure::P99, time_us()?),
+        "p99.9" => (SloFigure::P999, time_us()?),
+        "max" => (SloFigure::Max, time_us()?),
         "errors" => {
             let percent: Option<f64> = limit.strip_suffix('%').and_then(|number| number.trim().parse().ok());
             let percent = percent.filter(|percent| *percent > 0.0 && *percent <= 100.0);
-            Figure::Errors(percent.ok_or_else(|| format!("`{text}`: errors are above 0% to 100%"))? / 100.0)
+            (
+                SloFigure::Errors,
+                percent.ok_or_else(|| format!("`{text}`: errors are above 0% to 100%"))? / 100.0,
+            )
         }
         name => return Err(format!("`{name}` is not known; allowed are {ALLOWED}")),
     };
-    Ok(Limit { text: text.to_owned(), figure })
+    Ok(SloLimit { text: text.to_owned(), figure, below })
 }
 
 impl Slo {
     /// Does it say how many errors there may be?
     pub fn limits_errors(&self) -> bool {
-        self.limits.iter().any(|limit| matches!(limit.figure, Figure::Errors(_)))
+        self.limits.iter().any(|limit| limit.figure == SloFigure::Errors)
     }
 
     /// Each limit that was broken, and by how much. Latencies are those from the due time.
     pub fn breaches(&self, offered: u64, ok: u64, intended: &LatencySummary) -> Vec<String> {
-        let breach = |limit: &Limit| {
-            let (name, most, found_us) = match limit.figure {
-                Figure::P50(most) => ("p50", most, intended.p50_us),
-                Figure::P90(most) => ("p90", most, intended.p90_us),
-                Figure::P99(most) => ("p99", most, intended.p99_us),
-                Figure::P999(most) => ("p99.9", most, intended.p999_us),
-                Figure::Max(most) => ("max", most, intended.max_us),
-                Figure::Errors(most) => {
-                    let share = offered.saturating_sub(ok) as f64 / offered.max(1) as f64;
-                    let text = format!("{:.3} % errors, `{}` asked", share * 100.0, limit.text);
-                    return (share >= most).then_some(text);
+        let breach = |limit: &SloLimit| {
+            let found = limit.figure.of(offered, ok, intended);
+            (found >= limit.below).then(|| match quantile(limit.figure) {
+                Some((name, _)) => {
+                    format!("intended {name} is {:.1} ms, `{}` asked", found / 1e3, limit.text)
                 }
-            };
-            let found = Duration::from_micros(found_us);
-            let text =
-                || format!("intended {name} is {:.1} ms, `{}` asked", found.as_secs_f64() * 1e3, limit.text);
-            (found >= most).then(text)
+                None => format!("{:.3} % errors, `{}` asked", found * 100.0, limit.text),
+            })
         };
         self.limits.iter().filter_map(breach).collect()
+    }
+
+    /// Will a step of `planned` arrivals breach, however well the rest of it goes? `slow` counts the successes so far
+    /// that took at least so many microseconds.
+    pub(crate) fn is_budget_spent(&self, planned: u64, failed: u64, slow: impl Fn(u64) -> u64) -> bool {
+        let is_spent = |limit: &SloLimit| match quantile(limit.figure) {
+            Some((_, per_mille)) => slow(limit.below.ceil() as u64) * 1_000 > planned * per_mille,
+            None => failed as f64 / planned.max(1) as f64 >= limit.below,
+        };
+        (failed > 0 && !self.limits_errors()) || self.limits.iter().any(is_spent)
+    }
+}
+
+/// The name of a latency figure, and how many of a thousand requests may be slower.
+fn quantile(figure: SloFigure) -> Option<(&'static str, u64)> {
+    match figure {
+        SloFigure::P50 => Some(("p50", 500)),
+        SloFigure::P90 => Some(("p90", 100)),
+        SloFigure::P99 => Some(("p99", 10)),
+        SloFigure::P999 => Some(("p99.9", 1)),
+        SloFigure::Max => Some(("max", 0)),
+        SloFigure::Errors => None,
     }
 }
 
@@ -128,5 +127,14 @@ mod tests {
             let error = text.parse::<Slo>().expect_err(text);
             assert!(error.contains("for example") || error.contains("above 0% to 100%"), "{text}: {error}");
         }
+    }
+
+    #[test]
+    fn a_budget_is_spent_when_the_step_cannot_recover() {
+        let slo: Slo = "p99<50ms,errors<1%".parse().expect("two limits");
+        let is_spent =
+            |failed, slow: u64| slo.is_budget_spent(1_000, failed, |us| if us == 50_000 { slow } else { 0 });
+        assert_eq!([is_spent(9, 10), is_spent(10, 0), is_spent(0, 11)], [false, true, true]);
+        assert_eq!([0, 1].map(|failed| Slo::default().is_budget_spent(1_000, failed, |_| 0)), [false, true]);
     }
 }

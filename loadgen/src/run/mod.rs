@@ -229,6 +229,7 @@ impl<'a> Load<'a> {
         let (mut climb, mut number) = (self.plan.climb.clone(), 0);
         let mut steps: Vec<LoadStep> = Vec::new();
         while !self.is_cancelled()
+            && !limits::is_aborted(&steps, &self.plan.options)
             && let Some(rate) = climb.next_rate()
         {
             let schedule = self.plan.schedule(rate);
@@ -251,11 +252,12 @@ impl<'a> Load<'a> {
     fn step(&mut self, number: usize, rate: f64, schedule: &Schedule) -> Result<Option<LoadStep>, LoadError> {
         let start = self.start_of(number, schedule);
         self.measured = start + schedule.settle()..start + schedule.length();
+        self.emission.is_cut_short.store(false, Ordering::Relaxed);
         self.pacer.begin(Order { step: number, schedule: schedule.clone(), start })?;
         self.watch_until(self.measured.start)?;
         let before = Snapshot::take();
         self.executor.probe.reset();
-        self.watch_until(self.measured.end)?;
+        self.watch_measured(schedule)?;
         let after = Snapshot::take();
         let starved_share = self.executor.probe.late_share();
         let measured = start.elapsed().saturating_sub(schedule.settle()).min(schedule.measured());

@@ -23,6 +23,7 @@ pub(super) fn section(load: &LoadReport, half: &Half, report: &Report) -> Markup
                 (consistency::panel(load))
             }
             (charts_over_time(load))
+            @if !load.slo.is_empty() { (super::slo::panel(load)) }
             div.pair {
                 (percentiles::panel(load))
                 (knee::panel(load))

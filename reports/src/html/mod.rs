@@ -12,6 +12,7 @@
 //! | `load`, `over_time`, `percentiles`, `knee`, `steps`, `consistency`, `under_load` | the load run |
 //! | `heat`, `gauges`, `terms`, `errors` | what explains its latencies and failures |
 //! | `judges` | each judge's verdict on a load run |
+//! | `slo` | its limits, step by step |
 //! | `glossary` | what the words mean |
 //! | [`trend`] | a page of its own: campaigns over time |
 //! | [`loads`] | a page of its own: loads over time |
@@ -41,6 +42,7 @@ pub mod score;
 mod seeds;
 pub mod side_by_side;
 mod simulation;
+mod slo;
 mod steps;
 mod terms;
 mod timeline;

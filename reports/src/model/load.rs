@@ -1,6 +1,6 @@
 //! What a load run leaves: its steps, its seconds, and what failed.
 
-use super::{Judged, LoadDetail, NewLeader, Shard};
+use super::{Judged, LoadDetail, NewLeader, Shard, SloLimit};
 use crate::comparison::LoadComparison;
 use crate::histograms::ExactLatencies;
 use crate::knee::Knee;
@@ -13,6 +13,12 @@ pub struct LoadReport {
     pub target: String,
     /// Highest rate that had to hold.
     pub target_rps: f64,
+    /// The limits that each step had to keep.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub slo: Vec<SloLimit>,
+    /// The run was ended at its first breach, as was asked for.
+    #[serde(default)]
+    pub aborted: bool,
     /// The steps, in the order in which they ran.
     pub steps: Vec<LoadStep>,
     /// Indexes into `steps` at which the second and later runs begin, if the load was repeated.

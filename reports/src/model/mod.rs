@@ -4,10 +4,12 @@
 mod judged;
 mod load;
 mod load_detail;
+mod slo;
 
 pub use judged::Judged;
 pub use load::*;
 pub use load_detail::*;
+pub use slo::{SloFigure, SloLimit};
 
 pub use crate::smallest::SmallestCase;
 use serde::{Deserialize, Serialize};

@@ -180,7 +180,11 @@ fn judge_simulation(simulation: &SimulationReport, interrupted: bool) -> Half {
 }
 
 fn judge_load(load: &LoadReport, interrupted: bool) -> Half {
-    let lead = if interrupted { "Interrupted. " } else { "" };
+    let lead = match (interrupted, load.aborted) {
+        (true, _) => "Interrupted. ",
+        (false, true) => "Aborted on breach. ",
+        (false, false) => "",
+    };
     if let Some(broken) = load.consistency.as_ref().filter(|found| !consistency_held(found)) {
         let best = highest_carried(load)
             .map(|step| format!(" Highest rate carried: {}/s.", rate(step.target_rps)))

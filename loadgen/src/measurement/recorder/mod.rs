@@ -248,6 +248,11 @@ impl Recorder {
         self.finished.load(Ordering::Acquire)
     }
 
+    /// A count of the step under way, over all shards. Latencies that are still being gathered are missing.
+    pub(crate) fn so_far(&self, count: impl Fn(&StepTally) -> u64) -> u64 {
+        self.shards.iter().map(|shard| count(&shard.lock().step)).sum()
+    }
+
     /// Takes all answers that were kept, in no order.
     pub(crate) fn take_answers(&self) -> Vec<Answered> {
         self.shards.iter().flat_map(|shard| std::mem::take(&mut shard.lock().answers)).collect()
