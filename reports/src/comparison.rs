@@ -6,7 +6,7 @@
 //! figures there are, so that an unchanged cluster is called worse in one of twenty comparisons at most.
 
 use crate::format::{clip, list, plural, rate};
-use crate::model::{LoadReport, LoadStep};
+use crate::model::{LatencySummary, LoadReport, LoadStep};
 use crate::totals::is_valid;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,6 +33,9 @@ pub struct LoadComparison {
     pub higher: f64,
     /// The same by rate.
     pub rates: Vec<RateChange>,
+    /// Intended latencies of the earlier report at the last of these rates, in its run with the median p99.
+    #[serde(default)]
+    pub baseline_latency: LatencySummary,
 }
 
 /// Whether a load is carried as it was.
@@ -111,6 +114,7 @@ pub fn compare(now: &LoadReport, before: &LoadReport, baseline: &str) -> Result<
     check(runs_now, before)?;
     let mut figures = Vec::new();
     let mut rates = Vec::new();
+    let mut baseline_latency = LatencySummary::default();
     for (rate, steps) in here.iter().filter(|(_, steps)| steps.len() == runs_now) {
         let Some(earlier) = there.get(rate).filter(|steps| steps.len() == runs_before) else { continue };
         let all: Vec<&LoadStep> = steps.iter().chain(earlier).copied().collect();
@@ -125,6 +129,9 @@ pub fn compare(now: &LoadReport, before: &LoadReport, baseline: &str) -> Result<
         };
         let [p50, p99, cpu] = of_rate.each_ref().map(change);
         rates.push(RateChange { target_rps: *rate as f64 / 1e3, p50, p99, cpu });
+        let mut by_p99 = earlier.clone();
+        by_p99.sort_by_key(|step| step.intended.p99_us);
+        baseline_latency = by_p99[runs_before / 2].intended.clone();
         figures.extend(of_rate.into_iter().flatten());
     }
     if figures.is_empty() {
@@ -141,7 +148,7 @@ pub fn compare(now: &LoadReport, before: &LoadReport, baseline: &str) -> Result<
         LoadChange::Noise
     };
     let runs = (runs_before as u64, runs_now as u64);
-    Ok(LoadComparison { baseline: baseline.to_owned(), runs, change, higher, rates })
+    Ok(LoadComparison { baseline: baseline.to_owned(), runs, change, higher, rates, baseline_latency })
 }
 
 fn p50(step: &LoadStep) -> Option<f64> {
@@ -241,7 +248,6 @@ impl LoadComparison {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::LatencySummary;
 
     /// Runs of two rates; each run's latencies are this many times the usual.
     fn load(factors: &[f64]) -> LoadReport {
@@ -330,6 +336,7 @@ mod tests {
             compare(&load(&[1.2, 1.3, 1.1]), &load(&[1.0, 1.02, 0.98]), "old.json").expect("comparable");
         let sentence = "Worse than old.json: latencies are 20 % higher on the whole (3 runs against 3).";
         assert_eq!(found.sentence(), sentence);
+        assert_eq!(found.baseline_latency.p99_us, 9_000);
         let lines = found.lines();
         assert_eq!(lines[1].split_whitespace().collect::<Vec<_>>(), ["200", "+20", "%", "+20", "%", "-"]);
         assert_eq!(lines.len(), 3);

@@ -27,7 +27,9 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
     let end = if farthest > ENDS[0] * 3.0 { ENDS[1] } else { ENDS[0] };
     let curves: Vec<Curve> = curves.into_iter().map(|(step, curve)| (step, cut(&curve, end))).collect();
     let x = Scale::log(1.0, end, FRAME.across());
-    let y = Scale::log_over(curves.iter().flat_map(|(_, curve)| curve).map(|point| point.1), FRAME.upward());
+    let (name, earlier) = baseline(load, end).unwrap_or_default();
+    let points = curves.iter().flat_map(|(_, curve)| curve).chain(&earlier);
+    let y = Scale::log_over(points.map(|point| point.1), FRAME.upward());
     let place = |point: &(f64, f64)| Some((x.at(point.0)?, y.at(point.1)?));
     let drawing = html! {
         (axes(FRAME,
@@ -39,12 +41,18 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
                 title { (hint(step)) }
             }
         }
+        @if !earlier.is_empty() {
+            path class="line c-baseline" d=(line(earlier.iter().map(place))) { title { (name) } }
+        }
         @for ((step, _), at) in curves.iter().zip(labels(&curves, &y)) {
             text.step-label x=(num(FRAME.across().1 + 6.0)) y=(num(at + 4.0)) { (rate(step.target_rps)) "/s" }
         }
     };
-    let key =
-        legend(&[(Mark::Line("step"), "a step, paler the earlier"), (Mark::Dashed("step"), "INVALID step")]);
+    let mut keys =
+        vec![(Mark::Line("step"), "a step, paler the earlier"), (Mark::Dashed("step"), "INVALID step")];
+    if !earlier.is_empty() {
+        keys.push((Mark::Line("c-baseline"), name.as_str()));
+    }
     let remark = "How long the slowest requests waited. Each nine of the percentile has the same room.";
     let title = "Percentile curves of the intended latency, one a step";
     let drawn = if curves.is_empty() {
@@ -52,7 +60,14 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
     } else {
         svg(FRAME, title, drawing)
     };
-    figure("Latency by percentile", remark, key, drawn)
+    figure("Latency by percentile", remark, legend(&keys), drawn)
+}
+
+/// Name and curve of the baseline, at the highest rate that was compared.
+fn baseline(load: &LoadReport, end: f64) -> Option<(String, Vec<(f64, f64)>)> {
+    let comparison = load.comparison.as_ref()?;
+    let name = format!("baseline {} at {}/s", comparison.baseline, rate(comparison.rates.last()?.target_rps));
+    Some((name, cut(&places(&comparison.baseline_latency), end)))
 }
 
 /// The curve as (1 / (1 - p), value); the 100th percentile has no place on this axis.
@@ -149,5 +164,15 @@ mod tests {
         assert_eq!(cut(&[(1e6, 5.0)], 1e5), []);
         assert_eq!(percentile(1e4), "99.99 %");
         assert_eq!(percentile(1.0), "0 %");
+    }
+
+    #[test]
+    fn a_baseline_is_drawn_over_the_steps() {
+        let intended = LatencySummary { curve: vec![(0.0, 10), (99.0, 90)], ..LatencySummary::default() };
+        let step = LoadStep { target_rps: 200.0, intended, ..LoadStep::default() };
+        let mut load = LoadReport { steps: vec![step; 3], ..LoadReport::default() };
+        assert!(!panel(&load).into_string().contains("c-baseline"));
+        load.comparison = crate::comparison::compare(&load, &load, "old.json").ok();
+        assert!(panel(&load).into_string().contains("<title>baseline old.json at 200/s</title>"));
     }
 }
