@@ -3,26 +3,13 @@
 //! Only valid steps count: where the generator gave up before the cluster did, the knee has no upper bound.
 
 use crate::format::{plural, rate};
-use crate::model::LoadReport;
+use crate::model::{Knee, KneeRule, LoadReport};
 use crate::repeats::{Passes, at_rate, highest_passing, valid};
-use serde::{Deserialize, Serialize};
 
 /// Share of the arrivals that must succeed.
 const GOODPUT: f64 = 0.99;
 /// Factor by which p99 must rise beyond a bend. Kneedle normalizes, and would find one in the noise of a flat curve.
 const LEAST_RISE: f64 = 2.0;
-
-/// What makes a rate the knee.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum KneeRule {
-    /// The highest rate that is carried: sent on time, and within the SLO.
-    Slo,
-    /// The highest rate at which 99 % of the arrivals succeed.
-    Goodput,
-    /// Where p99 over the rate bends most.
-    Kneedle,
-}
 
 impl KneeRule {
     pub(crate) fn name(self) -> &'static str {
@@ -32,21 +19,6 @@ impl KneeRule {
             Self::Kneedle => "Kneedle on p99",
         }
     }
-}
-
-/// The knee by one rule.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Knee {
-    /// The rule.
-    pub rule: KneeRule,
-    /// The knee; `None` if the rule finds none.
-    pub rps: Option<f64>,
-    /// Lower end of its interval.
-    pub low_rps: Option<f64>,
-    /// Upper end; `None` if no valid step bounds it, so that the knee is at least `rps`.
-    pub high_rps: Option<f64>,
-    /// Valid steps at `rps`.
-    pub repeats: u64,
 }
 
 impl Knee {

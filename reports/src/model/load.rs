@@ -1,9 +1,8 @@
 //! What a load run leaves: its steps, its seconds, and what failed.
 
-use super::{Judged, LoadDetail, NewLeader, Shard, SloLimit};
+use super::{Judged, Knee, LoadDetail, NewLeader, Shard, SloLimit};
 use crate::comparison::LoadComparison;
 use crate::histograms::ExactLatencies;
-use crate::knee::Knee;
 use serde::{Deserialize, Serialize};
 
 /// Result of a load run.

@@ -2,11 +2,13 @@
 //! The JSON form of [`Report`] is `report.json`. [`SCHEMA_VERSION`] rises if a reader of an older file would notice.
 
 mod judged;
+mod knee;
 mod load;
 mod load_detail;
 mod slo;
 
 pub use judged::Judged;
+pub use knee::{Knee, KneeRule};
 pub use load::*;
 pub use load_detail::*;
 pub use slo::{SloFigure, SloLimit};
