@@ -27,3 +27,19 @@ fn the_echo_server_says_where_it_is() {
     server.wait().expect("it was killed");
     assert_eq!(answer.expect("an answer"), ANSWER);
 }
+
+#[test]
+fn plain_goose_prints_its_percentile() {
+    let program = || Command::new(env!("CARGO_BIN_EXE_loadgen"));
+    let mut server =
+        program().arg("echo").stdout(Stdio::piped()).spawn().expect("the program can be started");
+    let mut address = String::new();
+    let mut said = BufReader::new(server.stdout.take().expect("its output is a pipe"));
+    said.read_line(&mut address).expect("it says where it listens");
+    let arguments = format!("goose --users 2 --seconds 2 --throttle 50 http://{}", address.trim());
+    let ended = program().args(arguments.split(' ')).output();
+    server.kill().expect("it runs until it is killed");
+    server.wait().expect("it was killed");
+    let ended = ended.expect("the program can be started");
+    assert!(ended.status.success() && String::from_utf8_lossy(&ended.stdout).contains("99% "), "{ended:?}");
+}

@@ -1,9 +1,10 @@
-//! `loadgen bench`: how accurate the generator is, and what a request costs it, beside `wrk` and `hey`.
+//! `loadgen bench`: how accurate the generator is, and what a request costs it, beside `wrk`, `hey` and goose.
 //!
 //! | file | holds |
 //! |---|---|
 //! | `echo` | the server that all of them send to, which counts for itself |
-//! | `rivals` | `wrk` and `hey` |
+//! | `rivals` | `wrk`, `hey` and goose |
+//! | `throttle` | goose with its own client and throttle |
 //! | `table` | what was to be reached, and what was |
 
 use crate::generator::Executor;
@@ -26,14 +27,17 @@ use table::Row;
 mod echo;
 mod rivals;
 mod table;
+mod throttle;
 
 pub(crate) use echo::serve;
+pub(crate) use throttle::{GooseArguments, plain_goose};
 
 pub(crate) const EXAMPLES: &str = "Examples:
-  loadgen bench                 five seconds for each figure, about a minute in all
+  loadgen bench                 five seconds for each figure, about two minutes in all
   loadgen bench --seconds 20    more accurate
 
-Exit codes: 0 everything was reached; 2 wrong usage, or a fault of the harness; 3 something was missed.";
+Exit codes: 0 everything was reached; 2 wrong usage, a fault of the harness, or a figure could not be
+judged (one needs wrk); 3 something was missed.";
 
 /// Rates whose accuracy is measured, in requests a second.
 const RATES: [u64; 4] = [200, 1_000, 5_000, 10_000];
@@ -80,8 +84,7 @@ pub(crate) fn bench(arguments: &BenchArguments, cancel: CancelToken) -> anyhow::
     for note in bench.notes.lock().iter() {
         println!("{note}");
     }
-    let is_missed = rows.iter().any(|row| row.is_reached == Some(false));
-    Ok(if is_missed { 3 } else { 0 })
+    Ok(table::exit_code(&rows))
 }
 
 struct Bench {
@@ -89,7 +92,7 @@ struct Bench {
     scenario: PathBuf,
     seconds: u64,
     /// As [`Rival::ALL`].
-    installed: [bool; 2],
+    installed: [bool; 3],
     cancel: CancelToken,
     /// What the generator had to say, each once.
     notes: Mutex<BTreeSet<String>>,
@@ -103,11 +106,12 @@ impl Bench {
             eprintln!("accuracy at {rate}/s");
             let (ours, lag) = self.rate_of_ours(rate)?;
             lag_us = lag_us.max(lag);
-            let hey = match self.at_rate(Rival::Hey, rate) {
-                Some(command) => Some(self.seen_of(command)?.0),
-                None => None,
-            };
-            rows.push(Row::of_rate(rate, ours, [None, hey]));
+            let mut others = [None; 3];
+            for (place, rival) in Rival::ALL.into_iter().enumerate() {
+                let Some(command) = self.at_rate(rival, rate) else { continue };
+                others[place] = Some(self.seen_of(command)?.0);
+            }
+            rows.push(Row::of_rate(rate, ours, others));
         }
         rows.push(Row::of_lag(lag_us));
         eprintln!("latency at {FROZEN_RATE}/s while the server stands still");
@@ -133,10 +137,12 @@ impl Bench {
         let work = |begins| self.load(options, Some(begins));
         let (report, frozen) = self.echo.freeze_during(settle + before, work)?;
         let step = report.steps.last().context("no step was measured")?;
-        let flat_out = self.flat_out(Rival::Wrk).map(|command| self.frozen_p99_of(command, before));
-        let at_rate =
-            self.at_rate(Rival::Hey, FROZEN_RATE).map(|command| self.frozen_p99_of(command, before));
-        let others = [flat_out.transpose()?.flatten(), at_rate.transpose()?.flatten()];
+        let mut others = [None; 3];
+        for (place, rival) in Rival::ALL.into_iter().enumerate() {
+            let command = self.at_rate(rival, FROZEN_RATE).or_else(|| self.flat_out(rival));
+            let Some(command) = command else { continue };
+            others[place] = self.frozen_p99_of(command, before)?;
+        }
         let ours = step.intended.p99_us as f64 / 1e6;
         Ok(Row::of_freeze(FROZEN_RATE, step.duration_seconds, frozen, ours, others))
     }
@@ -152,7 +158,7 @@ impl Bench {
 
     /// Everybody sends as fast as they can; ours, which cannot, is offered what `wrk` reached.
     fn cost(&self) -> anyhow::Result<Row> {
-        let (mut others, mut rate) = ([None, None], MUCH);
+        let (mut others, mut rate) = ([None; 3], MUCH);
         for (place, rival) in Rival::ALL.into_iter().enumerate() {
             let Some(command) = self.flat_out(rival) else { continue };
             let (seen, cpu_seconds) = self.seen_of(command)?;

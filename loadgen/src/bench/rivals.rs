@@ -1,4 +1,4 @@
-//! `wrk` and `hey`: how they are called, and what they say.
+//! `wrk`, `hey` and plain goose: how they are called, and what they say.
 
 use anyhow::{Context, bail};
 use std::process::Command;
@@ -13,6 +13,7 @@ const RATE_OF_WORKER: u64 = 20;
 pub(super) enum Rival {
     Wrk,
     Hey,
+    Goose,
 }
 
 /// For how long, and on how many connections and threads.
@@ -25,19 +26,20 @@ pub(super) struct Extent {
 
 impl Rival {
     /// In the order of the table's columns.
-    pub(super) const ALL: [Self; 2] = [Self::Wrk, Self::Hey];
+    pub(super) const ALL: [Self; 3] = [Self::Wrk, Self::Hey, Self::Goose];
 
     pub(super) fn name(self) -> &'static str {
         match self {
             Self::Wrk => "wrk",
             Self::Hey => "hey",
+            Self::Goose => "goose",
         }
     }
 
     /// Can it be started?
     pub(super) fn is_installed(self) -> bool {
-        // Neither knows the flag, and both end with their usage.
-        Command::new(self.name()).arg("--version").output().is_ok()
+        // Goose is built in. The others do not know the flag, and end with their usage.
+        self == Self::Goose || Command::new(self.name()).arg("--version").output().is_ok()
     }
 
     /// Sends as fast as it can.
@@ -46,6 +48,7 @@ impl Rival {
         let arguments = match self {
             Self::Wrk => format!("--latency -t{threads} -c{connections} -d{seconds}s"),
             Self::Hey => format!("-cpus {threads} -c {connections} -z {seconds}s"),
+            Self::Goose => format!("goose --users {connections} --seconds {seconds}"),
         };
         self.command(&arguments, url)
     }
@@ -53,12 +56,20 @@ impl Rival {
     /// Sends at a rate; `None` if it has none, as `wrk`.
     pub(super) fn at_rate(self, url: &str, rate: u64, seconds: u64) -> Option<Command> {
         let workers = (rate / RATE_OF_WORKER).clamp(1, WORKERS);
-        let arguments = format!("-c {workers} -q {} -z {seconds}s", rate / workers);
-        (self == Self::Hey).then(|| self.command(&arguments, url))
+        let arguments = match self {
+            Self::Wrk => return None,
+            Self::Hey => format!("-c {workers} -q {} -z {seconds}s", rate / workers),
+            Self::Goose => format!("goose --users {workers} --seconds {seconds} --throttle {rate}"),
+        };
+        Some(self.command(&arguments, url))
     }
 
     fn command(self, arguments: &str, url: &str) -> Command {
-        let mut command = Command::new(self.name());
+        let mut command = match self {
+            // Without a path it cannot be started, which `run` says.
+            Self::Goose => Command::new(std::env::current_exe().unwrap_or_default()),
+            Self::Wrk | Self::Hey => Command::new(self.name()),
+        };
         command.args(arguments.split(' ')).arg(url);
         command
     }
@@ -74,7 +85,7 @@ pub(super) fn run(mut command: Command) -> anyhow::Result<String> {
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// The 99th percentile that either of them printed: `99%   87.98ms`, or `99% in 0.1440 secs`.
+/// The 99th percentile that one of them printed: `99%   87.98ms`, or `99% in 0.1440 secs`.
 pub(super) fn p99(printed: &str) -> Option<Duration> {
     let line = printed.lines().find_map(|line| line.trim().strip_prefix("99%"))?;
     let time = line.trim_start_matches('%').trim().trim_start_matches("in ").trim_end_matches(" secs");

@@ -19,14 +19,14 @@ pub(super) struct Row {
     bar: String,
     ours: String,
     /// `None`: there is nothing to compare it with.
-    pub(super) is_reached: Option<bool>,
+    is_reached: Option<bool>,
     /// Figures of the others, where there are any.
-    others: [Option<String>; 2],
+    others: [Option<String>; 3],
 }
 
 impl Row {
     /// How far the rate that the server saw lies from the one that was asked for.
-    pub(super) fn of_rate(rate: u64, ours: Seen, others: [Option<Seen>; 2]) -> Self {
+    pub(super) fn of_rate(rate: u64, ours: Seen, others: [Option<Seen>; 3]) -> Self {
         let error = |seen: Seen| rate_error(seen, rate as f64);
         Self {
             what: format!("error of the rate at {rate}/s"),
@@ -44,7 +44,7 @@ impl Row {
             bar: format!("<= {LAG_US} µs"),
             ours: format!("{lag_us} µs"),
             is_reached: Some(lag_us <= LAG_US),
-            others: [None, None],
+            others: [None, None, None],
         }
     }
 
@@ -54,12 +54,12 @@ impl Row {
         seconds: f64,
         frozen: f64,
         ours: f64,
-        others: [Option<f64>; 2],
+        others: [Option<f64>; 3],
     ) -> Self {
         let truth = frozen_p99(seconds, frozen);
         let ms = |seconds: f64| format!("{:.1} ms", seconds * 1e3);
         Self {
-            what: format!("p99 at {rate}/s, server frozen for 1 s"),
+            what: format!("p99 at {rate}/s, frozen for 1 s"),
             bar: format!("{:.0} ms ± {:.0} %", truth * 1e3, P99_ERROR * 100.0),
             ours: ms(ours),
             is_reached: Some((ours / truth - 1.0).abs() <= P99_ERROR),
@@ -68,12 +68,12 @@ impl Row {
     }
 
     /// Requests for each second of processor time.
-    pub(super) fn of_cost(ours: Option<f64>, others: [Option<f64>; 2]) -> Self {
+    pub(super) fn of_cost(ours: Option<f64>, others: [Option<f64>; 3]) -> Self {
         let figure = |each: f64| format!("{each:.0}");
-        let [wrk, _] = others;
+        let [wrk, ..] = others;
         let share = ours.zip(wrk).map(|(ours, wrk)| ours / wrk);
         Self {
-            what: "requests a second of processor time".to_owned(),
+            what: "requests a CPU second".to_owned(),
             bar: format!(">= {SHARE_OF_WRK} x wrk"),
             ours: match (ours, share) {
                 (Some(ours), Some(share)) => format!("{} ({share:.2} x)", figure(ours)),
@@ -104,24 +104,34 @@ fn percent(share: f64) -> String {
     format!("{:.3} %", share * 100.0)
 }
 
+/// 3 if a bar was missed, else 2 if one could not be judged, else 0.
+pub(super) fn exit_code(rows: &[Row]) -> u8 {
+    let code = |row: &Row| match row.is_reached {
+        Some(true) => 0,
+        None => 2,
+        Some(false) => 3,
+    };
+    rows.iter().map(code).max().unwrap_or(2)
+}
+
 /// The table, at most 100 columns wide.
 pub(super) fn text(rows: &[Row]) -> String {
-    let [one, other] = Rival::ALL.map(Rival::name);
-    let mut text = line(["", "to be reached", "loadgen", "", one, other]);
+    let [wrk, hey, goose] = Rival::ALL.map(Rival::name);
+    let mut text = line(["", "to be reached", "loadgen", "", wrk, hey, goose]);
     for row in rows {
         let word = match row.is_reached {
             Some(true) => "reached",
             Some(false) => "MISSED",
-            None => "",
+            None => "UNJUDGED",
         };
-        let [one, other] = row.others.each_ref().map(|other| other.as_deref().unwrap_or("-"));
-        text += &line([&row.what, &row.bar, &row.ours, word, one, other]);
+        let [wrk, hey, goose] = row.others.each_ref().map(|other| other.as_deref().unwrap_or("-"));
+        text += &line([&row.what, &row.bar, &row.ours, word, wrk, hey, goose]);
     }
     text
 }
 
-fn line([what, bar, ours, word, one, other]: [&str; 6]) -> String {
-    let line = format!("{what:<39}{bar:>15}{ours:>17} {word:<8}{one:>9}{other:>10}");
+fn line([what, bar, ours, word, wrk, hey, goose]: [&str; 7]) -> String {
+    let line = format!("{what:<30}{bar:>15}{ours:>17} {word:<8}{wrk:>9}{hey:>10}{goose:>10}");
     format!("{}\n", line.trim_end())
 }
 
@@ -132,7 +142,7 @@ mod tests {
     #[test]
     fn the_bars_are_where_they_are_said_to_be() {
         let seen = |requests, seconds| Seen { requests, seconds };
-        let rate = |seen| Row::of_rate(200, seen, [None, None]).is_reached;
+        let rate = |seen| Row::of_rate(200, seen, [None, None, None]).is_reached;
         assert_eq!(rate(seen(1_001, 5.0)), Some(true));
         assert_eq!(rate(seen(1_001, 5.004)), Some(true));
         assert_eq!(rate(seen(1_001, 5.006)), Some(false));
@@ -140,9 +150,9 @@ mod tests {
         assert_eq!(rate(seen(0, 0.0)), Some(false));
         assert_eq!((Row::of_lag(100).is_reached, Row::of_lag(101).is_reached), (Some(true), Some(false)));
         // 1 % of 5 s is 50 ms.
-        let freeze = |p99| Row::of_freeze(2_000, 5.0, 1.0, p99, [None, Some(0.003)]).is_reached;
+        let freeze = |p99| Row::of_freeze(2_000, 5.0, 1.0, p99, [None, Some(0.003), None]).is_reached;
         assert_eq!([0.90, 0.905, 0.99, 1.0].map(freeze), [Some(false), Some(true), Some(true), Some(false)]);
-        let cost = |ours, wrk| Row::of_cost(ours, [wrk, None]).is_reached;
+        let cost = |ours, wrk| Row::of_cost(ours, [wrk, None, None]).is_reached;
         assert_eq!(cost(Some(71.0), Some(100.0)), Some(true));
         assert_eq!(cost(Some(69.0), Some(100.0)), Some(false));
         assert_eq!((cost(Some(71.0), None), cost(None, Some(1.0))), (None, None));
@@ -151,13 +161,20 @@ mod tests {
     #[test]
     fn the_table_fits_on_a_screen() {
         let rows = [
-            Row::of_rate(10_000, Seen::default(), [None, Some(Seen { requests: 9, seconds: 1.0 })]),
-            Row::of_freeze(2_000, 5.0, 1.0, 0.9512, [Some(0.003), Some(1.9999)]),
-            Row::of_cost(Some(123_456.7), [Some(234_567.8), Some(34_567.8)]),
+            Row::of_rate(10_000, Seen::default(), [None, Some(Seen { requests: 9, seconds: 1.0 }), None]),
+            Row::of_freeze(2_000, 5.0, 1.0, 0.9512, [Some(0.003), Some(1.9999), Some(0.005)]),
+            Row::of_cost(Some(123_456.7), [Some(234_567.8), Some(34_567.8), None]),
         ];
         let text = text(&rows);
         assert!(text.lines().all(|line| line.chars().count() <= 100), "{text}");
         assert!(text.contains("951.2 ms MISSED") || text.contains("951.2 ms reached"), "{text}");
         assert!(text.contains("123457 (0.53 x) MISSED     234568     34568"), "{text}");
+    }
+
+    #[test]
+    fn a_bar_that_was_not_judged_is_not_reached() {
+        let rows = [Row::of_lag(1), Row::of_cost(Some(9.0), [None; 3]), Row::of_lag(999)];
+        assert_eq!([1, 2, 3].map(|count| exit_code(&rows[..count])), [0, 2, 3]);
+        assert!(text(&rows).contains("UNJUDGED"));
     }
 }

@@ -117,7 +117,7 @@ struct Arguments {
 /// What has arguments of its own.
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// How accurate is the generator? Beside wrk and hey, where they are installed
+    /// How accurate is the generator? Beside wrk, hey and goose's own throttle
     #[command(after_help = bench::EXAMPLES)]
     Bench(BenchArguments),
     /// What MetricStream carries in each of its serving modes, from one thread to a cluster
@@ -134,6 +134,9 @@ enum Command {
     /// The server that `bench` sends to
     #[command(hide = true)]
     Echo,
+    /// Goose with its own throttle, a rival in `bench`
+    #[command(hide = true)]
+    Goose(bench::GooseArguments),
 }
 
 impl Command {
@@ -145,6 +148,7 @@ impl Command {
             Self::Merge(arguments) => shards::merge_files(arguments),
             Self::Scenario(arguments) => scenario::show(arguments),
             Self::Trend(arguments) => trend(arguments),
+            Self::Goose(arguments) => bench::plain_goose(arguments),
             Self::Echo => bench::serve().map(|()| 0).context("the echo server"),
         }
     }
