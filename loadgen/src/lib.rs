@@ -54,4 +54,5 @@ pub use live::progress::{self, Bars, Progress, Silent};
 pub use measurement::{Slo, step};
 pub use options::LoadOptions;
 pub use run::{run, run_embedded, run_with_faults};
+pub use scenario::{Request, ScenarioBuilder, ScenarioSource};
 pub use text::read_text;

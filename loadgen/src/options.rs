@@ -1,7 +1,7 @@
 //! What a caller may choose about a run, and what is refused before anything starts.
 
 use crate::connection::Wire;
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, ScenarioSource};
 use crate::schedule::{Climb, Pattern, RPS_MAX, Schedule, Shape, ladder, parse};
 use crate::{CancelToken, LoadError, Slo};
 use clap::ArgAction;
@@ -68,9 +68,9 @@ pub struct LoadOptions {
     #[arg(long, value_name = "SCHEDULE", value_parser = parse, conflicts_with_all = ["rps", "ladder", "first_rps"])]
     pub schedule: Option<Pattern>,
 
-    /// Requests to send, instead of metrics to RaftMetrics
-    #[arg(long, value_name = "FILE")]
-    pub scenario: Option<PathBuf>,
+    /// Requests to send, instead of metrics to RaftMetrics; repeat it to mix files: `FILE=WEIGHT`
+    #[arg(long = "scenario", value_name = "FILE")]
+    pub scenarios: Vec<ScenarioSource>,
 
     /// Decides what is random in schedule and scenario
     #[arg(long, value_name = "NUMBER", default_value_t = 1)]
@@ -169,7 +169,7 @@ impl Default for LoadOptions {
             knee: false,
             coarse: false,
             schedule: None,
-            scenario: None,
+            scenarios: Vec::new(),
             seed: 1,
             slo: Slo::default(),
             abort_on_breach: false,
@@ -195,7 +195,8 @@ pub(crate) struct Plan {
     /// The highest rate that may come.
     pub(crate) peak_rps: f64,
     pub(crate) climb: Climb,
-    pub(crate) scenario: Option<Arc<Scenario>>,
+    /// Each with its weight.
+    pub(crate) scenarios: Vec<(Arc<Scenario>, u32)>,
     /// What is sent, and when, where it is not as usual.
     pub(crate) remark: String,
     pub(crate) request_timeout: Duration,
@@ -226,7 +227,7 @@ impl LoadOptions {
                 return Err(refuse("--shard", "each generator would search for a highest rate of its own"));
             }
         }
-        self.scenario()?;
+        self.scenarios()?;
         if reqwest::header::HeaderValue::from_str(&self.token).is_err() {
             return Err(refuse("--token", "has characters that no HTTP header may carry"));
         }
@@ -242,8 +243,8 @@ impl LoadOptions {
         }
     }
 
-    fn scenario(&self) -> Result<Option<Scenario>, LoadError> {
-        self.scenario.as_deref().map(Scenario::read).transpose()
+    fn scenarios(&self) -> Result<Vec<(Arc<Scenario>, u32)>, LoadError> {
+        self.scenarios.iter().map(|source| Ok((Arc::new(source.read()?), source.weight.get()))).collect()
     }
 
     /// The rates to drive.
@@ -263,7 +264,7 @@ impl LoadOptions {
     /// What the report says besides the target.
     fn remark(&self) -> String {
         let protocol = self.http2.then(|| ", HTTP/2".to_owned()).into_iter();
-        let scenario = self.scenario.iter().map(|path| format!(", scenario {}", path.display()));
+        let scenario = self.scenarios.iter().map(|source| format!(", scenario {source}"));
         protocol
             .chain(scenario)
             .chain(self.schedule.iter().map(|pattern| format!(", schedule {}", pattern.text)))
@@ -284,7 +285,7 @@ impl LoadOptions {
             target_rps: pattern.map_or(self.rps, |_| climb.peak()),
             peak_rps,
             climb,
-            scenario: self.scenario()?.map(Arc::new),
+            scenarios: self.scenarios()?,
             remark: self.remark(),
             targets,
             wire: Wire { http2: self.http2, insecure: self.insecure, tls: false },

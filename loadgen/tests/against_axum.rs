@@ -315,7 +315,7 @@ fn a_scenario_sends_what_its_file_says() {
     "#;
     std::fs::write(&path, text).expect("written");
     let options = |target| LoadOptions {
-        scenario: Some(path.clone()),
+        scenarios: vec![path.clone().into()],
         schedule: Some(parse("poisson:ramp:100..300").expect("a schedule")),
         ..once(target, 1.0, 1.0)
     };

@@ -197,7 +197,7 @@ impl Bench {
     fn options(&self, rps: f64) -> LoadOptions {
         LoadOptions {
             targets: vec![self.echo.url()],
-            scenario: Some(self.scenario.clone()),
+            scenarios: vec![self.scenario.clone().into()],
             rps,
             ladder: false,
             step_seconds: self.seconds as f64,

@@ -116,9 +116,9 @@ fn write_scenario(folder: &Path) -> anyhow::Result<PathBuf> {
 /// What is the same for all modes.
 fn options(scenario: &Path) -> LoadOptions {
     LoadOptions {
+        scenarios: vec![scenario.to_owned().into()],
         // Their connections would hold up a server that serves one at a time.
         sampling: false,
-        scenario: Some(scenario.to_owned()),
         users: Some(USERS),
         // Clients of a cluster talk to all of its nodes.
         spread: true,

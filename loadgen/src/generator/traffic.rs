@@ -4,7 +4,7 @@ use super::request::{self, Requests};
 use crate::LoadError;
 use crate::connection::{Address, Answer, Failure, Target};
 use crate::options::Plan;
-use crate::scenario::Session;
+use crate::scenario::{Mix, Session};
 use std::borrow::Cow;
 use std::sync::Arc;
 
@@ -12,8 +12,8 @@ use std::sync::Arc;
 pub(crate) enum Traffic {
     /// Writes to RaftMetrics.
     Metrics(Requests),
-    /// Whatever a file says.
-    Scenario(Session),
+    /// Whatever scenarios say.
+    Scenario(Mix),
 }
 
 /// The request of one arrival.
@@ -27,22 +27,23 @@ pub(crate) struct Sending<'a> {
 impl Traffic {
     /// What a plan asks for. `run` is a word that no other run has.
     pub(crate) fn new(plan: &Plan, run: &str) -> Result<Self, LoadError> {
-        let Some(scenario) = &plan.scenario else { return Requests::new(plan, run).map(Self::Metrics) };
-        let addresses = Address::all(&plan.targets, plan.wire)?;
-        Ok(Self::Scenario(Session::new(
-            Arc::clone(scenario),
-            addresses,
-            run,
-            &plan.options.token,
-            plan.options.seed,
-        )))
+        if plan.scenarios.is_empty() {
+            return Requests::new(plan, run).map(Self::Metrics);
+        }
+        let (token, seed) = (&plan.options.token, plan.options.seed);
+        let mut sessions = Vec::new();
+        for (scenario, weight) in &plan.scenarios {
+            let addresses = Address::all(&plan.targets, plan.wire)?;
+            sessions.push((Session::new(Arc::clone(scenario), addresses, run, token, seed), *weight));
+        }
+        Ok(Self::Scenario(Mix::new(sessions, seed)))
     }
 
     /// How many kinds of requests are counted apart.
     pub(crate) fn kinds(&self) -> usize {
         match self {
             Self::Metrics(requests) => requests.names().len(),
-            Self::Scenario(session) => session.requests(),
+            Self::Scenario(mix) => mix.requests(),
         }
     }
 
@@ -53,9 +54,9 @@ impl Traffic {
                 let (target, bytes) = requests.request(seq);
                 Sending { target, bytes: Cow::Borrowed(bytes), kind: requests.series(seq) }
             }
-            Self::Scenario(session) => {
-                let (kind, bytes) = session.request(seq);
-                Sending { target: session.target(seq), bytes: Cow::Owned(bytes), kind }
+            Self::Scenario(mix) => {
+                let (kind, bytes) = mix.request(seq);
+                Sending { target: mix.target(seq), bytes: Cow::Owned(bytes), kind }
             }
         }
     }
@@ -72,7 +73,7 @@ impl Traffic {
     pub(crate) fn judge(&self, kind: usize, answer: &Answer) -> Result<(), Failure> {
         match self {
             Self::Metrics(_) => request::judge(answer),
-            Self::Scenario(session) => session.judge(kind, answer),
+            Self::Scenario(mix) => mix.judge(kind, answer),
         }
     }
 
@@ -80,7 +81,7 @@ impl Traffic {
     pub(crate) fn label(&self, kind: usize) -> (&str, &str) {
         match self {
             Self::Metrics(_) => ("POST", "/metrics"),
-            Self::Scenario(session) => session.label(kind),
+            Self::Scenario(mix) => mix.label(kind),
         }
     }
 }

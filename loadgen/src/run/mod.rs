@@ -18,7 +18,7 @@ use crate::measurement::step::{StepFacts, judge};
 use crate::measurement::{Answered, Recorder, StepTally};
 use crate::options::Plan;
 use crate::sampling::Sampler;
-use crate::scenario::Session;
+use crate::scenario::Mix;
 use crate::schedule::{Schedule, Ticket};
 use crate::{LoadError, LoadOptions, os};
 use consistency::Checked;
@@ -178,7 +178,7 @@ fn open(
 }
 
 /// Ends a scenario, and says what its writer should know. Its writes are not read back.
-fn close(session: &Session, plan: &Plan, executor: &Executor, progress: &dyn Progress) -> Checked {
+fn close(session: &Mix, plan: &Plan, executor: &Executor, progress: &dyn Progress) -> Checked {
     if let Some(failure) = session.first_failure() {
         progress.note(&format!("the first answer that was not expected: {failure}"));
     }

@@ -6,7 +6,8 @@
 //! | `template`, `zipf` | text with words that stand for something else in each request |
 //! | `call`, `expected` | one request, and what counts as its success |
 //! | `order` | which extracted values are there when |
-//! | `session` | a scenario under way |
+//! | `source`, `builder` | where a scenario comes from: a file, or code |
+//! | `session`, `mix` | a scenario under way, and several by weight |
 //! | `openapi` | a scenario drafted from what a service says of itself |
 //! | `command` | `loadgen scenario`: what would be sent, and such drafts |
 
@@ -15,18 +16,24 @@ use std::path::Path;
 use std::time::Duration;
 use toml::Spanned;
 
+mod builder;
 mod call;
 mod command;
 mod expected;
 mod file;
+mod mix;
 mod openapi;
 mod order;
 mod session;
+mod source;
 mod template;
 mod zipf;
 
+pub use builder::{Request, ScenarioBuilder};
 pub(crate) use command::{EXAMPLES, ScenarioArguments, show};
+pub(crate) use mix::Mix;
 pub(crate) use session::Session;
+pub use source::ScenarioSource;
 
 use call::{Call, When};
 use file::{Entry, Fault, File};

@@ -173,3 +173,37 @@ fn a_request_may_wait_for_one_that_waits_for_another() {
     assert_eq!(session.judge(1, &answer(200, "{\"b\":1}")), Ok(()));
     assert!((0..30).any(|seq| session.request(seq).0 == 0));
 }
+
+#[test]
+fn code_builds_what_a_file_says() {
+    let body = r#"{"customer": "${customer}", "number": ${counter}}"#;
+    let order = Request::new("/orders?customer=${customer}").body(body);
+    let built = ScenarioBuilder::default()
+        .header("authorization", "Bearer ${token}")
+        .value("customer", "c${zipf:1000}")
+        .setup(Request::new("/customers").body(r#"{"id": "c${counter}"}"#).repeat(1000))
+        .request(order.status(&[201]).extract("order", "/id"))
+        .request(Request::new("/orders/${order}").weight(9).status(&[200, 404]).json("/paid", false));
+    let built = built.build().and_then(|source| source.read()).expect("a good scenario");
+    assert_eq!(format!("{built:?}"), format!("{:?}", Scenario::parse(SHOP).expect("a good scenario")));
+    let error = ScenarioBuilder::default().request(Request::new("orders")).build().expect_err("no path");
+    assert!(error.to_string().contains("a path begins with `/`"), "{error}");
+}
+
+#[test]
+fn scenarios_are_mixed_by_weight() {
+    let one = session("request = [{ path = '/a' }, { path = '/b' }]", 1);
+    let other = session("request = [{ path = '/c' }, { path = '/d', status = 404 }]", 1);
+    let mix = Mix::new(vec![(one, 3), (other, 1)], 1);
+    let mut counts = [0_u32; 4];
+    for seq in 0..4_000 {
+        let request = mix.request(seq);
+        counts[request.0] += 1;
+        let (_, path) = mix.label(request.0);
+        assert!(text(request).starts_with(&format!("GET /v1{path} ")));
+    }
+    for (count, expected) in counts.into_iter().zip([1_500, 1_500, 500, 500]) {
+        assert!(count.abs_diff(expected) < 130, "{counts:?}");
+    }
+    assert_eq!([1, 3].map(|number| mix.judge(number, &answer(404, "")).is_ok()), [false, true]);
+}
