@@ -20,6 +20,10 @@ use std::process::{Child, Command};
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
+#[allow(dead_code, reason = "its `main` is not called here")]
+#[path = "../examples/shop.rs"]
+mod shop;
+
 /// How the server behaves, besides counting.
 #[derive(Clone, Copy, Default)]
 struct Behaviour {
@@ -328,6 +332,19 @@ fn a_scenario_sends_what_its_file_says() {
     std::fs::write(&path, text.replace("0.5}", "}")).expect("written");
     let error = run(options(Server::start(Behaviour::default())), &Silent).expect_err("no JSON");
     assert!(error.to_string().starts_with("setup failed: POST /metrics: status 400: "), "{error}");
+}
+
+#[test]
+fn the_example_shop_answers_the_scenario_of_the_documentation() {
+    assert!(include_str!("../../docs/load-scenarios.md").contains(include_str!("../examples/shop.toml")));
+    let runtime = tokio::runtime::Runtime::new().expect("a runtime");
+    let listener = runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0")).expect("a free port");
+    let target = format!("http://{}", listener.local_addr().expect("it is bound"));
+    runtime.spawn(shop::serve(listener));
+    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("examples/shop.toml");
+    let options = LoadOptions { scenarios: vec![path.into()], ..once(target, 200.0, 0.5) };
+    let step = run(options, &Silent).expect("the harness works").steps.remove(0);
+    assert_eq!((step.offered, step.ok), (100, 100), "{:?}", step.errors);
 }
 
 /// Cancels after the first step.
