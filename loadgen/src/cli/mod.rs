@@ -327,4 +327,24 @@ mod tests {
         assert_eq!(std::fs::read(&log).expect("it can be read"), b"before");
         assert_eq!(format!("{:?}", run_with_args(["loadgen", "--help"])), format!("{:?}", ExitCode::SUCCESS));
     }
+
+    #[test]
+    fn the_job_runs_every_shard_once_and_all_together() {
+        let job = include_str!("../../../docs/examples/load-job.yaml");
+        let job = yaml_rust2::YamlLoader::load_from_str(job).expect("YAML").remove(0);
+        let (spec, pod) = (&job["spec"], &job["spec"]["template"]["spec"]);
+        let pods = spec["completions"].as_i64().expect("a number") as u64;
+        assert_eq!(spec["completionMode"].as_str(), Some("Indexed"));
+        assert_eq!(spec["parallelism"], spec["completions"]);
+        let script = pod["containers"][0]["args"][0].as_str().expect("a script").replace("\\\n", "");
+        let line = script.lines().find(|line| line.starts_with("loadgen ")).expect("a command");
+        let line = line.replace("$START_AT", "2027-01-31T12:00:00Z").replace('"', "");
+        for number in 1..=pods {
+            let line = line.replace("$((JOB_COMPLETION_INDEX + 1))", &number.to_string());
+            let shard = Arguments::try_parse_from(line.split_whitespace()).expect(&line).options.shard;
+            assert_eq!(shard.map(|shard| (shard.number, shard.of)), Some((number, pods)));
+        }
+        let group = pod["securityContext"]["fsGroup"].as_i64().expect("a number");
+        assert!(include_str!("../../../Dockerfile").contains(&format!("USER {group}")));
+    }
 }
