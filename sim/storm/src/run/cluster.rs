@@ -13,7 +13,7 @@ use crate::recovery::membership::Membership;
 use crate::recovery::restored::Restored;
 use crate::recovery::ruined::{self, Heard};
 use crate::scenario::workload::{ClientContext, Workload};
-use crate::scenario::{Knobs, TOKEN, api_of, client_names, machine_names};
+use crate::scenario::{Arrivals, Knobs, TOKEN, api_of, client_names, machine_names};
 use rt::sim::machine::MachineId;
 use rt::sim::rng::{Purpose, Rng};
 use rt::sim::{World, post_mortem};
@@ -147,7 +147,8 @@ impl Phases for Cluster {
     fn clients(&self, stop: Arc<AtomicBool>) -> Vec<JoinHandle<()>> {
         let start = |(number, machine): (u32, &MachineId)| {
             let rng = Rng::numbered(self.plan.seed, Purpose::Workload, number);
-            let context = ClientContext::new(&self.knobs, number, rng, stop.clone());
+            let mut context = ClientContext::new(&self.knobs, number, rng, stop.clone());
+            context.arrivals = Arrivals::of(&self.plan, &self.knobs, number);
             self.stage.world().spawn_on(*machine, self.system.client(context)).into()
         };
         let workload = (0..).zip(&self.clients[1..]).map(start);

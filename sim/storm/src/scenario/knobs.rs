@@ -29,6 +29,8 @@ seedstorm::knobs! {
         operations_per_second: 1..=1000 => 50,
         /// The same in a minute; goes first
         operations_per_minute: 1..=60_000,
+        /// Clients follow a schedule: 1 constant, 2 ramp, 3 stairs, 4 spike, 5 sine, 6 Poisson
+        schedule: 1..=6,
         /// Series that clients write to, or the like: shops, collections
         series: 1..=64 => 6,
         /// Entries after which a log is cut

@@ -2,6 +2,7 @@
 //! [`crate::catalogue`].
 
 pub mod abuse;
+mod arrivals;
 mod deposed;
 mod draw;
 mod knobs;
@@ -11,6 +12,7 @@ mod sequences;
 mod system;
 pub mod workload;
 
+pub use arrivals::Arrivals;
 pub(crate) use deposed::CROWD;
 pub use draw::Draw;
 pub use knobs::{ClusterKnobs, Knobs};

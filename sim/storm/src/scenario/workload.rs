@@ -1,6 +1,6 @@
 //! What the clients of a system do, see and prove.
 
-use super::{Knobs, TOKEN, api_of};
+use super::{Arrivals, Knobs, TOKEN, api_of};
 use check::history::{Operation, Outcome};
 use check::linearizability::Judgement;
 use check::{RuinFacts, Violation, Written, judge_ruin};
@@ -99,6 +99,8 @@ pub struct ClientContext {
     pub rng: Rng,
     /// Mean pause between two operations of one client.
     pub pause: Duration,
+    /// Its share of a schedule, which replaces the pauses while it lasts.
+    pub arrivals: Arrivals,
     /// Tells clients to stop.
     pub stop: Arc<AtomicBool>,
 }
@@ -107,7 +109,15 @@ impl ClientContext {
     /// The context of client `number` in a scenario.
     pub(crate) fn new(knobs: &Knobs, number: u32, rng: Rng, stop: Arc<AtomicBool>) -> Self {
         let endpoints = knobs.nodes().into_iter().map(api_of).collect();
-        ClientContext { number, endpoints, token: TOKEN.into(), rng, pause: knobs.pause(), stop }
+        ClientContext {
+            number,
+            endpoints,
+            token: TOKEN.into(),
+            rng,
+            pause: knobs.pause(),
+            arrivals: Arrivals::default(),
+            stop,
+        }
     }
 
     /// A client of the API that asks the nodes in turn, the first one first.
@@ -123,13 +133,15 @@ impl ClientContext {
         self.client(deadline)
     }
 
-    /// Waits between half and one and a half of the mean pause, then gives true: the next operation is due.
-    /// False, at once, when the client has to stop.
+    /// Waits for the next arrival, or else between half and one and a half of the mean pause, then gives true: the
+    /// next operation is due. False, at once, when the client has to stop.
     pub(crate) async fn wait_turn(&mut self) -> bool {
         if self.stop.load(Ordering::Relaxed) {
             return false;
         }
-        time::sleep(self.rng.duration(self.pause / 2, self.pause * 3 / 2)).await;
+        let wait = self.arrivals.next_wait();
+        let wait = wait.unwrap_or_else(|| self.rng.duration(self.pause / 2, self.pause * 3 / 2));
+        time::sleep(wait).await;
         true
     }
 }

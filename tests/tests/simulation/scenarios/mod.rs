@@ -14,6 +14,7 @@
 //! | [`beyond`] | damage beyond the atlas, and who does not belong |
 //! | [`long_lives`] | hours with few operations |
 //! | [`abuse`] | a long life among hostile clients |
+//! | [`schedules`] | clients on a schedule of the load generator |
 //! | [`restored`] | what every system holds, read from a back-up |
 
 mod abuse;
@@ -26,6 +27,7 @@ mod metricstream;
 mod queues;
 mod raft3d;
 mod restored;
+mod schedules;
 mod serving_modes;
 mod storm;
 mod swept;

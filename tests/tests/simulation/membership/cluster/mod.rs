@@ -379,6 +379,7 @@ impl TestCluster {
             token: TOKEN.into(),
             rng: Rng::numbered(self.seed, Purpose::Workload, number),
             pause: Duration::from_millis(60),
+            arrivals: Default::default(),
             stop: self.stop.clone(),
         }
     }
