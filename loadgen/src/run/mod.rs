@@ -60,7 +60,7 @@ const QUEUE_MIN: usize = 1_000;
 /// one process go one after the other. A cancelled run returns what it has.
 pub fn run(mut options: LoadOptions, progress: &dyn Progress) -> Result<LoadReport, LoadError> {
     // Somebody else's service gets no request that its scenario does not name.
-    options.sampling &= options.scenario.is_none();
+    options.sampling &= options.scenarios.is_empty();
     let plan = options.plan()?;
     let target = options.targets.join(", ");
     drive(&plan, target, progress, &Observed::default(), None)

@@ -22,8 +22,8 @@ pub(super) fn section(load: &LoadReport, half: &Half, report: &Report) -> Markup
                 (rules(load))
                 (consistency::panel(load))
             }
-            (charts_over_time(load))
             @if !load.slo.is_empty() { (super::slo::panel(load)) }
+            (charts_over_time(load))
             div.pair {
                 (percentiles::panel(load))
                 (knee::panel(load))
