@@ -11,6 +11,7 @@
 //! | [`udp`] | datagrams |
 //! | [`unix`] | connections within a machine |
 //! | [`http_client`], [`http_pool`], [`http_server`], [`http_threads`] | HTTP over them |
+//! | [`http_hang_up`] | clients that go before their answer |
 //! | [`abuse`] | hostile clients |
 //! | [`tls`] | certificates: who believes whom, and HTTPS |
 //! | [`disk`] | files and directories |
@@ -24,6 +25,7 @@ mod abuse;
 mod disk;
 mod grpc;
 mod http_client;
+mod http_hang_up;
 mod http_pool;
 mod http_server;
 mod http_threads;
