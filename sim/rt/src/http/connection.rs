@@ -1,6 +1,7 @@
 //! One served connection, from its first request until nobody can miss an answer any more.
 
 use super::exchange::{Answering, Exchange};
+use super::hang_up::HangUp;
 use super::read_timeout::ReadTimeout;
 use super::server::PeerAddr;
 use super::write_timeout::WriteTimeout;
@@ -54,6 +55,7 @@ pub(super) async fn serve_connection(
     end: impl Future<Output = ()>,
 ) {
     let stream = WriteTimeout::new(stream, limits.stall, exchange.usage.clone());
+    let stream = HangUp::new(stream, exchange.clone());
     let stream = ReadTimeout::new(stream, *limits, exchange.clone());
     let routed = Routed { router: router.clone(), peer, exchange: exchange.clone() };
     let mut connection = http.serve_connection(TokioIo::new(stream), routed);
@@ -85,7 +87,8 @@ impl Service<hyper::Request<Incoming>> for Routed {
 
     fn call(&self, request: hyper::Request<Incoming>) -> Answering {
         let asks_first = request.headers().contains_key(EXPECT);
-        let mut request = request.map(|body| self.exchange.begin(body));
+        let is_read = request.method().is_safe();
+        let mut request = request.map(|body| self.exchange.begin(body, is_read));
         request.extensions_mut().insert(PeerAddr(self.peer));
         // Cloning a router copies one pointer; calling it needs it mutable.
         Answering::new(self.router.clone().call(request), self.exchange.clone(), asks_first)

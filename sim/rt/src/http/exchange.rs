@@ -37,6 +37,8 @@ struct State {
     /// A request's head has come, and its answer's has not left.
     answering: bool,
     answered: u64,
+    /// The method of the last request changes nothing.
+    is_read: bool,
     /// The body of the last request has not been read to its end.
     unread: bool,
     /// Somebody has it, and may read on: an answer can leave before the body has come.
@@ -72,16 +74,23 @@ impl Exchange {
         (state.answering || state.held, state.answered)
     }
 
+    /// The number of the request that is being answered, if it is a read and all of it has come.
+    pub(super) fn running_read(&self) -> Option<u64> {
+        let state = self.state.lock();
+        (state.answering && state.is_read && !state.unread).then_some(state.answered)
+    }
+
     /// True if more of the last request may come.
     pub(super) fn is_unread(&self) -> bool {
         self.state.lock().unread
     }
 
     /// The body of a request whose head has come.
-    pub(super) fn begin(self: &Arc<Self>, body: Incoming) -> Watched {
+    pub(super) fn begin(self: &Arc<Self>, body: Incoming, is_read: bool) -> Watched {
         let unread = !body.is_end_stream();
         let mut state = self.state.lock();
         (state.answering, state.unread, state.held, state.rest) = (true, unread, unread, Rest::None);
+        state.is_read = is_read;
         drop(state);
         self.usage.set_at_work(!unread);
         Watched { body: Some(body), exchange: self.clone() }

@@ -5,6 +5,7 @@ mod adapters;
 mod client;
 mod connection;
 mod exchange;
+mod hang_up;
 #[cfg(feature = "http2")]
 mod http2;
 mod pieces;

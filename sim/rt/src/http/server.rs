@@ -142,7 +142,7 @@ async fn serve_one(
     http.timer(Timer)
         // Its own would not tell a head that does not end from a client that has nothing to ask.
         .header_read_timeout(None::<Duration>)
-        // Who has sent a whole request and closed its side still waits for the answer.
+        // Who has sent a whole request and closed its side still waits for the answer; but see `hang_up`.
         .half_close(true);
     let mut end = pin!(ended(shared));
     let greeting = encrypted(stream, shared.tls.as_ref());

@@ -126,7 +126,7 @@ async fn serve_one(stream: TcpStream, peer: SocketAddr, served: &Served) {
     let mut http = hyper::server::conn::http1::Builder::new();
     http.timer(Timer)
         .keep_alive(false)
-        // Who has sent a whole request and closed its side still waits for the answer.
+        // Who has sent a whole request and closed its side still waits for the answer; but see `hang_up`.
         .half_close(true);
     let limits = served.admission.limits();
     let exchange = Exchange::new(place.usage(), &limits, false);
