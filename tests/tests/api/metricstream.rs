@@ -344,3 +344,20 @@ fn a_long_list_of_series_comes_in_pages() {
     }
     assert_eq!((seen.len(), pages), (1500, 2));
 }
+
+#[test]
+fn sliding_windows_are_bounded_by_their_work() {
+    let site = Site::start(ListenerProfile::Unified);
+    let mut client = site.client();
+    let end = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() / 10 * 10_000 - 7_200_000;
+    let metric = |pane: u64| json!({"name": "w", "value": 1, "timestamp": end + pane * 10_000});
+    let metrics: Vec<Value> = (0..400).map(metric).collect();
+    assert_eq!(posted(&mut client, json!({ "metrics": metrics }).to_string()).status, 200);
+    let target = |windows: u64| {
+        format!("/rollups?name=w&window=7000d&slide=10s&from={}&to={end}", end - windows * 10_000)
+    };
+    let two = found(&mut client, &target(2));
+    let windows = two["series"][0]["windows"].as_array().unwrap();
+    assert!(windows.iter().map(|window| &window["count"]).eq([400, 400]), "{two}");
+    assert_problem("400 panes in each of many windows", &client.get(&target(10_500)), 422, "too-many-steps");
+}
