@@ -2,19 +2,26 @@
 
 use super::accumulator::Accumulator;
 use super::command::Kind;
-use super::query::{MAX_CELLS, Select, Sum};
+use super::query::{MAX_ANSWER_BYTES, MAX_CELLS, Select, Sum};
 use super::rollup::{self, PANE_MS};
 use super::search::{Asked, CELL_NS, EITHER, count, gather, respond, too_many, wrong};
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use axum::response::{IntoResponse, Response};
 use client::metricstream as wire;
+use http::StatusCode;
 use platform::cluster::Cluster;
 use platform::http::admission::admit;
 use platform::http::error::ApiError;
 use replica::ReadError;
 use rt::time::Instant;
 use std::collections::BTreeMap;
+use std::sync::{Arc, Weak};
+
+/// How often one request may merge a pane into a window.
+const MAX_MERGES: u64 = 4_000_000;
+/// Members of a set that count as one more merge.
+const MEMBERS_A_MERGE: u64 = 8;
 
 /// `GET /rollups`: tumbling windows, or sliding ones.
 pub(super) async fn rollups(
@@ -48,8 +55,19 @@ pub(super) async fn rollups(
     let select = Select { from_ms, to_ms, ..asked.select.clone() };
     let sum = Sum { select, step_ms: pane_ms, need: EITHER, by: asked.by.clone(), rolled_up: true, from: 0 };
     let (cells, applied, watermark_ms) = gather(&cluster, &asked, sum, deadline).await?;
-    let windows = Windows { window_ms, slide_ms, from_ms, last_ms, watermark_ms, deadline };
-    let count = count(&cells);
+    let request = Arc::new(());
+    let asker = Arc::downgrade(&request);
+    let windows = Windows { window_ms, slide_ms, from_ms, last_ms, watermark_ms, deadline, asker };
+    let merges = cells
+        .values()
+        .flatten()
+        .map(|(at_ms, pane)| windows.merges(*at_ms, pane.members()))
+        .fold(0, u64::saturating_add);
+    if merges > MAX_MERGES {
+        return Err(too_much_work());
+    }
+    // Each merge may make a window: few panes can be much work.
+    let count = count(&cells).max(MAX_CELLS.min(merges as usize));
     let work = move || {
         let mut left = MAX_CELLS;
         for ((kind, tags), panes) in cells {
@@ -62,6 +80,11 @@ pub(super) async fn rollups(
     respond(applied, count, work).await
 }
 
+fn too_much_work() -> ApiError {
+    let text = format!("the windows take more than {MAX_MERGES} merges; choose a longer slide, or less time");
+    ApiError::app(StatusCode::UNPROCESSABLE_ENTITY, "too-many-steps", "Too many steps", text)
+}
+
 /// What windows are asked for.
 struct Windows {
     window_ms: u64,
@@ -72,9 +95,19 @@ struct Windows {
     watermark_ms: u64,
     /// Nobody waits for longer.
     deadline: Instant,
+    /// Gone when the request is cancelled.
+    asker: Weak<()>,
 }
 
 impl Windows {
+    /// The work of a pane with so many members, in all windows that it is part of.
+    fn merges(&self, at_ms: u64, members: u64) -> u64 {
+        let newest = (at_ms - at_ms % self.slide_ms).min(self.last_ms);
+        let oldest = at_ms.saturating_sub(self.window_ms - 1).max(self.from_ms);
+        let windows = newest.checked_sub(oldest).map_or(0, |span| span / self.slide_ms + 1);
+        windows.saturating_mul(1 + members / MEMBERS_A_MERGE)
+    }
+
     /// Those of a series, put together from its panes; no more than `most`.
     fn of(
         &self,
@@ -83,21 +116,25 @@ impl Windows {
         panes: &BTreeMap<u64, Accumulator>,
         most: usize,
     ) -> Result<wire::RollupSeries, ApiError> {
-        let Windows { window_ms, slide_ms, from_ms, last_ms, watermark_ms, deadline } = *self;
+        let Windows { window_ms, slide_ms, from_ms, last_ms, watermark_ms, deadline, .. } = *self;
         let need = rollup::need(kind == Kind::Set);
         let mut windows: BTreeMap<u64, Accumulator> = BTreeMap::new();
+        let mut bytes = 0;
         for (at_ms, pane) in panes {
             // All windows that this pane is part of, and that were asked for: from the newest back.
             let newest = (at_ms - at_ms % slide_ms).min(last_ms);
             let starts = std::iter::successors(Some(newest), |start| start.checked_sub(slide_ms));
             for start in starts.take_while(|start| *start >= from_ms && *start + window_ms > *at_ms) {
                 rt::task::work(CELL_NS);
-                windows.entry(start).or_insert_with(|| Accumulator::new(need)).merge(pane);
-                if windows.len() > most {
+                let sum = windows.entry(start).or_insert_with(|| Accumulator::new(need));
+                let before = sum.bytes();
+                sum.merge(pane);
+                bytes += sum.bytes().saturating_sub(before);
+                if windows.len() > most || bytes > MAX_ANSWER_BYTES {
                     return Err(too_many());
                 }
             }
-            if Instant::now() >= deadline {
+            if Instant::now() >= deadline || self.asker.strong_count() == 0 {
                 return Err(ApiError::Read(ReadError::Unavailable));
             }
         }
