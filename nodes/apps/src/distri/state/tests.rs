@@ -53,6 +53,22 @@ fn documents_come_change_and_go() {
 }
 
 #[test]
+fn a_delete_by_id_looks_at_no_other_document() {
+    let mut state = State::default();
+    for n in 1..=3 {
+        apply(&mut state, &add(n, "{}"), 0);
+    }
+    for count in [1, 0] {
+        let reply = state.delete("users", &format!(r#"{{"_id":"{ID}"}}"#), |_, id, _| {
+            assert_eq!(id, ID);
+            true
+        });
+        assert_eq!(reply, Ok(Reply::Deleted(count)));
+    }
+    assert_eq!(state.documents, 2);
+}
+
+#[test]
 fn attributes_delete_what_has_them() {
     let mut state = State::default();
     for (n, body) in [(1, r#"{"a":1,"b":1}"#), (2, r#"{"a":1,"b":2}"#), (3, r#"{"a":2}"#), (4, "{}")] {
