@@ -87,10 +87,15 @@ impl State {
     ) -> Result<Reply, Refused> {
         let selector = Selector::parse(selector.as_bytes()).map_err(|_| Refused::Invalid)?;
         let collection = self.collections.get_mut(name).ok_or(Refused::NoCollection)?;
-        let matching =
-            collection.iter().filter(|(id, document)| matches(&selector, id, &document.attributes));
-        let ids: Vec<String> = matching.map(|(id, _)| id.clone()).collect();
-        rt::task::work(LOOK_NS * collection.len() as u64);
+        let ids: Vec<String> = if let Selector::Id(id) = &selector {
+            rt::task::work(LOOK_NS);
+            vec![id.clone()]
+        } else {
+            rt::task::work(LOOK_NS * collection.len() as u64);
+            let matching =
+                collection.iter().filter(|(id, document)| matches(&selector, id, &document.attributes));
+            matching.map(|(id, _)| id.clone()).collect()
+        };
         let gone = ids.into_iter().filter_map(|id| collection.remove(&id).map(|document| (id, document)));
         let gone: Vec<(String, Arc<Document>)> = gone.collect();
         for (id, document) in &gone {
