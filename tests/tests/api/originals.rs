@@ -43,7 +43,8 @@ fn metricstream() {
     let site = Site::start(ListenerProfile::MetricStream);
     let mut client = site.client();
     let metrics: Vec<Value> = (0..1000).map(|n| json!({"name": "cpu_usage", "value": n})).collect();
-    assert_eq!(said(&mut client, "/metrics", &json!({ "metrics": metrics }))["accepted"], 1000);
+    let stored = said(&mut client, "/metrics", &json!({ "metrics": metrics }));
+    assert!(stored["accepted"] == 1000 && stored["metrics_processed"] == 1000, "{stored}");
     let refused = posted(&mut client, "/metrics", &json!({"metrics": []}));
     let detail = assert_problem("an empty batch", &refused, 400, "invalid-value");
     assert_eq!(json_of(&refused)["error"], detail);
@@ -95,6 +96,10 @@ fn distri() {
         add(&mut client, json!({"doc": "1", "name": name, "city": city}));
     }
     let id = add(&mut client, json!({"doc": "2"}));
+    let read = said(&mut client, "/distri/ReadDocument/users", &json!({"doc": "2"}));
+    assert_eq!(read, json!([{"UUID": id, "_id": id, "doc": "2"}]));
+    add(&mut client, json!({"doc": "3", "UUID": "its own"}));
+    assert_eq!(said(&mut client, "/distri/ReadDocument/users", &json!({"doc": "3"}))[0]["UUID"], "its own");
     let mut seen = 0;
     let mut page = json!({"city": "Bonn", "limit": 1});
     while !page["limit"].is_null() {
