@@ -61,10 +61,15 @@ pub fn fill(address: &str) {
     }
 }
 
-/// An answer without what is no part of the data: how long it took, and where groups live meanwhile.
+/// An answer without what is no part of the data: how long it took, where groups live meanwhile, and the
+/// second name of a document's id.
 pub fn stored(mut answer: Value) -> Value {
     if let Some(answer) = answer.as_object_mut() {
         answer.retain(|name, _| !name.ends_with("_nodes") && !name.ends_with("_ms"));
+    }
+    let documents = answer.get_mut("documents").and_then(Value::as_array_mut);
+    for document in documents.into_iter().flatten().filter_map(Value::as_object_mut) {
+        document.remove("UUID");
     }
     answer
 }

@@ -60,7 +60,10 @@ fn draw_id(key: Option<&str>) -> String {
 
 /// A document's JSON, as it is stored.
 fn body_of(mut fields: Map<String, Value>) -> Result<String, ApiError> {
-    fields.remove("_id");
+    // A document that was read and is written back has its id under both names.
+    if fields.remove("_id").is_some_and(|id| fields.get("UUID") == Some(&id)) {
+        fields.remove("UUID");
+    }
     let body = Value::Object(fields).to_string();
     let text = format!("a document has at most {MAX_DOCUMENT_BYTES} bytes");
     if body.len() > MAX_DOCUMENT_BYTES { Err(ApiError::invalid("invalid-value", text)) } else { Ok(body) }
@@ -68,6 +71,8 @@ fn body_of(mut fields: Map<String, Value>) -> Result<String, ApiError> {
 
 fn shown((id, body): Document) -> Value {
     let mut fields: Map<String, Value> = serde_json::from_str(&body).unwrap_or_default();
+    // Where clients of the original look for the id. An attribute of that name stays as it is.
+    fields.entry("UUID").or_insert_with(|| id.as_str().into());
     fields.insert("_id".into(), id.into());
     Value::Object(fields)
 }

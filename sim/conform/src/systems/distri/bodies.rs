@@ -102,6 +102,7 @@ fn selector(known: Option<Document>, draw: &mut Draw) -> Value {
     }
     let mut fields = known.unwrap_or_else(|| document(draw));
     fields.remove("_id");
+    fields.remove("UUID");
     if draw.chance(0.4) {
         // One attribute less still means it.
         let spare = FIELDS.into_iter().find(|name| fields.len() > 1 && fields.contains_key(*name));

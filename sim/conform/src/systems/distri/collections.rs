@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
-/// A document with its `_id`.
+/// A document with its `_id` and `UUID`.
 pub type Document = Map<String, Value>;
 /// By UUID.
 type Documents = BTreeMap<String, Document>;
@@ -196,17 +196,19 @@ fn add(documents: &mut Documents, mut new: Document, answer: &Answer) -> Result<
     if answer.status != 200 || !is_new {
         return Err("200 with a new UUID of version 4".into());
     }
+    new.entry("UUID").or_insert_with(|| json!(id));
     new.insert("_id".into(), json!(id));
     documents.insert(id, new);
     Ok(())
 }
 
-fn update(documents: &mut Documents, new: Document, answer: &Answer) -> Result<(), String> {
+fn update(documents: &mut Documents, mut new: Document, answer: &Answer) -> Result<(), String> {
     let id = new["_id"].as_str().unwrap_or_default().to_owned();
     let Some(document) = documents.get_mut(&id) else { return answer.refuses(&[NO_DOCUMENT]) };
     if is_full(answer) {
         return Ok(());
     }
+    new.entry("UUID").or_insert_with(|| json!(id));
     *document = new;
     says(answer, id.as_bytes())
 }

@@ -68,7 +68,7 @@ fn filled() -> Distri {
 
 #[test]
 fn documents_are_found_as_they_were_written() {
-    let (one, two) = (json!({"_id": ID, "n": 1}), json!({"_id": NEXT, "n": "b"}));
+    let (one, two) = (json!({"UUID": ID, "_id": ID, "n": 1}), json!({"UUID": NEXT, "_id": NEXT, "n": "b"}));
     let cases = [
         ("ReadDocument/x-a", ID.to_owned(), one.clone()),
         ("ReadDocument/x-a", r#"{"n":{"$lte":1}}"#.into(), json!([one])),
@@ -97,7 +97,7 @@ fn documents_are_found_as_they_were_written() {
 #[test]
 fn what_was_changed_stays_changed() {
     let mut model = filled();
-    let new = json!({"_id": ID, "m": 2}).to_string();
+    let new = json!({"UUID": ID, "_id": ID, "m": 2}).to_string();
     judge(&mut model, "UpdateDocument/x-a", &new, ID).unwrap();
     judge(&mut model, "ReadDocument/x-a", ID, &new).unwrap();
     judge(&mut model, "DeleteDocument/x-a", r#"{"n":"b"}"#, r#"{"deleted":1}"#).unwrap();
