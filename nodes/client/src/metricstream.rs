@@ -51,6 +51,9 @@ pub struct BatchAnswer {
     pub rejected: u64,
     /// The first of these rules, 100 at most.
     pub errors: Vec<ItemError>,
+    /// `accepted`, as clients of the original call it. Older versions leave it out.
+    #[serde(default)]
+    pub metrics_processed: u64,
 }
 
 /// What is wrong with one metric of a batch.

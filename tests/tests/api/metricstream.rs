@@ -37,7 +37,7 @@ fn in_every_profile_a_batch_is_a_batch_and_one_metric_is_one() {
         let mut client = site.client();
         assert_eq!(
             posted(&mut client, BATCH).text(),
-            r#"{"success":true,"accepted":1,"rejected":0,"errors":[]}"#
+            r#"{"success":true,"accepted":1,"rejected":0,"errors":[],"metrics_processed":1}"#
         );
         let one = posted(&mut client, r#"{"metric_name":"cpu_usage","value":75.5}"#);
         assert!(
@@ -227,7 +227,7 @@ fn all_modes_serve_the_same_and_one_makes_others_wait() {
         for _ in 0..5 {
             assert_eq!(
                 posted(&mut client, BATCH).text(),
-                r#"{"success":true,"accepted":1,"rejected":0,"errors":[]}"#
+                r#"{"success":true,"accepted":1,"rejected":0,"errors":[],"metrics_processed":1}"#
             );
         }
         assert_eq!(stats(&mut client)["metrics_received"], 5, "{mode:?}");

@@ -108,7 +108,13 @@ fn answer(sorted: &mut Sorted<'_>, ends: Vec<PartEnd>) -> Result<Json<BatchAnswe
             return Err(nothing_accepted(sorted));
         }
         let errors = std::mem::take(&mut sorted.errors);
-        return Ok(Json(BatchAnswer { success: true, accepted, rejected: sorted.rejected, errors }));
+        return Ok(Json(BatchAnswer {
+            success: true,
+            accepted,
+            rejected: sorted.rejected,
+            errors,
+            metrics_processed: accepted,
+        }));
     };
     if accepted == 0 && !is_unknown(&error) {
         return Err(with_counts(error, sorted, 0));

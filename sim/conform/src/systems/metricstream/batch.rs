@@ -38,6 +38,7 @@ impl MetricStream {
         }
         let rejected = metrics.len() - stored.len();
         let is_counted = answered["accepted"] == stored.len()
+            && answered.get("metrics_processed").is_none_or(|count| *count == stored.len())
             && answered["rejected"] == rejected
             && errors.len() == rejected;
         if !is_counted {
