@@ -116,6 +116,17 @@ fn labels_do_not_grow_with_what_users_send(site: &Site) {
     assert_eq!(requests(&mut client), before);
 }
 
+fn a_large_text_takes_its_memory_before_it_is_made(site: &Site) {
+    let mut client = site.client();
+    for number in 0..250 {
+        record(&mut client, &format!("{number:0256}"), 1.0);
+    }
+    tests::wait::until("the text is large", || client.get("/prometheus").body.len() > 256 << 10);
+    let found = samples(&client.get("/prometheus"));
+    let taken = found.iter().find(|sample| sample.name == "seedstorm_message_bytes").unwrap();
+    assert!(taken.value > 1e6, "{} bytes were taken while it was made", taken.value);
+}
+
 #[test]
 fn what_is_measured_is_told() {
     let site = Site::start(ListenerProfile::Unified);
@@ -124,4 +135,5 @@ fn what_is_measured_is_told() {
     a_sum_that_does_not_fit_leaves_the_text_readable(&site);
     accept_decides_what_metrics_is(&site);
     labels_do_not_grow_with_what_users_send(&site);
+    a_large_text_takes_its_memory_before_it_is_made(&site);
 }
