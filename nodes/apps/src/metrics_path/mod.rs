@@ -10,7 +10,7 @@ use axum::extract::{Request, State};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Extension, Router};
-use http::{HeaderMap, header};
+use http::{Extensions, HeaderMap, header};
 use platform::cluster::Cluster;
 use platform::http::error::ApiError;
 use platform::http::{body, exposition};
@@ -27,12 +27,12 @@ pub fn routes() -> Router<Cluster> {
 }
 
 /// `GET /metrics`.
-async fn read(state: State<Cluster>, headers: HeaderMap) -> Response {
+async fn read(state: State<Cluster>, headers: HeaderMap, extensions: Extensions) -> Response {
     let by_default = state.options().profile == ListenerProfile::MetricStream;
     if wants_json(&headers).unwrap_or(by_default) {
         metricstream::stats(state).await.into_response()
     } else {
-        exposition::prometheus(state, headers).await
+        exposition::prometheus(state, headers, extensions).await
     }
 }
 

@@ -11,7 +11,7 @@ use axum::routing::{get, post};
 use axum::{Json, Router};
 use client::raft3d::{Filament, JobStatus, Leadership, MATERIALS, PrintJob, Printer};
 use http::request::Parts;
-use http::{HeaderMap, StatusCode};
+use http::{Extensions, HeaderMap, StatusCode};
 use platform::META_GROUP;
 use platform::cluster::Cluster;
 use platform::http::error::ApiError;
@@ -219,8 +219,8 @@ async fn set_status(
 }
 
 /// `GET /api/v1/metrics`: the Prometheus text, whatever the profile.
-async fn metrics(Counted(cluster): Counted, headers: HeaderMap) -> Response {
-    exposition::prometheus(State(cluster), headers).await
+async fn metrics(Counted(cluster): Counted, headers: HeaderMap, extensions: Extensions) -> Response {
+    exposition::prometheus(State(cluster), headers, extensions).await
 }
 
 async fn become_leader(Counted(cluster): Counted) -> Result<Json<Leadership>, ApiError> {

@@ -1,12 +1,14 @@
 //! The Prometheus text: the node's own measurements, its raft groups, and what its apps add.
 
+use super::account::Account;
 use super::guards::Guards;
+use super::scrapes::Scrapes;
 use crate::cluster::Cluster;
 use crate::memory::Memory;
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
-use http::{HeaderMap, StatusCode, header};
-use prometheus_client::encoding::{EncodeLabelSet, text};
+use http::{Extensions, HeaderMap, header};
+use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
@@ -14,7 +16,6 @@ use prometheus_client::registry::Registry;
 use replica::driver::{MemoryStatus, RoomStatus, Status};
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicU64;
-use tokio::sync::Semaphore;
 
 const OPENMETRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 /// The older format, in which `# EOF` is a comment.
@@ -27,23 +28,19 @@ pub struct GroupLabel {
     pub group: u64,
 }
 
-/// Texts that are made at a time.
-struct Scrapes(Semaphore);
-
-impl Default for Scrapes {
-    fn default() -> Self {
-        Scrapes(Semaphore::new(2))
-    }
-}
-
 /// `GET /prometheus`, and `GET /metrics` where nothing else was asked for.
-pub async fn prometheus(State(cluster): State<Cluster>, headers: HeaderMap) -> Response {
+pub async fn prometheus(
+    State(cluster): State<Cluster>,
+    headers: HeaderMap,
+    extensions: Extensions,
+) -> Response {
     let accept = headers.get(header::ACCEPT).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let (media_type, form): (_, fn(&str) -> String) =
         if accept.contains("openmetrics") { (OPENMETRICS, openmetrics) } else { (PLAIN, plain) };
-    // Each text may be large: who asks for many of them waits.
-    let scrapes = cluster.own::<Scrapes>();
-    let _turn = scrapes.0.acquire().await;
+    let turn = match cluster.own::<Scrapes>().admit(extensions.get::<Account>().cloned()).await {
+        Ok(turn) => turn,
+        Err(error) => return error.into_response(),
+    };
     let mut registry = Registry::default();
     cluster.metrics().register(&mut registry);
     cluster.own::<Guards>().register(&mut registry);
@@ -54,12 +51,8 @@ pub async fn prometheus(State(cluster): State<Cluster>, headers: HeaderMap) -> R
     for measure in cluster.options().catalogue.apps.iter().filter_map(|app| app.measure) {
         measure(&cluster, &mut registry).await;
     }
-    let mut body = String::new();
-    match text::encode(&mut body, &registry) {
-        Ok(()) => (StatusCode::OK, [(header::CONTENT_TYPE, media_type)], form(&body)).into_response(),
-        // Writing into memory has no way to fail; the type says it might.
-        Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
-    }
+    let body = turn.encode(registry, form).await;
+    body.map(|body| ([(header::CONTENT_TYPE, media_type)], body)).into_response()
 }
 
 /// In the older format a counter's type stands beside the name that its samples have.

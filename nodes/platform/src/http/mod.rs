@@ -17,5 +17,6 @@ pub mod openapi;
 mod origin;
 pub mod rate_limit;
 pub mod router;
+mod scrapes;
 pub mod text;
 pub mod timestamp;
