@@ -19,7 +19,7 @@ fn times(state: &State, rows: &RowMap) -> Vec<u64> {
 }
 
 /// Written down and started again, with and without the changes that wait.
-fn restarted(state: &mut State, rows: &mut RowMap, block: usize) -> State {
+pub(super) fn restarted(state: &mut State, rows: &mut RowMap, block: usize) -> State {
     rows.write(state.take_changes());
     let mut again = State::new(block);
     again.restore(&mut rows.0.clone().into_iter()).unwrap();

@@ -1,6 +1,7 @@
 //! The state machine against a list of points, whatever the blocks, flushes and restarts.
 
 mod ages;
+mod expiry;
 mod panes;
 
 use super::accumulator::{Accumulator, Need};
