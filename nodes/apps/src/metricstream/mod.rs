@@ -6,7 +6,8 @@
 //! `sums` (answers from blocks), [`front`] (what a node keeps for its listener: limits and counts), `follow`
 //! (points as they come, for copies), `export` and [`export_files`] (`metrics.jsonl`), [`queue`] (message queues in
 //! and out), `sources` (how far those are), `slice` and `feed` (points on their way to the column store),
-//! [`search`] (queries over HTTP), `send` (a batch's parts on their way to their groups), [`settings`].
+//! [`search`] (queries over HTTP), `send` (a batch's parts on their way to their groups), [`settings`],
+//! `restore` (the state from its rows).
 
 pub mod accumulator;
 pub mod ages;
@@ -24,6 +25,7 @@ pub mod ingest;
 pub mod query;
 pub mod queue;
 mod read;
+mod restore;
 pub mod rollup;
 pub mod routes;
 pub mod search;

@@ -35,22 +35,22 @@ pub const MAX_BLOCKS: usize = 32_768;
 const POINT_NS: u64 = 50;
 const SEAL_NS: u64 = 150;
 /// Series in a row of totals.
-const TOTALS: usize = 256;
+pub(super) const TOTALS: usize = 256;
 
 /// Kinds of rows, by the first byte of their keys.
 pub(super) const BLOCK_ROW: u8 = b'b';
-const DEFINITION_ROW: u8 = b'd';
-const META_ROW: u8 = b'm';
-const OPEN_ROW: u8 = b'p';
-const TOTALS_ROW: u8 = b't';
+pub(super) const DEFINITION_ROW: u8 = b'd';
+pub(super) const META_ROW: u8 = b'm';
+pub(super) const OPEN_ROW: u8 = b'p';
+pub(super) const TOTALS_ROW: u8 = b't';
 pub(super) const ROLLUP_ROW: u8 = b'u';
 /// Set in the number of a block's second row of panes, which have quantiles. Versions that do not know it read
 /// neither row at the start.
 pub(super) const WITH_QUANTILES: u64 = 1 << 63;
 /// How far a source was taken in. Since format 4.
-const SOURCE_ROW: u8 = b's';
+pub(super) const SOURCE_ROW: u8 = b's';
 /// Where the log got the cluster's time. Since format 5.
-const AGREED_ROW: u8 = b'a';
+pub(super) const AGREED_ROW: u8 = b'a';
 
 /// What is kept of the partition as a whole.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,15 +74,15 @@ pub struct State {
     /// Points that make a block.
     block: usize,
     pub(super) held: Picture,
-    known: Definitions,
+    pub(super) known: Definitions,
     /// Points of each series, the open ones included.
-    totals: Arc<Vec<u64>>,
+    pub(super) totals: Arc<Vec<u64>>,
     /// By the numbers of rows of totals: true if the next block changes the row.
-    stale_totals: Vec<bool>,
+    pub(super) stale_totals: Vec<bool>,
     /// Numbers of the first points of the open rows, and what is in those that are not handed out yet: most are sealed
     /// before, and never encoded.
-    open_rows: Vec<(u64, Option<Columns>)>,
-    sources: Sources,
+    pub(super) open_rows: Vec<(u64, Option<Columns>)>,
+    pub(super) sources: Sources,
     /// Rows that are not handed out yet.
     changes: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
 }
@@ -330,67 +330,6 @@ impl State {
         rt::sometimes!(!old.is_empty(), "metricstream: a block was forgotten");
         old.into_iter().for_each(|first| self.forget(first));
         Reply::Done { refused: Vec::new() }
-    }
-
-    fn restore_row(&mut self, key: &[u8], row: Vec<u8>, open: &mut Vec<Columns>) -> Result<(), String> {
-        let number = key.get(1..).and_then(|rest| rest.try_into().ok()).map(u64::from_be_bytes);
-        let number = number.ok_or("a key of the wrong length")?;
-        let broken = |error: postcard::Error| error.to_string();
-        match key.first().copied() {
-            Some(BLOCK_ROW) => drop(self.held.blocks.insert(number, Columns::decode_head(&row)?)),
-            Some(DEFINITION_ROW) => {
-                let definition = postcard::from_bytes(&row).map_err(broken)?;
-                let own = self.held.index.insert(definition);
-                if u64::from(own) != number {
-                    return Err("definitions before it are missing".into());
-                }
-                self.known.push(&row);
-                Arc::make_mut(&mut self.totals).push(0);
-            }
-            Some(META_ROW) => self.held.meta = postcard::from_bytes(&row).map_err(broken)?,
-            Some(OPEN_ROW) => {
-                self.open_rows.push((number, None));
-                open.push(Columns::decode(&row)?);
-            }
-            Some(TOTALS_ROW) => {
-                let totals: Vec<u64> = postcard::from_bytes(&row).map_err(broken)?;
-                let start = usize::try_from(number).unwrap_or(usize::MAX).saturating_mul(TOTALS);
-                let all = Arc::make_mut(&mut self.totals);
-                let places = all.get_mut(start..start.saturating_add(totals.len()));
-                places.ok_or("more totals than series")?.copy_from_slice(&totals);
-            }
-            Some(ROLLUP_ROW) => {}
-            Some(SOURCE_ROW) => self.sources.restore(number, &row)?,
-            Some(AGREED_ROW) => self.held.agreed = Some(postcard::from_bytes(&row).map_err(broken)?),
-            _ => return Err("an unknown kind".into()),
-        }
-        Ok(())
-    }
-
-    /// Takes the open points back, whose totals no row holds yet.
-    fn restore_open(&mut self, rows: Vec<Columns>) -> Result<(), String> {
-        let Picture { index, open, blocks, meta, .. } = &mut self.held;
-        let (begin, open) = (meta.sealed, Arc::make_mut(open));
-        let totals = Arc::make_mut(&mut self.totals);
-        self.stale_totals.resize(totals.len().div_ceil(TOTALS), false);
-        for (columns, (first, _)) in rows.into_iter().zip(&self.open_rows) {
-            if begin.checked_add(open.len() as u64) != Some(*first) {
-                return Err("open points are missing".into());
-            }
-            for series in &columns.series {
-                let total = totals.get_mut(*series as usize).ok_or("a point of no series")?;
-                *total = total.saturating_add(1);
-                self.stale_totals[*series as usize / TOTALS] = true;
-            }
-            open.append(columns, |series| index.is_set(series));
-        }
-        if begin.checked_add(open.len() as u64) != Some(meta.next) {
-            return Err("open points are missing".into());
-        }
-        if blocks.last().is_some_and(|(first, head)| first.saturating_add(head.count) > begin) {
-            return Err("a block and open points at once".into());
-        }
-        Ok(())
     }
 }
 
