@@ -6,8 +6,8 @@
 /// remembered for a time, the cluster has an id of its own, and who joins in another one's place is taken in only
 /// if that one was asked; since 6, stores have a journal; since 7, groups refuse what takes more memory than
 /// their state may hold, and apps have commands that delete by attributes and cancel what is queued; since 8, they
-/// refuse what takes any while a member has no memory left.
-pub const FORMAT: u32 = 8;
+/// refuse what takes any while a member has no memory left; since 9, series go when their points have.
+pub const FORMAT: u32 = 9;
 
 /// The format since which members can change.
 pub const MEMBERS: u32 = 2;
@@ -37,6 +37,9 @@ pub const BUDGETS: u32 = 7;
 
 /// The format since which entries say that a member has no memory left, see [`crate::machine::Room::Full`].
 pub const FULL_MEMBERS: u32 = 8;
+
+/// The format since which partitions forget series of which no point is kept.
+pub const SERIES_EXPIRE: u32 = 9;
 
 /// Rises with every change to [`crate::frame`] that an older node would not understand. Since 2, peers prove that
 /// they know the cluster's secret.

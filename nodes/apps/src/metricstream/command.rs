@@ -148,6 +148,11 @@ pub enum Command<'a> {
         /// Milliseconds.
         for_ms: u64,
     },
+    /// Like `Keep`, and forgets series of which no point is kept. Since format 9.
+    Expire {
+        /// Milliseconds.
+        for_ms: u64,
+    },
 }
 
 /// What came of a command.

@@ -1,6 +1,6 @@
 //! Definitions of series, each once: their bytes one after the other, found by what they are.
 //!
-//! A partition numbers its series so, and a batch those that it brings.
+//! A partition finds the places of its series so, and a batch numbers those that it brings.
 
 use super::command::Kind;
 use hashbrown::HashTable;

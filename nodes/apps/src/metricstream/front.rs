@@ -18,7 +18,7 @@ use platform::http::limiter::{Limiter, RetryAfter};
 use platform::http::rate_limit::RateLimit;
 use platform::profile::{Auth, ListenerProfile};
 use replica::GroupId;
-use replica::format::CLOCKS;
+use replica::format::{CLOCKS, SERIES_EXPIRE};
 use rt::guard::owner;
 use rt::task::TaskGroup;
 use rt::time::{self, Instant};
@@ -271,7 +271,9 @@ impl Keeper {
 
     /// False if it is to be tried again soon.
     async fn tell(&mut self, cluster: &Cluster, group: GroupId, for_ms: u64) -> bool {
-        let reply = cluster.command::<Reply>(&APP, group, None, &Command::Keep { for_ms }).await;
+        let all_know = cluster.view().is_some_and(|view| view.format >= SERIES_EXPIRE);
+        let command = if all_know { Command::Expire { for_ms } } else { Command::Keep { for_ms } };
+        let reply = cluster.command::<Reply>(&APP, group, None, &command).await;
         if let Err(error) = &reply {
             tracing::debug!(%error, group, "retention of MetricStream waits");
         }

@@ -6,6 +6,7 @@ use super::command::{Definition, Kind, MAX_HELD_BYTES, MAX_SERIES};
 use super::query::Select;
 use columns::SharedMap;
 use replica::machine::Room;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Numbers of series in rising order.
@@ -21,6 +22,9 @@ const COPIES: usize = 3;
 #[derive(Clone, Default)]
 pub struct Index {
     definitions: SharedMap<u32, Arc<Definition>>,
+    numbers: Numbers,
+    /// No number is used twice.
+    next: u32,
     by_name: SharedMap<String, Numbers>,
     by_tag: SharedMap<(String, String), Numbers>,
     held_bytes: usize,
@@ -33,6 +37,25 @@ fn add<K: Ord + Clone>(lists: &mut SharedMap<K, Numbers>, key: &K, number: u32) 
         Some(list) => Arc::make_mut(list).push(number),
         None => drop(lists.insert(key.clone(), Arc::new(vec![number]))),
     }
+}
+
+fn except(list: &[u32], gone: &[u32]) -> Numbers {
+    Arc::new(list.iter().copied().filter(|number| gone.binary_search(number).is_err()).collect())
+}
+
+fn prune<K: Ord + Clone>(lists: &mut SharedMap<K, Numbers>, keys: BTreeSet<&K>, gone: &[u32]) {
+    for key in keys {
+        let Some(list) = lists.get_mut(key) else { continue };
+        *list = except(list.as_slice(), gone);
+        if list.is_empty() {
+            lists.remove(key);
+        }
+    }
+}
+
+fn bytes_of(definition: &Definition) -> usize {
+    let tags = definition.tags.iter().map(|(key, value)| TAG_BYTES + COPIES * (key.len() + value.len()));
+    SERIES_BYTES + COPIES * definition.name.len() + tags.sum::<usize>()
 }
 
 impl Index {
@@ -53,7 +76,9 @@ impl Index {
 
     /// True if no new series fits.
     pub fn is_full(&self) -> bool {
-        self.len() >= MAX_SERIES || self.held_bytes >= self.room.limit(MAX_HELD_BYTES)
+        self.len() >= MAX_SERIES
+            || self.next == u32::MAX
+            || self.held_bytes >= self.room.limit(MAX_HELD_BYTES)
     }
 
     /// True without series.
@@ -73,16 +98,64 @@ impl Index {
 
     /// Takes a new series in; gives its number.
     pub fn insert(&mut self, definition: Definition) -> u32 {
-        // The limit of series is far below what 32 bits can number.
-        let number = self.definitions.len() as u32;
-        let tags = definition.tags.iter().map(|(key, value)| TAG_BYTES + COPIES * (key.len() + value.len()));
-        self.held_bytes += SERIES_BYTES + COPIES * definition.name.len() + tags.sum::<usize>();
+        let number = self.next;
+        self.put(number, definition);
+        number
+    }
+
+    /// Takes a series back; false if its number cannot follow those before it.
+    pub fn restore(&mut self, number: u32, definition: Definition) -> bool {
+        let follows = number <= self.next && self.numbers.last().is_none_or(|last| *last < number);
+        if follows {
+            self.put(number, definition);
+        }
+        follows
+    }
+
+    /// Numbers below `next` were used, though their series may be gone.
+    pub fn skip_to(&mut self, next: u32) {
+        self.next = self.next.max(next);
+    }
+
+    fn put(&mut self, number: u32, definition: Definition) {
+        self.skip_to(number.saturating_add(1));
+        self.held_bytes += bytes_of(&definition);
         add(&mut self.by_name, &definition.name, number);
         for tag in &definition.tags {
             add(&mut self.by_tag, tag, number);
         }
+        Arc::make_mut(&mut self.numbers).push(number);
         self.definitions.insert(number, Arc::new(definition));
-        number
+    }
+
+    /// Forgets the series with these numbers, which rise.
+    pub fn remove(&mut self, numbers: &[u32]) {
+        let gone: Vec<Arc<Definition>> =
+            numbers.iter().filter_map(|number| self.definitions.remove(number)).collect();
+        for definition in &gone {
+            self.held_bytes -= bytes_of(definition);
+        }
+        prune(&mut self.by_name, gone.iter().map(|definition| &definition.name).collect(), numbers);
+        prune(&mut self.by_tag, gone.iter().flat_map(|definition| &definition.tags).collect(), numbers);
+        self.numbers = except(&self.numbers, numbers);
+    }
+
+    /// The number that the next new series gets.
+    pub fn next_number(&self) -> u32 {
+        self.next
+    }
+
+    /// Numbers of all series, in rising order.
+    pub fn numbers(&self) -> &[u32] {
+        &self.numbers
+    }
+
+    /// Where a series is among [`Index::numbers`]: at its number, until one before it is forgotten.
+    pub fn place(&self, number: u32) -> Option<usize> {
+        if self.numbers.get(number as usize) == Some(&number) {
+            return Some(number as usize);
+        }
+        self.numbers.binary_search(&number).ok()
     }
 
     /// Numbers of the series that are selected, in rising order.
@@ -95,7 +168,7 @@ impl Index {
         lists.extend(select.tags.iter().map(|tag| self.by_tag.get(tag).unwrap_or(&none)));
         lists.sort_by_key(|list| list.len());
         let Some((shortest, others)) = lists.split_first() else {
-            return (0..self.definitions.len() as u32).collect();
+            return self.numbers().to_vec();
         };
         let in_all = |number: &&u32| others.iter().all(|list| list.binary_search(number).is_ok());
         shortest.iter().filter(in_all).copied().collect()

@@ -7,13 +7,14 @@
 //! (points as they come, for copies), `export` and [`export_files`] (`metrics.jsonl`), [`queue`] (message queues in
 //! and out), `sources` (how far those are), `slice` and `feed` (points on their way to the column store),
 //! [`search`] (queries over HTTP), `send` (a batch's parts on their way to their groups), [`settings`],
-//! `restore` (the state from its rows).
+//! `restore` (the state from its rows), `expiry` (series whose points are gone).
 
 pub mod accumulator;
 pub mod ages;
 pub mod columns;
 pub mod command;
 mod definitions;
+mod expiry;
 mod export;
 pub mod export_files;
 #[cfg(feature = "duckdb")]

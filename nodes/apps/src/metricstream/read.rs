@@ -67,7 +67,7 @@ impl Picture {
         effort.work(LOOK_NS * numbers.len() as u64)?;
         let listed = numbers.into_iter().filter(|number| *number >= from).filter_map(|number| {
             let definition = self.index.definition(number)?.clone();
-            let count = totals.get(number as usize).copied().unwrap_or(0);
+            let count = totals.get(self.index.place(number)?).copied().unwrap_or(0);
             // A series has its number even if all of its points were refused for their times.
             (count > 0).then_some(Listed { number, definition, count })
         });
@@ -113,8 +113,8 @@ impl Picture {
         effort: &Effort<'_>,
     ) -> Result<Points, Stopped> {
         let mut selected = vec![false; self.index.len()];
-        for number in self.index.select(select) {
-            selected[number as usize] = true;
+        for place in self.index.select(select).into_iter().filter_map(|number| self.index.place(number)) {
+            selected[place] = true;
         }
         let mut answer = Points { end: self.meta.next, retained_ms: self.floor_ms(), ..Points::default() };
         let from_ms = select.from_ms.max(self.floor_ms());
@@ -138,7 +138,7 @@ impl Picture {
             effort.work(LOOK_NS * block.len() as u64)?;
             for (number, point) in (first..).zip(block.points()) {
                 let inside = number >= from && point.at_ms >= from_ms && point.at_ms < select.to_ms;
-                if !inside || !selected.get(point.series as usize).is_some_and(|selected| *selected) {
+                if !inside || !self.index.place(point.series).is_some_and(|place| selected[place]) {
                     continue;
                 }
                 if answer.points.len() >= limit || bytes > MAX_ANSWER_BYTES {

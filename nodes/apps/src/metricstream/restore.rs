@@ -1,8 +1,9 @@
-//! A partition's state back from its rows, which come in the order of their keys. Of blocks only the heads are read.
+//! A partition's state back from its rows, which come in the order of their keys. Of blocks only the heads
+//! are read.
 
 use super::columns::Columns;
 use super::state::{AGREED_ROW, BLOCK_ROW, DEFINITION_ROW, META_ROW, OPEN_ROW, ROLLUP_ROW, SOURCE_ROW};
-use super::state::{Picture, State, TOTALS, TOTALS_ROW};
+use super::state::{CENSUS_ROW, Picture, State, TOTALS, TOTALS_ROW};
 use std::sync::Arc;
 
 impl State {
@@ -17,10 +18,14 @@ impl State {
         let broken = |error: postcard::Error| error.to_string();
         match key.first().copied() {
             Some(BLOCK_ROW) => drop(self.held.blocks.insert(number, Columns::decode_head(&row)?)),
+            Some(CENSUS_ROW) => {
+                self.census = postcard::from_bytes(&row).map_err(broken)?;
+                self.held.index.skip_to(self.census.next);
+            }
             Some(DEFINITION_ROW) => {
                 let definition = postcard::from_bytes(&row).map_err(broken)?;
-                let own = self.held.index.insert(definition);
-                if u64::from(own) != number {
+                let number = u32::try_from(number).map_err(|error| error.to_string())?;
+                if !self.held.index.restore(number, definition) {
                     return Err("definitions before it are missing".into());
                 }
                 self.known.push(&row);
@@ -57,9 +62,9 @@ impl State {
                 return Err("open points are missing".into());
             }
             for series in &columns.series {
-                let total = totals.get_mut(*series as usize).ok_or("a point of no series")?;
-                *total = total.saturating_add(1);
-                self.stale_totals[*series as usize / TOTALS] = true;
+                let place = index.place(*series).ok_or("a point of no series")?;
+                totals[place] = totals[place].saturating_add(1);
+                self.stale_totals[place / TOTALS] = true;
             }
             open.append(columns, |series| index.is_set(series));
         }

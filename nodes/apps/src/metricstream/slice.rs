@@ -1,7 +1,7 @@
 //! Points as they lie there, in columns, for whoever wants all of them: a block, or what is open.
 
 use super::columns::Columns;
-use super::command::Definition;
+use super::command::{Definition, Kind, MAX_SERIES};
 use super::query::Slice;
 use super::state::Picture;
 use replica::machine::{Effort, Stopped, Stored};
@@ -10,6 +10,9 @@ use std::ops::Bound;
 
 /// Bytes of definitions in one answer, roughly.
 const MAX_DEFINITION_BYTES: usize = 1 << 20;
+/// What stands for a series that was forgotten: copies count series to number them. None of its points is
+/// kept.
+static FORGOTTEN: Definition = Definition { kind: Kind::Gauge, name: String::new(), tags: Vec::new() };
 
 impl Picture {
     /// The points from number `from` on that lie together, as far as they belong to series that the asker
@@ -61,8 +64,9 @@ impl Picture {
     /// Definitions from number `from` on, at least one if there is one.
     fn definitions(&self, from: u32) -> Vec<Definition> {
         let mut bytes = 0;
-        (from..=u32::MAX)
-            .map_while(|number| self.index.definition(number))
+        (from..self.index.next_number())
+            .take(MAX_SERIES)
+            .map(|number| self.index.definition(number).unwrap_or(&FORGOTTEN))
             .take_while(|definition| {
                 let room = bytes < MAX_DEFINITION_BYTES;
                 let tags = definition.tags.iter().map(|(key, value)| key.len() + value.len());

@@ -13,6 +13,7 @@ use super::ages::Agreed;
 use super::columns::{Columns, Head, memory_of};
 use super::command::{Command, Counts, Definition, DefinitionRef, Kind, Part, Reply};
 use super::definitions::Definitions;
+use super::expiry::Census;
 use super::index::Index;
 use super::query::Query;
 use super::read;
@@ -51,6 +52,8 @@ pub(super) const WITH_QUANTILES: u64 = 1 << 63;
 pub(super) const SOURCE_ROW: u8 = b's';
 /// Where the log got the cluster's time. Since format 5.
 pub(super) const AGREED_ROW: u8 = b'a';
+/// Until when series have points. It comes before the definitions, whose gaps it allows. Since format 9.
+pub(super) const CENSUS_ROW: u8 = b'c';
 
 /// What is kept of the partition as a whole.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,8 +77,9 @@ pub struct State {
     /// Points that make a block.
     block: usize,
     pub(super) held: Picture,
+    /// Finds the place of a series, see [`Index::place`].
     pub(super) known: Definitions,
-    /// Points of each series, the open ones included.
+    /// Points of each series by its place, the open ones included.
     pub(super) totals: Arc<Vec<u64>>,
     /// By the numbers of rows of totals: true if the next block changes the row.
     pub(super) stale_totals: Vec<bool>,
@@ -84,7 +88,8 @@ pub struct State {
     pub(super) open_rows: Vec<(u64, Option<Columns>)>,
     pub(super) sources: Sources,
     /// Rows that are not handed out yet.
-    changes: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
+    pub(super) changes: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
+    pub(super) census: Census,
 }
 
 /// What queries look at. A clone is cheap and stays as it is, while the state goes on.
@@ -129,6 +134,7 @@ impl State {
             open_rows: Vec::new(),
             sources: Sources::default(),
             changes: BTreeMap::new(),
+            census: Census::default(),
         }
     }
 
@@ -218,7 +224,7 @@ impl State {
         let mut known = Vec::with_capacity(part.series.len());
         let mut kinds = Vec::with_capacity(part.series.len());
         for bytes in &part.series {
-            let number = self.known.number(bytes);
+            let number = self.number_of(bytes);
             kinds.push(match number {
                 // Its kind comes first.
                 Some(_) => postcard::take_from_bytes::<Kind>(bytes).ok()?.0,
@@ -237,10 +243,14 @@ impl State {
         fits.then_some(known)
     }
 
+    fn number_of(&self, bytes: &[u8]) -> Option<u32> {
+        self.held.index.numbers().get(self.known.number(bytes)? as usize).copied()
+    }
+
     /// The number of a series that may be new; `None` if there is no room for it.
     fn intern(&mut self, bytes: &[u8]) -> Option<u32> {
         // The same definition may come twice in one part.
-        if let Some(number) = self.known.number(bytes) {
+        if let Some(number) = self.number_of(bytes) {
             return Some(number);
         }
         if self.held.index.is_full() {
@@ -258,9 +268,9 @@ impl State {
         rt::task::work(POINT_NS * new.len() as u64);
         let totals = Arc::make_mut(&mut self.totals);
         self.stale_totals.resize(totals.len().div_ceil(TOTALS), false);
-        for series in &new.series {
-            totals[*series as usize] += 1;
-            self.stale_totals[*series as usize / TOTALS] = true;
+        for place in new.series.iter().filter_map(|series| self.held.index.place(*series)) {
+            totals[place] += 1;
+            self.stale_totals[place / TOTALS] = true;
         }
         let first = self.held.meta.next;
         self.held.meta.next += new.len() as u64;
@@ -276,7 +286,7 @@ impl State {
     }
 
     /// Makes a block of the open points.
-    fn seal(&mut self) {
+    pub(super) fn seal(&mut self) {
         let held = &mut self.held;
         let first = std::mem::replace(&mut held.meta.sealed, held.meta.next);
         let block = Arc::unwrap_or_clone(std::mem::take(&mut held.open));
@@ -349,7 +359,12 @@ impl StateMachine for State {
             Ok(Command::Keep { for_ms }) if self.held.agreed.is_some() => {
                 self.retain(State::kept_from(at_ms, for_ms))
             }
-            Ok(Command::Keep { .. }) => Reply::Invalid,
+            Ok(Command::Expire { for_ms }) if self.held.agreed.is_some() => {
+                let reply = self.retain(State::kept_from(at_ms, for_ms));
+                self.expire_series(at_ms);
+                reply
+            }
+            Ok(Command::Keep { .. } | Command::Expire { .. }) => Reply::Invalid,
             Ok(Command::Fed { source, after, upto, part }) => self.fed(source, after, upto, &part, at_ms),
             Err(_) => Reply::Invalid,
         };
@@ -417,6 +432,9 @@ impl StateMachine for State {
         for (key, row) in rows {
             self.restore_row(&key, row, &mut open).map_err(|error| format!("row {key:?}: {error}"))?;
         }
+        if !self.census.fits(&self.held.index) {
+            return Err("definitions are missing".into());
+        }
         self.restore_open(open)
     }
 
@@ -430,7 +448,7 @@ impl StateMachine for State {
         });
         let (meta, sources) = (xxh3_64(&to_bytes(&self.held.meta)), self.sources.hash());
         let agreed = self.held.agreed.map_or(0, |agreed| xxh3_64(&to_bytes(&agreed)));
-        let others = totals ^ blocks.rotate_left(21) ^ meta ^ sources ^ agreed;
+        let others = totals ^ blocks.rotate_left(21) ^ meta ^ sources ^ agreed ^ self.census.digest();
         xxh3_64_with_seed(&self.held.open.encode(), others)
     }
 }

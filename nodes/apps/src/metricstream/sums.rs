@@ -7,6 +7,7 @@
 use super::accumulator::Accumulator;
 use super::columns::{Columns, Head};
 use super::command::Kind;
+use super::index::Index;
 use super::query::{MAX_ANSWER_BYTES, MAX_CELLS, Sum, Sums};
 use super::read::{DECODE_NS, LOOK_NS, MAX_READ_BLOCKS, row};
 use super::rollup::{self, PANE_MS, Panes};
@@ -31,7 +32,7 @@ const SERIES_AT_ONCE: usize = 256;
 /// What sums belong to: a kind and tags.
 type Group = (Kind, Vec<(String, String)>);
 
-/// Which group the points of a series belong to; none of those that were not selected.
+/// Which group the points of a series belong to, by its place; none of those that were not selected.
 struct Groups {
     of: Vec<Option<u32>>,
     groups: Vec<Group>,
@@ -58,7 +59,9 @@ impl Picture {
             if place == next {
                 groups.groups.push(group);
             }
-            groups.of[number as usize] = Some(place);
+            if let Some(series) = self.index.place(number) {
+                groups.of[series] = Some(place);
+            }
         }
         Ok(groups)
     }
@@ -71,7 +74,7 @@ impl Picture {
         effort: &Effort<'_>,
     ) -> Result<Option<Sums>, Stopped> {
         let from_ms = sum.select.from_ms.max(self.floor_ms());
-        let mut cells = Cells::new(sum, from_ms, self.groups(sum, effort)?);
+        let mut cells = Cells::new(sum, &self.index, from_ms, self.groups(sum, effort)?);
         let (blocks, mut next) = self.blocks_of(&sum.select, sum.from, MAX_SUMMED_BLOCKS);
         let mut read = 0;
         for first in blocks {
@@ -132,6 +135,7 @@ impl Picture {
 /// Sums by group and step, as they come together.
 struct Cells<'a> {
     sum: &'a Sum,
+    index: &'a Index,
     /// Older points are not wanted, or no longer kept.
     from_ms: u64,
     of: Vec<Option<u32>>,
@@ -144,10 +148,10 @@ struct Cells<'a> {
 }
 
 impl<'a> Cells<'a> {
-    fn new(sum: &'a Sum, from_ms: u64, groups: Groups) -> Self {
+    fn new(sum: &'a Sum, index: &'a Index, from_ms: u64, groups: Groups) -> Self {
         let Groups { of, groups } = groups;
         let latest = vec![None; groups.len()];
-        Cells { sum, from_ms, of, groups, places: BTreeMap::new(), sums: Vec::new(), latest }
+        Cells { sum, index, from_ms, of, groups, places: BTreeMap::new(), sums: Vec::new(), latest }
     }
 
     /// True if the panes of a block give what its points give.
@@ -166,7 +170,7 @@ impl<'a> Cells<'a> {
 
     fn group_of(&self, series: u32, at_ms: u64) -> Option<u32> {
         let inside = at_ms >= self.from_ms && at_ms < self.sum.select.to_ms;
-        self.of.get(series as usize).copied().flatten().filter(|_| inside)
+        self.of.get(self.index.place(series)?).copied().flatten().filter(|_| inside)
     }
 
     fn cell(&mut self, group: u32, at_ms: u64) -> &mut Accumulator {

@@ -64,6 +64,12 @@ fn write(
 }
 
 impl Driver {
+    /// The format of commands and rows that apps may write by now, which no entry shows from outside.
+    fn apps_need(&self) -> Option<u32> {
+        let format = crate::format::SERIES_EXPIRE;
+        self.routes.everybody_speaks(format).then_some(format)
+    }
+
     /// Adds new entries and hard states to the journal. What was applied meanwhile stays in memory.
     pub(super) async fn append(&mut self, parts: &[Part]) -> Result<(), DriverError> {
         let since = Instant::now();
@@ -79,6 +85,7 @@ impl Driver {
         let shown = self.options.observer.is_some().then(|| appended.clone());
         let store = self.store.clone();
         let needs = appended.iter().flat_map(|group| &group.entries).filter_map(format_of).max();
+        let needs = needs.max(self.apps_need());
         rt::task::blocking(move || {
             needs.map_or(Ok(()), |format| store.needs(format))?;
             store.append(appended)
@@ -101,7 +108,7 @@ impl Driver {
         let since = Instant::now();
         self.gather(parts, &mut changes);
         let entries = changes.groups.iter().flat_map(|group| &group.entries);
-        let needs = entries.filter_map(format_of).chain(self.rows_need).max();
+        let needs = entries.filter_map(format_of).chain(self.rows_need).max().max(self.apps_need());
         let (store, data) = self.place();
         let written = rt::task::blocking(move || {
             let taken = store.take_appended()?;
