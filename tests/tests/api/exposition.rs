@@ -127,6 +127,17 @@ fn a_large_text_takes_its_memory_before_it_is_made(site: &Site) {
     assert!(taken.value > 1e6, "{} bytes were taken while it was made", taken.value);
 }
 
+fn limits_are_shown(site: &Site) {
+    let text = site.client().get("/prometheus").text();
+    for line in [
+        "seedstorm_connection_limit{guard=\"peers\",limit=\"per_address\"} ",
+        "seedstorm_connection_timeout_seconds{guard=\"clients\",limit=\"idle\"} 60",
+        "seedstorm_state_budget_bytes{app=\"metricstream\"} 33554432",
+    ] {
+        assert!(text.contains(line), "{line}");
+    }
+}
+
 #[test]
 fn what_is_measured_is_told() {
     let site = Site::start(ListenerProfile::Unified);
@@ -135,5 +146,6 @@ fn what_is_measured_is_told() {
     a_sum_that_does_not_fit_leaves_the_text_readable(&site);
     accept_decides_what_metrics_is(&site);
     labels_do_not_grow_with_what_users_send(&site);
+    limits_are_shown(&site);
     a_large_text_takes_its_memory_before_it_is_made(&site);
 }
