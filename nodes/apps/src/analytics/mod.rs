@@ -27,6 +27,7 @@ pub static APP: App = App {
     home: Home::Partitions,
     machine: |sizes| Box::new(State::new(sizes.chunk_rows)),
     routes: routes::routes,
+    budget_bytes: None,
     measure: None,
     bind: None,
     service: None,

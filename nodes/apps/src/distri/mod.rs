@@ -29,6 +29,7 @@ pub static APP: App = App {
     home: Home::Meta,
     machine: |_| Box::new(State::default()),
     routes: routes::routes,
+    budget_bytes: Some(command::MAX_HELD_BYTES),
     measure: None,
     bind: Some(|cluster| Box::pin(listener::bind(cluster))),
     service: Some(|cluster| Box::pin(listener::run(cluster))),

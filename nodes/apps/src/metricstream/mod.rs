@@ -51,6 +51,7 @@ pub static APP: App = App {
     home: Home::Partitions,
     machine: |sizes| Box::new(State::new(sizes.block_points)),
     routes: search::routes,
+    budget_bytes: Some(command::MAX_HELD_BYTES),
     measure: Some(|cluster, registry| Box::pin(routes::measure(cluster, registry))),
     bind: None,
     service: Some(|cluster| Box::pin(front::serve(cluster))),

@@ -21,6 +21,7 @@ pub static APP: App = App {
     home: Home::Partitions,
     machine: |_| Box::new(State::default()),
     routes: routes::routes,
+    budget_bytes: Some(command::MAX_HELD_BYTES),
     measure: Some(|cluster, registry| Box::pin(exposition::measure(cluster, registry))),
     bind: None,
     service: None,

@@ -66,6 +66,8 @@ pub struct App {
     pub home: Home,
     /// Its empty state machine.
     pub machine: fn(&Sizes) -> Box<dyn StateMachine>,
+    /// What its state may take in memory in one group, if that is bounded in bytes; shown in a scrape.
+    pub budget_bytes: Option<usize>,
     /// Its routes. Every listener has them, whatever its profile.
     pub routes: fn() -> Router<Cluster>,
     /// Adds its measurements to a scrape.

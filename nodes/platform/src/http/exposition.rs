@@ -46,6 +46,7 @@ pub async fn prometheus(
     cluster.own::<Guards>().register(&mut registry);
     register_process(&mut registry);
     register_messages(&mut registry, &cluster);
+    register_budgets(&mut registry, &cluster);
     register_clock(&mut registry, &cluster);
     register_groups(&mut registry, &cluster.status().await);
     for measure in cluster.options().catalogue.apps.iter().filter_map(|app| app.measure) {
@@ -131,6 +132,24 @@ fn register_messages(registry: &mut Registry, cluster: &Cluster) {
     show(registry, "seedstorm_waiting_write_bytes", help, whole(waiting));
     let help = "What waiting writes may take";
     show(registry, "seedstorm_waiting_write_budget_bytes", help, whole(budget));
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct AppLabel {
+    app: &'static str,
+}
+
+fn register_budgets(registry: &mut Registry, cluster: &Cluster) {
+    let budgets = Family::<AppLabel, Gauge>::default();
+    let apps = cluster.options().catalogue.apps;
+    for (app, bytes) in apps.iter().filter_map(|app| Some((app.name, app.budget_bytes?))) {
+        budgets.get_or_create(&AppLabel { app }).set(whole(bytes as u64));
+    }
+    registry.register(
+        "seedstorm_state_budget_bytes",
+        "What the state of an app may take in a group",
+        budgets,
+    );
 }
 
 /// Left out as long as the cluster's time is not known here.

@@ -8,6 +8,7 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 use replica::options::STRANGERS;
 use rt::guard::{Guard, Limits};
+use std::sync::atomic::AtomicU64;
 
 /// The listeners of the HTTP API, in measurements.
 pub const API: &str = "api";
@@ -30,6 +31,12 @@ struct ListenerLabel {
 struct EndLabels {
     listener: &'static str,
     reason: &'static str,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct LimitLabels {
+    guard: &'static str,
+    limit: &'static str,
 }
 
 impl Guards {
@@ -66,6 +73,28 @@ impl Guards {
         registry.register("seedstorm_connections", "Connections that are open, by listener", open);
         let help = "Connections that this node has ended, or not taken, by listener and reason";
         registry.register("seedstorm_connections_ended", help, ended);
+        self.register_limits(registry);
+    }
+
+    fn register_limits(&self, registry: &mut Registry) {
+        let counts = Family::<LimitLabels, Gauge>::default();
+        let times = Family::<LimitLabels, Gauge<f64, AtomicU64>>::default();
+        for (guard, limits) in [("clients", self.clients.limits()), ("peers", self.peers.limits())] {
+            for (limit, count) in [("total", limits.connections), ("per_address", limits.per_address)] {
+                counts
+                    .get_or_create(&LimitLabels { guard, limit })
+                    .set(i64::try_from(count).unwrap_or(i64::MAX));
+            }
+            for (limit, time) in [("head", limits.head), ("idle", limits.idle), ("stall", limits.stall)] {
+                times.get_or_create(&LimitLabels { guard, limit }).set(time.as_secs_f64());
+            }
+        }
+        registry.register("seedstorm_connection_limit", "Connections that may be open", counts);
+        registry.register(
+            "seedstorm_connection_timeout_seconds",
+            "How long a connection is waited for",
+            times,
+        );
     }
 }
 

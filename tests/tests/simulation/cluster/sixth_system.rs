@@ -78,6 +78,7 @@ static VOTES: App = App {
     home: Home::Partitions,
     machine: |_| Box::new(Votes::default()),
     routes: || Router::new().route("/votes/{name}", post(vote).get(count)),
+    budget_bytes: None,
     measure: None,
     bind: None,
     service: None,
