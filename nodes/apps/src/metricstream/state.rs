@@ -32,6 +32,8 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 pub const BLOCK: usize = 8192;
 /// Blocks that a partition keeps at most; the oldest goes first. Part of the format.
 pub const MAX_BLOCKS: usize = 32_768;
+/// Blocks that go for that reason from one warning to the next.
+const WARN_EVERY: u64 = 1024;
 /// What it costs to take a point in, and to seal it, in nanoseconds.
 const POINT_NS: u64 = 50;
 const SEAL_NS: u64 = 150;
@@ -90,6 +92,8 @@ pub struct State {
     /// Rows that are not handed out yet.
     pub(super) changes: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
     pub(super) census: Census,
+    /// Blocks beyond [`MAX_BLOCKS`] that went since the start. Not replicated: it only thins out warnings.
+    dropped: u64,
 }
 
 /// What queries look at. A clone is cheap and stays as it is, while the state goes on.
@@ -135,6 +139,7 @@ impl State {
             sources: Sources::default(),
             changes: BTreeMap::new(),
             census: Census::default(),
+            dropped: 0,
         }
     }
 
@@ -318,6 +323,10 @@ impl State {
             && let Some((&oldest, _)) = self.held.blocks.first()
         {
             self.forget(oldest);
+            self.dropped += 1;
+            if self.dropped % WARN_EVERY == 1 {
+                tracing::warn!(blocks = self.dropped, "too many blocks: points go before their retention");
+            }
         }
     }
 
