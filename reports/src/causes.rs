@@ -1,4 +1,5 @@
-//! One cause, one entry: failures that break the same law and need the same kinds of faults.
+//! One cause, one entry: failures that break the same law by the same check, need the same kinds of faults, and
+//! part from a run that holds at the same kind of fault.
 //!
 //! Known is what the smallest cases say ([`SmallestCase`]). A seed without one belongs to the first cause whose law it
 //! breaks and whose faults its own plan has, too. A guess: two bugs may look alike.
@@ -64,7 +65,7 @@ impl<'a> Cause<'a> {
             return false;
         }
         match (&self.shown.smallest, &seed.smallest) {
-            (Some(own), Some(other)) => kinds(own) == kinds(other),
+            (Some(own), Some(other)) => kinds(own) == kinds(other) && own.decided_by == other.decided_by,
             (Some(own), None) => {
                 kinds(own).into_iter().all(|kind| seed.faults.iter().any(|fault| fault.kind == kind))
             }
@@ -98,7 +99,7 @@ mod tests {
             faults: owned(names),
             faults_before: faults.len() as u64,
             replay: format!("smallest {seed}"),
-            explain: String::new(),
+            ..SmallestCase::default()
         });
         SeedResult {
             seed,
@@ -132,6 +133,17 @@ mod tests {
             seed(6, "durability", &["pause"], None),
         ];
         assert_eq!(grouped(seeds), [(1, vec![6]), (5, vec![2, 3]), (4, vec![])]);
+    }
+
+    #[test]
+    fn the_same_faults_are_another_cause_where_another_one_decides() {
+        let decided = |number, kind: &str| {
+            let mut seed = seed(number, "durability", &["crash", "wipe"], Some(&["crash", "wipe"]));
+            seed.smallest.as_mut().unwrap().decided_by = Some(kind.to_owned());
+            seed
+        };
+        let seeds = vec![decided(1, "crash"), decided(2, "wipe"), decided(3, "crash")];
+        assert_eq!(grouped(seeds), [(1, vec![3]), (2, vec![])]);
     }
 
     #[test]

@@ -10,6 +10,9 @@ pub struct SmallestCase {
     pub faults: Vec<String>,
     /// Number of faults in the seed's own plan.
     pub faults_before: u64,
+    /// Kind of the last fault without which it holds: there the run that fails parts from one that does not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub decided_by: Option<String>,
     /// The command that replays it.
     pub replay: String,
     /// The command that says why it fails.

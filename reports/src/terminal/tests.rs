@@ -85,8 +85,13 @@ fn the_smallest_case_goes_before_the_seed_that_it_comes_from() {
     let seeds = &mut report.simulation.as_mut().unwrap().seeds;
     let replay = "cargo storm replay out/seed-18/smallest.toml".to_owned();
     let explain = "cargo storm explain out/seed-18/smallest.toml".to_owned();
-    seeds[17].smallest =
-        Some(SmallestCase { faults: vec!["crash".into()], faults_before: 12, replay, explain });
+    seeds[17].smallest = Some(SmallestCase {
+        faults: vec!["crash".into()],
+        faults_before: 12,
+        decided_by: None,
+        replay,
+        explain,
+    });
     seeds[29] = SeedResult { smallest: None, ..seeds[17].clone() };
     seeds[29].seed = 30;
     seeds[29].faults = vec![FaultCount { kind: "crash".into(), ..FaultCount::default() }];

@@ -19,6 +19,18 @@ pub struct Violation {
     pub at_ns: Option<u64>,
     /// A sentence for people: who, what, where and when (in simulated seconds).
     pub evidence: String,
+    /// The check that raised it, as `src/judge.rs:17`. A judge has several: this tells its reasons apart.
+    #[serde(default)]
+    pub place: String,
+}
+
+impl Violation {
+    /// A violation that is raised by the caller's line.
+    #[track_caller]
+    pub fn new(judge: Judge, at_ns: Option<u64>, evidence: String) -> Self {
+        let caller = std::panic::Location::caller();
+        Violation { judge, at_ns, evidence, place: format!("{}:{}", caller.file(), caller.line()) }
+    }
 }
 
 macro_rules! judges {
@@ -131,9 +143,10 @@ impl Findings {
 
     /// Notes a violation. `evidence` is a function, as long evidence need not be written when the list
     /// is full.
+    #[track_caller]
     pub(crate) fn add(&mut self, at_ns: Option<u64>, evidence: impl FnOnce() -> String) {
         if !self.full() {
-            self.found.push(Violation { judge: self.judge, at_ns, evidence: evidence() });
+            self.found.push(Violation::new(self.judge, at_ns, evidence()));
         }
     }
 
@@ -156,6 +169,18 @@ mod tests {
         for judge in Judge::ALL {
             assert_eq!(serde_json::to_string(&judge).unwrap(), format!("\"{judge}\""));
         }
+    }
+
+    #[test]
+    fn each_check_of_a_judge_is_a_place_of_its_own() {
+        let mut findings = Findings::new(Judge::Durability);
+        for value in [1, 2] {
+            findings.add(None, || format!("{value} is lost"));
+        }
+        findings.add(None, || "nobody wrote 3".into());
+        let found = findings.into_vec();
+        assert_eq!(found[0].place, found[1].place);
+        assert_ne!(found[0].place, found[2].place);
     }
 
     #[test]

@@ -15,16 +15,20 @@ pub struct Finding {
     pub at_ns: Option<u64>,
     /// A sentence for people.
     pub evidence: String,
+    /// The check that raised it, as `src/judge.rs:17`, where its judge has several.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub place: Option<String>,
 }
 
 impl Finding {
     /// What a law that holds in every run has found.
     pub fn of(judge: &str, at_ns: Option<u64>, evidence: impl Into<String>) -> Self {
-        Finding { judge: Some(judge.into()), at_ns, evidence: evidence.into() }
+        Finding { judge: Some(judge.into()), at_ns, evidence: evidence.into(), place: None }
     }
 
     /// The broken law, in words that are the same in every run that breaks it: its judge, and the place in the code
-    /// where the evidence names one. A law without a judge is its evidence, but for what has a number in it.
+    /// that the evidence names, or else that of the check.
+    /// A law without a judge is its evidence, but for what has a number in it.
     ///
     /// ```
     /// use seedstorm::Finding;
@@ -33,12 +37,12 @@ impl Finding {
     /// assert_eq!(Finding::from("job 17 was done twice".to_owned()).law(), "job was done twice");
     /// ```
     pub fn law(&self) -> String {
-        let Finding { judge, evidence, .. } = self;
+        let Finding { judge, evidence, place, .. } = self;
         let Some(judge) = judge else {
             return without_numbers(evidence);
         };
         let mut words = evidence.split(|letter: char| letter.is_whitespace() || "()".contains(letter));
-        match words.rfind(|word| word.contains(".rs:")) {
+        match words.rfind(|word| word.contains(".rs:")).or(place.as_deref()) {
             Some(place) => format!("{judge} at {place}"),
             None => judge.clone(),
         }
@@ -54,13 +58,14 @@ pub(crate) fn without_numbers(text: &str) -> String {
 /// A law of the scenario's own.
 impl From<String> for Finding {
     fn from(evidence: String) -> Self {
-        Finding { judge: None, at_ns: None, evidence }
+        Finding { judge: None, at_ns: None, evidence, place: None }
     }
 }
 
 impl From<&Violation> for Finding {
     fn from(violation: &Violation) -> Self {
-        Finding::of(violation.judge.as_str(), violation.at_ns, violation.evidence.clone())
+        let Violation { judge, at_ns, evidence, place } = violation;
+        Finding { place: Some(place.clone()), ..Finding::of(judge.as_str(), *at_ns, evidence) }
     }
 }
 

@@ -87,6 +87,7 @@ struct Reports {
 
 impl Reports {
     /// Reports that `observation` breaks the law of `judge`. The evidence is `what`, led by who and when.
+    #[track_caller]
     fn add(&mut self, judge: Judge, observation: &Observation, what: impl FnOnce() -> String) {
         let count = self.count.entry(judge).or_default();
         if *count >= MAX_VIOLATIONS_PER_JUDGE {
@@ -95,6 +96,6 @@ impl Reports {
         *count += 1;
         let Observation { at_ns, node, group, .. } = *observation;
         let evidence = format!("{}: node {node}, group {group}: {}", crate::violation::time(at_ns), what());
-        self.violations.push(Violation { judge, at_ns: Some(at_ns), evidence });
+        self.violations.push(Violation::new(judge, Some(at_ns), evidence));
     }
 }

@@ -3,11 +3,12 @@
 use super::shrink::Runner;
 use crate::campaign::sweep::SweepOptions;
 use crate::judges::watch::in_words;
+use crate::run::judging::finding;
 use crate::run::{Keep, Outcomes, run};
-use reports::model::{SeedResult, SeedVerdict, ViolationReport};
+use reports::model::{SeedResult, SeedVerdict};
 use rt::sim::trace::Event;
 use seedstorm::explain::{Account, Continued, Explain, Explanation, Recording, Runs};
-use seedstorm::{Finding, Plan, PlanError};
+use seedstorm::{Plan, PlanError};
 use std::time::Duration;
 
 /// A run that never goes on with another seed.
@@ -71,10 +72,8 @@ impl<F: Fn() + Sync> Runs for Cases<'_, F> {
 /// `None` if the harness failed: that says nothing about the plan.
 fn account(result: SeedResult) -> Option<Account> {
     let nanoseconds = |seconds: f64| (seconds * 1e9) as u64;
-    let finding =
-        |found: ViolationReport| Finding::of(&found.judge, found.at_seconds.map(nanoseconds), found.evidence);
     (result.verdict != SeedVerdict::HarnessFault).then(|| Account {
-        findings: result.violations.into_iter().map(finding).collect(),
+        findings: result.violations.iter().map(finding).collect(),
         reached: result.reached,
         logged: result.logged,
         lasted_ns: nanoseconds(result.simulated_seconds),

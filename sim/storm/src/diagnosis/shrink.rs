@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use reports::causes::causes;
 use reports::model::{SeedResult, SeedVerdict, SimulationReport, SmallestCase};
 use seedstorm::campaign::WorkerSlot;
-use seedstorm::explain::Continued;
+use seedstorm::explain::{Continued, deciding_fault};
 use seedstorm::plan::Knob;
 use seedstorm::shrink::{Shrink, Shrunk};
 use seedstorm::{Plan, PlanError};
@@ -146,7 +146,14 @@ pub(crate) fn smallest(
     artifacts::write_case(&file, &shrunk.plan, &result, &options.build).ok()?;
     let faults = shrunk.plan.faults.iter().map(|fault| fault.kind.name().to_owned()).collect();
     let (replay, explain) = (replay_case_line(&file, &options.build), explain_line(&file, &options.build));
-    Some((file, SmallestCase { faults, faults_before: plan.faults.len() as u64, replay, explain }))
+    let runner = Runner::new(options);
+    let holds =
+        |plan: &Plan| runner.run(plan, None, lasts).is_some_and(|run| run.verdict == SeedVerdict::Held);
+    let decided_by = deciding_fault(&shrunk.plan, holds).map(|(fault, _)| fault.kind.name().to_owned());
+    Some((
+        file,
+        SmallestCase { faults, faults_before: plan.faults.len() as u64, decided_by, replay, explain },
+    ))
 }
 
 #[cfg(test)]

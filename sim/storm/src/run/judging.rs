@@ -155,8 +155,14 @@ fn memory(observed: &Observed<Facts>) -> Vec<String> {
 
 /// The laws that a run broke, see [`Finding::law`].
 pub(crate) fn laws(result: &SeedResult) -> Vec<String> {
-    let law = |found: &ViolationReport| Finding::of(&found.judge, None, found.evidence.as_str()).law();
-    result.violations.iter().map(law).collect()
+    result.violations.iter().map(|found| finding(found).law()).collect()
+}
+
+/// What a report was written from.
+pub(crate) fn finding(found: &ViolationReport) -> Finding {
+    let at_ns = found.at_seconds.map(|seconds| (seconds * 1e9) as u64);
+    let place = found.place.as_ref().map(|place| format!("{}:{}", place.file, place.line));
+    Finding { place, ..Finding::of(&found.judge, at_ns, &found.evidence) }
 }
 
 pub(crate) fn report(violation: &Violation) -> ViolationReport {
@@ -164,10 +170,10 @@ pub(crate) fn report(violation: &Violation) -> ViolationReport {
 }
 
 fn written(finding: Finding) -> ViolationReport {
-    let Finding { judge, at_ns, evidence } = finding;
+    let place = origin::of_finding(&finding);
+    let Finding { judge, at_ns, evidence, .. } = finding;
     // Every law of this scenario has a name.
     let judge = judge.unwrap_or_default();
-    let place = origin::of_finding(&judge, &evidence);
     ViolationReport { judge, at_seconds: at_ns.map(|ns| ns as f64 / 1e9), evidence, place }
 }
 

@@ -191,7 +191,7 @@ fn failed(result: &mut SeedResult, error: &SimulationError) {
             result.verdict = SeedVerdict::Violated;
             let (judge, evidence) = ("no-panic".into(), panic.to_string());
             let at_seconds = panic.at_ns.map(|ns| ns as f64 / 1e9);
-            let place = crate::judges::origin::of_panic(&panic.place);
+            let place = crate::judges::origin::of_line(&panic.place);
             result.violations.push(ViolationReport { judge, at_seconds, evidence, place });
         }
         error => {

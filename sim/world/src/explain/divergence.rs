@@ -48,25 +48,26 @@ impl Divergence {
     }
 }
 
+/// The last fault of a failing plan without which its run `holds`, and the plan in which that fault hits nobody.
+pub fn deciding_fault(plan: &Plan, holds: impl Fn(&Plan) -> bool) -> Option<(&Fault, Plan)> {
+    let mut faults: Vec<(usize, &Fault)> = plan.faults.iter().enumerate().collect();
+    faults.sort_by_key(|(_, fault)| std::cmp::Reverse(fault.at_ms));
+    faults.into_iter().find_map(|(place, fault)| {
+        let mut without = plan.clone();
+        without.faults[place] = harmless(fault)?;
+        holds(&without).then_some((fault, without))
+    })
+}
+
 impl Search<'_> {
     /// The plan that holds, and where its run parts from `with`.
     pub(super) fn divergence(&self, with: &Recording) -> Option<(Plan, Divergence)> {
-        let mut places: Vec<usize> = (0..self.plan.faults.len()).collect();
-        places.sort_by_key(|place| std::cmp::Reverse(self.plan.faults[*place].at_ms));
-        for place in places {
-            if self.is_over() {
-                return None;
-            }
-            let fault = &self.plan.faults[place];
-            let mut plan = self.plan.clone();
-            plan.faults[place] = harmless(fault)?;
-            let account = self.runs.run(&plan, None);
-            if account.is_some_and(|account| account.findings.is_empty()) {
-                let without = self.runs.record(&plan)?;
-                return Some((plan, part(fault, with, &without, self.runs)?));
-            }
-        }
-        None
+        let holds = |plan: &Plan| {
+            !self.is_over() && self.runs.run(plan, None).is_some_and(|account| account.findings.is_empty())
+        };
+        let (fault, plan) = deciding_fault(self.plan, holds)?;
+        let without = self.runs.record(&plan)?;
+        Some((plan, part(fault, with, &without, self.runs)?))
     }
 
     /// Runs both plans some more times, each with another seed from `from_ns` on: for what is seen in only one of them.

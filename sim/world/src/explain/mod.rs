@@ -62,7 +62,7 @@ mod threads;
 
 use crate::plan::{Fault, Plan};
 use crate::verdict::Finding;
-pub use divergence::Divergence;
+pub use divergence::{Divergence, deciding_fault};
 pub use events::{Moment, Recording};
 pub use log_lines::LogLines;
 pub use no_return::PointOfNoReturn;
@@ -178,7 +178,8 @@ impl Explain {
         let account = runs.run(plan, None)?;
         let finding = account.findings.first()?.clone();
         let (law, lasted_ns) = (finding.law(), account.lasted_ns);
-        let also = account.findings.iter().map(Finding::law).filter(|other| *other != law).collect();
+        let name = |found: &Finding| found.judge.clone().unwrap_or_else(|| found.law());
+        let also = account.findings.iter().map(name).filter(|other| *other != name(&finding)).collect();
         let search = Search { explain: self, began, plan, runs, law, accounts: Mutex::new(vec![account]) };
         let recording = runs.record(plan).unwrap_or_default();
         let divergence = search.divergence(&recording);

@@ -31,6 +31,11 @@ const STRENGTHS: [&str; 11] = [
     "times",
 ];
 
+/// Numbers of faults that make them weaker when they are larger.
+const ALLOWANCES: [&str; 3] = ["bytes_per_s", "queue_bytes", "free_bytes"];
+/// An allowance that no simulated run uses up.
+const AMPLE_BYTES: u64 = 1 << 24;
+
 /// More than a fault has fields.
 const MOST_FIELDS: usize = 16;
 
@@ -121,7 +126,7 @@ pub(super) fn weaker(plan: &Plan) -> Vec<Candidate> {
     candidates
 }
 
-/// A field's smaller values, the smallest ones first.
+/// A field's weaker values, the weakest ones first.
 fn smaller(name: &str, value: &Value) -> Vec<Value> {
     match value {
         Value::Array(all) if all.len() > 1 => {
@@ -132,6 +137,10 @@ fn smaller(name: &str, value: &Value) -> Vec<Value> {
             let number = number.as_i64().unwrap_or(0);
             let is_short = name.ends_with("_ms") && number.unsigned_abs() <= SHORT_MS;
             if is_short { Vec::new() } else { vec![(number / 8).into(), (number / 2).into()] }
+        }
+        Value::Number(number) if ALLOWANCES.contains(&name) => {
+            let scarce = number.as_u64().filter(|bytes| (1..AMPLE_BYTES).contains(bytes));
+            scarce.map(|bytes| (bytes * 8).into()).into_iter().collect()
         }
         _ => Vec::new(),
     }

@@ -59,8 +59,9 @@ impl Write<'_> {
     }
 }
 
+#[track_caller]
 fn violation(judge: Judge, evidence: String) -> Violation {
-    Violation { judge, at_ns: None, evidence }
+    Violation::new(judge, None, evidence)
 }
 
 /// True if no float is nearer to the exact average of `values` than `found`: worked out backwards, from

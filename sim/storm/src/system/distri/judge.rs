@@ -29,10 +29,6 @@ pub fn judge(history: &[Done], stored: &Stored) -> Vec<Violation> {
     violations
 }
 
-fn violation(judge: Judge, at_ns: Option<u64>, evidence: String) -> Violation {
-    Violation { judge, at_ns, evidence }
-}
-
 /// True if that request may have deleted a document of that number.
 fn may_delete(operation: &Done, number: u32) -> bool {
     if let Outcome::Ok(Said::Deleted(0) | Said::NoCollection) | Outcome::Rejected(_) = operation.outcome {
@@ -71,7 +67,7 @@ fn acknowledged(history: &[Done], stored: &Stored) -> Vec<Violation> {
                 "{collection}: document {number}, which operation {} of client {} added, is not stored",
                 operation.id, operation.client
             );
-            found.push(violation(Judge::Durability, operation.end_ns, text));
+            found.push(Violation::new(Judge::Durability, operation.end_ns, text));
             continue;
         };
         let updates = of_collection().filter_map(|other| match other.call.what {
@@ -88,7 +84,7 @@ fn acknowledged(history: &[Done], stored: &Stored) -> Vec<Violation> {
         if !fits {
             let text =
                 format!("{collection}: document {number} is stored as version {version}, an older one");
-            found.push(violation(Judge::Durability, operation.end_ns, text));
+            found.push(Violation::new(Judge::Durability, operation.end_ns, text));
         }
     }
     found
@@ -103,7 +99,7 @@ fn once(stored: &Stored) -> Vec<Violation> {
             if !numbers.insert(number) || !ids.insert(id) {
                 let text =
                     format!("{collection}: document {number} is stored twice, the second time as {id}");
-                found.push(violation(Judge::ExactlyOnce, None, text));
+                found.push(Violation::new(Judge::ExactlyOnce, None, text));
             }
         }
     }
@@ -128,7 +124,7 @@ fn asked_for(history: &[Done], stored: &Stored) -> Vec<Violation> {
         format!("{collection}: nobody asked for document {number} in version {version}")
     };
     strange
-        .map(|(collection, (_, n, v))| violation(Judge::Durability, None, text(collection, *n, *v)))
+        .map(|(collection, (_, n, v))| Violation::new(Judge::Durability, None, text(collection, *n, *v)))
         .collect()
 }
 
@@ -139,7 +135,7 @@ fn counted(stored: &Stored) -> Vec<Violation> {
         let (counted, paged) = (stored.counted.get(collection), documents.len() as u64);
         if counted != Some(&paged) {
             let text = format!("{collection}: {paged} documents on its pages, {counted:?} in the statistics");
-            found.push(violation(Judge::Conservation, None, text));
+            found.push(Violation::new(Judge::Conservation, None, text));
         }
     }
     found

@@ -116,11 +116,7 @@ impl Workload for Clients {
         let Some(stored) = self.stored.get() else { return Vec::new() };
         let mut violations = judge::judge(&history, stored);
         let spoiled = lock(&self.spoiled).clone().into_iter();
-        violations.extend(spoiled.map(|evidence| Violation {
-            judge: Judge::Durability,
-            at_ns: None,
-            evidence,
-        }));
+        violations.extend(spoiled.map(|evidence| Violation::new(Judge::Durability, None, evidence)));
         violations.extend(judge_answers(&lock(&self.compared)));
         violations
     }

@@ -65,8 +65,9 @@ pub fn judge(history: &History, found: &Final) -> Vec<Violation> {
     violations
 }
 
+#[track_caller]
 pub(super) fn violation(judge: Judge, evidence: String) -> Violation {
-    Violation { judge, at_ns: None, evidence }
+    Violation::new(judge, None, evidence)
 }
 
 fn stored(history: &History, found: &Final) -> Vec<Violation> {

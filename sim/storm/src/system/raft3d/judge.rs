@@ -52,14 +52,10 @@ pub fn judge(history: &[Done], stored: &Stored) -> Vec<Violation> {
     violations
 }
 
-fn violation(judge: Judge, at_ns: Option<u64>, evidence: String) -> Violation {
-    Violation { judge, at_ns, evidence }
-}
-
 /// The newest readable copy on a machine has everything, some seconds after the last change.
 pub fn copy_lacks_something(machine: &str) -> Violation {
     let text = format!("the newest readable copy on {machine} lacks something that is stored");
-    violation(Judge::Durability, None, text)
+    Violation::new(Judge::Durability, None, text)
 }
 
 /// What is left of a roll is what it was, less what was printed; and it covers what is reserved.
@@ -76,17 +72,17 @@ fn weights(stored: &Stored) -> Vec<Violation> {
         if u64::from(*left) + printed != u64::from(*total) {
             let text =
                 format!("{id}: of {total} g jobs that are done took {printed} g, and {left} g are left");
-            found.push(violation(Judge::Conservation, None, text));
+            found.push(Violation::new(Judge::Conservation, None, text));
         }
         if reserved > u64::from(*left) {
             let text = format!("{id}: {reserved} g are reserved of the {left} g that are left");
-            found.push(violation(Judge::Conservation, None, text));
+            found.push(Violation::new(Judge::Conservation, None, text));
         }
     }
     let ids: BTreeSet<&str> = stored.filaments.iter().map(|filament| filament.id.as_str()).collect();
     let lost = stored.jobs.iter().filter(|job| !ids.contains(job.filament_id.as_str()));
     found.extend(lost.map(|job| {
-        violation(
+        Violation::new(
             Judge::Durability,
             None,
             format!("{} is printed from {}, which is not there", job.id, job.filament_id),
@@ -127,7 +123,7 @@ fn acknowledged(history: &[Done], stored: &Stored) -> Vec<Violation> {
                 "{shop}: operation {} of client {} ({:?}) was acknowledged, and is not stored",
                 operation.id, operation.client, operation.call.what
             );
-            found.push(violation(Judge::Durability, operation.end_ns, text));
+            found.push(Violation::new(Judge::Durability, operation.end_ns, text));
         }
     }
     found
@@ -150,6 +146,8 @@ fn asked_for(history: &[Done], stored: &Stored) -> Vec<Violation> {
     let all = printers.chain(filaments).chain(jobs);
     let strange = all.filter(|object| !asked.contains(object));
     strange
-        .map(|(id, _)| violation(Judge::Durability, None, format!("nobody asked for {id} as it is stored")))
+        .map(|(id, _)| {
+            Violation::new(Judge::Durability, None, format!("nobody asked for {id} as it is stored"))
+        })
         .collect()
 }
