@@ -3,10 +3,14 @@
 use super::{Account, Continued, Moment, Recording, Search};
 use crate::campaign::in_parallel_while;
 use serde::Serialize;
+use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Moments that are closer together than a run's length by this many are not told apart.
 const STEPS: u64 = 1000;
+/// Continuations by which a moment is judged on the way. Only the moment that is found gets all of them.
+const FEW: u64 = 4;
 /// Rare events that are shown around the moment.
 const AROUND: usize = 5;
 
@@ -31,33 +35,17 @@ impl Search<'_> {
         lasted_ns: u64,
         recording: &Recording,
     ) -> Option<PointOfNoReturn> {
-        let (mut at_ns, mut open_ns, mut lost_ns) = (0, None, None);
-        loop {
-            let lost = self.is_lost(at_ns);
-            match lost {
-                Some(true) => lost_ns = Some(at_ns),
-                Some(false) => open_ns = Some(at_ns),
-                // What is known until now may still say something.
-                None if lost_ns.is_none() => return None,
-                None => {}
-            }
-            let (from_ns, to_ns) = (open_ns.unwrap_or(0), lost_ns.unwrap_or(lasted_ns));
-            if lost.is_none() || to_ns - from_ns <= lasted_ns / STEPS + 1 {
-                let first = recording.events.partition_point(|event| event.at_ns < from_ns);
-                return Some(PointOfNoReturn {
-                    at_ns: to_ns,
-                    open_ns,
-                    continuations: self.explain.continuations,
-                    between: recording.rare(first, to_ns, AROUND, self.runs),
-                });
-            }
-            at_ns = from_ns + (to_ns - from_ns) / 2;
-        }
+        let continuations = self.explain.continuations;
+        let is_lost = |at_ns, tried| self.is_lost(at_ns, tried);
+        let (open_ns, at_ns) = bisect(lasted_ns, continuations, is_lost)?;
+        let first = recording.events.partition_point(|event| event.at_ns < open_ns.unwrap_or(0));
+        let between = recording.rare(first, at_ns, AROUND, self.runs);
+        Some(PointOfNoReturn { at_ns, open_ns, continuations, between })
     }
 
-    /// Whether every continuation from that moment on fails; `None` if not all could tell. One that holds
+    /// Whether these continuations from that moment on all fail; `None` if not all could tell. One that holds
     /// ends the search.
-    fn is_lost(&self, from_ns: u64) -> Option<bool> {
+    fn is_lost(&self, from_ns: u64, tried: Range<u64>) -> Option<bool> {
         let holds = AtomicBool::new(false);
         let work = |(): &mut (), number: u64| {
             if holds.load(Ordering::Relaxed) || self.is_over() {
@@ -69,17 +57,90 @@ impl Search<'_> {
             }
             Some(account)
         };
-        let (mut known, continuations) = (0, self.explain.continuations);
+        let (mut known, continuations) = (0, tried.end - tried.start);
         let done = |account: Option<Account>| {
             known += u64::from(account.is_some());
             self.accounts.lock().extend(account);
         };
-        in_parallel_while(self.explain.jobs, 0..continuations, || (), work, done);
+        in_parallel_while(self.explain.jobs, tried, || (), work, done);
         if holds.into_inner() { Some(false) } else { (known == continuations).then_some(true) }
     }
 
     /// One of the other seeds that take over.
     pub(super) fn other_seed(&self, from_ns: u64, number: u64) -> Continued {
         Continued { from_ns, seed: self.plan.seed.wrapping_add(number + 1) }
+    }
+}
+
+/// The last moment from which some continuation holds, and the first from which `all` fail. `is_lost` runs
+/// continuations by their numbers.
+fn bisect(
+    lasted_ns: u64,
+    all: u64,
+    mut is_lost: impl FnMut(u64, Range<u64>) -> Option<bool>,
+) -> Option<(Option<u64>, u64)> {
+    // Moments from which nothing has held so far, and how many continuations each has had.
+    let mut suspects = BTreeMap::from([(0, 0), (lasted_ns, 0)]);
+    let (mut open_ns, mut few) = (None, FEW.min(all));
+    loop {
+        let (&first_ns, &tried) = suspects.first_key_value()?;
+        let from_ns = open_ns.unwrap_or(0);
+        let is_narrow = first_ns - from_ns <= lasted_ns / STEPS + 1;
+        let (at_ns, numbers) = match is_narrow {
+            true if tried >= all => return Some((open_ns, first_ns)),
+            true => (first_ns, tried..all),
+            false if (1..few).contains(&tried) => (first_ns, tried..few),
+            false => (from_ns.midpoint(first_ns), 0..few),
+        };
+        match is_lost(at_ns, numbers.clone()) {
+            Some(true) => drop(suspects.insert(at_ns, numbers.end)),
+            Some(false) => {
+                open_ns = Some(at_ns);
+                // So few have misled: this run seldom holds.
+                if suspects.remove(&at_ns).is_some_and(|tried| tried > 0) && is_narrow {
+                    few = all.min(few * FEW);
+                }
+            }
+            None => {
+                return suspects
+                    .into_iter()
+                    .find(|(_, tried)| *tried >= all)
+                    .map(|(at_ns, _)| (open_ns, at_ns));
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// What is found in a run of a million, and after how many runs.
+    fn found(holds: impl Fn(u64, u64) -> bool) -> ((Option<u64>, u64), u64) {
+        let mut runs = 0;
+        let is_lost = |at_ns, numbers: Range<u64>| {
+            Some(!numbers.inspect(|_| runs += 1).any(|number| holds(at_ns, number)))
+        };
+        (bisect(1_000_000, 50, is_lost).unwrap(), runs)
+    }
+
+    #[test]
+    fn only_the_moment_that_is_found_gets_all_continuations() {
+        let ((open_ns, at_ns), runs) = found(|at_ns, _| at_ns < 300_000);
+        assert!((299_000..300_000).contains(&open_ns.unwrap()) && (300_000..301_000).contains(&at_ns));
+        assert!((50..90).contains(&runs), "{runs}");
+        assert_eq!(found(|_, _| false), ((None, 0), 50));
+    }
+
+    #[test]
+    fn one_continuation_in_fifty_keeps_a_moment_open() {
+        let ((_, at_ns), _) = found(|at_ns, number| at_ns < 300_000 || at_ns < 700_000 && number == 49);
+        assert!((700_000..701_000).contains(&at_ns), "{at_ns}");
+    }
+
+    #[test]
+    fn a_moment_that_few_continuations_have_tried_is_no_answer() {
+        let without_time = |at_ns, numbers: Range<u64>| (numbers.start == 0).then_some(at_ns > 5000);
+        assert_eq!(bisect(1_000_000, 50, without_time), None);
     }
 }
