@@ -54,6 +54,7 @@ fn head(report: &MutantReport, found: usize, missed: usize) -> Markup {
                     (answer("What does a failure need?", "Shrunk cases", Tone::Quiet, &word, &format!("{sentence}.")))
                 }
             }
+            @for sentence in report.split().into_iter().chain(report.explaining()) { p.remark { (sentence) "." } }
             (build_and(&report.build, &[]))
             nav aria-label="Parts of the page" {
                 a href="#missed" { "Not found" }
@@ -91,6 +92,7 @@ fn card(mutant: &MutantScore) -> Markup {
             p.remark {
                 (plural(tried, "seed")) " of " code { (mutant.scenario) } " tried · ought to be found by " (mutant.judge)
                 " · seen: " (mutant.seen)
+                @for remark in mutant.remarks() { " · " (remark) }
             }
         }
     }
@@ -153,7 +155,7 @@ fn row(mutant: &MutantScore, strategies: &[&str], most: f64, is_shrunk: bool) ->
             }
             td data-label="Found by" {
                 (judges.join(", "))
-                @if !judges.contains(&mutant.judge.as_str()) { p.remark { "expected: " (mutant.judge) } }
+                @for remark in mutant.remarks() { p.remark { (remark) } }
             }
             @for strategy in strategies {
                 (figure(mutant.seeds(strategy), &titled(strategy, "seeds"), Some(most)))

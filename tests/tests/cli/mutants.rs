@@ -4,7 +4,7 @@ use check::Judge;
 use reports::mutants::MutantReport;
 use seedstorm::mutants::{Mutant, Tree, next_batch};
 use std::path::Path;
-use storm::mutants::scenario;
+use storm::mutants::{scenario, test_of};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
@@ -24,23 +24,25 @@ const OTHERS: [&str; 8] = [
 fn every_patch_applies_and_says_what_it_is() {
     let mutants = Mutant::read_all(Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/mutants"))).unwrap();
     assert!(mutants.len() >= 80, "{} are left", mutants.len());
-    let known = |judge: &str| match judge.strip_prefix("test ") {
-        Some(test) => is_test(test),
-        None => Judge::ALL.iter().any(|it| it.as_str() == judge) || OTHERS.contains(&judge),
+    let known = |mutant: &Mutant| match test_of(mutant) {
+        Some((suite, test)) => is_test(suite, test),
+        None => {
+            Judge::ALL.iter().any(|it| it.as_str() == mutant.judge) || OTHERS.contains(&mutant.judge.as_str())
+        }
     };
     for mutant in &mutants {
-        assert!(known(&mutant.judge), "{}: nobody is called {:?}", mutant.name, mutant.judge);
+        assert!(known(mutant), "{}: nobody is called {:?}", mutant.name, mutant.judge);
         scenario(mutant).unwrap_or_else(|error| panic!("{error:#}"));
     }
     apply(mutants);
 }
 
-/// True if there is a test `folder::module::name` of the simulator.
-fn is_test(path: &str) -> bool {
+/// True if there is a test `folder::module::name` in that suite.
+fn is_test(suite: &str, path: &str) -> bool {
     let (module, name) = path.rsplit_once("::").unwrap_or_default();
-    let file = format!("tests/tests/simulation/{}.rs", module.replace("::", "/"));
+    let file = format!("tests/tests/{suite}/{}.rs", module.replace("::", "/"));
     let file = Path::new(ROOT).join(file);
-    std::fs::read_to_string(file).is_ok_and(|text| text.contains(&format!("fn {name}()")))
+    std::fs::read_to_string(file).is_ok_and(|text| text.contains(&format!("fn {name}(")))
 }
 
 #[test]

@@ -23,6 +23,7 @@ Examples:
   cargo storm mutants --baseline tests/mutants/score.json
   cargo storm mutants --strategy swarm,guided      both beside each other
   cargo storm mutants --shrink 20s                 and how small their first failing cases become
+  cargo storm mutants --shrink 20s --explain 60s   and what is found of their causes
 
 Exit codes: 0 as many were found as before; 1 one of the baseline is not found any more, or something was found without
 a bug; 2 wrong usage, a patch that does not apply or compile, or Ctrl-C before all were hunted.";
@@ -50,6 +51,12 @@ pub(super) struct Mutants {
     /// Wall time to look for the smallest case of each bug that is found; without it, nobody looks.
     #[arg(long, value_parser = humantime::parse_duration)]
     shrink: Option<Duration>,
+    /// Wall time to explain each smallest case.
+    #[arg(long, requires = "shrink", value_parser = humantime::parse_duration)]
+    explain: Option<Duration>,
+    /// Seeds of each scenario that have to hold without any bug.
+    #[arg(long, default_value_t = 30)]
+    control_seeds: u64,
     /// An earlier mutants.json: what it has found has to be found again.
     #[arg(long)]
     baseline: Option<PathBuf>,
@@ -76,6 +83,8 @@ impl Mutants {
             budget: self.budget,
             campaigns: self.campaigns,
             shrink: self.shrink,
+            explain: self.explain,
+            control_seeds: self.control_seeds,
             jobs: std::thread::available_parallelism().map_or(1, std::num::NonZero::get),
             limits: Limits::default(),
             cancel: CancelToken::on_ctrl_c().flag(),

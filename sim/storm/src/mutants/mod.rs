@@ -1,0 +1,210 @@
+//! `storm mutants`: known bugs are put back into a copy of the sources, and hunted with seeds. What is found, and how
+//! soon, is the detection score; what a run without any bug finds is a false alarm.
+//!
+//! | module | what it holds |
+//! |---|---|
+//! | `build` | the copy with the bugs: compiling it, and running its tests |
+//! | `campaign` | seeds until a judge finds something |
+//! | `case` | how small the first failing case becomes, and what is found of its cause |
+
+mod build;
+mod campaign;
+mod case;
+
+use crate::campaign::Workers;
+use crate::campaign::sweep::SweepOptions;
+use crate::catalogue::scenarios;
+use crate::scenario::Scenario;
+use anyhow::{Context, bail};
+use build::Build;
+pub use build::test_of;
+use campaign::{said, until_found};
+use reports::model::{BuildInfo, SeedResult};
+use reports::mutants::{MutantCampaign, MutantReport, MutantScore};
+use seedstorm::campaign::{Limits, in_parallel_while};
+use seedstorm::mutants::{Mutant, next_batch};
+use seedstorm::{FaultProfile, Strategy};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+/// Seeds between the beginnings of two campaigns.
+const STRIDE: u64 = 1_000_000;
+
+/// Which known bugs, and how they are hunted.
+pub struct MutantOptions {
+    /// The project that they are put into.
+    pub source: PathBuf,
+    /// Where it is copied to and compiled.
+    pub target: PathBuf,
+    /// The bugs.
+    pub mutants: Vec<Mutant>,
+    /// How the hunt chooses its plans: each bug is hunted with one after the other.
+    pub strategies: Vec<Strategy>,
+    /// Wall time for each bug and strategy, over all campaigns.
+    pub budget: Duration,
+    /// Campaigns for each bug and strategy.
+    pub campaigns: u64,
+    /// Wall time to make the first failing case of each bug smaller; `None`: it stays as it is.
+    pub shrink: Option<Duration>,
+    /// Wall time to explain the smallest case; `None`: it is not explained.
+    pub explain: Option<Duration>,
+    /// Seeds of each scenario that are run without any bug.
+    pub control_seeds: u64,
+    /// Seeds at a time.
+    pub jobs: usize,
+    /// What a seed may use.
+    pub limits: Limits,
+    /// Ends the hunt early.
+    pub cancel: Arc<AtomicBool>,
+    /// The program, for the report.
+    pub build: BuildInfo,
+}
+
+/// Hunts all of them, and calls `told` with what happens.
+///
+/// # Errors
+/// If a patch does not apply or compile, or names a scenario that there is not.
+pub fn hunt(options: &MutantOptions, mut told: impl FnMut(&str)) -> anyhow::Result<MutantReport> {
+    for mutant in &options.mutants {
+        scenario(mutant)?;
+    }
+    let build = Build::new(&options.source, &options.target.join("mutants"));
+    let mut report = MutantReport { build: options.build.clone(), ..MutantReport::default() };
+    let mut waiting = options.mutants.clone();
+    while !waiting.is_empty() && !options.cancel.load(Ordering::Relaxed) {
+        let batch = next_batch(&build.tree, &mut waiting)?;
+        told(&format!("building {} of them; {} wait", batch.len(), waiting.len()));
+        build.compile(&batch)?;
+        // A patch without a switch is always on.
+        if report.control.is_none() && options.control_seeds > 0 && batch.iter().all(Mutant::is_switch) {
+            let control = Hunt { options, build: &build, jobs: options.jobs }.control();
+            told(&format!("without a bug: {}", said(std::slice::from_ref(&control))));
+            report.control = Some(control);
+        }
+        // Side by side, a core each: most bugs are found by their first seed, and a second one would run in vain.
+        let hunt = Hunt { options, build: &build, jobs: (options.jobs / batch.len().max(1)).max(1) };
+        let work = |(): &mut (), place: u64| {
+            let score = hunt.score(batch.get(usize::try_from(place).ok()?)?);
+            // Its processes have heard the interruption too: what they say is about that.
+            (!options.cancel.load(Ordering::Relaxed)).then_some(score)
+        };
+        let mut scores = Vec::new();
+        let done = |score: anyhow::Result<MutantScore>| {
+            let number = report.mutants.len() + scores.len() + 1;
+            let line = score
+                .as_ref()
+                .map_or_else(ToString::to_string, |it| format!("{}: {}", it.name, said(&it.campaigns)));
+            told(&format!("{number}/{} {line}", options.mutants.len()));
+            scores.push(score);
+        };
+        in_parallel_while(options.jobs, 0..batch.len() as u64, || (), work, done);
+        report.mutants.extend(scores.into_iter().collect::<anyhow::Result<Vec<_>>>()?);
+    }
+    report.mutants.sort_by(|one, other| one.name.cmp(&other.name));
+    Ok(report)
+}
+
+/// The scenario that a mutant names, in the words of the command line: `distri --faults long`.
+///
+/// # Errors
+/// If there is none like it.
+pub fn scenario(mutant: &Mutant) -> anyhow::Result<Scenario> {
+    let mut words = mutant.scenario.split_whitespace();
+    let named = words.next().and_then(Scenario::named);
+    let named = named.with_context(|| format!("{}: no scenario {:?}", mutant.name, mutant.scenario))?;
+    match (words.next(), words.next()) {
+        (None, _) => Ok(named),
+        (Some("--faults"), Some(profile)) => {
+            let profile = profile.parse::<FaultProfile>();
+            Ok(named.with_faults(profile.map_err(|error| anyhow::anyhow!("{}: {error}", mutant.name))?))
+        }
+        _ => bail!("{}: {:?} is no scenario and its faults", mutant.name, mutant.scenario),
+    }
+}
+
+/// A compiled batch, and how many seeds of one bug run at a time.
+struct Hunt<'a> {
+    options: &'a MutantOptions,
+    build: &'a Build,
+    jobs: usize,
+}
+
+impl Hunt<'_> {
+    /// What all scenarios find without any bug. Here, whatever does not hold is a false alarm.
+    fn control(&self) -> MutantCampaign {
+        let mut all = MutantCampaign::default();
+        for scenario in scenarios() {
+            let sweep = SweepOptions { seeds: self.options.control_seeds, ..self.sweep(None, scenario) };
+            let (one, _) = until_found(&sweep, &self.options.cancel);
+            all.seeds += one.seeds;
+            all.core_seconds += one.core_seconds;
+            if let Some(alarm) = one.found_by.or(one.mistaken_for.into_iter().next()) {
+                (all.found_by, all.evidence) = (Some(alarm), format!("{}, {}", scenario.name, one.evidence));
+                break;
+            }
+        }
+        all
+    }
+
+    fn score(&self, mutant: &Mutant) -> anyhow::Result<MutantScore> {
+        let scenario = scenario(mutant)?;
+        let mut campaigns: Vec<MutantCampaign> = self.build.test(mutant)?.into_iter().collect();
+        if campaigns.is_empty() {
+            for strategy in &self.options.strategies {
+                self.add_campaigns(&mutant.name, scenario.with_strategy(*strategy), &mut campaigns);
+            }
+        }
+        let Mutant { name, bug, seen, judge, scenario, missing, .. } = mutant.clone();
+        Ok(MutantScore { name, bug, seen, judge, scenario, missing, campaigns })
+    }
+
+    /// Campaigns from different first seeds, until the time is over.
+    fn add_campaigns(&self, name: &str, scenario: Scenario, campaigns: &mut Vec<MutantCampaign>) {
+        let (options, mut left) = (self.options, self.options.budget);
+        for first_seed in (0..options.campaigns).map(|number| number * STRIDE) {
+            if left.is_zero() || options.cancel.load(Ordering::Relaxed) {
+                return;
+            }
+            let wants_case = options.shrink.is_some() && campaigns.iter().all(|it| it.found_by.is_none());
+            let artifacts = wants_case.then(|| options.target.join("mutants/cases").join(name));
+            let hunt =
+                SweepOptions { first_seed, lasts: Some(left), artifacts, ..self.sweep(Some(name), scenario) };
+            let began = Instant::now();
+            let (mut campaign, failing) = until_found(&hunt, &options.cancel);
+            left = left.saturating_sub(began.elapsed());
+            if let Some(failing) = failing.filter(|_| wants_case) {
+                self.diagnose(name, scenario, &failing, &mut campaign);
+            }
+            campaigns.push(campaign);
+        }
+    }
+
+    /// Shrinks and explains a failure, each in time of its own.
+    fn diagnose(&self, name: &str, scenario: Scenario, failing: &SeedResult, campaign: &mut MutantCampaign) {
+        let MutantOptions { shrink, explain, cancel, .. } = self.options;
+        let search = SweepOptions { cancel: cancel.clone(), ..self.sweep(Some(name), scenario) };
+        if let Some((file, size)) = shrink.and_then(|lasts| case::shrunk(&search, failing, lasts)) {
+            campaign.shrunk = Some(size);
+            campaign.explained =
+                explain.map(|lasts| case::explained(&self.build.program(), name, &file, lasts));
+        }
+    }
+
+    fn sweep(&self, mutant: Option<&str>, scenario: Scenario) -> SweepOptions {
+        let (program, mutant) = (self.build.program(), mutant.map(str::to_owned));
+        SweepOptions {
+            scenario,
+            first_seed: 0,
+            seeds: u64::MAX,
+            shard: None,
+            lasts: None,
+            jobs: self.jobs,
+            workers: Workers::Processes { program, limits: self.options.limits, mutant },
+            artifacts: None,
+            cancel: Arc::default(),
+            build: self.options.build.clone(),
+        }
+    }
+}
