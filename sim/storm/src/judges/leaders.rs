@@ -8,7 +8,7 @@ use seedstorm::observe::Observed;
 
 /// Longest time without a leader: one who hears nobody gives up within two election timeouts of a second, and it may
 /// take two elections of as much to find another.
-const BOUND_NS: u64 = 7_000_000_000;
+pub(super) const BOUND_NS: u64 = 7_000_000_000;
 /// For this long after a fault a cluster is not yet what it was: replicas catch up, and leaderships go home.
 const SETTLE_NS: u64 = 6_000_000_000;
 /// Marks of leaders that went though they could lead: clients asked for it, another disk had more room, or the code
@@ -22,32 +22,43 @@ const MOVED: [&str; 5] = [
 ];
 
 /// A time in which at most one machine was not well.
-struct Time {
-    from_ns: u64,
-    to_ns: u64,
+pub(super) struct Time {
+    pub(super) from_ns: u64,
+    pub(super) to_ns: u64,
     /// The one that took no part.
-    away: Option<String>,
+    pub(super) away: Option<String>,
     /// No other one had been in trouble before, and no leadership was on its way home.
-    fresh: bool,
+    pub(super) fresh: bool,
 }
 
 /// Judges every such time of a run.
 pub(crate) fn judge(observed: &Observed<Facts>) -> Vec<Violation> {
-    let Observed { output: facts, faults, .. } = observed;
-    // Of two machines both are needed.
-    if !facts.course.booted || facts.machines.len() < 3 {
+    let facts = &observed.output;
+    if facts.machines.len() < 3 {
         return Vec::new();
     }
     let reached = observed.reached(&[Kind::Buggify, Kind::Reachable]);
     // Where regions want a group elsewhere, its leadership moves with it.
     let moved = facts.may_move || MOVED.iter().any(|mark| reached.contains_key(*mark));
-    let settle_ns = SETTLE_NS * u64::from(facts.pace);
     // Wall clocks do not decide who leads.
-    let is_trouble = |span: &&FaultSpan| !span.machines.is_empty() && !span.kind.starts_with("clock_");
-    let troubles: Vec<&FaultSpan> = faults.spans.iter().filter(is_trouble).collect();
-    let mut times = while_one_was_away(&troubles, settle_ns);
-    times.extend(while_all_were_well(&troubles, settle_ns, facts));
+    let times = healthy_times(observed, |span| !span.machines.is_empty() && !span.kind.starts_with("clock_"));
     times.iter().flat_map(|time| judge_leaders(&leaders(facts, time, moved))).collect()
+}
+
+/// The times in which a quorum was well, if those faults are trouble that `matters` picks.
+pub(super) fn healthy_times(observed: &Observed<Facts>, matters: fn(&FaultSpan) -> bool) -> Vec<Time> {
+    let Observed { output: facts, faults, .. } = observed;
+    if !facts.course.booted {
+        return Vec::new();
+    }
+    let settle_ns = SETTLE_NS * u64::from(facts.pace);
+    let troubles: Vec<&FaultSpan> = faults.spans.iter().filter(|span| matters(span)).collect();
+    let mut times = while_all_were_well(&troubles, settle_ns, facts);
+    // Of two machines both are needed.
+    if facts.machines.len() >= 3 {
+        times.extend(while_one_was_away(&troubles, settle_ns));
+    }
+    times
 }
 
 fn leaders(facts: &Facts, time: &Time, moved: bool) -> LeadersFacts {

@@ -9,6 +9,7 @@
 //! | `availability` | who is served while hostile clients are at work |
 //! | `latency` | how long they wait |
 //! | `leaders` | who led while all machines but one at most were well |
+//! | `writes` | whether writes succeeded in those times |
 //! | `outages` | how long nothing was read or written |
 //! | `true_time` | what the clocks were like |
 //! | `origin` | the line of the sources that a finding points at |
@@ -22,3 +23,4 @@ pub(crate) mod outages;
 pub(crate) mod replicas;
 pub(crate) mod true_time;
 pub mod watch;
+pub(crate) mod writes;

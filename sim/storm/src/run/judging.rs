@@ -4,17 +4,16 @@ use super::BOOT;
 use crate::judges::facts::Facts;
 use crate::judges::latency::Latency;
 use crate::judges::outages::outages;
-use crate::judges::{availability, leaders, origin, true_time};
+use crate::judges::{availability, leaders, origin, true_time, writes};
 use crate::scenario::workload::{OperationSpan, OutcomeKind};
+use check::Violation;
 use check::linearizability::{Judgement, Undecided};
-use check::{AvailabilityFacts, Violation, judge_availability};
 use reports::model::{
     FaultBand, FaultCount, OperationCounts, OperationDot, SeedResult, SeedVerdict, Timeline, ViolationReport,
 };
 use rt::sim::sites::Kind;
 use seedstorm::observe::Observed;
 use seedstorm::{Finding, nemesis};
-use std::time::Duration;
 
 pub(crate) fn judge(result: &mut SeedResult, observed: &Observed<Facts>) {
     let facts = &observed.output;
@@ -24,7 +23,7 @@ pub(crate) fn judge(result: &mut SeedResult, observed: &Observed<Facts>) {
     findings.extend(check::judge_rollback(&facts.rollbacks).iter().map(Finding::from));
     findings.extend(set_aside(observed));
     findings.extend(leaders::judge(observed).iter().map(Finding::from));
-    findings.extend(calm(observed).iter().flat_map(judge_availability).map(|violation| (&violation).into()));
+    findings.extend(writes::judge(observed).iter().map(Finding::from));
     findings.extend(availability::judge(&facts.served, &facts.course).iter().map(Finding::from));
     findings.extend(facts.latency.and_then(Latency::judge).iter().map(Finding::from));
     findings.extend(judge_stored(observed));
@@ -99,31 +98,6 @@ fn judge_stored(observed: &Observed<Facts>) -> Vec<Finding> {
     }
     findings.extend(violations.iter().map(Finding::from));
     findings
-}
-
-/// Longest time without any write on a day without faults, and how many pauses of the clients come on top.
-const CALM: Duration = Duration::from_secs(4);
-const PAUSES: u32 = 20;
-
-/// The mark at which a write has to wait until there is room for its key, which is no fault of the cluster's.
-const NO_ROOM: &str = "group: a keyed write was refused, as there was no room for its key";
-
-/// The writes of a run in which nothing went wrong.
-fn calm(observed: &Observed<Facts>) -> Option<AvailabilityFacts> {
-    let Observed { output: facts, faults, .. } = observed;
-    let writes =
-        facts.operations.iter().filter(|operation| operation.write && operation.outcome == OutcomeKind::Ok);
-    let mut successes_ns: Vec<u64> = writes.filter_map(|operation| operation.end_ns).collect();
-    successes_ns.sort_unstable();
-    successes_ns.retain(|at_ns| *at_ns <= facts.course.load_to_ns);
-    let may_refuse = facts.may_refuse || observed.reached(&[Kind::Reachable]).contains_key(NO_ROOM);
-    (facts.course.booted && faults.counts.is_empty() && !may_refuse).then(|| AvailabilityFacts {
-        from_ns: facts.course.load_from_ns,
-        to_ns: facts.course.load_to_ns,
-        bound_ns: u64::try_from((CALM * facts.pace + facts.pause * PAUSES).as_nanos()).unwrap_or(u64::MAX),
-        name: "writes on a calm day".into(),
-        successes_ns,
-    })
 }
 
 /// Who finds its data damaged lives on a disk that has spoiled something: elsewhere it throws sound data away, which
