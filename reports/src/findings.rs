@@ -3,6 +3,7 @@
 //! A violation points at the mark, the panic or the judge that speaks, and else at the case file that replays it. A
 //! state that a large campaign never reached points at its mark.
 
+use crate::causes::causes;
 use crate::format::clip;
 use crate::model::{CodePlace, SeedResult, SeedVerdict, SimulationReport};
 use crate::totals::{Campaign, failing};
@@ -29,6 +30,22 @@ pub(crate) struct Located<'a> {
 /// Everything, in the order in which it matters.
 pub(crate) fn located(simulation: &SimulationReport) -> Vec<Located<'_>> {
     let mut found: Vec<Located<'_>> = failing(simulation).into_iter().flat_map(of_seed).collect();
+    found.extend(never_reached(simulation));
+    found
+}
+
+/// The same with one entry per cause: the first finding of the seed that stands for it.
+pub(crate) fn by_cause(simulation: &SimulationReport) -> Vec<Located<'_>> {
+    let firsts = causes(simulation).into_iter().filter_map(|cause| {
+        let mut first = of_seed(cause.shown).into_iter().next()?;
+        first.text.extend(cause.others_text(10).map(|others| format!("\n{others}.")));
+        Some(first)
+    });
+    firsts.chain(never_reached(simulation)).collect()
+}
+
+fn never_reached(simulation: &SimulationReport) -> Vec<Located<'_>> {
+    let mut found = Vec::new();
     let expected = &simulation.expected;
     for state in Campaign::of(simulation).missing.counted().states {
         let text = format!("No seed reached this state: {state}");

@@ -1,8 +1,8 @@
-//! SARIF 2.1.0, for code scanning: one result a finding, at the code that it is about.
+//! SARIF 2.1.0, for code scanning: one result per cause, at the code that it is about.
 //!
 //! Leaves out the load run, which no line of code stands for, and everything that held.
 
-use crate::findings::{Located, located};
+use crate::findings::{Located, by_cause};
 use crate::json::JsonError;
 use crate::model::Report;
 use crate::verdict::Verdict;
@@ -16,7 +16,7 @@ const MOST_RESULTS: usize = 5_000;
 /// The findings of `report` as a SARIF log.
 pub fn to_bytes(report: &Report) -> Result<Vec<u8>, JsonError> {
     let simulation = report.simulation.as_ref();
-    let mut found = simulation.map(located).unwrap_or_default();
+    let mut found = simulation.map(by_cause).unwrap_or_default();
     found.truncate(MOST_RESULTS);
     let mut names: Vec<&str> = found.iter().map(|finding| finding.rule).collect();
     names.sort_unstable();
@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn each_finding_has_a_result_at_its_code_or_case() {
+    fn each_cause_has_a_result_at_its_code_or_case() {
         let run = run(&crate::sample::report());
         let results = run["results"].as_array().unwrap();
         let place = |result: &Value| {
@@ -97,7 +97,6 @@ mod tests {
             results.iter().map(|result| (result["ruleId"].as_str().unwrap(), place(result))).collect();
         let expected = [
             ("durability", "sim/check/src/client/durability.rs:1"),
-            ("leader completeness", "target/seedstorm/seed-18/plan.toml:1"),
             ("real-time reads", "target/seedstorm/seed-61/plan.toml:1"),
             ("harness-fault", "target/seedstorm/seed-74/plan.toml:1"),
         ];
@@ -125,5 +124,13 @@ mod tests {
     #[test]
     fn a_path_is_a_reference() {
         assert_eq!(uri("my out/seed-1/case.toml"), "my%20out/seed-1/case.toml");
+    }
+
+    #[test]
+    fn seeds_that_fail_alike_share_a_result() {
+        let run = run(&crate::sample::pull_request::bad());
+        assert_eq!(run["results"].as_array().unwrap().len(), 1);
+        let text = run["results"][0]["message"]["text"].as_str().unwrap();
+        assert!(text.contains("1 more seed fails alike: 342") && text.contains("Seed 18: "), "{text}");
     }
 }
