@@ -215,7 +215,7 @@ mod tests {
         let mut slow = good();
         let seed = &mut slow.simulation.as_mut().unwrap().seeds[0];
         let number = seed.seed;
-        seed.outages.get_mut("writes").unwrap().to_seconds = 25.0;
+        seed.outage_seconds.insert("crash".to_owned(), 20.0);
         let said = text(&slow, &before());
         let line = format!("- **longer without a write** during crash: 20.0 s (seed {number})");
         assert!(said.contains(&line), "{said}");

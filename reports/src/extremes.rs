@@ -27,10 +27,8 @@ impl Extremes {
         for (kind, outage) in &result.outages {
             self.add_outage(kind, result.seed, outage);
         }
-        if let Some(outage) = result.outages.get("writes") {
-            for fault in &outage.faults {
-                self.add_fault(fault, result.seed, outage.seconds());
-            }
+        for (fault, seconds) in &result.outage_seconds {
+            self.add_fault(fault, result.seed, *seconds);
         }
     }
 
@@ -80,6 +78,7 @@ mod tests {
         SeedResult {
             seed,
             wall_seconds,
+            outage_seconds: [("crash".to_owned(), outage.seconds())].into(),
             outages: [("writes".to_owned(), outage)].into(),
             ..SeedResult::default()
         }

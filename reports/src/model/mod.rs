@@ -184,6 +184,9 @@ pub struct SeedResult {
     /// By kind of operation (`reads`, `writes`), the longest time without a success.
     #[serde(default)]
     pub outages: BTreeMap<String, Outage>,
+    /// By kind of fault, the longest time without a write during one such fault and the recovery from it.
+    #[serde(default)]
+    pub outage_seconds: BTreeMap<String, f64>,
     /// What was injected, by fault kind.
     pub faults: Vec<FaultCount>,
     /// States of `sometimes!` and `reachable!` that were reached, and how often.
@@ -299,7 +302,7 @@ pub struct Extremes {
     pub slowest: Vec<(u64, f64)>,
     /// By kind of operation (`reads`, `writes`) the longest outage, and its seed.
     pub outages: BTreeMap<String, (u64, Outage)>,
-    /// By kind of fault, the longest outage of writes during which it was under way, in seconds, and its seed.
+    /// By kind of fault, the longest of [`SeedResult::outage_seconds`], and its seed.
     #[serde(default)]
     pub by_fault: BTreeMap<String, (u64, f64)>,
 }

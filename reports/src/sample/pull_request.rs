@@ -131,6 +131,7 @@ fn result(seed: u64, commit: &str, slow: u64) -> SeedResult {
             ("writes".to_owned(), outage(seed % 89, &["crash", "pause"])),
         ]
         .into(),
+        outage_seconds: [("crash".to_owned(), (seed % 89 + slow) as f64 / 20.0)].into(),
         faults: faults.collect(),
         reached: met.map(|(mark, ..)| ((*mark).to_owned(), 1)).collect(),
         replay: format!("cargo storm replay --seed {seed} --commit {commit} --profile release"),

@@ -98,6 +98,7 @@ fn seed(seed: u64) -> SeedResult {
         },
         elections: 3 + rng.below(9),
         outages: BTreeMap::new(),
+        outage_seconds: BTreeMap::new(),
         faults,
         reached,
         buggified: BTreeMap::new(),

@@ -3,7 +3,7 @@
 use super::BOOT;
 use crate::judges::facts::Facts;
 use crate::judges::latency::Latency;
-use crate::judges::outages::outages;
+use crate::judges::outages::{by_fault, outages};
 use crate::judges::{availability, leaders, origin, true_time};
 use crate::scenario::workload::{OperationSpan, OutcomeKind};
 use check::linearizability::{Judgement, Undecided};
@@ -64,6 +64,7 @@ fn count_up(result: &mut SeedResult, observed: &Observed<Facts>) {
     result.elections = facts.observations.elections;
     result.operations = count(&facts.operations);
     result.outages = outages(&facts.operations, &facts.course, &faults.spans);
+    result.outage_seconds = by_fault(&facts.operations, &facts.course, &faults.spans);
     result.reached = observed.reached(&[Kind::Sometimes, Kind::Reachable]).into_iter().collect();
     result.buggified = observed.reached(&[Kind::Buggify]).into_iter().collect();
     let fault = |(kind, counts): (&&str, &nemesis::Counts)| FaultCount {
