@@ -11,6 +11,7 @@
 //! | [`causes`] | failures that seem to have one cause |
 //! | `repeats` | what counts of a rate that was driven several times |
 //! | [`knee`] | where a load bends, by three rules |
+//! | [`window`] | the operations that show a history not to be linearizable |
 //! | [`comparison`] | a load against that of an earlier report |
 //! | [`json`], [`junit`], [`markdown`], [`terminal`], [`html`] | one form each |
 //! | [`csv`], [`hgrm`] | the figures of a load, for other programs |
@@ -60,6 +61,7 @@ mod slices;
 mod smallest;
 mod totals;
 pub mod trend;
+pub mod window;
 
 #[doc(hidden)]
 pub mod sample;

@@ -243,7 +243,7 @@ fn judge(history: &[Operation], state: &FinalState) -> Judged {
         judge: found.judge.to_string(),
         at_seconds: found.at_ns.map(|ns| ns as f64 / 1e9),
         evidence: found.evidence,
-        place: None,
+        ..ViolationReport::default()
     };
     Judged {
         operations: history.iter().filter(|operation| is_answered(operation)).count() as u64,

@@ -7,7 +7,7 @@
 //! | module | panel |
 //! |---|---|
 //! | `header` | both verdicts, build, interruption |
-//! | `simulation`, `seeds`, `faults`, `violations` | the campaign |
+//! | `simulation`, `seeds`, `faults`, `violations`, `window` | the campaign |
 //! | `timeline` | what happened when, for single seeds |
 //! | `load`, `over_time`, `percentiles`, `knee`, `steps`, `consistency`, `under_load` | the load run |
 //! | `heat`, `gauges`, `terms`, `errors` | what explains its latencies and failures |
@@ -49,6 +49,7 @@ mod timeline;
 pub mod trend;
 mod under_load;
 mod violations;
+mod window;
 
 mod chart;
 mod document;

@@ -5,7 +5,7 @@ use super::document::{SCRIPT, STYLE};
 use super::*;
 use crate::model::{
     LoadFault, LoadReport, LoadSecond, LoadStep, SeedVerdict, SimulationReport, Timeline, Validity,
-    ViolationReport,
+    ViolationReport, WindowOperation,
 };
 use crate::mutants::{MutantCampaign, MutantReport, MutantScore, ShrunkCase};
 use crate::sample;
@@ -66,6 +66,19 @@ fn is_one_file_that_loads_nothing() {
     assert!(page.contains("default-src 'none'"));
     assert!(page.len() < 1_000_000, "{} bytes", page.len());
     assert!(!STYLE.contains("</") && !SCRIPT.contains("</"));
+}
+
+#[test]
+fn a_window_is_drawn_in_the_report_and_above_the_timeline() {
+    let mut report = sample::report();
+    assert!(!page(&report).contains("No order explains"));
+    let operation = |begin_ns, end_ns| WindowOperation { begin_ns, end_ns, ..WindowOperation::default() };
+    let seed = &mut report.simulation.as_mut().unwrap().seeds[17];
+    seed.violations[1].window = vec![operation(1, 2), operation(3, 900)];
+    let timeline = super::recording::page(seed, &sample::recording::of(18, 100));
+    for drawn in [timeline, page(&report)] {
+        assert!(drawn.contains("margin-left:0%;width:33%") && drawn.contains("margin-left:66%;width:34%"));
+    }
 }
 
 #[test]

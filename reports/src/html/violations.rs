@@ -2,6 +2,7 @@
 //! seeds that fail alike.
 
 use super::parts::{Tone, badge, command};
+use super::window;
 use crate::causes::{Cause, causes};
 use crate::format::{count, instant, list, plural};
 use crate::model::{SeedResult, SeedVerdict, SimulationReport, ViolationReport};
@@ -113,5 +114,6 @@ fn evidence(violation: &ViolationReport) -> Markup {
             @if let Some(at) = violation.at_seconds { " at " (instant(at)) }
         }
         p.evidence { (violation.evidence) }
+        (window::drawing(&violation.window))
     }
 }

@@ -267,6 +267,24 @@ pub struct ViolationReport {
     /// The code that says so: a mark, a panic, or the judge. `None` if it is not known.
     #[serde(default)]
     pub place: Option<CodePlace>,
+    /// Of a history that is not linearizable: the operations that no order explains, in the order of their calls.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub window: Vec<WindowOperation>,
+}
+
+/// An operation that contradicts others.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WindowOperation {
+    /// Client that called.
+    pub client: u32,
+    /// Its number in the history.
+    pub id: u64,
+    /// When it was called.
+    pub begin_ns: u64,
+    /// When it was answered.
+    pub end_ns: u64,
+    /// Call and answer in words.
+    pub text: String,
 }
 
 /// What happened when in one seed. All times in simulated seconds from the start of the run.

@@ -38,6 +38,7 @@ pub fn bad() -> Report {
                 at_seconds: Some(9.407),
                 evidence: format!("{} to series 3 was acknowledged and is gone", 4_700 + result.seed),
                 place: Some(CodePlace { file: "sim/check/src/client/durability.rs".to_owned(), line: 1 }),
+                window: Vec::new(),
             }];
             result.artifacts = vec![format!("reports/out/failures/seed-{}/case.toml", result.seed)];
         }

@@ -127,6 +127,7 @@ fn violations(seed: u64) -> Vec<ViolationReport> {
                            acknowledged write is there at the end."
                     .to_owned(),
                 place: Some(CodePlace { file: "sim/check/src/client/durability.rs".to_owned(), line: 1 }),
+                window: Vec::new(),
             },
             ViolationReport {
                 judge: "leader completeness".to_owned(),
@@ -135,6 +136,7 @@ fn violations(seed: u64) -> Vec<ViolationReport> {
                            was committed."
                     .to_owned(),
                 place: None,
+                window: Vec::new(),
             },
         ],
         61 => vec![ViolationReport {
@@ -144,6 +146,7 @@ fn violations(seed: u64) -> Vec<ViolationReport> {
                        12 although version 13 was acknowledged 180 ms before the read began."
                 .to_owned(),
             place: None,
+            window: Vec::new(),
         }],
         _ => Vec::new(),
     }

@@ -14,6 +14,7 @@ mod data;
 
 use super::document::drawn_by;
 use super::parts::{Tone, badge, command};
+use super::window;
 use crate::format::{clip, count, instant};
 use crate::model::{SeedResult, SeedVerdict};
 use crate::recording::Recording;
@@ -79,6 +80,9 @@ fn header(seed: &SeedResult, chosen: &Chosen, is_dated: bool) -> Markup {
             }
             @if let Some(fault) = &seed.harness_fault { p.evidence { (fault) } }
             @if !seed.replay.is_empty() { (command(&seed.replay)) }
+        }
+        @if let Some(found) = seed.violations.iter().find(|found| !found.window.is_empty()) {
+            (window::drawing(&found.window))
         }
         @if chosen.is_part() {
             p.notice {

@@ -68,13 +68,16 @@ impl ExplainCase {
         let explanation = explain(&options, &plan, left, || bar.inc(1));
         bar.finish_and_clear();
         let explanation = explanation.with_context(holds)?;
-        let drawn = timeline(&plan, &explanation, replay_case_line(&case, &options.build))?;
+        let (drawn, result) = timeline(&plan, &explanation, replay_case_line(&case, &options.build))?;
         fs::write(&page, drawn).with_context(|| format!("cannot write {}", page.display()))?;
         if self.json {
             println!("{}", serde_json::to_string_pretty(&explanation)?);
             return Ok(ExitCode::SUCCESS);
         }
         print!("{explanation}");
+        if let Some(found) = result.violations.iter().find(|found| !found.window.is_empty()) {
+            print!("\n{}", reports::window::text(&found.window));
+        }
         if plan != given {
             println!("\nThis is about a smaller plan: {}", case.display());
         }

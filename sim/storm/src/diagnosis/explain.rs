@@ -25,14 +25,18 @@ pub fn explain(
     Explain { jobs, lasts, cancel, ..Explain::default() }.run(plan, &cases)
 }
 
-/// The timeline of `plan` as a page, with the moments that its explanation has found.
+/// The timeline of `plan` as a page, with the moments that its explanation has found, and the result of its run.
 ///
 /// # Errors
 /// [`PlanError`] if the plan cannot be carried out.
-pub fn timeline(plan: &Plan, explanation: &Explanation, replay: String) -> Result<String, PlanError> {
+pub fn timeline(
+    plan: &Plan,
+    explanation: &Explanation,
+    replay: String,
+) -> Result<(String, SeedResult), PlanError> {
     let mut outcomes = run(plan.clone(), Keep { events: true, ..Keep::default() }, replay)?;
     outcomes.recording.turning_points = turning_points(explanation);
-    Ok(reports::html::recording::page(&outcomes.result, &outcomes.recording))
+    Ok((reports::html::recording::page(&outcomes.result, &outcomes.recording), outcomes.result))
 }
 
 fn turning_points(explanation: &Explanation) -> Vec<(u64, String)> {

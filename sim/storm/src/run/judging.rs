@@ -6,10 +6,11 @@ use crate::judges::latency::Latency;
 use crate::judges::outages::{by_fault, outages};
 use crate::judges::{availability, leaders, origin, true_time};
 use crate::scenario::workload::{OperationSpan, OutcomeKind};
-use check::linearizability::{Judgement, Undecided};
+use check::linearizability::{CoreOperation, Judgement, Undecided};
 use check::{AvailabilityFacts, Violation, judge_availability};
 use reports::model::{
     FaultBand, FaultCount, OperationCounts, OperationDot, SeedResult, SeedVerdict, Timeline, ViolationReport,
+    WindowOperation,
 };
 use rt::sim::sites::Kind;
 use seedstorm::observe::Observed;
@@ -29,10 +30,23 @@ pub(crate) fn judge(result: &mut SeedResult, observed: &Observed<Facts>) {
     findings.extend(facts.latency.and_then(Latency::judge).iter().map(Finding::from));
     findings.extend(judge_stored(observed));
     let ordered = if facts.course.collected { facts.system.linearizability() } else { Judgement::default() };
-    findings.extend(ordered.violations.iter().map(Finding::from));
     result.violations.extend(findings.into_iter().map(written));
+    result.violations.extend(with_windows(&ordered));
     conclude(result, &ordered.undecided);
     count_up(result, observed);
+}
+
+/// Violations of linearizability, each with the operations that show it.
+fn with_windows(judgement: &Judgement) -> Vec<ViolationReport> {
+    let operation = |core: &CoreOperation| {
+        let CoreOperation { client, id, begin_ns, end_ns, .. } = *core;
+        WindowOperation { client, id, begin_ns, end_ns, text: core.in_words.clone() }
+    };
+    let mut found: Vec<ViolationReport> = judgement.violations.iter().map(report).collect();
+    for (violation, evidence) in found.iter_mut().zip(&judgement.evidence) {
+        violation.window = evidence.core.iter().map(operation).collect();
+    }
+    found
 }
 
 /// What could not be judged has not held.
@@ -169,7 +183,13 @@ fn written(finding: Finding) -> ViolationReport {
     // Every law of this scenario has a name.
     let judge = judge.unwrap_or_default();
     let place = origin::of_finding(&judge, &evidence);
-    ViolationReport { judge, at_seconds: at_ns.map(|ns| ns as f64 / 1e9), evidence, place }
+    ViolationReport {
+        judge,
+        at_seconds: at_ns.map(|ns| ns as f64 / 1e9),
+        evidence,
+        place,
+        window: Vec::new(),
+    }
 }
 
 fn count(operations: &[OperationSpan]) -> OperationCounts {
@@ -212,6 +232,8 @@ pub(crate) fn timeline(observed: &Observed<Facts>) -> Timeline {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use check::history::{Operation, Outcome};
+    use check::linearizability::{self, Limits, Register, RegisterAnswer, RegisterCall};
 
     #[test]
     fn what_nobody_could_judge_has_not_held() {
@@ -227,5 +249,21 @@ mod tests {
         assert_eq!(verdict(&[], &[]), (SeedVerdict::Held, false));
         assert_eq!(verdict(&[], std::slice::from_ref(&undecided)), (SeedVerdict::HarnessFault, true));
         assert_eq!(verdict(&[violation], &[undecided]), (SeedVerdict::Violated, false));
+    }
+
+    #[test]
+    fn a_stale_read_is_reported_with_its_window() {
+        let operation = |id: u64, call, answer| {
+            let (begin_ns, end_ns) = (id * 20, Some(id * 20 + 10));
+            Operation { client: 0, id, begin_ns, end_ns, call, outcome: Outcome::Ok(answer) }
+        };
+        let history = [
+            operation(0, RegisterCall::write("x", 1), RegisterAnswer::Written),
+            operation(1, RegisterCall::write("x", 2), RegisterAnswer::Written),
+            operation(2, RegisterCall::read("x"), RegisterAnswer::Value(Some(1))),
+        ];
+        let found = with_windows(&linearizability::judge(&Register::new(), &history, Limits::default()));
+        let window: Vec<_> = found[0].window.iter().map(|it| (it.id, it.begin_ns, it.end_ns)).collect();
+        assert_eq!(window, [(1, 20, 30), (2, 40, 50)]);
     }
 }

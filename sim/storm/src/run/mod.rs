@@ -192,7 +192,13 @@ fn failed(result: &mut SeedResult, error: &SimulationError) {
             let (judge, evidence) = ("no-panic".into(), panic.to_string());
             let at_seconds = panic.at_ns.map(|ns| ns as f64 / 1e9);
             let place = crate::judges::origin::of_panic(&panic.place);
-            result.violations.push(ViolationReport { judge, at_seconds, evidence, place });
+            result.violations.push(ViolationReport {
+                judge,
+                at_seconds,
+                evidence,
+                place,
+                window: Vec::new(),
+            });
         }
         error => {
             // What was found until then stays found.
