@@ -52,6 +52,17 @@ pub fn keep_plan(folder: &Path, plan: &Plan, build: &BuildInfo, result: &SeedRes
     Ok(case.display().to_string())
 }
 
+/// Gives a seed that ran on another machine a case file on this one. Its other files stay where they are.
+///
+/// # Errors
+/// If the file cannot be written.
+pub fn adopt(folder: &Path, plan: &Plan, build: &BuildInfo, result: &mut SeedResult) -> io::Result<()> {
+    let case = keep_plan(folder, plan, build, result)?;
+    result.artifacts.retain(|path| !Path::new(path).ends_with(CASE));
+    result.artifacts.insert(0, case);
+    Ok(())
+}
+
 /// Writes a case file.
 ///
 /// # Errors
@@ -132,5 +143,16 @@ mod tests {
         let violations = vec![ViolationReport { evidence, ..ViolationReport::default() }];
         let result = SeedResult { violations, harness_fault, ..SeedResult::default() };
         assert_eq!(Plan::from_toml(&case_file(&plan, &result, &build_info::current())), Ok(plan));
+    }
+
+    #[test]
+    fn a_seed_of_another_machine_gets_a_case_to_shrink() {
+        let (folder, plan) = (tempfile::tempdir().unwrap(), Scenario::named("storm").unwrap().plan(3));
+        let artifacts = vec!["elsewhere/case.toml".to_owned(), "elsewhere/events.log".to_owned()];
+        let mut result = SeedResult { artifacts, ..SeedResult::default() };
+        adopt(folder.path(), &plan, &build_info::current(), &mut result).unwrap();
+        let text = fs::read_to_string(case_among(&result.artifacts).unwrap()).unwrap();
+        assert_eq!(Plan::from_toml(&text), Ok(plan));
+        assert_eq!(result.artifacts[1..], ["elsewhere/events.log"]);
     }
 }

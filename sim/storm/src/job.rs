@@ -1,5 +1,6 @@
 //! The main job: does it stay correct, and how much load does it carry? One report with both verdicts.
 
+use crate::artifacts;
 use crate::campaign::sweep::{SweepOptions, sweep};
 use crate::diagnosis::shrink::shrink_failures;
 use anyhow::Context;
@@ -123,6 +124,24 @@ fn sweep_with_progress(options: &SweepOptions) -> SimulationReport {
     };
     let report = sweep(options, &mut done);
     bar.finish_and_clear();
+    report
+}
+
+/// Shrinks what other machines have found. Only the merged report tells which failures share a cause.
+pub fn shrink_merged(options: &SweepOptions, mut report: Report) -> Report {
+    let (Some(simulation), Some(folder)) = (&mut report.simulation, &options.artifacts) else {
+        return report;
+    };
+    let began = Instant::now();
+    let mut violated = simulation.seeds.iter_mut().filter(|seed| seed.verdict == SeedVerdict::Violated);
+    let adopted = violated.try_for_each(|seed| {
+        artifacts::adopt(folder, &options.scenario.plan(seed.seed), &options.build, seed)
+    });
+    match adopted {
+        Ok(()) => shrink_with_progress(options, simulation),
+        Err(error) => eprintln!("warning: nothing is shrunk: cannot write to {}: {error}", folder.display()),
+    }
+    report.elapsed_seconds += began.elapsed().as_secs_f64();
     report
 }
 

@@ -83,7 +83,7 @@ impl Campaign {
             options.first_seed = options.first_seed.max(memory.next_seed());
         }
         let report = match &queued {
-            Some(queued) => queue::hand_out(queued, &options, &cancel)?,
+            Some(queued) => job::shrink_merged(&options, queue::hand_out(queued, &options, &cancel)?),
             None => job::simulate(&options, true, &cancel),
         };
         let mut has_all = job::finish(&report, &self.out, before.as_ref());
