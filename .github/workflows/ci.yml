@@ -59,7 +59,7 @@ jobs:
           if [ -f "$before" ]; then
             compare=(--baseline "$before")
           fi
-          cargo storm --seeds 100 --duration 5s "${compare[@]}" || status=$?
+          cargo storm --seeds 100 --duration 5s --score tests/mutants/score.json "${compare[@]}" || status=$?
           if [ "$status" -eq 3 ]; then
             status=0
           fi

@@ -36,6 +36,9 @@ pub(crate) fn clean_seeds(simulation: &SimulationReport) -> u64 {
 pub(crate) fn changes(now: &Report, before: &Report) -> Vec<String> {
     let (Some(now), Some(before)) = (&now.simulation, &before.simulation) else { return Vec::new() };
     let mut lines = judges(now, before);
+    if let (Some(now), Some(before)) = (&now.score, &before.score) {
+        lines.extend(now.changes(before).iter().map(|change| format!("- known bugs {}\n", cell(change))));
+    }
     lines.extend(outages(&Extremes::of(now), &Extremes::of(before)));
     let (now, before) = (Sums::of(now), Sums::of(before));
     lines.extend(marks(&now, &before));

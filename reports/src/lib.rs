@@ -26,6 +26,7 @@
 //! | [`histograms`] | histograms that several generators can be merged from |
 //! | [`extremes`] | the longest outages and the slowest seeds |
 //! | `changes` | what is different from an earlier report |
+//! | `score` | the detection score in summaries and trends |
 //! | `findings` | what is to be looked at in the code, for forms that point there |
 //! | `totals`, `format` | sums and number formats that the forms share |
 //! | `sample` | an invented report, for tests and for looking at the page |
@@ -56,6 +57,7 @@ mod format;
 pub mod histograms;
 pub mod journey;
 mod repeats;
+mod score;
 pub mod shards;
 mod slices;
 mod smallest;

@@ -76,7 +76,7 @@ type Figure = (&'static str, String);
 /// The key figures, a column a run.
 fn figures(report: &Report, before: Option<&Report>) -> String {
     let runs: Vec<&Report> = before.into_iter().chain([report]).collect();
-    let columns: Vec<[Figure; 8]> = runs.iter().copied().map(column).collect();
+    let columns: Vec<[Figure; 9]> = runs.iter().copied().map(column).collect();
     let commits: Vec<String> = runs.iter().map(|run| cell(&run.build.commit)).collect();
     let mut out = format!("\n| commit | {} |\n|---|{}\n", commits.join(" | "), "---|".repeat(runs.len()));
     for (row, (name, _)) in columns[0].iter().enumerate() {
@@ -89,7 +89,7 @@ fn figures(report: &Report, before: Option<&Report>) -> String {
 }
 
 /// The figures of a run by name, always the same names; empty where there is nothing to say.
-fn column(report: &Report) -> [Figure; 8] {
+fn column(report: &Report) -> [Figure; 9] {
     let none = SimulationReport::default();
     let simulation = report.simulation.as_ref().unwrap_or(&none);
     let (campaign, worst) = (Campaign::of(simulation), Extremes::of(simulation));
@@ -111,6 +111,7 @@ fn column(report: &Report) -> [Figure; 8] {
     let carried = report.load.as_ref().and_then(highest_carried);
     [
         ("verdict", Verdict::of(report).overall().label().to_owned()),
+        ("known bugs found", simulation.score.as_ref().map(|score| cell(&score.text())).unwrap_or_default()),
         ("seeds that held", share(campaign.held, simulation.ran())),
         ("kinds of faults that bit", share(bit, campaign.faults.len() as u64)),
         ("marks met", share(met, campaign.states.len() as u64)),

@@ -3,7 +3,7 @@
 
 use crate::findings::MOST_LETTERS;
 use crate::format::clip;
-use crate::model::{BuildInfo, Report, SeedResult, SeedVerdict};
+use crate::model::{BuildInfo, DetectionScore, Report, SeedResult, SeedVerdict};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -40,6 +40,9 @@ pub struct PastCampaign {
     pub harness_faults: u64,
     /// Wall time of the seeds.
     pub seconds: f64,
+    /// Which known bugs were found, if it was told.
+    #[serde(default)]
+    pub score: Option<DetectionScore>,
 }
 
 /// A run that failed once, and is run again by each campaign.
@@ -83,6 +86,8 @@ pub(crate) struct CommitTotal {
     pub violated: u64,
     pub harness_faults: u64,
     pub seconds: f64,
+    /// That of its last campaign that had one.
+    pub score: Option<DetectionScore>,
 }
 
 impl CommitTotal {
@@ -133,6 +138,7 @@ impl Trend {
             violated: count(SeedVerdict::Violated),
             harness_faults: count(SeedVerdict::HarnessFault),
             seconds: simulation.elapsed_seconds,
+            score: simulation.score.clone(),
         });
         let mut found: Vec<(KnownCase, &SeedResult)> = Vec::new();
         let mut runs: BTreeMap<u64, u64> = BTreeMap::new();
@@ -166,6 +172,9 @@ impl Trend {
             total.violated += campaign.violated;
             total.harness_faults += campaign.harness_faults;
             total.seconds += campaign.seconds;
+            if campaign.score.is_some() {
+                total.score.clone_from(&campaign.score);
+            }
         }
         totals
     }

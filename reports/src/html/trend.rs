@@ -1,4 +1,4 @@
-//! The page of campaigns over time: seeds, failures and speed by commit, and what became of every case.
+//! The page of campaigns over time: seeds, failures, speed and score by commit, and what became of every case.
 
 use super::chart::legend::{Mark, legend};
 use super::chart::plot::{Axis, Frame, axes, columns, svg};
@@ -32,6 +32,12 @@ pub fn page(trend: &Trend) -> String {
                 div.pair {
                     (chart(&points(CommitTotal::failed_in_1000), "Failures", "failed seeds of 1,000", "c-failed"))
                     (chart(&points(CommitTotal::seeds_per_second), "Speed", "seeds a second", "c-ok"))
+                }
+                @if totals.iter().any(|total| total.score.is_some()) {
+                    div.pair {
+                        (chart(&points(bugs_found), "Detection score", "known bugs found", "c-ok"))
+                        (scores(&totals))
+                    }
                 }
                 (commits(&totals))
             }
@@ -85,6 +91,29 @@ pub(super) fn chart(points: &[(String, f64)], title: &str, unit: &str, class: &'
         legend(&[(Mark::Line(class), unit)]),
         svg(frame, &format!("{title}: {unit}, over time"), drawing),
     )
+}
+
+fn bugs_found(total: &CommitTotal) -> f64 {
+    total.score.as_ref().map_or(f64::NAN, |score| score.found() as f64)
+}
+
+/// The first score, and each that differs from the one before it.
+fn scores(totals: &[CommitTotal]) -> Markup {
+    let mut scores: Vec<_> = totals.iter().filter_map(|total| total.score.as_ref()).collect();
+    scores.dedup_by(|later, earlier| later.bugs == earlier.bugs);
+    html! {
+        div.panel {
+            h3 { "Changes of the score" }
+            (table(&["Known bugs found", "What changed"], &html! {
+                @for (place, score) in scores.iter().enumerate().rev() {
+                    tr {
+                        th scope="row" { (score.text()) }
+                        td { @if place > 0 { (score.changes(scores[place - 1]).join("; ")) } }
+                    }
+                }
+            }))
+        }
+    }
 }
 
 fn commits(totals: &[CommitTotal]) -> Markup {

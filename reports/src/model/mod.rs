@@ -89,6 +89,18 @@ pub struct SimulationReport {
     /// Shards of a merged campaign that nothing came from, or that did not come to their end.
     #[serde(default)]
     pub missing_shards: Vec<u64>,
+    /// Which known bugs the simulation finds, if the campaign was told.
+    #[serde(default)]
+    pub score: Option<DetectionScore>,
+}
+
+/// What campaigns keep of a `mutants.json`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DetectionScore {
+    /// Commit at which it was measured, which need not be the campaign's.
+    pub commit: String,
+    /// By name of a known bug, whether it was found.
+    pub bugs: BTreeMap<String, bool>,
 }
 
 /// Seeds that held, summed up.

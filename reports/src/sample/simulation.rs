@@ -54,6 +54,7 @@ pub(super) fn campaign() -> SimulationReport {
         },
         shard: None,
         missing_shards: Vec::new(),
+        score: None,
     }
 }
 

@@ -6,7 +6,8 @@ use crate::diagnosis::shrink::shrink_failures;
 use anyhow::Context;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use loadgen::{Bars, CancelToken, LoadOptions};
-use reports::model::{Report, SCHEMA_VERSION, SeedResult, SeedVerdict, SimulationReport};
+use reports::model::{DetectionScore, Report, SCHEMA_VERSION, SeedResult, SeedVerdict, SimulationReport};
+use reports::mutants::MutantReport;
 use reports::terminal;
 use reports::verdict::Verdict;
 use server::{eprintln, print};
@@ -35,6 +36,8 @@ pub struct JobOptions {
     pub out: PathBuf,
     /// An earlier report, to compare with.
     pub baseline: Option<Report>,
+    /// The detection score, to be shown.
+    pub score: Option<DetectionScore>,
     /// Ctrl-C.
     pub cancel: CancelToken,
 }
@@ -46,7 +49,7 @@ pub struct JobOptions {
 pub fn run(options: JobOptions) -> anyhow::Result<ExitCode> {
     prepare(&options.out)?;
     let began = Instant::now();
-    let mut report = simulate(&options.sweep, options.shrink, &options.cancel);
+    let mut report = simulate(&options.sweep, options.shrink, &options.cancel).with_score(options.score);
     let mut has_all = true;
     if let Some(load) = options.load.filter(|_| !options.cancel.is_cancelled()) {
         match loadgen::run_embedded(load, &Bars::new()) {
@@ -186,6 +189,17 @@ pub fn endless_bar(what: &str) -> ProgressBar {
 pub fn read(path: &Path) -> anyhow::Result<Report> {
     let bytes = fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
     reports::json::from_bytes(&bytes).with_context(|| format!("{} cannot be used", path.display()))
+}
+
+/// Reads the score of a `mutants.json`.
+///
+/// # Errors
+/// If it cannot be read, or is another kind of file.
+pub fn read_score(path: &Path) -> anyhow::Result<DetectionScore> {
+    let bytes = fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let report: MutantReport = serde_json::from_slice(&bytes)
+        .with_context(|| format!("{} was not written by `storm mutants`", path.display()))?;
+    Ok(DetectionScore::from(&report))
 }
 
 /// Writes the report in all forms, the summary with what changed since `before`; gives the page.

@@ -43,7 +43,8 @@ pub(super) struct Campaign {
     queue: Option<String>,
     /// Works for the campaign in the queue until it ends. What is run, that campaign says.
     #[arg(long, requires = "queue", conflicts_with_all = [
-        "state", "seeds", "first_seed", "scenario", "faults", "strategy", "range", "lost_after", "baseline"
+        "state", "seeds", "first_seed", "scenario", "faults", "strategy", "range", "lost_after", "baseline",
+        "score"
     ])]
     work: bool,
     /// Seeds that a worker takes from the queue at a time.
@@ -55,6 +56,9 @@ pub(super) struct Campaign {
     /// The report.json of an earlier run: the summary says what changed since then.
     #[arg(long)]
     baseline: Option<PathBuf>,
+    /// The mutants.json of `storm mutants`: the summary and the page of --state show its detection score.
+    #[arg(long, value_name = "FILE")]
+    score: Option<PathBuf>,
     /// Folder for the report.
     #[arg(long, default_value = "reports/out")]
     out: PathBuf,
@@ -63,6 +67,7 @@ pub(super) struct Campaign {
 impl Campaign {
     pub(super) fn run(self) -> anyhow::Result<ExitCode> {
         let before = self.baseline.as_deref().map(job::read).transpose()?;
+        let score = self.score.as_deref().map(job::read_score).transpose()?;
         let cancel = CancelToken::on_ctrl_c();
         let mut options = SweepOptions {
             lasts: self.lasts,
@@ -86,6 +91,7 @@ impl Campaign {
             Some(queued) => job::shrink_merged(&options, queue::hand_out(queued, &options, &cancel)?),
             None => job::simulate(&options, true, &cancel),
         };
+        let report = report.with_score(score);
         let mut has_all = job::finish(&report, &self.out, before.as_ref());
         if let Some(memory) = &mut memory {
             match memory.add(&report, &options.scenario) {

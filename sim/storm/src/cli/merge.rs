@@ -30,6 +30,9 @@ pub(super) struct Merge {
     /// The report.json of an earlier run: the summary says what changed since then.
     #[arg(long)]
     baseline: Option<PathBuf>,
+    /// The mutants.json of `storm mutants`: the summary shows its detection score.
+    #[arg(long, value_name = "FILE")]
+    score: Option<PathBuf>,
     /// Folder for the report.
     #[arg(long, default_value = "reports/out")]
     out: PathBuf,
@@ -38,11 +41,12 @@ pub(super) struct Merge {
 impl Merge {
     pub(super) fn run(&self) -> anyhow::Result<ExitCode> {
         let before = self.baseline.as_deref().map(job::read).transpose()?;
+        let score = self.score.as_deref().map(job::read_score).transpose()?;
         let mut parts = Vec::new();
         for path in &self.reports {
             parts.push((path.display().to_string(), job::read(path)?));
         }
-        let report = shards::merge(parts, KEPT_SEEDS)?;
+        let report = shards::merge(parts, KEPT_SEEDS)?.with_score(score);
         let is_written = job::finish(&report, &self.out, before.as_ref());
         Ok(ExitCode::from(Verdict::of(&report).exit_code_after(!is_written)))
     }

@@ -185,6 +185,9 @@ struct Job {
     /// The report.json of an earlier run: the summary says what changed since then.
     #[arg(long)]
     baseline: Option<PathBuf>,
+    /// The mutants.json of `storm mutants`: the summary shows its detection score.
+    #[arg(long, value_name = "FILE")]
+    score: Option<PathBuf>,
 }
 
 #[derive(Args)]
@@ -331,6 +334,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
 
 fn main_job(job: Job) -> anyhow::Result<ExitCode> {
     let baseline = job.baseline.as_deref().map(job::read).transpose()?;
+    let score = job.score.as_deref().map(job::read_score).transpose()?;
     let cancel = CancelToken::on_ctrl_c();
     let load = LoadOptions {
         rps: job.rps,
@@ -340,7 +344,7 @@ fn main_job(job: Job) -> anyhow::Result<ExitCode> {
     };
     let sweep = sweep_options(&job.seeds, &job.out, build_info::current());
     let load = (!job.no_load).then_some(load);
-    job::run(JobOptions { sweep, shrink: !job.no_shrink, load, out: job.out, baseline, cancel })
+    job::run(JobOptions { sweep, shrink: !job.no_shrink, load, out: job.out, baseline, score, cancel })
 }
 
 fn run_bench(seeds: u64, determinism: u64, real: bool) -> anyhow::Result<ExitCode> {
