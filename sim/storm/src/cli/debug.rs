@@ -13,6 +13,7 @@ pub(super) const EXAMPLES: &str = "\
 Examples:
   cargo storm debug --seed 17 --at 3.5s                                at a simulated time
   cargo storm debug reports/out/failures/seed-17/smallest.toml --at 12000   at an event, as events.log counts them
+  cargo storm debug --seed 17 --at 12000 --gdb                         waits there for `gdb -p`
   printf 'n 100\\non worker-2\\ns\\n' | cargo storm debug --seed 17 --at 3s   without a person
 
 At each stop it takes commands: `h` lists them.
@@ -31,12 +32,15 @@ pub(super) struct DebugRun {
     /// Where it stops first: an event's number, or a simulated time such as 3.5s.
     #[arg(long, value_parser = until)]
     at: Until,
+    /// Waits there for a debugger to attach, instead of for commands, and then runs on (Linux).
+    #[arg(long)]
+    gdb: bool,
 }
 
 impl DebugRun {
     pub(super) fn run(&self) -> anyhow::Result<ExitCode> {
         let build = build_info::current();
         let (plan, replay) = picked(self.case.as_deref(), self.seed, self.which, &build)?;
-        Ok(ExitCode::from(print_outcome(&debug(plan, self.at, replay)?)))
+        Ok(ExitCode::from(print_outcome(&debug(plan, self.at, self.gdb, replay)?)))
     }
 }

@@ -3,6 +3,7 @@
 //! Commands come from standard input, a line each: from a person, or from a pipe. Nothing changes by looking: the run is
 //! the same as without.
 
+use super::attach::wait_for_debugger;
 use crate::judges::facts::Left;
 use crate::judges::replicas::Replicas;
 use crate::judges::watch::in_words;
@@ -30,15 +31,15 @@ const HELP: &str = "\
   c            on to the end
   q            leaves";
 
-/// Runs `plan` and stops at `until`. `replay` is the command that runs it again.
+/// Runs `plan` and stops at `until`, with `gdb` for a debugger. `replay` is the command that runs it again.
 ///
 /// # Errors
 /// [`PlanError`] if the plan cannot be carried out.
-pub fn debug(plan: Plan, until: Until, replay: String) -> Result<Outcomes, PlanError> {
+pub fn debug(plan: Plan, until: Until, gdb: bool, replay: String) -> Result<Outcomes, PlanError> {
     let replicas = Replicas::default();
     let left = Left { replicas: Some(replicas.clone()), ..Left::default() };
     let keep = Keep { events: true, wall_limit: Some(PATIENCE), ..Keep::default() };
-    let mut session = Session { replicas, seen: 0, is_first: true };
+    let mut session = Session { replicas, seen: 0, is_first: true, gdb };
     run_with(plan, keep, replay, left, Box::new(move || stop_at(until, move || session.stop())))
 }
 
@@ -93,6 +94,8 @@ struct Session {
     /// Events that were there at the last stop.
     seen: usize,
     is_first: bool,
+    /// Waits for a debugger instead of for commands.
+    gdb: bool,
 }
 
 impl Session {
@@ -102,7 +105,13 @@ impl Session {
         self.show_events(&world, &machines);
         if std::mem::take(&mut self.is_first) {
             self.show_states(&world, &machines);
-            println!("\nh lists what can be done; `gdb -p {}` attaches to this process.", std::process::id());
+            if self.gdb {
+                match wait_for_debugger() {
+                    Ok(()) => return Until::End,
+                    Err(error) => println!("cannot wait for a debugger: {error:#}"),
+                }
+            }
+            println!("\nh lists what can be done.");
         }
         loop {
             print!("> ");

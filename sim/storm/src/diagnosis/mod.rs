@@ -6,7 +6,9 @@
 //! | [`shrink`] | what is the smallest plan that fails as the seed did? |
 //! | [`explain`] | which faults, and which moment, does the failure need? |
 //! | [`mod@debug`] | how is everything at an event of the run? |
+//! | `attach` | what does the code do from there, as gdb sees it? |
 
+mod attach;
 pub mod debug;
 pub mod determinism;
 pub mod explain;
