@@ -20,6 +20,7 @@
 //! | [`sarif`], [`annotations`] | findings alone, each at its line of the sources |
 //! | [`shards`] | campaigns on several machines, and their merged report |
 //! | [`trend`] | campaigns over time |
+//! | [`bisection`] | which of their cases are bisected, and what came of it |
 //! | [`journey`] | what each stage of an architecture carries |
 //! | `folded` | results of long campaigns, taken in one by one |
 //! | `slices` | a load over time, in bounded space |
@@ -31,6 +32,7 @@
 //! | `totals`, `format` | sums and number formats that the forms share |
 //! | `sample` | an invented report, for tests and for looking at the page |
 
+pub mod bisection;
 pub mod causes;
 pub mod comparison;
 pub mod knee;

@@ -1,6 +1,7 @@
 //! What campaigns of one kind have found so far, and where the next one goes on. Its JSON form is what
 //! `storm campaign --state` keeps; [`crate::html::trend`] shows it.
 
+use crate::bisection::Bisection;
 use crate::findings::MOST_LETTERS;
 use crate::format::clip;
 use crate::model::{BuildInfo, DetectionScore, Report, SeedResult, SeedVerdict};
@@ -60,6 +61,9 @@ pub struct KnownCase {
     pub state: CaseState,
     /// Commit at which this was first seen.
     pub since: String,
+    /// Which commit made it fail, if that was looked for since it last began to.
+    #[serde(default)]
+    pub bisection: Option<Bisection>,
 }
 
 /// What came of a known case.
@@ -115,6 +119,9 @@ impl KnownCase {
             (_, CaseState::Outdated) => "cannot be run any more".to_owned(),
         };
         (self.state, self.since) = (state, commit.to_owned());
+        if state == CaseState::Fails {
+            self.bisection = None;
+        }
         Some(said)
     }
 }
@@ -200,6 +207,7 @@ fn case(result: &SeedResult, run: u64, commit: &str) -> KnownCase {
         found: commit.to_owned(),
         state: CaseState::Fails,
         since: commit.to_owned(),
+        bisection: None,
     }
 }
 

@@ -145,13 +145,14 @@ fn cases(cases: &[KnownCase]) -> Markup {
         div.panel {
             h3 { "Cases" }
             p.remark { "Each campaign runs them first. Their files are in the folder cases beside this page." }
-            (table(&["State", "Since", "File", "What it broke"], &html! {
+            (table(&["State", "Since", "File", "What it broke", "Bisection"], &html! {
                 @for case in cases.iter().rev() {
                     tr {
                         td { (state(case.state)) }
                         td { code { (case.since) } }
                         th scope="row" { code { (case.file) } }
                         td { (case.reason) }
+                        td { @if let Some(found) = &case.bisection { (found.text()) } }
                     }
                 }
             }))

@@ -7,8 +7,11 @@
 //! | `protocol` | what goes between a campaign and its workers |
 //! | `worker` | what a worker process does |
 //! | [`state`] | what campaigns leave to the next one |
+//! | `bisect`, `probe` | the commit from which on a case fails |
 
+mod bisect;
 mod guided;
+mod probe;
 mod protocol;
 pub mod state;
 pub mod sweep;

@@ -2,6 +2,8 @@
 //! that shows them.
 
 use super::Task;
+use super::bisect::bisect;
+use super::probe::probe;
 use super::sweep::{SweepOptions, run_all};
 use crate::artifacts;
 use crate::build_info::replay_case_line;
@@ -12,11 +14,13 @@ use reports::trend::{CaseState, KnownCase, Trend};
 use seedstorm::{Plan, Strategy};
 use std::collections::BTreeSet;
 use std::fs;
-use std::io::ErrorKind;
+use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering;
 
 const FIGURES: &str = "campaigns.json";
 const CASES: &str = "cases";
+const BISECT: &str = "bisect";
 const PAGE: &str = "index.html";
 
 /// What is known from all campaigns with the same faults.
@@ -117,7 +121,7 @@ impl CampaignState {
             let seed = read(&folder.join(&file))?.map_or(0, |plan| plan.seed);
             let reason = "nobody wrote down why".to_owned();
             let (found, since, state) = (commit.to_owned(), commit.to_owned(), CaseState::Outdated);
-            self.trend.cases.push(KnownCase { file, seed, reason, found, state, since });
+            self.trend.cases.push(KnownCase { file, seed, reason, found, state, since, bisection: None });
         }
         Ok(())
     }
@@ -137,6 +141,39 @@ impl CampaignState {
                 .with_context(|| format!("cannot write {}", file.display()))?;
         }
         self.save()
+    }
+
+    /// Looks for the commits that made cases fail, and calls `told` with each step. A search that cannot be carried out
+    /// is left to the next campaign.
+    ///
+    /// # Errors
+    /// If a result cannot be saved.
+    pub fn bisect(&mut self, options: &SweepOptions, told: impl Fn(&str)) -> anyhow::Result<()> {
+        for (place, good) in self.trend.to_bisect() {
+            if options.cancel.load(Ordering::Relaxed) {
+                break;
+            }
+            let folder = std::path::absolute(self.folder.join(BISECT))?;
+            let case = &mut self.trend.cases[place];
+            let (file, tree) = (self.folder.join(CASES).join(&case.file), folder.join("tree"));
+            let mut log = fs::create_dir_all(&folder)
+                .and_then(|()| fs::File::create(folder.join(&case.file).with_extension("log")))
+                .with_context(|| format!("cannot write to {}", folder.display()))?;
+            told(&format!("bisecting {} between {good} and {}", file.display(), case.since));
+            let source = Path::new(env!("CARGO_MANIFEST_DIR"));
+            let found = bisect(source, &tree, (good.as_str(), case.since.as_str()), |commit| {
+                told(&format!("  building {commit}"));
+                writeln!(log, "== {commit}")?;
+                probe(options, &tree, &file, &log)
+            });
+            match &found {
+                Ok(found) => told(&format!("  {}", found.text())),
+                Err(error) => told(&format!("  not bisected: {error:#}")),
+            }
+            case.bisection = found.ok();
+            self.save()?;
+        }
+        Ok(())
     }
 
     fn save(&self) -> anyhow::Result<()> {

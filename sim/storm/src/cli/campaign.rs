@@ -35,9 +35,12 @@ pub(super) struct Campaign {
     /// Goes on for this long, instead of for a number of seeds.
     #[arg(long = "for", value_parser = humantime::parse_duration, conflicts_with_all = ["seeds", "queue"])]
     lasts: Option<Duration>,
-    /// Folder that remembers: known cases run first, and new seeds follow those of the last campaign.
+    /// Folder that remembers: known cases run first, new seeds follow the last ones, and new failures are bisected.
     #[arg(long, value_name = "DIR", required_unless_present = "queue")]
     state: Option<PathBuf>,
+    /// Does not look for the commit that made a case fail, which takes a build for each step.
+    #[arg(long, requires = "state")]
+    no_bisect: bool,
     /// NATS server over which workers get their seeds, such as nats://10.0.0.1:4222.
     #[arg(long, value_name = "URL")]
     queue: Option<String>,
@@ -94,7 +97,11 @@ impl Campaign {
         let report = report.with_score(score);
         let mut has_all = job::finish(&report, &self.out, before.as_ref());
         if let Some(memory) = &mut memory {
-            match memory.add(&report, &options.scenario) {
+            let mut saved = memory.add(&report, &options.scenario);
+            if saved.is_ok() && !self.no_bisect {
+                saved = memory.bisect(&options, |line| println!("{line}"));
+            }
+            match saved {
                 Ok(()) => println!("all campaigns: {}", memory.page().display()),
                 Err(error) => {
                     eprintln!("error: {error:#}");

@@ -1,0 +1,49 @@
+//! One step of a bisection: builds `storm` from a worktree, and replays a case with it.
+
+use super::bisect::Probed;
+use super::sweep::SweepOptions;
+use anyhow::{Context, bail};
+use std::fs::File;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+/// What `case` does with the sources in `tree`. What the build and the replay print goes to `log`.
+pub(super) fn probe(options: &SweepOptions, tree: &Path, case: &Path, log: &File) -> anyhow::Result<Probed> {
+    // It outlives the worktree, as a cache. In a shared one, cargo would replace the program that runs this.
+    let target = tree.with_file_name("target");
+    let mut build = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    build.args(["build", "--quiet", "-p", "storm", "--features", "sim", "--bin", "storm"]);
+    build.args((options.build.profile == "release").then_some("--release"));
+    build.env("CARGO_TARGET_DIR", &target).current_dir(tree);
+    if exit_code(&mut build, log, &options.cancel)? != Some(0) {
+        return Ok(Probed::Skipped);
+    }
+    let mut replay = Command::new(target.join(&options.build.profile).join("storm"));
+    Ok(match exit_code(replay.arg("replay").arg(case), log, &options.cancel)? {
+        Some(0) => Probed::Holds,
+        Some(1) => Probed::Fails,
+        _ => Probed::Skipped,
+    })
+}
+
+/// An interruption is an error: it must not pass for a commit that does not build.
+fn exit_code(command: &mut Command, log: &File, cancel: &AtomicBool) -> anyhow::Result<Option<i32>> {
+    command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log.try_clone()?);
+    let mut child =
+        command.spawn().with_context(|| format!("{} does not run", command.get_program().display()))?;
+    loop {
+        let ended = child.try_wait()?;
+        // Also after its end: Ctrl-C may reach the child first.
+        std::thread::sleep(Duration::from_millis(100));
+        if cancel.load(Ordering::Relaxed) {
+            child.kill()?;
+            child.wait()?;
+            bail!("interrupted");
+        }
+        if let Some(status) = ended {
+            return Ok(status.code());
+        }
+    }
+}
