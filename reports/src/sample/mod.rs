@@ -6,7 +6,8 @@
 
 mod load;
 mod load_detail;
-pub mod pull_request;
+#[cfg(test)]
+pub(crate) mod pull_request;
 pub mod recording;
 mod rng;
 mod simulation;

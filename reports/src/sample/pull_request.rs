@@ -1,5 +1,5 @@
-//! Invented campaigns of pull requests, for the examples in `docs/examples` and for tests: one that holds, one that
-//! breaks a law, one that shows nothing, and the one before them that they are compared with.
+//! Invented campaigns of pull requests, for tests: one that holds, one that breaks a law, one that shows nothing, and
+//! the one before them that they are compared with.
 
 use crate::extremes::Outage;
 use crate::model::{
@@ -137,24 +137,5 @@ fn result(seed: u64, commit: &str, slow: u64) -> SeedResult {
         reached: met.map(|(mark, ..)| ((*mark).to_owned(), 1)).collect(),
         replay: format!("cargo storm replay --seed {seed} --commit {commit} --profile release"),
         ..SeedResult::default()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::markdown::summary;
-
-    #[test]
-    fn the_examples_are_up_to_date() {
-        let examples = [
-            (good(), include_str!("../../../docs/examples/pull-request-good.md")),
-            (bad(), include_str!("../../../docs/examples/pull-request-bad.md")),
-            (vacuous(), include_str!("../../../docs/examples/pull-request-vacuous.md")),
-        ];
-        for (report, example) in examples {
-            let summary = summary(&report, Some(&before()));
-            assert_eq!(summary, example, "`cargo run -p reports --example pull_requests` writes them anew");
-        }
     }
 }

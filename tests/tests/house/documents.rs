@@ -72,7 +72,8 @@ fn documents_name_only_what_exists() {
 #[test]
 fn documents_are_short_enough_to_read() {
     let mut complaints = Vec::new();
-    for (path, text) in documents() {
+    // The examples are output of `storm`, as it is.
+    for (path, text) in documents().into_iter().filter(|(path, _)| !path.starts_with("docs/examples")) {
         let is_readme = path.ends_with("README.md");
         let room = if path == Path::new("README.md") { MAX_README } else { MAX_ROOM };
         let count = text.lines().count();
