@@ -10,10 +10,10 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-/// What a frame of 50,000 events may take in a browser that draws without a graphics card, beside other tests.
-const MOST_MS: f64 = 100.0;
 /// Goes before the scripts of a page.
 const CATCH_ERRORS: &str = "<script>const failed = []; onerror = (text) => failed.push(text);</script>";
+/// Canvas calls of the costliest frame at any zoom: fewer than there are events. An arrow for each message takes more.
+const MOST_CALLS: u64 = 50_000;
 
 /// Opens the sample in a window of this size, and gives what the script in `timeline.js` found.
 fn opened(width: u32, height: u32) -> Value {
@@ -51,7 +51,8 @@ fn a_reader_finds_the_way_on_wide_and_narrow_screens() {
         let found = opened(width, height);
         assert_eq!(found["failed"], serde_json::json!([]), "{width} pixels wide");
         assert_eq!(found["events"], 50_000);
-        assert!(found["frame_ms"].as_f64().unwrap() < MOST_MS, "{width} pixels wide: {found}");
+        let calls = found["frame_calls"].as_u64().unwrap();
+        assert!((1_000..MOST_CALLS).contains(&calls), "{width} pixels wide: {found}");
     }
 }
 

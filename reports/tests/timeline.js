@@ -46,12 +46,20 @@ touch("pointerup", 2, 400);
 press("0");
 check("0: the whole run", view.from === 0 && view.to === data.end);
 
-const times = Array.from({ length: 100 }, () => {
-  const began = performance.now();
+// A frame's cost is counted in canvas calls: the clock is virtual here, and a real one would time the machine.
+let calls = 0;
+for (const name in pen) {
+  const real = pen[name];
+  if (typeof real === "function") pen[name] = (...values) => { calls++; return real.apply(pen, values); };
+}
+const costs = Array.from({ length: 12 }, (_, zoom) => {
+  const half = data.end / 2 ** (zoom + 1);
+  look(data.end / 2 - half, data.end / 2 + half);
+  calls = 0;
   draw();
-  pen.getImageData(0, 0, 1, 1);
-  return performance.now() - began;
+  return calls;
 });
+press("0");
 
 press("c");
 check("c: what decides", view.from < data.turns[0][0] && data.turns[0][0] < view.to);
@@ -86,5 +94,5 @@ check("a machine alone has its events and its messages", ordered.length > 0 && o
 
 const outcome = document.createElement("pre");
 outcome.id = "outcome";
-outcome.textContent = JSON.stringify({ failed, events, frame_ms: Math.min(...times) });
+outcome.textContent = JSON.stringify({ failed, events, frame_calls: Math.max(...costs) });
 document.body.append(outcome);
