@@ -170,8 +170,8 @@ impl MetricStream {
         });
         let own: Vec<(Named, u64)> = own.collect();
         let found: BTreeMap<Named, u64> = own.iter().cloned().collect();
-        let is_right = if name.is_none() && request.is_stale() {
-            // Each partition tells what it knew at another time.
+        let is_right = if self.clock.may_forget() || (name.is_none() && request.is_stale()) {
+            // A series expires with its count. Or each partition tells what it knew at another time.
             found.iter().all(|(series, count)| expected.get(series).is_some_and(|all| count <= all))
         } else if name.is_none() && all.len() >= LISTED
             || request.text("after").is_some_and(|after| after != "0")

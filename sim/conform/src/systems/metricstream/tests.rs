@@ -248,6 +248,16 @@ fn series_of_others_say_nothing() {
 }
 
 #[test]
+fn series_may_expire_where_points_do() {
+    let mut model = gauges();
+    model.clock.kept_ms = super::clock::Fact::known(HOUR_MS);
+    let entry = |count: u64| json!([{"name": "p-a", "type": "gauge", "tags": {"host": "a"}, "count": count}]);
+    let ask = |entries: Value| judged(&model, "/series", json!({}), 200, json!({ "series": entries }));
+    assert_eq!([ask(json!([])), ask(entry(1))], [Ok(()), Ok(())]);
+    assert!(ask(entry(3)).is_err());
+}
+
+#[test]
 fn statistics_never_go_back() {
     let mut model = gauges();
     let mut ask = |received: u64, batches: u64| {
