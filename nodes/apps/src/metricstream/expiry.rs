@@ -78,6 +78,7 @@ impl State {
     }
 
     fn forget_series(&mut self, places: &[usize]) {
+        rt::reachable!("metricstream: a series was forgotten");
         rt::task::work(FORGET_NS * places.len() as u64);
         let numbers: Vec<u32> = places.iter().map(|place| self.held.index.numbers()[*place]).collect();
         // Open points need their definitions, to be restored and sealed. Blocks do not.

@@ -7,6 +7,7 @@ use seedstorm::FaultProfile;
 fn seeds_hold_and_reach_its_own_states() {
     let states = [
         "metricstream: a block was forgotten",
+        "metricstream: a series was forgotten",
         "metricstream: a time in the far future was refused",
         "metricstream: points were stamped beside a wrong clock",
         "metricstream: retention was judged by true time",
