@@ -1,7 +1,7 @@
 //! A command on its way through the log.
 
 use crate::codec::to_bytes;
-use crate::format::{BUDGETS, CLOCKS, FULL_MEMBERS};
+use crate::format::{BUDGETS, CLOCKS, FULL_MEMBERS, SERIES_EXPIRE};
 use crate::room::Room;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -76,16 +76,30 @@ const TIMED: [u8; 2] = [0x80, 0x00];
 const BOUNDED: [u8; 2] = [0x81, 0x00];
 /// and of one of format 8 for members without memory.
 const FULL: [u8; 2] = [0x82, 0x00];
+/// In place of these two since format 9, whose commands an older version would skip as invalid.
+const BOUNDED_9: [u8; 2] = [0x83, 0x00];
+const FULL_9: [u8; 2] = [0x84, 0x00];
 
 /// What a batch says of memory, if it is none of an older form, and what follows.
 fn begun(bytes: &[u8]) -> Option<(Room, &[u8])> {
-    let forms = [(TIMED, Room::Unbounded), (BOUNDED, Room::Bounded), (FULL, Room::Full)];
+    let forms = [
+        (TIMED, Room::Unbounded),
+        (BOUNDED, Room::Bounded),
+        (FULL, Room::Full),
+        (BOUNDED_9, Room::Bounded),
+        (FULL_9, Room::Full),
+    ];
     forms.into_iter().find_map(|(begin, room)| Some((room, bytes.strip_prefix(&begin)?)))
 }
 
 impl Batch {
     /// The entry's bytes.
     pub fn encode(&self) -> Vec<u8> {
+        self.encode_for(|_| false)
+    }
+
+    /// The same in the newest form that every member `speaks`.
+    pub(crate) fn encode_for(&self, speaks: impl Fn(u32) -> bool) -> Vec<u8> {
         let Batch { at_ms, keys, room, envelopes } = self;
         // Serialisation of plain data into memory has no way to fail.
         match keys {
@@ -93,6 +107,8 @@ impl Batch {
             Some(keys) => {
                 let begin = match room {
                     Room::Unbounded => TIMED,
+                    Room::Bounded if speaks(SERIES_EXPIRE) => BOUNDED_9,
+                    Room::Full if speaks(SERIES_EXPIRE) => FULL_9,
                     Room::Bounded => BOUNDED,
                     Room::Full => FULL,
                 };
@@ -103,6 +119,9 @@ impl Batch {
 
     /// The format that a node must speak to read an entry's bytes, if not every one can.
     pub fn needs(bytes: &[u8]) -> Option<u32> {
+        if bytes.starts_with(&BOUNDED_9) || bytes.starts_with(&FULL_9) {
+            return Some(SERIES_EXPIRE);
+        }
         begun(bytes).map(|(room, _)| match room {
             Room::Unbounded => CLOCKS,
             Room::Bounded => BUDGETS,
@@ -159,6 +178,9 @@ mod tests {
             ] {
                 let batch = Batch { at_ms, keys, room, envelopes: vec![envelope.clone()] };
                 assert_eq!(Batch::needs(&batch.encode()), needs);
+                let newest = batch.encode_for(|_| true);
+                let needs = if room == Room::Unbounded { needs } else { Some(SERIES_EXPIRE) };
+                assert_eq!((Batch::needs(&newest), Batch::decode(&newest)), (needs, Ok(batch.clone())));
                 assert_eq!(Batch::decode(&batch.encode()), Ok(batch));
             }
         }

@@ -227,7 +227,7 @@ impl Driver {
             let refusal = if group.raw.raft.state != StateRole::Leader {
                 Some(group.not_leader())
             } else {
-                match group.raw.propose(Vec::new(), batch.encode()) {
+                match group.raw.propose(Vec::new(), batch.encode_for(speaks)) {
                     Ok(()) => None,
                     // Leadership is being handed over: in a moment another one takes it.
                     Err(_) if group.raw.raft.lead_transferee.is_some() => {

@@ -64,7 +64,7 @@ fn write(
 }
 
 impl Driver {
-    /// The format of commands and rows that apps may write by now, which no entry shows from outside.
+    /// The format of rows that apps may write by now, which no snapshot shows from outside.
     fn apps_need(&self) -> Option<u32> {
         let format = crate::format::SERIES_EXPIRE;
         self.routes.everybody_speaks(format).then_some(format)
