@@ -460,7 +460,7 @@ fn publishing_goes_on_after_its_stream_is_purged() {
     nats.make_stream("feed");
     let (first, second) = regions(folder.path(), &nats);
     let mut wire = nats.wire();
-    // No id is used again if the position was noted just before a purge, which happens once in ten seconds.
+    // Several times: once in ten seconds the position is noted, and a purge just then proves nothing.
     for round in 0..4 {
         let values = round * SERIES..(round + 1) * SERIES;
         nats.publish_for_certain(&mut wire, "feed.x", round, &body(values.clone()));
@@ -470,6 +470,7 @@ fn publishing_goes_on_after_its_stream_is_purged() {
             assert!(began.elapsed() < PATIENCE, "stalled after {round} purges: {}", first.logs());
             std::thread::sleep(Duration::from_millis(20));
         }
+        assert_eq!(second.received(), values.end, "duplicates after {round} purges");
         let purged = wire.ask("$JS.API.STREAM.PURGE.eu", &json!({})).unwrap();
         assert!(purged["purged"].as_u64() > Some(0), "{purged}");
     }

@@ -5,7 +5,7 @@
 //! refuses it if another has come in between. So no point is out twice, and none is left out.
 //!
 //! How far it is is also noted in the partition itself, now and then: for streams that forget, where a quiet
-//! partition may have no message left.
+//! partition may have no message left. A publisher that has seen a later message goes on after that one.
 
 use super::super::command::Part;
 use super::super::follow;
@@ -16,6 +16,7 @@ use super::{
 };
 use bytes::Bytes;
 use futures::future::join_all;
+use parking_lot::Mutex;
 use platform::cluster::Cluster;
 use replica::GroupId;
 use replica::format::QUEUES;
@@ -36,7 +37,8 @@ const WHAT: &str = "MetricStream's queue_out";
 /// Publishes for as long as the node runs.
 pub(super) async fn run(cluster: Cluster, broker: Arc<dyn Broker>, queue: QueueOut) {
     let source = format!("out:{}:{}", queue.stream, queue.subject);
-    let publisher = Publisher { gauges: cluster.own(), cluster, broker, queue, source };
+    let publisher =
+        Publisher { gauges: cluster.own(), cluster, broker, queue, source, seen: Mutex::default() };
     let mut told = Told::default();
     loop {
         if is_on_duty(&publisher.cluster).await
@@ -66,6 +68,8 @@ struct Publisher {
     queue: QueueOut,
     source: String,
     gauges: Arc<Gauges>,
+    /// Where each subject ended when it last had a message. Outlasts errors.
+    seen: Mutex<BTreeMap<GroupId, End>>,
 }
 
 impl Publisher {
@@ -126,6 +130,7 @@ impl Publisher {
                     return Ok((group, end, page.end));
                 }
             }
+            self.seen.lock().insert(group, end);
             self.gauges.points_out.fetch_add(batch.count, Ordering::Relaxed);
         }
         self.note(group, &mut end).await?;
@@ -139,9 +144,22 @@ impl Publisher {
         let (seq, next) = match last {
             Some(last) => (last.seq, last.next.ok_or(Trouble::Foreign(subject))?),
             // Never was one, or the stream has forgotten it.
-            None => (0, noted),
+            None => (0, self.next_if_empty(group, noted).await?),
         };
-        Ok(End { seq, next, noted: (noted, Instant::now()) })
+        let end = End { seq, next, noted: (noted, Instant::now()) };
+        if last.is_some() {
+            self.seen.lock().insert(group, end);
+        }
+        Ok(end)
+    }
+
+    /// The next point for a subject without messages.
+    async fn next_if_empty(&self, group: GroupId, noted: u64) -> Result<u64, Trouble> {
+        let seen = self.seen.lock().get(&group).copied();
+        let Some(seen) = seen.filter(|seen| seen.next > noted) else { return Ok(noted) };
+        // A stream that begins after the message has dropped it. Any other may have lost it, and needs it.
+        let stream = self.broker.read(&self.queue.stream, u64::MAX, 1, 0).await?;
+        Ok(if stream.first > seen.seq { seen.next } else { noted })
     }
 
     async fn note(&self, group: GroupId, end: &mut End) -> Result<(), Trouble> {
