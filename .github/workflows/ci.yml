@@ -47,8 +47,8 @@ jobs:
         uses: actions/cache/restore@v4
         with:
           path: ~/.cache/seedstorm/main-report.json
-          key: main-report-${{ hashFiles('reports/src/model.rs') }}-${{ github.run_id }}
-          restore-keys: main-report-${{ hashFiles('reports/src/model.rs') }}-
+          key: main-report-${{ hashFiles('reports/src/model/*.rs') }}-${{ github.run_id }}
+          restore-keys: main-report-${{ hashFiles('reports/src/model/*.rs') }}-
 
       - name: Main job
         # The load half depends on the machine: a target that is missed (exit code 3) is shown and does not
@@ -59,7 +59,7 @@ jobs:
           if [ -f "$before" ]; then
             compare=(--baseline "$before")
           fi
-          cargo storm --seeds 100 --duration 5s "${compare[@]}" || status=$?
+          cargo storm --seeds 100 --duration 5s --score tests/mutants/score.json "${compare[@]}" || status=$?
           if [ "$status" -eq 3 ]; then
             status=0
           fi
@@ -80,7 +80,7 @@ jobs:
         if: github.ref == 'refs/heads/main'
         with:
           path: ~/.cache/seedstorm/main-report.json
-          key: main-report-${{ hashFiles('reports/src/model.rs') }}-${{ github.run_id }}
+          key: main-report-${{ hashFiles('reports/src/model/*.rs') }}-${{ github.run_id }}
 
       - name: Report, and what failing seeds left behind
         if: always()

@@ -36,6 +36,9 @@ pub(crate) fn clean_seeds(simulation: &SimulationReport) -> u64 {
 pub(crate) fn changes(now: &Report, before: &Report) -> Vec<String> {
     let (Some(now), Some(before)) = (&now.simulation, &before.simulation) else { return Vec::new() };
     let mut lines = judges(now, before);
+    if let (Some(now), Some(before)) = (&now.score, &before.score) {
+        lines.extend(now.changes(before).iter().map(|change| format!("- known bugs {}\n", cell(change))));
+    }
     lines.extend(outages(&Extremes::of(now), &Extremes::of(before)));
     let (now, before) = (Sums::of(now), Sums::of(before));
     lines.extend(marks(&now, &before));
@@ -215,7 +218,7 @@ mod tests {
         let mut slow = good();
         let seed = &mut slow.simulation.as_mut().unwrap().seeds[0];
         let number = seed.seed;
-        seed.outages.get_mut("writes").unwrap().to_seconds = 25.0;
+        seed.outage_seconds.insert("crash".to_owned(), 20.0);
         let said = text(&slow, &before());
         let line = format!("- **longer without a write** during crash: 20.0 s (seed {number})");
         assert!(said.contains(&line), "{said}");

@@ -11,6 +11,7 @@
 //! | [`causes`] | failures that seem to have one cause |
 //! | `repeats` | what counts of a rate that was driven several times |
 //! | [`knee`] | where a load bends, by three rules |
+//! | [`window`] | the operations that show a history not to be linearizable |
 //! | [`comparison`] | a load against that of an earlier report |
 //! | [`json`], [`junit`], [`markdown`], [`terminal`], [`html`] | one form each |
 //! | [`csv`], [`hgrm`] | the figures of a load, for other programs |
@@ -19,16 +20,19 @@
 //! | [`sarif`], [`annotations`] | findings alone, each at its line of the sources |
 //! | [`shards`] | campaigns on several machines, and their merged report |
 //! | [`trend`] | campaigns over time |
+//! | [`bisection`] | which of their cases are bisected, and what came of it |
 //! | [`journey`] | what each stage of an architecture carries |
 //! | `folded` | results of long campaigns, taken in one by one |
 //! | `slices` | a load over time, in bounded space |
 //! | [`histograms`] | histograms that several generators can be merged from |
 //! | [`extremes`] | the longest outages and the slowest seeds |
 //! | `changes` | what is different from an earlier report |
+//! | `score` | the detection score in summaries and trends |
 //! | `findings` | what is to be looked at in the code, for forms that point there |
 //! | `totals`, `format` | sums and number formats that the forms share |
 //! | `sample` | an invented report, for tests and for looking at the page |
 
+pub mod bisection;
 pub mod causes;
 pub mod comparison;
 pub mod knee;
@@ -55,11 +59,13 @@ mod format;
 pub mod histograms;
 pub mod journey;
 mod repeats;
+mod score;
 pub mod shards;
 mod slices;
 mod smallest;
 mod totals;
 pub mod trend;
+pub mod window;
 
 #[doc(hidden)]
 pub mod sample;

@@ -1,9 +1,10 @@
 //! What campaigns of one kind have found so far, and where the next one goes on. Its JSON form is what
 //! `storm campaign --state` keeps; [`crate::html::trend`] shows it.
 
+use crate::bisection::Bisection;
 use crate::findings::MOST_LETTERS;
 use crate::format::clip;
-use crate::model::{BuildInfo, Report, SeedResult, SeedVerdict};
+use crate::model::{BuildInfo, DetectionScore, Report, SeedResult, SeedVerdict};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -40,6 +41,9 @@ pub struct PastCampaign {
     pub harness_faults: u64,
     /// Wall time of the seeds.
     pub seconds: f64,
+    /// Which known bugs were found, if it was told.
+    #[serde(default)]
+    pub score: Option<DetectionScore>,
 }
 
 /// A run that failed once, and is run again by each campaign.
@@ -57,6 +61,9 @@ pub struct KnownCase {
     pub state: CaseState,
     /// Commit at which this was first seen.
     pub since: String,
+    /// Which commit made it fail, if that was looked for since it last began to.
+    #[serde(default)]
+    pub bisection: Option<Bisection>,
 }
 
 /// What came of a known case.
@@ -83,6 +90,8 @@ pub(crate) struct CommitTotal {
     pub violated: u64,
     pub harness_faults: u64,
     pub seconds: f64,
+    /// That of its last campaign that had one.
+    pub score: Option<DetectionScore>,
 }
 
 impl CommitTotal {
@@ -110,6 +119,9 @@ impl KnownCase {
             (_, CaseState::Outdated) => "cannot be run any more".to_owned(),
         };
         (self.state, self.since) = (state, commit.to_owned());
+        if state == CaseState::Fails {
+            self.bisection = None;
+        }
         Some(said)
     }
 }
@@ -133,6 +145,7 @@ impl Trend {
             violated: count(SeedVerdict::Violated),
             harness_faults: count(SeedVerdict::HarnessFault),
             seconds: simulation.elapsed_seconds,
+            score: simulation.score.clone(),
         });
         let mut found: Vec<(KnownCase, &SeedResult)> = Vec::new();
         let mut runs: BTreeMap<u64, u64> = BTreeMap::new();
@@ -166,6 +179,9 @@ impl Trend {
             total.violated += campaign.violated;
             total.harness_faults += campaign.harness_faults;
             total.seconds += campaign.seconds;
+            if campaign.score.is_some() {
+                total.score.clone_from(&campaign.score);
+            }
         }
         totals
     }
@@ -191,6 +207,7 @@ fn case(result: &SeedResult, run: u64, commit: &str) -> KnownCase {
         found: commit.to_owned(),
         state: CaseState::Fails,
         since: commit.to_owned(),
+        bisection: None,
     }
 }
 

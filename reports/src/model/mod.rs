@@ -89,6 +89,18 @@ pub struct SimulationReport {
     /// Shards of a merged campaign that nothing came from, or that did not come to their end.
     #[serde(default)]
     pub missing_shards: Vec<u64>,
+    /// Which known bugs the simulation finds, if the campaign was told.
+    #[serde(default)]
+    pub score: Option<DetectionScore>,
+}
+
+/// What campaigns keep of a `mutants.json`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DetectionScore {
+    /// Commit at which it was measured, which need not be the campaign's.
+    pub commit: String,
+    /// By name of a known bug, whether it was found.
+    pub bugs: BTreeMap<String, bool>,
 }
 
 /// Seeds that held, summed up.
@@ -184,6 +196,9 @@ pub struct SeedResult {
     /// By kind of operation (`reads`, `writes`), the longest time without a success.
     #[serde(default)]
     pub outages: BTreeMap<String, Outage>,
+    /// By kind of fault, the longest time without a write during one such fault and the recovery from it.
+    #[serde(default)]
+    pub outage_seconds: BTreeMap<String, f64>,
     /// What was injected, by fault kind.
     pub faults: Vec<FaultCount>,
     /// States of `sometimes!` and `reachable!` that were reached, and how often.
@@ -264,6 +279,24 @@ pub struct ViolationReport {
     /// The code that says so: a mark, a panic, or the judge. `None` if it is not known.
     #[serde(default)]
     pub place: Option<CodePlace>,
+    /// Of a history that is not linearizable: the operations that no order explains, in the order of their calls.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub window: Vec<WindowOperation>,
+}
+
+/// An operation that contradicts others.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WindowOperation {
+    /// Client that called.
+    pub client: u32,
+    /// Its number in the history.
+    pub id: u64,
+    /// When it was called.
+    pub begin_ns: u64,
+    /// When it was answered.
+    pub end_ns: u64,
+    /// Call and answer in words.
+    pub text: String,
 }
 
 /// What happened when in one seed. All times in simulated seconds from the start of the run.
@@ -299,7 +332,7 @@ pub struct Extremes {
     pub slowest: Vec<(u64, f64)>,
     /// By kind of operation (`reads`, `writes`) the longest outage, and its seed.
     pub outages: BTreeMap<String, (u64, Outage)>,
-    /// By kind of fault, the longest outage of writes during which it was under way, in seconds, and its seed.
+    /// By kind of fault, the longest of [`SeedResult::outage_seconds`], and its seed.
     #[serde(default)]
     pub by_fault: BTreeMap<String, (u64, f64)>,
 }

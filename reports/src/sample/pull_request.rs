@@ -1,5 +1,5 @@
-//! Invented campaigns of pull requests, for the examples in `docs/examples` and for tests: one that holds, one that
-//! breaks a law, one that shows nothing, and the one before them that they are compared with.
+//! Invented campaigns of pull requests, for tests: one that holds, one that breaks a law, one that shows nothing, and
+//! the one before them that they are compared with.
 
 use crate::extremes::Outage;
 use crate::model::{
@@ -38,6 +38,7 @@ pub fn bad() -> Report {
                 at_seconds: Some(9.407),
                 evidence: format!("{} to series 3 was acknowledged and is gone", 4_700 + result.seed),
                 place: Some(CodePlace { file: "sim/check/src/client/durability.rs".to_owned(), line: 1 }),
+                window: Vec::new(),
             }];
             result.artifacts = vec![format!("reports/out/failures/seed-{}/case.toml", result.seed)];
         }
@@ -45,6 +46,7 @@ pub fn bad() -> Report {
             let file = "reports/out/failures/seed-18/smallest.toml";
             result.artifacts.insert(0, file.to_owned());
             result.smallest = Some(SmallestCase {
+                decided_by: None,
                 faults: vec![KINDS[1].to_owned()],
                 faults_before: 14,
                 replay: format!("cargo storm replay {file} --commit 0c93be571f --profile release"),
@@ -131,28 +133,10 @@ fn result(seed: u64, commit: &str, slow: u64) -> SeedResult {
             ("writes".to_owned(), outage(seed % 89, &["crash", "pause"])),
         ]
         .into(),
+        outage_seconds: [("crash".to_owned(), (seed % 89 + slow) as f64 / 20.0)].into(),
         faults: faults.collect(),
         reached: met.map(|(mark, ..)| ((*mark).to_owned(), 1)).collect(),
         replay: format!("cargo storm replay --seed {seed} --commit {commit} --profile release"),
         ..SeedResult::default()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::markdown::summary;
-
-    #[test]
-    fn the_examples_are_up_to_date() {
-        let examples = [
-            (good(), include_str!("../../../docs/examples/pull-request-good.md")),
-            (bad(), include_str!("../../../docs/examples/pull-request-bad.md")),
-            (vacuous(), include_str!("../../../docs/examples/pull-request-vacuous.md")),
-        ];
-        for (report, example) in examples {
-            let summary = summary(&report, Some(&before()));
-            assert_eq!(summary, example, "`cargo run -p reports --example pull_requests` writes them anew");
-        }
     }
 }

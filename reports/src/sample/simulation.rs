@@ -54,6 +54,7 @@ pub(super) fn campaign() -> SimulationReport {
         },
         shard: None,
         missing_shards: Vec::new(),
+        score: None,
     }
 }
 
@@ -98,6 +99,7 @@ fn seed(seed: u64) -> SeedResult {
         },
         elections: 3 + rng.below(9),
         outages: BTreeMap::new(),
+        outage_seconds: BTreeMap::new(),
         faults,
         reached,
         buggified: BTreeMap::new(),
@@ -126,6 +128,7 @@ fn violations(seed: u64) -> Vec<ViolationReport> {
                            acknowledged write is there at the end."
                     .to_owned(),
                 place: Some(CodePlace { file: "sim/check/src/client/durability.rs".to_owned(), line: 1 }),
+                window: Vec::new(),
             },
             ViolationReport {
                 judge: "leader completeness".to_owned(),
@@ -134,6 +137,7 @@ fn violations(seed: u64) -> Vec<ViolationReport> {
                            was committed."
                     .to_owned(),
                 place: None,
+                window: Vec::new(),
             },
         ],
         61 => vec![ViolationReport {
@@ -143,6 +147,7 @@ fn violations(seed: u64) -> Vec<ViolationReport> {
                        12 although version 13 was acknowledged 180 ms before the read began."
                 .to_owned(),
             place: None,
+            window: Vec::new(),
         }],
         _ => Vec::new(),
     }

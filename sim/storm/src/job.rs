@@ -1,11 +1,13 @@
 //! The main job: does it stay correct, and how much load does it carry? One report with both verdicts.
 
+use crate::artifacts;
 use crate::campaign::sweep::{SweepOptions, sweep};
 use crate::diagnosis::shrink::shrink_failures;
 use anyhow::Context;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use loadgen::{Bars, CancelToken, LoadOptions};
-use reports::model::{Report, SCHEMA_VERSION, SeedResult, SeedVerdict, SimulationReport};
+use reports::model::{DetectionScore, Report, SCHEMA_VERSION, SeedResult, SeedVerdict, SimulationReport};
+use reports::mutants::MutantReport;
 use reports::terminal;
 use reports::verdict::Verdict;
 use server::{eprintln, print};
@@ -34,6 +36,8 @@ pub struct JobOptions {
     pub out: PathBuf,
     /// An earlier report, to compare with.
     pub baseline: Option<Report>,
+    /// The detection score, to be shown.
+    pub score: Option<DetectionScore>,
     /// Ctrl-C.
     pub cancel: CancelToken,
 }
@@ -45,7 +49,7 @@ pub struct JobOptions {
 pub fn run(options: JobOptions) -> anyhow::Result<ExitCode> {
     prepare(&options.out)?;
     let began = Instant::now();
-    let mut report = simulate(&options.sweep, options.shrink, &options.cancel);
+    let mut report = simulate(&options.sweep, options.shrink, &options.cancel).with_score(options.score);
     let mut has_all = true;
     if let Some(load) = options.load.filter(|_| !options.cancel.is_cancelled()) {
         match loadgen::run_embedded(load, &Bars::new()) {
@@ -126,6 +130,24 @@ fn sweep_with_progress(options: &SweepOptions) -> SimulationReport {
     report
 }
 
+/// Shrinks what other machines have found. Only the merged report tells which failures share a cause.
+pub fn shrink_merged(options: &SweepOptions, mut report: Report) -> Report {
+    let (Some(simulation), Some(folder)) = (&mut report.simulation, &options.artifacts) else {
+        return report;
+    };
+    let began = Instant::now();
+    let mut violated = simulation.seeds.iter_mut().filter(|seed| seed.verdict == SeedVerdict::Violated);
+    let adopted = violated.try_for_each(|seed| {
+        artifacts::adopt(folder, &options.scenario.plan(seed.seed), &options.build, seed)
+    });
+    match adopted {
+        Ok(()) => shrink_with_progress(options, simulation),
+        Err(error) => eprintln!("warning: nothing is shrunk: cannot write to {}: {error}", folder.display()),
+    }
+    report.elapsed_seconds += began.elapsed().as_secs_f64();
+    report
+}
+
 /// Looks for the smallest cases of what a sweep has found, with a bar on standard error.
 fn shrink_with_progress(options: &SweepOptions, report: &mut SimulationReport) {
     if report.seeds.iter().all(|seed| seed.verdict != SeedVerdict::Violated) {
@@ -167,6 +189,17 @@ pub fn endless_bar(what: &str) -> ProgressBar {
 pub fn read(path: &Path) -> anyhow::Result<Report> {
     let bytes = fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
     reports::json::from_bytes(&bytes).with_context(|| format!("{} cannot be used", path.display()))
+}
+
+/// Reads the score of a `mutants.json`.
+///
+/// # Errors
+/// If it cannot be read, or is another kind of file.
+pub fn read_score(path: &Path) -> anyhow::Result<DetectionScore> {
+    let bytes = fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let report: MutantReport = serde_json::from_slice(&bytes)
+        .with_context(|| format!("{} was not written by `storm mutants`", path.display()))?;
+    Ok(DetectionScore::from(&report))
 }
 
 /// Writes the report in all forms, the summary with what changed since `before`; gives the page.

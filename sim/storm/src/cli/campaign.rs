@@ -35,15 +35,19 @@ pub(super) struct Campaign {
     /// Goes on for this long, instead of for a number of seeds.
     #[arg(long = "for", value_parser = humantime::parse_duration, conflicts_with_all = ["seeds", "queue"])]
     lasts: Option<Duration>,
-    /// Folder that remembers: known cases run first, and new seeds follow those of the last campaign.
+    /// Folder that remembers: known cases run first, new seeds follow the last ones, and new failures are bisected.
     #[arg(long, value_name = "DIR", required_unless_present = "queue")]
     state: Option<PathBuf>,
+    /// Does not look for the commit that made a case fail, which takes a build for each step.
+    #[arg(long, requires = "state")]
+    no_bisect: bool,
     /// NATS server over which workers get their seeds, such as nats://10.0.0.1:4222.
     #[arg(long, value_name = "URL")]
     queue: Option<String>,
     /// Works for the campaign in the queue until it ends. What is run, that campaign says.
     #[arg(long, requires = "queue", conflicts_with_all = [
-        "state", "seeds", "first_seed", "scenario", "faults", "strategy", "range", "lost_after", "baseline"
+        "state", "seeds", "first_seed", "scenario", "faults", "strategy", "range", "lost_after", "baseline",
+        "score"
     ])]
     work: bool,
     /// Seeds that a worker takes from the queue at a time.
@@ -55,6 +59,9 @@ pub(super) struct Campaign {
     /// The report.json of an earlier run: the summary says what changed since then.
     #[arg(long)]
     baseline: Option<PathBuf>,
+    /// The mutants.json of `storm mutants`: the summary and the page of --state show its detection score.
+    #[arg(long, value_name = "FILE")]
+    score: Option<PathBuf>,
     /// Folder for the report.
     #[arg(long, default_value = "reports/out")]
     out: PathBuf,
@@ -63,6 +70,7 @@ pub(super) struct Campaign {
 impl Campaign {
     pub(super) fn run(self) -> anyhow::Result<ExitCode> {
         let before = self.baseline.as_deref().map(job::read).transpose()?;
+        let score = self.score.as_deref().map(job::read_score).transpose()?;
         let cancel = CancelToken::on_ctrl_c();
         let mut options = SweepOptions {
             lasts: self.lasts,
@@ -83,12 +91,17 @@ impl Campaign {
             options.first_seed = options.first_seed.max(memory.next_seed());
         }
         let report = match &queued {
-            Some(queued) => queue::hand_out(queued, &options, &cancel)?,
+            Some(queued) => job::shrink_merged(&options, queue::hand_out(queued, &options, &cancel)?),
             None => job::simulate(&options, true, &cancel),
         };
+        let report = report.with_score(score);
         let mut has_all = job::finish(&report, &self.out, before.as_ref());
         if let Some(memory) = &mut memory {
-            match memory.add(&report, &options.scenario) {
+            let mut saved = memory.add(&report, &options.scenario);
+            if saved.is_ok() && !self.no_bisect {
+                saved = memory.bisect(&options, |line| println!("{line}"));
+            }
+            match saved {
                 Ok(()) => println!("all campaigns: {}", memory.page().display()),
                 Err(error) => {
                     eprintln!("error: {error:#}");

@@ -46,10 +46,12 @@ impl Latency {
     }
 
     pub(crate) fn judge(self) -> Option<Violation> {
-        (self.unjudged.is_none() && self.p99 >= BOUND).then(|| Violation {
-            judge: Judge::Availability,
-            at_ns: None,
-            evidence: format!("a well-behaved client waited too long at nodes under attack: {self}"),
+        (self.unjudged.is_none() && self.p99 >= BOUND).then(|| {
+            Violation::new(
+                Judge::Availability,
+                None,
+                format!("a well-behaved client waited too long at nodes under attack: {self}"),
+            )
         })
     }
 }
