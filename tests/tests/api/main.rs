@@ -20,6 +20,7 @@
 //! | `every_route` | bad input to every documented operation of every system |
 //! | `openapi` | the description of the API says what there is |
 //! | `protocol` | HTTP that makes little sense |
+//! | `edges` | clients that pause, never read, compress, or come under many names |
 //! | `abuse` | hostile clients, and who is served meanwhile |
 //! | `garbage` | random bytes between peers |
 //! | `upgraded` | retries of what an older version took in |
@@ -35,6 +36,7 @@ mod conform;
 mod discovery;
 mod distri;
 mod documented;
+mod edges;
 mod every_route;
 mod exposition;
 mod exposition_syntax;

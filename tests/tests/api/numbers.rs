@@ -53,4 +53,6 @@ fn numbers_are_kept_exactly() {
     let mut client = site.client();
     every_finite_number_comes_back(&mut client);
     sums_are_exact_and_say_so_when_they_do_not_fit(&mut client);
+    record(&mut client, "lowest", f64::MIN);
+    assert_eq!(json_of(&client.get("/metrics/lowest/aggregate"))["p50"].as_f64(), Some(f64::MIN));
 }

@@ -7,6 +7,7 @@
 //! | `help` | every program explains itself, and refuses what it does not know |
 //! | `judge` | histories of other programs (feature `sim`) |
 //! | `campaign_state` | campaigns that run what failed before (feature `sim`) |
+//! | `load_results` | `loadgen` loses no result, and claims none that it does not have |
 //! | `mutants` | the known bugs in `tests/mutants` still apply (feature `sim`) |
 //! | `queue` | a campaign whose workers are killed, over a real NATS server (features `sim` and `nats`) |
 //! | `register` | the example of `seedstorm`: simulated, with a bug put in, and for real |
@@ -28,6 +29,7 @@ mod deploy;
 mod help;
 #[cfg(feature = "sim")]
 mod judge;
+mod load_results;
 #[cfg(feature = "sim")]
 mod mutants;
 #[cfg(all(feature = "sim", feature = "nats"))]
