@@ -5,7 +5,7 @@
 
 use crate::LoadError;
 use crate::connection::{Address, Answer, Failure, Target};
-use crate::measurement::VALUES;
+use crate::measurement::values;
 use crate::options::Plan;
 
 /// Every request of the run, as the bytes that go over the wire.
@@ -22,9 +22,9 @@ impl Requests {
     pub(crate) fn new(plan: &Plan, run: &str) -> Result<Self, LoadError> {
         let names: Vec<_> = (0..plan.options.series).map(|series| format!("load_{run}_{series}")).collect();
         let addresses = Address::all(&plan.targets, plan.wire)?;
-        let mut writes = Vec::new();
+        let (values, mut writes) = (values(names.len()), Vec::new());
         for address in &addresses {
-            for (name, value) in VALUES.iter().flat_map(|value| names.iter().map(move |name| (name, value))) {
+            for (name, value) in values.iter().flat_map(|value| names.iter().map(move |name| (name, value))) {
                 let body = serde_json::json!({ "metric_name": name, "value": value });
                 writes.push(bytes("POST", address, "metrics", &plan.options.token, &body.to_string()));
             }
@@ -48,7 +48,7 @@ impl Requests {
     /// The request of ticket `seq`, and where it goes.
     pub(crate) fn request(&self, seq: u64) -> (&Target, &[u8]) {
         let series = self.names.len();
-        let bodies = series * VALUES.len();
+        let bodies = series * values(series).len();
         let body = (seq % bodies as u64) as usize;
         // The round is added so that a series does not always meet the same target.
         let round = seq / series as u64;
@@ -125,6 +125,16 @@ mod tests {
             let target = Target { number: 3, host: host.to_owned(), port, ..Target::default() };
             assert_eq!(address.target, target);
             assert!(bytes("GET", &address, "metrics/x", "t", "").starts_with(begin.as_bytes()), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_series_gets_many_values_unless_there_are_many_series() {
+        for (series, expected) in [(64, 31), (1_001, 5)] {
+            let requests = requests(1, series);
+            let writes: BTreeSet<&[u8]> =
+                (0..100_u64).map(|round| requests.request(round * series as u64).1).collect();
+            assert_eq!(writes.len(), expected);
         }
     }
 

@@ -16,5 +16,5 @@ mod slo;
 pub mod step;
 
 pub(crate) use probe::Probe;
-pub(crate) use recorder::{Answered, Recorder, SeriesTally, StepTally, VALUES};
+pub(crate) use recorder::{Answered, Recorder, SeriesTally, StepTally, VALUES, values};
 pub use slo::Slo;

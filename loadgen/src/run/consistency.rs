@@ -173,13 +173,15 @@ mod tests {
 
     #[test]
     fn what_was_not_answered_is_unknown() {
-        let acknowledged = [3.into(), 0.into(), 2.into(), 1.into()];
-        let tally = SeriesTally { sent: 10.into(), acknowledged, without_effect: 1.into() };
+        let tally = SeriesTally { sent: 10.into(), without_effect: 1.into(), ..SeriesTally::default() };
+        for (counter, count) in tally.acknowledged.iter().zip([3, 0, 2, 1]) {
+            counter.store(count, Ordering::Relaxed);
+        }
         let written = Written::of(&tally);
         assert_eq!((written.acknowledged, written.unknown), (6, 3));
         let fits = |stored, sum| written.violation("a", stored, sum).is_none();
-        assert!(fits(6, 76.75) && fits(7, 89.25) && fits(7, 90.0));
-        assert!(!fits(6, 76.5) && !fits(7, 90.25) && !fits(10, 128.0));
+        assert!(fits(6, 76.75) && fits(7, 89.25) && fits(7, 96.75));
+        assert!(!fits(6, 76.5) && !fits(7, 97.0) && !fits(10, 128.0));
     }
 
     #[test]

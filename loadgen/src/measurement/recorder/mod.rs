@@ -73,7 +73,16 @@ impl Default for SecondTally {
 }
 
 /// The values that are written to a series in turn, ascending. They are multiples of a quarter, so sums are exact.
-pub(crate) const VALUES: [f64; 4] = [12.5, 12.75, 13.0, 13.25];
+/// Their number is prime, so that it does not fall in step with shards or batches.
+pub(crate) const VALUES: [f64; 31] = [
+    12.5, 12.75, 13.0, 13.25, 13.5, 13.75, 14.0, 14.25, 14.5, 14.75, 15.0, 15.25, 15.5, 15.75, 16.0, 16.25,
+    16.5, 16.75, 17.0, 17.25, 17.5, 17.75, 18.0, 18.25, 18.5, 18.75, 19.0, 19.25, 19.5, 19.75, 20.0,
+];
+
+/// Those of [`VALUES`] that a load of so many series writes. A request is kept in memory for each series and value.
+pub(crate) fn values(series: usize) -> &'static [f64] {
+    if series <= 1_000 { &VALUES[..] } else { &VALUES[..5] }
+}
 
 /// What became of the writes to one series, over the whole run.
 #[derive(Default)]
@@ -193,7 +202,8 @@ impl Recorder {
     ) {
         match result {
             Ok(()) => {
-                let value = (ticket.seq / self.series.len() as u64) as usize % VALUES.len();
+                let value =
+                    (ticket.seq / self.series.len() as u64) as usize % values(self.series.len()).len();
                 self.series[series].acknowledged[value].fetch_add(1, Ordering::Relaxed)
             }
             Err(failure) if failure.may_have_taken_effect() => 0,
