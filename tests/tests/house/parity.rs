@@ -27,8 +27,10 @@ type Api = BTreeMap<String, String>;
 
 fn tokio() -> PathBuf {
     let cargo = std::env::var("CARGO").unwrap_or_else(|_| "cargo".into());
-    let arguments = ["metadata", "--offline", "--locked", "--format-version", "1"];
+    // Not offline: it reads packages that no build needs, which a new machine has not fetched.
+    let arguments = ["metadata", "--locked", "--format-version", "1"];
     let output = Command::new(cargo).args(arguments).current_dir(root()).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let metadata: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     let mut packages = metadata["packages"].as_array().unwrap().iter();
     let found = packages.find(|package| package["name"] == "tokio").unwrap();
