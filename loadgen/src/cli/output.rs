@@ -20,7 +20,7 @@ pub(crate) struct Output {
     #[arg(long, value_name = "FILE")]
     junit: Option<PathBuf>,
 
-    /// Write it as a page, with charts of latency, errors and the nodes over time
+    /// Write it as a page with charts
     #[arg(long, value_name = "FILE")]
     page: Option<PathBuf>,
 
@@ -28,7 +28,7 @@ pub(crate) struct Output {
     #[arg(long, value_name = "FILE")]
     csv: Option<PathBuf>,
 
-    /// Write the percentiles at the target rate, for the plotter of HdrHistogram
+    /// Write the percentiles at the target rate, for HdrHistogram
     #[arg(long, value_name = "FILE")]
     hgrm: Option<PathBuf>,
 

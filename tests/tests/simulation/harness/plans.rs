@@ -44,7 +44,8 @@ fn real_nodes_take_the_same_plans_or_refuse_them_by_name() {
         }
     }
     let real = ["crash", "cut_symmetric", "isolate", "pause", "slow_link", "terminate"];
-    assert_eq!(taken, BTreeSet::from(real));
+    let disks = ["disk_full", "disks_full", "slow_disk", "stalled_disk", "sync_error", "write_error"];
+    assert_eq!(taken, real.into_iter().chain(disks).chain(["clock_jump", "clock_offset"]).collect());
 }
 
 #[test]
