@@ -72,6 +72,26 @@ fn format_5_is_read_whole_and_written_on() {
     is_read_whole_and_written_on("format-5");
 }
 
+#[test]
+fn format_6_is_read_whole_and_written_on() {
+    is_read_whole_and_written_on("format-6");
+}
+
+#[test]
+fn format_7_is_read_whole_and_written_on() {
+    is_read_whole_and_written_on("format-7");
+}
+
+#[test]
+fn format_8_is_read_whole_and_written_on() {
+    is_read_whole_and_written_on("format-8");
+}
+
+#[test]
+fn format_9_is_read_whole_and_written_on() {
+    is_read_whole_and_written_on("format-9");
+}
+
 /// Since format 3 the other systems have data too, and answer as they did.
 fn answers_as_it_did(format: &str, address: &str) {
     let Ok(file) = File::open(golden(format).join("answers.json")) else { return };
@@ -92,8 +112,8 @@ fn is_read_whole_and_written_on(format: &str) {
     let settings: BTreeMap<String, serde_json::Value> =
         [("metricstream".into(), serde_json::json!({ "retention_hours": 1_000_000 }))].into();
     let regions: Vec<String> = match format {
-        "format-4" | "format-5" => ["eu", "us", "ap"].map(String::from).into(),
-        _ => Vec::new(),
+        "format-1" | "format-2" | "format-3" => Vec::new(),
+        _ => ["eu", "us", "ap"].map(String::from).into(),
     };
     let options = || EmbeddedOptions {
         data: folder.path().to_owned(),
