@@ -26,7 +26,8 @@ pub(super) fn section(load: &LoadReport, half: &Half, report: &Report) -> Markup
             (charts_over_time(load))
             div.pair {
                 (percentiles::panel(load))
-                (knee::panel(load))
+                // One rate has no knee.
+                @if load.steps.len() != 1 { (knee::panel(load)) }
             }
             @if !load.faults.is_empty() { (under_load::panel(load)) }
             (super::judges::panel(&[("Under load", &load.judged)]))
