@@ -18,11 +18,12 @@ pub(super) struct WriteTimeout<S> {
     usage: Arc<Usage>,
     /// Runs while a write waits for the peer.
     waiting: Option<Sleep>,
+    has_stalled: bool,
 }
 
 impl<S> WriteTimeout<S> {
     pub(super) fn new(stream: S, limit: Duration, usage: Arc<Usage>) -> Self {
-        WriteTimeout { stream, limit, usage, waiting: None }
+        WriteTimeout { stream, limit, usage, waiting: None, has_stalled: false }
     }
 
     fn in_time<T>(&mut self, cx: &mut Context<'_>, done: Poll<io::Result<T>>) -> Poll<io::Result<T>> {
@@ -35,6 +36,7 @@ impl<S> WriteTimeout<S> {
         ready!(Pin::new(waiting).poll(cx));
         self.waiting = None;
         self.usage.ended(Reason::Unread);
+        self.has_stalled = true;
         Poll::Ready(Err(io::ErrorKind::TimedOut.into()))
     }
 }
@@ -78,6 +80,10 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for WriteTimeout<S> {
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        // An orderly close reads on, so that the peer gets its answer. This one would only be free to send.
+        if self.has_stalled {
+            return Poll::Ready(Err(io::ErrorKind::TimedOut.into()));
+        }
         let closed = Pin::new(&mut self.stream).poll_shutdown(cx);
         self.in_time(cx, closed)
     }

@@ -1,6 +1,7 @@
 //! A hostile client of a node's API: nothing that it does is worth an answer, and others have to be served meanwhile.
 //! Every attack that there is, with what should come of it, is in [`conform::abuse`].
 
+use crate::scenario::TOKEN;
 use parking_lot::Mutex;
 use rt::net::TcpStream;
 use rt::sim::World;
@@ -14,10 +15,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-/// A long answer, without a token.
-const REQUEST: &[u8] = b"GET /openapi.json HTTP/1.1\r\nhost: node\r\n\r\n";
-/// A body that will never be whole.
-const BEGINNING: &[u8] = b"POST /metrics HTTP/1.1\r\nhost: node\r\ncontent-length: 60000\r\n\r\n{";
 /// Addresses that a flood comes from.
 const FLOOD_ADDRESSES: usize = 16;
 /// The attackers' addresses follow this one.
@@ -88,12 +85,16 @@ impl Hostile {
     async fn visit(&self) -> io::Result<()> {
         let mut stream = TcpStream::connect(self.target.as_str()).await?;
         self.noticed.store(true, Ordering::Relaxed);
+        // Without the token, answers would be short and bodies unread.
+        let head = |asked| format!("{asked} HTTP/1.1\r\nhost: node\r\nauthorization: Bearer {TOKEN}\r\n");
         match self.how {
             Hostility::SlowReader => loop {
-                stream.write_all(&REQUEST.repeat(100)).await?;
+                stream.write_all((head("GET /openapi.json") + "\r\n").repeat(100).as_bytes()).await?;
             },
             Hostility::SlowWriter => {
-                stream.write_all(BEGINNING).await?;
+                stream
+                    .write_all((head("POST /metrics") + "content-length: 60000\r\n\r\n{").as_bytes())
+                    .await?;
                 loop {
                     time::sleep(Duration::from_secs(1)).await;
                     stream.write_all(b" ").await?;

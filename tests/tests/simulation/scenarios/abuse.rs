@@ -29,6 +29,8 @@ fn one_attack_of_each_kind_leaves_memory_and_latency_within_bounds() {
     assert!(latency.unjudged.is_none() && latency.p99 > Duration::ZERO, "{latency}");
     assert!((800..=1060).contains(&latency.requests), "ten a second, and only under attack: {latency}");
     assert_eq!(outcomes.memory.len(), 4);
+    let events = outcomes.result.events;
+    assert!(events < 500_000, "{events}: a client that was dropped for not reading could send on");
     let attackers = outcomes.names.iter().filter(|name| name.starts_with("hostile-"));
     assert_eq!(attackers.count(), 16, "the addresses of the flood");
 }
