@@ -10,7 +10,7 @@ set -euo pipefail
 here=$(realpath "$(dirname "${BASH_SOURCE[0]}")")
 target=${CARGO_TARGET_DIR:-$here/../../target}
 storm=$(realpath -e "${1:-$target/release/storm}")
-mutated=$(realpath -e "${2:-$target/mutants/target/debug/storm}")
+mutated=$(realpath -e "${2:-$target/mutants/target/release/storm}")
 score=$(realpath -e "${SCORE:-$here/../../tests/mutants/score.json}")
 # Summaries name files relative to this folder.
 work=$(mktemp -d)

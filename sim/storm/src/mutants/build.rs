@@ -22,19 +22,20 @@ pub(super) struct Build {
     /// A target folder of its own: cargo takes what was compiled from one checkout for that of another, and would hand
     /// out programs with bugs.
     target: PathBuf,
+    /// Seeds run in the profile of the program that hunts; tests always in `debug`.
+    is_release: bool,
 }
 
 impl Build {
-    pub(super) fn new(source: &Path, folder: &Path) -> Self {
-        Build { tree: Tree::new(source, &folder.join("tree")), target: folder.join("target") }
+    pub(super) fn new(source: &Path, folder: &Path, is_release: bool) -> Self {
+        Build { tree: Tree::new(source, &folder.join("tree")), target: folder.join("target"), is_release }
     }
 
     /// `storm` with the bugs.
     pub(super) fn program(&self) -> PathBuf {
-        self.target.join("debug/storm")
+        self.target.join(if self.is_release { "release/storm" } else { "debug/storm" })
     }
 
-    /// Always for the whole workspace: a single package has other features, for which all is compiled once more.
     fn cargo(&self, command: &str) -> Command {
         let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
         cargo.args([command, "--quiet", "--features", "sim"]);
@@ -45,11 +46,19 @@ impl Build {
     /// Compiles everything that hunts these mutants: what does not compile is known before the first hunt, and no hunt
     /// lasts longer for it.
     pub(super) fn compile(&self, batch: &[Mutant]) -> anyhow::Result<()> {
-        let mut cargo = self.cargo("build");
-        // With a test among the targets, features are the same whether or not this batch needs one.
-        cargo.args(["--bin", "storm", "--test", "formats"]);
-        cargo.args(batch.iter().filter_map(test_of).flat_map(|(suite, _)| ["--test", suite]));
-        let built = cargo.output().context("cargo does not run")?;
+        let mut debug: Vec<&str> =
+            batch.iter().filter_map(test_of).flat_map(|(suite, _)| ["--test", suite]).collect();
+        if self.is_release {
+            self.build(&["--release", "-p", "storm"])?;
+        } else {
+            // With the tests: alone it has other features, for which all would be compiled once more.
+            debug.extend(["--bin", "storm"]);
+        }
+        if debug.is_empty() { Ok(()) } else { self.build(&debug) }
+    }
+
+    fn build(&self, targets: &[&str]) -> anyhow::Result<()> {
+        let built = self.cargo("build").args(targets).output().context("cargo does not run")?;
         if !built.status.success() {
             let text = String::from_utf8_lossy(&built.stderr);
             let errors: Vec<&str> = text.lines().filter(|line| !line.trim().is_empty()).take(60).collect();

@@ -70,7 +70,8 @@ pub fn hunt(options: &MutantOptions, mut told: impl FnMut(&str)) -> anyhow::Resu
     for mutant in &options.mutants {
         scenario(mutant)?;
     }
-    let build = Build::new(&options.source, &options.target.join("mutants"));
+    let build =
+        Build::new(&options.source, &options.target.join("mutants"), options.build.profile == "release");
     let mut report = MutantReport { build: options.build.clone(), ..MutantReport::default() };
     let mut waiting = options.mutants.clone();
     while !waiting.is_empty() && !options.cancel.load(Ordering::Relaxed) {
