@@ -30,6 +30,9 @@ campaign() {
 }
 
 unset SEEDSTORM_MUTANT
+# The copy with the bugs is no repository.
+SEEDSTORM_COMMIT=$(git -C "$here" rev-parse --short=10 HEAD)
+export SEEDSTORM_COMMIT
 campaign good HELD "$storm" --seeds "${SEEDS:-300}"
 SEEDSTORM_MUTANT=${BAD:-ack-before-sync} \
   campaign bad VIOLATED "$mutated" --seeds "${BAD_SEEDS:-40}" --baseline good/report.json
@@ -38,6 +41,6 @@ SEEDSTORM_MUTANT=${VACUOUS:-sim-disk-never-full} \
 
 # Only now, or the later campaigns would report a checkout with changes.
 for name in good bad vacuous; do
-  cp "$name/summary.md" "$here/pull-request-$name.md"
+  sed "s|$mutated|target/mutants/target/release/storm|g" "$name/summary.md" >"$here/pull-request-$name.md"
 done
 rm -r "$work"

@@ -243,13 +243,17 @@ impl World {
 
     pub(crate) fn stop(&self, id: MachineId, stop_kind: StopKind) -> bool {
         let kind = if stop_kind == StopKind::Crash { "crash" } else { "power_loss" };
+        let mut lost_writes = 0;
         let (node, was_paused) = {
             let mut state = self.state();
             let super::State { machines, disk_rng, .. } = &mut *state;
             let machine = &mut machines[id.index()];
             if stop_kind == StopKind::Power {
                 machine.powered = false;
-                machine.disk.lock().power_loss(disk_rng);
+                let mut disk = machine.disk.lock();
+                let before = disk.counters.lost_writes;
+                disk.power_loss(disk_rng);
+                lost_writes = disk.counters.lost_writes - before;
             }
             if !machine.running {
                 return false;
@@ -262,7 +266,7 @@ impl World {
             (machine.node, std::mem::take(&mut machine.paused))
         };
         super::processor::forget(id);
-        self.record(id.number(), kind, 0, 0);
+        self.record(id.number(), kind, 0, lost_writes);
         self.close_sockets(id, stop_kind);
         let handle = self.handle();
         if was_paused {

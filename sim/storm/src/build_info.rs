@@ -2,6 +2,7 @@
 
 use crate::scenario::Scenario;
 use reports::model::BuildInfo;
+use seedstorm::mutants::MUTANT;
 use std::path::Path;
 use std::process::Command;
 
@@ -59,8 +60,12 @@ fn arguments(scenario: &Scenario) -> String {
     scenario.arguments().iter().map(|argument| format!(" {argument}")).collect()
 }
 
-/// How this program is called.
 /// The command that runs this build.
-pub(crate) fn program(build: &BuildInfo) -> &'static str {
-    if build.profile == "release" { "cargo storm" } else { "cargo run --features sim --bin storm --" }
+pub(crate) fn program(build: &BuildInfo) -> String {
+    match std::env::var(MUTANT).ok().zip(std::env::current_exe().ok()) {
+        // Cargo would build the sources without the bug.
+        Some((mutant, program)) => format!("{MUTANT}={mutant} {}", program.display()),
+        None if build.profile == "release" => "cargo storm".into(),
+        None => "cargo run --features sim --bin storm --".into(),
+    }
 }

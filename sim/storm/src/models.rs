@@ -97,7 +97,7 @@ impl Models {
 
 impl Workload for Models {
     fn client(&self, context: ClientContext) -> Boxed<()> {
-        let system = if context.number == 1 { "node" } else { self.system };
+        let system = if context.number == 2 { "node" } else { self.system };
         self.session(system, format!("model-{}", context.number), MOST, context)
     }
 

@@ -81,7 +81,7 @@ impl ExplainCase {
         if plan != given {
             println!("\nThis is about a smaller plan: {}", case.display());
         }
-        println!("\nTimeline, with these moments marked: {}", page.display());
+        println!("\nTimeline of this plan: {}", page.display());
         Ok(ExitCode::SUCCESS)
     }
 }

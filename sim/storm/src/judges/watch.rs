@@ -84,6 +84,13 @@ impl Watch {
         self.world.machine_names().get(usize::from(number).checked_sub(1)?).cloned()
     }
 
+    fn report(&self, violations: Vec<check::Violation>) {
+        for mut violation in violations {
+            violation.evidence = with_machines(&violation.evidence, |node| self.machine_of(node));
+            self.found.lock().push(violation);
+        }
+    }
+
     /// Everything seen; leaderships that last end now.
     pub fn observations(&self, names: &BTreeMap<NodeId, String>) -> Observations {
         let now = self.world.now_ns();
@@ -107,6 +114,17 @@ impl Watch {
             steps: std::mem::take(&mut state.steps),
         }
     }
+}
+
+/// Judges know nodes by their ids; plans and timelines know machines.
+fn with_machines(evidence: &str, machine_of: impl Fn(NodeId) -> Option<String>) -> String {
+    let mut parts = evidence.split("node ");
+    let first = parts.next().unwrap_or_default().to_owned();
+    parts.fold(first, |text, part| {
+        let (id, rest) = part.split_at(part.bytes().take_while(u8::is_ascii_digit).count());
+        let machine = id.parse().ok().and_then(&machine_of).map(|name| format!(" ({name})"));
+        format!("{text}node {id}{}{rest}", machine.unwrap_or_default())
+    })
 }
 
 fn leadership(group: GroupId, leader: Leader, until_ns: u64) -> Leadership {
@@ -167,8 +185,9 @@ impl Observer for Watch {
         if self.world.is_recording() {
             state.steps.push((machine, observation));
         }
-        let new = &state.judges.violations()[known..];
-        self.found.lock().extend_from_slice(new);
+        let new = state.judges.violations()[known..].to_vec();
+        drop(state);
+        self.report(new);
     }
 }
 
@@ -194,8 +213,9 @@ impl Observer for Double {
         if watch.world.is_recording() {
             state.steps.push((machine, observation));
         }
-        let new = &state.judges.violations()[known..];
-        watch.found.lock().extend_from_slice(new);
+        let new = state.judges.violations()[known..].to_vec();
+        drop(state);
+        watch.report(new);
     }
 }
 
@@ -252,6 +272,13 @@ fn seen(step: Step) -> Seen {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn evidence_names_the_machine_of_a_node() {
+        let named =
+            with_machines("node 3, group 3: no node but node 31", |id| (id == 3).then(|| "worker-2".into()));
+        assert_eq!(named, "node 3 (worker-2), group 3: no node but node 31");
+    }
 
     #[test]
     fn steps_are_read_from_the_trace() {

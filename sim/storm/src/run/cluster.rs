@@ -147,7 +147,7 @@ impl Phases for Cluster {
     fn clients(&self, stop: Arc<AtomicBool>) -> Vec<JoinHandle<()>> {
         let start = |(number, machine): (u32, &MachineId)| {
             let rng = Rng::numbered(self.plan.seed, Purpose::Workload, number);
-            let mut context = ClientContext::new(&self.knobs, number, rng, stop.clone());
+            let mut context = ClientContext::new(&self.knobs, number + 1, rng, stop.clone());
             context.arrivals = Arrivals::of(&self.plan, &self.knobs, number);
             self.stage.world().spawn_on(*machine, self.system.client(context)).into()
         };

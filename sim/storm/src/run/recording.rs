@@ -108,6 +108,9 @@ fn replicas(lanes: &Lanes, steps: &[(u16, Observation)]) -> Vec<Event> {
         if let Step::BecameLeader { term } = step {
             let text = format!("leads group {group} in term {term}");
             found.extend(lanes.moment(*at_ns, *number, MomentKind::Process, text));
+        } else if let Step::SnapshotInstalled { index, .. } = step {
+            let text = format!("installs a snapshot of group {group} up to entry {index}");
+            found.extend(lanes.moment(*at_ns, *number, MomentKind::Process, text));
         }
         let (state, last) = known.entry((*number, *group)).or_insert((ReplicaState::default(), usize::MAX));
         let before = *state;
@@ -141,13 +144,15 @@ fn advance(state: &mut ReplicaState, step: &Step) {
         Step::Removed => *state = ReplicaState::default(),
         Step::StateHash { .. } => {}
     }
+    // The commit index is stored later than it is known.
+    state.commit = state.commit.max(state.applied);
 }
 
 /// An operation with the line that the history has of it. Who looks from outside is `client-0`.
 fn operation(lanes: &Lanes, span: &OperationSpan, line: &str) -> Option<Event> {
     let line: Value = serde_json::from_str(line).ok()?;
     let client = line.get("client")?.as_u64()?;
-    let name = format!("client-{}", client + 1);
+    let name = format!("client-{client}");
     let place = |name: &str| lanes.names.iter().position(|known| known == name);
     let kind = match (span.outcome, span.write) {
         (OutcomeKind::Ok, true) => OperationKind::WriteOk,
@@ -218,7 +223,7 @@ mod tests {
         let event = operation(&lanes, &span, &line(1)).unwrap();
         let text = "operation 69 of client 1: {add:x} → {ok:done}".to_owned();
         let what = What::Operation { kind: OperationKind::WriteOk, ends_ns: Some(9), text };
-        assert_eq!(event, Event { at_ns: 5, machine: 2, what });
+        assert_eq!(event, Event { at_ns: 5, machine: 1, what });
         assert_eq!(operation(&lanes, &span, &line(1000)).unwrap().machine, 0, "who reads in the end");
     }
 }

@@ -89,7 +89,7 @@ pub fn json_lines<C: Serialize, A: Serialize>(operations: &[Operation<C, A>]) ->
 /// Where a client sits.
 #[derive(Clone)]
 pub struct ClientContext {
-    /// Number of the client, from 0.
+    /// Number of the client, from 1, as in its machine's name.
     pub number: u32,
     /// API addresses of all nodes.
     pub endpoints: Vec<String>,

@@ -10,7 +10,7 @@ use serde_json::Value;
 /// Events that are shown before two runs part,
 const BEFORE: usize = 4;
 /// and rare ones after it, of each.
-const AFTER: usize = 4;
+const AFTER: usize = 6;
 
 /// Runs with and without the fault that are compared, each with another seed from the divergence on.
 const COMPARED: u64 = 10;

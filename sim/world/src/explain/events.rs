@@ -3,7 +3,7 @@
 use super::Runs;
 use rt::sim::trace::Event;
 use serde::Serialize;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 /// A kind of event is rare if it is one of so many events at most: the others are everyday traffic.
@@ -74,6 +74,7 @@ fn what(event: &Event, machines: &[String]) -> String {
         "forget_connections" => format!("its connections to {} are forgotten on the way", other()),
         "mend" => format!("its link to {} has one fault less", other()),
         "crash" => "its process is killed".into(),
+        "power_loss" if *detail > 0 => format!("its power fails; unsynced writes lost or torn: {detail}"),
         "power_loss" => "its power fails".into(),
         "start" => "its process starts".into(),
         "terminate" => "its process is asked to end".into(),
@@ -105,6 +106,11 @@ impl Recording {
         let limit = FEW.max(self.events.len() / RARE);
         let later = self.events.iter().skip(from).take_while(|event| event.at_ns <= until_ns);
         let rare = later.filter(|event| counts.get(event.kind).is_some_and(|count| *count <= limit));
-        rare.take(most).map(|event| self.moment(event, runs)).collect()
+        // One of each kind: a crash resets many connections, and what matters comes after them.
+        let mut shown = BTreeSet::new();
+        rare.filter(|event| shown.insert(event.kind))
+            .take(most)
+            .map(|event| self.moment(event, runs))
+            .collect()
     }
 }

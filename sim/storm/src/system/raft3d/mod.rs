@@ -279,9 +279,10 @@ fn said(error: &CallError) -> Option<Said> {
         "known-id" => Said::Known,
         "unknown-printer" => Said::NoPrinter,
         "unknown-filament" => Said::NoFilament,
-        "not-enough-filament" => {
-            Said::TooHeavy(number("remaining_weight_in_grams")?, number("reserved_weight_in_grams")?)
-        }
+        "not-enough-filament" => Said::TooHeavy {
+            left: number("remaining_weight_in_grams")?,
+            reserved: number("reserved_weight_in_grams")?,
+        },
         "unknown-object" => Said::Nothing,
         "not-next" => Said::NotNext(problem.extra.get("job_status")?.as_str()?.parse().ok()?),
         _ => return None,

@@ -49,7 +49,12 @@ pub enum Said {
     /// Refused: there is no roll.
     NoFilament,
     /// Refused: so much is left, of which so much is reserved.
-    TooHeavy(u32, u32),
+    TooHeavy {
+        /// Grams on the roll.
+        left: u32,
+        /// Grams of them that other jobs wait for.
+        reserved: u32,
+    },
     /// Refused, or read: there is no such object.
     Nothing,
     /// Refused: it is that.
@@ -117,7 +122,7 @@ impl State {
         let Some((_, left)) = self.filament else { return Said::NoFilament };
         let reserved = self.reserved();
         if reserved + weight > left {
-            return Said::TooHeavy(left, reserved);
+            return Said::TooHeavy { left, reserved };
         }
         self.jobs.insert(job, (weight, JobStatus::Queued));
         Said::Done
