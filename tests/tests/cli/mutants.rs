@@ -67,6 +67,20 @@ fn the_patches_of_the_example_apply_together() {
     assert_eq!(apply(mutants), 1);
 }
 
+#[test]
+fn the_same_patches_leave_nothing_to_compile() {
+    let mutants = Mutant::read_all(&Path::new(ROOT).join("sim/world/examples/known_bugs")).unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let tree = Tree::new(Path::new(ROOT), folder.path());
+    let written = |mutants: &[Mutant]| {
+        next_batch(&tree, &mut mutants.to_vec()).unwrap();
+        tree.path().join("sim/world/examples/lease_lock.rs").metadata().unwrap().modified().unwrap()
+    };
+    let first = written(&mutants);
+    assert_eq!(written(&mutants), first);
+    assert!(written(&mutants[1..]) > first);
+}
+
 /// Applies all patches; gives in how many batches.
 fn apply(mut waiting: Vec<Mutant>) -> usize {
     let folder = tempfile::tempdir().unwrap();

@@ -73,12 +73,15 @@ pub(super) fn shard(text: &str) -> Result<(usize, usize), String> {
 
 impl Mutants {
     pub(super) fn run(self) -> anyhow::Result<ExitCode> {
-        let mutants = self.chosen()?;
+        let mut dormant = Mutant::read_all(&self.patches)?;
+        let mutants = self.chosen(dormant.clone())?;
+        dormant.retain(|mutant| mutant.is_switch() && !mutants.contains(mutant));
         let before = self.baseline.as_deref().map(read).transpose()?;
         let options = MutantOptions {
             source: source()?,
             target: target()?,
             mutants,
+            dormant,
             strategies: self.strategy.clone(),
             budget: self.budget,
             campaigns: self.campaigns,
@@ -104,8 +107,7 @@ impl Mutants {
         Ok(ExitCode::from(exit_code(&report, !lost.is_empty(), left > 0)))
     }
 
-    fn chosen(&self) -> anyhow::Result<Vec<Mutant>> {
-        let all = Mutant::read_all(&self.patches)?;
+    fn chosen(&self, all: Vec<Mutant>) -> anyhow::Result<Vec<Mutant>> {
         for name in &self.only {
             ensure!(
                 all.iter().any(|mutant| mutant.name == *name),

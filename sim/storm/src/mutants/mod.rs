@@ -40,6 +40,8 @@ pub struct MutantOptions {
     pub target: PathBuf,
     /// The bugs.
     pub mutants: Vec<Mutant>,
+    /// Switches that are compiled in and not hunted, so that another choice of bugs needs no other build.
+    pub dormant: Vec<Mutant>,
     /// How the hunt chooses its plans: each bug is hunted with one after the other.
     pub strategies: Vec<Strategy>,
     /// Wall time for each bug and strategy, over all campaigns.
@@ -73,9 +75,14 @@ pub fn hunt(options: &MutantOptions, mut told: impl FnMut(&str)) -> anyhow::Resu
     let build =
         Build::new(&options.source, &options.target.join("mutants"), options.build.profile == "release");
     let mut report = MutantReport { build: options.build.clone(), ..MutantReport::default() };
-    let mut waiting = options.mutants.clone();
+    let mut waiting = [options.mutants.clone(), options.dormant.clone()].concat();
+    waiting.sort_by(|one, other| one.patch.cmp(&other.patch));
     while !waiting.is_empty() && !options.cancel.load(Ordering::Relaxed) {
-        let batch = next_batch(&build.tree, &mut waiting)?;
+        let mut batch = next_batch(&build.tree, &mut waiting)?;
+        batch.retain(|mutant| options.mutants.contains(mutant));
+        if batch.is_empty() {
+            continue;
+        }
         told(&format!("building {} of them; {} wait", batch.len(), waiting.len()));
         build.compile(&batch)?;
         // A patch without a switch is always on.
@@ -85,7 +92,7 @@ pub fn hunt(options: &MutantOptions, mut told: impl FnMut(&str)) -> anyhow::Resu
             report.control = Some(control);
         }
         // Side by side, a core each: most bugs are found by their first seed, and a second one would run in vain.
-        let hunt = Hunt { options, build: &build, jobs: (options.jobs / batch.len().max(1)).max(1) };
+        let hunt = Hunt { options, build: &build, jobs: (options.jobs / batch.len()).max(1) };
         let work = |(): &mut (), place: u64| {
             let score = hunt.score(batch.get(usize::try_from(place).ok()?)?);
             // Its processes have heard the interruption too: what they say is about that.

@@ -135,6 +135,7 @@ impl Mutant {
 /// # Errors
 /// If a patch applies not even alone.
 pub fn next_batch(tree: &Tree, waiting: &mut Vec<Mutant>) -> Result<Vec<Mutant>, MutantError> {
+    let before = tree.files()?;
     tree.refresh()?;
     let mut batch: Vec<Mutant> = Vec::new();
     let mut rest = Vec::new();
@@ -147,5 +148,6 @@ pub fn next_batch(tree: &Tree, waiting: &mut Vec<Mutant>) -> Result<Vec<Mutant>,
         }
     }
     *waiting = rest;
+    tree.keep_times(&before)?;
     Ok(batch)
 }

@@ -5,7 +5,11 @@ use super::{Mutant, MutantError};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
+use std::time::SystemTime;
 use std::{fs, io};
+
+/// Files, what they hold, and when they were written.
+type Files = Vec<(PathBuf, Vec<u8>, SystemTime)>;
 
 /// What git knows of a project, copied to another folder.
 #[derive(Clone, Debug)]
@@ -47,7 +51,35 @@ impl Tree {
                 wanted.insert(to);
             }
         }
-        remove_others(&self.path, &wanted).map_err(failed)
+        // Files that a patch made.
+        let mut remove = |path| if wanted.contains(&path) { Ok(()) } else { fs::remove_file(path) };
+        each_file(&self.path, &mut remove).map_err(failed)
+    }
+
+    /// The copy as it is now.
+    pub(super) fn files(&self) -> Result<Files, MutantError> {
+        let mut files = Files::new();
+        let read = self.claim().and_then(|_| {
+            each_file(&self.path, &mut |path| {
+                // What cannot be read is written anew.
+                if let (Ok(bytes), Ok(found)) = (fs::read(&path), fs::metadata(&path)) {
+                    files.push((path, bytes, found.modified()?));
+                }
+                Ok(())
+            })
+        });
+        read.map(|()| files).map_err(|source| MutantError::File { path: self.path.clone(), source })
+    }
+
+    /// Files that are what they were `before` get their times back: the same patches need no second build.
+    pub(super) fn keep_times(&self, before: &Files) -> Result<(), MutantError> {
+        for (path, bytes, time) in before {
+            if fs::read(path).is_ok_and(|now| now == *bytes) {
+                let set = fs::File::open(path).and_then(|file| file.set_modified(*time));
+                set.map_err(|source| MutantError::File { path: path.clone(), source })?;
+            }
+        }
+        Ok(())
     }
 
     /// Marks the folder as a copy, unless it is somebody's; gives the mark.
@@ -104,16 +136,15 @@ fn copy_if_changed(from: &Path, to: &Path) -> io::Result<()> {
     fs::set_permissions(to, fs::metadata(from)?.permissions())
 }
 
-/// Files that a patch made.
-fn remove_others(folder: &Path, wanted: &BTreeSet<PathBuf>) -> io::Result<()> {
+fn each_file(folder: &Path, act: &mut dyn FnMut(PathBuf) -> io::Result<()>) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         let path = entry.path();
-        // A link is removed and not followed.
+        // A link is not followed.
         if entry.file_type()?.is_dir() {
-            remove_others(&path, wanted)?;
-        } else if !wanted.contains(&path) {
-            fs::remove_file(&path)?;
+            each_file(&path, act)?;
+        } else {
+            act(path)?;
         }
     }
     Ok(())
