@@ -27,8 +27,8 @@ const MODES: [(Mode, &str, &str); 4] = [
     (Mode::Cluster, "cluster", "several nodes, 3 replicas"),
 ];
 
-/// Batches of metrics, and every tenth request a query.
-const SCENARIO: &str = include_str!("../../scenarios/metricstream.toml");
+/// Batches of metrics.
+const SCENARIO: &str = include_str!("../../scenarios/ingest.toml");
 
 /// Requests that can be under way at once. A server that was offered too much works them off while the next step
 /// settles, which a slow one could not do with more.
