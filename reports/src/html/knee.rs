@@ -102,7 +102,7 @@ fn lower(steps: &[&LoadStep], x: &Scale) -> Markup {
     let y = Scale::linear(low, 100.0, LOWER.upward());
     html! {
         (axes(LOWER,
-            &Axis { scale: *x, ticks: rates(steps), text: rate, name: "offered requests a second (log)" },
+            &Axis { scale: *x, ticks: rates(steps, x), text: rate, name: "offered requests a second (log)" },
             &Axis { scale: y, ticks: y.ticks(2), text: |tick| format!("{tick} %"), name: "good" }))
         (series(steps, "c-good", |step| place(x, &y, step, good_share(step))))
     }
@@ -125,11 +125,13 @@ fn series(steps: &[&LoadStep], class: &str, place: impl Fn(&LoadStep) -> Option<
     }
 }
 
-/// Rates of the steps as ticks, as long as there are few of them.
-fn rates(steps: &[&LoadStep]) -> Vec<f64> {
-    let every = steps.len().div_ceil(7).max(1);
-    // Counted from the end: the highest rate is the one that matters.
-    steps.iter().rev().step_by(every).map(|step| step.target_rps).collect()
+/// Rates of the steps as ticks, as far as their labels have room: near the knee steps lie close together.
+fn rates(steps: &[&LoadStep], x: &Scale) -> Vec<f64> {
+    const APART: f64 = 50.0;
+    // From the end: the highest rate is the one that matters.
+    let mut rates: Vec<f64> = steps.iter().rev().map(|step| step.target_rps).collect();
+    rates.dedup_by(|next, kept| x.at(*kept).zip(x.at(*next)).is_none_or(|(kept, next)| kept - next < APART));
+    rates
 }
 
 /// Good answers in percent of what was offered.

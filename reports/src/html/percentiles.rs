@@ -31,6 +31,9 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
     let points = curves.iter().flat_map(|(_, curve)| curve).chain(&earlier);
     let y = Scale::log_over(points.map(|point| point.1), FRAME.upward());
     let place = |point: &(f64, f64)| Some((x.at(point.0)?, y.at(point.1)?));
+    // Labels have room for a few; every curve says its rate under the pointer.
+    let labelled: Vec<Curve> =
+        curves.iter().rev().step_by(curves.len().div_ceil(6).max(1)).cloned().collect();
     let drawing = html! {
         (axes(FRAME,
             &Axis { scale: x, ticks: NINES.to_vec(), text: percentile, name: "percentile of requests" },
@@ -44,7 +47,7 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
         @if !earlier.is_empty() {
             path class="line c-baseline" d=(line(earlier.iter().map(place))) { title { (name) } }
         }
-        @for ((step, _), at) in curves.iter().zip(labels(&curves, &y)) {
+        @for ((step, _), at) in labelled.iter().zip(labels(&labelled, &y)) {
             text.step-label x=(num(FRAME.across().1 + 6.0)) y=(num(at + 4.0)) { (rate(step.target_rps)) "/s" }
         }
     };

@@ -27,7 +27,7 @@ fn every_system_answers_as_its_scenario_expects() {
     let json = folder.path().join("load.json").display().to_string();
     let files = fs::read_dir(SCENARIOS).unwrap().map(|entry| entry.unwrap().path().display().to_string());
     let files: Vec<String> = files.collect();
-    assert_eq!(files.len(), 5, "{files:?}");
+    assert_eq!(files.len(), 6, "{files:?}");
     for file in &files {
         let finished = drive(&cluster, file, &["--json", &json]);
         let report = fs::read(&json).unwrap_or_else(|error| panic!("{file}: {error}, {finished:?}"));
