@@ -27,7 +27,10 @@ trap 'rm -rf "$work"' EXIT
     --fault 'at 8s crash @leader for 3s' --fault 'at 19s pause @leader for 3s' \
     --fault 'at 30s isolate @leader for 3s' || [ $? -eq 3 ]
 
-for shot in wide:1400,4200 narrow:500,5600; do
-    "$browser" --headless --no-sandbox --disable-gpu --hide-scrollbars --user-data-dir="$work/profile" \
+flags=(--headless --disable-gpu --disable-background-networking --hide-scrollbars)
+# Chromium's sandbox does not start as root.
+[ "$(id -u)" -ne 0 ] || flags+=(--no-sandbox)
+for shot in wide:1400,3300 narrow:500,3300; do
+    "$browser" "${flags[@]}" --user-data-dir="$work/profile" \
         --window-size="${shot#*:}" --screenshot="$PWD/docs/load-${shot%:*}.png" "file://$work/load.html"
 done
