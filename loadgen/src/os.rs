@@ -59,6 +59,16 @@ pub(crate) fn raise_open_files() -> Option<u64> {
     None
 }
 
+/// Makes room for so many open files at once. Linux doubles its table on demand, and the thread that asks then waits
+/// for all processors (8 to 16 ms each time): just when a slow answer calls for many new connections.
+pub(crate) fn reserve_open_files(files: usize) {
+    #[cfg(target_os = "linux")]
+    // The table never shrinks. Refused, it grows on demand.
+    let _closed = rustix::io::fcntl_dupfd_cloexec(io::stderr(), i32::try_from(files).unwrap_or(i32::MAX));
+    #[cfg(not(target_os = "linux"))]
+    let _known_only_there = files;
+}
+
 /// Is standard output a terminal on which this process may draw? Not if it runs in the background of its shell, nor if
 /// the terminal cannot move its cursor.
 pub(crate) fn has_terminal() -> bool {
@@ -170,6 +180,15 @@ mod tests {
     use thread_priority::{ThreadSchedulePolicy, thread_schedule_policy};
 
     use super::*;
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn the_table_of_open_files_has_its_size_before_they_are_opened() {
+        reserve_open_files(1000);
+        let status = std::fs::read_to_string("/proc/self/status").unwrap();
+        let size = status.lines().find_map(|line| line.strip_prefix("FDSize:")).unwrap();
+        assert!(size.trim().parse::<usize>().unwrap() >= 1000, "{size}");
+    }
 
     #[test]
     fn a_thread_is_told_what_it_got() {

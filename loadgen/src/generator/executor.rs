@@ -140,7 +140,9 @@ impl Drop for Executor {
 fn affordable_users(plan: &Plan) -> usize {
     let each = 2 * plan.targets.len();
     let affordable = os::raise_open_files().map(|files| files.saturating_sub(FILES_KEPT) as usize / each);
-    plan.users.min(affordable.unwrap_or(usize::MAX)).max(1)
+    let users = plan.users.min(affordable.unwrap_or(usize::MAX)).max(1);
+    os::reserve_open_files(users * each + FILES_KEPT as usize - 1);
+    users
 }
 
 fn attack(plan: &Plan, users: usize, shared: &Arc<Shared>) -> Result<GooseAttack, LoadError> {
