@@ -88,7 +88,7 @@ fn header(seed: &SeedResult, chosen: &Chosen, is_dated: bool) -> Markup {
             p.notice {
                 "This page holds " (count(chosen.range.len() as u64)) " of " (count(chosen.all as u64)) " events: "
                 @if is_dated { "those before the violation, and some after it." }
-                @else { "the last ones, as nobody knows when the violation was." }
+                @else { "the last ones, as no violation names a moment." }
                 " All are in events.log."
             }
         }
