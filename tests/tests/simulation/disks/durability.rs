@@ -319,9 +319,9 @@ fn a_new_folder_is_durable_after_a_sync_of_its_parent_only() {
 
 #[test]
 fn a_durable_folder_is_durable_whoever_died_making_it() {
-    // mkdir, sync, mkdir, sync: at each of them.
-    for operation in 1..=4 {
-        run(operation, Options::default(), move |world| async move {
+    // mkdir, sync, mkdir, sync: at each of them. In some seeds a power loss keeps a name that was not synced.
+    for (seed, operation) in (0..80).zip((1..=4).cycle()) {
+        run(seed, Options::default(), move |world| async move {
             let machine = idle(&world, 1);
             world.arm_crash_point(machine, operation, StopKind::Crash);
             let made = world

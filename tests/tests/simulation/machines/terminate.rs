@@ -62,7 +62,8 @@ fn who_listens_is_told_and_ends_by_itself() {
         assert_eq!(world.terminate(machine), Asked::Nobody);
         world.crash(machine);
         world.start(machine);
-        sleep(SECOND).await;
+        // Longer than it would take to end.
+        sleep(2 * SECOND).await;
         assert!(!world.has_ended(machine), "the next life was not asked");
     });
 }
