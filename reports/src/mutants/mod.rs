@@ -238,10 +238,12 @@ impl MutantReport {
         let parted = cases.iter().filter(|(_, case)| case.decided_by.is_some()).count();
         let timed = cases.iter().filter(|(_, case)| case.too_late_seconds.is_some()).count();
         let (all, seconds) = (cases.len(), rate(median(cases.iter().map(|(_, case)| case.wall_seconds))));
-        (all > 0).then(|| format!(
-            "The fault that decides is found for {parted} of the {with_faults} that need faults, the point of no return \
+        (all > 0).then(|| {
+            format!(
+                "Explained: what decides for {parted} of {with_faults} with faults, the point of no return \
              for {timed} of {all}, in a median of {seconds} s"
-        ))
+            )
+        })
     }
 
     /// The medians of what is left of failing cases, and a sentence on them; `None` if nobody looked.
