@@ -64,7 +64,7 @@ pub struct LoadOptions {
     #[arg(skip)]
     pub coarse: bool,
 
-    /// How the rate changes, instead of constant rates: SHAPE:RATES, see the examples
+    /// A rate that changes, as SHAPE:RATES; see the examples
     #[arg(long, value_name = "SCHEDULE", value_parser = parse, conflicts_with_all = ["rps", "ladder", "first_rps"])]
     pub schedule: Option<Pattern>,
 
@@ -113,7 +113,7 @@ pub struct LoadOptions {
     #[arg(long, value_name = "FOLDER", conflicts_with = "targets")]
     pub data: Option<PathBuf>,
 
-    /// Send to every node of that cluster in turn, not to the control node alone
+    /// Send to all nodes of that cluster, not only to the control node
     #[arg(long, conflicts_with = "targets")]
     pub spread: bool,
 
@@ -126,7 +126,7 @@ pub struct LoadOptions {
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_rfc3339_weak, requires = "shard")]
     pub start_at: Option<SystemTime>,
 
-    /// Write goose's own report as well, as .html, .md or .json; the generator then needs more processor
+    /// Write goose's report (.html, .md or .json); costs processor time
     #[arg(long, value_name = "FILE")]
     pub goose_report: Option<PathBuf>,
 

@@ -81,7 +81,7 @@ struct Arguments {
     #[command(flatten)]
     options: LoadOptions,
 
-    /// Starts nodes as processes, and does this to them meanwhile: `at 10s crash @leader for 2s`
+    /// Run nodes as processes, and inject this: `at 10s crash @leader`
     #[arg(long, value_name = "FAULT", conflicts_with_all = ["targets", "walk", "first_rps"])]
     fault: Vec<Fault>,
 

@@ -41,7 +41,7 @@ use std::time::Duration;
 /// What the command line says about it.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct LiveArguments {
-    /// Print lines instead of a dashboard, as in CI and where standard output is no terminal
+    /// Print lines instead of a dashboard; the default without a terminal
     #[arg(long)]
     plain: bool,
 
