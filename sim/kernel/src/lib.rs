@@ -12,6 +12,7 @@
 //! Programs do not use this crate but the façade `rt`, whose simulated arm it is, and through it `rt::sim`: the same
 //! items by another name.
 
+mod blame;
 pub mod clock;
 pub mod disk;
 pub mod injection;

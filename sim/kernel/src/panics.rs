@@ -1,7 +1,9 @@
 //! Panics of simulations: kept, with the place where they happened, instead of printed; and a last look at the world
 //! that they ended.
 
+use crate::blame::{advice, misses_runtime, short};
 use std::any::Any;
+use std::backtrace::Backtrace;
 use std::cell::{Cell, RefCell};
 use std::fmt;
 use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind};
@@ -10,8 +12,9 @@ use std::sync::Once;
 thread_local! {
     /// True on the thread of a simulation.
     static IS_SIMULATED: Cell<bool> = const { Cell::new(false) };
-    /// The first one: what comes after it may only follow from it.
-    static FIRST: RefCell<Option<Panic>> = const { RefCell::new(None) };
+    /// The first one: what comes after it may only follow from it. With a backtrace if tokio missed its
+    /// runtime.
+    static FIRST: RefCell<Option<(Panic, Option<Backtrace>)>> = const { RefCell::new(None) };
     /// Who wants to look at the world if the simulation fails.
     static POST_MORTEMS: RefCell<Vec<Box<dyn FnOnce()>>> = const { RefCell::new(Vec::new()) };
 }
@@ -80,8 +83,12 @@ pub(crate) fn kept<T>(simulation: impl FnOnce() -> T) -> Result<T, Panic> {
     catch_unwind(AssertUnwindSafe(simulation)).map_err(|payload| {
         let unseen =
             || Panic { text: text(&*payload), place: "an unknown place".into(), machine: None, at_ns: None };
-        let first = FIRST.take().unwrap_or_else(unseen);
+        let (mut first, backtrace) = FIRST.take().unwrap_or_else(|| (unseen(), None));
         over(true);
+        // Only now: the memory that symbols take must not count as a machine's.
+        if let Some(backtrace) = backtrace {
+            first.text = advice(&first.place, || format!("{backtrace:#}"));
+        }
         // Suspended tasks and the world hold each other, and their destructors need a runtime, which is gone. So the
         // world stays, whoever else lets go of it, and on whatever thread.
         std::mem::forget(crate::CURRENT.take());
@@ -91,69 +98,19 @@ pub(crate) fn kept<T>(simulation: impl FnOnce() -> T) -> Result<T, Panic> {
 
 fn keep(info: &PanicHookInfo<'_>) {
     let place = info.location().map_or_else(String::new, |at| format!("{}:{}", short(at.file()), at.line()));
-    let text = advised(text(info.payload()), &place);
+    let text = text(info.payload());
+    let backtrace = misses_runtime(&text).then(Backtrace::force_capture);
     let world = crate::current();
     let at_ns = world.as_ref().map(|world| world.now_ns());
     let machine = world.and_then(|world| world.name_now(crate::trace::here().machine?));
     let panic = Panic { text, place, machine, at_ns };
     FIRST.with_borrow_mut(|first| {
-        first.get_or_insert(panic);
+        first.get_or_insert((panic, backtrace));
     });
-}
-
-/// What tokio says to whoever asks it outside of its runtime.
-const NO_RUNTIME: [&str; 2] = ["there is no reactor running", "there is no timer running"];
-
-/// A simulation has no runtime of tokio's. Who asks it all the same hears what to do.
-fn advised(text: String, place: &str) -> String {
-    if !NO_RUNTIME.iter().any(|words| text.contains(words)) {
-        return text;
-    }
-    // A fetched crate is a folder with its version.
-    let library =
-        place.split_once('/').map(|(folder, _)| folder).filter(|folder| folder.contains(char::is_numeric));
-    match library {
-        Some(library) => format!(
-            "{library} asks tokio itself for tasks, time or sockets, which a simulation does not have. Give it those of \
-             `rt`, such as `rt::http::{{Executor, Timer, Connector}}`, or use it outside of the simulated service"
-        ),
-        None => "this code asks tokio itself for tasks, time or sockets, which a simulation does not have: write `rt` \
-                 in place of `tokio`"
-            .into(),
-    }
 }
 
 fn text(payload: &(dyn Any + Send)) -> String {
     let text = payload.downcast_ref::<String>().cloned();
     let text = text.or_else(|| payload.downcast_ref::<&str>().map(ToString::to_string));
     text.unwrap_or_else(|| "without a message".into())
-}
-
-/// The path from the crate's own folder on, for crates that cargo has fetched.
-fn short(file: &str) -> &str {
-    match file.split_once("/registry/src/").and_then(|(_, rest)| rest.split_once('/')) {
-        Some((_, from_crate)) => from_crate,
-        None => file,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn who_goes_around_is_told() {
-        let said = "there is no reactor running, must be called from the context of a Tokio 1.x runtime";
-        let told = advised(said.into(), "tonic-0.14.2/src/transport/server/mod.rs:7");
-        assert!(told.starts_with("tonic-0.14.2 asks tokio itself") && told.contains("rt::http"), "{told}");
-        assert!(advised(said.into(), "src/lib.rs:7").starts_with("this code asks tokio itself"));
-        assert_eq!(advised("out of luck".into(), "src/lib.rs:7"), "out of luck");
-    }
-
-    #[test]
-    fn a_fetched_crate_is_named_without_the_way_to_it() {
-        let fetched = "/home/me/.cargo/registry/src/some-index/raft-0.7.0/src/raft.rs";
-        assert_eq!(short(fetched), "raft-0.7.0/src/raft.rs");
-        assert_eq!(short("nodes/replica/src/group.rs"), "nodes/replica/src/group.rs");
-    }
 }

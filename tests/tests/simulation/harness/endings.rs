@@ -111,6 +111,17 @@ fn who_asks_tokio_itself_is_told_what_to_do() {
     assert!(said.contains("this code asks tokio itself") && said.contains("endings.rs:"), "{said}");
 }
 
+#[test]
+fn tokio_is_not_blamed_for_its_caller() {
+    // No async function is `#[track_caller]`: the panic lies in tokio.
+    let said = || fails(|_| async { drop(tokio::fs::metadata("/").await) }).to_string();
+    let (first, again) = (said(), said());
+    assert!(first.contains("(at tokio-"), "{first}");
+    let with_lines = first.contains("this code asks tokio itself") && first.contains("endings.rs:");
+    assert!(with_lines || first.contains("the crate simulation asks tokio itself"), "{first}");
+    assert_eq!(first, again);
+}
+
 /// Writes when it is dropped, as databases do.
 struct LateWriter(disk::File);
 
