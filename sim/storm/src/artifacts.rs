@@ -4,9 +4,10 @@
 use crate::run::Outcomes;
 use reports::model::{BuildInfo, SeedResult};
 use seedstorm::Plan;
+use seedstorm::artifacts::{event_lines, write_lines};
 use std::fmt::Write as _;
 use std::fs;
-use std::io::{self, BufWriter, Write as _};
+use std::io;
 use std::path::{Path, PathBuf};
 
 /// Name of a case file.
@@ -80,28 +81,12 @@ pub fn save(folder: &Path, outcomes: &Outcomes, build: &BuildInfo) -> io::Result
     let case = folder.join(CASE);
     fs::write(&case, case_file(&outcomes.plan, &outcomes.result, build))?;
     let history = folder.join("history.jsonl");
-    let mut writer = BufWriter::new(fs::File::create(&history)?);
-    for operation in &outcomes.history {
-        writeln!(writer, "{operation}")?;
-    }
-    writer.flush()?;
+    write_lines(&history, &outcomes.history)?;
     let events = folder.join("events.log");
-    write_events(&events, outcomes)?;
+    write_lines(&events, event_lines(&outcomes.events))?;
     let timeline = folder.join("timeline.html");
     fs::write(&timeline, reports::html::recording::page(&outcomes.result, &outcomes.recording))?;
     Ok([case, history, events, timeline].map(|path| path.display().to_string()).to_vec())
-}
-
-/// Writes one line an event.
-///
-/// # Errors
-/// If the file cannot be written.
-pub fn write_events(path: &Path, outcomes: &Outcomes) -> io::Result<()> {
-    let mut writer = BufWriter::new(fs::File::create(path)?);
-    for (event, origin) in &outcomes.events {
-        writeln!(writer, "{event} {origin}")?;
-    }
-    writer.flush()
 }
 
 /// The plan, under comments that say where it comes from and what it broke.

@@ -1,6 +1,7 @@
 //! One seed, one history: the same run twice, compared event by event.
 
-use crate::observe::observe;
+use crate::artifacts::{Recorded, run_recorded};
+use crate::campaign::in_parallel;
 use crate::run::Run;
 use crate::stage::Stage;
 use crate::verdict::Verdict;
@@ -11,7 +12,7 @@ use std::fmt::Display;
 /// Runs `scenario` twice with this seed and compares the two runs, event by event.
 ///
 /// Both run in this process, on fresh threads: what depends on something that the whole process shares
-/// (a static, a counter) may still differ in a fresh process.
+/// (a static, a counter) may still differ in a fresh process. [`check_in_fresh_processes`] finds that.
 ///
 /// # Errors
 /// The first event that differs: when, on which machine, in which task, and where that was spawned.
@@ -34,17 +35,8 @@ where
     Fut: Future<Output = V>,
     V: Into<Verdict>,
 {
-    let options = Options { keep_events: true, ..options };
-    let once = |scenario: F| {
-        let mut observed = observe(seed, options.clone(), async move |stage| scenario(stage).await.into());
-        let events = match &mut observed {
-            Ok(observed) => std::mem::take(&mut observed.events),
-            Err(unfinished) => std::mem::take(&mut unfinished.until_then.events),
-        };
-        (Run::of(seed, observed), events)
-    };
-    let (first, events) = once(scenario.clone());
-    let (second, events_again) = once(scenario);
+    let Recorded { run: first, events, .. } = run_recorded(seed, options.clone(), scenario.clone());
+    let Recorded { run: second, events: events_again, .. } = run_recorded(seed, options, scenario);
     let line = |(event, origin): &(Event, Origin)| format!("{event} (task of {origin})");
     let difference = first_difference(events.iter().map(line), events_again.iter().map(line));
     if let Some(Difference { number, one, other }) = difference {
@@ -54,6 +46,84 @@ where
         return Err(format!("seed {seed}: the same events, and then\n{first}\n{second}"));
     }
     Ok(first)
+}
+
+/// How a program runs a seed once more, for [`check_in_fresh_processes`]. An error says why there is no
+/// result.
+pub trait Rerun: Sync {
+    /// Runs it in a fresh process, and gives what must be equal in all of its runs: event hash and verdict at
+    /// least.
+    fn fingerprint_in_fresh_process(&self, seed: u64) -> Result<String, String>;
+
+    /// Runs it in a fresh process, and gives its [`crate::artifacts::event_lines`].
+    fn events_in_fresh_process(&self, seed: u64) -> Result<Vec<String>, String>;
+
+    /// The same in a process that is not fresh.
+    fn events_in_used_process(&self, seed: u64) -> Result<Vec<String>, String>;
+}
+
+/// A seed whose two runs differ.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DifferingSeed {
+    /// Its number.
+    pub seed: u64,
+    /// Where they part.
+    pub first: String,
+}
+
+/// What came of seeds that were run twice.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Checked {
+    /// Seeds whose two runs differ.
+    pub differences: Vec<DifferingSeed>,
+    /// Seeds that could not be compared, as a run had no result, each with the reason.
+    pub unknown: Vec<String>,
+}
+
+/// Runs the seeds of a sweep again, each in a fresh process and `jobs` at a time. `swept` has their
+/// fingerprints, or why there is none. If one differs, its seed runs twice more with all events, and the
+/// first event that differs is named. Calls `done` after each seed.
+///
+/// `#[seedstorm::test]` does this with `SEEDSTORM_CHECK_DETERMINISM=1`.
+pub fn check_in_fresh_processes(
+    swept: &[(u64, Result<String, String>)],
+    jobs: usize,
+    rerun: &impl Rerun,
+    done: impl Fn() + Sync,
+) -> Checked {
+    let work = |(): &mut (), number: u64| {
+        let (seed, fingerprint) = &swept[usize::try_from(number).unwrap_or(usize::MAX)];
+        let compared = fingerprint.clone().and_then(|fingerprint| compare(rerun, *seed, &fingerprint));
+        done();
+        compared.map_err(|reason| format!("seed {seed} could not be compared: {reason}"))
+    };
+    let mut checked = Checked::default();
+    let note = |compared: Result<Option<DifferingSeed>, String>| match compared {
+        Ok(difference) => checked.differences.extend(difference),
+        Err(reason) => checked.unknown.push(reason),
+    };
+    in_parallel(jobs, 0..swept.len() as u64, || (), work, note);
+    checked.differences.sort_by_key(|difference| difference.seed);
+    checked
+}
+
+fn compare(rerun: &impl Rerun, seed: u64, fingerprint: &str) -> Result<Option<DifferingSeed>, String> {
+    if rerun.fingerprint_in_fresh_process(seed)? == fingerprint {
+        return Ok(None);
+    }
+    let first = where_they_part(rerun, seed)
+        .unwrap_or_else(|reason| format!("the runs differ; the events could not be compared: {reason}"));
+    Ok(Some(DifferingSeed { seed, first }))
+}
+
+fn where_they_part(rerun: &impl Rerun, seed: u64) -> Result<String, String> {
+    let (used, fresh) = (rerun.events_in_used_process(seed)?, rerun.events_in_fresh_process(seed)?);
+    let Some(Difference { number, one, other }) = first_difference(used, fresh) else {
+        return Ok("run again, its events are the same: it depends on what ran before, or only the verdict \
+                   differs"
+            .into());
+    };
+    Ok(format!("event {number}: here {one}; in a fresh process {other}"))
 }
 
 /// Where two histories part.

@@ -15,7 +15,8 @@
 //! | [`mod@run`] | runs a scenario with one seed |
 //! | [`mod@observe`] | the same, with everything that is known of it |
 //! | [`mod@sweep`] | many seeds of a scenario |
-//! | [`determinism`] | one seed twice, compared |
+//! | [`artifacts`] | the events and the history of a run, as files |
+//! | [`determinism`] | one seed twice, compared: in one process, or in two |
 //! | [`guided`] | a campaign that varies the plans that met something rare |
 //! | [`shrink`] | the smallest plan that still fails |
 //! | [`explain`] | why it fails: the fault that decides, and when |
@@ -28,6 +29,7 @@
 //! Empty without the feature `sim`.
 #![cfg(feature = "sim")]
 
+pub mod artifacts;
 pub mod atlas;
 pub mod campaign;
 pub mod determinism;

@@ -3,6 +3,7 @@
 use check::history::{Answer, Call, Operation, Outcome};
 use parking_lot::Mutex;
 use rt::sim::World;
+use serde::Serialize;
 use std::sync::Arc;
 
 /// Takes down operations, of append-only series unless calls and answers of another system are given.
@@ -66,5 +67,33 @@ impl<C: Clone, A: Clone> Recorder<C, A> {
     /// Everything so far, in order of the calls.
     pub fn history(&self) -> Vec<Operation<C, A>> {
         self.book.lock().clone()
+    }
+}
+
+/// Gives a recorder's operations so far, a line of JSON each.
+type Lines = Box<dyn Fn() -> Vec<String> + Send>;
+
+/// Recorders of any type, to be read when their run is over. Clones share them.
+#[derive(Clone, Default)]
+pub(crate) struct Histories(Arc<Mutex<Vec<Lines>>>);
+
+impl Histories {
+    pub(crate) fn add<C, A>(&self, recorder: &Recorder<C, A>)
+    where
+        C: Serialize + Send + 'static,
+        A: Serialize + Send + 'static,
+    {
+        // Not the recorder, which would keep its world alive.
+        let book = recorder.book.clone();
+        let line = |operation: &Operation<C, A>| {
+            serde_json::to_string(operation)
+                .unwrap_or_else(|error| serde_json::json!({ "error": error.to_string() }).to_string())
+        };
+        self.0.lock().push(Box::new(move || book.lock().iter().map(line).collect()));
+    }
+
+    /// One recorder after the other.
+    pub(crate) fn lines(&self) -> Vec<String> {
+        self.0.lock().iter().flat_map(|lines| lines()).collect()
     }
 }

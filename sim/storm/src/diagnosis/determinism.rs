@@ -1,62 +1,45 @@
-//! One seed, one history: each seed is run in the middle of a sweep over several threads and again in a
-//! fresh process. Their event hashes must be equal; if not, both are run with all events, and the first
-//! one that differs is named.
+//! One seed, one history: each seed is run in the middle of a sweep and again in a fresh process.
+//!
+//! Says how `storm` runs a seed again, and what must be equal. [`seedstorm::determinism`] compares.
 
 use crate::campaign::sweep::{SweepOptions, sweep};
 use crate::run::{Keep, run};
 use crate::scenario::Scenario;
 use anyhow::{Context, anyhow, ensure};
 use reports::model::{SeedResult, SeedVerdict};
-use seedstorm::campaign::in_parallel;
-use seedstorm::determinism::first_difference;
+use seedstorm::artifacts::{event_lines, write_lines};
+pub use seedstorm::determinism::Checked;
+use seedstorm::determinism::{Rerun, check_in_fresh_processes};
 use server::println;
 use std::fs;
-use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::Command;
-
-/// A seed whose two runs differ.
-#[allow(missing_docs, reason = "the names say it")]
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Difference {
-    pub seed: u64,
-    /// Where they part.
-    pub first: String,
-}
-
-/// What came of seeds that were run twice.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Checked {
-    /// Seeds whose two runs differ.
-    pub differences: Vec<Difference>,
-    /// Seeds that could not be compared, as a run had no result, each with the reason.
-    pub unknown: Vec<String>,
-}
 
 /// Runs every seed twice; calls `done` after each seed's second run.
 pub fn check(options: &SweepOptions, done: impl Fn() + Sync) -> Checked {
     let mut first = Vec::new();
     // The report of a long sweep does not keep every seed.
     sweep(options, |result| first.push((result.seed, known_fingerprint(result))));
-    let compare = |(): &mut (), number: u64| {
-        let (seed, first) = &first[usize::try_from(number).unwrap_or(usize::MAX)];
-        let compared = compare(options.scenario, *seed, first);
-        done();
-        compared.map_err(|error| format!("seed {seed} could not be compared: {error:#}"))
-    };
-    let mut checked = Checked::default();
-    in_parallel(
-        options.jobs,
-        0..first.len() as u64,
-        || (),
-        compare,
-        |compared| match compared {
-            Ok(difference) => checked.differences.extend(difference),
-            Err(reason) => checked.unknown.push(reason),
-        },
-    );
-    checked.differences.sort_by_key(|difference| difference.seed);
-    checked
+    check_in_fresh_processes(&first, options.jobs, &Again(options.scenario), done)
+}
+
+/// Runs the seeds of a scenario once more.
+struct Again(Scenario);
+
+impl Rerun for Again {
+    fn fingerprint_in_fresh_process(&self, seed: u64) -> Result<String, String> {
+        fingerprint_in_fresh_process(self.0, seed, None).map_err(|error| format!("{error:#}"))
+    }
+
+    fn events_in_fresh_process(&self, seed: u64) -> Result<Vec<String>, String> {
+        events_in_fresh_process(self.0, seed).map_err(|error| format!("{error:#}"))
+    }
+
+    fn events_in_used_process(&self, seed: u64) -> Result<Vec<String>, String> {
+        let outcomes = run(self.0.plan(seed), Keep { events: true, ..Keep::default() }, String::new())
+            .map_err(|error| format!("{error:#}"))?;
+        Ok(event_lines(&outcomes.events).collect())
+    }
 }
 
 /// The fingerprint of a run; why there is none, if it was killed for instance.
@@ -65,20 +48,6 @@ fn known_fingerprint(result: &SeedResult) -> Result<String, String> {
         SeedVerdict::HarnessFault => Err(result.harness_fault.clone().unwrap_or_default()),
         SeedVerdict::Held | SeedVerdict::Violated => Ok(fingerprint(result)),
     }
-}
-
-fn compare(
-    scenario: Scenario,
-    seed: u64,
-    first: &Result<String, String>,
-) -> anyhow::Result<Option<Difference>> {
-    let first = first.as_ref().map_err(|reason| anyhow!("{reason}"))?;
-    if fingerprint_in_fresh_process(scenario, seed, None)? == *first {
-        return Ok(None);
-    }
-    let first = where_they_part(scenario, seed)
-        .unwrap_or_else(|error| format!("hashes differ; the events could not be compared: {error:#}"));
-    Ok(Some(Difference { seed, first }))
 }
 
 /// What must be equal: seed, hash, number of events, operations, verdict.
@@ -118,25 +87,15 @@ pub fn print_fingerprint(scenario: Scenario, seed: u64, events: Option<&Path>) -
     let keep = Keep { events: events.is_some(), ..Keep::default() };
     let outcomes = run(scenario.plan(seed), keep, String::new())?;
     if let Some(path) = events {
-        crate::artifacts::write_events(path, &outcomes)?;
+        write_lines(path, event_lines(&outcomes.events))?;
     }
     println!("{}", known_fingerprint(&outcomes.result).map_err(|reason| anyhow!("{reason}"))?);
     Ok(())
 }
 
-fn where_they_part(scenario: Scenario, seed: u64) -> anyhow::Result<String> {
+fn events_in_fresh_process(scenario: Scenario, seed: u64) -> anyhow::Result<Vec<String>> {
     let folder = tempfile::tempdir()?;
-    let (here, there) = (folder.path().join("here.log"), folder.path().join("there.log"));
-    let outcomes = run(scenario.plan(seed), Keep { events: true, ..Keep::default() }, String::new())?;
-    crate::artifacts::write_events(&here, &outcomes)?;
-    fingerprint_in_fresh_process(scenario, seed, Some(&there))?;
-    let lines = |path: &Path| -> anyhow::Result<_> {
-        Ok(BufReader::new(fs::File::open(path)?).lines().map_while(Result::ok))
-    };
-    Ok(match first_difference(lines(&here)?, lines(&there)?) {
-        Some(parted) => {
-            format!("event {}: here {}; in a fresh process {}", parted.number, parted.one, parted.other)
-        }
-        None => "hashes differ, but not when run again with all events: it depends on what ran before".into(),
-    })
+    let file = folder.path().join("events.log");
+    fingerprint_in_fresh_process(scenario, seed, Some(&file))?;
+    Ok(fs::read_to_string(&file)?.lines().map(str::to_owned).collect())
 }

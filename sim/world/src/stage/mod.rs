@@ -8,13 +8,14 @@ mod faults;
 use crate::atlas::Atlas;
 use crate::nemesis::Nemesis;
 use crate::plan::NOBODY;
-use crate::record::Recorder;
+use crate::record::{Histories, Recorder};
 pub use faults::FaultSource;
 use parking_lot::{Mutex, MutexGuard};
 use rt::sim::World;
 use rt::sim::machine::MachineId;
 use rt::sim::rng::{Purpose, Rng};
 use rt::task::JoinHandle;
+use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::net::{IpAddr, Ipv4Addr};
@@ -38,6 +39,7 @@ struct State {
     /// Faults of the scenario's own, see [`Stage::cut`] and the like.
     own: Vec<faults::Own>,
     source: FaultSource,
+    histories: Histories,
 }
 
 impl Stage {
@@ -76,10 +78,25 @@ impl Stage {
     {
         let number = {
             let state = self.state();
-            assert!(!state.machines.contains_key(name), "there is a machine {name:?} already");
             assert!(state.machines.len() < 250, "250 machines are the limit");
             state.machines.len() as u8 + 1
         };
+        self.machine_at(name, ip(0, number), start)
+    }
+
+    /// The same as [`Stage::machine`] at an address of the scenario's choice, which no other machine may
+    /// have.
+    ///
+    /// # Panics
+    /// If the name is taken.
+    #[track_caller]
+    pub fn machine_at<F, Fut, E>(&self, name: &str, address: IpAddr, start: F) -> MachineId
+    where
+        F: Fn() -> Fut + Send + Sync + 'static,
+        Fut: Future<Output = Result<(), E>> + 'static,
+        E: Display + 'static,
+    {
+        assert!(!self.state().machines.contains_key(name), "there is a machine {name:?} already");
         let (stage, called) = (self.clone(), name.to_owned());
         let process = move || {
             let (life, stage, called) = (start(), stage.clone(), called.clone());
@@ -93,7 +110,7 @@ impl Stage {
                 }
             }
         };
-        let id = self.world.add_machine(name, ip(0, number), process);
+        let id = self.world.add_machine(name, address, process);
         self.state().machines.insert(name.to_owned(), id);
         id
     }
@@ -132,6 +149,21 @@ impl Stage {
     /// An empty book for what clients do and see.
     pub fn recorder<C: Clone, A: Clone>(&self) -> Recorder<C, A> {
         Recorder::new(self.world.clone())
+    }
+
+    /// Has a failing test write the operations of `recorder` to a file; see [`crate::artifacts`].
+    pub fn keep_history<C, A>(&self, recorder: &Recorder<C, A>)
+    where
+        C: Serialize + Send + 'static,
+        A: Serialize + Send + 'static,
+    {
+        self.state().histories.add(recorder);
+    }
+
+    /// Puts what [`Stage::keep_history`] is given where it can be read after the run.
+    pub(crate) fn with_histories(self, histories: Histories) -> Self {
+        self.state().histories = histories;
+        self
     }
 
     /// Who carries out faults on the machines: those that are placed when this is first called.

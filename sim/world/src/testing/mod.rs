@@ -17,25 +17,30 @@
 //! | `SEEDSTORM_SEED=17` | this seed only |
 //! | `SEEDSTORM_PLAN=seed-17.toml` | the seed and the faults of that file, which a failing test leaves behind |
 //! | `SEEDSTORM_EXPLAIN=1` | with such a file, and if it fails: some hundred variations that say why, for a minute |
+//! | `SEEDSTORM_CHECK_DETERMINISM=1` | each seed again in a fresh process, where it must be the same |
+//! | `SEEDSTORM_JOBS=4` | four seeds at a time |
 //!
 //! In a test as in a program, logs are seen where a subscriber is set: call
 //! `tracing_subscriber::fmt().with_env_filter("info").try_init()` in the scenario. A seed that fails runs twice.
 //!
 //! A test that fails panics with the evidence of its first failing seeds, the line that runs the first one again, the
-//! file with its faults, and one with those that are enough, for which it looks for ten seconds. Seeds run in processes
-//! of the test's own program, as many as there are processors; one that hangs, dies, or takes more than a minute or a
-//! GiB costs no other. A single seed runs in the test itself.
+//! file with its faults, one with those that are enough, for which it looks for ten seconds, and its
+//! [`crate::artifacts`]. Seeds run in processes of the test's own program: as many as there are processors,
+//! or one under `cargo nextest`. A seed that hangs, dies, or takes more than a minute or a GiB costs no
+//! other. A single seed runs in the test itself.
 #![allow(clippy::disallowed_methods, reason = "plans are read and written outside the simulation")]
 
 mod workers;
 
-use crate::determinism::check_determinism_with;
+use crate::artifacts::{Recorded, event_lines, run_recorded, write_lines};
+use crate::determinism::{Checked, check_determinism_with};
 use crate::explain::{Explain, Threads};
 use crate::plan::{Plan, WorldKnobs};
 use crate::run::run_with;
 use crate::stage::{FaultSource, Stage};
 use crate::sweep::Sweep;
 use crate::verdict::Verdict;
+use rt::sim::processors;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -61,6 +66,9 @@ struct Orders {
     source: FaultSource,
     /// The file that they come from.
     plan: Option<String>,
+    /// Worker processes at a time.
+    jobs: usize,
+    check_determinism: bool,
 }
 
 /// Runs a test.
@@ -74,7 +82,7 @@ where
     V: Into<Verdict>,
 {
     let orders = test.orders(|name| std::env::var(name).ok()).unwrap_or_else(|mistake| panic!("{mistake}"));
-    let Orders { seeds, world, source, plan } = orders;
+    let Orders { seeds, world, source, plan, jobs, check_determinism } = orders;
     let world = move |seed| world.unwrap_or_else(|| WorldKnobs::of_seed(seed));
     let under = |source: FaultSource| {
         let scenario = scenario.clone();
@@ -83,9 +91,13 @@ where
     let once = |seed| run_with(seed, world(seed).options(), under(source.clone()));
     let planned =
         |plan: Plan| run_with(plan.seed, plan.world.options(), under(FaultSource::plan(plan.faults)));
-    workers::serve_if_worker(|seed, plan| plan.map_or_else(|| once(seed), &planned));
+    let recorded = |seed| run_recorded(seed, world(seed).options(), under(source.clone()));
+    workers::serve_if_worker(once, planned, recorded);
     let one = seeds.end - seeds.start == 1;
-    let sweep = if one { Sweep::from(once(seeds.start)) } else { workers::sweep(test.name(), seeds) };
+    let sweep = if one { Sweep::from(once(seeds.start)) } else { workers::sweep(test.name(), seeds, jobs) };
+    if check_determinism {
+        test.assert_deterministic(&sweep, jobs);
+    }
     let Some(failed) = sweep.failures().next() else {
         println!("{sweep}");
         return;
@@ -97,21 +109,22 @@ where
     };
     let mut lines = vec![format!("{}: {sweep}", test.name()), format!("again:  {again} {}", test.command())];
     if !matches!(failed.verdict, Verdict::Fault(_)) {
-        // Once more, to take down its faults.
+        // Once more, to take down its faults and its events.
         let (account, once) = (source.afresh(), scenario.clone());
         let taken = account.clone();
-        let again = run_with(seed, world(seed).options(), move |stage| once(stage.with_faults(taken)));
-        if (again.event_hash, &again.verdict) != (failed.event_hash, &failed.verdict) {
+        let again = run_recorded(seed, world(seed).options(), move |stage| once(stage.with_faults(taken)));
+        if (again.run.event_hash, &again.run.verdict) != (failed.event_hash, &failed.verdict) {
             let difference = check_determinism_with(seed, world(seed).options(), under(source));
             let difference = difference.err().unwrap_or_else(|| "Run twice in a row it is the same.".into());
             lines
                 .push(format!("It may not fail again: something asks the system and not `rt`. {difference}"));
         }
-        match &plan {
-            // A plan that was given is its owner's, who may have edited it.
-            Some(path) => lines.extend(explained(path, scenario.clone())),
-            None => lines.extend(test.keep_plans(seed, world(seed), &account)),
+        // A plan that was given is its owner's, who may have edited it.
+        if plan.is_none() {
+            lines.extend(test.keep_plans(seed, world(seed), &account, jobs));
         }
+        lines.extend(test.keep_records(&again));
+        lines.extend(plan.and_then(|path| explained(&path, scenario.clone())));
     }
     panic!("{}", lines.join("\n"));
 }
@@ -147,6 +160,11 @@ impl Test {
         };
         let source: FaultSource =
             self.faults.parse().map_err(|error| format!("faults of {}: {error}", self.name()))?;
+        // Nextest runs a test on each processor already.
+        let usual_jobs = if variable("NEXTEST").is_some() { 1 } else { processors() };
+        let jobs = number("SEEDSTORM_JOBS")?.and_then(|jobs| usize::try_from(jobs).ok());
+        let jobs = jobs.unwrap_or(usual_jobs).max(1);
+        let check_determinism = number("SEEDSTORM_CHECK_DETERMINISM")?.is_some_and(|wanted| wanted > 0);
         if let Some(path) = variable("SEEDSTORM_PLAN") {
             let plan = read_plan(Path::new(&path))?;
             return Ok(Orders {
@@ -154,17 +172,60 @@ impl Test {
                 world: Some(plan.world),
                 source: FaultSource::plan(plan.faults),
                 plan: Some(path),
+                jobs,
+                check_determinism,
             });
         }
         let seeds = match number("SEEDSTORM_SEED")? {
             Some(seed) => only(seed)?,
             None => 0..number("SEEDSTORM_SEEDS")?.unwrap_or(self.seeds).max(1),
         };
-        Ok(Orders { seeds, world: None, source, plan: None })
+        Ok(Orders { seeds, world: None, source, plan: None, jobs, check_determinism })
+    }
+
+    /// Runs the seeds again in fresh processes, and panics if one differs.
+    fn assert_deterministic(&self, sweep: &Sweep, jobs: usize) {
+        let Checked { differences, unknown } = workers::check_determinism(self.name(), sweep, jobs);
+        let (name, all) = (self.name(), sweep.runs.len());
+        if let Some(difference) = differences.first() {
+            panic!(
+                "{name}: {} of {all} seeds differ in a fresh process: something outlives a run, or asks the \
+                 system and not `rt`\nseed {}, {}",
+                differences.len(),
+                difference.seed,
+                difference.first
+            );
+        }
+        // A sweep that did not hold tells more by itself.
+        if sweep.held() {
+            assert!(unknown.is_empty(), "{name}: {}", unknown.join("\n"));
+            println!("all {all} seeds are the same in a fresh process");
+        }
+    }
+
+    /// How the files of a seed begin.
+    fn file_stem(&self, seed: u64) -> String {
+        format!("{}-{seed}", self.name().replace("::", "-"))
+    }
+
+    /// Leaves the events of a run behind, and its history if it has one. Says where.
+    fn keep_records(&self, recorded: &Recorded) -> Vec<String> {
+        let keep = |what: &str, extension: &str, lines: &mut dyn Iterator<Item = String>| {
+            let path = folder().join(format!("{}-{what}.{extension}", self.file_stem(recorded.run.seed)));
+            match std::fs::create_dir_all(folder()).and_then(|()| write_lines(&path, lines)) {
+                Ok(()) => format!("{what}: {}", path.display()),
+                Err(error) => format!("{what}: could not be written to {}: {error}", path.display()),
+            }
+        };
+        let mut said = vec![keep("events", "log", &mut event_lines(&recorded.events))];
+        if !recorded.history.is_empty() {
+            said.push(keep("history", "jsonl", &mut recorded.history.iter().cloned()));
+        }
+        said
     }
 
     /// Leaves a seed's faults behind, if there are any, and the fewest that are enough. Says where.
-    fn keep_plans(&self, seed: u64, world: WorldKnobs, account: &FaultSource) -> Vec<String> {
+    fn keep_plans(&self, seed: u64, world: WorldKnobs, account: &FaultSource, jobs: usize) -> Vec<String> {
         let (duration, faults) = account.injected();
         if faults.is_empty() {
             return Vec::new();
@@ -172,9 +233,9 @@ impl Test {
         let duration_ms = u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
         let plan =
             Plan { scenario: self.name().into(), seed, duration_ms, world, knobs: BTreeMap::new(), faults };
-        let name = format!("{}-{seed}", self.name().replace("::", "-"));
+        let name = self.file_stem(seed);
         let mut lines = vec![self.keep_plan("faults", &name, &plan, "a file to edit")];
-        let (all, smallest) = (plan.faults.len(), workers::shrink(self.name(), &plan));
+        let (all, smallest) = (plan.faults.len(), workers::shrink(self.name(), &plan, jobs));
         if let Some(smallest) = smallest.filter(|smallest| smallest.plan.faults.len() < all) {
             let said = format!("{} of {all} faults", smallest.plan.faults.len());
             lines.push(self.keep_plan("enough", &format!("{name}-smallest"), &smallest.plan, &said));
@@ -220,10 +281,22 @@ mod tests {
 
     const TEST: Test = Test { path: "mine::laws::holds", package: "mine", seeds: 7, faults: "network" };
 
-    fn seeds(variables: &[(&str, &str)]) -> Result<Range<u64>, String> {
+    fn orders(variables: &[(&str, &str)]) -> Result<Orders, String> {
         let find =
             |name: &str| variables.iter().find(|(known, _)| *known == name).map(|(_, value)| (*value).into());
-        TEST.orders(find).map(|orders| orders.seeds)
+        TEST.orders(find)
+    }
+
+    fn seeds(variables: &[(&str, &str)]) -> Result<Range<u64>, String> {
+        orders(variables).map(|orders| orders.seeds)
+    }
+
+    #[test]
+    fn under_nextest_a_test_has_one_worker() {
+        let jobs = |variables: &[(&str, &str)]| orders(variables).map(|orders| orders.jobs);
+        assert_eq!(jobs(&[]), Ok(processors()));
+        assert_eq!(jobs(&[("NEXTEST", "1")]), Ok(1));
+        assert_eq!(jobs(&[("NEXTEST", "1"), ("SEEDSTORM_JOBS", "3")]), Ok(3));
     }
 
     #[test]
