@@ -6,10 +6,10 @@ mod folder;
 use check::Violation;
 use parking_lot::Mutex;
 use replica::NodeId;
+use rt::sim::World;
 use rt::sim::machine::MachineId;
-use rt::sim::rng::{Purpose, Rng};
-use rt::sim::{Options, World};
 use rt::time::{self, Instant};
+use seedstorm::{Stage, Verdict};
 use serde_json::Value;
 use server::backup::BackupOptions;
 use server::{NodeOptions, Role};
@@ -42,6 +42,7 @@ pub struct Member {
 }
 
 pub struct TestCluster {
+    stage: Stage,
     pub world: Arc<World>,
     /// Peer addresses that were changed by hand, where they are configured at all.
     moved: Arc<Mutex<BTreeMap<NodeId, String>>>,
@@ -80,25 +81,24 @@ pub fn stories_in_regions<F>(
 ) where
     F: Future<Output = ()> + 'static,
 {
-    for seed in seeds {
-        let found = Found::default();
-        let violations = found.clone();
-        let ran = seedstorm::observe(seed, Options::default(), async move |stage| {
-            let mut cluster = TestCluster::new(stage.world().clone(), seed, workers, regions, found);
-            for (name, number) in machine_names(workers).into_iter().zip(1..) {
-                cluster.build(&name, number, cluster.knobs.node_options(number));
-            }
-            story(cluster).await;
-        });
-        let found: Vec<Violation> = violations.lock().clone();
-        assert!(found.is_empty(), "seed {seed}: {found:#?}");
-        let findings = ran.unwrap_or_else(|error| panic!("seed {seed}: {error}")).findings();
-        assert!(findings.is_empty(), "seed {seed}: {findings:#?}");
-    }
+    // Read outside too: what the watch has seen may be why a story panics.
+    let found = Found::default();
+    let watched = found.clone();
+    let sweep = seedstorm::hunt(seeds, move |stage: Stage| async move {
+        let mut cluster = TestCluster::new(stage, workers, regions, watched.clone());
+        for (name, number) in machine_names(workers).into_iter().zip(1..) {
+            cluster.build(&name, number, cluster.knobs.node_options(number));
+        }
+        story(cluster).await;
+        Verdict::from(watched.lock().clone())
+    });
+    let found: Vec<Violation> = found.lock().clone();
+    assert!(sweep.held() && found.is_empty(), "{sweep}\n{found:#?}");
 }
 
 impl TestCluster {
-    fn new(world: Arc<World>, seed: u64, workers: u64, regions: u64, found: Found) -> Self {
+    fn new(stage: Stage, workers: u64, regions: u64, found: Found) -> Self {
+        let (world, seed) = (stage.world().clone(), stage.seed());
         let mut plan = Scenario::named("calm").unwrap().plan(seed);
         // Small logs: members that come late need snapshots.
         for (knob, value) in [
@@ -135,6 +135,7 @@ impl TestCluster {
             planted: None,
             seed,
             world,
+            stage,
         }
     }
 
@@ -152,7 +153,7 @@ impl TestCluster {
         let (copies, copied) = (Arc::<AtomicBool>::default(), self.copied.clone());
         let copying = copies.clone();
         let planted = Arc::new(Mutex::new(self.planted.take()));
-        let machine = self.world.add_machine(name, ip_of(number), move || {
+        let machine = self.stage.machine_at(name, ip_of(number), move || {
             let (speaks, end, mut options) = (speaks.clone(), end.clone(), options.clone());
             let (spoil, copying, copied) = (spoil.clone(), copying.clone(), copied.clone());
             let (planted, migrates) = (planted.lock().take(), migrates.clone());
@@ -190,7 +191,9 @@ impl TestCluster {
                         std::future::pending().await
                     }
                 };
+                // Some stories want a node that does not start: they judge that, and not the stage.
                 *end.lock() = Some(said);
+                Ok::<(), String>(())
             }
         });
         self.members.insert(name.into(), Member { machine, number, format, spoiled, copies, ended });
@@ -284,9 +287,11 @@ impl TestCluster {
 
     /// What is wrong with a copy that lives on machine `number`, and was taken between those two moments.
     pub async fn judge_copy(&self, number: u64, (began_ns, ended_ns): (u64, u64)) -> Vec<Violation> {
-        let (system, seat) =
-            (self.system.clone(), ClientContext { endpoints: vec![api_of(number)], ..self.seat(2000) });
-        let copy = self.look(async move { system.copy(seat).await }).await.expect("the copy can be read");
+        let (system, context) = (
+            self.system.clone(),
+            ClientContext { endpoints: vec![api_of(number)], ..self.client_context(2000) },
+        );
+        let copy = self.look(async move { system.copy(context).await }).await.expect("the copy can be read");
         self.system.judge_copy(began_ns, ended_ns, &copy)
     }
 
@@ -366,18 +371,18 @@ impl TestCluster {
     /// Lets clients work, until [`TestCluster::close`].
     pub fn work(&self) {
         for (number, machine) in (0..).zip(&self.clients) {
-            self.world.spawn_on(*machine, self.system.client(self.seat(number)));
+            self.world.spawn_on(*machine, self.system.client(self.client_context(number)));
         }
     }
 
-    /// Where client `number` sits.
-    fn seat(&self, number: u32) -> ClientContext {
+    /// What client `number` works with.
+    fn client_context(&self, number: u32) -> ClientContext {
         let live = self.members.values().filter(|member| member.ended.lock().is_none());
         ClientContext {
             number,
             endpoints: live.map(|member| api_of(member.number)).collect(),
             token: TOKEN.into(),
-            rng: Rng::numbered(self.seed, Purpose::Workload, number),
+            rng: self.stage.rng(number),
             pause: Duration::from_millis(60),
             arrivals: Default::default(),
             stop: self.stop.clone(),
@@ -393,9 +398,9 @@ impl TestCluster {
         let facts = self.look(async move { after.liveness().await }).await;
         let late = check::judge_liveness(&facts);
         assert!(late.is_empty(), "{late:#?}\n{}", self.all_stats().await);
-        let seat = self.seat(1000);
+        let context = self.client_context(1000);
         let system = self.system.clone();
-        assert!(self.look(async move { system.collect(seat).await }).await, "no readable state");
+        assert!(self.look(async move { system.collect(context).await }).await, "no readable state");
         let ok =
             self.system.operations().iter().filter(|operation| operation.outcome == OutcomeKind::Ok).count();
         assert!(ok >= 50, "too little was done to judge");
