@@ -1,8 +1,12 @@
 //! The tutorial, done by a newcomer: its files make a crate outside of this repository, on the crates as they are
 //! published. Its test holds, finds the planted bug, and fails again in the same way when it is told to.
 
+use flate2::read::GzDecoder;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use tempfile::TempDir;
 
 fn root() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))
@@ -45,29 +49,68 @@ fn published(target: &Path) -> Vec<(&'static str, PathBuf)> {
     packing.args(PACKAGES.iter().flat_map(|(_, name)| ["-p", name])).current_dir(root());
     let output = packing.output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let folder = target.join("package");
     let unpacked = |name| {
         let name = format!("{name}-{}", env!("CARGO_PKG_VERSION"));
-        // Their times are those of today (`m`): packed files all have the same, and would never be built again.
-        let mut unpacking = Command::new("tar");
-        unpacking.arg("xmzf").arg(format!("{name}.crate")).current_dir(&folder);
-        assert!(unpacking.status().unwrap().success(), "{name}");
-        folder.join(name)
+        unpack(&target.join(format!("package/{name}.crate")), &target.join("unpacked"), &name)
     };
     PACKAGES.iter().map(|(_, name)| (*name, unpacked(name))).collect()
 }
 
+/// Paths and contents of the files in a package, which is a compressed tar archive of plain files.
+fn packed_files(package: &Path) -> Vec<(String, Vec<u8>)> {
+    const BLOCK: usize = 512;
+    let mut archive = Vec::new();
+    GzDecoder::new(std::fs::File::open(package).unwrap()).read_to_end(&mut archive).unwrap();
+    let text = |field: &[u8]| std::str::from_utf8(field).unwrap().trim_end_matches(['\0', ' ']).to_owned();
+    let (mut files, mut rest) = (Vec::new(), &archive[..]);
+    while rest.first().is_some_and(|byte| *byte != 0) {
+        let (header, body) = rest.split_at(BLOCK);
+        let (path, size) =
+            (text(&header[..100]), usize::from_str_radix(&text(&header[124..136]), 8).unwrap());
+        assert!(
+            matches!(header[156], 0 | b'0'),
+            "{path} is no plain file, or a path has more than 100 bytes"
+        );
+        files.push((path, body[..size].to_vec()));
+        rest = &body[size.next_multiple_of(BLOCK)..];
+    }
+    files
+}
+
+/// Unpacks a package to `name` in `folder`. One that has not changed keeps its files' times, and is not built
+/// again.
+fn unpack(package: &Path, folder: &Path, name: &str) -> PathBuf {
+    let mut files = packed_files(package);
+    // It names the commit.
+    files.retain(|(path, _)| !path.ends_with(".cargo_vcs_info.json"));
+    let hash = BuildHasherDefault::<DefaultHasher>::default().hash_one(&files).to_string();
+    let (unpacked, stamp) = (folder.join(name), folder.join(name).join(".hash"));
+    if std::fs::read_to_string(&stamp).unwrap_or_default() != hash {
+        let _ = std::fs::remove_dir_all(&unpacked);
+        for (path, content) in &files {
+            write(&folder.join(path), content);
+        }
+        write(&stamp, hash.as_bytes());
+    }
+    unpacked
+}
+
+fn write(path: &Path, content: &[u8]) {
+    std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+    std::fs::write(path, content).unwrap();
+}
+
 /// A crate of its own, built into a folder that the next run finds again.
 struct Newcomer {
-    folder: PathBuf,
+    /// Outside of this repository, whose workspace and `.cargo/config.toml` it must not see.
+    folder: TempDir,
     target: PathBuf,
 }
 
 impl Newcomer {
     fn new() -> Self {
         let target = Path::new(env!("CARGO_TARGET_TMPDIR")).join("outside");
-        let folder = target.join("counter");
-        let _ = std::fs::remove_dir_all(&folder);
+        let folder = tempfile::tempdir().unwrap();
         let names = [
             "Cargo.toml",
             ".cargo/config.toml",
@@ -85,19 +128,17 @@ impl Newcomer {
         }
         newcomer.depend_on(&published(&newcomer.target));
         // The versions that are at hand; nothing is fetched.
-        std::fs::copy(root().join("Cargo.lock"), newcomer.folder.join("Cargo.lock")).unwrap();
+        std::fs::copy(root().join("Cargo.lock"), newcomer.folder.path().join("Cargo.lock")).unwrap();
         newcomer
     }
 
     fn write(&self, name: &str, content: &str) {
-        let path = self.folder.join(name);
-        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-        std::fs::write(path, content).unwrap();
+        write(&self.folder.path().join(name), content.as_bytes());
     }
 
     /// Puts packages in the places of the folders that the tutorial names, and of what a registry would give.
     fn depend_on(&self, packages: &[(&str, PathBuf)]) {
-        let manifest = std::fs::read_to_string(self.folder.join("Cargo.toml")).unwrap();
+        let manifest = std::fs::read_to_string(self.folder.path().join("Cargo.toml")).unwrap();
         let mut manifest = manifest + "\n[patch.crates-io]\n";
         for ((place, _), (name, folder)) in PACKAGES.iter().zip(packages) {
             let folder = folder.display();
@@ -109,10 +150,10 @@ impl Newcomer {
     }
 
     /// What `cargo test` comes to: whether all is well, and what it says.
-    fn test(&self, arguments: &[&str], seed: Option<&str>) -> (bool, String) {
+    fn test(&self, arguments: &[&str], variables: &[(&str, &str)]) -> (bool, String) {
         let mut cargo = cargo(&self.target);
-        cargo.args(["test", "--offline"]).args(arguments).current_dir(&self.folder);
-        cargo.envs(seed.map(|seed| ("SEEDSTORM_SEED", seed)));
+        cargo.args(["test", "--offline"]).args(arguments).current_dir(self.folder.path());
+        cargo.envs(variables.iter().copied());
         let output = cargo.output().unwrap();
         let said = [output.stdout, output.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
         (output.status.success(), said.concat())
@@ -124,42 +165,63 @@ fn after<'a>(text: &'a str, before: &str) -> &'a str {
     text.split_once(before).and_then(|(_, rest)| rest.split_whitespace().next()).unwrap_or_default()
 }
 
-/// A scenario that takes its whole process with it, after it has said what is no text.
-const DYING: &str = r#"#[seedstorm::test(seeds = 5)]
+/// A scenario that takes its whole process with it, after it has said what is no text, and one whose
+/// events depend on how many runs its process has seen.
+const MISBEHAVING: &str = r#"#[seedstorm::test(seeds = 5)]
 async fn one_dies(stage: seedstorm::Stage) -> Result<(), String> {
     use std::io::Write;
     std::io::stdout().write_all(b"\xff\n").unwrap();
     std::io::stderr().write_all(b"\xff\n").unwrap();
     if stage.seed() == 3 { std::process::abort() } else { Ok(()) }
 }
+
+#[seedstorm::test(seeds = 4)]
+async fn one_remembers(stage: seedstorm::Stage) {
+    use std::sync::atomic::{AtomicU64, Ordering};
+    static RUNS: AtomicU64 = AtomicU64::new(0);
+    stage.world().record(0, "mark", RUNS.fetch_add(1, Ordering::Relaxed), 0);
+}
 "#;
+
+const CHECK_DETERMINISM: (&str, &str) = ("SEEDSTORM_CHECK_DETERMINISM", "1");
 
 #[test]
 fn a_newcomer_finds_the_bug_and_sees_it_again() {
     let newcomer = Newcomer::new();
-    let (held, said) = newcomer.test(&["--", "--nocapture"], None);
+    let (held, said) = newcomer.test(&["--", "--nocapture"], &[CHECK_DETERMINISM]);
     assert!(held && said.matches("all 100 seeds held").count() == 2, "{said}");
+    assert_eq!(said.matches("all 100 seeds are the same in a fresh process").count(), 2, "{said}");
 
-    let service = newcomer.folder.join("src/lib.rs");
+    let service = newcomer.folder.path().join("src/lib.rs");
     let service = std::fs::read_to_string(service).unwrap();
     newcomer.write("src/lib.rs", &service.replace("    file.sync()\n", "    Ok(())\n"));
-    let (held, judged) = newcomer.test(&["--test", "judged"], None);
+    let (held, judged) = newcomer.test(&["--test", "judged"], &[]);
     assert!(!held && judged.contains("linearizability: no order explains"), "{judged}");
-    let (held, said) = newcomer.test(&["--test", "visits"], None);
+    let history = std::fs::read_to_string(after(&judged, "\nhistory: ")).unwrap();
+    assert_eq!(history.lines().filter(|line| line.starts_with('{')).count(), 120, "{history}");
+    let (held, said) = newcomer.test(&["--test", "visits"], &[]);
     assert!(!held && said.contains(" came ") && said.contains("100 seeds did not hold"), "{said}");
 
     let seed = after(&said, "SEEDSTORM_SEED=");
-    let (held, again) =
-        newcomer.test(&["-p", "counter", "--", "--exact", "no_visit_is_counted_twice"], Some(seed));
+    let (held, again) = newcomer
+        .test(&["-p", "counter", "--", "--exact", "no_visit_is_counted_twice"], &[("SEEDSTORM_SEED", seed)]);
     assert!(!held && again.contains(&format!("seed {seed} VIOLATED")), "{again}");
     assert_eq!(after(&again, "hash "), after(&said, "hash "), "{said}\n{again}");
     let faults = std::fs::read_to_string(after(&again, "SEEDSTORM_PLAN=")).unwrap();
     assert!(faults.contains("kind = \"power_loss"), "{faults}");
     let enough = std::fs::read_to_string(after(&again, "enough: SEEDSTORM_PLAN=")).unwrap();
     assert!(enough.contains("kind = \"power_loss") && enough.len() < faults.len(), "{enough}\n{again}");
+    let events = std::fs::read_to_string(after(&again, "\nevents: ")).unwrap();
+    assert!(again.contains(&format!(", {} events, ", events.lines().count())), "{again}");
 
-    newcomer.write("tests/dying.rs", DYING);
-    let (held, said) = newcomer.test(&["--test", "dying"], None);
+    newcomer.write("tests/misbehaving.rs", MISBEHAVING);
+    let (held, said) = newcomer.test(&["--test", "misbehaving", "one_dies"], &[]);
     assert!(!held && said.contains("seed 3 gave no result: the worker process died (signal: 6"), "{said}");
     assert!(said.contains("1 of 5 seeds did not hold") && said.contains("SEEDSTORM_SEED=3 "), "{said}");
+
+    // Under nextest one worker runs all seeds, so only the first one finds its process fresh.
+    let (held, said) =
+        newcomer.test(&["--test", "misbehaving", "one_remembers"], &[CHECK_DETERMINISM, ("NEXTEST", "1")]);
+    assert!(!held && said.contains("3 of 4 seeds differ in a fresh process"), "{said}");
+    assert!(said.contains("seed 1, event 1: here ") && said.contains(" mark 1 "), "{said}");
 }
