@@ -1,7 +1,7 @@
 //! What the clocks of a run were like, for the judge of true time.
 
 use super::facts::Facts;
-use crate::scenario::workload::Stamps;
+use crate::scenario::workload::{Judged, Stamps};
 use check::{TrueTime, Violation, WrongClock, judge_true_time};
 use seedstorm::nemesis::{FaultLog, FaultSpan};
 
@@ -22,11 +22,8 @@ pub(crate) fn note(facts: &Facts, faults: &FaultLog, end_ns: u64, stamps: &Stamp
     let mut ends = stamps.written.iter().filter_map(|written| written.to_ns);
     let has_stamps =
         ends.any(|end_ns| promise.wrong.iter().any(|wrong| wrong.from_ns < end_ns && end_ns < until_ns));
-    rt::sometimes!(has_stamps, "metricstream: points were stamped beside a wrong clock");
-    rt::sometimes!(
-        stamps.kept_ms.is_some() && end_ns < until_ns,
-        "metricstream: retention was judged by true time"
-    );
+    let retention = stamps.kept_ms.is_some() && end_ns < until_ns;
+    (stamps.mark)(Judged { beside_wrong_clock: has_stamps, retention });
 }
 
 fn promise(facts: &Facts, faults: &FaultLog, stamps: &Stamps) -> TrueTime {

@@ -70,6 +70,17 @@ pub struct Stamps {
     pub lag_ms: u64,
     /// What was written.
     pub written: Vec<Written>,
+    /// Sets the system's own marks for what the run gave the judge to check.
+    pub mark: fn(Judged),
+}
+
+/// What a run gave the judge of true time to check.
+#[derive(Clone, Copy, Debug)]
+pub struct Judged {
+    /// Something was stamped after a clock went wrong, while a majority of clocks was still right.
+    pub beside_wrong_clock: bool,
+    /// Data expires, and a majority of clocks was right until the end.
+    pub retention: bool,
 }
 
 /// Reads what is stored, and keeps it for the judges.

@@ -5,7 +5,7 @@
 
 use super::judge::Final;
 use super::{Answer, Call};
-use crate::scenario::workload::Stamps;
+use crate::scenario::workload::{Judged, Stamps};
 use check::Written;
 use check::history::{Operation, Outcome};
 use std::collections::BTreeMap;
@@ -41,5 +41,10 @@ pub(super) fn stamps(history: &[Operation<Call, Answer>], found: &Final) -> Stam
             left_ns: found.left.contains(&(series.clone(), *value)).then_some(found.left_ns),
         }));
     }
-    Stamps { epoch_ms: found.epoch_ms, kept_ms: found.kept_ms, lag_ms: LAG_MS, written }
+    Stamps { epoch_ms: found.epoch_ms, kept_ms: found.kept_ms, lag_ms: LAG_MS, written, mark }
+}
+
+fn mark(judged: Judged) {
+    rt::sometimes!(judged.beside_wrong_clock, "metricstream: points were stamped beside a wrong clock");
+    rt::sometimes!(judged.retention, "metricstream: retention was judged by true time");
 }
