@@ -18,8 +18,6 @@ pub mod metricstream;
 pub mod raft3d;
 pub mod raftmetrics;
 
-#[cfg(feature = "duckdb")]
-use platform::column_store::table::{Table, Tables};
 use platform::{App, Catalogue, Parts};
 
 /// All apps. A new one is a folder, and a line here.
@@ -35,15 +33,8 @@ pub static CATALOGUE: Catalogue = Catalogue {
 
 /// What the apps are started with where nobody says more.
 pub fn parts() -> Parts {
-    let parts = Parts::default();
-    #[cfg(feature = "duckdb")]
-    let parts = parts.with(Tables(TABLES));
-    parts
+    APPS.iter().filter_map(|app| app.parts).fold(Parts::default(), |parts, add| add(parts))
 }
-
-/// What DuckDB shows.
-#[cfg(feature = "duckdb")]
-static TABLES: &[&Table] = &[&analytics::feed::TABLE, &metricstream::feed::TABLE];
 
 #[cfg(test)]
 mod tests;

@@ -31,6 +31,10 @@ pub static APP: App = App {
     measure: None,
     bind: None,
     service: None,
+    #[cfg(feature = "duckdb")]
+    parts: Some(|parts| feed::TABLE.add_to(parts)),
+    #[cfg(not(feature = "duckdb"))]
+    parts: None,
     check_settings: Some(column_store::settings::check),
     openapi: Some(include_str!("openapi.json")),
 };

@@ -33,6 +33,7 @@ pub static APP: App = App {
     measure: None,
     bind: Some(|cluster| Box::pin(listener::bind(cluster))),
     service: Some(|cluster| Box::pin(listener::run(cluster))),
+    parts: None,
     check_settings: Some(listener::check_settings),
     openapi: Some(include_str!("openapi.json")),
 };

@@ -55,6 +55,10 @@ pub static APP: App = App {
     measure: Some(|cluster, registry| Box::pin(routes::measure(cluster, registry))),
     bind: None,
     service: Some(|cluster| Box::pin(front::serve(cluster))),
+    #[cfg(feature = "duckdb")]
+    parts: Some(|parts| feed::TABLE.add_to(parts)),
+    #[cfg(not(feature = "duckdb"))]
+    parts: None,
     check_settings: Some(settings::completed),
     openapi: Some(include_str!("openapi.json")),
 };

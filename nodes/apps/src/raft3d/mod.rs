@@ -29,6 +29,7 @@ pub static APP: App = App {
     measure: Some(|cluster, registry| Box::pin(exposition::measure(cluster, registry))),
     bind: None,
     service: Some(|cluster| Box::pin(snapshots::run(cluster))),
+    parts: None,
     check_settings: Some(snapshots::check_settings),
     openapi: Some(include_str!("openapi.json")),
 };

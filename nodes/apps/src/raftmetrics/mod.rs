@@ -25,6 +25,7 @@ pub static APP: App = App {
     measure: Some(|cluster, registry| Box::pin(exposition::measure(cluster, registry))),
     bind: None,
     service: None,
+    parts: None,
     check_settings: None,
     openapi: Some(include_str!("openapi.json")),
 };

@@ -1,6 +1,7 @@
 //! What an app is: one value of [`App`] in its folder, named once in a [`Catalogue`](crate::Catalogue).
 
 use super::Cluster;
+use crate::Parts;
 use axum::Router;
 use prometheus_client::registry::Registry;
 use replica::StateMachine;
@@ -76,6 +77,8 @@ pub struct App {
     pub bind: Option<Bind>,
     /// What it does beside answering, for as long as the node runs. It is dropped with the node.
     pub service: Option<Service>,
+    /// Adds what it is started with by default, such as its table in the column store.
+    pub parts: Option<fn(Parts) -> Parts>,
     /// Refuses a table of the configuration file that makes no sense, and completes one that does.
     pub check_settings: Option<CheckSettings>,
     /// Its part of `/openapi.json`, an OpenAPI 3.1 document as JSON text (`http::openapi` has one short form

@@ -98,8 +98,8 @@ pub async fn run(cluster: Cluster) {
     }
 }
 
-fn tables(cluster: &Cluster) -> &'static [&'static Table] {
-    cluster.options().parts.get::<Tables>().map_or(&[], |tables| tables.0)
+fn tables(cluster: &Cluster) -> &[&'static Table] {
+    cluster.options().parts.get::<Tables>().map_or(&[], |tables| tables.0.as_slice())
 }
 
 impl Store {

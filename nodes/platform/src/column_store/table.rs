@@ -1,6 +1,7 @@
 //! What an app's table in the column store is.
 
 use super::store::Store;
+use crate::Parts;
 use crate::cluster::Cluster;
 use replica::GroupId;
 use replica::frame::Consistency;
@@ -16,8 +17,8 @@ pub type IsOurs = for<'a> fn(&'a Store, &'a Cluster, GroupId) -> Told<'a>;
 pub type Bring = for<'a> fn(&'a Store, &'a Cluster, GroupId, Consistency) -> Told<'a>;
 
 /// All tables of a node, among the parts that it is started with.
-#[derive(Clone, Copy)]
-pub struct Tables(pub &'static [&'static Table]);
+#[derive(Clone, Default)]
+pub struct Tables(pub Vec<&'static Table>);
 
 /// Data of one app, as they come from partitions that number them. Both questions are asked for one
 /// partition at a time, and never twice at once for the same one.
@@ -29,4 +30,14 @@ pub struct Table {
     pub is_ours: IsOurs,
     /// Brings all of a partition that is missing. False if more is held than the cluster has.
     pub bring: Bring,
+}
+
+impl Table {
+    /// `parts` with this table added to their [`Tables`].
+    #[must_use]
+    pub fn add_to(&'static self, parts: Parts) -> Parts {
+        let mut tables = parts.get::<Tables>().cloned().unwrap_or_default();
+        tables.0.push(self);
+        parts.with(tables)
+    }
 }

@@ -82,6 +82,7 @@ static VOTES: App = App {
     measure: None,
     bind: None,
     service: None,
+    parts: None,
     check_settings: None,
     openapi: None,
 };
