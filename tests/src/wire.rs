@@ -224,7 +224,6 @@ pub fn encode(segment: &str) -> String {
         if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
             encoded.push(byte as char);
         } else {
-            // Writing into memory has no way to fail.
             let _ = write!(encoded, "%{byte:02X}");
         }
     }

@@ -28,7 +28,7 @@ pub use request::{ApiRequest, Retries};
 use serde::Serialize;
 pub use session::{CallError, Client, ClientOptions, Read};
 
-/// Plain data as JSON. Into memory its serialisation has no way to fail.
+/// Plain data as JSON. Serialising it into memory cannot fail.
 pub fn to_json(value: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec(value).unwrap_or_default()
 }

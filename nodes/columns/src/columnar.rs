@@ -206,8 +206,7 @@ impl Columnar {
         rows.extend(changed.into_iter().filter_map(|number| {
             let Total { name, partial } = &**self.totals.get(&number)?;
             let row = TotalRow { name: name.clone(), count: partial.count, sum: partial.sum.to_stored() };
-            // Serialisation of plain data into memory has no way to fail.
-            Some((place_of(KEY_ROW, u64::from(number)), postcard::to_stdvec(&row).unwrap_or_default()))
+            Some((place_of(KEY_ROW, u64::from(number)), to_bytes(&row)))
         }));
         rows
     }
@@ -399,6 +398,10 @@ fn parse(key: &[u8]) -> Option<(u8, u64)> {
 }
 
 fn chunk_row(place: u64, chunk: &Chunk) -> Stored {
-    // Serialisation of plain data into memory has no way to fail.
-    (place_of(CHUNK_ROW, place), postcard::to_stdvec(chunk).unwrap_or_default())
+    (place_of(CHUNK_ROW, place), to_bytes(chunk))
+}
+
+fn to_bytes(value: &impl Serialize) -> Vec<u8> {
+    // Serialising plain data into memory cannot fail.
+    postcard::to_stdvec(value).unwrap_or_default()
 }

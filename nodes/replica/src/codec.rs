@@ -30,8 +30,18 @@ pub enum CodecError {
 /// assert_eq!(replica::codec::to_bytes(&(7u8, "ab")), [7, 2, b'a', b'b']);
 /// ```
 pub fn to_bytes<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
-    // Into memory, derived forms have no way to fail.
+    // Serialising plain data into memory cannot fail.
     postcard::to_stdvec(value).unwrap_or_default()
+}
+
+/// `bytes`, followed by plain data in postcard's form.
+///
+/// ```
+/// assert_eq!(replica::codec::append_to(vec![1], &7u8), [1, 7]);
+/// ```
+pub fn append_to<T: Serialize + ?Sized>(bytes: Vec<u8>, value: &T) -> Vec<u8> {
+    // As in `to_bytes`.
+    postcard::to_extend(value, bytes).unwrap_or_default()
 }
 
 /// What the numbers of a message take, and those of an entry, as a rule.
@@ -108,8 +118,7 @@ pub fn encode(message: &Message) -> Vec<u8> {
     };
     let room = |entry: &Entry| entry.data.len() + entry.context.len() + AROUND_BYTES;
     let room = message.entries.iter().map(room).sum::<usize>() + AROUND_BYTES;
-    // As in `to_bytes`, and not copied again and again as it grows.
-    postcard::to_extend(&wire, Vec::with_capacity(room)).unwrap_or_default()
+    append_to(Vec::with_capacity(room), &wire)
 }
 
 /// The message in `bytes`.

@@ -1,6 +1,6 @@
 //! A command on its way through the log.
 
-use crate::codec::to_bytes;
+use crate::codec::{append_to, to_bytes};
 use crate::format::{BUDGETS, CLOCKS, FULL_MEMBERS, SERIES_EXPIRE};
 use crate::room::Room;
 use serde::{Deserialize, Serialize};
@@ -101,7 +101,6 @@ impl Batch {
     /// The same in the newest form that every member `speaks`.
     pub(crate) fn encode_for(&self, speaks: impl Fn(u32) -> bool) -> Vec<u8> {
         let Batch { at_ms, keys, room, envelopes } = self;
-        // Serialisation of plain data into memory has no way to fail.
         match keys {
             None => to_bytes(&(at_ms, envelopes)),
             Some(keys) => {
@@ -112,7 +111,7 @@ impl Batch {
                     Room::Bounded => BOUNDED,
                     Room::Full => FULL,
                 };
-                postcard::to_extend(&(at_ms, keys, envelopes), begin.to_vec()).unwrap_or_default()
+                append_to(begin.to_vec(), &(at_ms, keys, envelopes))
             }
         }
     }

@@ -6,6 +6,7 @@
 //! and answers print their sizes.
 
 use crate::chunk::Chunk;
+use crate::codec::append_to;
 use crate::envelope::{Answer, Envelope};
 use crate::members::{Members, Target};
 use crate::trust::Incarnation;
@@ -252,8 +253,7 @@ pub fn encode(frame: &Frame) -> Vec<u8> {
     let content = if let Frame::Raft { message, .. } = frame { message.len() } else { 0 };
     let mut bytes = Vec::with_capacity(content + 64);
     bytes.extend([0; 4]);
-    // Serialisation of plain data into memory has no way to fail.
-    let mut bytes = postcard::to_extend(frame, bytes).unwrap_or_default();
+    let mut bytes = append_to(bytes, frame);
     let length = u32::try_from(bytes.len().saturating_sub(4)).unwrap_or(u32::MAX);
     if let Some(prefix) = bytes.first_chunk_mut::<4>() {
         *prefix = length.to_le_bytes();

@@ -93,7 +93,6 @@ pub fn save(folder: &Path, outcomes: &Outcomes, build: &BuildInfo) -> io::Result
 fn case_file(plan: &Plan, result: &SeedResult, build: &BuildInfo) -> String {
     let mut text = String::new();
     let dirty = if build.dirty { ", with uncommitted changes" } else { "" };
-    // Writing into a string has no way to fail.
     let _ = writeln!(text, "# Found at commit {}{dirty}, {} build.", build.commit, build.profile);
     for violation in result.violations.iter().take(3) {
         let _ = writeln!(text, "# {}: {}", violation.judge, comment(&violation.evidence));

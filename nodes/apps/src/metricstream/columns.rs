@@ -1,6 +1,7 @@
 //! Points in columns, in the order of their arrival: what is open in memory, and what rows hold.
 
 use super::command::MAX_TEXT_BYTES;
+use replica::codec::append_to;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
@@ -126,9 +127,7 @@ impl Columns {
             values,
             members: Cow::Borrowed(&self.members),
         };
-        // Serialisation of plain data into memory has no way to fail.
-        postcard::to_extend(&(self.head(), stored), Vec::with_capacity(self.len() * POINT_BYTES + 64))
-            .unwrap_or_default()
+        append_to(Vec::with_capacity(self.len() * POINT_BYTES + 64), &(self.head(), stored))
     }
 
     /// Back from a row.

@@ -4,6 +4,7 @@
 
 use super::command::Kind;
 use hashbrown::HashTable;
+use replica::codec::append_to;
 use serde::{Serialize, Serializer};
 use serde_bytes::Bytes;
 use std::hash::{BuildHasher, RandomState};
@@ -63,9 +64,7 @@ impl Definitions {
         T: ExactSizeIterator<Item = (&'a str, &'a str)> + Clone,
     {
         let begin = self.bytes.len();
-        // Serialisation of plain data into memory has no way to fail.
-        self.bytes = postcard::to_extend(&Definition { kind, name, tags }, std::mem::take(&mut self.bytes))
-            .unwrap_or_default();
+        self.bytes = append_to(std::mem::take(&mut self.bytes), &Definition { kind, name, tags });
         let new = self.bytes.get(begin..).unwrap_or_default();
         let hash = self.hash(new);
         match self.find(hash, new) {

@@ -128,7 +128,6 @@ async fn gather(
             // One time that is wrong must not keep the lines of all others for ever.
             position.last_ms = position.last_ms.max(at_ms.min(latest));
             follow::write_open(lines, definition, &value, at_ms);
-            // Writing into a string has no way to fail.
             let _ = writeln!(lines, ",\"partition\":{group},\"number\":{number}}}");
         }
         let next = page.next.unwrap_or(page.end).max(from);

@@ -22,7 +22,6 @@ pub(super) async fn page(cluster: &Cluster, group: GroupId, from: u64) -> Result
 
 /// Appends a point as `POST /metrics` takes it, but for the last brace.
 pub(super) fn write_open(into: &mut String, definition: &Definition, value: &Value, at_ms: u64) {
-    // Writing into a string has no way to fail; nor has plain text, as JSON.
     let json = |text: &str| serde_json::to_string(text).unwrap_or_default();
     let _ = write!(into, "{{\"name\":{},\"value\":", json(&definition.name));
     let _ = match value {

@@ -133,7 +133,6 @@ fn with_counts(error: ApiError, sorted: &Sorted<'_>, accepted: u64) -> ApiError 
     if let ApiError::TooManyRequests { .. } = error {
         return error;
     }
-    // Serialisation of plain data into memory has no way to fail.
     let errors = serde_json::to_value(&sorted.errors).unwrap_or_default();
     error.with("accepted", accepted).with("rejected", sorted.rejected).with("errors", errors)
 }

@@ -5,7 +5,6 @@ use std::fmt::Write;
 /// Two digits a byte.
 pub fn encode(bytes: &[u8]) -> String {
     bytes.iter().fold(String::with_capacity(bytes.len() * 2), |mut text, byte| {
-        // Writing into a string has no way to fail.
         let _ = write!(text, "{byte:02x}");
         text
     })

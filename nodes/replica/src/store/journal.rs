@@ -165,8 +165,7 @@ fn encode(appended: &[Appended], seed: u64, number: u64, commit: u64) -> Vec<u8>
     let parts: Vec<Part<'_>> = parts.collect();
     let mut record = Vec::with_capacity(size.next_multiple_of(BLOCK));
     record.resize(HEAD, 0);
-    // Serialisation of plain data into memory has no way to fail.
-    record = postcard::to_extend(&parts, record).unwrap_or_default();
+    record = codec::append_to(record, &parts);
     let length = (record.len() - HEAD) as u64;
     for (place, word) in [number, commit, length].into_iter().enumerate() {
         record[(place + 1) * 8..(place + 2) * 8].copy_from_slice(&word.to_le_bytes());

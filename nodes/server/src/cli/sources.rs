@@ -150,7 +150,6 @@ impl Sources<'_> {
     fn tell(&self, text: &mut String, place: &str, table: &toml::Table) {
         let (tables, values): (Vec<_>, Vec<_>) = table.iter().partition(|(_, value)| value.is_table());
         let inside = |key: &str| if place.is_empty() { key.to_owned() } else { format!("{place}.{key}") };
-        // Writing into memory has no way to fail.
         if !place.is_empty() && !values.is_empty() {
             let _ = writeln!(text, "\n[{place}]");
         }

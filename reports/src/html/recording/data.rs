@@ -165,7 +165,6 @@ impl<'a> Data<'a> {
 
     /// For a script element, which ends at the first `</script`.
     pub(super) fn to_json(&self) -> String {
-        // Plain data has no way to fail.
         serde_json::to_string(self).unwrap_or_default().replace('<', "\\u003c")
     }
 }
