@@ -152,7 +152,7 @@ jobs:
           cargo check --manifest-path tests/fuzz/libfuzzer/Cargo.toml --features sim --bins
 
   advisories:
-    # Apart from the checks: a new advisory turns this red without a change of ours.
+    # Apart from the checks: a new advisory turns this red without any change here.
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:

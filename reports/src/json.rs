@@ -33,7 +33,7 @@ pub fn from_bytes(bytes: &[u8]) -> Result<Report, JsonError> {
     struct Version {
         schema_version: u64,
     }
-    // The version first: a newer report may not have the shape of ours, and must say so itself.
+    // The version first: a newer report may have another shape, and must say so itself.
     let found = serde_json::from_slice::<Version>(bytes)?.schema_version;
     if found != u64::from(SCHEMA_VERSION) {
         return Err(JsonError::Schema { found });

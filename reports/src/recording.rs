@@ -36,7 +36,7 @@ pub enum What {
         to: usize,
         /// When the receiver got it; `None` if it never did.
         arrives_ns: Option<u64>,
-        /// Payload.
+        /// Size of the payload.
         bytes: u64,
     },
     /// A replica is another one than before.

@@ -126,7 +126,7 @@ impl Replica {
         match (&mut self.driving).await {
             Ok(ended) => ended,
             Err(JoinError::Panicked(text)) => Err(DriverError::Panicked(text)),
-            // From outside: no error of ours.
+            // Stopped from outside, which is not an error.
             Err(JoinError::Stopped) => Ok(()),
         }
     }

@@ -232,7 +232,7 @@ impl Node {
         match (&mut self.life).await {
             Ok(ended) => ended,
             Err(JoinError::Panicked(text)) => Err(LifeError::Panicked(text)),
-            // From outside: no error of ours.
+            // Stopped from outside, which is not an error.
             Err(JoinError::Stopped) => Ok(()),
         }
     }

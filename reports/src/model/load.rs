@@ -169,11 +169,11 @@ pub enum Validity {
 pub struct LatencySummary {
     /// Values recorded.
     pub count: u64,
-    /// Smallest.
+    /// Smallest value recorded.
     pub min_us: u64,
     /// Arithmetic mean.
     pub mean_us: f64,
-    /// Median.
+    /// 50th percentile.
     pub p50_us: u64,
     /// 90th percentile.
     pub p90_us: u64,
@@ -181,7 +181,7 @@ pub struct LatencySummary {
     pub p99_us: u64,
     /// 99.9th percentile.
     pub p999_us: u64,
-    /// Largest.
+    /// Largest value recorded.
     pub max_us: u64,
     /// Percentile curve: (percentile 0..=100, value in microseconds).
     pub curve: Vec<(f64, u64)>,

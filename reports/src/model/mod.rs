@@ -128,11 +128,11 @@ pub struct Folded {
 /// A fault kind over folded seeds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FoldedFault {
-    /// Planned.
+    /// How often it was planned.
     pub armed: u64,
-    /// Started.
+    /// How often it was injected.
     pub fired: u64,
-    /// Observed.
+    /// How often a machine could notice it.
     pub bit: u64,
     /// Seeds in which it fired.
     pub seeds: u64,
@@ -258,7 +258,7 @@ pub struct OperationCounts {
 pub struct FaultCount {
     /// Kind, for example `cut_symmetric`.
     pub kind: String,
-    /// Planned.
+    /// How often it was planned.
     #[serde(default)]
     pub armed: u64,
     /// Started on at least one machine.
@@ -355,9 +355,9 @@ pub struct FaultBand {
     pub kind: String,
     /// Nodes it hits.
     pub nodes: Vec<String>,
-    /// Start.
+    /// When it began.
     pub from_seconds: f64,
-    /// End.
+    /// When it ended.
     pub to_seconds: f64,
 }
 
@@ -370,9 +370,9 @@ pub struct Leadership {
     pub group: u64,
     /// The term that it led in.
     pub term: u64,
-    /// Start.
+    /// When it began.
     pub from_seconds: f64,
-    /// End.
+    /// When it ended.
     pub to_seconds: f64,
 }
 

@@ -43,7 +43,7 @@ pub struct Request {
 impl Request {
     /// A request without anything.
     pub fn new(operation: &Arc<Operation>) -> Self {
-        let operation = Arc::clone(operation);
+        let operation = operation.clone();
         Request { operation, values: BTreeMap::new(), body: None, wrong: None, asked: String::new() }
     }
 

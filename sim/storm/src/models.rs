@@ -64,7 +64,7 @@ impl Models {
         requests: u64,
         mut context: ClientContext,
     ) -> Boxed<()> {
-        let (outcomes, client) = (Arc::clone(&self.outcomes), context.number);
+        let (outcomes, client) = (self.outcomes.clone(), context.number);
         let options = Options {
             endpoints: context.endpoints,
             token: context.token,
@@ -105,7 +105,7 @@ impl Workload for Models {
         // Whoever reads in the end was told to stop before.
         let context = ClientContext { pause: Duration::ZERO, stop: Arc::default(), ..context };
         let asking = self.session(self.system, "afterwards".into(), AFTERWARDS, context);
-        let outcomes = Arc::clone(&self.outcomes);
+        let outcomes = self.outcomes.clone();
         Box::pin(async move {
             asking.await;
             outcomes.lock().last().is_some_and(|(_, outcome)| outcome.judged > 0)

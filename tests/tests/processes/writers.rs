@@ -126,7 +126,7 @@ fn outcome(result: Result<Answer, Failure>) -> Outcome {
     match (answer.status, problem["outcome"].as_str()) {
         (503 | 504, Some("unknown")) => Outcome::Unknown,
         (503, None) => Outcome::Refused,
-        _ => panic!("an answer that no write of ours should get: {} {}", answer.status, answer.text()),
+        _ => panic!("an answer that none of these writes should get: {} {}", answer.status, answer.text()),
     }
 }
 

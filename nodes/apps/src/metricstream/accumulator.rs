@@ -215,9 +215,9 @@ pub enum Aggregate {
     Avg,
     /// Exact sum.
     Sum,
-    /// Smallest.
+    /// Smallest value.
     Min,
-    /// Largest.
+    /// Largest value.
     Max,
     /// Number of points.
     Count,
@@ -225,9 +225,9 @@ pub enum Aggregate {
     First,
     /// Latest value.
     Last,
-    /// Sum a second of the step.
+    /// The sum divided by the length of the step in seconds.
     Rate,
-    /// Median.
+    /// 50th percentile. Like the other percentiles, it is estimated from a sketch.
     P50,
     /// 90th percentile.
     P90,

@@ -145,12 +145,12 @@ pub enum Command<'a> {
     },
     /// Keeps points for this long, by the log's time. Since format 5.
     Keep {
-        /// Milliseconds.
+        /// How long a point is kept.
         for_ms: u64,
     },
     /// Like `Keep`, and forgets series of which no point is kept. Since format 9.
     Expire {
-        /// Milliseconds.
+        /// How long a point is kept.
         for_ms: u64,
     },
 }

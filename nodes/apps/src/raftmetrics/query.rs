@@ -49,9 +49,9 @@ pub struct Summary {
     pub count: u64,
     /// Exact sum, rounded once.
     pub sum: f64,
-    /// Smallest.
+    /// Smallest value of the series.
     pub min: f64,
-    /// Largest.
+    /// Largest value of the series.
     pub max: f64,
     /// Quantiles 0.5, 0.95 and 0.99.
     pub quantiles: [f64; 3],

@@ -89,7 +89,7 @@ pub enum RowKey<'a> {
 }
 
 impl<'a> RowKey<'a> {
-    /// `None` if the key is not one of ours.
+    /// `None` if the key has another form.
     pub fn parse(key: &'a [u8]) -> Option<Self> {
         let (kind, rest) = key.split_first()?;
         match *kind {

@@ -85,7 +85,7 @@ fn said(result: Result<(), Refused>) -> Reply {
 
 impl StateMachine for State {
     fn apply(&mut self, command: &[u8], _at_ms: u64) -> Vec<u8> {
-        // What does not decode is no command of ours, for every replica alike.
+        // Every replica ignores a command that does not decode.
         let Ok(command) = postcard::from_bytes(command) else { return Vec::new() };
         self.changed = true;
         self.carry_out(command).encode()

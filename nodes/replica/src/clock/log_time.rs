@@ -108,7 +108,7 @@ impl LogTime {
     /// Takes the row back at a restart.
     ///
     /// # Errors
-    /// If the row is not one of ours.
+    /// If the row does not decode.
     pub fn restore(&mut self, (_, value): &Row) -> Result<(), String> {
         let read = postcard::take_from_bytes(value);
         let (passed, rest) = read.map_err(|error| format!("the log's time: {error}"))?;

@@ -155,7 +155,7 @@ impl Dedup {
     /// Takes one row back at a restart.
     ///
     /// # Errors
-    /// If the row is not one of ours.
+    /// If the row does not decode.
     pub fn restore(&mut self, (key, value): &Row) -> Result<(), String> {
         let (number, timed) = number_in(key).ok_or("a dedup row with a key of the wrong size")?;
         let broken = |error: postcard::Error| format!("dedup row {number}: {error}");

@@ -34,7 +34,7 @@ pub(super) fn lie(message: &Message, raft: &Raft<GroupLog>) -> Option<&'static s
         return Some("a snapshot that cannot be");
     }
     match message.get_msg_type() {
-        // Reads are asked for with a request of ours, see `frame::Request`.
+        // Reads use our own request type, see `frame::Request`.
         MsgReadIndex | MsgReadIndexResp => Some("a kind of message that nodes do not send"),
         // A leader tells a follower to commit what it knows the follower to have.
         MsgHeartbeat if message.term >= raft.term && message.commit > raft.raft_log.last_index() => {

@@ -49,7 +49,7 @@ pub(super) async fn written(writing: &mut Option<Writing>) -> Result<Written, Dr
     }
 }
 
-/// Blocks.
+/// Blocks the calling thread.
 fn write(
     store: &Store,
     data: &Path,

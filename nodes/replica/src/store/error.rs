@@ -25,7 +25,7 @@ pub enum StoreError {
         /// In the options.
         expected: u64,
     },
-    /// What is written is there, and makes no sense to this program: a newer one's, or a mistake of ours. It is
+    /// The data is intact, but this program cannot read it: a newer version wrote it, or there is a bug. It is
     /// not damage, and nothing may be thrown away because of it.
     #[error(
         "group {group} holds what this version cannot read: {reason}. Nothing was changed; start the version that \

@@ -307,7 +307,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     })
 }
 
-/// An error with its causes, each said once: many of ours repeat their cause in their own text.
+/// An error with its causes, each said once: many errors repeat their cause in their own text.
 pub fn explain(error: &anyhow::Error) -> String {
     let mut text = error.to_string();
     for cause in error.chain().skip(1).map(ToString::to_string) {

@@ -31,7 +31,7 @@ impl hyper::rt::Timer for Timer {
     }
 
     fn reset(&self, sleep: &mut Pin<Box<dyn hyper::rt::Sleep>>, new_deadline: Instant) {
-        // Once a request: moving it costs no memory and, mostly, no lock. It is always one of ours.
+        // Once a request: moving it costs no memory and, mostly, no lock. It is always our `Sleep`.
         if let Some(mut sleep) = sleep.as_mut().downcast_mut_pin::<Sleep>() {
             Pin::new(&mut sleep.0).reset(time::Instant::from_std(new_deadline));
         }

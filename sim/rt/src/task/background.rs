@@ -66,7 +66,7 @@ pub(crate) fn lower_priority() {
     // SAFETY: the kernel reads as many bytes as `size` says, and writes none.
     let refused = unsafe { libc::syscall(libc::SYS_sched_setattr, 0, &raw const wanted, 0) } != 0;
     if refused {
-        // SAFETY: the call takes numbers and touches no memory of ours.
+        // SAFETY: the call takes numbers and no pointers.
         unsafe { libc::setpriority(libc::PRIO_PROCESS, 0, NICE) };
     }
 }

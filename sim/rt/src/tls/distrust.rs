@@ -50,7 +50,7 @@ impl Distrust {
         known.or_else(|| inner.downcast_ref::<Error>().map(Distrust::from))
     }
 
-    /// `error` in words of ours, if it is one of the handshake.
+    /// `error` in plainer words, if it comes from the handshake.
     pub(super) fn reworded(error: io::Error) -> io::Error {
         Distrust::of(&error).map_or(error, io::Error::from)
     }

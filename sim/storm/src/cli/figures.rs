@@ -16,7 +16,7 @@ Examples:
   cargo storm bench --figures ingest --data /var/tmp  data on another disk
   cargo storm bench --figures --against ./old/node    in turn with another binary `node`
 
-Runs of ours and of its rivals take turns: etcd, and VictoriaMetrics for ingest. The table shows medians.
+The cluster and its rivals run in turns: etcd, and VictoriaMetrics for ingest. The table shows medians.
 What is not on PATH is left out.
 
 Exit codes: 0 all was reached; 1 a seed did not repeat; 2 wrong usage, or something could not be

@@ -29,7 +29,7 @@ pub use workload::Workload;
 /// A way to run a cluster.
 #[derive(Clone, Copy)]
 pub struct Scenario {
-    /// Name.
+    /// Its name in plans and on the command line.
     pub name: &'static str,
     /// What it is for, in a sentence.
     pub about: &'static str,

@@ -104,7 +104,7 @@ pub struct ClientContext {
     pub number: u32,
     /// API addresses of all nodes.
     pub endpoints: Vec<String>,
-    /// Token.
+    /// The token that the nodes ask of clients.
     pub token: String,
     /// The client's own randomness.
     pub rng: Rng,
@@ -168,7 +168,7 @@ pub(crate) fn outcome_of<A>(error: &CallError) -> Outcome<A> {
 /// How an operation ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OutcomeKind {
-    /// Answered.
+    /// Carried out and answered.
     Ok,
     /// Refused: without effect.
     Rejected,

@@ -10,19 +10,19 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 /// How long a byte takes from one end to the other.
-async fn trip(from: &mut TcpStream, to: &mut TcpStream) -> Duration {
+async fn latency(from: &mut TcpStream, to: &mut TcpStream) -> Duration {
     let begin = Instant::now();
     pass(from, to, "x").await;
     begin.elapsed()
 }
 
 /// How long each of `count` bytes takes from the first machine to the second, one after the other.
-async fn trips(pair: &mut Pair, count: usize) -> Vec<Duration> {
-    let mut trips = Vec::new();
+async fn latencies(pair: &mut Pair, count: usize) -> Vec<Duration> {
+    let mut latencies = Vec::new();
     for _ in 0..count {
-        trips.push(trip(&mut pair.at_one, &mut pair.at_other).await);
+        latencies.push(latency(&mut pair.at_one, &mut pair.at_other).await);
     }
-    trips
+    latencies
 }
 
 /// Degrades the way from the first machine to the second.
@@ -38,14 +38,14 @@ fn a_slow_link_is_slow_one_way_and_until_it_is_mended() {
     simulate(|world| async move {
         let mut pair = pair(&world).await;
         let slow = degrade(&world, &pair, Link { latency: Some(Latency::Fixed(80 * MS)), ..Link::default() });
-        for took in trips(&mut pair, 20).await {
+        for took in latencies(&mut pair, 20).await {
             assert!((80 * MS..81 * MS).contains(&took), "{took:?}");
         }
         // The other way is as it was, and so is the way to anyone else.
-        assert!(trip(&mut pair.at_other, &mut pair.at_one).await < CALM);
+        assert!(latency(&mut pair.at_other, &mut pair.at_one).await < CALM);
         assert_eq!(world.bites(slow), 20);
         assert_eq!(world.mend(slow), 20);
-        assert!(trips(&mut pair, 20).await.iter().all(|took| *took < CALM));
+        assert!(latencies(&mut pair, 20).await.iter().all(|took| *took < CALM));
         assert_eq!(world.bites(slow), 20);
     });
 }
@@ -57,17 +57,17 @@ fn latencies_of_links_have_their_own_shapes() {
         let tail = Latency::Exponential { floor: 5 * MS, mean: 20 * MS, cap: 100 * MS };
         let two = Latency::TwoMode { usual: (MS, 2 * MS), rare: (70 * MS, 90 * MS), rare_chance: 0.2 };
         let exponential = degrade(&world, &pair, Link { latency: Some(tail), ..Link::default() });
-        let took = trips(&mut pair, 200).await;
+        let took = latencies(&mut pair, 200).await;
         assert!(took.iter().all(|took| (5 * MS..=101 * MS).contains(took)));
         assert!(took.iter().any(|took| *took > 60 * MS) && took.iter().any(|took| *took < 10 * MS));
         // The last one counts.
         let rarely = degrade(&world, &pair, Link { latency: Some(two), ..Link::default() });
-        let took = trips(&mut pair, 200).await;
+        let took = latencies(&mut pair, 200).await;
         let rare = took.iter().filter(|took| **took >= 70 * MS).count();
         assert!((10..90).contains(&rare), "{rare} of 200");
         assert!(took.iter().all(|took| *took < 3 * MS || *took >= 70 * MS));
         assert_eq!((world.mend(rarely), world.bites(exponential)), (200, 200));
-        assert!(trips(&mut pair, 1).await[0] >= 5 * MS);
+        assert!(latencies(&mut pair, 1).await[0] >= 5 * MS);
         assert_eq!(world.mend(exponential), 201);
     });
 }
@@ -77,7 +77,7 @@ fn a_shaky_link_spreads_latencies_and_keeps_order() {
     simulate(|world| async move {
         let mut pair = pair(&world).await;
         let shaky = degrade(&world, &pair, Link { jitter: 50 * MS, ..Link::default() });
-        let took = trips(&mut pair, 100).await;
+        let took = latencies(&mut pair, 100).await;
         assert!(took.iter().all(|took| *took < 50 * MS + CALM));
         assert!(took.iter().any(|took| *took > 40 * MS) && took.iter().any(|took| *took < 10 * MS));
         let text: String = ('a'..='z').collect();
@@ -86,7 +86,7 @@ fn a_shaky_link_spreads_latencies_and_keeps_order() {
         }
         assert_eq!(heard(&mut pair.at_other, text.len()).await, text);
         assert_eq!(world.mend(shaky), 126);
-        assert!(trips(&mut pair, 20).await.iter().all(|took| *took < CALM));
+        assert!(latencies(&mut pair, 20).await.iter().all(|took| *took < CALM));
     });
 }
 
@@ -95,7 +95,7 @@ fn loss_on_a_connection_shows_as_retransmission() {
     simulate(|world| async move {
         let mut pair = pair(&world).await;
         let lossy = degrade(&world, &pair, Link { loss: 0.3, ..Link::default() });
-        let took = trips(&mut pair, 300).await;
+        let took = latencies(&mut pair, 300).await;
         // 200 ms, then 400, 800, …: nothing in between.
         let tries: Vec<usize> = took
             .iter()
@@ -109,7 +109,7 @@ fn loss_on_a_connection_shows_as_retransmission() {
         assert!((60..120).contains(&lost), "{lost} of 300 were lost");
         assert!(tries.iter().any(|tries| *tries > 1), "some were lost twice");
         assert_eq!(world.mend(lossy) as usize, tries.iter().sum::<usize>());
-        assert!(trips(&mut pair, 50).await.iter().all(|took| *took < CALM));
+        assert!(latencies(&mut pair, 50).await.iter().all(|took| *took < CALM));
     });
 }
 
@@ -119,17 +119,17 @@ fn losses_of_overlapping_faults_add_up_and_are_counted_apart() {
         let mut pair = pair(&world).await;
         let lossy = Link { loss: 0.2, ..Link::default() };
         let (one, other) = (degrade(&world, &pair, lossy), degrade(&world, &pair, lossy));
-        let late = trips(&mut pair, 300).await.iter().filter(|took| **took > 100 * MS).count();
+        let late = latencies(&mut pair, 300).await.iter().filter(|took| **took > 100 * MS).count();
         assert!((75..145).contains(&late), "{late} of 300, not about 108");
         for injection in [one, other] {
             let bites = world.bites(injection);
             assert!((50..150).contains(&bites), "{bites}");
         }
         world.mend(one);
-        let late = trips(&mut pair, 300).await.iter().filter(|took| **took > 100 * MS).count();
+        let late = latencies(&mut pair, 300).await.iter().filter(|took| **took > 100 * MS).count();
         assert!((35..90).contains(&late), "{late} of 300, not about 60");
         world.mend(other);
-        assert!(trips(&mut pair, 50).await.iter().all(|took| *took < CALM));
+        assert!(latencies(&mut pair, 50).await.iter().all(|took| *took < CALM));
     });
 }
 
@@ -193,7 +193,7 @@ fn a_narrow_link_takes_its_time() {
         assert!((10 * SECOND..11 * SECOND).contains(&took), "{took:?} for ten seconds' worth");
         assert!(world.mend(injection) > 0);
         let mut at_one = writing.await.unwrap();
-        assert!(trip(&mut at_one, &mut at_other).await < CALM);
+        assert!(latency(&mut at_one, &mut at_other).await < CALM);
     });
 }
 
@@ -273,7 +273,7 @@ fn a_link_by_default_changes_nothing() {
             let mut pair = pair(&world).await;
             let links = [(pair.one, pair.other), (pair.other, pair.one)];
             let injection = link.map(|link| world.degrade(&links, link));
-            let took = trips(&mut pair, 100).await;
+            let took = latencies(&mut pair, 100).await;
             (took, injection.map_or(0, |injection| world.mend(injection)))
         })
     };
@@ -296,7 +296,7 @@ fn a_machine_reaches_itself_whatever_is_done_to_links() {
         let mut dialed = on(&world, one, TcpStream::connect("localhost:7000")).await.unwrap();
         let (mut accepted, _) = listener.accept().await.unwrap();
         for _ in 0..20 {
-            assert!(trip(&mut dialed, &mut accepted).await < MS / 10, "loopback is short");
+            assert!(latency(&mut dialed, &mut accepted).await < MS / 10, "loopback is short");
         }
         world.reset_connections(&own);
         world.forget_connections(&own);

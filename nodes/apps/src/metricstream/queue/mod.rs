@@ -63,7 +63,7 @@ pub struct Page {
 pub struct Last {
     /// Its number in the stream.
     pub seq: u64,
-    /// Number of the first point that it does not hold; `None` if it is no message of ours.
+    /// Number of the first point that it does not hold; `None` if we did not publish it.
     pub next: Option<u64>,
 }
 

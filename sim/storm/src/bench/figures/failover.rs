@@ -100,7 +100,7 @@ fn kill_leader(cluster: &mut Cluster, http: &Http) -> anyhow::Result<f64> {
             if writes.under_way.load(Ordering::Relaxed) < UNDER_WAY {
                 let request = post(path, body.clone())?;
                 let host = others[number % others.len()].clone();
-                tokio::spawn(Arc::clone(&writes).send(http.client(), host, request));
+                tokio::spawn(writes.clone().send(http.client(), host, request));
             }
         }
         anyhow::bail!("the load ended")

@@ -1,4 +1,4 @@
-//! Load by wrk, with a small script of ours.
+//! Load by wrk, with a small Lua script.
 
 use super::place::Place;
 use anyhow::Context;

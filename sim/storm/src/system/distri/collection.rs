@@ -45,7 +45,7 @@ impl What {
 /// What is answered.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub enum Said {
-    /// Done.
+    /// Carried out, with nothing to return.
     Done,
     /// Refused: there is one.
     Known,

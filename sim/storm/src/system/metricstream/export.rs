@@ -11,9 +11,9 @@ use std::path::Path;
 /// A line of it.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 pub struct Line {
-    /// Series.
+    /// Name of the point's series.
     pub name: String,
-    /// Value.
+    /// The point's value.
     pub value: f64,
     /// Together they name a point.
     pub partition: GroupId,

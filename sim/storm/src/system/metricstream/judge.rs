@@ -21,7 +21,7 @@ pub type Points = BTreeMap<String, Vec<(u64, u64)>>;
 /// What is stored at the end.
 #[derive(Clone, Debug, Default)]
 pub struct Final {
-    /// Statistics.
+    /// The cluster's statistics at the end of the run.
     pub stats: Stats,
     /// All points.
     pub points: Points,

@@ -78,12 +78,12 @@ pub enum Call {
 pub enum Answer {
     /// Metrics accepted and rejected.
     Batch {
-        /// Accepted.
+        /// Metrics of the batch that were stored.
         accepted: u64,
-        /// Rejected.
+        /// Metrics of the batch that were refused.
         rejected: u64,
     },
-    /// Points.
+    /// How many points were counted.
     Count(u64),
 }
 
