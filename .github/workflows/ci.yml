@@ -151,6 +151,40 @@ jobs:
           cp Cargo.lock tests/fuzz/libfuzzer/
           cargo check --manifest-path tests/fuzz/libfuzzer/Cargo.toml --features sim --bins
 
+  package:
+    # Each published crate builds from its own archive. `--cfg madsim` comes from .cargo/config.toml.
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+
+      - name: Rust
+        run: rustup toolchain install stable --profile minimal && rustup default stable
+
+      - name: Package and verify
+        # In one command, so that they find each other without being on crates.io.
+        run: |
+          packages=(-p seedstorm -p seedstorm-rt -p seedstorm-kernel -p seedstorm-check -p seedstorm-macros)
+          cargo package --locked "${packages[@]}"
+          cargo package --locked --all-features "${packages[@]}"
+
+  msrv:
+    # The oldest Rust that is supported: `rust-version` in Cargo.toml.
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+
+      - name: Rust
+        run: |
+          version="$(sed -n 's/^rust-version = "\(.*\)"$/\1/p' Cargo.toml)"
+          rustup toolchain install "$version" --profile minimal && rustup default "$version"
+
+      - name: Check
+        run: |
+          cargo check --locked --workspace --all-targets
+          cargo check --locked --workspace --all-targets --features sim
+
   advisories:
     # Apart from the checks: a new advisory turns this red without any change here.
     runs-on: ubuntu-latest
