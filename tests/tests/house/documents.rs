@@ -16,7 +16,9 @@ type Document = (PathBuf, String);
 
 fn documents() -> Vec<Document> {
     let mut paths: Vec<PathBuf> =
-        ["README.md", "CONTRIBUTING.md", "nodes/README.md", "sim/README.md"].map(PathBuf::from).to_vec();
+        ["README.md", "CONTRIBUTING.md", "nodes/README.md", "sim/README.md", "tests/golden/README.md"]
+            .map(PathBuf::from)
+            .to_vec();
     collect(Path::new("docs"), &mut paths);
     paths.sort();
     paths.into_iter().map(|path| (path.clone(), fs::read_to_string(root().join(path)).unwrap())).collect()
@@ -50,7 +52,10 @@ fn broken(path: &Path, text: &str, link: &str) -> Option<String> {
     let (file, heading) = link.split_once('#').unwrap_or((link, ""));
     let target = if file.is_empty() { root().join(path) } else { root().join(path).parent()?.join(file) };
     let found = if file.is_empty() { Some(text.to_owned()) } else { fs::read_to_string(&target).ok() };
-    let fits = target.is_dir() || found.is_some_and(|text| heading.is_empty() || has_anchor(&text, heading));
+    // A picture is not text, and only has to exist.
+    let fits = target.is_dir()
+        || (heading.is_empty() && target.is_file())
+        || found.is_some_and(|text| has_anchor(&text, heading));
     (!fits).then(|| format!("{}: {link}", path.display()))
 }
 
