@@ -1,5 +1,6 @@
-//! What serves an app. Apps are handed in as a [`Catalogue`], and none is imported. Their names appear only in the
-//! listeners' profiles ([`profile`]), in the column store's settings, in [`Sizes`] and in one `buggify!` site.
+//! What serves an app. Apps are handed in as a [`Catalogue`], and none is imported. Their names appear only
+//! in the listeners' profiles ([`profile`]), in the column store's settings, in [`Sizes`] and in one
+//! `buggify!` site.
 //!
 //! | module | what it holds |
 //! |---|---|

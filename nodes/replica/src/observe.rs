@@ -1,7 +1,7 @@
 //! What a judge may see of a replica: its steps, in the order in which it took them.
 //!
-//! The judges have their own copy of [`Step`], `check::observation::Step`: nodes may not import the judges, and the
-//! judges, which are published, import nothing. `storm` converts one into the other.
+//! The judges have their own copy of [`Step`], `check::observation::Step`: nodes may not import the
+//! judges, and the judges, which are published, import nothing. `storm` converts one into the other.
 
 use crate::{GroupId, NodeId};
 

@@ -1,7 +1,7 @@
 //! What nodes did inside, as the replicated log sees it: the material of the raft judges.
 //!
-//! [`Step`] is this crate's own type, so that the judges and the nodes they judge need not import each other. A
-//! harness converts what its nodes report.
+//! [`Step`] is this crate's own type, so that the judges and the nodes they judge need not import each
+//! other. A harness converts what its nodes report.
 
 use serde::{Deserialize, Serialize};
 

@@ -120,7 +120,7 @@ pub fn named_paths(markdown: &str) -> Vec<&str> {
     paths.map(|path| path.trim_start_matches("./").trim_end_matches('/')).collect()
 }
 
-/// True for what can only be a path in this repository: it begins with a top-level folder, or is a file's name.
+/// True for what can only be a path in this repository: it begins with a top-level folder, or names a file.
 fn is_path(word: &str) -> bool {
     const FOLDERS: [&str; 8] = ["sim", "nodes", "loadgen", "reports", "tests", ".ci", ".cargo", "docs"];
     const WRITTEN: [&str; 3] = ["reports/out", "target", "data"];

@@ -25,8 +25,8 @@ pub enum StoreError {
         /// In the options.
         expected: u64,
     },
-    /// The data is intact, but this program cannot read it: a newer version wrote it, or there is a bug. It is
-    /// not damage, and nothing may be thrown away because of it.
+    /// The data is intact, but this program cannot read it: a newer version wrote it, or there is a bug.
+    /// It is not damage, and nothing may be thrown away because of it.
     #[error(
         "group {group} holds what this version cannot read: {reason}. Nothing was changed; start the version that \
          wrote it"
