@@ -11,6 +11,7 @@ fn seeds_hold_and_reach_its_own_states() {
         "metricstream: a time in the far future was refused",
         "metricstream: points were stamped beside a wrong clock",
         "metricstream: retention was judged by true time",
+        "metricstream: series got points while their older ones expired",
     ];
     hold_and_reach("metricstream", 4000, &states);
 }

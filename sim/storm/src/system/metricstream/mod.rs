@@ -192,6 +192,9 @@ const PATIENCE: Duration = Duration::from_secs(3);
 
 const MINUTE: Duration = Duration::from_secs(60);
 
+/// Series of each name. Values that follow each other go to one after the other.
+const HOSTS: u64 = 3;
+
 /// Points on a page, at most.
 const PAGE: u64 = 3000;
 /// The same on short pages, and how many of them come first: some end where a block does, with many more to come.
@@ -257,7 +260,8 @@ impl Clients {
         if let Some(kept_ms) = self.kept_ms {
             let lag = Duration::from_millis(stamps::LAG_MS) * self.pace;
             // After a short life all of its points must be gone by then, after a long one most.
-            time::sleep(lag + Duration::from_millis(kept_ms).min(MINUTE)).await;
+            let kept = Duration::from_millis(kept_ms);
+            self.keep_alive(&http, kept / 2, Instant::now() + lag + kept.min(MINUTE)).await;
             found.left_ns = self.world.now_ns();
             found.left = self.left(&http).await?;
         } else if self.many_blocks {
@@ -274,6 +278,30 @@ impl Clients {
             }
             time::sleep(PAUSE).await;
         }
+    }
+
+    /// Waits until `end`, and meanwhile gives some series a point at each `interval`: a series that is
+    /// forgotten takes its points out of all answers, and would hide that they had stayed too long. The new
+    /// points are not in the history, and no judge asks for them.
+    async fn keep_alive(&self, http: &Http, interval: Duration, end: Instant) {
+        // Exports are read afterwards, and compared with what was stored before.
+        while !self.exported && Instant::now() < end {
+            let next = Instant::now() + interval;
+            let answer = http.post(self.new_points(), None).await;
+            rt::sometimes!(answer.is_ok(), "metricstream: series got points while their older ones expired");
+            time::sleep_until(next.min(end)).await;
+        }
+        time::sleep_until(end).await;
+    }
+
+    /// A batch with a point for each series of every other name. The others are left to be forgotten.
+    fn new_points(&self) -> Bytes {
+        let mut metrics = Vec::new();
+        for name in self.series.iter().step_by(2) {
+            let first = self.next_value.fetch_add(HOSTS, Ordering::Relaxed);
+            metrics.extend((first..first + HOSTS).map(|value| (name.clone(), value)));
+        }
+        body_of(&metrics, 0, None, self.timed)
     }
 
     /// The same points on other pages, if nothing has come in since `before`.
@@ -354,7 +382,7 @@ impl Clients {
 fn body_of(metrics: &[(String, u64)], wrong: u64, timestamp: Option<u64>, timed: bool) -> Bytes {
     let time = timestamp.map_or(String::new(), |at| format!(",\"timestamp\":{at}"));
     let good = metrics.iter().map(|(name, value)| {
-        let host = value % 3;
+        let host = value % HOSTS;
         format!(r#"{{"name":"{name}","value":{value},"type":"gauge","tags":{{"host":"h{host}"}}{time}}}"#)
     });
     let nameless = || r#"{"name":"","value":1}"#.to_owned();
