@@ -23,6 +23,7 @@
 //! | `edges` | clients that pause, never read, compress, or come under many names |
 //! | `abuse` | hostile clients, and who is served meanwhile |
 //! | `garbage` | random bytes between peers |
+//! | `endings` | what must not end a node, and what a node says that has to end |
 //! | `upgraded` | retries of what an older version took in |
 
 #![allow(clippy::disallowed_methods, reason = "tests look at real nodes from the outside")]
@@ -37,6 +38,7 @@ mod discovery;
 mod distri;
 mod documented;
 mod edges;
+mod endings;
 mod every_route;
 mod exposition;
 mod exposition_syntax;

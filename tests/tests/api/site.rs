@@ -3,7 +3,7 @@
 use replica::envelope::KeyMemory;
 use serde_json::{Value, json};
 use server::options::Tuning;
-use server::{Cluster, EmbeddedOptions, ListenerProfile, Node, NodeOptions, Role};
+use server::{Cluster, EmbeddedOptions, LifeError, ListenerProfile, Node, NodeOptions, Role};
 use std::collections::BTreeMap;
 use std::path::Path;
 use tempfile::TempDir;
@@ -98,8 +98,8 @@ pub struct Peers {
     /// Peer addresses.
     pub peer: Vec<String>,
     // In this order: nodes end before their runtime, and that before their data.
-    _nodes: Vec<Node>,
-    _runtime: tokio::runtime::Runtime,
+    nodes: Vec<Node>,
+    runtime: tokio::runtime::Runtime,
     _data: TempDir,
 }
 
@@ -119,12 +119,18 @@ impl Peers {
         let nodes: Vec<Node> = peers.keys().map(start).collect();
         let api = nodes.iter().map(|node| node.local_addr().to_string()).collect();
         let peer = peers.into_values().collect();
-        let site = Peers { api, peer, _nodes: nodes, _runtime: runtime, _data: data };
+        let site = Peers { api, peer, nodes, runtime, _data: data };
         site.api.iter().for_each(|api| {
             let mut client = Client::new(api);
             wait::until("a peer is ready", || client.is_ready());
         });
         site
+    }
+
+    /// Waits until the node at that place ends by itself, and says how; `None` if it goes on.
+    pub fn ended(&mut self, place: usize) -> Option<Result<(), LifeError>> {
+        let node = &mut self.nodes[place];
+        self.runtime.block_on(async { rt::time::timeout(wait::LONG, node.ended()).await.ok() })
     }
 
     /// Folder that holds each node's data, in a folder of its id.
