@@ -111,8 +111,9 @@ fn table(found: &[&MutantScore], strategies: &[&str]) -> Markup {
     html! {
         div.panel {
             p.remark {
-                "Seeds, and seconds on a core, to the first find: the median of several campaigns, and their range. "
-                "The bars are logarithmic."
+                "Seeds, and seconds on a core, to the first find: the median of a bug's campaigns, and "
+                "their range. They share its time, so a slow bug has fewer; the table says how many found "
+                "it, of those that were begun. The bars are logarithmic."
             }
             table.score.sortable {
                 thead {
@@ -122,6 +123,7 @@ fn table(found: &[&MutantScore], strategies: &[&str]) -> Markup {
                         @for strategy in strategies {
                             th scope="col" { (titled(strategy, "seeds")) }
                             th scope="col" { (titled(strategy, "seconds")) }
+                            th scope="col" { (titled(strategy, "campaigns")) }
                         }
                         @if is_shrunk {
                             th scope="col" { "Faults left" }
@@ -149,6 +151,9 @@ fn row(mutant: &MutantScore, strategies: &[&str], most: f64, is_shrunk: bool) ->
                 strong { (mutant.name) }
                 p { (mutant.bug) }
                 p.remark { "seen: " (mutant.seen) }
+                @if let Some(scenario) = mutant.hunted_with() {
+                    p.remark { "hunted with " code { (scenario) } }
+                }
                 @if let Some(evidence) = evidence {
                     details.remark { summary { "Evidence" } (evidence) }
                 }
@@ -160,10 +165,16 @@ fn row(mutant: &MutantScore, strategies: &[&str], most: f64, is_shrunk: bool) ->
             @for strategy in strategies {
                 (figure(mutant.seeds(strategy), &titled(strategy, "seeds"), Some(most)))
                 (figure(mutant.core_seconds(strategy), &titled(strategy, "seconds"), None))
+                (campaigns(mutant.finds(strategy), &titled(strategy, "campaigns")))
             }
             @if is_shrunk { (left(mutant.shrunk())) }
         }
     }
+}
+
+/// How many campaigns found it, of those that were begun.
+fn campaigns((finds, begun): (u64, u64), label: &str) -> Markup {
+    html! { td data-label=(label) data-value=(finds) { (finds) " " span.remark { "of " (begun) } } }
 }
 
 /// What is left of the first failing case.

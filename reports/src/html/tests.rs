@@ -346,7 +346,10 @@ fn the_score_begins_with_what_is_not_found() {
 #[test]
 fn strategies_have_their_figures_side_by_side() {
     let mutants = vec![
-        hunted("rare", &[("swarm", 400, true), ("guided", 80, true)]),
+        MutantScore {
+            scenario: "storm --faults disk".into(),
+            ..hunted("rare", &[("swarm", 400, true), ("guided", 80, true)])
+        },
         hunted("rarest", &[("swarm", 900, false), ("guided", 500, true)]),
     ];
     let page = score::page(&MutantReport { mutants, ..MutantReport::default() });
@@ -356,6 +359,8 @@ fn strategies_have_their_figures_side_by_side() {
         r#"data-label="swarm: seeds" data-value="Infinity""#,
         r#"data-label="guided: seeds" data-value="500""#,
         r#"data-label="guided: seconds" data-value="20""#,
+        r#"data-label="swarm: campaigns" data-value="0">0 <span class="remark">of 1<"#,
+        "hunted with <code>storm --faults disk</code>",
     ] {
         assert!(page.contains(text), "{text}\n{page}");
     }

@@ -26,17 +26,17 @@ impl MutantReport {
         }
         let (found, missed): (Vec<_>, Vec<_>) = self.mutants.iter().partition(|mutant| mutant.is_found());
         if !missed.is_empty() {
-            out +=
-                "\n## Not found\n\n| bug | seen | ought to be found by | seeds tried | what is missing |\n";
-            out += "|---|---|---|---:|---|\n";
+            out += "\n## Not found\n\n| bug | seen | scenario and faults | ought to be found by |";
+            out += " seeds tried | what is missing |\n|---|---|---|---|---:|---|\n";
             out += &missed.iter().map(|mutant| missed_row(mutant)).collect::<String>();
         }
-        out += "\n## Found\n\n| bug | seen | found by |";
+        out += "\n## Found\n\n| bug | seen | scenario and faults | found by |";
         for strategy in &strategies {
             let of = if strategies.len() > 1 { format!("{strategy}: ") } else { String::new() };
             out += &format!(" {of}seeds (median, range) | {of}seconds on a core |");
+            out += &format!(" {of}campaigns that found it |");
         }
-        out += &format!("\n|---|---|---|{}\n", "---:|---:|".repeat(strategies.len()));
+        out += &format!("\n|---|---|---|---|{}\n", "---:|---:|---:|".repeat(strategies.len()));
         out.extend(found.iter().map(|mutant| found_row(mutant, &strategies) + "\n"));
         if shrinking.is_some() {
             out += "\n## Smallest cases\n\n| bug | faults left | lines left | what decides | too late | signs |\n";
@@ -72,10 +72,11 @@ fn with_remarks(judges: String, mutant: &MutantScore) -> String {
 fn missed_row(mutant: &MutantScore) -> String {
     let seeds = mutant.campaigns.iter().map(|campaign| campaign.seeds).sum();
     format!(
-        "| **{}**: {} | {} | {} | {} | {} |\n",
+        "| **{}**: {} | {} | {} | {} | {} | {} |\n",
         cell(&mutant.name),
         cell(&mutant.bug),
         cell(&mutant.seen),
+        cell(mutant.hunted_with().unwrap_or(NONE)),
         with_remarks(mutant.judge.clone(), mutant),
         count(seeds),
         cell(mutant.missing.as_deref().unwrap_or("not known")),
@@ -90,13 +91,16 @@ fn found_row(mutant: &MutantScore, strategies: &[&str]) -> String {
         )
     };
     let figures = strategies.iter().map(|strategy| {
-        format!(" {} | {} |", shown(mutant.seeds(strategy)), shown(mutant.core_seconds(strategy)))
+        let (seeds, seconds) = (shown(mutant.seeds(strategy)), shown(mutant.core_seconds(strategy)));
+        let (finds, begun) = mutant.finds(strategy);
+        format!(" {seeds} | {seconds} | {finds} of {begun} |")
     });
     format!(
-        "| **{}**: {} | {} | {} |{}",
+        "| **{}**: {} | {} | {} | {} |{}",
         cell(&mutant.name),
         cell(&mutant.bug),
         cell(&mutant.seen),
+        cell(mutant.hunted_with().unwrap_or(NONE)),
         with_remarks(mutant.found_by().join(", "), mutant),
         figures.collect::<String>(),
     )

@@ -130,14 +130,21 @@ impl MutantScore {
         spread(self.by(strategy).filter(|it| it.found_by.is_some() || of(it) > typical).map(of).collect())
     }
 
-    /// What a reader should know beside the judges: campaigns without a find, and what else it was taken for.
+    /// What the figures of a strategy rest on: its campaigns that found the bug, and those that were begun.
+    pub(crate) fn finds(&self, strategy: &str) -> (u64, u64) {
+        let finds = self.by(strategy).filter(|campaign| campaign.found_by.is_some());
+        (finds.count() as u64, self.by(strategy).count() as u64)
+    }
+
+    /// The scenario and the faults of its seeds; `None` if a test is its judge.
+    pub(crate) fn hunted_with(&self) -> Option<&str> {
+        self.is_for_seeds().then_some(self.scenario.as_str())
+    }
+
+    /// What a reader should know beside the judges: who was expected, and what else it was taken for.
     pub(crate) fn remarks(&self) -> Vec<String> {
-        let (mut remarks, all) = (Vec::new(), self.campaigns.len());
-        let finds = self.campaigns.iter().filter(|campaign| campaign.found_by.is_some()).count();
-        if (1..all).contains(&finds) {
-            remarks.push(format!("in {finds} of {all} campaigns"));
-        }
-        if finds > 0 && !self.found_by().contains(&self.judge.as_str()) {
+        let mut remarks = Vec::new();
+        if self.is_found() && !self.found_by().contains(&self.judge.as_str()) {
             remarks.push(format!("expected: {}", self.judge));
         }
         let others: BTreeSet<&String> = self.campaigns.iter().flat_map(|it| &it.mistaken_for).collect();

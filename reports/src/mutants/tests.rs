@@ -78,9 +78,9 @@ fn strategies_stand_beside_each_other() {
         "- Median of what takes swarm over 50 seeds (1): swarm 40 s on a core, guided 8 s.",
         "- At worst guided takes 1.2 times as long as swarm: common.",
         "- Found by guided alone: rarest.",
-        "| swarm: seconds on a core | guided: seeds (median, range) |",
-        "| – | – | 500 (500 to 500) | 50 (50 to 50) |",
-        "| 1 (1 to 1) | 0.1 (0.1 to 0.1) | 1 (1 to 1) | 0.1 (0.1 to 0.1) |",
+        "| swarm: seconds on a core | swarm: campaigns that found it | guided: seeds (median, range) |",
+        "| – | – | 0 of 1 | 500 (500 to 500) | 50 (50 to 50) | 1 of 1 |",
+        "| 1 (1 to 1) | 0.1 (0.1 to 0.1) | 1 of 1 | 1 (1 to 1) | 0.1 (0.1 to 0.1) | 1 of 1 |",
     ] {
         assert!(text.contains(part), "{part}\n{text}");
     }
@@ -92,7 +92,29 @@ fn a_campaign_that_ran_out_of_time_never_makes_a_bug_look_easier() {
     let cut_after = |seeds| score("x", vec![campaign(4, Some("durability")), campaign(seeds, None)]);
     assert_eq!(cut_after(800).seeds(""), Some([800.0, 4.0, 800.0]));
     assert_eq!(cut_after(1).seeds(""), Some([4.0; 3]));
-    assert_eq!(cut_after(1).remarks(), ["in 1 of 2 campaigns"]);
+    assert_eq!(cut_after(1).finds(""), (1, 2));
+}
+
+#[test]
+fn a_row_says_what_its_figures_rest_on() {
+    let hunted = |name: &str, campaigns| MutantScore {
+        scenario: "distri --faults disk".into(),
+        ..score(name, campaigns)
+    };
+    let found = campaign(4, Some("durability"));
+    let mutants = vec![
+        hunted("x", vec![found.clone(), found]),
+        MutantScore { missing: Some("a judge".into()), ..hunted("y", vec![campaign(9, None)]) },
+        MutantScore { judge: "test t".into(), ..hunted("z", vec![campaign(1, Some("test t"))]) },
+    ];
+    let text = MutantReport { mutants, ..MutantReport::default() }.to_markdown();
+    for part in [
+        "| distri --faults disk | durability | 4 (4 to 4) | 0.4 (0.4 to 0.4) | 2 of 2 |\n",
+        "| distri --faults disk | durability | 9 | a judge |\n",
+        "| – | test t |",
+    ] {
+        assert!(text.contains(part), "{part}\n{text}");
+    }
 }
 
 #[test]
