@@ -138,6 +138,10 @@ impl Source for Scenario {
         plan.faults
     }
 
+    fn restrict(&self, plan: &mut Plan) {
+        self.system.adapt_faults(&ClusterKnobs::of(&plan.knobs), &mut plan.faults);
+    }
+
     fn check(&self, plan: &Plan) -> Result<(), PlanError> {
         Knobs::checked(plan, self.system).map(|_| ())
     }

@@ -14,6 +14,12 @@ pub trait Source {
     /// Faults of `kinds` for the machines of `plan`, drawn from its seed.
     fn faults(&self, plan: &Plan, kinds: Vec<&'static str>) -> Vec<Fault>;
 
+    /// Takes out of a varied plan what no plan of this source may have, for its judges would raise a false
+    /// alarm. At least one fault has to stay.
+    fn restrict(&self, plan: &mut Plan) {
+        let _ = plan;
+    }
+
     /// Refuses what cannot be carried out.
     ///
     /// # Errors

@@ -36,6 +36,7 @@ pub(super) fn vary(plan: &Plan, other: &Plan, source: &dyn Source, rng: &mut Rng
         varied.plan.faults.remove(place);
     }
     varied.plan.faults.sort_by_key(|fault| fault.at_ms);
+    source.restrict(&mut varied.plan);
     varied.plan
 }
 

@@ -1,7 +1,8 @@
 //! Campaigns that vary their plans: what they make can be carried out, and one seed decides all of it.
 
 use seedstorm::guided::{Guided, Met};
-use seedstorm::{FaultProfile, Plan, Strategy};
+use seedstorm::plan::Family;
+use seedstorm::{FaultKind, FaultProfile, Plan, Strategy};
 use std::sync::Arc;
 use storm::build_info;
 use storm::campaign::Workers;
@@ -20,6 +21,21 @@ fn varied_plans_of_every_scenario_can_be_carried_out() {
                 Knobs::of(&planned).unwrap_or_else(|error| panic!("{}", error.in_file("varied", &text)));
             }
         }
+    }
+}
+
+/// The model of MetricStream takes the cluster's time for right, which it is only while most clocks are.
+#[test]
+fn varied_plans_keep_to_what_the_judges_of_their_system_assume() {
+    let scenario = Scenario::named("metricstream").unwrap().with_faults(FaultProfile::Clock);
+    let mut campaign = Guided::new(scenario, 0);
+    let plans = (0..20).flat_map(|_| learned(&mut campaign));
+    let modeled: Vec<Plan> = plans.filter(|plan| plan.knobs.get("models") == Some(&1)).collect();
+    assert!(modeled.len() >= 20, "{} plans", modeled.len());
+    for plan in modeled {
+        let kinds = plan.faults.iter().map(|fault| fault.kind.name());
+        let clocks = kinds.filter(|kind| FaultKind::names_of(Family::Clock).contains(kind));
+        assert!(clocks.count() <= 1, "{}", plan.to_toml());
     }
 }
 
