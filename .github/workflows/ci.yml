@@ -103,7 +103,8 @@ jobs:
       - name: Hunt
         run: |
           part=$(( GITHUB_RUN_NUMBER % 7 + 1 ))
-          cargo run --features sim --bin storm -- mutants --shard "$part/7" --baseline tests/mutants/score.json
+          # In the release profile, as the baseline was: a bug has a minute of wall time.
+          cargo storm mutants --shard "$part/7" --baseline tests/mutants/score.json
 
       - name: Score
         if: always()
