@@ -60,15 +60,20 @@ use crate::verdict::Verdict;
 use document::document;
 use maud::html;
 
-/// The page as one HTML file.
+/// The page as one HTML file that links to no other.
 pub fn page(report: &Report) -> String {
+    page_with_links(report, &|_| false)
+}
+
+/// The same, with links to the timelines of failing seeds. `exists` is asked with paths relative to the page.
+pub fn page_with_links(report: &Report, exists: &dyn Fn(&str) -> bool) -> String {
     let verdict = Verdict::of(report);
     let title = format!("Seedstorm: {}", verdict.overall().label().to_lowercase());
     let content = html! {
         (header::panel(report, &verdict))
         main {
             @if let Some(simulation) = &report.simulation {
-                (simulation::section(simulation, &verdict.simulation))
+                (simulation::section(simulation, &verdict.simulation, exists))
                 (timeline::section(simulation))
             }
             @if let Some(load) = &report.load {

@@ -10,7 +10,7 @@ use crate::totals::Campaign;
 use crate::verdict::Half;
 use maud::{Markup, html};
 
-pub(super) fn section(simulation: &SimulationReport, half: &Half) -> Markup {
+pub(super) fn section(simulation: &SimulationReport, half: &Half, exists: &dyn Fn(&str) -> bool) -> Markup {
     let campaign = Campaign::of(simulation);
     html! {
         section id="simulation" {
@@ -25,7 +25,7 @@ pub(super) fn section(simulation: &SimulationReport, half: &Half) -> Markup {
                 }
             }
             (figures(simulation, &campaign))
-            (violations::panel(simulation))
+            (violations::panel(simulation, exists))
             (seeds::panel(simulation, &campaign))
             (faults::panel(&campaign, &Extremes::of(simulation)))
         }

@@ -136,7 +136,9 @@ fn the_timeline_of_a_failing_seed_can_be_opened() {
     let seed = &mut report.simulation.as_mut().unwrap().seeds[17];
     seed.artifacts =
         ["timeline.html", "events.log"].map(|name| format!("reports/out/failures/seed-18/{name}")).into();
-    let page = page(&report);
+    let elsewhere = page_with_links(&report, &|_| false);
+    assert!(elsewhere.contains("seed-18/timeline.html") && !elsewhere.contains(r#"<a href="failures/"#));
+    let page = page_with_links(&report, &|path| path.starts_with("failures/seed-18/"));
     assert!(page.contains(r#"<a href="failures/seed-18/timeline.html">"#));
     assert!(!page.contains(r#"<a href="failures/seed-18/events.log">"#));
 }

@@ -20,7 +20,7 @@ pub(super) fn linked(simulation: &SimulationReport) -> Vec<u64> {
     causes.iter().take(MOST_CARDS).flat_map(|cause| cause.seeds().into_iter().take(1 + MOST_OTHERS)).collect()
 }
 
-pub(super) fn panel(simulation: &SimulationReport) -> Markup {
+pub(super) fn panel(simulation: &SimulationReport, exists: &dyn Fn(&str) -> bool) -> Markup {
     let causes = causes(simulation);
     let rest: Vec<u64> = causes.iter().skip(MOST_CARDS).flat_map(Cause::seeds).collect();
     html! {
@@ -28,7 +28,7 @@ pub(super) fn panel(simulation: &SimulationReport) -> Markup {
             h3 { "Seeds that did not hold" }
             @if causes.is_empty() { p { "None." } }
             div.cards {
-                @for cause in causes.iter().take(MOST_CARDS) { (card(cause)) }
+                @for cause in causes.iter().take(MOST_CARDS) { (card(cause, exists)) }
             }
             @if !rest.is_empty() {
                 p { "Not spelled out here, but in " code { "report.json" } ": seeds " (list(&rest, 200)) "." }
@@ -37,7 +37,7 @@ pub(super) fn panel(simulation: &SimulationReport) -> Markup {
     }
 }
 
-fn card(cause: &Cause<'_>) -> Markup {
+fn card(cause: &Cause<'_>, exists: &dyn Fn(&str) -> bool) -> Markup {
     let seed = cause.shown;
     // One bug may break a law a hundred times.
     let mut judges = BTreeSet::new();
@@ -74,7 +74,7 @@ fn card(cause: &Cause<'_>) -> Markup {
             (command(&seed.replay))
             @if !seed.artifacts.is_empty() {
                 p.label { "Saved" }
-                ul.files { @for path in &seed.artifacts { li { (artifact(path)) } } }
+                ul.files { @for path in &seed.artifacts { li { (artifact(path, exists)) } } }
             }
             p.remark {
                 (count(seed.events)) " events, hash " code { (seed.event_hash) }
@@ -98,11 +98,11 @@ fn alike(text: &str, seeds: &[&SeedResult]) -> Markup {
     }
 }
 
-/// A file's path. The timeline can be opened: failing seeds leave their files in `failures`, beside this page.
-fn artifact(path: &str) -> Markup {
+/// A file's path. The timeline is a link if it is in `failures` beside this page, and not on another machine.
+fn artifact(path: &str, exists: &dyn Fn(&str) -> bool) -> Markup {
     let beside = path.rfind("failures/").filter(|_| path.ends_with("/timeline.html")).map(|at| &path[at..]);
     html! {
-        @if let Some(beside) = beside { a href=(beside) { code { (path) } } }
+        @if let Some(beside) = beside.filter(|&beside| exists(beside)) { a href=(beside) { code { (path) } } }
         @else { code { (path) } }
     }
 }

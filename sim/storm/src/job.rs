@@ -216,7 +216,8 @@ pub fn write(report: &Report, out: &Path, before: Option<&Report>) -> anyhow::Re
     put("junit.xml", &reports::junit::to_bytes(report)?)?;
     put("findings.sarif", &reports::sarif::to_bytes(report)?)?;
     put("summary.md", reports::markdown::summary(report, before).as_bytes())?;
-    put("index.html", reports::html::page(report).as_bytes())?;
+    let page = reports::html::page_with_links(report, &|path| out.join(path).is_file());
+    put("index.html", page.as_bytes())?;
     Ok(out.join("index.html"))
 }
 

@@ -4,10 +4,14 @@ use crate::campaign::sweep::{KEPT_SEEDS, SweepOptions};
 use crate::job;
 use anyhow::{Context, ensure};
 use clap::Args;
-use reports::model::Report;
+use reports::model::{Report, SeedResult};
 use reports::shards::{self, Shard};
 use reports::verdict::Verdict;
 use seedstorm::Strategy;
+use server::eprintln;
+use std::collections::BTreeMap;
+use std::fs;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -18,7 +22,8 @@ Examples:
   cargo storm merge one/report.json two/report.json          where both files are
   cargo storm merge shards/*/report.json --baseline main.json --out merged
 
-All shards run the same program with the same arguments, but for --shard and --out.
+All shards run the same program with the same arguments, but for --shard and --out. The files of failing seeds
+are copied from the folder `failures` beside each report.
 
 Exit codes: as of one sweep over all seeds; 2 if a shard is missing or does not belong to the others.";
 
@@ -42,14 +47,58 @@ impl Merge {
     pub(super) fn run(&self) -> anyhow::Result<ExitCode> {
         let before = self.baseline.as_deref().map(job::read).transpose()?;
         let score = self.score.as_deref().map(job::read_score).transpose()?;
-        let mut parts = Vec::new();
+        let (mut parts, mut origins) = (Vec::new(), BTreeMap::new());
         for path in &self.reports {
-            parts.push((path.display().to_string(), job::read(path)?));
+            let part = job::read(path)?;
+            let seeds = part.simulation.iter().flat_map(|simulation| &simulation.seeds);
+            origins.extend(seeds.filter(|seed| !seed.artifacts.is_empty()).map(|seed| (seed.seed, path)));
+            parts.push((path.display().to_string(), part));
         }
-        let report = shards::merge(parts, KEPT_SEEDS)?.with_score(score);
-        let is_written = job::finish(&report, &self.out, before.as_ref());
-        Ok(ExitCode::from(Verdict::of(&report).exit_code_after(!is_written)))
+        let mut report = shards::merge(parts, KEPT_SEEDS)?.with_score(score);
+        let mut has_all = true;
+        for seed in report.simulation.iter_mut().flat_map(|simulation| &mut simulation.seeds) {
+            let Some(origin) = origins.get(&seed.seed) else { continue };
+            let folder = format!("failures/seed-{}", seed.seed);
+            let (from, to) = (origin.with_file_name(&folder), self.out.join(&folder));
+            if let Err(error) = gather(seed, &from, &to) {
+                eprintln!("error: cannot copy {} to {}: {error}", from.display(), to.display());
+                has_all = false;
+            }
+        }
+        has_all &= job::finish(&report, &self.out, before.as_ref());
+        Ok(ExitCode::from(Verdict::of(&report).exit_code_after(!has_all)))
     }
+}
+
+/// Copies the files of a failing seed, and makes its result name the copies. A report may have come without them.
+fn gather(seed: &mut SeedResult, from: &Path, to: &Path) -> io::Result<()> {
+    if !from.is_dir() {
+        return Ok(());
+    }
+    fs::create_dir_all(to)?;
+    // A file that is copied onto itself is emptied.
+    if fs::canonicalize(from)? != fs::canonicalize(to)? {
+        // Those of an earlier campaign would pass for this one's; mostly there are none.
+        for stale in ["smallest.toml", "explained.toml", "explained.html"] {
+            let _ = fs::remove_file(to.join(stale));
+        }
+        for entry in fs::read_dir(from)? {
+            let entry = entry?;
+            if entry.path().is_file() {
+                fs::copy(entry.path(), to.join(entry.file_name()))?;
+            }
+        }
+    }
+    for path in &mut seed.artifacts {
+        let name = Path::new(path.as_str()).file_name().filter(|name| from.join(name).is_file());
+        let Some(copy) = name.map(|name| to.join(name).display().to_string()) else { continue };
+        if let Some(case) = &mut seed.smallest {
+            case.replay = case.replay.replace(path.as_str(), &copy);
+            case.explain = case.explain.replace(path.as_str(), &copy);
+        }
+        *path = copy;
+    }
+    Ok(())
 }
 
 /// Leaves of a campaign what `--shard` means; `goes_on`: for a time, whatever the number of seeds.
@@ -76,8 +125,78 @@ pub(super) fn cut(
 
 /// Leaves a shard's report where `storm merge` is told to find it.
 pub(super) fn write(report: &Report, out: &Path) -> anyhow::Result<()> {
-    std::fs::create_dir_all(out).with_context(|| format!("cannot create {}", out.display()))?;
+    fs::create_dir_all(out).with_context(|| format!("cannot create {}", out.display()))?;
     let path = out.join("report.json");
-    std::fs::write(&path, reports::json::to_bytes(report)?)
+    fs::write(&path, reports::json::to_bytes(report)?)
         .with_context(|| format!("cannot write {}", path.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use reports::model::{
+        BuildInfo, SCHEMA_VERSION, SeedVerdict, SimulationReport, SmallestCase, ViolationReport,
+    };
+
+    const FILES: [&str; 2] = ["smallest.toml", "timeline.html"];
+
+    /// One of two shards. Its only seed has failed, on a machine where `--out` was `out`.
+    fn shard(number: u64) -> Report {
+        let seed = number - 1;
+        let artifacts = FILES.map(|name| format!("out/failures/seed-{seed}/{name}")).to_vec();
+        let smallest = SmallestCase {
+            replay: format!("storm replay {}", artifacts[0]),
+            explain: format!("storm explain {}", artifacts[0]),
+            ..SmallestCase::default()
+        };
+        let judge = format!("judge-{seed}");
+        let result = SeedResult {
+            seed,
+            verdict: SeedVerdict::Violated,
+            violations: vec![ViolationReport { judge: judge.clone(), ..ViolationReport::default() }],
+            law: judge,
+            smallest: Some(smallest),
+            artifacts,
+            ..SeedResult::default()
+        };
+        let simulation = Some(SimulationReport {
+            seeds_requested: 1,
+            seeds: vec![result],
+            shard: Some(Shard { number, of: 2, seeds: Some(2) }),
+            ..SimulationReport::default()
+        });
+        let build = BuildInfo { commit: "4f0c2d9".into(), ..BuildInfo::default() };
+        Report { schema_version: SCHEMA_VERSION, build, simulation, ..Report::default() }
+    }
+
+    #[test]
+    fn files_of_failures_are_copied_and_only_those_are_linked() {
+        let folder = tempfile::tempdir().unwrap();
+        let [one, two, merged] = ["one", "two", "merged"].map(|name| folder.path().join(name));
+        write(&shard(1), &one).unwrap();
+        // This one has come without its files.
+        write(&shard(2), &two).unwrap();
+        let (left, stale) = (one.join("failures/seed-0"), merged.join("failures/seed-0/explained.html"));
+        fs::create_dir_all(&left).unwrap();
+        for name in FILES {
+            fs::write(left.join(name), name).unwrap();
+        }
+        fs::create_dir_all(stale.parent().unwrap()).unwrap();
+        fs::write(&stale, "another bug").unwrap();
+        // The second time, the files are in their place already.
+        for out in [&merged, &one] {
+            let reports = vec![one.join("report.json"), two.join("report.json")];
+            Merge { reports, baseline: None, score: None, out: out.clone() }.run().unwrap();
+            let read = |name: &str| fs::read_to_string(out.join(name)).unwrap();
+            assert_eq!(read("failures/seed-0/timeline.html"), "timeline.html");
+            let page = read("index.html");
+            assert!(page.contains(r#"href="failures/seed-0/timeline.html""#));
+            assert!(page.contains("seed-1/timeline.html") && !page.contains(r#"href="failures/seed-1/"#));
+            let (case, summary) = (out.join("failures/seed-0/smallest.toml"), read("summary.md"));
+            for words in ["saved:", "storm replay", "storm explain"] {
+                assert!(summary.contains(&format!("{words} {}", case.display())), "{summary}");
+            }
+        }
+        assert!(!stale.exists());
+    }
 }
