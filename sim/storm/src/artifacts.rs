@@ -37,8 +37,10 @@ pub fn case_of(folder: &Path, plan: &Plan) -> PathBuf {
 /// If a file cannot be written.
 pub fn keep(folder: &Path, outcomes: &Outcomes, build: &BuildInfo) -> io::Result<Vec<String>> {
     let folder = folder_of(folder, &outcomes.plan);
-    // That of an earlier campaign would pass for this one's; mostly there is none.
-    let _ = fs::remove_file(folder.join(SMALLEST));
+    // Those of an earlier campaign would pass for this one's; mostly there are none.
+    for stale in [SMALLEST, "explained.toml", "explained.html"] {
+        let _ = fs::remove_file(folder.join(stale));
+    }
     save(&folder, outcomes, build)
 }
 

@@ -182,7 +182,13 @@ mod tests {
             cancel: Arc::default(),
             build: build_info::current(),
         };
+        let stale = ["explained.toml", "explained.html"].map(|name| folder.path().join("seed-3").join(name));
+        fs::create_dir(folder.path().join("seed-3")).unwrap();
+        for file in &stale {
+            fs::write(file, "another bug").unwrap();
+        }
         let result = run_task(crate::campaign::sweep::task(&options, plan.clone(), false), None);
+        assert!(!stale.iter().any(|file| file.exists()), "they explain an earlier failure of this seed");
         let mut report = SimulationReport { seeds: vec![result], ..SimulationReport::default() };
         shrink_failures(&options, &mut report, Duration::from_secs(20), || ());
         let seed = &report.seeds[0];
