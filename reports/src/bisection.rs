@@ -14,7 +14,7 @@ pub enum Bisection {
     AlreadyBad(String),
     /// It holds in a clean checkout of the end of the range.
     NotReproduced(String),
-    /// This end of the range does not build, or cannot run the case.
+    /// This end of the range does not build, cannot run the case, or fails by another judge.
     Untestable(String),
 }
 
@@ -28,7 +28,9 @@ impl Bisection {
             },
             Bisection::AlreadyBad(commit) => format!("already fails at {commit}"),
             Bisection::NotReproduced(commit) => format!("holds in a clean checkout of {commit}"),
-            Bisection::Untestable(commit) => format!("unknown: cannot be built or replayed at {commit}"),
+            Bisection::Untestable(commit) => {
+                format!("unknown: cannot be built or replayed, or fails by another judge, at {commit}")
+            }
         }
     }
 }
@@ -54,7 +56,7 @@ impl Trend {
 
 /// Since when a case fails, and its judge; `None` if it breaks no law.
 fn group(case: &KnownCase) -> Option<(&str, &str)> {
-    let judge = case.reason.split(':').next()?;
+    let judge = case.judge();
     (case.state == CaseState::Fails && judge != "harness fault").then_some((case.since.as_str(), judge))
 }
 

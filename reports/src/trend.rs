@@ -53,7 +53,7 @@ pub struct KnownCase {
     pub file: String,
     /// Its seed.
     pub seed: u64,
-    /// What it broke when it was found.
+    /// What it broke when it last began to fail.
     pub reason: String,
     /// Commit at which it was found.
     pub found: String,
@@ -106,6 +106,22 @@ impl CommitTotal {
 }
 
 impl KnownCase {
+    /// The judge that its reason names.
+    pub fn judge(&self) -> &str {
+        self.reason.split_once(':').map_or(self.reason.as_str(), |(judge, _)| judge)
+    }
+
+    /// Takes in a run of it at `commit`, as [`KnownCase::became`] does. It may fail for another reason than before.
+    pub fn ran(&mut self, result: &SeedResult, commit: &str) -> Option<String> {
+        if result.verdict == SeedVerdict::Held {
+            return self.became(CaseState::Fixed, commit);
+        }
+        if self.state != CaseState::Fails {
+            self.reason = reason(result);
+        }
+        self.became(CaseState::Fails, commit)
+    }
+
     /// Takes in what came of it at `commit`. Gives what there is to say, where that has changed.
     pub fn became(&mut self, state: CaseState, commit: &str) -> Option<String> {
         if state == self.state {
@@ -192,18 +208,23 @@ fn judge(result: &SeedResult) -> &str {
     result.violations.first().map_or("", |violation| violation.judge.as_str())
 }
 
-/// The case of a seed's `run`th failure: varied plans of a guided campaign may share a seed.
-fn case(result: &SeedResult, run: u64, commit: &str) -> KnownCase {
+/// Why a run did not hold.
+fn reason(result: &SeedResult) -> String {
     let reason = match (result.violations.first(), &result.harness_fault) {
         (Some(violation), _) => format!("{}: {}", violation.judge, violation.evidence),
         (None, Some(fault)) => format!("harness fault: {fault}"),
         (None, None) => "nobody said why".to_owned(),
     };
+    clip(&reason, MOST_LETTERS)
+}
+
+/// The case of a seed's `run`th failure: varied plans of a guided campaign may share a seed.
+fn case(result: &SeedResult, run: u64, commit: &str) -> KnownCase {
     let again = if run > 1 { format!("-{run}") } else { String::new() };
     KnownCase {
         file: format!("{commit}-seed-{}{again}.toml", result.seed),
         seed: result.seed,
-        reason: clip(&reason, MOST_LETTERS),
+        reason: reason(result),
         found: commit.to_owned(),
         state: CaseState::Fails,
         since: commit.to_owned(),
@@ -282,6 +303,16 @@ mod tests {
         assert_eq!(case.since, "four");
         assert_eq!(case.became(CaseState::Outdated, "five").unwrap(), "cannot be run any more");
         assert_eq!(case.became(CaseState::Fixed, "six").unwrap(), "holds", "nobody has seen it fail since");
+    }
+
+    #[test]
+    fn a_case_that_fails_again_names_the_judge_of_that_failure() {
+        let mut case = KnownCase { reason: "durability: write 17 is gone".into(), ..KnownCase::default() };
+        let runs = campaign("one", 0, &["monotonic", "", "liveness"]).simulation.unwrap().seeds;
+        for (result, judge) in runs.iter().zip(["durability", "durability", "liveness"]) {
+            case.ran(result, "one");
+            assert_eq!(case.judge(), judge);
+        }
     }
 
     #[test]

@@ -13,7 +13,7 @@ use std::process::Command;
 pub(super) enum Probed {
     Holds,
     Fails,
-    /// The commit does not build, or cannot run the case.
+    /// The commit does not build, cannot run the case, or fails by another judge.
     Skipped,
 }
 
@@ -81,7 +81,7 @@ fn describe(tree: &Path, commit: &str) -> anyhow::Result<String> {
     git(tree, &["log", "-1", "--no-show-signature", "--abbrev=10", "--format=%h (%s)", commit])
 }
 
-fn git(folder: &Path, arguments: &[&str]) -> anyhow::Result<String> {
+pub(super) fn git(folder: &Path, arguments: &[&str]) -> anyhow::Result<String> {
     let mut git = Command::new("git");
     // Within a hook these point at the user's checkout, whatever the folder is.
     git.env_remove("GIT_DIR").env_remove("GIT_WORK_TREE").env_remove("GIT_INDEX_FILE");

@@ -3,17 +3,25 @@
 use super::bisect::Probed;
 use super::sweep::SweepOptions;
 use anyhow::{Context, bail};
+use std::ffi::OsStr;
 use std::fs::File;
+use std::io::{Read as _, Seek as _, Write as _};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-/// What `case` does with the sources in `tree`. What the build and the replay print goes to `log`.
-pub(super) fn probe(options: &SweepOptions, tree: &Path, case: &Path, log: &File) -> anyhow::Result<Probed> {
+/// Whether `judge` finds `case` violated with the sources in `tree`. What the build and the replay print goes to `log`.
+pub(super) fn probe(
+    options: &SweepOptions,
+    cargo: &OsStr,
+    tree: &Path,
+    (case, judge): (&Path, &str),
+    mut log: &File,
+) -> anyhow::Result<Probed> {
     // It outlives the worktree, as a cache. In a shared one, cargo would replace the program that runs this.
     let target = tree.with_file_name("target");
-    let mut build = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    let mut build = Command::new(cargo);
     build.args(["build", "--quiet", "-p", "storm", "--features", "sim", "--bin", "storm"]);
     build.args((options.build.profile == "release").then_some("--release"));
     build.env("CARGO_TARGET_DIR", &target).current_dir(tree);
@@ -21,9 +29,17 @@ pub(super) fn probe(options: &SweepOptions, tree: &Path, case: &Path, log: &File
         return Ok(Probed::Skipped);
     }
     let mut replay = Command::new(target.join(&options.build.profile).join("storm"));
-    Ok(match exit_code(replay.arg("replay").arg(case), log, &options.cancel)? {
+    let (mut output, mut said) = (tempfile::tempfile()?, Vec::new());
+    let code = exit_code(replay.arg("replay").arg(case), &output, &options.cancel)?;
+    output.rewind()?;
+    output.read_to_end(&mut said)?;
+    log.write_all(&said)?;
+    let wanted = format!("  violated {judge}: ");
+    let is_same = String::from_utf8_lossy(&said).lines().any(|line| line.starts_with(&wanted));
+    Ok(match code {
         Some(0) => Probed::Holds,
-        Some(1) => Probed::Fails,
+        Some(1) if is_same => Probed::Fails,
+        // Another judge may see another bug, which hides this one, or this one in another way.
         _ => Probed::Skipped,
     })
 }

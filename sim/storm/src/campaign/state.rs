@@ -9,10 +9,11 @@ use crate::artifacts;
 use crate::build_info::replay_case_line;
 use crate::scenario::{Knobs, Scenario};
 use anyhow::{Context, ensure};
-use reports::model::{Report, SeedResult, SeedVerdict};
+use reports::model::{Report, SeedResult};
 use reports::trend::{CaseState, KnownCase, Trend};
 use seedstorm::{Plan, Strategy};
 use std::collections::BTreeSet;
+use std::ffi::OsStr;
 use std::fs;
 use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
@@ -99,9 +100,7 @@ impl CampaignState {
         }
         for (number, result) in run_all(options, &tasks) {
             let case = &mut self.trend.cases[places[number]];
-            let holds = result.verdict == SeedVerdict::Held;
-            let state = if holds { CaseState::Fixed } else { CaseState::Fails };
-            let news = case.became(state, &options.build.commit);
+            let news = case.ran(&result, &options.build.commit);
             replayed.push(Replayed { file: folder.join(&case.file), news, result: Some(result) });
         }
         self.save()?;
@@ -149,6 +148,18 @@ impl CampaignState {
     /// # Errors
     /// If a result cannot be saved.
     pub fn bisect(&mut self, options: &SweepOptions, told: impl Fn(&str)) -> anyhow::Result<()> {
+        let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
+        self.bisect_in(Path::new(env!("CARGO_MANIFEST_DIR")), &cargo, options, told)
+    }
+
+    /// The same among the commits of `source`, which `cargo` builds.
+    fn bisect_in(
+        &mut self,
+        source: &Path,
+        cargo: &OsStr,
+        options: &SweepOptions,
+        told: impl Fn(&str),
+    ) -> anyhow::Result<()> {
         for (place, good) in self.trend.to_bisect() {
             if options.cancel.load(Ordering::Relaxed) {
                 break;
@@ -160,11 +171,10 @@ impl CampaignState {
                 .and_then(|()| fs::File::create(folder.join(&case.file).with_extension("log")))
                 .with_context(|| format!("cannot write to {}", folder.display()))?;
             told(&format!("bisecting {} between {good} and {}", file.display(), case.since));
-            let source = Path::new(env!("CARGO_MANIFEST_DIR"));
             let found = bisect(source, &tree, (good.as_str(), case.since.as_str()), |commit| {
                 told(&format!("  building {commit}"));
                 writeln!(log, "== {commit}")?;
-                probe(options, &tree, &file, &log)
+                probe(options, cargo, &tree, (file.as_path(), case.judge()), &log)
             });
             match &found {
                 Ok(found) => told(&format!("  {}", found.text())),
@@ -222,13 +232,12 @@ mod tests {
     use super::*;
     use crate::build_info;
     use crate::campaign::Workers;
+    use crate::campaign::bisect::git;
+    use reports::model::{BuildInfo, SeedVerdict, SimulationReport, ViolationReport};
     use std::sync::Arc;
 
-    #[test]
-    fn files_are_cases_whatever_the_figures_say() {
-        let folder = tempfile::tempdir().unwrap();
-        let scenario = Scenario::named("storm").unwrap();
-        let options = SweepOptions {
+    fn options(scenario: Scenario) -> SweepOptions {
+        SweepOptions {
             scenario,
             first_seed: 0,
             seeds: 1,
@@ -239,7 +248,79 @@ mod tests {
             artifacts: None,
             cancel: Arc::default(),
             build: build_info::current(),
+        }
+    }
+
+    /// With `sh` in place of cargo, `cargo build` runs this file of the worktree.
+    const BUILD: &str = r#"set -e
+        case "$*" in *--release*) out=$CARGO_TARGET_DIR/release ;; *) out=$CARGO_TARGET_DIR/debug ;; esac
+        test -s storm
+        mkdir -p "$out"
+        cp storm "$out"
+        chmod +x "$out/storm"
+    "#;
+
+    /// A `storm` that holds (h), violates durability (f), violates only another law (o), or does not build.
+    fn program(letter: char) -> String {
+        let end = match letter {
+            'h' => "exit 0",
+            'f' => "echo '  violated liveness: late'; echo '  violated durability: gone'; exit 1",
+            'o' => "echo '  violated liveness: durability: unknown'; exit 1",
+            _ => return String::new(),
         };
+        format!("#!/bin/sh\ntest \"$1\" = replay && grep -q '^seed = ' \"$2\" || exit 2\n{end}\n")
+    }
+
+    /// What is kept of a bisection in a repository with a commit for each letter, whose subjects count from 0. A
+    /// campaign held at the first commit, and one at the last violated durability. Gives the result and the log.
+    fn bisected(history: &str) -> (String, String) {
+        let (source, folder) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let run = |line: &str| git(source.path(), &line.split(' ').collect::<Vec<_>>()).unwrap();
+        run("init");
+        fs::write(source.path().join("build"), BUILD).unwrap();
+        for (number, letter) in history.chars().enumerate() {
+            fs::write(source.path().join("storm"), program(letter)).unwrap();
+            run("add --force build storm");
+            let author = "-c user.name=test -c user.email=test@example.com";
+            run(&format!("{author} commit --no-gpg-sign --no-verify --allow-empty -m {number}"));
+        }
+        let scenario = Scenario::named("storm").unwrap();
+        let mut memory = CampaignState::open(folder.path(), &scenario).unwrap();
+        let held = SeedResult { verdict: SeedVerdict::Held, ..SeedResult::default() };
+        let violations = vec![ViolationReport { judge: "durability".into(), ..ViolationReport::default() }];
+        let violated = SeedResult { verdict: SeedVerdict::Violated, violations, ..SeedResult::default() };
+        for (back, result) in [(history.len() - 1, held), (0, violated)] {
+            let commit = run(&format!("rev-parse --short=10 HEAD~{back}"));
+            let build = BuildInfo { commit, ..BuildInfo::default() };
+            let simulation = Some(SimulationReport { seeds: vec![result], ..SimulationReport::default() });
+            memory.add(&Report { build, simulation, ..Report::default() }, &scenario).unwrap();
+        }
+        memory.bisect_in(source.path(), OsStr::new("sh"), &options(scenario), |_| ()).unwrap();
+        assert_eq!(run("worktree list").lines().count(), 1);
+        let kept = CampaignState::open(folder.path(), &scenario).unwrap().trend;
+        let case = &kept.cases[0];
+        let log = fs::read_to_string(folder.path().join(BISECT).join(&case.file).with_extension("log"));
+        (case.bisection.as_ref().unwrap().text(), log.unwrap())
+    }
+
+    #[test]
+    fn a_new_failure_is_bisected_past_a_commit_that_does_not_build() {
+        let (text, log) = bisected("hhshff");
+        assert!(text.starts_with("first bad commit: ") && text.ends_with("(4)"), "{text}\n{log}");
+        assert!(log.contains("violated durability: gone"), "{log}");
+    }
+
+    #[test]
+    fn another_judge_is_not_the_same_failure() {
+        let (text, log) = bisected("hof");
+        assert!(text.starts_with("commits were skipped") && text.contains("(2)"), "{text}\n{log}");
+    }
+
+    #[test]
+    fn files_are_cases_whatever_the_figures_say() {
+        let folder = tempfile::tempdir().unwrap();
+        let scenario = Scenario::named("storm").unwrap();
+        let options = options(scenario);
         let mut memory = CampaignState::open(folder.path(), &scenario).unwrap();
         assert!(memory.replay(&options).unwrap().is_empty());
         let cases = folder.path().join(CASES);

@@ -85,6 +85,7 @@ fn outcome_text(outcomes: &Outcomes) -> String {
         lines.push(format!("  most memory held, in MiB: {}", most.collect::<Vec<_>>().join(", ")));
     }
     lines.extend(outcomes.latency.map(|latency| format!("  a well-behaved client under attack: {latency}")));
+    // A bisection reads these lines, also from the programs of other commits.
     lines.extend(result.violations.iter().map(|v| format!("  violated {}: {}", v.judge, v.evidence)));
     lines.extend(result.harness_fault.iter().map(|fault| format!("  {fault}")));
     if result.verdict != SeedVerdict::Held {
