@@ -19,6 +19,8 @@ const MOST_SEEDS: usize = 20;
 const MOST_VIOLATIONS: usize = 10;
 /// Kinds of faults and marks that are spelled out.
 const MOST_NAMES: usize = 20;
+/// Rows of the table of outages up to which it is not folded.
+const MOST_UNFOLDED: usize = 5;
 
 /// The summary, in GitHub's Markdown; `before` is the run to compare with.
 pub fn summary(report: &Report, before: Option<&Report>) -> String {
@@ -42,6 +44,7 @@ pub fn summary(report: &Report, before: Option<&Report>) -> String {
     if before.is_some() && comparable.is_none() {
         out += "\nThe run to compare with had another scenario or other faults: nothing is compared.\n";
     }
+    out += &outages_by_fault(report, comparable);
     let changed = comparable.map(|before| changes(report, before)).unwrap_or_default();
     if !changed.is_empty() {
         out += &format!("\n## What changed\n\n{}", changed.concat());
@@ -123,6 +126,35 @@ fn column(report: &Report) -> [Figure; 9] {
             carried.map(|step| format!("{}/s", rate(step.target_rps))).unwrap_or_default(),
         ),
     ]
+}
+
+/// The longest time without a write for each kind of fault, the longest first, a column a run.
+fn outages_by_fault(report: &Report, before: Option<&Report>) -> String {
+    let worst = |run: &Report| run.simulation.as_ref().map(Extremes::of).unwrap_or_default().by_fault;
+    let (now, earlier) = (worst(report), before.map(worst));
+    if now.is_empty() {
+        return String::new();
+    }
+    let mut rows: Vec<(&String, &(u64, f64))> = now.iter().collect();
+    rows.sort_by(|(_, one), (_, other)| other.1.total_cmp(&one.1));
+    let commits: Vec<String> =
+        before.into_iter().chain([report]).map(|run| cell(&run.build.commit)).collect();
+    let mut table = format!(
+        "\n| longest time without a write, during | {} |\n|---|{}\n",
+        commits.join(" | "),
+        "---|".repeat(commits.len())
+    );
+    for (fault, longest) in rows {
+        let outages = earlier.iter().map(|earlier| earlier.get(fault)).chain([Some(longest)]);
+        let text = |(seed, seconds): &(u64, f64)| format!("{} (seed {seed})", duration(*seconds));
+        let cells: Vec<String> = outages.map(|outage| outage.map(text).unwrap_or_default()).collect();
+        table += &format!("| {} | {} |\n", cell(fault), cells.join(" | "));
+    }
+    if now.len() <= MOST_UNFOLDED {
+        return table;
+    }
+    let title = format!("Longest outage for each of {} kinds of faults", now.len());
+    format!("\n<details>\n<summary>{title}</summary>\n{table}\n</details>\n")
 }
 
 fn build_line(report: &Report) -> String {
@@ -304,6 +336,20 @@ mod tests {
         other.simulation.as_mut().unwrap().profile = "disk".to_owned();
         let text = summary(&pull_request::good(), Some(&other));
         assert!(text.contains("nothing is compared") && !text.contains("4f0c2d91aa"), "{text}");
+    }
+
+    #[test]
+    fn each_kind_of_fault_has_its_longest_outage() {
+        let (mut report, before) = (pull_request::good(), pull_request::before());
+        let crash = "| crash | 4.4 s (seed 88) | 4.5 s (seed 88) |\n";
+        let text = summary(&report, Some(&before));
+        assert!(text.contains(crash) && !text.contains("<details>"), "{text}");
+        let outages = &mut report.simulation.as_mut().unwrap().seeds[7].outage_seconds;
+        outages.extend((5..10_u32).map(|seconds| (format!("kind_{seconds}"), f64::from(seconds))));
+        let text = summary(&report, Some(&before));
+        assert!(text.contains("each of 6 kinds of faults</summary>\n\n| longest"), "{text}");
+        assert!(text.contains(&format!("| kind\\_5 |  | 5.0 s (seed 7) |\n{crash}\n</details>")), "{text}");
+        assert!(summary(&report, None).contains("| crash | 4.5 s (seed 88) |\n"));
     }
 
     #[test]
