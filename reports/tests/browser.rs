@@ -15,12 +15,16 @@ const CATCH_ERRORS: &str = "<script>const failed = []; onerror = (text) => faile
 /// Canvas calls of the costliest frame at any zoom: fewer than there are events. An arrow for each message takes more.
 const MOST_CALLS: u64 = 50_000;
 
-/// Opens the sample in a window of this size, and gives what the script in `timeline.js` found.
-fn opened(width: u32, height: u32) -> Value {
+/// The timeline of a failing seed with more events than a page holds.
+fn timeline() -> String {
     let seeds = sample::report().simulation.unwrap().seeds;
     let seed = seeds.iter().find(|seed| seed.seed == 18).unwrap();
-    let page = html::recording::page(seed, &sample::recording::of(18, 60_000));
-    outcome("timeline", &page, include_str!("timeline.js"), width, height)
+    html::recording::page(seed, &sample::recording::of(18, 60_000))
+}
+
+/// Opens the sample in a window of this size, and gives what the script in `timeline.js` found.
+fn opened(width: u32, height: u32) -> Value {
+    outcome("timeline", &timeline(), include_str!("timeline.js"), width, height)
 }
 
 /// What a script at the end of a page found.
@@ -53,6 +57,18 @@ fn a_reader_finds_the_way_on_wide_and_narrow_screens() {
         assert_eq!(found["events"], 50_000);
         let calls = found["frame_calls"].as_u64().unwrap();
         assert!((1_000..MOST_CALLS).contains(&calls), "{width} pixels wide: {found}");
+    }
+}
+
+#[test]
+fn the_timeline_fits_wide_and_narrow_screens() {
+    let escaped = timeline().replace('&', "&amp;").replace('"', "&quot;").replace('<', "&lt;");
+    for (width, height) in [(1400, 900), (390, 844)] {
+        // A window may refuse to be as narrow as a phone; a frame does not.
+        let frame = format!(r#"<iframe width="{width}" height="{height}" srcdoc="{escaped}"></iframe>"#);
+        let page = format!("<!DOCTYPE html><meta charset='utf-8'><body>{frame}</body>");
+        let failed = outcome("fits", &page, include_str!("fits.js"), width, height);
+        assert_eq!(failed, serde_json::json!([]), "{width} pixels wide");
     }
 }
 
