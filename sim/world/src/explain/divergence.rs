@@ -12,7 +12,7 @@ const BEFORE: usize = 4;
 /// and rare ones after it, of each.
 const AFTER: usize = 6;
 
-/// Runs with and without the fault that are compared, each with another seed from the divergence on.
+/// Runs without the fault that those with it are compared to, each with another seed from the divergence on.
 const COMPARED: u64 = 10;
 
 /// Where the run that fails and the same run without one of its faults part.
@@ -70,14 +70,14 @@ impl Search<'_> {
         Some((plan, part(fault, with, &without, self.runs)?))
     }
 
-    /// Runs both plans some more times, each with another seed from `from_ns` on: for what is seen in only one of them.
+    /// Runs the plan that holds some more times, each with another seed from `from_ns` on: for what is not seen there.
+    /// The search for the point of no return has left enough runs of the plan that fails.
     pub(super) fn compare(&self, holding: &Plan, from_ns: u64) {
         let work = |(): &mut (), number: u64| {
-            let plan = if number.is_multiple_of(2) { self.plan } else { holding };
-            (!self.is_over()).then(|| self.runs.run(plan, Some(self.other_seed(from_ns, number / 2))))
+            (!self.is_over()).then(|| self.runs.run(holding, Some(self.other_seed(from_ns, number))))
         };
         let done = |account: Option<Account>| self.accounts.lock().extend(account);
-        in_parallel_while(self.explain.jobs, 0..2 * COMPARED, || (), work, done);
+        in_parallel_while(self.explain.jobs, 0..COMPARED, || (), work, done);
     }
 }
 

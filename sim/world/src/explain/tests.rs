@@ -83,6 +83,29 @@ fn a_lost_write_is_explained() {
 }
 
 #[test]
+fn no_run_for_signs_takes_time_from_the_point_of_no_return() {
+    /// Keeps the plan of each continuation.
+    struct Noting<R>(R, Mutex<Vec<Plan>>);
+    impl<R: Runs> Runs for Noting<R> {
+        fn run(&self, plan: &Plan, continued: Option<Continued>) -> Option<Account> {
+            self.1.lock().extend(continued.map(|_| plan.clone()));
+            self.0.run(plan, continued)
+        }
+        fn record(&self, plan: &Plan) -> Option<Recording> {
+            self.0.record(plan)
+        }
+    }
+    let runs = Noting(Threads::of(hasty), Mutex::default());
+    let fails = |plan: &Plan| !runs.run(plan, None).unwrap().findings.is_empty();
+    let failing = (0..).map(plan).find(fails).unwrap();
+    let explanation = Explain { lasts: Duration::MAX, ..Explain::default() }.run(&failing, &runs).unwrap();
+    assert_eq!(explanation.point_of_no_return.unwrap().continuations, 50);
+    let continued = runs.1.into_inner();
+    let for_signs: Vec<&Plan> = continued.iter().skip_while(|plan| **plan == failing).collect();
+    assert!(!for_signs.is_empty() && !for_signs.contains(&&failing));
+}
+
+#[test]
 fn what_holds_or_has_no_time_is_not_explained() {
     let runs = Threads::of(async |_: Stage| Ok::<(), String>(()));
     assert_eq!(Explain::default().run(&plan(1), &runs), None);
