@@ -47,6 +47,14 @@ impl Merge {
     pub(super) fn run(&self) -> anyhow::Result<ExitCode> {
         let before = self.baseline.as_deref().map(job::read).transpose()?;
         let score = self.score.as_deref().map(job::read_score).transpose()?;
+        let (report, is_copied) = self.merged()?;
+        let report = report.with_score(score);
+        let is_written = job::finish(&report, &self.out, before.as_ref());
+        Ok(ExitCode::from(Verdict::of(&report).exit_code_after(!(is_copied && is_written))))
+    }
+
+    /// One report, with its failures' files in `--out`; false if some of them could not be copied.
+    fn merged(&self) -> anyhow::Result<(Report, bool)> {
         let (mut parts, mut origins) = (Vec::new(), BTreeMap::new());
         for path in &self.reports {
             let part = job::read(path)?;
@@ -54,7 +62,7 @@ impl Merge {
             origins.extend(seeds.filter(|seed| !seed.artifacts.is_empty()).map(|seed| (seed.seed, path)));
             parts.push((path.display().to_string(), part));
         }
-        let mut report = shards::merge(parts, KEPT_SEEDS)?.with_score(score);
+        let mut report = shards::merge(parts, KEPT_SEEDS)?;
         let mut has_all = true;
         for seed in report.simulation.iter_mut().flat_map(|simulation| &mut simulation.seeds) {
             let Some(origin) = origins.get(&seed.seed) else { continue };
@@ -65,12 +73,11 @@ impl Merge {
                 has_all = false;
             }
         }
-        has_all &= job::finish(&report, &self.out, before.as_ref());
-        Ok(ExitCode::from(Verdict::of(&report).exit_code_after(!has_all)))
+        Ok((report, has_all))
     }
 }
 
-/// Copies the files of a failing seed, and makes its result name the copies. A report may have come without them.
+/// Copies the files of a failing seed, if they came with its report, and makes its result name the copies.
 fn gather(seed: &mut SeedResult, from: &Path, to: &Path) -> io::Result<()> {
     if !from.is_dir() {
         return Ok(());
@@ -186,7 +193,10 @@ mod tests {
         // The second time, the files are in their place already.
         for out in [&merged, &one] {
             let reports = vec![one.join("report.json"), two.join("report.json")];
-            Merge { reports, baseline: None, score: None, out: out.clone() }.run().unwrap();
+            let merge = Merge { reports, baseline: None, score: None, out: out.clone() };
+            let (report, has_all) = merge.merged().unwrap();
+            assert!(has_all);
+            job::write(&report, out, None).unwrap();
             let read = |name: &str| fs::read_to_string(out.join(name)).unwrap();
             assert_eq!(read("failures/seed-0/timeline.html"), "timeline.html");
             let page = read("index.html");
