@@ -111,7 +111,7 @@ impl KnownCase {
         self.reason.split_once(':').map_or(self.reason.as_str(), |(judge, _)| judge)
     }
 
-    /// Takes in a run of it at `commit`, as [`KnownCase::became`] does. It may fail for another reason than before.
+    /// Takes in a run of it at `commit`, as [`KnownCase::became`] does. A new failure brings its reason.
     pub fn ran(&mut self, result: &SeedResult, commit: &str) -> Option<String> {
         if result.verdict == SeedVerdict::Held {
             return self.became(CaseState::Fixed, commit);

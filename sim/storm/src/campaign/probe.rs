@@ -11,7 +11,7 @@ use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-/// Whether `judge` finds `case` violated with the sources in `tree`. What the build and the replay print goes to `log`.
+/// Whether `judge` finds `case` violated with the sources in `tree`. Build and replay print to `log`.
 pub(super) fn probe(
     options: &SweepOptions,
     cargo: &OsStr,

@@ -271,8 +271,9 @@ mod tests {
         format!("#!/bin/sh\ntest \"$1\" = replay && grep -q '^seed = ' \"$2\" || exit 2\n{end}\n")
     }
 
-    /// What is kept of a bisection in a repository with a commit for each letter, whose subjects count from 0. A
-    /// campaign held at the first commit, and one at the last violated durability. Gives the result and the log.
+    /// What is kept of a bisection in a repository with a commit for each letter, whose subjects count
+    /// from 0. A campaign held at the first commit, and one at the last violated durability. Gives the result
+    /// and the log.
     fn bisected(history: &str) -> (String, String) {
         let (source, folder) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         let run = |line: &str| git(source.path(), &line.split(' ').collect::<Vec<_>>()).unwrap();

@@ -70,8 +70,8 @@ impl Search<'_> {
         Some((plan, part(fault, with, &without, self.runs)?))
     }
 
-    /// Runs the plan that holds some more times, each with another seed from `from_ns` on: for what is not seen there.
-    /// The search for the point of no return has left enough runs of the plan that fails.
+    /// Runs the plan that holds some more times, each with another seed from `from_ns` on: for what is not
+    /// seen there. The search for the point of no return has left enough runs of the plan that fails.
     pub(super) fn compare(&self, holding: &Plan, from_ns: u64) {
         let work = |(): &mut (), number: u64| {
             (!self.is_over()).then(|| self.runs.run(holding, Some(self.other_seed(from_ns, number))))

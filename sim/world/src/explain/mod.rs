@@ -184,7 +184,7 @@ impl Explain {
         let recording = runs.record(plan).unwrap_or_default();
         let divergence = search.divergence(&recording);
         let point_of_no_return = search.point_of_no_return(lasted_ns, &recording);
-        // Last: signs only get clearer with more runs, while a point that lacks one of its runs is no answer.
+        // Last: signs only get clearer with more runs, while a point that lacks one is no answer.
         if let Some((holding, divergence)) = &divergence {
             search.compare(holding, divergence.with.at_ns);
         }
