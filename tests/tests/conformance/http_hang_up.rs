@@ -3,6 +3,7 @@
 use crate::arms::Place;
 use crate::http_client::serving;
 use axum::Router;
+use axum::http::Uri;
 use axum::routing::{any, get};
 use rt::net::TcpStream;
 use std::time::Duration;
@@ -20,7 +21,10 @@ async fn ask(stream: &mut TcpStream, line: &str) {
 async fn only_long_reads_end_with_their_clients(place: Place) {
     // Each handler hands out the way to finish it, which closes when the handler is dropped.
     let (begin, mut begun) = mpsc::unbounded_channel::<oneshot::Sender<()>>();
-    let long = any(move || {
+    let long = any(move |uri: Uri| {
+        if uri.query() == Some("reads") {
+            rt::http::only_reads();
+        }
         let (finish, finished) = oneshot::channel();
         begin.send(finish).unwrap();
         async move { finished.await.map_or("lost", |()| "done") }
@@ -29,6 +33,13 @@ async fn only_long_reads_end_with_their_clients(place: Place) {
     let (_server, address) = serving(&place, router).await;
 
     let mut writer = TcpStream::connect(&address).await.unwrap();
+    // What is said of one request does not hold for the next.
+    ask(&mut writer, "POST /long?reads").await;
+    begun.recv().await.unwrap().send(()).unwrap();
+    let mut first = Vec::new();
+    while !first.ends_with(b"done") {
+        first.push(writer.read_u8().await.unwrap());
+    }
     ask(&mut writer, "POST /long").await;
     writer.shutdown().await.unwrap();
     let write = begun.recv().await.unwrap();
@@ -39,11 +50,13 @@ async fn only_long_reads_end_with_their_clients(place: Place) {
     ask(&mut patient, "GET /quick").await;
     patient.shutdown().await.unwrap();
 
-    let mut gone = TcpStream::connect(&address).await.unwrap();
-    ask(&mut gone, "GET /long").await;
-    let mut abandoned = begun.recv().await.unwrap();
-    drop(gone);
-    rt::time::timeout(Duration::from_secs(30), abandoned.closed()).await.expect("the read is cancelled");
+    for line in ["GET /long", "POST /long?reads"] {
+        let mut gone = TcpStream::connect(&address).await.unwrap();
+        ask(&mut gone, line).await;
+        let mut abandoned = begun.recv().await.unwrap();
+        drop(gone);
+        rt::time::timeout(Duration::from_secs(30), abandoned.closed()).await.expect(line);
+    }
 
     // The others have run for longer still.
     for (mut stream, finish, last) in [(writer, write, "done"), (patient, awaited, "hello")] {

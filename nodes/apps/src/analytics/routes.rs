@@ -97,6 +97,7 @@ fn check(key: &str, value: f64) -> Result<(), ApiError> {
 }
 
 async fn analytics(State(cluster): State<Cluster>, request: Request) -> Result<Response, ApiError> {
+    rt::http::only_reads();
     let wanted = Form::accepted(request.headers())?;
     let query = request.uri().query().map(str::to_owned);
     let (headers, bytes) = body::take(&cluster, request).await?;

@@ -19,6 +19,9 @@ use serde::Deserialize;
 use serde_json::json;
 use std::sync::Arc;
 
+/// Services that may be cancelled when their client has gone, as users' functions may.
+const READS: [&str; 7] = ["ReadDocument", "ReadCollection", "Stats", "Peers", "Nodes", "Encrypt", "Decrypt"];
+
 /// Carries out a request, and counts it. `node` is true for who has proved to be a node.
 ///
 /// # Errors
@@ -56,6 +59,9 @@ async fn serve(
         return Err(ApiError::invalid("invalid-key", text));
     }
     let (name, collection) = split(&request)?;
+    if READS.contains(&name) {
+        rt::http::only_reads();
+    }
     let name = name.to_owned();
     if let Some(collection) = collection {
         let key = Some(request.key).filter(|key| !key.is_empty());
@@ -83,6 +89,7 @@ async fn serve(
         }
         _ => match cluster.own::<Functions>().get(&name) {
             Some(function) => {
+                rt::http::only_reads();
                 cluster.own::<Functions>().run(function, request.data, request.params, counts).await
             }
             None => Err(unknown_service(&name)),

@@ -34,7 +34,7 @@ type Part = (&'static str, GroupId);
 pub struct Store {
     remote: OnceLock<Option<Arc<Remote>>>,
     /// Of queries.
-    pub(super) turn: Mutex<()>,
+    pub(super) turn: Arc<Mutex<()>>,
     /// Of those who ask the process: who waits for it must not take a thread.
     busy: Arc<Mutex<()>>,
     /// Of those who bring a partition's rows.

@@ -1,5 +1,6 @@
 //! What happens on a served connection, as its stream, its requests and their bodies tell each other.
 
+use super::hang_up::noting_reads;
 use crate::guard::{Limits, Usage};
 use crate::time;
 use axum::response::Response;
@@ -37,7 +38,7 @@ struct State {
     /// A request's head has come, and its answer's has not left.
     answering: bool,
     answered: u64,
-    /// The method of the last request changes nothing.
+    /// The last request changes nothing: its method or its handler says so.
     is_read: bool,
     /// The body of the last request has not been read to its end.
     unread: bool,
@@ -188,7 +189,12 @@ impl Future for Answering {
         if let Some(last) = this.last {
             return last.as_mut().poll(cx).map(Ok);
         }
-        let mut answer = ready!(this.routed.poll(cx))?;
+        let routed = this.routed;
+        let (polled, only_reads) = noting_reads(|| routed.poll(cx));
+        if only_reads {
+            this.exchange.state.lock().is_read = true;
+        }
+        let mut answer = ready!(polled)?;
         this.exchange.usage.set_at_work(false);
         let rest = std::mem::take(&mut this.exchange.state.lock().rest);
         match rest {

@@ -2,10 +2,11 @@
 //!
 //! A client that has gone and one that has only closed its side look the same. So a read is given [`GRACE`]
 //! either way; after that the end of the stream ends the connection, which drops the handler. Leaves out
-//! writes, which run to their end.
+//! writes, which run to their end. A read is what has a safe method, or what its handler calls one.
 
 use super::exchange::Exchange;
 use crate::time::{self, Instant, Sleep};
+use std::cell::Cell;
 use std::future::Future;
 use std::io::{self, IoSlice};
 use std::pin::Pin;
@@ -16,6 +17,24 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 /// How long a read runs before its socket is watched.
 const GRACE: Duration = Duration::from_secs(1);
+
+thread_local! {
+    /// What the handler that is being polled has said. An extension would cost every request an allocation.
+    static ONLY_READS: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Says that the request which this task handles changes nothing, whatever its method. Like a `GET`, it is then
+/// cancelled if it has run for a second and its client has gone. Outside a handler of HTTP/1.1 it has no effect.
+pub fn only_reads() {
+    ONLY_READS.set(true);
+}
+
+/// Polls a handler. Gives what came of that, and whether it called [`only_reads`].
+pub(super) fn noting_reads<T>(poll: impl FnOnce() -> T) -> (T, bool) {
+    ONLY_READS.set(false);
+    let polled = poll();
+    (polled, ONLY_READS.get())
+}
 
 /// Fails a flush if nobody waits for the answer. hyper does not read while a handler runs, but it flushes
 /// whenever its task is woken.

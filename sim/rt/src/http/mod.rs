@@ -18,6 +18,7 @@ mod write_timeout;
 #[cfg(feature = "http2")]
 pub use adapters::{Connector, Executor, Stream};
 pub use client::{Client, ClientOptions, RequestError};
+pub use hang_up::only_reads;
 #[cfg(feature = "http2")]
 pub use http2::{Http2Server, serve_http2};
 pub use pieces::Pieces;

@@ -17,6 +17,7 @@ mod with;
 /// # Errors
 /// [`ApiError`].
 pub async fn answer(State(cluster): State<Cluster>, request: Request) -> Result<Response, ApiError> {
+    rt::http::only_reads();
     #[cfg(feature = "duckdb")]
     if let Some(store) = super::store::of(&cluster) {
         return with::answer(&cluster, &store, request).await;

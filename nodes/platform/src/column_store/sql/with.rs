@@ -104,7 +104,7 @@ pub async fn answer(cluster: &Cluster, store: &Store, request: Request) -> Resul
     let settings = Settings::of(cluster);
     // One after the other: a long query holds up the others, and for no longer than it may take itself.
     let patience = Duration::from_millis(settings.sql_timeout_ms) + settings.deadline();
-    let turn = match time::timeout(patience, store.turn.lock()).await {
+    let turn = match time::timeout(patience, store.turn.clone().lock_owned()).await {
         Ok(turn) => turn,
         Err(Elapsed) => {
             let detail = "other queries are under way; try again in a moment";
@@ -113,7 +113,11 @@ pub async fn answer(cluster: &Cluster, store: &Store, request: Request) -> Resul
     };
     let is_partial = !store.catch_up_all(cluster, settings.deadline()).await;
     let limits = Limits { rows: settings.sql_rows, timeout_ms: settings.sql_timeout_ms };
-    let table = store.call(move |remote| remote.ask(&text, limits)).await.map_err(problem)?;
-    drop(turn);
+    let asked = store.call(move |remote| {
+        // DuckDB goes on if the client has gone, and the next query could not catch up meanwhile.
+        let _turn = turn;
+        remote.ask(&text, limits)
+    });
+    let table = asked.await.map_err(problem)?;
     Ok(Json(to_json(table, is_partial)).into_response())
 }
