@@ -3,15 +3,18 @@
 use super::APP;
 use super::query::{Page, Query};
 use super::routes::{Counted, PathId, id_of, unknown};
-use axum::Json;
 use axum::extract::Query as UrlQuery;
 use axum::extract::rejection::QueryRejection;
 use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
 use client::APPLIED_INDEX;
 use client::raft3d::{Filament, JobStatus, MAX_PAGE, PrintJob, Printer};
+use http::header;
 use platform::META_GROUP;
 use platform::cluster::Cluster;
+use platform::http::account::Account;
 use platform::http::error::ApiError;
+use replica::ReadError;
 use replica::frame::Consistency;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -99,14 +102,47 @@ fn list_options(query: ListQuery, jobs: bool) -> Result<(ListOptions, Option<Job
     Ok((options, status))
 }
 
+/// A JSON array that is written page by page.
+struct Listing {
+    bytes: Vec<u8>,
+    account: Account,
+}
+
+impl Listing {
+    fn new(account: Account) -> Self {
+        Listing { bytes: vec![b'['], account }
+    }
+
+    fn add<T: Serialize>(&mut self, objects: &[T]) {
+        for object in objects {
+            if self.bytes.len() > 1 {
+                self.bytes.push(b',');
+            }
+            self.bytes.extend(client::to_json(object));
+        }
+    }
+
+    /// Takes memory for what is written, before more is waited for: any number of clients may ask for everything.
+    fn hold(&self) -> Result<(), ApiError> {
+        self.account.keep(0);
+        self.account.hold(self.bytes.len()).map_err(|_| ApiError::Read(ReadError::Busy))
+    }
+
+    fn finish(mut self) -> Vec<u8> {
+        self.bytes.push(b']');
+        self.bytes
+    }
+}
+
 /// Answers all objects, or a page of them where a limit was asked for.
 async fn list<T: DeserializeOwned + Serialize + Send + 'static>(
     cluster: &Cluster,
+    account: Account,
     options: ListOptions,
     id: fn(&T) -> &String,
     ask: impl Fn(Page) -> Query,
 ) -> Result<Response, ApiError> {
-    let mut all: Vec<T> = Vec::new();
+    let mut all = Listing::new(account);
     let mut after = options.after;
     loop {
         let limit = options.limit.unwrap_or(MAX_PAGE);
@@ -115,25 +151,62 @@ async fn list<T: DeserializeOwned + Serialize + Send + 'static>(
             cluster.query(&APP, META_GROUP, &ask(page), options.consistency).await?;
         let last = objects.len() < limit || options.limit.is_some();
         after = objects.last().map(|object| id(object).clone());
-        all.extend(objects);
+        all.add(&objects);
         if last {
             let headers = [(APPLIED_INDEX, applied.to_string())];
-            return Ok((headers, Json(all)).into_response());
+            return Ok((headers, [(header::CONTENT_TYPE, "application/json")], all.finish()).into_response());
         }
+        all.hold()?;
     }
 }
 
-pub(super) async fn printers(Counted(cluster): Counted, query: ListQuery) -> Result<Response, ApiError> {
+pub(super) async fn printers(
+    Counted(cluster): Counted,
+    Extension(account): Extension<Account>,
+    query: ListQuery,
+) -> Result<Response, ApiError> {
     let (options, _) = list_options(query, false)?;
-    list::<Printer>(&cluster, options, |printer| &printer.id, Query::Printers).await
+    list::<Printer>(&cluster, account, options, |printer| &printer.id, Query::Printers).await
 }
 
-pub(super) async fn filaments(Counted(cluster): Counted, query: ListQuery) -> Result<Response, ApiError> {
+pub(super) async fn filaments(
+    Counted(cluster): Counted,
+    Extension(account): Extension<Account>,
+    query: ListQuery,
+) -> Result<Response, ApiError> {
     let (options, _) = list_options(query, false)?;
-    list::<Filament>(&cluster, options, |filament| &filament.id, Query::Filaments).await
+    list::<Filament>(&cluster, account, options, |filament| &filament.id, Query::Filaments).await
 }
 
-pub(super) async fn jobs(Counted(cluster): Counted, query: ListQuery) -> Result<Response, ApiError> {
+pub(super) async fn jobs(
+    Counted(cluster): Counted,
+    Extension(account): Extension<Account>,
+    query: ListQuery,
+) -> Result<Response, ApiError> {
     let (options, status) = list_options(query, true)?;
-    list::<PrintJob>(&cluster, options, |job| &job.id, |page| Query::Jobs { page, status }).await
+    list::<PrintJob>(&cluster, account, options, |job| &job.id, |page| Query::Jobs { page, status }).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use platform::memory::Memory;
+    use std::sync::Arc;
+
+    #[test]
+    fn a_list_takes_memory_while_it_grows() {
+        let memory = Arc::new(Memory::default());
+        memory.limit(2 << 20);
+        let listing = || Listing::new(Account::new(memory.clone(), [127, 0, 0, 1].into()));
+        let (mut first, mut second, page) = (listing(), listing(), ["x".repeat(100 << 10)]);
+        for _ in 0..3 {
+            first.add(&page);
+            assert_eq!(first.hold(), Ok(()), "one may be larger than a share");
+        }
+        second.add(&page);
+        assert_eq!(second.hold(), Err(ApiError::Read(ReadError::Busy)));
+        assert_eq!(serde_json::from_slice::<Vec<String>>(&first.finish()).unwrap().len(), 3);
+        assert_eq!(second.hold(), Ok(()));
+        assert_eq!(listing().finish(), b"[]");
+    }
 }

@@ -1,6 +1,6 @@
 //! What all routes share.
 
-mod account;
+pub mod account;
 pub mod admission;
 pub mod auth;
 pub mod body;
