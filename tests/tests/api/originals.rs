@@ -120,3 +120,34 @@ fn distri() {
     assert!(assert_problem("by accident", &everything, 400, "invalid-value").contains("$all"));
     assert!(posted(&mut client, "/distri/Stats", &json!(null)).text().starts_with("Server Stats:\n"));
 }
+
+#[test]
+fn distri_takes_the_uuid_that_it_shows() {
+    let site = Site::start(ListenerProfile::Distri);
+    let mut client = site.client();
+    let mut call =
+        |service: &str, body: Value| posted(&mut client, &format!("/distri/{service}/users"), &body);
+    let id = call("AddDocument", json!({"doc": "1"})).text();
+    assert_eq!(call("UpdateDocument", json!({"UUID": id, "doc": "2"})).text(), id);
+    let both = json!({"UUID": id, "doc": "2"});
+    let shown = json!([{"UUID": id, "_id": id, "doc": "2"}]);
+    assert_eq!(json_of(&call("ReadDocument", both.clone())), shown);
+    assert_eq!(json_of(&call("ReadDocument", json!({"UUID": id, "doc": "1"}))), json!([]));
+    assert_eq!(json_of(&call("ReadCollection", both.clone()))["documents"], shown);
+    assert_eq!(json_of(&call("ReadCollection", json!({"UUID": id, "after": id})))["documents"], json!([]));
+    assert_problem("an id and attributes", &call("DeleteDocument", both), 400, "invalid-value");
+
+    let own = json!({"UUID": "00000000-0000-4000-8000-000000000001"});
+    let other = call("AddDocument", own.clone()).text();
+    assert_eq!(json_of(&call("ReadDocument", own.clone()))[0]["_id"], other);
+    assert_eq!(json_of(&call("DeleteDocument", own))["deleted"], 1);
+
+    // The retry finds no document of that id any more, and must not take this one for it.
+    call("AddDocument", json!({"UUID": id}));
+    for _ in 0..2 {
+        let answer = client.write("/distri/DeleteDocument/users", json!({"UUID": id}).to_string(), "once");
+        assert_eq!(json_of(&answer), json!({"deleted": 1}));
+    }
+    let left = said(&mut client, "/distri/ReadDocument/users", &json!({"UUID": id}));
+    assert_eq!(left.as_array().map(Vec::len), Some(1), "{left}");
+}

@@ -93,15 +93,39 @@ fn invalid(text: String) -> ApiError {
     ApiError::invalid("invalid-value", text)
 }
 
-/// A selector as the log has it. Clients of the original say `UUID` where it is `_id` here.
-fn selector_of(mut fields: Map<String, Value>) -> Result<String, ApiError> {
-    let has_id = |value: &Value| value.as_str().is_some_and(command::is_id);
-    if fields.len() == 1
-        && fields.get("UUID").is_some_and(has_id)
-        && let Some(id) = fields.remove("UUID")
-    {
-        fields.insert("_id".into(), id);
-    }
+/// The field `name`, if it has the form of an id.
+fn id_in(fields: &Map<String, Value>, name: &str) -> Option<String> {
+    fields.get(name)?.as_str().filter(|id| command::is_id(id)).map(str::to_owned)
+}
+
+/// Clients of the original say `UUID` where it is `_id` here. The document whose id these fields give under that
+/// name; where there is none, `UUID` is an attribute like any other.
+async fn named(
+    cluster: &Cluster,
+    collection: &str,
+    fields: &Map<String, Value>,
+) -> Result<Option<Document>, ApiError> {
+    let Some(id) = id_in(fields, "UUID") else { return Ok(None) };
+    let found: Found = ask(cluster, &Query::Document { collection: collection.into(), id }).await?;
+    Ok(found.documents.into_iter().next())
+}
+
+/// What a selector finds, if its `UUID` is the id of a document: that one, if it has the other attributes.
+async fn selected_by_uuid(
+    cluster: &Cluster,
+    collection: &str,
+    fields: &Map<String, Value>,
+) -> Result<Option<Vec<Value>>, ApiError> {
+    let Some((id, body)) = named(cluster, collection, fields).await? else { return Ok(None) };
+    let selector = Selector::parse(selector_of(fields.clone())?.as_bytes()).map_err(invalid)?;
+    let mut attributes: Map<String, Value> = serde_json::from_str(&body).unwrap_or_default();
+    attributes.insert("UUID".into(), id.as_str().into());
+    let is_meant = selector.matches(&id, &attributes.into());
+    Ok(Some(if is_meant { vec![shown((id, body))] } else { Vec::new() }))
+}
+
+/// A selector as the log has it.
+fn selector_of(fields: Map<String, Value>) -> Result<String, ApiError> {
     let text = Value::Object(fields).to_string();
     match Selector::parse(text.as_bytes()).map_err(invalid)? {
         selector if selector.is_empty() => {
@@ -136,9 +160,11 @@ pub(super) async fn documents(
             write(cluster, key, command).await.map(|_| id.into_bytes())
         }
         "UpdateDocument" => {
-            let fields = object(data)?;
-            let id = fields.get("_id").and_then(Value::as_str).filter(|id| command::is_id(id));
-            let id = id.ok_or_else(|| invalid("`_id` must be the document's UUID".into()))?.to_owned();
+            let mut fields = object(data)?;
+            let id = id_in(&fields, if fields.contains_key("_id") { "_id" } else { "UUID" });
+            let id =
+                id.ok_or_else(|| invalid("`_id`, or else `UUID`, must be the document's UUID".into()))?;
+            fields.insert("_id".into(), id.as_str().into());
             let command = Command::Update { collection, id: id.clone(), body: body_of(fields)? };
             write(cluster, key, command).await.map(|_| id.into_bytes())
         }
@@ -148,6 +174,10 @@ pub(super) async fn documents(
         "ReadDocument" => read(cluster, collection, data).await,
         "ReadCollection" => {
             let Page { after, limit, having } = Page::parse(data)?;
+            if let Some(mut documents) = selected_by_uuid(cluster, &collection, &having).await? {
+                documents.retain(|document| document["_id"].as_str() > after.as_deref());
+                return Ok(bytes(&json!({ "documents": documents, "next": null })));
+            }
             let query = if having.is_empty() {
                 Query::Page { collection, after, limit }
             } else {
@@ -164,6 +194,26 @@ pub(super) async fn documents(
     }
 }
 
+/// The selector of a delete, and what an earlier try may have made of it: a `UUID` is an id only while its
+/// document is there.
+async fn readings(
+    cluster: &Cluster,
+    collection: &str,
+    fields: Map<String, Value>,
+) -> Result<(String, Option<String>), ApiError> {
+    let as_given = selector_of(fields.clone())?;
+    let by_id =
+        id_in(&fields, "UUID").filter(|_| fields.len() == 1).map(|id| json!({ "_id": id }).to_string());
+    match (named(cluster, collection, &fields).await?, by_id) {
+        (None, by_id) => Ok((as_given, by_id)),
+        (Some(_), Some(by_id)) => Ok((by_id, Some(as_given))),
+        // No command compares an id and attributes, and between a read and a delete the document may change.
+        (Some(_), None) => {
+            Err(invalid("`UUID` is a document's id here, and stands alone in a delete".into()))
+        }
+    }
+}
+
 /// Deletes what the data select; gives how many documents that were.
 async fn delete(
     cluster: &Cluster,
@@ -171,7 +221,7 @@ async fn delete(
     key: Option<String>,
     data: &[u8],
 ) -> Result<u64, ApiError> {
-    let selector = selector_of(object(data)?)?;
+    let (selector, otherwise) = readings(cluster, &collection, object(data)?).await?;
     let given = String::from_utf8_lossy(data).into_owned();
     let older = Command::Delete { collection: collection.clone(), selector: given };
     let reply = if Selector::parse(data).is_ok_and(|selector| selector.is_as_before()) {
@@ -179,7 +229,13 @@ async fn delete(
     } else {
         // Nodes of an older version would delete less.
         cluster.check_format(BUDGETS).await?;
-        match write(cluster, key.clone(), Command::DeleteMatching { collection, selector }).await {
+        let matching = |selector| Command::DeleteMatching { collection: collection.clone(), selector };
+        let mut reply = write(cluster, key.clone(), matching(selector)).await;
+        let is_retry = matches!(reply, Err(ApiError::Write(WriteError::KeyReused)));
+        if let Some(selector) = otherwise.filter(|_| is_retry) {
+            reply = write(cluster, key.clone(), matching(selector)).await;
+        }
+        match reply {
             // A retry of what an older version took in: the log has it under the older command.
             Err(ApiError::Write(WriteError::KeyReused)) => write(cluster, key, older).await?,
             reply => reply?,
@@ -203,7 +259,11 @@ async fn read(cluster: &Cluster, collection: String, data: &[u8]) -> Result<Vec<
         let found = found(cluster, Query::Document { collection, id: id.into() }).await?;
         return found.documents.into_iter().next().map(|one| bytes(&shown(one))).ok_or_else(no_document);
     }
-    let selector = selector_of(object(data)?)?;
+    let fields = object(data)?;
+    if let Some(documents) = selected_by_uuid(cluster, &collection, &fields).await? {
+        return Ok(bytes(&Value::Array(documents)));
+    }
+    let selector = selector_of(fields)?;
     let found = found(cluster, Query::Matching { collection, selector, limit: MAX_PAGE }).await?;
     if found.more {
         // A list has no place to say that it is cut.

@@ -33,19 +33,28 @@ pub fn name_or_fixed(collections: &Collections, known: f64, prefix: &str, draw: 
 pub fn body(service: &str, documents: &[&Document], draw: &mut Draw) -> Value {
     let known = draw.pick(documents).filter(|_| draw.chance(0.9)).copied().cloned();
     let id = known.as_ref().map_or(json!(ABSENT), |known| known["_id"].clone());
+    // One document in eight is named as clients of the original do.
+    let is_original = id.as_str().is_some_and(|id| id.ends_with(['e', 'f']));
+    let id_name = if is_original && service != "AddDocument" { "UUID" } else { "_id" };
     match service {
         "AddDocument" | "UpdateDocument" => {
             let has_id = draw.chance(if service == "AddDocument" { 0.03 } else { 0.95 });
             let mut new = document(draw);
             if has_id {
-                new.insert("_id".into(), id);
+                new.insert(id_name.into(), id);
             }
             Value::Object(new)
         }
         "ReadDocument" if draw.chance(0.3) => id,
         // Were it all by ranges, little would stay.
-        "DeleteDocument" if draw.chance(0.5) => json!({"_id": id}),
-        "ReadDocument" | "DeleteDocument" => selector(known, draw),
+        "DeleteDocument" if draw.chance(0.5) => json!({id_name: id}),
+        "ReadDocument" | "DeleteDocument" => {
+            let mut selector = selector(known, draw);
+            if let Some(fields) = selector.as_object_mut().filter(|_| is_original) {
+                fields.insert("UUID".into(), id);
+            }
+            selector
+        }
         "ReadCollection" => page(&id, draw),
         _ => Value::Null,
     }

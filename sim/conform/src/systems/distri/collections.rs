@@ -55,7 +55,7 @@ impl Question {
             "AddDocument" => document(&value).filter(|new| !new.contains_key("_id")).map(Question::Add),
             "UpdateDocument" => {
                 let has_id = |new: &Document| new.get("_id").and_then(Value::as_str).is_some_and(is_id);
-                document(&value).filter(has_id).map(Question::Update)
+                document(&with_id(value)).filter(has_id).map(Question::Update)
             }
             "ReadDocument" => match std::str::from_utf8(body) {
                 Ok(id) if is_id(id) => Some(Question::Read(id.into())),
@@ -70,11 +70,23 @@ impl Question {
     }
 }
 
+/// An update without `_id` has it as `UUID`.
+fn with_id(mut value: Value) -> Value {
+    if let Some(id) = value.get("UUID").cloned()
+        && let Some(fields) = value.as_object_mut()
+    {
+        fields.entry("_id").or_insert(id);
+    }
+    value
+}
+
 /// `None` if it is no object, or too long.
 fn document(value: &Value) -> Option<Document> {
     let whole = value.as_object()?;
     let mut stored = whole.clone();
-    stored.remove("_id");
+    if stored.remove("_id").is_some_and(|id| whole.get("UUID") == Some(&id)) {
+        stored.remove("UUID");
+    }
     (Value::Object(stored).to_string().len() <= MAX_DOCUMENT_BYTES).then(|| whole.clone())
 }
 
@@ -155,11 +167,16 @@ impl Collections {
                 None => answer.refuses(&[NO_DOCUMENT]),
             },
             Question::Find(selector) => {
+                let selector = selector.among(|id| documents.contains_key(id));
                 let found: Vec<&Document> =
                     documents.values().filter(|document| selector.means(document)).collect();
                 says_json(answer, &json!(found))
             }
             Question::Delete(selector) => {
+                let selector = selector.among(|id| documents.contains_key(id));
+                if selector.is_mixed() {
+                    return answer.refuses(&[BAD_VALUE]);
+                }
                 let before = documents.len();
                 documents.retain(|_, document| !selector.means(document));
                 says_json(answer, &json!({"deleted": before - documents.len()}))

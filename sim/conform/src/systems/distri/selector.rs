@@ -40,6 +40,22 @@ impl Selector {
         (is_clear && has_bounds && !fields.is_empty()).then(|| Selector(fields.clone()))
     }
 
+    /// The same, with `UUID` read as `_id` if `is_known` says that a document has that id.
+    #[must_use]
+    pub fn among(mut self, is_known: impl Fn(&str) -> bool) -> Self {
+        if self.0.get("UUID").and_then(Value::as_str).is_some_and(is_known)
+            && let Some(id) = self.0.remove("UUID")
+        {
+            self.0.insert("_id".into(), id);
+        }
+        self
+    }
+
+    /// True if it has an id and attributes, which a delete refuses.
+    pub fn is_mixed(&self) -> bool {
+        self.0.contains_key("_id") && self.0.len() > 1
+    }
+
     /// True if it means this document, which has its `_id`.
     pub fn means(&self, document: &Map<String, Value>) -> bool {
         let Selector(fields) = self;

@@ -72,6 +72,7 @@ fn documents_are_found_as_they_were_written() {
     let cases = [
         ("ReadDocument/x-a", ID.to_owned(), one.clone()),
         ("ReadDocument/x-a", r#"{"n":{"$lte":1}}"#.into(), json!([one])),
+        ("ReadDocument/x-a", json!({"UUID": ID, "n": 1}).to_string(), json!([one])),
         ("ReadDocument/x-a", r#"{"$all":true}"#.into(), json!([one, two])),
         ("ReadCollection/x-a", String::new(), json!({"documents": [one, two], "next": null})),
         ("ReadCollection/x-a", r#"{"limit":1}"#.into(), json!({"documents": [one], "next": ID})),
@@ -100,6 +101,9 @@ fn what_was_changed_stays_changed() {
     let new = json!({"UUID": ID, "_id": ID, "m": 2}).to_string();
     judge(&mut model, "UpdateDocument/x-a", &new, ID).unwrap();
     judge(&mut model, "ReadDocument/x-a", ID, &new).unwrap();
+    let by_uuid = json!({"UUID": ID, "m": 2}).to_string();
+    judge(&mut model, "UpdateDocument/x-a", &by_uuid, ID).unwrap();
+    refuse(&mut model, "DeleteDocument/x-a", &by_uuid, 400, "invalid-value").unwrap();
     judge(&mut model, "DeleteDocument/x-a", r#"{"n":"b"}"#, r#"{"deleted":1}"#).unwrap();
     refuse(&mut model, "ReadDocument/x-a", NEXT, 404, "unknown-document").unwrap();
     judge(&mut model, "AddDocument/x-a", "{}", ID).unwrap_err();
