@@ -20,12 +20,12 @@ const LONGER: Duration = Duration::from_millis(100);
 /// Clients that send the largest batches, at the same time.
 const GREEDY: usize = 24;
 
-/// A cluster of one node, which soon has enough of slow clients.
-fn node(folder: &Path, name: &str) -> NodeProcess {
-    let (api, peer) = (ports::free_address(), ports::free_address());
+/// A cluster of one node, which soon has enough of slow clients. `more` are further tables of its file.
+fn node(folder: &Path, name: &str, peer: &str, more: &str) -> NodeProcess {
+    let api = ports::free_address();
     let config = format!(
         "id = 1\nrole = \"all\"\nlisten = \"{api}\"\npeers = {{ 1 = \"{peer}\" }}\ndata = \"{}\"\n\
-         request_deadline_ms = 3000\n[connections]\nhead_ms = 500\nstall_ms = 1000\n",
+         request_deadline_ms = 3000\n[connections]\nhead_ms = 500\nstall_ms = 1000\n{more}",
         folder.join(name).display()
     );
     let file = folder.join(format!("{name}.toml"));
@@ -69,13 +69,18 @@ fn largest_batch() -> Vec<u8> {
 fn a_node_with_little_memory_stands_hostile_clients() {
     let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
-    let mut nodes = ["attacked", "left-alone"].map(|name| node(folder.path(), name));
+    let (peer, distri) = (ports::free_address(), ports::free_address());
+    let mut nodes = [
+        node(folder.path(), "attacked", &peer, &format!("[apps.distri]\nlisten = \"{distri}\"\n")),
+        node(folder.path(), "left-alone", &ports::free_address(), ""),
+    ];
     nodes.iter_mut().for_each(NodeProcess::start);
     nodes.iter_mut().for_each(NodeProcess::wait_ready);
     let apis = nodes.each_ref().map(|node| node.api.clone());
 
     // The suite's own client says whether others are served; here it is said how quickly, beside somebody else.
     let options = Options { connections: 500, p99: Duration::from_secs(5), ..Options::new(&apis[0]) };
+    let options = Options { peer: Some(peer), distri: Some(distri), ..options };
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
     let over = AtomicBool::new(false);
     let (findings, [attacked, left_alone]) = thread::scope(|scope| {
@@ -86,6 +91,7 @@ fn a_node_with_little_memory_stands_hostile_clients() {
     });
     let failed: Vec<_> = findings.iter().filter(|finding| !finding.is_stood()).collect();
     assert!(failed.is_empty(), "{failed:#?}\n{}", nodes[0].log());
+    assert_eq!(findings.len(), 20, "all three ports");
     let ((mut times, unserved), (mut control, _)) = (attacked, left_alone);
     let (p99, usual) = (p99(&mut times), p99(&mut control));
     assert_eq!(unserved, 0, "of {}", times.len());
@@ -118,7 +124,7 @@ fn add_documents(api: &str) {
 fn a_node_with_little_memory_refuses_more_data_than_it_can_hold() {
     let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
-    let mut node = node(folder.path(), "filled");
+    let mut node = node(folder.path(), "filled", &ports::free_address(), "");
     node.start();
     node.wait_ready();
     let api = node.api.clone();

@@ -10,10 +10,12 @@
 //! | `slow` | who sends or reads slowly, or not at all |
 //! | `crowd` | many connections, and many requests on one |
 //! | `broken` | HTTP, and bodies, that make no sense |
+//! | `frames` | the peer port, and Distri's byte protocol |
 //! | `probe` | who is served meanwhile |
 
 mod broken;
 mod crowd;
+mod frames;
 mod probe;
 mod slow;
 mod wire;
@@ -31,6 +33,10 @@ use std::time::Duration;
 pub struct Options {
     /// `http://host:port`, or `host:port`.
     pub target: String,
+    /// `host:port` of the same node's peer port, which is attacked too.
+    pub peer: Option<String>,
+    /// `host:port` of its byte protocol of Distri, which is attacked too.
+    pub distri: Option<String>,
     /// The target may be another machine.
     pub anywhere: bool,
     /// Bearer token; empty for none.
@@ -52,6 +58,8 @@ impl Options {
     pub fn new(target: &str) -> Self {
         Options {
             target: target.into(),
+            peer: None,
+            distri: None,
             anywhere: false,
             token: String::new(),
             path: "/readyz".into(),
@@ -60,6 +68,19 @@ impl Options {
             p99: Duration::from_millis(100),
             seed: 0,
         }
+    }
+
+    /// Each address that is attacked, with its attacks.
+    fn ports(&self) -> Vec<(&str, &'static [Attack])> {
+        let mut ports = vec![(self.target.as_str(), &ATTACKS[..])];
+        ports.extend(self.peer.as_deref().map(|peer| (peer, &frames::PEER[..])));
+        ports.extend(self.distri.as_deref().map(|distri| (distri, &frames::DISTRI[..])));
+        ports
+    }
+
+    /// How many attacks are made.
+    pub fn attacks(&self) -> usize {
+        self.ports().iter().map(|(_, attacks)| attacks.len()).sum()
     }
 }
 
@@ -80,6 +101,9 @@ pub enum Error {
     /// It is another machine.
     #[error("{0} is not this machine, and may be somebody else's")]
     Elsewhere(String),
+    /// A port beside the API takes no connection.
+    #[error("nobody listens at {0}")]
+    Closed(String),
     /// The probe gets no answer before anything has begun.
     #[error("{target} does not answer GET {path} with success: is it running?")]
     Silent {
@@ -128,7 +152,7 @@ pub struct Attack {
     act: Act,
 }
 
-/// All attacks, in the order in which they are made.
+/// The attacks on the API, in the order in which they are made.
 pub static ATTACKS: [Attack; 12] = [
     Attack {
         name: "broken-http",
@@ -216,10 +240,10 @@ pub async fn run(mut options: Options, mut tell: impl FnMut(&Finding)) -> Result
         return Err(Error::Silent { target: given, path: options.path.clone() });
     }
     let mut findings = Vec::new();
-    for attack in &ATTACKS {
+    for (attack, aimed) in aim(&options).await? {
         let over = Arc::new(AtomicBool::new(false));
         let asking = rt::task::spawn(probe::go_on(options.clone(), over.clone()));
-        let (seen, is_expected) = (attack.act)(options.clone()).await;
+        let (seen, is_expected) = (attack.act)(aimed).await;
         over.store(true, Ordering::Relaxed);
         let probe = asking.await.unwrap_or_default();
         let is_served = probe.asked > 0 && probe.unserved == 0 && probe.p99 <= options.p99;
@@ -231,6 +255,21 @@ pub async fn run(mut options: Options, mut tell: impl FnMut(&Finding)) -> Result
         }
     }
     Ok(findings)
+}
+
+/// All attacks, each with options whose target is its port.
+async fn aim(options: &Options) -> Result<Vec<(&'static Attack, Arc<Options>)>, Error> {
+    let mut all = Vec::new();
+    for (given, attacks) in options.ports() {
+        let target = address(given, options.anywhere).await?;
+        let aimed = Arc::new(Options { target, ..options.clone() });
+        // The probe has been at the API.
+        if given != options.target && wire::connect(&aimed).await.is_err() {
+            return Err(Error::Closed(given.into()));
+        }
+        all.extend(attacks.iter().map(|attack| (attack, aimed.clone())));
+    }
+    Ok(all)
 }
 
 /// The one address that all attacks go to: a name could mean another one the next time.

@@ -30,13 +30,13 @@ pub(super) async fn silence(options: Arc<Options>) -> Seen {
 }
 
 /// Sends `first`, and then `more` again and again until the service has had enough.
-async fn drip(options: &Options, first: &str, more: &str) -> Heard {
+pub(super) async fn drip(options: &Options, first: &[u8], more: &[u8]) -> Heard {
     let Ok(mut stream) = connect(options).await else { return Heard::default() };
     let mut heard = Heard::default();
     let (begin, mut piece) = (Instant::now(), [0; 4096]);
     let mut next = first;
     while !heard.ended && begin.elapsed() < options.patience {
-        let sent = stream.write_all(next.as_bytes()).await;
+        let sent = stream.write_all(next).await;
         next = more;
         match time::timeout(DRIP, stream.read(&mut piece)).await {
             Ok(Ok(count @ 1..)) => heard.bytes.extend_from_slice(&piece[..count]),
@@ -49,7 +49,7 @@ async fn drip(options: &Options, first: &str, more: &str) -> Heard {
 }
 
 pub(super) async fn endless_head(options: Arc<Options>) -> Seen {
-    let heard = drip(&options, &head(&options, "GET", &options.path), "X-Slow: 1\r\n").await;
+    let heard = drip(&options, head(&options, "GET", &options.path).as_bytes(), b"X-Slow: 1\r\n").await;
     (heard.shown(), heard.is_refusal())
 }
 

@@ -13,6 +13,7 @@ Examples:
   cargo run -- dev                                             a cluster to attack; then, in another terminal,
   cargo storm abuse --target http://127.0.0.1:8080             twelve attacks, in about two minutes
   cargo storm abuse --target http://127.0.0.1:8080 --connections 10000 --p99 20ms
+  cargo storm abuse --target http://127.0.0.1:8080 --peer 127.0.0.1:9090 --distri 127.0.0.1:3000
   cargo storm abuse --target http://10.0.0.1:8080 --i-own-this-host --token \"$TOKEN\"
   cargo storm abuse --simulated 24h                            a day of attacks on nodes with 256 MiB
 
@@ -29,6 +30,12 @@ pub(super) struct Abuse {
     /// Address of the API, without TLS.
     #[arg(long, required_unless_present = "simulated")]
     target: Option<String>,
+    /// Peer address of the same node: four more attacks.
+    #[arg(long, value_name = "ADDRESS", conflicts_with = "simulated")]
+    peer: Option<String>,
+    /// Address of its byte protocol of Distri: four more attacks.
+    #[arg(long, value_name = "ADDRESS", conflicts_with = "simulated")]
+    distri: Option<String>,
     /// Attacks the simulated cluster instead, for 1m to 24h of simulated time, and judges its memory and p99.
     #[arg(long, value_name = "LENGTH", value_parser = length_ms)]
     #[arg(conflicts_with_all = ["target", "i_own_this_host", "path", "p99", "connections", "patience"])]
@@ -63,6 +70,8 @@ impl Abuse {
         }
         let options = Options {
             target: self.target.unwrap_or_default(),
+            peer: self.peer,
+            distri: self.distri,
             anywhere: self.i_own_this_host,
             token: self.token,
             path: self.path,
@@ -71,6 +80,7 @@ impl Abuse {
             p99: self.p99,
             seed: self.seed,
         };
+        let all = options.attacks();
         // The probe has a thread of its own: what it measures is not how busy the attacker is.
         let mut runtime = tokio::runtime::Builder::new_multi_thread();
         let runtime = runtime.worker_threads(2).enable_all().build()?;
@@ -80,7 +90,6 @@ impl Abuse {
             error => error.into(),
         })?;
         let stood = findings.iter().filter(|finding| finding.is_stood()).count();
-        let all = abuse::ATTACKS.len();
         if findings.len() < all {
             server::println!("It does not answer any more: {} attacks were left out", all - findings.len());
         }
