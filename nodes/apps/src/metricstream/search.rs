@@ -9,10 +9,10 @@ use super::command::{Kind, MAX_NAME_BYTES, MAX_TAGS};
 use super::query::{
     Listed, MAX_ANSWER_BYTES, MAX_CELLS, MAX_LISTED, MAX_POINTS, Points, Query, Select, Sum, Sums, Value,
 };
+use axum::Router;
 use axum::extract::{RawQuery, State};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use axum::{Json, Router};
 use client::APPLIED_INDEX;
 use client::metricstream as wire;
 use http::{StatusCode, header};
@@ -384,16 +384,56 @@ async fn series(State(cluster): State<Cluster>, RawQuery(raw): RawQuery) -> Resu
             next = Some(next.unwrap_or(u32::MAX).min(beyond.number));
         }
         all.extend(listed);
+        next = cut(&mut all, next, MAX_ANSWER_BYTES);
     }
-    // The next page begins at the same number in every partition.
-    all.retain(|listed| next.is_none_or(|next| listed.number < next));
     let entry = |Listed { definition, count, .. }: Listed| wire::SeriesEntry {
         name: definition.name,
         kind: definition.kind.name().into(),
         tags: definition.tags.into_iter().collect(),
         count,
     };
-    let mut found: Vec<wire::SeriesEntry> = all.into_iter().map(entry).collect();
-    found.sort_by(|a, b| (&a.name, &a.kind, &a.tags).cmp(&(&b.name, &b.kind, &b.tags)));
-    Ok(with_index(highest, Json(wire::SeriesAnswer { series: found, next_after: next })))
+    let count = all.len();
+    let answer = move || {
+        let mut found: Vec<wire::SeriesEntry> = all.into_iter().map(entry).collect();
+        found.sort_by(|a, b| (&a.name, &a.kind, &a.tags).cmp(&(&b.name, &b.kind, &b.tags)));
+        Ok(wire::SeriesAnswer { series: found, next_after: next })
+    };
+    respond(highest, count, answer).await
+}
+
+/// Ends a page of series before the number `next`, or earlier if names and tags take more than `most_bytes`. Gives
+/// where the next page begins, which is the same number in every partition.
+fn cut(all: &mut Vec<Listed>, next: Option<u32>, most_bytes: usize) -> Option<u32> {
+    all.sort_by_key(|listed| listed.number);
+    let (first, mut bytes) = (all.first().map(|listed| listed.number), 0);
+    let beyond = all.iter().find(|Listed { number, definition, .. }| {
+        let tags = definition.tags.iter().map(|(key, value)| key.len() + value.len());
+        bytes += definition.name.len() + tags.sum::<usize>();
+        bytes > most_bytes && Some(*number) != first
+    });
+    let next = beyond.map(|listed| listed.number).into_iter().chain(next).min();
+    all.retain(|listed| next.is_none_or(|next| listed.number < next));
+    next
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::command::Definition;
+    use super::*;
+
+    #[test]
+    fn a_page_of_series_ends_at_its_bytes_and_says_so() {
+        let page = |next: Option<u32>, most_bytes: usize| {
+            let definition = Definition { kind: Kind::Gauge, name: "x".repeat(10), tags: Vec::new() };
+            let listed = |number| Listed { number, definition: definition.clone(), count: 1 };
+            // Of two partitions.
+            let mut all = Vec::from([0, 1, 2, 0, 1].map(listed));
+            let next = cut(&mut all, next, most_bytes);
+            (all.len(), next)
+        };
+        assert_eq!(page(None, 50), (5, None));
+        assert_eq!(page(None, 49), (4, Some(2)));
+        assert_eq!(page(Some(1), 49), (2, Some(1)));
+        assert_eq!(page(None, 1), (2, Some(1)), "every page gets further");
+    }
 }
