@@ -55,10 +55,15 @@ thread_local! {
     static UNCHANGED: RefCell<BTreeMap<GroupId, Hashed>> = const { RefCell::new(BTreeMap::new()) };
 }
 
+/// Copies only the rows that are asked for: most restores end at one of the first.
+fn rows_of(rows: &RowMap) -> impl Iterator<Item = Row> {
+    rows.0.iter().map(|(key, value)| (key.clone(), value.clone()))
+}
+
 /// The group that these rows are.
 fn restored(group: GroupId, rows: &RowMap) -> Box<dyn StateMachine> {
     let mut machine = empty(group);
-    let taken = machine.restore(&mut rows.0.clone().into_iter());
+    let taken = machine.restore(&mut rows_of(rows));
     assert_eq!(taken, Ok(()), "group {group} does not take its own rows back");
     machine
 }
@@ -102,7 +107,7 @@ fn restore(bytes: &[u8]) {
     let rows = RowMap(rows.into_iter().collect());
     for group in GROUPS {
         let mut machine = empty(group);
-        if machine.restore(&mut rows.0.clone().into_iter()).is_ok() {
+        if machine.restore(&mut rows_of(&rows)).is_ok() {
             machine.hash();
             for query in questions_to_metrics() {
                 machine.query(&query, &rows);
