@@ -15,9 +15,14 @@ const PATIENCE: Duration = Duration::from_secs(90);
 
 /// A second of load on a server that acknowledges every write, and fails every read.
 fn drive_unreadable(more: &[&str]) -> Finished {
+    drive(StatusCode::INTERNAL_SERVER_ERROR, more)
+}
+
+/// The same, where every read is answered with `status`.
+fn drive(status: StatusCode, more: &[&str]) -> Finished {
     let router = Router::new()
         .route("/metrics", post(async |_body: String| r#"{"success":true}"#))
-        .fallback(async || StatusCode::INTERNAL_SERVER_ERROR);
+        .fallback(move || async move { status });
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let server = runtime.block_on(async {
         let listener = rt::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -40,6 +45,14 @@ fn a_file_that_cannot_be_written_is_refused_before_the_run() {
     let finished = drive_unreadable(&["--json", "/dev/null/x.json"]);
     assert_eq!((finished.code, finished.stdout.as_str()), (Some(2), ""), "{finished:?}");
     assert!(finished.stderr.contains("cannot write /dev/null/x.json"), "{finished:?}");
+}
+
+#[test]
+fn a_violation_outlasts_a_full_disk() {
+    // It has none of the writes that it acknowledged.
+    let finished = drive(StatusCode::NOT_FOUND, &["--json", "/dev/full"]);
+    assert_eq!(finished.code, Some(1), "{finished:?}");
+    assert!(finished.stderr.contains("cannot write /dev/full"), "{finished:?}");
 }
 
 #[test]

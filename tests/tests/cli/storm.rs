@@ -64,6 +64,19 @@ fn a_full_disk_takes_no_verdict_away() {
 }
 
 #[test]
+fn a_violation_outlasts_a_full_disk() {
+    let _alone = one_at_a_time();
+    let folder = tempfile::tempdir().unwrap();
+    // This program does not count memory, which breaks a law wherever it is bounded.
+    let plan = storm(&["plan", "--seed", "3"]).stdout.replace("[knobs]", "[knobs]\nmemory_mib = 64");
+    let case = file(&folder, "case.toml", &plan);
+    let full = fs::File::options().write(true).open("/dev/full").unwrap();
+    let ended = command(STORM).args(["replay", &case, "--save", "/dev/full"]).stdout(full).output().unwrap();
+    assert_eq!(ended.status.code(), Some(1), "{ended:?}");
+    assert!(String::from_utf8_lossy(&ended.stderr).contains("cannot save in /dev/full"), "{ended:?}");
+}
+
+#[test]
 fn a_reader_that_has_gone_changes_no_exit_code() {
     let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
