@@ -44,7 +44,8 @@ thread_local! {
 
 /// An unlinked file for all inputs, and its bytes while it is intact.
 fn store() -> io::Result<(File, Vec<u8>)> {
-    // In memory if possible: every input rewrites the file, and many cut it, which a disk's journal makes slow.
+    // In memory if possible: every input rewrites the file, and many cut it, which a disk's journal makes
+    // slow.
     let name = tempfile::NamedTempFile::new_in("/dev/shm").or_else(|_| tempfile::NamedTempFile::new())?;
     let file = rt::disk::open(name.path())?;
     fuzz::write_blocks(file.clone(), &CONTENT)?;

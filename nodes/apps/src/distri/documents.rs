@@ -98,8 +98,8 @@ fn id_in(fields: &Map<String, Value>, name: &str) -> Option<String> {
     fields.get(name)?.as_str().filter(|id| command::is_id(id)).map(str::to_owned)
 }
 
-/// Clients of the original say `UUID` where it is `_id` here. The document whose id these fields give under that
-/// name; where there is none, `UUID` is an attribute like any other.
+/// Clients of the original say `UUID` where it is `_id` here. The document whose id these fields give under
+/// that name; where there is none, `UUID` is an attribute like any other.
 async fn named(
     cluster: &Cluster,
     collection: &str,

@@ -401,8 +401,8 @@ async fn series(State(cluster): State<Cluster>, RawQuery(raw): RawQuery) -> Resu
     respond(highest, count, answer).await
 }
 
-/// Ends a page of series before the number `next`, or earlier if names and tags take more than `most_bytes`. Gives
-/// where the next page begins, which is the same number in every partition.
+/// Ends a page of series before the number `next`, or earlier if names and tags take more than `most_bytes`.
+/// Gives where the next page begins, which is the same number in every partition.
 fn cut(all: &mut Vec<Listed>, next: Option<u32>, most_bytes: usize) -> Option<u32> {
     all.sort_by_key(|listed| listed.number);
     let (first, mut bytes) = (all.first().map(|listed| listed.number), 0);

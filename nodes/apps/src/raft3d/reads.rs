@@ -122,7 +122,8 @@ impl Listing {
         }
     }
 
-    /// Takes memory for what is written, before more is waited for: any number of clients may ask for everything.
+    /// Takes memory for what is written, before more is waited for: any number of clients may ask for
+    /// everything.
     fn hold(&self) -> Result<(), ApiError> {
         self.account.keep(0);
         self.account.hold(self.bytes.len()).map_err(|_| ApiError::Read(ReadError::Busy))

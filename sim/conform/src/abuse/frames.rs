@@ -1,5 +1,5 @@
-//! Attacks on ports that speak frames, a length of four bytes and that many more: the peer port, and Distri's byte
-//! protocol. Leaves out peers that know the cluster's secret.
+//! Attacks on ports that speak frames, a length of four bytes and that many more: the peer port, and Distri's
+//! byte protocol. Leaves out peers that know the cluster's secret.
 
 use super::wire::{connect, rest, say};
 use super::{Attack, Options, Seen, slow};

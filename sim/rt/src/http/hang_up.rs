@@ -23,8 +23,9 @@ thread_local! {
     static ONLY_READS: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Says that the request which this task handles changes nothing, whatever its method. Like a `GET`, it is then
-/// cancelled if it has run for a second and its client has gone. Outside a handler of HTTP/1.1 it has no effect.
+/// Says that the request which this task handles changes nothing, whatever its method. Like a `GET`, it is
+/// then cancelled if it has run for a second and its client has gone. Outside a handler of HTTP/1.1 it has no
+/// effect.
 pub fn only_reads() {
     ONLY_READS.set(true);
 }
