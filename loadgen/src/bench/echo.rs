@@ -79,7 +79,7 @@ async fn accept() -> io::Result<()> {
     let count = Arc::<Mutex<Count>>::default();
     loop {
         let (stream, _) = listener.accept().await?;
-        let count = Arc::clone(&count);
+        let count = count.clone();
         // An error is the client's end.
         tokio::spawn(async move { answer(stream, &count).await });
     }

@@ -31,11 +31,11 @@ impl Server {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let port = listener.local_addr().expect("the socket is bound").port();
         let (connections, requests) = (Arc::<AtomicUsize>::default(), Arc::<AtomicUsize>::default());
-        let (connected, asked) = (Arc::clone(&connections), Arc::clone(&requests));
+        let (connected, asked) = (connections.clone(), requests.clone());
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 connected.fetch_add(1, Ordering::SeqCst);
-                tokio::spawn(serve(stream, first, Arc::clone(&asked)));
+                tokio::spawn(serve(stream, first, asked.clone()));
             }
         });
         let target = Target { host: "127.0.0.1".to_owned(), port, ..Target::default() };

@@ -21,7 +21,7 @@ pub(super) fn connector(wire: Wire) -> &'static TlsConnector {
 /// Believes the authorities that this system does, or those in the file that `SSL_CERT_FILE` names; or anybody.
 fn config(wire: Wire) -> ClientConfig {
     let provider = Arc::new(ring::default_provider());
-    let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
+    let builder = ClientConfig::builder_with_provider(provider.clone())
         .with_safe_default_protocol_versions()
         .expect("ring's provider knows the default versions");
     let builder = if wire.insecure {

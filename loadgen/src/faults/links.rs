@@ -188,7 +188,7 @@ async fn read(
     {
         let due = Instant::now() + condition.borrow().delay;
         // Nobody closes it.
-        let Ok(room) = Arc::clone(&room).acquire_many_owned(length as u32).await else { return };
+        let Ok(room) = room.clone().acquire_many_owned(length as u32).await else { return };
         if queue.send(Piece { due, bytes: buffer[..length].to_vec(), _room: room }).is_err() {
             return;
         }

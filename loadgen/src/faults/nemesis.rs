@@ -53,7 +53,7 @@ impl Nemesis {
     pub(crate) fn begin(&mut self, begin: Instant) {
         self.begin = begin;
         for fault in std::mem::take(&mut self.faults) {
-            let (nodes, planned) = (Arc::clone(&self.nodes), fault.clone());
+            let (nodes, planned) = (self.nodes.clone(), fault.clone());
             let task = self.runtime.spawn(async move {
                 tokio::time::sleep_until((begin + fault.at).into()).await;
                 carry_out(&nodes, &fault).await.map_err(|error| format!("{}: {error}", fault.kind.name()))

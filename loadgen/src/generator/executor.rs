@@ -72,7 +72,7 @@ impl Executor {
         let attack = attack(plan, users, &shared)?;
         let attack = runtime.spawn(async move { attack.execute().await.map(drop) });
         let probe = Arc::new(Probe::default());
-        let looking = Arc::clone(&probe);
+        let looking = probe.clone();
         runtime.spawn(async move { looking.run().await });
         let attack = Some(attack);
         let runtime = Some(runtime);
@@ -159,8 +159,8 @@ fn attack(plan: &Plan, users: usize, shared: &Arc<Shared>) -> Result<GooseAttack
     configuration.no_scenario_metrics = true;
     configuration.quiet = 1;
     // `no_reset_metrics` stays off: with it goose prints a line once all users are up.
-    let shared = Arc::clone(shared);
-    let transaction = Transaction::new(Arc::new(move |user| Box::pin(serve(user, Arc::clone(&shared)))));
+    let shared = shared.clone();
+    let transaction = Transaction::new(Arc::new(move |user| Box::pin(serve(user, shared.clone()))));
     let scenario = Scenario::new("load").register_transaction(transaction);
     GooseAttack::initialize_with_config(configuration)
         // One client to throw away, and not one a user.

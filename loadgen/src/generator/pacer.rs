@@ -199,8 +199,8 @@ mod tests {
 
     fn pace(capacity: usize, rps: f64, settle_ms: u64, measured_ms: u64) -> (Paced, Vec<Ticket>, Instant) {
         let queue = Arc::new(Queue::new(capacity));
-        let pacer = Pacer::start(Arc::clone(&queue), Arc::default(), CancelToken::new())
-            .expect("a thread can be started");
+        let pacer =
+            Pacer::start(queue.clone(), Arc::default(), CancelToken::new()).expect("a thread can be started");
         let schedule =
             Schedule::constant(rps, Duration::from_millis(settle_ms), Duration::from_millis(measured_ms));
         let start = Instant::now() + Duration::from_millis(5);

@@ -148,7 +148,7 @@ mod tests {
     async fn each_ticket_goes_to_one_user_that_waits() {
         let queue = Arc::new(Queue::new(0));
         let take = |queue: &Arc<Queue>| {
-            let queue = Arc::clone(queue);
+            let queue = queue.clone();
             tokio::spawn(async move { queue.take().await })
         };
         let (gone, first, second, third) = (take(&queue), take(&queue), take(&queue), take(&queue));

@@ -34,7 +34,7 @@ impl Traffic {
         let mut sessions = Vec::new();
         for (scenario, weight) in &plan.scenarios {
             let addresses = Address::all(&plan.targets, plan.wire)?;
-            sessions.push((Session::new(Arc::clone(scenario), addresses, run, token, seed), *weight));
+            sessions.push((Session::new(scenario.clone(), addresses, run, token, seed), *weight));
         }
         Ok(Self::Scenario(Mix::new(sessions, seed)))
     }

@@ -49,7 +49,7 @@ mod tests {
     #[test]
     fn prometheus_gets_what_happened_so_far() {
         let figures = Arc::new(Mutex::new(Figures::default()));
-        let address = serve(([127, 0, 0, 1], 0).into(), Arc::clone(&figures)).expect("a free port");
+        let address = serve(([127, 0, 0, 1], 0).into(), figures.clone()).expect("a free port");
         let mut latencies = Histogram::<u64>::new(3).expect("three digits");
         latencies.record_n(150, 2).expect("it resizes");
         latencies.record(10_000_000).expect("it resizes");

@@ -77,7 +77,7 @@ impl Live {
         let log = log.transpose()?;
         let figures = Arc::<Mutex<Figures>>::default();
         if let Some(address) = arguments.metrics {
-            exporter::serve(address, Arc::clone(&figures))?;
+            exporter::serve(address, figures.clone())?;
         }
         let pusher = arguments.otlp.as_ref().map(Pusher::start).transpose()?;
         // Last: an error before it stays on the screen.

@@ -80,9 +80,9 @@ pub(crate) fn drive(
     // A second of arrivals: what waits longer than that is lost to its user anyway.
     let queue = Arc::new(Queue::new((plan.peak_rps as usize).max(QUEUE_MIN)));
     let work = Work {
-        queue: Arc::clone(&queue),
-        traffic: Arc::clone(&traffic),
-        recorder: Arc::clone(&recorder),
+        queue: queue.clone(),
+        traffic: traffic.clone(),
+        recorder: recorder.clone(),
         request_timeout: plan.request_timeout,
         tell_goose: plan.options.goose_report.is_some(),
     };
@@ -90,7 +90,7 @@ pub(crate) fn drive(
     open(&traffic, plan, &executor, progress)?;
     let shed = nemesis.is_some().then(Mutex::default);
     let emission = Arc::new(Emission { shed, ..Emission::default() });
-    let pacer = Pacer::start(queue, Arc::clone(&emission), plan.options.cancel.clone())?;
+    let pacer = Pacer::start(queue, emission.clone(), plan.options.cancel.clone())?;
     if let Some(handicap) = pacer.handicap() {
         progress.note(handicap);
     }
@@ -453,7 +453,7 @@ mod tests {
         let emission = Arc::new(Emission { shed: Some(Mutex::default()), ..Emission::default() });
         // Room for ten, and nobody who takes them.
         let queue = Arc::new(Queue::new(10));
-        let pacer = Pacer::start(queue, Arc::clone(&emission), CancelToken::new()).expect("a thread");
+        let pacer = Pacer::start(queue, emission.clone(), CancelToken::new()).expect("a thread");
         let schedule = Schedule::constant(1_000.0, Duration::ZERO, Duration::from_millis(100));
         let start = Instant::now();
         pacer.begin(Order { step: 0, schedule, start }).expect("the thread runs");

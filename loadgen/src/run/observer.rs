@@ -35,7 +35,7 @@ impl Observer {
             polling.map_err(|source| LoadError::Start { what: "the observer of the nodes", source })?;
         let detail = Arc::new(Mutex::new(LoadDetail::default()));
         for place in 0..observed.nodes.len() {
-            polling.spawn(observed.clone().poll(place, begin, Arc::clone(&detail)));
+            polling.spawn(observed.clone().poll(place, begin, detail.clone()));
         }
         let mut meter = Meter::default();
         // A wait for other generators is no part of the first second.

@@ -75,7 +75,7 @@ impl Sampler {
         }
         let failed = |source| LoadError::Start { what: "the sampling clients", source };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
-        let shared = Arc::clone(&clients);
+        let shared = clients.clone();
         // The prefix counts its processor time as the generator's.
         let thread = std::thread::Builder::new().name("load-sampler".to_owned());
         let thread = thread.spawn(move || runtime.block_on(shared.rounds())).map_err(failed)?;
@@ -127,7 +127,7 @@ impl Clients {
             let series = self.series(round);
             let mut clients = JoinSet::new();
             for client in 0..CLIENTS {
-                clients.spawn(Arc::clone(&self).work(client, series.clone()));
+                clients.spawn(self.clone().work(client, series.clone()));
             }
             clients.join_all().await;
             let history = std::mem::take(&mut *self.history.lock());
