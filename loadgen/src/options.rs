@@ -15,6 +15,11 @@ use std::time::{Duration, SystemTime};
 const STEP_SECONDS_MAX: f64 = 86_400.0;
 /// Most users that may be asked for: each costs a goose task and at times a connection.
 const USERS_MAX: usize = 50_000;
+/// Seconds of arrivals for which there are users by default: by Little's law, how long answers may take. An idle user
+/// is never woken, and has no connection.
+const ANSWER_SECONDS: f64 = 2.0;
+/// The fewest and the most users by default.
+const USERS: (usize, usize) = (64, 2_000);
 /// Series beyond this make the reading afterwards longer than the load.
 const SERIES_MAX: usize = 10_000;
 /// The knee is looked for up to this multiple of the rate that has to hold.
@@ -92,7 +97,7 @@ pub struct LoadOptions {
     #[arg(long, env = "LOADGEN_TOKEN", default_value = "local-dev-token-123", hide_env_values = true)]
     pub token: String,
 
-    /// Requests that can be under way at once; by default a tenth of the rate, 64 to 2000
+    /// Requests that can be under way at once; by default twice the rate, 64 to 2000
     #[arg(long, value_name = "COUNT")]
     pub users: Option<usize>,
 
@@ -290,8 +295,7 @@ impl LoadOptions {
             targets,
             wire: Wire { http2: self.http2, insecure: self.insecure, tls: false },
             request_timeout: Duration::from_secs_f64(self.request_timeout_seconds),
-            // By Little's law a tenth of the rate carries answers of 100 ms.
-            users: self.users.unwrap_or(((peak_rps / 10.0) as usize).clamp(64, 2_000)),
+            users: self.users.unwrap_or(((ANSWER_SECONDS * peak_rps) as usize).clamp(USERS.0, USERS.1)),
             options: self.clone(),
         })
     }
@@ -374,5 +378,17 @@ mod tests {
     fn a_target_keeps_its_path() {
         let url = parse_target("http://node:8080/gateway").expect("a good address");
         assert_eq!(url.join("metrics").expect("a good path").as_str(), "http://node:8080/gateway/metrics");
+    }
+
+    #[test]
+    fn there_are_users_for_answers_of_two_seconds() {
+        let users = |rps| {
+            let targets = vec!["http://127.0.0.1:8080".to_owned()];
+            LoadOptions { targets, rps, ladder: false, ..LoadOptions::default() }
+                .plan()
+                .expect("good options")
+                .users
+        };
+        assert_eq!([1.0, 500.0, 10_000.0].map(users), [64, 1_000, 2_000]);
     }
 }

@@ -112,7 +112,8 @@ fn cluster_miss(facts: &StepFacts) -> Option<String> {
     let mut reasons = Vec::new();
     if (facts.sent_on_time as f64) < ON_TIME_SHARE * facts.offered as f64 {
         reasons.push(format!(
-            "all {} users were waiting for the cluster, so that only {} of the arrivals could be sent on time",
+            "all {} users were waiting for the cluster, so that only {} of the arrivals could be sent on time \
+             (--users allows more)",
             facts.users,
             share(facts.sent_on_time, facts.offered)
         ));
@@ -190,6 +191,7 @@ mod tests {
             ("five late, the generator's fault", late(5, 0), Carried),
             ("six late, the generator's fault", late(6, 0), Invalid("99.40 % of the arrivals")),
             ("all users busy", late(400, 400), Missed("all 50 users were waiting")),
+            ("too few users", late(400, 400), Missed("on time (--users allows more)")),
             ("all users busy, five late otherwise", late(400, 395), Missed("only 60.00 %")),
             ("all users busy, six late otherwise", late(400, 394), Invalid("60.00 % of the arrivals")),
             (

@@ -13,10 +13,6 @@ use std::time::Duration;
 
 /// Load after the end of the last fault, which shows how the cluster comes back.
 const RECOVERY: Duration = Duration::from_secs(5);
-/// How long an answer may take before users are missing: elections take seconds.
-const ANSWER_SECONDS: f64 = 2.0;
-/// Users of which each has a connection.
-const USERS: (usize, usize) = (64, 2_000);
 /// Arrivals that are kept, to tell what each fault cost: 40 bytes each.
 const ARRIVALS_MAX: f64 = 2e7;
 
@@ -39,7 +35,6 @@ pub fn run_with_faults(
     options.ladder = false;
     options.knee = false;
     let peak = options.schedule.as_ref().map_or(options.rps, |pattern| pattern.shape.peak());
-    options.users = options.users.or(Some(((ANSWER_SECONDS * peak) as usize).clamp(USERS.0, USERS.1)));
     // Before anything is started: a wrong option should cost nothing.
     options.check()?;
     if peak * (options.settle_seconds + options.step_seconds) > ARRIVALS_MAX {
