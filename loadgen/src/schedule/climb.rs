@@ -10,6 +10,8 @@ const BREACHES: usize = 2;
 const RETREAT: f64 = 0.05;
 /// Rates that are repeated at most, so that the search ends on a cluster that gets ever slower.
 const CANDIDATES: usize = 4;
+/// Steps at the knee for each valid one that is wanted, so that the search ends on a generator that falls behind.
+const TRIES: usize = 2;
 
 /// How exactly the knee is searched for.
 #[derive(Clone, Copy, Debug)]
@@ -18,7 +20,7 @@ struct Precision {
     growth: f64,
     /// The knee is found when it lies between two rates as close as this.
     close: f64,
-    /// Steps at the knee.
+    /// Valid steps at the knee.
     repeats: usize,
 }
 
@@ -130,8 +132,10 @@ impl Climb {
             self.candidates.push(carried.max(lower));
         }
         let candidate = *self.candidates.last()?;
-        let steps = self.driven.iter().filter(|(rate, _)| *rate == candidate).count();
-        (steps < self.precision.repeats).then_some(candidate)
+        let steps = || self.driven.iter().filter(|(rate, _)| *rate == candidate);
+        let valid = steps().filter(|(_, carried)| carried.is_some()).count();
+        let repeats = self.precision.repeats;
+        (valid < repeats && steps().count() < TRIES * repeats).then_some(candidate)
     }
 
     fn has_breached(&self, rate: f64) -> bool {
@@ -258,12 +262,22 @@ mod tests {
     }
 
     #[test]
-    fn an_invalid_repeat_does_not_lower_the_knee() {
+    fn an_invalid_repeat_neither_counts_nor_lowers_the_knee() {
         let mut climb = Climb::beyond(vec![50.0, 100.0], 100.0);
-        for carried in [Some(true), Some(true), None, Some(true)] {
-            let rate = climb.next_rate().expect("two rungs and two repeats");
+        for carried in [Some(true), Some(true), None, Some(true), Some(true)] {
+            let rate = climb.next_rate().expect("two rungs and three repeats");
             climb.learn(rate, carried);
         }
         assert_eq!((climb.next_rate(), climb.knee()), (None, Some((100.0, None))));
+    }
+
+    #[test]
+    fn invalid_repeats_come_to_an_end() {
+        let mut climb = Climb::beyond(vec![100.0], 100.0);
+        for carried in [Some(true), None, None, None, None, None] {
+            assert_eq!(climb.next_rate(), Some(100.0));
+            climb.learn(100.0, carried);
+        }
+        assert_eq!(climb.next_rate(), None);
     }
 }
