@@ -30,8 +30,8 @@ enum Body {
 }
 
 /// Reads the answer that `bytes` hold. `None` while more has to come, which after the `end` of the connection
-/// it never will.
-pub(crate) fn parse(mut bytes: &[u8], end: bool) -> Result<Option<Answer>, Garbage> {
+/// it never will. The answer `to_head` has no body, whatever length it names.
+pub(crate) fn parse(mut bytes: &[u8], end: bool, to_head: bool) -> Result<Option<Answer>, Garbage> {
     loop {
         // Nobody writes the room for headers that are not there: 2 kB an answer.
         let mut headers = [MaybeUninit::uninit(); HEADERS_MAX];
@@ -45,7 +45,7 @@ pub(crate) fn parse(mut bytes: &[u8], end: bool) -> Result<Option<Answer>, Garba
             // Only a word in between; the answer follows.
             continue;
         }
-        let (framing, kept) = framing(&head, status)?;
+        let (framing, kept) = framing(&head, status, to_head)?;
         let body = match framing {
             Body::Length(length) => bytes.get(..length).map(|body| (body.to_vec(), length)),
             Body::Chunks => chunks(bytes)?,
@@ -57,7 +57,7 @@ pub(crate) fn parse(mut bytes: &[u8], end: bool) -> Result<Option<Answer>, Garba
 }
 
 /// Where the body ends, and whether the server keeps the connection.
-fn framing(head: &Response<'_, '_>, status: u16) -> Result<(Body, bool), Garbage> {
+fn framing(head: &Response<'_, '_>, status: u16, to_head: bool) -> Result<(Body, bool), Garbage> {
     let mut kept = head.version == Some(1);
     let mut length = None;
     let mut chunked = None;
@@ -76,6 +76,7 @@ fn framing(head: &Response<'_, '_>, status: u16) -> Result<(Body, bool), Garbage
         }
     }
     Ok(match (status, chunked, length) {
+        _ if to_head => (Body::Length(0), kept),
         (204 | 304, ..) => (Body::Length(0), kept),
         (_, Some(true), _) => (Body::Chunks, kept),
         // An encoding that was never asked for.
@@ -143,10 +144,15 @@ mod tests {
             ),
         ];
         for (text, expected) in table {
-            assert_eq!(parse(text.as_bytes(), false), expected, "{text}");
+            assert_eq!(parse(text.as_bytes(), false, false), expected, "{text}");
             for end in 0..text.len() {
-                assert_eq!(parse(&text.as_bytes()[..end], false), Ok(None), "{}", &text[..end]);
-                assert_eq!(parse(&text.as_bytes()[..end], true), Ok(None), "{} and the end", &text[..end]);
+                assert_eq!(parse(&text.as_bytes()[..end], false, false), Ok(None), "{}", &text[..end]);
+                assert_eq!(
+                    parse(&text.as_bytes()[..end], true, false),
+                    Ok(None),
+                    "{} and the end",
+                    &text[..end]
+                );
             }
         }
     }
@@ -154,21 +160,21 @@ mod tests {
     #[test]
     fn without_a_length_the_end_of_the_connection_ends_the_body() {
         let text = b"HTTP/1.1 200 OK\r\n\r\nbody";
-        assert_eq!(parse(text, false), Ok(None));
-        assert_eq!(parse(text, true), answer(200, "body", false));
+        assert_eq!(parse(text, false, false), Ok(None));
+        assert_eq!(parse(text, true, false), answer(200, "body", false));
     }
 
     #[test]
     fn a_chunk_of_any_length_is_waited_for() {
         // It would end two bytes before the last number that an address can be.
         let text = b"HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\nffffffffffffffec\r\n";
-        assert_eq!(parse(text, false), Ok(None));
+        assert_eq!(parse(text, false, false), Ok(None));
     }
 
     #[test]
     fn what_comes_after_an_answer_spoils_the_connection() {
         let text = b"HTTP/1.1 200 OK\r\ncontent-length: 1\r\n\r\naHTTP/1.1 200 OK\r\n";
-        assert_eq!(parse(text, false), answer(200, "a", false));
+        assert_eq!(parse(text, false, false), answer(200, "a", false));
     }
 
     #[test]
@@ -181,7 +187,7 @@ mod tests {
             "HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\nx\r\n",
             "HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n1\r\nabc",
         ] {
-            assert_eq!(parse(text.as_bytes(), false), Err(Garbage), "{text}");
+            assert_eq!(parse(text.as_bytes(), false, false), Err(Garbage), "{text}");
         }
     }
 }

@@ -233,7 +233,7 @@ impl Http1 {
         self.buffer.shrink_to(BUFFER_BYTES_KEPT);
         while self.buffer.len() < ANSWER_BYTES_MAX {
             let read = self.stream.read_buf(&mut self.buffer).await.map_err(|_| Failure::Transport)?;
-            match parse(&self.buffer, read == 0) {
+            match parse(&self.buffer, read == 0, request.starts_with(b"HEAD ")) {
                 Ok(Some(answer)) => return Ok(answer),
                 Ok(None) if read > 0 => {
                     first_byte.get_or_insert_with(Instant::now);

@@ -194,3 +194,12 @@ async fn the_first_byte_is_timed_before_the_answer_is_whole() {
     assert_eq!(ask(&mut connections, &server).await, good());
     assert_eq!(connections.first_byte(), None, "in one piece");
 }
+
+#[tokio::test]
+async fn no_body_is_waited_for_after_head() {
+    let server = Server::start(First::Say(&["HTTP/1.1 200 OK\r\ncontent-length: 4\r\n\r\n"])).await;
+    let mut connections = Connections::new(Duration::from_secs(30));
+    let answer = connections.ask(&server.target, b"HEAD / HTTP/1.1\r\nhost: a\r\n\r\n", Instant::now()).await;
+    assert_eq!(answer, Ok(Answer { status: 200, body: Vec::new(), reusable: true }));
+    assert_eq!((ask(&mut connections, &server).await, server.seen()), (good(), (1, 2)));
+}

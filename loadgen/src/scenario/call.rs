@@ -9,8 +9,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use toml::Spanned;
 
-/// HEAD is missing: its answer says the length of a body that never comes.
-const METHODS: [&str; 6] = ["GET", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
+const METHODS: [&str; 7] = ["GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"];
 /// Headers that follow from the target and the body.
 const OWN_HEADERS: [&str; 5] = ["host", "content-length", "transfer-encoding", "connection", "expect"];
 /// Most that a weight or a repetition may be.
@@ -103,7 +102,7 @@ impl Call {
                 out += "\r\ncontent-type: application/json";
             }
         }
-        if self.body.is_some() || self.method != "GET" {
+        if self.body.is_some() || !matches!(self.method, "GET" | "HEAD") {
             out += &format!("\r\ncontent-length: {}", body.len());
         }
         out += "\r\n\r\n";

@@ -31,7 +31,8 @@ enum Word {
     Token,
     Int(i64, i64),
     Float(f64, f64),
-    Letters(u64),
+    /// The least and the most.
+    Letters(u64, u64),
     Choice(Vec<String>),
     Zipf(Zipf),
     /// A value of the scenario, by the number of its name.
@@ -124,7 +125,13 @@ impl Word {
                 let (low, high) = range(rest).ok_or_else(|| allowed("for example ${float:0..1}"))?;
                 Self::Float(low, high)
             }
-            "string" => Self::Letters(up_to(LETTERS_MAX)?),
+            "string" if rest.contains("..") => {
+                let lengths = range::<u64>(rest).filter(|(_, most)| *most <= LETTERS_MAX);
+                let example = || allowed(&format!("for example ${{string:100..10000}}, up to {LETTERS_MAX}"));
+                let (least, most) = lengths.ok_or_else(example)?;
+                Self::Letters(least, most)
+            }
+            "string" => up_to(LETTERS_MAX).map(|length| Self::Letters(length, length))?,
             "choice" if !rest.is_empty() => Self::Choice(rest.split('|').map(str::to_owned).collect()),
             "uniform" => Self::Int(0, up_to(i64::MAX as u64)? as i64 - 1),
             "zipf" => Self::Zipf(Zipf::new(up_to(KEYS_MAX)?)),
@@ -144,9 +151,10 @@ impl Word {
                 low.wrapping_add_unsigned(more).to_string()
             }
             Self::Float(low, high) => (low + (high - low) * random.share()).to_string(),
-            Self::Letters(length) => {
+            Self::Letters(least, most) => {
+                let more = if least < most { random.below(most - least + 1) } else { 0 };
                 let letter = |_| char::from(LETTERS[random.below(LETTERS.len() as u64) as usize]);
-                (0..*length).map(letter).collect()
+                (0..least + more).map(letter).collect()
             }
             Self::Choice(texts) => texts[random.below(texts.len() as u64) as usize].clone(),
             Self::Zipf(zipf) => zipf.key(random).to_string(),
@@ -248,6 +256,8 @@ mod tests {
             ("${count}", "and of this file id"),
             ("${int:9..1}", "`${int:9..1}`: for example ${int:1..100}"),
             ("${string:none}", "a number from 1 to 1048576"),
+            ("${string:9..1}", "for example ${string:100..10000}"),
+            ("${string:1..2000000}", "up to 1048576"),
             ("${zipf:2000000}", "a number from 1 to 1000000"),
             ("${counter:5}", "allowed are"),
             ("${counter", "not closed"),
@@ -257,5 +267,11 @@ mod tests {
             assert!(error.contains(expected), "{text}: {error}");
         }
         assert!(is_word("zipf") && is_word("counter") && !is_word("id"));
+    }
+
+    #[test]
+    fn a_text_has_every_length_of_its_range() {
+        let lengths = (0..100).map(|stream| written("${string:2..4}", Place::Plain, stream).len());
+        assert_eq!(lengths.collect::<std::collections::BTreeSet<_>>(), [2, 3, 4].into());
     }
 }

@@ -207,3 +207,9 @@ fn scenarios_are_mixed_by_weight() {
     }
     assert_eq!([1, 3].map(|number| mix.judge(number, &answer(404, "")).is_ok()), [false, true]);
 }
+
+#[test]
+fn head_is_sent_without_a_length() {
+    let session = session("request = [{ path = '/a', method = 'HEAD' }]", 1);
+    assert_eq!(text(session.request(0)), "HEAD /v1/a HTTP/1.1\r\nhost: shop:81\r\n\r\n");
+}
