@@ -113,7 +113,7 @@ impl View {
             format!(
                 "in flight {in_flight}, waiting {waiting}, pacer lag {}; CPUs: cluster {}, generator {}",
                 ms(lag.as_micros() as u64),
-                processors(cluster),
+                processors(interval.node_cpus.or(cluster)),
                 processors(generator)
             ),
         ];
@@ -201,5 +201,7 @@ mod tests {
         let mut terminal = Terminal::new(TestBackend::new(80, 18)).expect("a terminal in memory");
         terminal.draw(|frame| view.draw(frame)).expect("it takes everything");
         assert_eq!(terminal.backend().to_string(), EXPECTED.trim_start());
+        view.hear(&Interval { node_cpus: Some(1.5), ..interval }, (Some(0.25), None));
+        assert!(view.figures[1].contains("cluster 1.50,"), "{}", view.figures[1]);
     }
 }

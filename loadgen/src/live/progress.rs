@@ -33,13 +33,15 @@ pub struct Interval<'a> {
     pub waiting: u64,
     /// How late the pacer woke, at worst.
     pub pacer_lag: Duration,
+    /// Processors that the nodes use, if they are processes that the run has started.
+    pub node_cpus: Option<f64>,
 }
 
 #[cfg(test)]
 impl<'a> Interval<'a> {
     /// A second after which nothing is under way.
     pub(crate) fn of(second: &'a LoadSecond, intended: &'a Histogram<u64>) -> Self {
-        Self { second, intended, in_flight: 0, waiting: 0, pacer_lag: Duration::ZERO }
+        Self { second, intended, in_flight: 0, waiting: 0, pacer_lag: Duration::ZERO, node_cpus: None }
     }
 }
 

@@ -391,6 +391,7 @@ impl<'a> Load<'a> {
             in_flight,
             waiting: under_way - in_flight,
             pacer_lag: Duration::from_micros(self.emission.lag_us.swap(0, Ordering::Relaxed)),
+            node_cpus: self.observer.observed.cpus(),
         };
         self.observer.second(&interval, &tally.failures);
         self.progress.second(&interval);

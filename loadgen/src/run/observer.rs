@@ -21,6 +21,7 @@ const SHORTEST: Duration = Duration::from_millis(500);
 pub(super) struct Observer {
     /// That of the load.
     pub(super) begin: Instant,
+    pub(super) observed: Observed,
     detail: Arc<Mutex<LoadDetail>>,
     meter: Meter,
     metered: Instant,
@@ -42,7 +43,7 @@ impl Observer {
         if begin <= Instant::now() {
             meter.look();
         }
-        Ok(Self { begin, detail, meter, metered: begin, polling })
+        Ok(Self { begin, observed: observed.clone(), detail, meter, metered: begin, polling })
     }
 
     /// A second is over, with these failures of requests that were sent.

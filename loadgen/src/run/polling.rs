@@ -7,6 +7,7 @@ use parking_lot::Mutex;
 use reports::model::{Gauge, LoadDetail, LoadSlice};
 use reqwest::Url;
 use serde_json::Value;
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -25,9 +26,17 @@ pub(crate) struct Observed {
     pub(super) are_processes: bool,
     /// From the beginning of each fault until the cluster should have recovered.
     pub(super) faults: Vec<Range<Duration>>,
+    /// The latest processor use of each process that answers. Clones share it.
+    pub(super) cpu_percent: Arc<Mutex<BTreeMap<String, u64>>>,
 }
 
 impl Observed {
+    /// Processors that the nodes' processes use; `None` if none of them tells.
+    pub(super) fn cpus(&self) -> Option<f64> {
+        let all = self.cpu_percent.lock();
+        (!all.is_empty()).then(|| all.values().sum::<u64>() as f64 / 100.0)
+    }
+
     /// Polls the node at `place` until it is dropped. One that does not answer leaves a gap.
     pub(super) async fn poll(self, place: usize, begin: Instant, detail: Arc<Mutex<LoadDetail>>) {
         let (name, url) = &self.nodes[place];
@@ -43,9 +52,13 @@ impl Observed {
                     let said = serde_json::from_slice(&answer.body).unwrap_or_default();
                     self.enter(name, Sample { at: begin.elapsed(), said }, &mut before, &mut detail.lock());
                 }
-                Err(Failure::Timeout) => {}
-                // It counts from zero when it is back.
-                Err(_) => before = None,
+                Err(failure) => {
+                    self.cpu_percent.lock().remove(name);
+                    if failure != Failure::Timeout {
+                        // It counts from zero when it is back.
+                        before = None;
+                    }
+                }
             }
             tokio::time::sleep_until((begin + self.next_poll(begin.elapsed())).into()).await;
         }
@@ -78,10 +91,14 @@ impl Observed {
         let mean = |of: &str| grown(&format!("/{of}/total_us"))?.checked_div(grown(&format!("/{of}/count"))?);
         let cpu_us = grown("/process_cpu_us").filter(|_| self.are_processes);
         let passed_us = (now.at - before.at).as_micros() as u64;
+        let cpu_percent = cpu_us.and_then(|us| us.saturating_mul(100).checked_div(passed_us));
+        if let Some(percent) = cpu_percent {
+            self.cpu_percent.lock().insert(name.to_owned(), percent);
+        }
         for (gauge, value) in [
             (Gauge::CommitUs, mean("commit_latency")),
             (Gauge::FsyncUs, mean("fsync_latency")),
-            (Gauge::CpuPercent, cpu_us.and_then(|us| us.saturating_mul(100).checked_div(passed_us))),
+            (Gauge::CpuPercent, cpu_percent),
         ] {
             if let Some(value) = value {
                 slice.record(gauge, name, value);
@@ -123,6 +140,7 @@ mod tests {
         let mut first = LoadSlice::default();
         first.record(Gauge::FsyncUs, "a", 10_000);
         first.record(Gauge::CpuPercent, "a", 10);
+        assert_eq!((observed.cpus(), Observed::default().cpus()), (Some(0.1), None));
         assert_eq!(detail.slices, [first, LoadSlice::default()]);
         assert_eq!((detail.leaderships[0].term, detail.leaderships[0].to_seconds), (4, 0.5));
     }

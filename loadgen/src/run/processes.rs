@@ -64,7 +64,13 @@ pub fn run_with_faults(
     let spans = faults.iter().map(|fault| fault.at..fault.end().saturating_add(RECOVERY)).collect();
     let mut nemesis = Nemesis::start(&settings, faults)?;
     let nodes = names.into_iter().zip(nemesis.api_urls()).collect();
-    let observed = Observed { nodes, token: options.token.clone(), are_processes: true, faults: spans };
+    let observed = Observed {
+        nodes,
+        token: options.token.clone(),
+        are_processes: true,
+        faults: spans,
+        ..Observed::default()
+    };
     options.targets = nemesis.api_urls();
     if !options.spread {
         options.targets.truncate(1);
