@@ -3,7 +3,7 @@
 use super::parts::{Tone, answer, due, sign};
 use crate::format::{duration, plural};
 use crate::model::{BuildInfo, Report};
-use crate::verdict::{Half, HalfVerdict, Verdict};
+use crate::verdict::{Half, HalfVerdict, Verdict, correctness};
 use maud::{Markup, html};
 
 pub(super) fn panel(report: &Report, verdict: &Verdict) -> Markup {
@@ -21,7 +21,7 @@ pub(super) fn panel(report: &Report, verdict: &Verdict) -> Markup {
                 }
             }
             div.verdicts {
-                (half("Does it stay correct?", "simulation", &verdict.simulation))
+                (correct(report, verdict))
                 (half("How much load does it carry?", "load", &verdict.load))
             }
             (facts(report, verdict))
@@ -40,6 +40,16 @@ pub(super) fn panel(report: &Report, verdict: &Verdict) -> Markup {
             }
         }
     }
+}
+
+/// The simulation's answer; without a simulation that of the load's judges, if any looked.
+fn correct(report: &Report, verdict: &Verdict) -> Markup {
+    let question = "Does it stay correct?";
+    let (None, Some(load)) = (&report.simulation, &report.load) else {
+        return half(question, "simulation", &verdict.simulation);
+    };
+    let Some(Half { verdict, sentence }) = correctness(load) else { return html! {} };
+    answer(question, "Verdict of the load's judges", Tone::of(verdict), verdict.label(), &sentence)
 }
 
 fn half(question: &str, name: &str, half: &Half) -> Markup {

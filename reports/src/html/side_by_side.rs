@@ -1,6 +1,7 @@
 //! The page of one plan in the simulation and in real processes: each judge's verdict, and each fault's cost.
 
 use super::document::document;
+use super::parts::due;
 use super::{judges, load, under_load};
 use crate::model::{Judged, LoadFault, LoadReport, Report};
 use crate::verdict::Verdict;
@@ -14,6 +15,7 @@ pub fn page(title: &str, judged: &Judged, faults: &[LoadFault], real: &Report) -
     let half = Verdict::of(real).load;
     let content = html! {
         header {
+            (due())
             div.title {
                 h1 { (title) }
                 p { "The same faults in the simulation and in real processes, under different clients and rates" }
@@ -63,7 +65,8 @@ mod tests {
         loaded.judged.violations.push(lost);
         loaded.faults = faults[..1].to_vec();
         let page = page("Plan", &judged, &faults, &real);
-        let mut rest = page.as_str();
+        let (before, mut rest) = page.split_once("<h1>").unwrap();
+        assert!(before.contains(crate::terminal::DUE));
         let verdicts = [">durability<", ">held<", ">violated<", ">monotonic<", ">held<", ">no verdict<"];
         for text in
             verdicts.into_iter().chain(["7.1 is lost", "simulated crash", "real crash", "simulated pause"])

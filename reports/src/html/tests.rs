@@ -394,3 +394,19 @@ fn text_of_patches_is_escaped() {
     assert_eq!(page.matches("<script>").count(), 1, "the page's own");
     assert!(!page.contains("<img"));
 }
+
+#[test]
+fn a_load_alone_is_as_correct_as_its_judges_say() {
+    let card = |load: LoadReport| {
+        let text = page(&Report { load: Some(load), ..Report::default() });
+        let (_, card) = text.split_once("Does it stay correct?")?;
+        card.split("</section>").next().map(str::to_owned)
+    };
+    let mut load = sample::report().load.unwrap();
+    let held = card(load.clone()).unwrap();
+    assert!(held.contains(">HELD<") && held.contains("Every acknowledged write is stored"), "{held}");
+    load.consistency = None;
+    assert_eq!(card(load.clone()), None);
+    load.judged.violations.push(ViolationReport::default());
+    assert!(card(load).unwrap().contains(">VIOLATED<"));
+}

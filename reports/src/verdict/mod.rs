@@ -127,6 +127,22 @@ pub fn consistency_held(consistency: &LoadConsistency) -> bool {
     consistency.held && (consistency.acknowledged..=most).contains(&consistency.stored)
 }
 
+/// Did it stay correct under this load? `None` if nothing was read back or judged.
+pub fn correctness(load: &LoadReport) -> Option<Half> {
+    let is_broken = load.consistency.as_ref().is_some_and(|found| !consistency_held(found));
+    if is_broken || !load.judged.violations.is_empty() || load.unchecked.is_some() {
+        return Some(judge_load(load, false));
+    }
+    let mut parts = Vec::new();
+    if let Some(found) = &load.consistency {
+        parts.push(format!("every acknowledged write is stored ({})", count(found.acknowledged)));
+    }
+    if !load.judged.judges.is_empty() {
+        parts.push(format!("no judge objects to {} sampled operations", count(load.judged.operations)));
+    }
+    (!parts.is_empty()).then(|| half(HalfVerdict::Held, sentence(&parts)))
+}
+
 fn half(verdict: HalfVerdict, sentence: String) -> Half {
     Half { verdict, sentence }
 }
