@@ -2,12 +2,13 @@
 # Takes docs/load-wide.png and docs/load-narrow.png: the page of a real run with three faults.
 #
 #   docs/screenshots.sh             builds loadgen first
-#   docs/screenshots.sh PROGRAM     with a loadgen that is there already
+#   docs/screenshots.sh PROGRAM     with a loadgen that is there already; LOADGEN can name it, too
 #
 # Needs chromium on the path, or a browser named by CHROMIUM.
 set -euo pipefail
+loadgen=${1:-${LOADGEN:-}}
 # Before the folder changes, as it may be relative.
-loadgen=${1:+$(realpath "$1")}
+loadgen=${loadgen:+$(realpath "$loadgen")}
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 browser=${CHROMIUM:-chromium}
@@ -30,7 +31,14 @@ trap 'rm -rf "$work"' EXIT
 flags=(--headless --disable-gpu --disable-background-networking --hide-scrollbars)
 # Chromium's sandbox does not start as root.
 [ "$(id -u)" -ne 0 ] || flags+=(--no-sandbox)
-for shot in wide:1400,3300 narrow:500,3300; do
-    "$browser" "${flags[@]}" --user-data-dir="$work/profile" \
-        --window-size="${shot#*:}" --screenshot="$PWD/docs/load-${shot%:*}.png" "file://$work/load.html"
+flags+=(--user-data-dir="$work/profile")
+# A screenshot is as high as the window, so a copy of the page tells its height first.
+cp "$work/load.html" "$work/measure.html"
+echo '<script>document.body.dataset.pageHeight = document.documentElement.scrollHeight</script>' >>"$work/measure.html"
+for shot in wide:1400 narrow:500; do
+    width=${shot#*:}
+    height=$("$browser" "${flags[@]}" --window-size="$width,600" --dump-dom "file://$work/measure.html" |
+        sed -n 's/.*data-page-height="\([0-9]*\)".*/\1/p')
+    "$browser" "${flags[@]}" --window-size="$width,${height:?the page did not tell its height}" \
+        --screenshot="$PWD/docs/load-${shot%:*}.png" "file://$work/load.html"
 done
