@@ -189,6 +189,9 @@ fn a_plan_goes_through_both_worlds() {
     };
     let refused = both("power_loss");
     assert!(refused.code == Some(2) && refused.stderr.contains("`power_loss`"), "{refused:?}");
+    let other = file(&folder, "other.toml", "scenario = \"raft3d\"\nseed = 3\nduration_ms = 3000\n[world]\n");
+    let refused = storm(&["run", "--real", "--html", &page, "--plan", &other]);
+    assert!(refused.code == Some(2) && refused.stderr.contains("this plan is for raft3d"), "{refused:?}");
     let done = both("crash");
     assert_eq!(done.code, Some(0), "{done:?}");
     for text in ["seed 3 held", "  simulated crash worker-1 ", "  real      crash worker-1 "] {

@@ -38,13 +38,19 @@ pub(super) struct Real {
 
 impl Real {
     /// # Errors
-    /// If a fault can only be simulated, or the page has no folder.
+    /// If the plan's system or one of its faults can only be simulated, or the page has no folder.
     pub(super) fn of(plan: &Plan, page: Option<&Path>) -> anyhow::Result<Self> {
+        let knobs = Knobs::of(plan)?;
+        anyhow::ensure!(
+            knobs.system.has_real_load(),
+            "--real sends RaftMetrics traffic only, and this plan is for {}; \
+             `loadgen --plan FILE --scenario FILE` runs its faults under other requests",
+            knobs.system.name()
+        );
         let read = FaultPlan::parse(&plan.to_toml()).map_err(anyhow::Error::msg);
         let faults = read.context("real processes cannot go through this plan")?.faults;
-        let knobs = Knobs::of(plan)?;
         let mut judges = RAFT_JUDGES.to_vec();
-        if knobs.system.name() == "raftmetrics" && knobs.cluster.models == 0 {
+        if knobs.cluster.models == 0 {
             judges.extend(check::client::JUDGES);
         }
         let page = page.unwrap_or(Path::new(PAGE)).to_owned();

@@ -38,6 +38,11 @@ pub trait System: Send + Sync {
         let _ = (cluster, faults);
     }
 
+    /// Is the built-in load of `loadgen` traffic of this system? Only then can its plans run on real processes.
+    fn has_real_load(&self) -> bool {
+        false
+    }
+
     /// How long a long life lasts at most, in minutes.
     fn long_minutes(&self) -> u64 {
         180

@@ -19,6 +19,10 @@ impl System for RaftMetrics {
         "appends to series, values and aggregates"
     }
 
+    fn has_real_load(&self) -> bool {
+        true
+    }
+
     fn workload(&self, world: &Arc<World>, knobs: &Knobs) -> Arc<dyn Workload> {
         Arc::new(Clients::new(world, knobs.cluster.series))
     }
