@@ -1,4 +1,4 @@
-//! A small axum service that answers `shop.toml` beside this file. It stores nothing.
+//! A small axum service that answers `shop.toml` beside this file. It only counts its orders.
 //!
 //! `cargo run --release -p loadgen --example shop [ADDRESS]`
 #![allow(clippy::disallowed_methods, reason = "runs outside the simulation")]
@@ -30,7 +30,8 @@ async fn main() -> std::io::Result<()> {
 }
 
 pub(crate) async fn serve(listener: TcpListener) -> std::io::Result<()> {
-    let routes = Router::new().route("/articles/{id}", get(article)).route("/orders", post(order));
+    let routes =
+        Router::new().route("/articles/{id}", get(article)).route("/orders", post(order).get(orders));
     let shop: Router = routes.with_state(Arc::new(AtomicU64::new(1)));
     axum::serve(listener, shop).await
 }
@@ -48,4 +49,8 @@ async fn order(State(next): State<Arc<AtomicU64>>, Json(order): Json<Order>) -> 
     }
     let id = next.fetch_add(1, Ordering::Relaxed);
     (StatusCode::CREATED, Json(json!({ "id": id, "customer": order.customer })))
+}
+
+async fn orders(State(next): State<Arc<AtomicU64>>) -> Json<Value> {
+    Json(json!({ "count": next.load(Ordering::Relaxed) - 1 }))
 }

@@ -7,7 +7,7 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::routing::{get, post};
 use axum::{Json, Router};
 use loadgen::schedule::parse;
-use loadgen::{CancelToken, LoadOptions, Progress, Silent, Slo, run};
+use loadgen::{CancelToken, LoadOptions, Progress, Request, ScenarioBuilder, Silent, Slo, run};
 use parking_lot::Mutex;
 use reports::model::{ErrorCount, LoadReport, LoadStep, Report, Validity};
 use reports::verdict::Verdict;
@@ -33,6 +33,8 @@ struct Behaviour {
     refuse_each: Option<u64>,
     /// Every so many writes, one is acknowledged and forgotten.
     lose_each: Option<u64>,
+    /// Every so many writes, one is stored twice.
+    double_each: Option<u64>,
     /// Each answer takes this long.
     delay: Duration,
     /// Reads are answered with 500.
@@ -100,6 +102,9 @@ async fn write(
     let hits = |each: Option<u64>| each.is_some_and(|each| *all % each == 0);
     if hits(server.behaviour.refuse_each) {
         return (StatusCode::SERVICE_UNAVAILABLE, Json(json!({ "success": false })));
+    }
+    if hits(server.behaviour.double_each) {
+        series.entry(name.clone()).or_default().extend(body["value"].as_f64());
     }
     if !hits(server.behaviour.lose_each) {
         series.entry(name).or_default().extend(body["value"].as_f64());
@@ -343,8 +348,49 @@ fn the_example_shop_answers_the_scenario_of_the_documentation() {
     runtime.spawn(shop::serve(listener));
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("examples/shop.toml");
     let options = LoadOptions { scenarios: vec![path.into()], ..once(target, 200.0, 0.5) };
-    let step = run(options, &Silent).expect("the harness works").steps.remove(0);
+    let report = run(options, &Silent).expect("the harness works");
+    let step = &report.steps[0];
     assert_eq!((step.offered, step.ok), (100, 100), "{:?}", step.errors);
+    assert!(report.consistency.is_some_and(|found| found.held && found.stored > 0));
+}
+
+/// 40 writes to two series, which hold three values before, and a `[[verify]]` of their counts.
+fn verified(behaviour: Behaviour) -> LoadReport {
+    let write = || Request::new("/metrics").body(r#"{"metric_name":"load_${uniform:2}","value":0.5}"#);
+    let count = Request::new("/metrics/load_${counter}/aggregate").repeat(2).status(&[200, 404]);
+    let scenario = ScenarioBuilder::default()
+        .header("authorization", "Bearer ${token}")
+        .setup(write().repeat(3))
+        .request(write().name("write"))
+        .verify(count.count("/count").missing(0).writes("write", 1));
+    let scenarios = vec![scenario.build().expect("a good scenario")];
+    let options = LoadOptions { scenarios, ..once(Server::start(behaviour), 100.0, 0.2) };
+    run(options, &Silent).expect("the harness works")
+}
+
+#[test]
+fn a_scenario_finds_lost_and_doubled_writes() {
+    let honest = Behaviour::default();
+    for (behaviour, expected) in [
+        (honest, (40, 0, 40, true)),
+        (Behaviour { refuse_each: Some(10), ..honest }, (36, 4, 36, true)),
+        (Behaviour { lose_each: Some(10), ..honest }, (40, 0, 36, false)),
+        (Behaviour { double_each: Some(10), ..honest }, (40, 0, 44, false)),
+    ] {
+        let load = verified(behaviour);
+        let found = load.consistency.clone().expect("the server can be read");
+        assert_eq!((found.acknowledged, found.unknown, found.stored, found.held), expected);
+        assert_eq!(load.judged.violations.is_empty(), found.held);
+        let code = Verdict::of(&Report { load: Some(load), ..Report::default() }).exit_code();
+        assert_eq!(code != 1, found.held);
+    }
+}
+
+#[test]
+fn a_number_that_nobody_can_read_is_no_verdict() {
+    let load = verified(Behaviour { unreadable: true, ..Behaviour::default() });
+    assert_eq!(load.consistency, None);
+    assert_eq!(load.unchecked.as_deref(), Some("GET /metrics/load_${counter}/aggregate: status 500"));
 }
 
 /// Cancels after the first step.

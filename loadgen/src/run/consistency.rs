@@ -1,13 +1,15 @@
 //! After the load: is every acknowledged write stored?
 //!
 //! Each series is read back and its count and sum compared with what was acknowledged. A write without an answer
-//! may be stored or not, so it widens what is allowed; one that was refused for good does not.
+//! may be stored or not, so it widens what is allowed; one that was refused for good does not. Of a scenario,
+//! the numbers that it names are read before and after the load, and what they grew by is compared.
 
 use crate::connection::{Answer, Connections, Target};
 use crate::generator::{Executor, Requests};
 use crate::measurement::{Recorder, SeriesTally, VALUES};
 use crate::options::Plan;
 use crate::sampling::Sampled;
+use crate::scenario::Counter;
 use reports::model::{Judged, LoadConsistency, ViolationReport};
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -67,6 +69,41 @@ pub(crate) fn check(plan: &Plan, executor: &Executor, requests: &Requests, recor
         let Checked { found, unchecked, .. } = summed(all, &unread);
         Checked { found, unchecked: unchecked.filter(|_| recorder.series.iter().any(acknowledged)), judged }
     })
+}
+
+/// A number of a scenario, and what it was before the load or why nobody knows.
+pub(crate) type Before<'a> = (Counter<'a>, Result<u64, String>);
+
+/// Reads a scenario's numbers again.
+pub(crate) fn verify(
+    plan: &Plan,
+    executor: &Executor,
+    counters: Vec<Before<'_>>,
+    recorder: &Recorder,
+) -> Checked {
+    let mut all = LoadConsistency { held: true, ..LoadConsistency::default() };
+    let (mut judged, mut unread) = (Judged::default(), Vec::new());
+    for (counter, before) in counters {
+        let (name, mut written) = (counter.name(), Written { acknowledged: 0, unknown: 0, sum: 0.0 });
+        for (request, adds) in counter.writes() {
+            let Written { acknowledged, unknown, .. } = Written::of(&recorder.series[request]);
+            written.acknowledged += acknowledged * adds;
+            written.unknown += unknown * adds;
+        }
+        let read =
+            |before: u64| executor.block_on(counter.read(plan.request_timeout)).map(|after| (before, after));
+        match before.and_then(read) {
+            Ok((before, after)) => {
+                add(&mut all, &written, after.saturating_sub(before));
+                judged.violations.extend(written.wrong_growth(&name, before, after));
+                all.held &= judged.violations.is_empty();
+            }
+            // Without an acknowledged write there is none to be lost.
+            Err(_) if written.acknowledged == 0 => {}
+            Err(reason) => unread.push(format!("{name}: {reason}")),
+        }
+    }
+    Checked { judged, ..summed(all, &unread) }
 }
 
 fn add(all: &mut LoadConsistency, Written { acknowledged, unknown, .. }: &Written, stored: u64) {
@@ -129,11 +166,30 @@ impl Written {
             "{name:?} holds {stored} values that sum to {sum}, but {acknowledged} that sum to {expected} \
              were acknowledged, and {unknown} are unknown"
         );
-        Some(ViolationReport {
-            judge: ::check::Judge::Conservation.to_string(),
-            evidence,
-            ..ViolationReport::default()
-        })
+        Some(not_conserved(evidence))
+    }
+
+    /// What is wrong with a number that these writes took from `before` to `after`.
+    fn wrong_growth(&self, name: &str, before: u64, after: u64) -> Option<ViolationReport> {
+        let Self { acknowledged, unknown, .. } = *self;
+        if after
+            .checked_sub(before)
+            .is_some_and(|grown| (acknowledged..=acknowledged + unknown).contains(&grown))
+        {
+            return None;
+        }
+        Some(not_conserved(format!(
+            "{name} went from {before} to {after}, but acknowledged writes add {acknowledged}, \
+             and unknown ones up to {unknown}"
+        )))
+    }
+}
+
+fn not_conserved(evidence: String) -> ViolationReport {
+    ViolationReport {
+        judge: ::check::Judge::Conservation.to_string(),
+        evidence,
+        ..ViolationReport::default()
     }
 }
 

@@ -21,7 +21,7 @@ use crate::sampling::Sampler;
 use crate::scenario::Mix;
 use crate::schedule::{Schedule, Ticket};
 use crate::{LoadError, LoadOptions, os};
-use consistency::Checked;
+use consistency::{Before, Checked};
 use observer::Observer;
 use parking_lot::Mutex;
 use polling::Observed;
@@ -87,7 +87,7 @@ pub(crate) fn drive(
         tell_goose: plan.options.goose_report.is_some(),
     };
     let mut executor = Executor::start(plan, work)?;
-    open(&traffic, plan, &executor, progress)?;
+    let counters = open(&traffic, plan, &executor, progress)?;
     let shed = nemesis.is_some().then(Mutex::default);
     let emission = Arc::new(Emission { shed, ..Emission::default() });
     let pacer = Pacer::start(queue, emission.clone(), plan.options.cancel.clone())?;
@@ -119,7 +119,11 @@ pub(crate) fn drive(
     let faults = impacts(&happened, answers, begin, |kind| traffic.partition(kind, PARTITIONS));
     let checked = match traffic.as_ref() {
         Traffic::Metrics(requests) => consistency::check(plan, &executor, requests, &recorder),
-        Traffic::Scenario(session) => close(session, plan, &executor, progress),
+        Traffic::Scenario(session) => {
+            let checked = consistency::verify(plan, &executor, counters, &recorder);
+            close(session, plan, &executor, progress);
+            checked
+        }
     };
     let Checked { found: consistency, unchecked, judged } = checked.and(sampler.finish());
     let target = target + &plan.remark;
@@ -152,13 +156,13 @@ fn begin(plan: &Plan) -> Result<Instant, LoadError> {
 }
 
 /// Says which addresses cannot be reached and how many users are missing, and sends what a scenario has before the
-/// load.
-fn open(
-    traffic: &Traffic,
+/// load. Gives the numbers that its writes are checked by.
+fn open<'a>(
+    traffic: &'a Traffic,
     plan: &Plan,
     executor: &Executor,
     progress: &dyn Progress,
-) -> Result<(), LoadError> {
+) -> Result<Vec<Before<'a>>, LoadError> {
     let (users, wanted) = (executor.users(), plan.users);
     if users < wanted {
         let reason = "for more connections, raise the limit of open files (ulimit -n)";
@@ -172,20 +176,32 @@ fn open(
             progress.note(&format!("{url} cannot be reached: {reason}"));
         }
     }
-    let Traffic::Scenario(session) = traffic else { return Ok(()) };
+    let Traffic::Scenario(session) = traffic else { return Ok(Vec::new()) };
     let set_up = executor.block_on(session.set_up(plan.request_timeout));
-    set_up.map_err(|reason| LoadError::Scenario(format!("setup failed: {reason}")))
+    set_up.map_err(|reason| LoadError::Scenario(format!("setup failed: {reason}")))?;
+    let mut counters = Vec::new();
+    for counter in session.counters() {
+        if plan.options.shard.is_some() {
+            progress.note("writes are not verified: those of the other shards would count as doubled");
+            break;
+        }
+        let before = executor.block_on(counter.read(plan.request_timeout));
+        if let Err(reason) = &before {
+            progress.note(&format!("writes cannot be verified: {}: {reason}", counter.name()));
+        }
+        counters.push((counter, before));
+    }
+    Ok(counters)
 }
 
-/// Ends a scenario, and says what its writer should know. Its writes are not read back.
-fn close(session: &Mix, plan: &Plan, executor: &Executor, progress: &dyn Progress) -> Checked {
+/// Ends a scenario, and says what its writer should know.
+fn close(session: &Mix, plan: &Plan, executor: &Executor, progress: &dyn Progress) {
     if let Some(failure) = session.first_failure() {
         progress.note(&format!("the first answer that was not expected: {failure}"));
     }
     if let Err(reason) = executor.block_on(session.tear_down(plan.request_timeout)) {
         progress.note(&format!("teardown failed: {reason}"));
     }
-    Checked::default()
 }
 
 /// A short word that no other run has: metrics of earlier runs may still be in the cluster.

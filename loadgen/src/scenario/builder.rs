@@ -64,6 +64,11 @@ impl ScenarioBuilder {
         self.push("request", request)
     }
 
+    /// Adds a request that reads a number before and after the load; it needs a `count` and `writes`.
+    pub fn verify(self, request: Request) -> Self {
+        self.push("verify", request)
+    }
+
     /// Adds a request after the load.
     pub fn teardown(self, request: Request) -> Self {
         self.push("teardown", request)
@@ -157,6 +162,30 @@ impl Request {
     /// Keeps what the answer has at a JSON pointer as `${name}`.
     pub fn extract(mut self, name: &str, pointer: &str) -> Self {
         self.0["extract"][name] = pointer.into();
+        self
+    }
+
+    /// What [`Request::writes`] calls this request of the load.
+    pub fn name(mut self, name: &str) -> Self {
+        self.0["name"] = name.into();
+        self
+    }
+
+    /// To verify: the JSON pointer to the number that writes make grow.
+    pub fn count(mut self, pointer: &str) -> Self {
+        self.0["count"] = pointer.into();
+        self
+    }
+
+    /// To verify: that number, where the answer has none.
+    pub fn missing(mut self, number: u32) -> Self {
+        self.0["missing"] = number.into();
+        self
+    }
+
+    /// To verify: what each request of this name adds to it.
+    pub fn writes(mut self, name: &str, adds: u32) -> Self {
+        self.0["writes"][name] = adds.into();
         self
     }
 }

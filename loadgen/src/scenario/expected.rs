@@ -67,7 +67,7 @@ impl Expected {
 }
 
 /// A JSON pointer; empty for the whole body.
-fn pointer<T>(text: &str, place: &Spanned<T>) -> Result<String, Fault> {
+pub(super) fn pointer<T>(text: &str, place: &Spanned<T>) -> Result<String, Fault> {
     if text.is_empty() || text.starts_with('/') {
         return Ok(text.to_owned());
     }

@@ -24,6 +24,8 @@ pub(super) struct File {
     #[serde(default)]
     pub(super) request: Vec<Entry>,
     #[serde(default)]
+    pub(super) verify: Vec<Entry>,
+    #[serde(default)]
     pub(super) teardown: Vec<Entry>,
 }
 
@@ -52,6 +54,15 @@ pub(super) struct Entry {
     /// Names of what is kept of the answer, with their pointers.
     #[serde(default)]
     pub(super) extract: Texts,
+    /// What `writes` calls a request of the load.
+    pub(super) name: Option<Spanned<String>>,
+    /// Of `[[verify]]`: the pointer to the number that writes make grow.
+    pub(super) count: Option<Spanned<String>>,
+    /// Of `[[verify]]`: that number, where the answer has none.
+    pub(super) missing: Option<u64>,
+    /// Of `[[verify]]`: what each request of a name adds to it.
+    #[serde(default)]
+    pub(super) writes: BTreeMap<String, Spanned<u32>>,
 }
 
 /// What is wrong, and where in the text.

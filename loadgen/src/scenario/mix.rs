@@ -1,6 +1,6 @@
 //! Scenarios under way together: each arrival goes to one of them, by weight. They share no headers and no values.
 
-use super::Session;
+use super::{Counter, Session};
 use crate::connection::{Answer, Failure, Target};
 use crate::random::Random;
 use std::time::Duration;
@@ -74,6 +74,11 @@ impl Mix {
             part.session.set_up(timeout).await?;
         }
         Ok(())
+    }
+
+    /// What the writes of all scenarios are checked by.
+    pub(crate) fn counters(&self) -> Vec<Counter<'_>> {
+        self.parts.iter().flat_map(|part| part.session.counters(part.requests_before)).collect()
     }
 
     /// Sends the teardowns in reverse order, also after one has failed.

@@ -5,6 +5,7 @@
 //! | `file` | a scenario as it is written, and in which line it is wrong |
 //! | `template`, `zipf` | text with words that stand for something else in each request |
 //! | `call`, `expected` | one request, and what counts as its success |
+//! | `verify` | a number of the service that writes make grow |
 //! | `order` | which extracted values are there when |
 //! | `source`, `builder` | where a scenario comes from: a file, or code |
 //! | `session`, `mix` | a scenario under way, and several by weight |
@@ -27,6 +28,7 @@ mod order;
 mod session;
 mod source;
 mod template;
+mod verify;
 mod zipf;
 
 pub use builder::{Request, ScenarioBuilder};
@@ -34,17 +36,20 @@ pub(crate) use command::{EXAMPLES, ScenarioArguments, show};
 pub(crate) use mix::Mix;
 pub(crate) use session::Session;
 pub use source::ScenarioSource;
+pub(crate) use verify::Counter;
 
 use call::{Call, When};
 use file::{Entry, Fault, File};
 use order::Stage;
 use template::Template;
+use verify::Verify;
 
 /// A scenario that was found good.
 #[derive(Debug)]
 pub(crate) struct Scenario {
     setup: Vec<Call>,
     load: Vec<Call>,
+    verify: Vec<Verify>,
     teardown: Vec<Call>,
     /// What is drawn for the first names; the others are those of extracted values.
     drawn: Vec<Template>,
@@ -86,12 +91,15 @@ impl Scenario {
         ];
         let sources = order::sources(&names, drawn.len(), stages)?;
         let thinks = thinks(&load, &file.request, names.len(), drawn.len())?;
+        let is_set_up =
+            |name: usize| setup.iter().flat_map(|call| &call.expected.extract).any(|kept| kept.0 == name);
+        let verify = Verify::all(&file, &names, |name| name < drawn.len() || is_set_up(name))?;
         let add = |sum: &mut u64, call: &Call| {
             *sum += call.count;
             Some(*sum)
         };
         let sums = load.iter().scan(0, add).collect();
-        Ok(Self { setup, load, teardown, drawn, sources, thinks, sums })
+        Ok(Self { setup, load, verify, teardown, drawn, sources, thinks, sums })
     }
 }
 

@@ -3,6 +3,7 @@
 use super::Scenario;
 use super::call::Call;
 use super::template::{Context, Place};
+use super::verify::Counter;
 use crate::connection::{Address, Answer, Connections, Failure, Target};
 use crate::random::Random;
 use parking_lot::Mutex;
@@ -85,8 +86,9 @@ impl Session {
         for kept in &self.kept {
             kept.lock().push_back((Instant::now(), "EXTRACTED".to_owned()));
         }
-        let Scenario { setup, load, teardown, .. } = self.scenario.as_ref();
-        let calls = (0..).zip(setup.iter().chain(load).chain(teardown));
+        let Scenario { setup, load, verify, teardown, .. } = self.scenario.as_ref();
+        let verify = verify.iter().map(|verify| &verify.call);
+        let calls = (0..).zip(setup.iter().chain(load).chain(verify).chain(teardown));
         let text = |(stream, call)| {
             let request = self.bytes(call, 0, Random::new(self.seed, stream));
             format!("{}\n\n", String::from_utf8_lossy(&request).replace("\r\n", "\n").trim_end())
@@ -113,6 +115,20 @@ impl Session {
     /// Sends what comes after it.
     pub(crate) async fn tear_down(&self, timeout: Duration) -> Result<(), String> {
         self.send_all(&self.scenario.teardown, AROUND | (AROUND >> 1), timeout).await
+    }
+
+    /// What its writes are checked by. Call it after the setup, whose values they may use.
+    pub(super) fn counters(&self, requests_before: usize) -> Vec<Counter<'_>> {
+        let mut counters = Vec::new();
+        for verify in &self.scenario.verify {
+            let request = |counter: u64| {
+                let random = Random::new(self.seed, AROUND | (AROUND >> 2) | counter);
+                (self.target(counter), self.bytes(&verify.call, counter, random))
+            };
+            let requests = (0..verify.call.count).map(request).collect();
+            counters.push(Counter { verify, requests, requests_before });
+        }
+        counters
     }
 
     /// One after the other; the first that fails ends it.

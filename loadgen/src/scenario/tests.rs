@@ -129,6 +129,13 @@ fn what_is_wrong_is_told_with_its_line_and_what_is_allowed() {
         (format!("values.id = \"1\"\n{}", with("extract.id = \"/id\"")), "x.toml:4: `id` is drawn already"),
         (alone("[[request]]\npath = \"a\"\n"), "x.toml:2: a path begins with `/`"),
         (alone("[[request]]\npath = \"/a b\"\n"), "x.toml:2: a path begins with `/`"),
+        (with("count = '/n'"), "x.toml:2: `count`, `missing` and `writes` are for `[[verify]]`"),
+        (with("[[verify]]\npath = '/'"), "x.toml:4: `[[verify]]` has `count = "),
+        (with("[[verify]]\npath = '/'\ncount = ''\nwrites.a = 1"), "x.toml:6: no `[[request]]` has `name = "),
+        (
+            with("name = 'a'\nextract.id = ''\n[[verify]]\npath = '/${id}'\ncount = ''\nwrites.a = 1"),
+            "x.toml:6: `${id}` is not there before the load",
+        ),
         // It would wait for itself.
         (
             alone("[[request]]\npath = \"/${id}\"\nextract.id = \"/id\"\n"),

@@ -35,6 +35,8 @@ fn every_system_answers_as_its_scenario_expects() {
         assert!(load.target.ends_with(&format!(", scenario {file}")), "{}", load.target);
         // Whether in time, this machine decides.
         assert_eq!((load.steps[0].offered, load.steps[0].ok), (80, 80), "{file}: {finished:?}");
+        let held = load.consistency.map(|found| found.held);
+        assert_eq!(held, (!file.ends_with("analytics.toml")).then_some(true), "{file}: {finished:?}");
         assert!(!finished.stderr.contains("teardown failed"), "{file}: {finished:?}");
         fs::remove_file(&json).unwrap();
     }
