@@ -6,6 +6,7 @@ use crate::{Bars, CancelToken, LoadError, LoadOptions, Progress, Slo};
 use anyhow::Context;
 use reports::journey::{Stage, text};
 use reports::terminal::DUE;
+use reports::verdict::{HalfVerdict, correctness};
 use server::embedded::EmbeddedOptions;
 use server::{Mode, eprintln, print, println};
 use std::path::{Path, PathBuf};
@@ -16,8 +17,9 @@ pub(crate) const EXAMPLES: &str = "Examples:
   loadgen journey --duration 10s --page journey.html
   loadgen journey --slo 'p99<20ms'           what each mode carries if users are less patient
 
-Exit codes: 0 each mode has its highest rate; 2 wrong usage, a fault of the harness, or interrupted;
-3 some mode did not even carry the first rate.";
+Exit codes: 0 each mode has its highest rate; 1 lost or doubled writes; 2 wrong usage, a fault of the
+harness, writes that could not be read back, or interrupted; 3 some mode did not even carry the
+first rate.";
 
 /// The modes in the order in which servers grew up.
 const MODES: [(Mode, &str, &str); 4] = [
@@ -48,6 +50,10 @@ pub(crate) struct JourneyArguments {
     /// Length of each step's measured part
     #[arg(long, value_name = "TIME", default_value = "2s", value_parser = humantime::parse_duration)]
     duration: Duration,
+
+    /// Window before it whose figures do not count
+    #[arg(long, value_name = "TIME", default_value = "1500ms", value_parser = humantime::parse_duration)]
+    settle: Duration,
 
     /// Limits that a rate has to keep
     #[arg(long, value_name = "LIMITS", default_value = "p99<100ms")]
@@ -85,6 +91,7 @@ pub(crate) fn journey(arguments: &JourneyArguments, cancel: &CancelToken) -> any
             knee: true,
             coarse: true,
             step_seconds: arguments.duration.as_secs_f64(),
+            settle_seconds: arguments.settle.as_secs_f64(),
             slo: arguments.slo.clone(),
             workers: arguments.workers,
             cancel: cancel.clone(),
@@ -99,12 +106,29 @@ pub(crate) fn journey(arguments: &JourneyArguments, cancel: &CancelToken) -> any
         write(path, reports::html::journey::page("MetricStream's serving modes", &stages).as_bytes())?;
     }
     print!("\nHighest rate with {}:\n\n{}", arguments.slo, text(&stages));
+    println!("\nRead back:");
+    for stage in &stages {
+        if let Some(found) = correctness(&stage.load) {
+            println!("{:<11}{}", stage.name, found.sentence);
+        }
+    }
+    Ok(exit_code(&stages, cancel.is_cancelled()))
+}
+
+fn exit_code(stages: &[Stage], is_cancelled: bool) -> u8 {
+    let any = |verdict: HalfVerdict| {
+        stages.iter().filter_map(|stage| correctness(&stage.load)).any(|found| found.verdict == verdict)
+    };
     let is_carried = |stage: &Stage| stage.load.steps.iter().any(|step| step.carried);
-    Ok(match (cancel.is_cancelled(), stages.iter().all(is_carried)) {
-        (true, _) => 2,
-        (false, true) => 0,
-        (false, false) => 3,
-    })
+    if any(HalfVerdict::Violated) {
+        1
+    } else if is_cancelled || any(HalfVerdict::HarnessFault) {
+        2
+    } else if stages.iter().all(is_carried) {
+        0
+    } else {
+        3
+    }
 }
 
 fn write_scenario(folder: &Path) -> anyhow::Result<PathBuf> {
@@ -146,6 +170,7 @@ fn drive(
 mod tests {
     use super::*;
     use crate::Silent;
+    use reports::model::{LoadConsistency, LoadReport};
 
     #[test]
     fn a_node_alone_answers_the_scenario_in_every_mode() {
@@ -163,5 +188,14 @@ mod tests {
             let step = &stage.load.steps[0];
             assert_eq!((step.offered, step.ok), (20, 20), "{}: {:?}", stage.name, step.errors);
         }
+    }
+
+    #[test]
+    fn a_lost_write_fails_the_journey() {
+        let code = |load| exit_code(&[Stage { load, ..Stage::default() }], false);
+        let lost = LoadConsistency { acknowledged: 2, unknown: 0, stored: 1, held: false };
+        assert_eq!(code(LoadReport { consistency: Some(lost), ..LoadReport::default() }), 1);
+        assert_eq!(code(LoadReport { unchecked: Some("timeout".to_owned()), ..LoadReport::default() }), 2);
+        assert_eq!(code(LoadReport::default()), 3);
     }
 }

@@ -4,6 +4,7 @@ use super::document::document;
 use super::parts::{due, table};
 use crate::format::duration;
 use crate::journey::{Reach, Stage, reached};
+use crate::verdict::correctness;
 use maud::{Markup, html};
 
 /// The page as one HTML file. `title` says whose stages they are.
@@ -20,6 +21,11 @@ pub fn page(title: &str, stages: &[Stage]) -> String {
             div.panel {
                 (table(&["Stage", "Carried", "#Against the one before", "#p99 there", "#Searched for"],
                     &html! { @for reach in reached(stages) { (row(&reach)) } }))
+                @for stage in stages {
+                    @if let Some(found) = correctness(&stage.load) {
+                        p { strong { (stage.name) } ": " (found.sentence) }
+                    }
+                }
             }
         }
     };

@@ -8,6 +8,7 @@
 //! | `judge` | histories of other programs (feature `sim`) |
 //! | `campaign_state` | campaigns that run what failed before (feature `sim`) |
 //! | `load_results` | `loadgen` loses no result, and claims none that it does not have |
+//! | `load_walks` | `loadgen path` and `loadgen journey` in small |
 //! | `mutants` | the known bugs in `tests/mutants` still apply (feature `sim`) |
 //! | `queue` | a campaign whose workers are killed, over a real NATS server (features `sim` and `nats`) |
 //! | `register` | the example of `seedstorm`: simulated, with a bug put in, and for real |
@@ -30,6 +31,7 @@ mod help;
 #[cfg(feature = "sim")]
 mod judge;
 mod load_results;
+mod load_walks;
 #[cfg(feature = "sim")]
 mod mutants;
 #[cfg(all(feature = "sim", feature = "nats"))]
