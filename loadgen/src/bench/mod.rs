@@ -199,6 +199,8 @@ impl Bench {
             targets: vec![self.echo.url()],
             scenarios: vec![self.scenario.clone().into()],
             rps,
+            // Few, so that the freeze measures waiting arrivals, and not the server's backlog of connections.
+            users: Some((rps as usize / 10).clamp(64, 2_000)),
             ladder: false,
             step_seconds: self.seconds as f64,
             settle_seconds: SETTLE_SECONDS,
