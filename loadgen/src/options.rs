@@ -15,8 +15,8 @@ use std::time::{Duration, SystemTime};
 const STEP_SECONDS_MAX: f64 = 86_400.0;
 /// Most users that may be asked for: each costs a goose task and at times a connection.
 const USERS_MAX: usize = 50_000;
-/// Seconds of arrivals for which there are users by default: by Little's law, how long answers may take. An idle user
-/// is never woken, and has no connection.
+/// Seconds of arrivals for which there are users by default: by Little's law, how long answers may take.
+/// An idle user is never woken, and has no connection.
 const ANSWER_SECONDS: f64 = 2.0;
 /// The fewest and the most users by default.
 const USERS: (usize, usize) = (64, 2_000);

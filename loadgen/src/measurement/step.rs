@@ -112,8 +112,8 @@ fn cluster_miss(facts: &StepFacts) -> Option<String> {
     let mut reasons = Vec::new();
     if (facts.sent_on_time as f64) < ON_TIME_SHARE * facts.offered as f64 {
         reasons.push(format!(
-            "all {} users were waiting for the cluster, so that only {} of the arrivals could be sent on time \
-             (--users allows more)",
+            "all {} users were waiting for the cluster, so that only {} of the arrivals could be sent \
+             on time (--users allows more)",
             facts.users,
             share(facts.sent_on_time, facts.offered)
         ));

@@ -208,6 +208,7 @@ impl Place {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::collections::BTreeSet;
 
     fn written(text: &str, place: Place, stream: u64) -> String {
         let names = ["id".to_owned()];
@@ -272,6 +273,6 @@ mod tests {
     #[test]
     fn a_text_has_every_length_of_its_range() {
         let lengths = (0..100).map(|stream| written("${string:2..4}", Place::Plain, stream).len());
-        assert_eq!(lengths.collect::<std::collections::BTreeSet<_>>(), [2, 3, 4].into());
+        assert_eq!(lengths.collect::<BTreeSet<usize>>(), BTreeSet::from([2, 3, 4]));
     }
 }

@@ -1,5 +1,5 @@
-//! `[[verify]]`: a number of the service that writes make grow, and how it is read. Leaves out judging it, which is
-//! `run::consistency`.
+//! `[[verify]]`: a number of the service that writes make grow, and how it is read.
+//! Leaves out judging it, which is `run::consistency`.
 
 use super::call::{Call, When};
 use super::expected::pointer;
@@ -146,7 +146,8 @@ mod tests {
     fn a_number_is_whole_or_not_read() {
         let number = |more: &str, body: &str| {
             let text = format!(
-                "request = [{{ path = '/', name = 'a' }}]\n[[verify]]\npath = '/'\ncount = '/n'\nwrites.a = 1\n{more}"
+                "request = [{{ path = '/', name = 'a' }}]\n\
+                 [[verify]]\npath = '/'\ncount = '/n'\nwrites.a = 1\n{more}"
             );
             Scenario::parse(&text).expect("a good scenario").verify[0].number(body.as_bytes()).ok()
         };

@@ -10,7 +10,7 @@ const BREACHES: usize = 2;
 const RETREAT: f64 = 0.05;
 /// Rates that are repeated at most, so that the search ends on a cluster that gets ever slower.
 const CANDIDATES: usize = 4;
-/// Steps at the knee for each valid one that is wanted, so that the search ends on a generator that falls behind.
+/// Steps at the knee for each valid one that is wanted, so that the search ends if none is valid.
 const TRIES: usize = 2;
 
 /// How exactly the knee is searched for.

@@ -1,5 +1,5 @@
-//! `loadgen path` and `loadgen journey` in small, from the command line to their files. Which rates are carried, this
-//! machine decides: only the shape of the reports is judged.
+//! `loadgen path` and `loadgen journey` in small, from the command line to their files.
+//! Which rates are carried, this machine decides: only the shape of the reports is judged.
 
 use super::LOADGEN;
 use reports::journey::Stage;

@@ -38,7 +38,7 @@ pub trait System: Send + Sync {
         let _ = (cluster, faults);
     }
 
-    /// Is the built-in load of `loadgen` traffic of this system? Only then can its plans run on real processes.
+    /// Does `loadgen` send its traffic by default? Only then can its plans run on real processes.
     fn has_real_load(&self) -> bool {
         false
     }
