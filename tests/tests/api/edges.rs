@@ -62,6 +62,16 @@ fn a_gzipped_body_is_accepted() {
 }
 
 #[test]
+fn a_body_in_zstd_is_accepted() {
+    let site = Peers::start(1, |_| {});
+    let mut client = Client::new(&site.api[0]);
+    let packed = zstd::encode_all(body("packed", 1.5).as_bytes(), 1).unwrap();
+    let answer = client.send(Request::post("/metrics", packed).with("Content-Encoding", "zstd"));
+    assert_eq!(answer.status, 200, "{}", answer.text());
+    assert_eq!(values(&mut client, "packed"), [1.5]);
+}
+
+#[test]
 fn a_document_with_a_duplicate_key_is_refused() {
     let site = Peers::start(1, |_| {});
     let answer = Client::new(&site.api[0]).post("/distri/AddDocument/users", r#"{"a":1,"a":2}"#);

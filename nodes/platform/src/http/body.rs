@@ -1,4 +1,4 @@
-//! Bodies, packed with gzip or not, and the JSON in them, with errors that say what was wrong and where.
+//! Bodies, compressed or not, and the JSON in them, with errors that say what was wrong and where.
 
 use super::account::Account;
 use super::error::ApiError;
@@ -16,6 +16,9 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::io::Read;
 use std::time::Duration;
+
+/// The largest window that a zstd frame may ask for is 8 MiB, as RFC 9659 has it for HTTP.
+const ZSTD_WINDOW_LOG: u32 = 23;
 
 /// Reads a body of at most `limit_bytes`, packed or not, for `patience` at the longest: who sends nothing more must
 /// not hold a connection for ever. It takes memory of the request's account. Gives the request's headers back.
@@ -39,14 +42,14 @@ async fn read_whole(request: Request, limit_bytes: usize) -> Result<(HeaderMap, 
     if declared.is_some_and(|length| length > limit_bytes) {
         return Err(ApiError::TooLarge { limit_bytes });
     }
-    let is_packed = is_packed(&headers)?;
+    let coding = coding(&headers)?;
     let account = extensions.get::<Account>().cloned();
     let room = |takes| Room { account: account.clone(), takes };
     let mut bytes = collect(body, limit_bytes, &mut room(declared.unwrap_or(limit_bytes))).await?;
-    if is_packed {
+    if let Some(coding) = coding {
         // Nobody has said what becomes of it. That takes its place, and all that it may need only for this moment.
         account.iter().for_each(|account| account.keep(0));
-        bytes = unpacked(&bytes, limit_bytes, &mut room(limit_bytes))?;
+        bytes = unpacked(coding, &bytes, limit_bytes, &mut room(limit_bytes))?;
     }
     if let Some(account) = account {
         account.keep(bytes.len());
@@ -96,14 +99,44 @@ async fn collect(mut body: Body, limit_bytes: usize, room: &mut Room) -> Result<
     Ok(bytes)
 }
 
-fn is_packed(headers: &HeaderMap) -> Result<bool, ApiError> {
-    let Some(coding) = headers.get(header::CONTENT_ENCODING) else { return Ok(false) };
+/// How a body is compressed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Coding {
+    Gzip,
+    Zstd,
+}
+
+impl Coding {
+    fn decoder(self, packed: &[u8]) -> std::io::Result<Box<dyn Read + '_>> {
+        Ok(match self {
+            Coding::Gzip => Box::new(MultiGzDecoder::new(packed)),
+            Coding::Zstd => {
+                let mut decoder = zstd::Decoder::with_buffer(packed)?;
+                decoder.window_log_max(ZSTD_WINDOW_LOG)?;
+                Box::new(decoder)
+            }
+        })
+    }
+
+    fn broken(self, error: &std::io::Error) -> ApiError {
+        let name = match self {
+            Coding::Gzip => "gzip",
+            Coding::Zstd => "zstd with a window of 8 MiB at most",
+        };
+        ApiError::invalid("body-broken", format!("the body is not {name}: {error}"))
+    }
+}
+
+fn coding(headers: &HeaderMap) -> Result<Option<Coding>, ApiError> {
+    let Some(coding) = headers.get(header::CONTENT_ENCODING) else { return Ok(None) };
     let coding = coding.to_str().unwrap_or("unreadable").trim().to_ascii_lowercase();
     match coding.as_str() {
-        "" | "identity" => Ok(false),
-        "gzip" | "x-gzip" => Ok(true),
+        "" | "identity" => Ok(None),
+        "gzip" | "x-gzip" => Ok(Some(Coding::Gzip)),
+        "zstd" => Ok(Some(Coding::Zstd)),
         _ => {
-            let text = format!("content encoding {coding:?} is not understood here; send gzip, or none");
+            let text =
+                format!("content encoding {coding:?} is not understood here; send gzip, zstd, or none");
             let title = "Content encoding not understood";
             Err(ApiError::app(StatusCode::UNSUPPORTED_MEDIA_TYPE, "content-encoding", title, text))
         }
@@ -111,12 +144,13 @@ fn is_packed(headers: &HeaderMap) -> Result<bool, ApiError> {
 }
 
 /// A few bytes can become any number: no more than allowed are made, and no more than a few without room for them.
-fn unpacked(packed: &[u8], limit_bytes: usize, room: &mut Room) -> Result<Vec<u8>, ApiError> {
-    let (mut decoder, mut bytes) = (MultiGzDecoder::new(packed), Vec::new());
+fn unpacked(coding: Coding, packed: &[u8], limit_bytes: usize, room: &mut Room) -> Result<Vec<u8>, ApiError> {
+    let (mut decoder, mut bytes) =
+        (coding.decoder(packed).map_err(|error| coding.broken(&error))?, Vec::new());
     for most in [limit_bytes.min(SMALL_BYTES), limit_bytes] {
         let more = most.saturating_add(1).saturating_sub(bytes.len()) as u64;
         let read = decoder.by_ref().take(more).read_to_end(&mut bytes);
-        read.map_err(|error| ApiError::invalid("body-broken", format!("the body is not gzip: {error}")))?;
+        read.map_err(|error| coding.broken(&error))?;
         room.make(bytes.len())?;
     }
     if bytes.len() > limit_bytes { Err(ApiError::TooLarge { limit_bytes }) } else { Ok(bytes) }
@@ -191,7 +225,10 @@ mod tests {
     use std::net::IpAddr;
     use std::sync::Arc;
 
-    fn packed(bytes: &[u8]) -> Vec<u8> {
+    fn packed(coding: Coding, bytes: &[u8]) -> Vec<u8> {
+        if coding == Coding::Zstd {
+            return zstd::encode_all(bytes, 1).unwrap();
+        }
         let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
         encoder.write_all(bytes).unwrap();
         encoder.finish().unwrap()
@@ -203,7 +240,8 @@ mod tests {
         let unpack = |count: usize| {
             let account = Account::new(memory.clone(), IpAddr::from([127, 0, 0, 1]));
             let mut room = Room { account: Some(account.clone()), takes: 48 << 20 };
-            let bytes = unpacked(&packed(&vec![b' '; count]), 48 << 20, &mut room);
+            let bytes =
+                unpacked(Coding::Gzip, &packed(Coding::Gzip, &vec![b' '; count]), 48 << 20, &mut room);
             (bytes.map(|bytes| bytes.len()), account)
         };
         let (small, _account) = unpack(SMALL_BYTES);
@@ -230,17 +268,32 @@ mod tests {
 
     #[test]
     fn packed_bodies_are_unpacked_within_the_limit() {
-        let unpacked = |packed: &[u8], limit_bytes: usize| {
-            unpacked(packed, limit_bytes, &mut Room { account: None, takes: limit_bytes })
-        };
-        assert_eq!(unpacked(&packed(b"{}"), 2), Ok(b"{}".to_vec()));
-        let bomb = packed(&vec![b' '; 8 << 20]);
-        assert!(bomb.len() < 16 << 10);
-        assert_eq!(unpacked(&bomb, 64 << 10), Err(ApiError::TooLarge { limit_bytes: 64 << 10 }));
-        let whole = packed(b"{\"a\":1}");
-        for broken in [&whole[..whole.len() - 9], b"{}"] {
-            assert!(matches!(unpacked(broken, 100), Err(ApiError::Invalid { code: "body-broken", .. })));
+        for coding in [Coding::Gzip, Coding::Zstd] {
+            let packed = |bytes: &[u8]| packed(coding, bytes);
+            let unpacked = |packed: &[u8], limit_bytes: usize| {
+                unpacked(coding, packed, limit_bytes, &mut Room { account: None, takes: limit_bytes })
+            };
+            assert_eq!(unpacked(&packed(b"{}"), 2), Ok(b"{}".to_vec()));
+            let bomb = packed(&vec![b' '; 8 << 20]);
+            assert!(bomb.len() < 16 << 10);
+            assert_eq!(unpacked(&bomb, 64 << 10), Err(ApiError::TooLarge { limit_bytes: 64 << 10 }));
+            let whole = packed(b"{\"a\":1}");
+            for broken in [&whole[..whole.len() - 9], b"{}"] {
+                assert!(matches!(unpacked(broken, 100), Err(ApiError::Invalid { code: "body-broken", .. })));
+            }
         }
+    }
+
+    #[test]
+    fn a_frame_cannot_ask_for_a_large_window() {
+        let unpack = |window_log: u32| {
+            let mut encoder = zstd::Encoder::new(Vec::new(), 1).unwrap();
+            encoder.window_log(window_log).unwrap();
+            encoder.write_all(b"{}").unwrap();
+            unpacked(Coding::Zstd, &encoder.finish().unwrap(), 100, &mut Room { account: None, takes: 100 })
+        };
+        assert_eq!(unpack(ZSTD_WINDOW_LOG), Ok(b"{}".to_vec()));
+        assert!(matches!(unpack(ZSTD_WINDOW_LOG + 1), Err(ApiError::Invalid { code: "body-broken", .. })));
     }
 
     #[test]
@@ -271,12 +324,10 @@ mod tests {
     #[test]
     fn other_codings_are_refused() {
         let coding = |value: &'static str| {
-            is_packed(&HeaderMap::from_iter([(
-                header::CONTENT_ENCODING,
-                http::HeaderValue::from_static(value),
-            )]))
+            coding(&HeaderMap::from_iter([(header::CONTENT_ENCODING, http::HeaderValue::from_static(value))]))
         };
-        assert_eq!((coding("GZIP"), coding("identity")), (Ok(true), Ok(false)));
+        assert_eq!((coding("GZIP"), coding("identity")), (Ok(Some(Coding::Gzip)), Ok(None)));
+        assert_eq!(coding("zstd"), Ok(Some(Coding::Zstd)));
         assert_eq!(coding("br").unwrap_err().to_problem().status, 415);
     }
 }
