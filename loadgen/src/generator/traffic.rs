@@ -6,7 +6,6 @@ use crate::connection::{Address, Answer, Failure, Target};
 use crate::options::Plan;
 use crate::scenario::{Mix, Session};
 use std::borrow::Cow;
-use std::sync::Arc;
 
 /// What a run sends.
 pub(crate) enum Traffic {

@@ -90,6 +90,7 @@ static BROKEN: App = App {
     measure: None,
     bind: None,
     service: None,
+    parts: None,
     check_settings: None,
     openapi: None,
 };
