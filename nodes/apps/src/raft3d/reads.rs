@@ -14,7 +14,6 @@ use platform::META_GROUP;
 use platform::cluster::Cluster;
 use platform::http::account::Account;
 use platform::http::error::ApiError;
-use replica::ReadError;
 use replica::frame::Consistency;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -125,8 +124,7 @@ impl Listing {
     /// Takes memory for what is written, before more is waited for: any number of clients may ask for
     /// everything.
     fn hold(&self) -> Result<(), ApiError> {
-        self.account.keep(0);
-        self.account.hold(self.bytes.len()).map_err(|_| ApiError::Read(ReadError::Busy))
+        self.account.hold_answer(self.bytes.len())
     }
 
     fn finish(mut self) -> Vec<u8> {
@@ -192,6 +190,7 @@ pub(super) async fn jobs(
 mod tests {
     use super::*;
     use platform::memory::Memory;
+    use replica::ReadError;
     use std::sync::Arc;
 
     #[test]
@@ -199,7 +198,7 @@ mod tests {
         let memory = Arc::new(Memory::default());
         memory.limit(2 << 20);
         let listing = || Listing::new(Account::new(memory.clone(), [127, 0, 0, 1].into()));
-        let (mut first, mut second, page) = (listing(), listing(), ["x".repeat(100 << 10)]);
+        let (mut first, mut second, page) = (listing(), listing(), ["x".repeat(400 << 10)]);
         for _ in 0..3 {
             first.add(&page);
             assert_eq!(first.hold(), Ok(()), "one may be larger than a share");

@@ -49,13 +49,23 @@ impl Account {
     /// # Errors
     /// [`WriteError::Busy`] if there is none now.
     pub fn hold(&self, bytes: usize) -> Result<(), ApiError> {
+        self.take(bytes.saturating_mul(BODY_TIMES)).ok_or(ApiError::Write(WriteError::Busy))
+    }
+
+    /// Takes memory for an answer that has so many bytes by now, in place of what it has held.
+    ///
+    /// # Errors
+    /// [`ReadError::Busy`] if there is none now.
+    pub fn hold_answer(&self, bytes: usize) -> Result<(), ApiError> {
+        self.keep(0);
+        self.take(bytes).ok_or(ApiError::Read(ReadError::Busy))
+    }
+
+    fn take(&self, bytes: usize) -> Option<()> {
         let Inner { memory, peer, taken } = &*self.0;
-        let more = memory
-            .share(*peer)
-            .try_take(bytes.saturating_mul(BODY_TIMES))
-            .ok_or(ApiError::Write(WriteError::Busy))?;
+        let more = memory.share(*peer).try_take(bytes)?;
         *taken.lock() = Some(more);
-        Ok(())
+        Some(())
     }
 
     /// Gives back what a body of so many bytes does not take.
