@@ -139,14 +139,12 @@ fn distri_takes_the_uuid_that_it_shows() {
 
     let own = json!({"UUID": "00000000-0000-4000-8000-000000000001"});
     let other = call("AddDocument", own.clone()).text();
-    assert_eq!(json_of(&call("ReadDocument", own.clone()))[0]["_id"], other);
-    assert_eq!(json_of(&call("DeleteDocument", own))["deleted"], 1);
+    assert_eq!(json_of(&call("ReadDocument", own))[0]["_id"], other);
 
-    // The retry finds no document of that id any more, and must not take this one for it.
+    // The second delete finds no document of that id any more, and must not take this copy for it.
     call("AddDocument", json!({"UUID": id}));
-    for _ in 0..2 {
-        let answer = client.write("/distri/DeleteDocument/users", json!({"UUID": id}).to_string(), "once");
-        assert_eq!(json_of(&answer), json!({"deleted": 1}));
+    for deleted in [1, 0] {
+        assert_eq!(json_of(&call("DeleteDocument", json!({"UUID": id})))["deleted"], deleted);
     }
     let left = said(&mut client, "/distri/ReadDocument/users", &json!({"UUID": id}));
     assert_eq!(left.as_array().map(Vec::len), Some(1), "{left}");

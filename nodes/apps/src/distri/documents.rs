@@ -194,23 +194,13 @@ pub(super) async fn documents(
     }
 }
 
-/// The selector of a delete, and what an earlier try may have made of it: a `UUID` is an id only while its
-/// document is there.
-async fn readings(
-    cluster: &Cluster,
-    collection: &str,
-    fields: Map<String, Value>,
-) -> Result<(String, Option<String>), ApiError> {
-    let as_given = selector_of(fields.clone())?;
-    let by_id =
-        id_in(&fields, "UUID").filter(|_| fields.len() == 1).map(|id| json!({ "_id": id }).to_string());
-    match (named(cluster, collection, &fields).await?, by_id) {
-        (None, by_id) => Ok((as_given, by_id)),
-        (Some(_), Some(by_id)) => Ok((by_id, Some(as_given))),
-        // No command compares an id and attributes, and between a read and a delete the document may change.
-        (Some(_), None) => {
-            Err(invalid("`UUID` is a document's id here, and stands alone in a delete".into()))
-        }
+/// The selector of a delete. Here a `UUID` in the form of an id always is one: if it meant the attribute once its
+/// document is gone, a delete that is repeated would take the copies of that document.
+fn selector_to_delete(fields: Map<String, Value>) -> Result<String, ApiError> {
+    match id_in(&fields, "UUID") {
+        None => selector_of(fields),
+        Some(id) if fields.len() == 1 => Ok(json!({ "_id": id }).to_string()),
+        Some(_) => Err(invalid("`UUID` is a document's id here, and stands alone in a delete".into())),
     }
 }
 
@@ -221,7 +211,7 @@ async fn delete(
     key: Option<String>,
     data: &[u8],
 ) -> Result<u64, ApiError> {
-    let (selector, otherwise) = readings(cluster, &collection, object(data)?).await?;
+    let selector = selector_to_delete(object(data)?)?;
     let given = String::from_utf8_lossy(data).into_owned();
     let older = Command::Delete { collection: collection.clone(), selector: given };
     let reply = if Selector::parse(data).is_ok_and(|selector| selector.is_as_before()) {
@@ -229,13 +219,7 @@ async fn delete(
     } else {
         // Nodes of an older version would delete less.
         cluster.check_format(BUDGETS).await?;
-        let matching = |selector| Command::DeleteMatching { collection: collection.clone(), selector };
-        let mut reply = write(cluster, key.clone(), matching(selector)).await;
-        let is_retry = matches!(reply, Err(ApiError::Write(WriteError::KeyReused)));
-        if let Some(selector) = otherwise.filter(|_| is_retry) {
-            reply = write(cluster, key.clone(), matching(selector)).await;
-        }
-        match reply {
+        match write(cluster, key.clone(), Command::DeleteMatching { collection, selector }).await {
             // A retry of what an older version took in: the log has it under the older command.
             Err(ApiError::Write(WriteError::KeyReused)) => write(cluster, key, older).await?,
             reply => reply?,

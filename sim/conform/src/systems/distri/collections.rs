@@ -173,7 +173,7 @@ impl Collections {
                 says_json(answer, &json!(found))
             }
             Question::Delete(selector) => {
-                let selector = selector.among(|id| documents.contains_key(id));
+                let selector = selector.among(is_id);
                 if selector.is_mixed() {
                     return answer.refuses(&[BAD_VALUE]);
                 }
