@@ -7,7 +7,7 @@ use platform::backup::format::magic;
 use platform::backup::{Begin, Piece};
 use server::restore::{check, restore};
 use server::{Cluster, EmbeddedOptions, NodeOptions, Role};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -19,7 +19,7 @@ fn golden(format: &str) -> PathBuf {
 
 /// Puts a golden folder's files where the nodes of an embedded cluster look for them.
 fn unpack(format: &str, data: &Path) {
-    let mut files = 0;
+    let mut nodes = BTreeSet::new();
     for entry in std::fs::read_dir(golden(format)).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_name().unwrap().to_str().unwrap().to_owned();
@@ -29,9 +29,9 @@ fn unpack(format: &str, data: &Path) {
         std::fs::create_dir_all(data.join(node)).unwrap();
         let mut unpacked = File::create(data.join(node).join(file)).unwrap();
         std::io::copy(&mut GzDecoder::new(File::open(&path).unwrap()), &mut unpacked).unwrap();
-        files += 1;
+        nodes.insert(node.to_owned());
     }
-    assert_eq!(files, 4, "a file of each node");
+    assert_eq!(nodes.len(), 4, "files of each node");
 }
 
 fn expected(format: &str) -> BTreeMap<String, Vec<f64>> {
