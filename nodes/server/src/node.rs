@@ -13,9 +13,14 @@ use rt::http::{Server, Threads};
 use rt::net::TcpListener;
 use rt::task::{self, JoinError, JoinHandle, JoinSet, TaskGroup};
 use std::collections::BTreeMap;
+use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::sync::oneshot;
+
+/// Connections that may wait to be accepted. tokio allows 128; the kernel drops the SYNs of a larger burst, and
+/// their senders try again only after a second.
+const BACKLOG: u32 = 1024;
 
 /// Why a node did not start.
 #[allow(missing_docs, reason = "the names say it")]
@@ -32,7 +37,7 @@ pub enum StartError {
     NotReady(std::time::Duration),
     /// An address cannot be listened on.
     #[error("cannot listen on {address}: {source}")]
-    Listen { address: String, source: std::io::Error },
+    Listen { address: String, source: io::Error },
 }
 
 /// A running node. It ends when this is dropped; [`Node::stop`] ends it gracefully.
@@ -91,7 +96,14 @@ pub(crate) fn check(options: &NodeOptions) -> Result<BTreeMap<String, serde_json
 
 pub(crate) async fn bind(address: &str) -> Result<TcpListener, StartError> {
     let failed = |source| StartError::Listen { address: address.into(), source };
-    TcpListener::bind(address).await.map_err(failed)
+    let mut bound = Err(io::Error::new(io::ErrorKind::InvalidInput, "it has no IP address"));
+    for resolved in rt::net::lookup_host(address).await.map_err(failed)? {
+        bound = TcpListener::bind_with_backlog(&resolved.to_string(), BACKLOG).await;
+        if bound.is_ok() {
+            break;
+        }
+    }
+    bound.map_err(failed)
 }
 
 /// Starts a node.
@@ -135,7 +147,7 @@ pub async fn start_on(options: NodeOptions, api: TcpListener, peer: TcpListener)
     let listening = http.as_ref().map(Server::local_addr).or(threads.as_ref().map(Threads::local_addr));
     let address = listening.ok_or_else(|| StartError::Listen {
         address: options.listen.clone(),
-        source: std::io::ErrorKind::AddrNotAvailable.into(),
+        source: io::ErrorKind::AddrNotAvailable.into(),
     })?;
     let mut more = Vec::new();
     let mut listeners = vec![(options.listen.clone(), cluster.clone())];

@@ -22,6 +22,18 @@ fn an_idle_connection_outlives_the_header_timeout() {
 }
 
 #[test]
+fn a_burst_of_connections_waits_to_be_accepted() {
+    // The first one keeps the only thread, so that no other one is accepted.
+    let site = Peers::start(1, |options| options.mode = server::Mode::Sequential);
+    let address = site.api[0].parse().unwrap();
+    let connect = |number| {
+        let connected = std::net::TcpStream::connect_timeout(&address, Duration::from_secs(5));
+        connected.unwrap_or_else(|error| panic!("connection {number}: {error}"))
+    };
+    drop((0..200).map(connect).collect::<Vec<_>>());
+}
+
+#[test]
 fn a_client_that_never_reads_is_disconnected() {
     let site = Peers::start(1, |options| options.http.limits.stall = Duration::from_millis(500));
     let mut connection = Connection::open(&site.api[0]).unwrap();
