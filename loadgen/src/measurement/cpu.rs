@@ -12,6 +12,15 @@ pub(crate) struct Snapshot {
     at: Instant,
     ticks_per_second: f64,
     threads: HashMap<String, Thread>,
+    machine: Option<MachineTicks>,
+}
+
+/// Time of all processors of the machine.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct MachineTicks {
+    all: u64,
+    /// In which a hypervisor ran something else, although there was work.
+    stolen: u64,
 }
 
 struct Thread {
@@ -31,7 +40,15 @@ impl Snapshot {
                 threads.insert(entry.file_name().to_string_lossy().into_owned(), thread);
             }
         }
-        Some(Self { at: Instant::now(), ticks_per_second, threads })
+        let machine = std::fs::read_to_string("/proc/stat").ok().as_deref().and_then(machine_ticks);
+        Some(Self { at: Instant::now(), ticks_per_second, threads, machine })
+    }
+
+    /// Share of the machine's processor time that a hypervisor has taken away since `earlier`.
+    pub(crate) fn stolen_since(&self, earlier: &Self) -> Option<f64> {
+        let (now, then) = (self.machine?, earlier.machine?);
+        let all = now.all.checked_sub(then.all).filter(|all| *all > 0)?;
+        Some(now.stolen.saturating_sub(then.stolen) as f64 / all as f64)
     }
 
     /// Processors that the threads with this prefix used since `earlier`; `None` if there is no such thread.
@@ -77,6 +94,13 @@ fn children(stat: &str) -> Option<u64> {
     Some(times.next()?? + times.next()??)
 }
 
+/// `cpu  user nice system idle iowait irq softirq steal ...`; what follows is part of the first two.
+fn machine_ticks(stat: &str) -> Option<MachineTicks> {
+    let fields = stat.lines().next()?.strip_prefix("cpu ")?.split_whitespace().take(8);
+    let ticks: Vec<u64> = fields.map(|field| field.parse().ok()).collect::<Option<_>>()?;
+    Some(MachineTicks { all: ticks.iter().sum(), stolen: *ticks.get(7)? })
+}
+
 /// `12 (load-worker) S 1 2 ...`: the name may itself hold brackets and spaces, so the last bracket counts.
 fn parse(stat: &str) -> Option<Thread> {
     let (head, tail) = stat.rsplit_once(')')?;
@@ -104,6 +128,19 @@ mod tests {
     fn children_are_told_from_their_parent() {
         assert_eq!(children("12 (a) S 1 2 3 4 5 6 7 8 9 10 70 7 30 3 20 0"), Some(33));
         assert_eq!(children("12 (a) S 1 2 3 4 5 6 7 8 9 10 70 7 30"), None);
+    }
+
+    #[test]
+    fn steal_time_is_a_share_of_all_time() {
+        let at = |stat| Snapshot {
+            at: Instant::now(),
+            ticks_per_second: 100.0,
+            threads: HashMap::new(),
+            machine: machine_ticks(stat),
+        };
+        let before = at("cpu  10 0 10 10 0 0 0 10 5 0\ncpu0 1 1 1 1 1 1 1 1");
+        assert_eq!(at("cpu  40 0 30 35 0 0 0 35 9 0").stolen_since(&before), Some(0.25));
+        assert_eq!((before.stolen_since(&before), at("cpu  1 2 3").stolen_since(&before)), (None, None));
     }
 
     #[test]

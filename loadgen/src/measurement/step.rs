@@ -18,6 +18,8 @@ pub const CLIENT_SHARE: f64 = 0.8;
 
 /// Share of the probe's looks that may be late before the generator counts as starved.
 pub const STARVED_SHARE: f64 = 0.01;
+/// Share of steal time from which on an INVALID step names it: as much as may be sent late.
+const STOLEN_SHARE: f64 = 1.0 - ON_TIME_SHARE;
 
 /// What is known of a step when it is over. Counts are those of the measured part.
 #[derive(Clone, Debug, Default)]
@@ -46,6 +48,8 @@ pub struct StepFacts {
     pub machine_cpus: usize,
     /// Share of the probe's looks at the generator's own threads that came late.
     pub starved_share: f64,
+    /// Share of the machine's processor time that a hypervisor took away.
+    pub stolen_share: f64,
     /// The run was cancelled within this step.
     pub interrupted: bool,
 }
@@ -63,7 +67,11 @@ pub struct Verdict {
 
 /// Judges a step: the first rule that binds decides.
 pub fn judge(facts: &StepFacts) -> Verdict {
-    if let Some(reason) = generator_fault(facts) {
+    if let Some(mut reason) = generator_fault(facts) {
+        if facts.stolen_share >= STOLEN_SHARE && !facts.interrupted {
+            let stolen = percent(facts.stolen_share);
+            reason += &format!("; the hypervisor took {stolen} of the processor time away (steal)");
+        }
         return Verdict { validity: Validity::Invalid(reason), carried: false, missed: None };
     }
     let missed = cluster_miss(facts);
@@ -199,6 +207,8 @@ mod tests {
                 StepFacts { starved_share: 0.3, ..late(400, 400) },
                 Invalid("waited for a processor: 30.00 %"),
             ),
+            ("late, with steal", StepFacts { stolen_share: 0.25, ..late(6, 0) }, Invalid("took 25.00 %")),
+            ("on time, with steal", StepFacts { stolen_share: 0.25, ..good() }, Carried),
             ("starved but on time", StepFacts { starved_share: 0.3, ..good() }, Carried),
             ("the queue overflowed", StepFacts { sent: 600, ok: 600, ..late(400, 0) }, Missed("400 of 1000")),
             (

@@ -286,6 +286,7 @@ impl<'a> Load<'a> {
             return Ok(None);
         }
         let cpus = |prefix: &str| after.as_ref()?.processors_since(before.as_ref()?, prefix);
+        let stolen = || after.as_ref()?.stolen_since(before.as_ref()?);
         let mut step = figures(rate, measured, &paced, &tally);
         step.exact = self.plan.options.shard.map(|_| exact(&paced, &tally));
         step.client_cpus = cpus("load-").unwrap_or_default();
@@ -303,6 +304,7 @@ impl<'a> Load<'a> {
             client_cpus: step.client_cpus,
             machine_cpus: os::cpus(),
             starved_share,
+            stolen_share: stolen().unwrap_or_default(),
             interrupted,
         });
         step.validity = verdict.validity;
