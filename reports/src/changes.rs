@@ -120,20 +120,33 @@ fn judges(now: &SimulationReport, before: &SimulationReport) -> Vec<String> {
     judges.into_iter().map(line).collect()
 }
 
-/// Kinds of faults under which clients now wait far longer for a write.
+/// Kinds of faults under which clients now wait far longer for a write. Faults overlap, and an outage counts for each
+/// of them: one as long as the earlier run had under any kind may fall to another kind by chance.
 fn outages(now: &Extremes, before: &Extremes) -> Vec<String> {
-    let longer = now.by_fault.iter().filter_map(|(fault, (seed, seconds))| {
-        let (_, usual) = before.by_fault.get(fault)?;
-        let is_longer = *seconds > usual * LONGER_TIMES && seconds - usual > LONGER_SECONDS;
-        is_longer.then(|| {
-            let (here, there) = (duration(*seconds), duration(*usual));
-            format!(
-                "- **longer without a write** during {}: {here} (seed {seed}), {there} before\n",
-                cell(fault)
-            )
-        })
-    });
-    longer.take(MOST_NAMES).collect()
+    let longest = before.by_fault.values().map(|(_, seconds)| *seconds).fold(0.0, f64::max);
+    let (mut lines, mut by_chance) = (Vec::new(), Vec::new());
+    for (fault, (seed, seconds)) in &now.by_fault {
+        let Some((_, usual)) = before.by_fault.get(fault) else { continue };
+        if *seconds <= usual * LONGER_TIMES || seconds - usual <= LONGER_SECONDS {
+            continue;
+        }
+        if *seconds <= longest {
+            by_chance.push(fault);
+            continue;
+        }
+        let (fault, here, there) = (cell(fault), duration(*seconds), duration(*usual));
+        lines.push(format!(
+            "- **longer without a write** during {fault}: {here} (seed {seed}), {there} before\n"
+        ));
+    }
+    lines.truncate(MOST_NAMES);
+    if !by_chance.is_empty() {
+        let (kinds, longest) = (cell(&list(&by_chance, MOST_NAMES)), duration(longest));
+        lines.push(format!(
+            "- longer outages during {kinds}, which may be chance: none exceeds the longest before, {longest}\n"
+        ));
+    }
+    lines
 }
 
 fn marks(now: &Sums<'_>, before: &Sums<'_>) -> Vec<String> {
@@ -165,12 +178,19 @@ fn marks(now: &Sums<'_>, before: &Sums<'_>) -> Vec<String> {
 
 fn faults(now: &Sums<'_>, before: &Sums<'_>) -> Vec<String> {
     let (bitten, bitten_before) = (now.bitten(), before.bitten());
-    let differences = [
-        ("bite now, and did not before", bitten.difference(&bitten_before)),
-        ("**bite no more**", bitten_before.difference(&bitten)),
+    let (ran, ran_before) = (now.simulation.ran(), before.simulation.ran());
+    let was_common = |kind: &&str| {
+        let mut faults = before.campaign.faults.iter();
+        faults
+            .any(|fault| fault.kind == *kind && fault.bit.saturating_mul(ran) >= ran_before.saturating_mul(3))
+    };
+    let (lost, rare) = bitten_before.difference(&bitten).copied().partition(was_common);
+    let differences: [(&str, Vec<&str>); 3] = [
+        ("bite now, and did not before", bitten.difference(&bitten_before).copied().collect()),
+        ("**bite no more**", lost),
+        ("rarely bite, and did not this time", rare),
     ];
     let lines = differences.into_iter().map(|(what, kinds)| {
-        let kinds: Vec<&str> = kinds.copied().collect();
         (!kinds.is_empty()).then(|| format!("- faults that {what}: {}\n", cell(&list(&kinds, MOST_NAMES))))
     });
     lines.flatten().collect()
@@ -222,6 +242,32 @@ mod tests {
         let said = text(&slow, &before());
         let line = format!("- **longer without a write** during crash: 20.0 s (seed {number})");
         assert!(said.contains(&line), "{said}");
+    }
+
+    #[test]
+    fn an_outage_as_long_as_one_before_may_be_chance() {
+        let with = |mut report: Report, pause_seconds: f64| {
+            let outages = &mut report.simulation.as_mut().unwrap().seeds[0].outage_seconds;
+            outages.extend([("crash".to_owned(), 11.5), ("pause".to_owned(), pause_seconds)]);
+            report
+        };
+        let said = text(&with(good(), 7.7), &with(before(), 2.4));
+        assert!(said.contains("during pause, which may be chance") && !said.contains("**"), "{said}");
+        assert!(text(&with(good(), 12.0), &with(before(), 2.4)).contains("write** during pause"));
+    }
+
+    #[test]
+    fn a_fault_that_bit_once_may_miss_by_chance() {
+        let biting_in = |seeds: usize| {
+            let mut report = before();
+            let rest = report.simulation.as_mut().unwrap().seeds.iter_mut().skip(seeds);
+            rest.flat_map(|seed| &mut seed.faults)
+                .filter(|it| it.kind == "bit_rot")
+                .for_each(|it| it.bit = 0);
+            report
+        };
+        let said = text(&biting_in(0), &biting_in(1));
+        assert_eq!(said, "- faults that rarely bite, and did not this time: bit\\_rot\n");
     }
 
     #[test]

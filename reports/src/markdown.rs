@@ -9,13 +9,15 @@ use crate::changes::{changes, clean_seeds, is_comparable};
 use crate::extremes::Extremes;
 use crate::findings::MOST_LETTERS;
 use crate::format::{clip, count, duration, instant, list, percent, plural, rate};
-use crate::model::{LoadReport, LoadStep, Report, SeedResult, SimulationReport, Validity};
+use crate::model::{LoadReport, LoadStep, Report, SeedResult, SimulationReport, Validity, ViolationReport};
 use crate::totals::{Campaign, error_classes, goodput, highest_carried, percentiles};
 use crate::verdict::{HalfVerdict, Verdict, consistency_held};
 
 /// Causes of failures that are spelled out.
 const MOST_SEEDS: usize = 20;
-/// Violations of a seed that are spelled out. GitHub shows no summary of more than a mebibyte.
+/// Of these, those that are not folded.
+const MOST_OPEN: usize = 3;
+/// Judges of a seed whose first violation is spelled out. GitHub shows no summary of more than a mebibyte.
 const MOST_VIOLATIONS: usize = 10;
 /// Kinds of faults and marks that are spelled out.
 const MOST_NAMES: usize = 20;
@@ -201,7 +203,11 @@ fn failing_seeds(simulation: &SimulationReport) -> String {
     if !causes.is_empty() {
         out += "\n## Seeds that did not hold\n";
     }
-    for cause in causes.iter().take(MOST_SEEDS) {
+    for (number, cause) in causes.iter().take(MOST_SEEDS).enumerate() {
+        if number == MOST_OPEN {
+            let more = plural((causes.len() - MOST_OPEN) as u64, "more failure");
+            out += &format!("\n<details>\n<summary>{more}</summary>\n");
+        }
         out += &failing_seed(cause.shown);
         out += &cause.others_text(100).map_or_else(String::new, |text| format!("\n{text}.\n"));
     }
@@ -209,22 +215,52 @@ fn failing_seeds(simulation: &SimulationReport) -> String {
     if !rest.is_empty() {
         out += &format!("\nNot spelled out: seeds {}.\n", list(&rest, 100));
     }
+    if causes.len() > MOST_OPEN {
+        out += "\n</details>\n";
+    }
     out
 }
 
+/// A line for each judge. One bug makes a judge say the same again and again; the page has all of it.
+fn first_of_each_judge(violations: &[ViolationReport]) -> Vec<String> {
+    let mut judges: Vec<(&ViolationReport, usize)> = Vec::new();
+    for violation in violations {
+        match judges.iter_mut().find(|(first, _)| first.judge == violation.judge) {
+            Some((_, more)) => *more += 1,
+            None => judges.push((violation, 0)),
+        }
+    }
+    let line = |(first, more): &(&ViolationReport, usize)| {
+        let at = first.at_seconds.filter(|_| !first.evidence.starts_with("t="));
+        let at = at.map(|at| format!(" at {}", instant(at))).unwrap_or_default();
+        let more = if *more > 0 { format!(" (and {more} more)") } else { String::new() };
+        format!("{}{at}: {}{more}", first.judge, clip(&first.evidence, MOST_LETTERS))
+    };
+    let mut lines: Vec<String> = judges.iter().take(MOST_VIOLATIONS).map(line).collect();
+    if let more @ 1.. = judges.len().saturating_sub(MOST_VIOLATIONS) {
+        lines.push(format!("and {}", plural(more as u64, "more judge")));
+    }
+    lines
+}
+
+/// Where the files of a failure are: in one line if they share a folder.
+fn saved(paths: &[String]) -> Vec<String> {
+    if let [first, _, ..] = paths
+        && let Some((folder, _)) = first.rsplit_once('/')
+        && let Some(names) =
+            paths.iter().map(|path| path.strip_prefix(folder)?.strip_prefix('/')).collect::<Option<Vec<_>>>()
+    {
+        return vec![format!("saved: {folder}/{{{}}}", names.join(","))];
+    }
+    paths.iter().map(|path| format!("saved: {path}")).collect()
+}
+
 fn failing_seed(seed: &SeedResult) -> String {
-    let mut text = Vec::new();
-    for violation in seed.violations.iter().take(MOST_VIOLATIONS) {
-        let at = violation.at_seconds.map(|at| format!(" at {}", instant(at))).unwrap_or_default();
-        text.push(format!("{}{at}: {}", violation.judge, clip(&violation.evidence, MOST_LETTERS)));
-    }
-    if let more @ 1.. = seed.violations.len().saturating_sub(MOST_VIOLATIONS) {
-        text.push(format!("and {more} more"));
-    }
+    let mut text = first_of_each_judge(&seed.violations);
     let fault = seed.harness_fault.iter().map(|reason| clip(reason, MOST_LETTERS));
     text.extend(fault.map(|reason| format!("harness fault: {reason}")));
     text.extend(seed.smallest.iter().map(|case| case.text()));
-    text.extend(seed.artifacts.iter().map(|path| format!("saved: {path}")));
+    text.extend(saved(&seed.artifacts));
     let smallest = seed.smallest.iter().map(|case| format!("{}\n{}\n", case.explain, case.replay));
     format!(
         "\n**Seed {}**\n\n{}\n{}",
@@ -367,6 +403,23 @@ mod tests {
     }
 
     #[test]
+    fn what_one_judge_repeats_is_said_once() {
+        let found = |judge: &str, evidence: &str| ViolationReport {
+            judge: judge.to_owned(),
+            at_seconds: Some(2.0),
+            evidence: evidence.to_owned(),
+            ..Default::default()
+        };
+        let all =
+            [found("monotonic", "t=2.000 s: lost"), found("durability", "gone"), found("monotonic", "again")];
+        let lines = ["monotonic: t=2.000 s: lost (and 1 more)", "durability at 2.000 s: gone"];
+        assert_eq!(first_of_each_judge(&all), lines);
+        let files = ["out/seed-1/case.toml", "out/seed-1/events.log"].map(String::from);
+        assert_eq!(saved(&files), ["saved: out/seed-1/{case.toml,events.log}"]);
+        assert_eq!(saved(&files[..1]), ["saved: out/seed-1/case.toml"]);
+    }
+
+    #[test]
     fn many_failing_seeds_are_cut_and_named() {
         let mut report = crate::sample::report();
         let simulation = report.simulation.as_mut().unwrap();
@@ -376,5 +429,7 @@ mod tests {
         let text = summary(&report, None);
         assert_eq!(text.matches("**Seed ").count(), MOST_SEEDS);
         assert!(text.contains("Not spelled out: seeds 21, 22,"));
+        let (open, _) = text.split_once("more failures</summary>").unwrap();
+        assert_eq!(open.matches("**Seed ").count(), MOST_OPEN);
     }
 }

@@ -203,7 +203,11 @@ mod tests {
             assert!(page.contains(r#"href="failures/seed-0/timeline.html""#));
             assert!(page.contains("seed-1/timeline.html") && !page.contains(r#"href="failures/seed-1/"#));
             let (case, summary) = (out.join("failures/seed-0/smallest.toml"), read("summary.md"));
-            for words in ["saved:", "storm replay", "storm explain"] {
+            assert!(
+                summary.contains(&format!("saved: {}/", out.join("failures/seed-0").display())),
+                "{summary}"
+            );
+            for words in ["storm replay", "storm explain"] {
                 assert!(summary.contains(&format!("{words} {}", case.display())), "{summary}");
             }
         }
