@@ -314,8 +314,10 @@ function drawSelected() {
 function drawVerdict() {
   let y = AXIS - 3;
   const turns = data.turns.map(([ns, what]) => [ns, what, ink.text]);
+  const drawn = new Set();
   for (const [ns, words, colour] of [...turns, ...data.violations.map(([ns, judge]) => [ns, judge, ink.bad])]) {
-    if (ns === null || ns < view.from || ns > view.to) continue;
+    if (ns === null || ns < view.from || ns > view.to || drawn.has(`${ns} ${words}`)) continue;
+    drawn.add(`${ns} ${words}`);
     y = y > AXIS + 40 ? AXIS + 9 : y + 12;
     const left = x(ns);
     stroke(colour, 2, 1, () => { pen.moveTo(left, AXIS - 8); pen.lineTo(left, size.height); });

@@ -68,7 +68,7 @@ fn header(seed: &SeedResult, chosen: &Chosen, is_dated: bool) -> Markup {
             summary {
                 "Seed " (seed.seed) " " (badge(tone, word))
                 @if let Some(first) = seed.violations.first() {
-                    span.remark { (first.judge) ": " (clip(&first.evidence, 160)) }
+                    span.remark { (first.judge) ": " (clip(&first.evidence, 260)) }
                 }
             }
             @for found in &seed.violations {

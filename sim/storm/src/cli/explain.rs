@@ -81,7 +81,10 @@ impl ExplainCase {
         if plan != given {
             println!("\nThis is about a smaller plan: {}", case.display());
         }
-        println!("\nTimeline of this plan: {}", page.display());
+        println!(
+            "\nTimes and machines are those of this plan, and may differ from the run that it was shrunk from."
+        );
+        println!("Timeline of this plan: {}", page.display());
         Ok(ExitCode::SUCCESS)
     }
 }

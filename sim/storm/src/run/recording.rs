@@ -108,6 +108,9 @@ fn replicas(lanes: &Lanes, steps: &[(u16, Observation)]) -> Vec<Event> {
         if let Step::BecameLeader { term } = step {
             let text = format!("leads group {group} in term {term}");
             found.extend(lanes.moment(*at_ns, *number, MomentKind::Process, text));
+        } else if let Step::SteppedDown { .. } = step {
+            let text = format!("learns that it no longer leads group {group}");
+            found.extend(lanes.moment(*at_ns, *number, MomentKind::Process, text));
         } else if let Step::SnapshotInstalled { index, .. } = step {
             let text = format!("installs a snapshot of group {group} up to entry {index}");
             found.extend(lanes.moment(*at_ns, *number, MomentKind::Process, text));

@@ -16,8 +16,26 @@ fn seconds(ns: u64) -> f64 {
 /// `crash of worker-2, 1.200 s after the start of the load, for 0.500 s`.
 fn fault_text(fault: &Fault) -> String {
     let (at, lasts) = (fault.at_ms as f64 / 1e3, fault.for_ms as f64 / 1e3);
-    let (kind, machines) = (fault.kind.name(), fault.kind.machines().join(", "));
-    format!("{kind} of {machines}, {at:.3} s after the start of the load, for {lasts:.3} s")
+    let (kind, machines) = (fault.kind.name(), hit(&fault.kind));
+    format!("{kind} {machines}, {at:.3} s after the start of the load, for {lasts:.3} s")
+}
+
+/// Whom a fault hits; of a link, with its sides and its direction.
+fn hit(kind: &FaultKind) -> String {
+    use FaultKind as F;
+    match kind {
+        F::CutOneWay { from, to }
+        | F::Clog { from, to }
+        | F::SlowLink { from, to, .. }
+        | F::LossyLink { from, to, .. }
+        | F::ThinLink { from, to, .. }
+        | F::BlockedConnects { from, to, .. } => format!("from {} to {}", from.join(", "), to.join(", ")),
+        F::CutSymmetric { left, right }
+        | F::ResetConnections { left, right }
+        | F::ForgottenConnections { left, right }
+        | F::Flapping { left, right, .. } => format!("between {} and {}", left.join(", "), right.join(", ")),
+        _ => format!("of {}", kind.machines().join(", ")),
+    }
 }
 
 fn list(f: &mut fmt::Formatter<'_>, moments: &[Moment]) -> fmt::Result {
@@ -57,7 +75,10 @@ impl fmt::Display for Explanation {
         }
         if !self.signs.is_empty() {
             let (failed, held) = (self.failed, self.held);
-            writeln!(f, "\nSeen where it fails ({failed} runs), and not where it holds ({held} runs):")?;
+            writeln!(
+                f,
+                "\nSeen more often where it fails ({failed} runs) than where it holds ({held} runs):"
+            )?;
         }
         self.signs.iter().try_for_each(|sign| self.write_sign(f, sign))
     }
@@ -128,5 +149,17 @@ impl fmt::Display for PointOfNoReturn {
         }
         writeln!(f, "In between:")?;
         list(f, between)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_fault_of_a_link_has_a_direction() {
+        let (from, to) = (vec!["a".to_owned()], vec!["b".to_owned(), "c".to_owned()]);
+        assert_eq!(hit(&FaultKind::CutOneWay { from: from.clone(), to }), "from a to b, c");
+        assert_eq!(hit(&FaultKind::Crash { nodes: from }), "of a");
     }
 }
