@@ -117,14 +117,17 @@ function drawGround() {
       pen.lineTo(Math.round(x(ns)) + 0.5, size.height);
     }
   });
+  const free = lanes.map(() => 0);
   for (const [from, to, name, hit] of data.faults) {
     if (to < view.from || from > view.to) continue;
     for (const number of hit) {
       const lane = lanes[number];
       box(from, to, lane.top, lane.bottom - lane.top, ink["fault-back"]);
       const left = Math.max(size.left, x(from)) + 3;
-      const start = size.left ? left : Math.max(left, 90);
-      if (x(to) - start > name.length * 5.5) text(name, start, lane.top + 11, ink["fault-text"]);
+      const start = Math.max(left, size.left ? 0 : 90, free[number]);
+      if (x(to) - start <= name.length * 5.5) continue;
+      text(name, start, lane.top + 11, ink["fault-text"]);
+      free[number] = start + name.length * 6 + 8;
     }
   }
 }
@@ -272,7 +275,7 @@ function drawMoments() {
   const colours = {
     process: ink.fault, connection: ink.orange, buggify: ink.orange, mark: ink.purple, "broken law": ink.bad,
   };
-  const free = lanes.map(() => -9);
+  const [free, labels] = [lanes.map(() => -9), []];
   for (const [name, colour] of Object.entries(colours)) {
     const last = lanes.map(() => -9);
     const half = inView([name]) > MOST_LARGE ? 2.5 : 5;
@@ -289,9 +292,11 @@ function drawMoments() {
       if (name !== "process" || left < free[own]) return;
       const words = data.texts[data.note[event]];
       free[own] = left + words.length * 6 + 12;
-      label(words, left + 8, y + 4, ink.text);
+      labels.push([words, left + 8, y + 4]);
     });
   }
+  // Last, so that no diamond covers them.
+  for (const [words, left, y] of labels) label(words, left, y, ink.text);
 }
 
 function drawSelected() {
