@@ -137,6 +137,13 @@ fn once(target: String, rps: f64, seconds: f64) -> LoadOptions {
     }
 }
 
+/// 200 requests, of which 20 are refused. Without a settle window: requests may overtake each other, and a refusal
+/// would cross its end.
+fn a_tenth_refused() -> LoadOptions {
+    let behaviour = Behaviour { refuse_each: Some(10), ..Behaviour::default() };
+    LoadOptions { settle_seconds: 0.0, ..once(Server::start(behaviour), 200.0, 1.0) }
+}
+
 /// Runs on a machine that others use, too, may be INVALID: the generator was kept from its schedule, and says so. Such a
 /// run proves nothing and is repeated, as its user would; a generator that never keeps its schedule still fails.
 fn drive(options: impl Fn() -> LoadOptions) -> LoadReport {
@@ -191,8 +198,7 @@ fn a_stall_shows_from_the_due_time_and_not_in_the_median_of_service() {
 
 #[test]
 fn refusals_are_counted_by_class() {
-    let behaviour = Behaviour { refuse_each: Some(10), ..Behaviour::default() };
-    let report = drive(|| once(Server::start(behaviour), 200.0, 1.0));
+    let report = drive(a_tenth_refused);
     let step = &report.steps[0];
     assert_eq!((step.offered, step.ok), (200, 180));
     let [class, stage, cause] = ["status 503", "answer", "shed"].map(String::from);
@@ -200,7 +206,7 @@ fn refusals_are_counted_by_class() {
     assert!(!step.carried);
     // A 503 may have been stored, as far as anybody can tell.
     let consistency = report.consistency.expect("the server can be read");
-    assert_eq!((consistency.acknowledged, consistency.unknown, consistency.stored), (216, 24, 216));
+    assert_eq!((consistency.acknowledged, consistency.unknown, consistency.stored), (180, 20, 180));
     assert!(consistency.held);
 }
 
@@ -211,11 +217,12 @@ fn goose_reports_the_same_requests() {
     let behaviour = Behaviour { refuse_each: Some(10), ..Behaviour::default() };
     let options =
         || LoadOptions { goose_report: Some(path.clone()), ..once(Server::start(behaviour), 200.0, 1.0) };
-    assert_eq!(drive(options).steps[0].ok, 180);
+    let found = drive(options).consistency.expect("the server can be read");
+    assert_eq!(found.acknowledged, 216);
     let report = std::fs::read(path).expect("goose wrote its report");
     let report: Value = serde_json::from_slice(&report).expect("goose's report is JSON");
     let requests = &report["raw_metrics"]["requests"]["POST /metrics"];
-    // The settle window is in it, too.
+    // The settle window is in both.
     assert_eq!((&requests["success_count"], &requests["fail_count"]), (&json!(216), &json!(24)), "{report}");
 }
 
@@ -276,12 +283,9 @@ fn a_server_too_slow_for_its_users_sheds_and_is_not_carried() {
 
 #[test]
 fn limits_take_the_place_of_no_errors_at_all() {
-    let behaviour = Behaviour { refuse_each: Some(10), ..Behaviour::default() };
     let with = |slo: &str| {
         let slo: Slo = slo.parse().expect("good limits");
-        drive(|| LoadOptions { slo: slo.clone(), ..once(Server::start(behaviour), 200.0, 1.0) })
-            .steps
-            .remove(0)
+        drive(|| LoadOptions { slo: slo.clone(), ..a_tenth_refused() }).steps.remove(0)
     };
     let step = with("errors<10.1%,max<10s");
     assert!(step.carried, "{:?}", step.missed);
