@@ -37,7 +37,8 @@ fn row(reach: &Reach<'_>) -> Markup {
         tr {
             th scope="row" { (reach.stage.name) div.remark { (reach.stage.what) } }
             td {
-                div.share {
+                // Room for "at least", so that all bars have one scale.
+                div.share.long {
                     span.bar aria-hidden="true" { span style={ "width:" (format!("{:.0}", reach.share * 100.0)) "%" } {} }
                     span { (reach.rate()) }
                 }
