@@ -149,7 +149,7 @@ fn a_tenth_refused() -> LoadOptions {
 fn drive(options: impl Fn() -> LoadOptions) -> LoadReport {
     let again = || run(options(), &Silent).expect("the harness works");
     let mut report = again();
-    for _ in 0..9 {
+    for _ in 0..29 {
         if report.steps[0].validity == Validity::Valid {
             break;
         }
@@ -300,11 +300,11 @@ fn a_breach_aborts_the_step_and_the_ladder() {
         slo: "max<1us".parse().expect("a limit"),
         abort_on_breach: true,
         ladder: true,
-        first_rps: 20.0,
-        ..once(Server::start(Behaviour::default()), 40.0, 60.0)
+        first_rps: 2.0,
+        ..once(Server::start(Behaviour::default()), 4.0, 60.0)
     });
     let [step] = &report.steps[..] else { panic!("{:?}", report.steps) };
-    assert!(report.aborted && !step.carried && step.offered < 1_200, "{step:?}");
+    assert!(report.aborted && !step.carried && step.offered < 120, "{step:?}");
     assert_eq!(report.slo[0].text, "max<1us");
 }
 

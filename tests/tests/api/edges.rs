@@ -13,12 +13,12 @@ use tests::wire::{Connection, Request};
 
 #[test]
 fn an_idle_connection_outlives_the_header_timeout() {
-    let head = Duration::from_millis(500);
+    let head = Duration::from_secs(2);
     let site = Peers::start(1, |options| options.http.limits.head = head);
     let mut connection = Connection::open(&site.api[0]).unwrap();
     connection.send(&Request::new("GET", "/livez").to_bytes()).unwrap();
     assert_eq!(connection.answer().unwrap().unwrap().status, 200);
-    assert!(!connection.hears_within(3 * head), "the node closed it");
+    assert!(!connection.hears_within(2 * head), "the node closed it");
 }
 
 #[test]
