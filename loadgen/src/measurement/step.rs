@@ -18,8 +18,8 @@ pub const CLIENT_SHARE: f64 = 0.8;
 
 /// Share of the probe's looks that may be late before the generator counts as starved.
 pub const STARVED_SHARE: f64 = 0.01;
-/// Share of steal time from which on an INVALID step names it: as much as may be sent late.
-const STOLEN_SHARE: f64 = 1.0 - ON_TIME_SHARE;
+/// Share of steal time from which on an INVALID step names it. A quiet virtual machine has less.
+const STOLEN_SHARE: f64 = 0.02;
 
 /// What is known of a step when it is over. Counts are those of the measured part.
 #[derive(Clone, Debug, Default)]
