@@ -98,8 +98,8 @@ pub async fn run(cluster: Cluster) {
     }
 }
 
-fn tables(cluster: &Cluster) -> &[&'static Table] {
-    cluster.options().parts.get::<Tables>().map_or(&[], |tables| tables.0.as_slice())
+fn tables(cluster: &Cluster) -> Vec<&'static Table> {
+    cluster.options().parts.get::<Tables>().cloned().unwrap_or_default().0
 }
 
 impl Store {
@@ -126,8 +126,8 @@ impl Store {
     /// Brings everything that was acknowledged before; false if that took too long.
     pub(super) async fn catch_up_all(&self, cluster: &Cluster, deadline: Duration) -> bool {
         let parts = tables(cluster)
-            .iter()
-            .flat_map(|table| cluster.partitions().into_iter().map(move |group| (*table, group)));
+            .into_iter()
+            .flat_map(|table| cluster.partitions().into_iter().map(move |group| (table, group)));
         let asked = parts.map(|(table, group)| {
             time::timeout(deadline, self.catch_up(cluster, table, group, Consistency::Linearizable))
         });
