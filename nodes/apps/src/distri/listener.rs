@@ -36,6 +36,8 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 /// How long a connection may say nothing: longer than at the API, where clients are told.
 const IDLE: Duration = Duration::from_secs(300);
 const PAUSE: Duration = Duration::from_millis(200);
+/// Bytes of a frame that are read before other tasks get their turn.
+const PIECE_BYTES: usize = 64 << 10;
 
 /// The table `[apps.distri]`.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -182,13 +184,31 @@ impl Peer {
         let first = frame::read_until(reader, &mut payload, length.min(SMALL_BYTES));
         self.in_time(first, Reason::SlowBody).await?;
         let taken = self.share.take(length).await?;
-        self.in_time(frame::read_until(reader, &mut payload, length), Reason::SlowBody).await?;
+        self.in_time(read_in_pieces(reader, &mut payload, length), Reason::SlowBody).await?;
         Ok((payload, taken))
     }
 
     async fn in_time(&self, work: impl Future<Output = io::Result<()>>, reason: Reason) -> io::Result<()> {
         let done = time::timeout(self.patience, work).await;
         done.inspect_err(|_| self.usage.ended(reason)).map_err(slow)?
+    }
+}
+
+/// Reads until `payload` has `length` bytes. A fast sender never lets a read wait: in one go, a few frames of megabytes
+/// would keep all I/O threads from everybody else for a tenth of a second.
+async fn read_in_pieces<R: AsyncRead + Unpin>(
+    reader: &mut R,
+    payload: &mut Vec<u8>,
+    length: usize,
+) -> io::Result<()> {
+    payload.reserve_exact(length.saturating_sub(payload.len()));
+    loop {
+        let end = length.min(payload.len() + PIECE_BYTES);
+        frame::read_until(reader, payload, end).await?;
+        if end == length {
+            return Ok(());
+        }
+        rt::task::yield_now().await;
     }
 }
 
