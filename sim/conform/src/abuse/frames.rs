@@ -113,7 +113,13 @@ async fn giant(options: Arc<Options>, announced: [u8; 4], filling: Arc<Vec<u8>>)
     let begin = Instant::now();
     let sending = async {
         stream.write_all(&announced).await?;
-        stream.write_all(&filling).await
+        // In one go, the senders would keep this process's threads from its well-behaved client, and the service
+        // would be blamed for that.
+        for piece in filling.chunks(64 << 10) {
+            stream.write_all(piece).await?;
+            rt::task::yield_now().await;
+        }
+        std::io::Result::Ok(())
     };
     // The service may refuse it at any byte, or have it wait.
     let _ = time::timeout(HOLD, sending).await;
