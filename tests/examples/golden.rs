@@ -3,7 +3,7 @@
 //!
 //! A real cluster of one control node and three workers takes some thousand small writes, keyed and
 //! plain, with logs cut so short that compaction happens many times. Then it ends, and the folder gets
-//! each node's store and journal, compressed, and `expected.json`: every value that was acknowledged, by series. Since format 3
+//! each node's store and log, compressed, and `expected.json`: every value that was acknowledged, by series. Since format 3
 //! the other four systems have data too, and `answers.json` says what they answered.
 //! To be run once, before a format changes; what it made is never made again.
 
@@ -21,8 +21,8 @@ use std::io::Write;
 use std::path::Path;
 use std::time::Duration;
 
-/// Without its journal a store of format 6 or later counts as damaged.
-const KEPT: [&str; 3] = ["replica.store", "replica.journal", "replica.journal-2"];
+/// How the names of a store's files begin. Without its log it counts as damaged.
+const KEPT: [&str; 3] = ["replica.store", "replica.journal", "replica.log-"];
 const SERIES: u64 = 24;
 const VALUES: u64 = 100;
 
@@ -74,7 +74,7 @@ fn main() -> anyhow::Result<()> {
         for entry in std::fs::read_dir(data.join(&name))? {
             let entry = entry?;
             // What else lies there is made anew by whoever needs it.
-            if !KEPT.iter().any(|kept| entry.file_name() == *kept) {
+            if !KEPT.iter().any(|kept| entry.file_name().to_string_lossy().starts_with(kept)) {
                 continue;
             }
             let to = folder.join(format!("{name}.{}.gz", entry.file_name().to_string_lossy()));

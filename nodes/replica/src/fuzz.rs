@@ -8,7 +8,7 @@ pub fn handshake(bytes: &[u8]) -> Option<Vec<u8>> {
     crate::trust::handshake::again(bytes)
 }
 
-/// The body of a record of the store's journal.
+/// The body of a record of the store's log.
 pub fn journal(bytes: &[u8]) -> Option<Vec<u8>> {
-    crate::store::journal_again(bytes)
+    crate::store::record_again(bytes)
 }

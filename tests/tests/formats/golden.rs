@@ -92,6 +92,11 @@ fn format_9_is_read_whole_and_written_on() {
     is_read_whole_and_written_on("format-9");
 }
 
+#[test]
+fn format_10_is_read_whole_and_written_on() {
+    is_read_whole_and_written_on("format-10");
+}
+
 /// Since format 3 the other systems have data too, and answer as they did.
 fn answers_as_it_did(format: &str, address: &str) {
     let Ok(file) = File::open(golden(format).join("answers.json")) else { return };

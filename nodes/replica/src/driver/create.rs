@@ -40,16 +40,16 @@ fn raft_config(options: &ReplicaOptions, applied: u64) -> Config {
 impl Driver {
     pub(super) async fn open_found(&mut self) -> Result<(), DriverError> {
         let store = self.store.clone();
-        let (ids, view) =
-            rt::task::blocking(move || -> Result<_, StoreError> { Ok((store.group_ids()?, store.view()?)) })
+        let (groups, view) =
+            rt::task::blocking(move || -> Result<_, StoreError> { Ok((store.groups()?, store.view()?)) })
                 .await?;
-        // One after the other: while one is loaded, nothing of the next is in memory.
-        for id in ids {
-            let (store, rows, machine) = (self.store.clone(), view.of(id), self.new_machine(id));
-            let (found, rows, loaded) = rt::task::blocking(move || -> Result<_, StoreError> {
-                let found = store.group(id)?;
+        // One after the other: while the rows of one are loaded, none of the next are in memory.
+        for found in groups {
+            let id = found.record.spec.group;
+            let (rows, machine) = (view.of(id), self.new_machine(id));
+            let (rows, loaded) = rt::task::blocking(move || -> Result<_, StoreError> {
                 let loaded = Loaded::from_rows(&rows, machine)?;
-                Ok((found, rows, loaded))
+                Ok((rows, loaded))
             })
             .await?;
             if found.record.removed {

@@ -151,7 +151,9 @@ impl Driver {
         }
         let (data, reserve) = (self.options.data.clone(), self.options.reserve_bytes);
         let low = self.options.read_only_below_bytes;
+        let (store, is_scarce) = (self.store.clone(), self.disk_space.status.read_only);
         let look = move || {
+            store.room_is_scarce(is_scarce)?;
             let space = rt::disk::space(&data)?;
             let enough = space.free_bytes >= reserve.saturating_add(low.min(space.total_bytes / 10) * 2);
             let laid = reserve::is_laid(&data, reserve) || enough && reserve::lay(&data, reserve).is_ok();

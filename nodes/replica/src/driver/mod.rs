@@ -1,7 +1,7 @@
 //! The one loop that drives all raft groups of a node.
 //!
 //! A round: take what came (ticks, messages, requests), let raft decide, send what may go before the
-//! disk, apply what is committed, write everything of all groups with **one fsync** (to the journal, as a rule),
+//! disk, apply what is committed, write everything of all groups with **one fsync** (of the log, as a rule),
 //! then send what had to wait for it. What was applied goes to the store beside the loop, in a transaction now and
 //! then. Only this folder calls raft-rs.
 

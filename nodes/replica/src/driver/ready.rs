@@ -13,13 +13,12 @@ use crate::{GroupId, NodeId, codec};
 use raft::eraftpb::{Entry, EntryType, HardState, Message, MessageType, Snapshot};
 use raft::{Ready, SnapshotStatus, StateRole};
 
-/// Ticks that what was applied, or lies in the journal, waits for the store at most,
+/// Ticks that what was applied, or appended, waits for the store at most,
 const FLUSH_TICKS: u64 = 10;
 /// and while more comes: so that no transaction is a long one, and snapshots are not old when they begin.
 const BUSY_FLUSH_TICKS: u64 = 2;
-/// A round with more bytes of entries than this goes to the store at once: the journal holds a few such rounds only.
-/// Below it, to write bytes twice costs less than to wait for a transaction.
-const HEAVY_BYTES: usize = 2 << 20;
+/// A round with more bytes of entries than this goes with a transaction, which writes them piece by piece.
+const HEAVY_BYTES: usize = 8 << 20;
 /// Entries from one state hash that the observer is shown to the next.
 const HASH_EVERY: u64 = 16;
 
@@ -71,7 +70,7 @@ impl Driver {
         self.groups.values().any(|group| group.urgent)
     }
 
-    /// What was applied, or only lies in the journal, waits for its tick, and for the transaction before it.
+    /// What was applied, or appended, waits for its tick, and for the transaction before it.
     fn is_flush_due(&mut self, busy: bool) -> bool {
         let waits = self.journaled || self.groups.values().any(|group| group.dirty);
         if !waits {
@@ -83,15 +82,23 @@ impl Driver {
         self.is_urgent() || waits && self.writing.is_none() && (due || early())
     }
 
-    /// True if a round only adds to logs, and not much: then the journal takes it.
+    /// True if a round only adds to logs: then it needs no transaction.
     fn is_light(&self, parts: &[Part], changes: &Changes) -> bool {
         let entries = parts.iter().flat_map(|part| &part.entries);
-        self.routes.everybody_speaks(crate::format::JOURNAL)
+        (self.store.has_segments() || self.may_move_logs())
+            && entries.map(|entry| entry.data.len()).sum::<usize>() < HEAVY_BYTES
             && changes.staged.is_empty()
             && parts.iter().all(|part| part.snapshot.is_none())
-            && entries.map(|entry| entry.data.len()).sum::<usize>() < HEAVY_BYTES
-            // While a transaction is under way, the journal takes no more than is good.
+            // While a transaction is under way, no more is appended than a start may have to replay.
             && !(self.writing.is_some() && self.store.wants_commit())
+    }
+
+    /// True if logs can leave the store's table, which takes their room once more.
+    fn may_move_logs(&self) -> bool {
+        let bytes = self.groups.values().map(|group| group.raw.store().size_bytes()).sum();
+        self.routes.everybody_speaks(crate::format::SEGMENTS)
+            && !self.disk_space.status().read_only
+            && self.disk_space.takes(bytes)
     }
 
     /// Takes a group's Ready: sends and applies what need not wait for the disk. True if it must be
@@ -362,7 +369,7 @@ fn step_down_at_a_bad_moment(group: &mut Group) {
     let sends_snapshot = raft.msgs.iter().any(|message| message.get_msg_type() == MessageType::MsgSnapshot);
     if sends_snapshot && rt::buggify!("driver: a leader steps down as it sends a snapshot", 0.3) {
         raft.become_follower(raft.term, raft::INVALID_ID);
-        // That write takes the rows with it: the journal alone would leave them as they are.
+        // That write takes the rows with it: a record of the log alone would leave them as they are.
         group.urgent = true;
     }
 }

@@ -1,9 +1,9 @@
 //! How a round becomes durable.
 //!
-//! What adds to logs goes to the journal, and the loop waits for its sync ([`Driver::append`]). What was applied goes to
+//! What adds to logs goes to the write-ahead log, and the loop waits for its sync ([`Driver::append`]). What was applied goes to
 //! the store in a transaction beside the loop ([`Driver::write_beside`]), of which there is one at a time: until it has
 //! returned, rows and the index they belong to are as they were, for snapshots, for the compaction of logs, and for the
-//! next start. For what does not suit the journal the loop waits, too ([`Driver::write`]).
+//! next start. For snapshots and changes of members the loop waits for a transaction ([`Driver::write`]).
 
 use super::ready::{Part, format_of, hash, take_up};
 use super::{Driver, DriverError};
@@ -70,7 +70,7 @@ impl Driver {
         self.routes.everybody_speaks(format).then_some(format)
     }
 
-    /// Adds new entries and hard states to the journal. What was applied meanwhile stays in memory.
+    /// Adds new entries and hard states to the write-ahead log. What was applied meanwhile stays in memory.
     pub(super) async fn append(&mut self, parts: &[Part]) -> Result<(), DriverError> {
         let since = Instant::now();
         let mut appended = Vec::with_capacity(parts.len());
@@ -124,7 +124,7 @@ impl Driver {
         Ok(())
     }
 
-    /// The same for what was applied and what lies in the journal, while the loop goes on.
+    /// The same for what was applied or appended, while the loop goes on.
     pub(super) fn write_beside(&mut self) -> Result<(), DriverError> {
         let mut changes = Changes::default();
         self.gather(&[], &mut changes);

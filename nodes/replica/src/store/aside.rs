@@ -30,7 +30,7 @@ pub fn set_aside(data: &Path) -> Result<(), StoreError> {
     reserve::give_up(data)?;
     let files = disk::list(data)?;
     let next = files.iter().filter_map(|file| number(file)).max().unwrap_or(0) + 1;
-    for file in open::FILES.map(|name| data.join(name)).iter().filter(|file| files.contains(file)) {
+    for file in open::parts(&files) {
         let mut name = file.clone().into_os_string();
         name.push(format!("{ASIDE}-{next}"));
         disk::rename(file, Path::new(&name))?;

@@ -1,7 +1,6 @@
 //! What one transaction writes.
 
-use super::appended::write_entries;
-use super::{GROUPS, LOG, RowChanges, STAGING, STATE, StoreError, snapshot};
+use super::{GROUPS, RowChanges, STAGING, STATE, StoreError, snapshot};
 use crate::GroupId;
 use crate::codec::to_bytes;
 use crate::members::GroupSpec;
@@ -191,6 +190,7 @@ pub struct GroupChanges {
 }
 
 impl Changes {
+    /// Leaves out the logs.
     pub(super) fn write(&self, transaction: &WriteTransaction) -> Result<(), StoreError> {
         if !self.staged.is_empty() {
             let mut staging = transaction.open_table(STAGING)?;
@@ -208,10 +208,9 @@ impl Changes {
             return Ok(());
         }
         // Once for all groups: to open a table costs as much as to write a row.
-        let (mut log, mut state) = (transaction.open_table(LOG)?, transaction.open_table(STATE)?);
+        let mut state = transaction.open_table(STATE)?;
         let mut records = transaction.open_table(GROUPS)?;
         for group in &self.groups {
-            group.write_log(&mut log)?;
             group.write_rows(&mut state)?;
             records.insert(group.record.spec.group, group.record.encode().as_slice())?;
         }
@@ -245,15 +244,9 @@ impl GroupChanges {
         Ok(())
     }
 
-    fn write_log(&self, log: &mut Table<'_, (u64, u64), &'static [u8]>) -> Result<(), StoreError> {
-        let group = self.record.spec.group;
-        write_entries(log, group, &self.entries, self.last_index_before)?;
-        if self.compact_to > 0 {
-            for index in self.first_index_before..=self.compact_to {
-                log.remove((group, index))?;
-            }
-        }
-        Ok(())
+    /// True if nothing stays of the log before this.
+    pub(super) fn replaces_log(&self) -> bool {
+        self.install_snapshot || self.record.removed
     }
 
     fn write_rows(

@@ -2,7 +2,7 @@
 
 use super::blocks::{BLOCK, Blocks, MAGIC, check};
 use super::head::{read_head, sealed};
-use super::log_row::{decode_log_row, encode_log_row};
+use super::log_table::{decode_log_row, encode_log_row};
 use crate::format::FORMAT;
 use rt::disk::File;
 use std::io;

@@ -1,7 +1,7 @@
-//! One redb file per node: the logs of all groups, their hard states, and the rows of their state
-//! machines with the applied index. One [`Changes`] is one transaction and one fsync. Beneath redb lie
-//! blocks with checksums (`blocks`): what has rotted is noticed, never served. What only adds to logs goes to a
-//! `journal` first, which costs less.
+//! What a node keeps on its disk. The entries of all its groups go to one write-ahead log (`wal`): a round of raft is one
+//! write and one fsync. Hard states and the rows of state machines, with the applied index, go to one redb file: one
+//! [`Changes`] is one transaction. Beneath redb lie blocks with checksums (`blocks`): what has rotted is noticed, never
+//! served. Stores of older formats have their logs in redb too (`log_table`, `journal`).
 
 mod appended;
 mod aside;
@@ -15,7 +15,7 @@ mod head;
 mod journal;
 mod latest;
 mod log;
-mod log_row;
+mod log_table;
 mod open;
 mod pages;
 pub mod reserve;
@@ -25,6 +25,7 @@ mod sole_member;
 #[cfg(test)]
 mod tests;
 mod view;
+mod wal;
 
 pub use crate::chunk::Chunk;
 use crate::members::GroupSpec;
@@ -35,14 +36,10 @@ pub use aside::{has_set_aside, set_aside};
 use blocks::Blocks;
 pub use changes::{Changes, GroupChanges, GroupRecord, Position};
 pub use error::StoreError;
-pub use journal::Taken;
-pub(crate) use journal::again as journal_again;
-use journal::{Held, Journal};
 pub use latest::{LatestRows, RowChanges};
 pub use log::GroupLog;
-use log_row::{decode_log_row, encode_log_row};
 pub use pages::Pages;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use raft::eraftpb::Entry;
 use redb::{
     Database, ReadTransaction, ReadableDatabase, ReadableTable, ReadableTableMetadata, TableDefinition,
@@ -50,9 +47,13 @@ use redb::{
 pub use restoring::Restoring;
 pub use snapshot::{SnapshotReader, decode_rows};
 pub use sole_member::{empty_group, from_backup, last_index, sole_member};
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 pub use view::{GroupRows, View};
+pub use wal::Taken;
+pub(crate) use wal::record::again as record_again;
+use wal::{Index, Wal};
 
 /// Version of everything below; a file of another version is not opened.
 pub const FORMAT: u64 = 2;
@@ -67,9 +68,6 @@ const NODE: &str = "node";
 const LIVES: &str = "lives";
 /// Key in [`META`]: the cluster's id, see [`crate::trust`].
 const IDENTITY: &str = "identity";
-/// Keys in [`META`]: what seeds the journal's sums, and the last of its records that is in the tables.
-const JOURNAL_SEED: &str = "journal/seed";
-const JOURNALED: &str = "journal/number";
 
 const META: TableDefinition<'_, &str, u64> = TableDefinition::new("meta");
 const GROUPS: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("groups");
@@ -77,14 +75,19 @@ const LOG: TableDefinition<'_, (u64, u64), &[u8]> = TableDefinition::new("log");
 const STATE: TableDefinition<'_, (u64, &[u8]), &[u8]> = TableDefinition::new("state");
 /// The key in [`GROUPS`] under which the number of the newest commit stands. No group has this number.
 const NEWEST_COMMIT: u64 = u64::MAX;
+/// The one under which the [`Index`] stands, once the logs lie in segments.
+const LOG_INDEX: u64 = u64::MAX - 1;
 const STAGING: TableDefinition<'_, (u64, u64), &[u8]> = TableDefinition::new("staging");
 
-/// The file. Clones share it. Every method blocks: call it inside `rt::task::blocking`.
+/// The files. Clones share them. Every method blocks: call it inside `rt::task::blocking`.
 #[derive(Clone)]
 pub struct Store {
     database: Arc<Database>,
     blocks: Arc<Blocks>,
-    journal: Arc<Mutex<Journal>>,
+    data: Arc<Path>,
+    /// As it is durable; `None` while the logs lie in their table. Held throughout a transaction, and taken before `wal`.
+    index: Arc<Mutex<Option<Index>>>,
+    wal: Arc<Mutex<Wal>>,
     incarnation: Incarnation,
 }
 
@@ -116,18 +119,15 @@ impl Store {
         let (database, blocks) = open::open(data, cache_bytes, speaks)?;
         let mut store = Store::new(data, database, blocks);
         store.judged(store.check_newest_commit())?;
-        let number = store.judged(store.identify(data, cluster))?;
+        let number = store.judged(store.identify(cluster))?;
         store.incarnation = Incarnation { number, token: rt::random::u64() };
         Ok(store)
     }
 
     fn new(data: &Path, database: Database, blocks: Arc<Blocks>) -> Self {
-        let journal = Arc::new(Mutex::new(Journal::new(data, Held::default())));
-        Store { database: Arc::new(database), blocks, journal, incarnation: Incarnation::default() }
-    }
-
-    fn journal(&self) -> MutexGuard<'_, Journal> {
-        self.journal.lock()
+        let (index, wal) = (Arc::default(), Arc::new(Mutex::new(Wal::unused(data))));
+        let (database, incarnation) = (Arc::new(database), Incarnation::default());
+        Store { database, blocks, data: data.into(), index, wal, incarnation }
     }
 
     /// True if there is a store in the folder `data`. Nothing is made there.
@@ -155,21 +155,22 @@ impl Store {
         judged(&self.blocks, result)
     }
 
-    /// Looks at the next `blocks` blocks of the file, and begins anew after the last. Tells as well of
+    /// Looks at the next `blocks` blocks of redb and of the log, and begins anew after the last. Tells as well of
     /// damage that anybody else has found.
     ///
     /// # Errors
     /// [`StoreError`]; the node must stop then.
     pub fn scrub(&self, blocks: u64) -> Result<(), StoreError> {
         self.judged(self.blocks.scrub(blocks).map_err(StoreError::from))?;
+        self.wal.lock().scrub(blocks)?;
         match self.blocks.damage() {
             None => Ok(()),
             Some(reason) => Err(StoreError::DamagedFile { reason: reason.to_owned() }),
         }
     }
 
-    /// Checks whose store it is, takes over its journal, and counts a start: gives its number.
-    fn identify(&self, data: &Path, cluster: u64) -> Result<u64, StoreError> {
+    /// Checks whose store it is, recovers its log, and counts a start: gives its number.
+    fn identify(&self, cluster: u64) -> Result<u64, StoreError> {
         let transaction = self.database.begin_write()?;
         let number;
         {
@@ -187,7 +188,6 @@ impl Store {
                 }
             }
             transaction.open_table(GROUPS)?;
-            transaction.open_table(LOG)?;
             transaction.open_table(STATE)?;
             // A snapshot that was being received when the node stopped is begun anew by its sender.
             let unfinished = transaction.open_table(STAGING)?.len()? > 0;
@@ -195,9 +195,7 @@ impl Store {
             transaction.delete_table(STAGING)?;
             transaction.open_table(STAGING)?;
         }
-        let journal = self.take_over_journal(data, &transaction)?;
-        self.seal(transaction)?;
-        *self.journal() = journal;
+        self.recover(transaction)?;
         Ok(number)
     }
 
@@ -275,9 +273,8 @@ impl Store {
             return Ok(());
         }
         let write = || {
-            if format >= crate::format::JOURNAL {
-                // From then on one that is missing is damage.
-                self.journal().create()?;
+            if (crate::format::JOURNAL..crate::format::SEGMENTS).contains(&format) {
+                journal::create(&self.data)?;
             }
             let transaction = self.database.begin_write()?;
             transaction.open_table(META)?.insert("format", NEEDS_FORMAT)?;
@@ -288,17 +285,13 @@ impl Store {
     }
 
     /// Numbers of all groups on the disk, those that were removed too.
-    pub fn group_ids(&self) -> Result<Vec<GroupId>, StoreError> {
-        self.judged(self.find_ids())
-    }
-
     fn find_ids(&self) -> Result<Vec<GroupId>, StoreError> {
         let groups = self.database.begin_read()?.open_table(GROUPS)?;
         let mut ids = Vec::new();
         for group in groups.iter()? {
             ids.push(group?.0.value());
         }
-        ids.retain(|id| *id != NEWEST_COMMIT);
+        ids.retain(|id| ![NEWEST_COMMIT, LOG_INDEX].contains(id));
         Ok(ids)
     }
 
@@ -307,31 +300,37 @@ impl Store {
     /// # Errors
     /// [`StoreError`]; also if there is none.
     pub fn group(&self, group: GroupId) -> Result<FoundGroup, StoreError> {
-        self.judged(self.find_group(group))
+        let missing = || StoreError::Unreadable { group, reason: "it has no record".into() };
+        self.judged(self.find_groups(|id| id == group))?.pop().ok_or_else(missing)
     }
 
-    fn find_group(&self, group: GroupId) -> Result<FoundGroup, StoreError> {
+    /// All groups on the disk, those that were removed too.
+    pub fn groups(&self) -> Result<Vec<FoundGroup>, StoreError> {
+        self.judged(self.find_groups(|_| true))
+    }
+
+    fn find_groups(&self, wanted: impl Fn(GroupId) -> bool) -> Result<Vec<FoundGroup>, StoreError> {
+        let index = self.index.lock();
         let transaction = self.database.begin_read()?;
-        let missing = || StoreError::Unreadable { group, reason: "it has no record".into() };
-        let record = find_record(&transaction, group)?.ok_or_else(missing)?;
-        let mut entries = Vec::new();
-        for row in transaction.open_table(LOG)?.range((group, 0)..=(group, u64::MAX))? {
-            let (key, value) = row?;
-            let index = key.value().1;
-            let entry = decode_log_row(group, index, value.value())?;
-            let expected = record.truncated.index + 1 + entries.len() as u64;
-            if index != expected || entry.index != expected {
+        let mut logs = match &*index {
+            Some(index) => wal::entries(&self.data, index, &wanted)?,
+            None => BTreeMap::new(),
+        };
+        let mut found = Vec::new();
+        for group in self.find_ids()?.into_iter().filter(|group| wanted(*group)) {
+            let Some(record) = find_record(&transaction, group)? else { continue };
+            let entries = match *index {
+                Some(_) => logs.remove(&group).unwrap_or_default(),
+                None => log_table::read(&transaction, group)?,
+            };
+            let mut indexes = (record.truncated.index + 1..).zip(entries.iter().map(|entry| entry.index));
+            if let Some((expected, index)) = indexes.find(|(expected, index)| expected != index) {
                 let reason = format!("group {group}: entry {index} stands where {expected} should");
                 return Err(StoreError::DamagedFile { reason });
             }
-            entries.push(entry);
+            found.push(FoundGroup { record, entries });
         }
-        Ok(FoundGroup { record, entries })
-    }
-
-    /// All groups on the disk.
-    pub fn groups(&self) -> Result<Vec<FoundGroup>, StoreError> {
-        self.group_ids()?.into_iter().map(|group| self.group(group)).collect()
+        Ok(found)
     }
 
     /// The rows as last written, for queries and snapshots; later writes do not show in it. While it

@@ -5,13 +5,13 @@
 
 use super::backend::{Checked, Plain};
 use super::blocks::Blocks;
-use super::{GROUPS, LOG, META, STATE, StoreError, aside, journal};
+use super::{GROUPS, LOG, META, STATE, StoreError, aside, journal, wal};
 use redb::{
     Database, Key, ReadTransaction, ReadableDatabase, ReadableTable, TableDefinition, TableError, Value,
 };
 use rt::disk::{self, File};
 use std::io::ErrorKind;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// Name of the file in the data folder.
@@ -20,9 +20,18 @@ pub(super) const FILE: &str = "replica.store";
 const UNFINISHED: &str = "replica.unfinished";
 /// Name of the file in format 1: redb without checksums beneath.
 pub(super) const FORMAT_1_FILE: &str = "replica.redb";
-/// All that a store ever consists of. Whoever takes them away begins at the front: a journal without its store is
-/// noticed, a store without the end of its logs would not be.
-pub(super) const FILES: [&str; 5] = [FILE, UNFINISHED, FORMAT_1_FILE, journal::FILES[0], journal::FILES[1]];
+
+/// Those of these `files` that a store consists of. Whoever takes them away begins at the front: a log without its store
+/// is noticed, a store without the end of its log might not be.
+pub(super) fn parts(files: &[PathBuf]) -> Vec<&PathBuf> {
+    let names = [FILE, UNFINISHED, FORMAT_1_FILE].into_iter();
+    let stores = names.filter_map(|name| files.iter().find(|file| file.ends_with(name)));
+    stores.chain(files.iter().filter(|file| is_log(file))).collect()
+}
+
+fn is_log(file: &Path) -> bool {
+    wal::is_segment(file) || journal::FILES.iter().any(|name| file.ends_with(name))
+}
 
 /// redb's page cache while format 1 is read, in bytes.
 const CACHE_BYTES: usize = 8 << 20;
@@ -35,8 +44,7 @@ pub(super) fn open(
     disk::create_durable_dir(data)?;
     match existing(data, FILE)? {
         None => {
-            let [first, second] = journal::FILES.map(|name| existing(data, name));
-            if first?.is_some() || second?.is_some() {
+            if disk::list(data)?.iter().any(|file| is_log(file)) {
                 // Whoever was setting a store aside has died before its end; or somebody took the store away.
                 aside::set_aside(data)?;
             }

@@ -26,7 +26,7 @@ impl Restoring {
         open::lock(&file)?;
         let (database, blocks) = open::database(Blocks::create(file)?, cache_bytes)?;
         let store = Store::new(data, database, blocks);
-        store.judged(store.identify(data, cluster))?;
+        store.judged(store.identify(cluster))?;
         Ok(Restoring { store, data: data.to_owned() })
     }
 

@@ -1,7 +1,7 @@
 //! Snapshots as chunks of rows: read from one moment of the store, staged by the receiver as they come,
 //! installed in one transaction.
 
-use super::{GroupRows, LOG, Position, STAGING, STATE, StoreError};
+use super::{GroupRows, Position, STAGING, STATE, StoreError};
 use crate::GroupId;
 use crate::chunk::Chunk;
 use crate::codec::to_bytes;
@@ -58,7 +58,7 @@ pub fn decode_rows(bytes: &[u8]) -> Result<Vec<Row>, postcard::Error> {
     Ok(rows.into_iter().map(|(key, value)| (key.into_vec(), value.into_vec())).collect())
 }
 
-/// Replaces rows and log of a group by what is staged.
+/// Replaces the rows of a group by what is staged.
 pub(super) fn install(transaction: &WriteTransaction, group: GroupId) -> Result<(), StoreError> {
     let mut staging = transaction.open_table(STAGING)?;
     let mut state = transaction.open_table(STATE)?;
@@ -72,7 +72,6 @@ pub(super) fn install(transaction: &WriteTransaction, group: GroupId) -> Result<
         }
     }
     staging.retain_in((group, 0)..=(group, u64::MAX), |_, _| false)?;
-    transaction.open_table(LOG)?.retain_in((group, 0)..=(group, u64::MAX), |_, _| false)?;
     Ok(())
 }
 
@@ -80,11 +79,10 @@ fn rows_of(group: GroupId) -> std::ops::Range<(u64, &'static [u8])> {
     (group, &[][..])..(group + 1, &[][..])
 }
 
-/// Deletes rows, log and staged chunks of a group.
+/// Deletes rows and staged chunks of a group.
 pub(super) fn clear(transaction: &WriteTransaction, group: GroupId) -> Result<(), StoreError> {
     transaction.open_table(STATE)?.retain_in(rows_of(group), |_, _| false)?;
     transaction.open_table(STAGING)?.retain_in((group, 0)..=(group, u64::MAX), |_, _| false)?;
-    transaction.open_table(LOG)?.retain_in((group, 0)..=(group, u64::MAX), |_, _| false)?;
     Ok(())
 }
 

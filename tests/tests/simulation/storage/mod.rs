@@ -10,6 +10,7 @@
 
 mod catching_up;
 mod export_crashes;
+mod log_crashes;
 mod snapshot_crashes;
 mod store_crashes;
 mod store_faults;

@@ -142,8 +142,8 @@ fn step(store: &Store, number: usize) -> Option<Outcome<()>> {
     })
 }
 
-/// What step `number` appends to the journal: entries, some of which replace others; after a commit again, over what is
-/// left of the first records; and votes.
+/// What step `number` appends: entries, some of which replace others, and votes. With the first, the logs leave their
+/// table.
 fn appended(number: usize) -> Option<Appended> {
     let (term, indices, last_index_before) = match number {
         12..=14 => (3, number as u64 + 11..=number as u64 + 11, number as u64 + 10),
@@ -249,7 +249,7 @@ fn undisturbed(prepare: fn() -> Result<()>) -> Contents {
 }
 
 /// Begins something on a machine that dies at disk operation `operation`, or by a power loss after it.
-async fn dies_at<T: Send + 'static>(
+pub(super) async fn dies_at<T: Send + 'static>(
     world: &World,
     machine: MachineId,
     (operation, stop_kind): (u64, StopKind),

@@ -1,188 +1,45 @@
-//! What was appended and not committed is there at the next start, or the store is damaged.
+//! What a version of the formats 6 to 9 had in its journal when it was killed is taken over.
 
-use super::super::journal::FILES;
+use super::super::journal::{FILES, SEED};
+use super::super::wal::record::{Head, Kind, encode};
+use super::wal::{found, found_group};
 use super::*;
 
-impl Folder {
-    fn journal(&self) -> disk::File {
-        disk::open_existing(&self.data.join(FILES[0])).unwrap()
-    }
-
-    /// Turns a bit in record `number` since the last commit; each takes one block.
-    fn spoil(&self, number: u64) {
-        let offset = number * blocks::BLOCK as u64 + 50;
-        let mut byte = [0];
-        self.journal().read_at(offset, &mut byte).unwrap();
-        self.journal().write_at(offset, &[byte[0] ^ 1]).unwrap();
-    }
-}
-
-/// Appends entries in place of all from the first one's index on.
-fn append(store: &Store, term: u64, indices: std::ops::RangeInclusive<u64>, last_index_before: u64) {
-    let commit = *indices.start();
-    let entries = indices.map(|index| Entry { term, ..entry(index) }).collect();
-    let appended = Appended { group: GROUP, term, vote: 0, commit, entries, last_index_before };
-    store.append(vec![appended]).unwrap();
-}
-
-/// Terms of the entries, and the record's term.
-fn found(store: &Store) -> (Vec<u64>, u64) {
-    let group = store.group(GROUP).unwrap();
-    (group.entries.iter().map(|entry| entry.term).collect(), group.record.term)
-}
-
-/// A group that has done nothing yet.
-fn found_group(store: &Store) {
-    let spec = GroupSpec { group: GROUP, voters: vec![2], learners: vec![], home: 2 };
-    let group = GroupChanges::of(GroupRecord::new(spec));
-    store.commit(&Changes { groups: vec![group], staged: Vec::new() }).unwrap();
-}
-
-/// Four records that nobody committed, the third of which replaces entries.
-fn appended() -> Folder {
+/// A folder as such a version leaves it. Each of these records has one entry, and the files have taken turns.
+fn killed(numbers: &[u64]) -> Folder {
     let folder = Folder::new();
     let store = folder.open().unwrap();
     found_group(&store);
-    append(&store, 1, 1..=4, 0);
-    append(&store, 1, 5..=5, 4);
-    append(&store, 2, 3..=3, 5);
-    append(&store, 2, 4..=5, 3);
+    store.needs(9).unwrap();
+    store.keep_first(SEED, 77).unwrap();
+    for &number in numbers {
+        let (entries, last_index_before) = (vec![entry(number)], number - 1);
+        let round =
+            Appended { group: GROUP, term: number, entries, last_index_before, ..Appended::default() };
+        let record = encode(Head { number, commit: 1, kind: Kind::Round }, &[round], 77);
+        let file = disk::open_existing(&folder.data.join(FILES[usize::from(number < 3)])).unwrap();
+        file.write_at(file.size_bytes().unwrap(), &record).unwrap();
+    }
     folder
 }
 
 #[test]
-fn what_was_appended_is_there_after_a_start() {
-    let folder = appended();
-    assert_eq!(found(&folder.open().unwrap()), (vec![1, 1, 2, 2, 2], 2));
-    // Once it is in the store, the journal counts for nothing, and its numbers go on.
+fn it_is_taken_over_once_and_the_way_back_stays_open() {
+    let folder = killed(&[1, 2, 3]);
     let store = folder.open().unwrap();
-    append(&store, 3, 4..=4, 5);
+    assert_eq!(found(&store), (vec![1, 1, 1], 3));
+    step(&store, 4).unwrap();
     drop(store);
-    assert_eq!(found(&folder.open().unwrap()), (vec![1, 1, 2, 3], 3));
+    let older = Store::open_speaking(&folder.data, 1, 64 << 10, 9).unwrap();
+    assert_eq!(found(&older), (vec![1, 1, 1, 1], 1));
 }
 
 #[test]
-fn a_commit_takes_along_what_was_appended() {
-    let folder = appended();
-    let store = folder.open().unwrap();
-    append(&store, 3, 4..=4, 5);
-    append(&store, 3, 5..=6, 4);
-    store.commit(&Changes::default()).unwrap();
-    assert_eq!(found(&store), (vec![1, 1, 2, 3, 3, 3], 3));
-    append(&store, 4, 2..=2, 6);
-    store.commit(&Changes::default()).unwrap();
-    assert_eq!(found(&store), (vec![1, 4], 4));
-    drop(store);
-    assert_eq!(found(&folder.open().unwrap()), (vec![1, 4], 4));
-}
-
-#[test]
-fn a_torn_record_at_the_end_was_never_acknowledged() {
-    let folder = appended();
-    folder.spoil(3);
-    assert_eq!(found(&folder.open().unwrap()), (vec![1, 1, 2], 2));
-}
-
-#[test]
-fn a_record_that_is_missing_before_others_is_damage() {
-    for number in 0..3 {
-        let folder = appended();
-        folder.spoil(number);
-        let error = folder.open().map(|_| ()).unwrap_err();
-        assert!(error.is_damage(), "record {number}: {error}");
-    }
-}
-
-#[test]
-fn a_journal_that_is_gone_is_damage() {
+fn a_record_or_a_file_that_is_missing_is_damage() {
+    assert!(killed(&[1, 3]).open().map(drop).unwrap_err().is_damage());
     for name in FILES {
-        let folder = appended();
+        let folder = killed(&[]);
         disk::remove(&folder.data.join(name)).unwrap();
-        assert!(folder.open().map(|_| ()).unwrap_err().is_damage(), "{name}");
+        assert!(folder.open().map(drop).unwrap_err().is_damage(), "{name}");
     }
-}
-
-/// What is appended while a transaction is being written, which takes `taken` and a row at `applied`.
-fn beside(store: &Store, applied: u64) -> impl FnOnce() + use<> {
-    let taken = store.take_appended().unwrap();
-    let mut record = store.group(GROUP).unwrap().record;
-    (record.term, record.applied) = (2, Position { index: applied, term: 2 });
-    let store = store.clone();
-    move || {
-        let rows = vec![(row(applied), Some(vec![1]))].into();
-        let group = GroupChanges { rows, ..GroupChanges::of(record) };
-        store.commit_taken(&taken, &Changes { groups: vec![group], staged: Vec::new() }).unwrap();
-    }
-}
-
-#[test]
-fn what_is_appended_beside_a_transaction_stays_whether_that_ends_or_not() {
-    for ends in [false, true] {
-        let folder = appended();
-        let store = folder.open().unwrap();
-        append(&store, 2, 6..=6, 5);
-        let transaction = beside(&store, 3);
-        append(&store, 3, 6..=8, 6);
-        if ends {
-            transaction();
-            append(&store, 4, 8..=8, 8);
-        } else {
-            // Whoever was writing it is killed.
-            drop(transaction);
-        }
-        drop(store);
-        let store = folder.open().unwrap();
-        let (terms, term) =
-            if ends { (vec![1, 1, 2, 2, 2, 3, 3, 4], 4) } else { (vec![1, 1, 2, 2, 2, 3, 3, 3], 3) };
-        assert_eq!(found(&store), (terms, term));
-        let applied = store.group(GROUP).unwrap().record.applied.index;
-        let rows = store.view().unwrap().of(GROUP).all().unwrap().len();
-        assert_eq!(
-            (applied, rows),
-            if ends { (3, 1) } else { (0, 0) },
-            "where rows stand, only their transaction says"
-        );
-    }
-}
-
-#[test]
-fn transactions_come_one_after_the_other() {
-    let folder = appended();
-    let store = folder.open().unwrap();
-    let transaction = beside(&store, 3);
-    assert!(store.commit(&Changes::default()).is_err());
-    transaction();
-    store.commit(&Changes::default()).unwrap();
-}
-
-#[test]
-fn another_stores_journal_does_not_count() {
-    let (folder, other) = (appended(), appended());
-    let mut bytes = vec![0; usize::try_from(other.journal().size_bytes().unwrap()).unwrap()];
-    other.journal().read_at(0, &mut bytes).unwrap();
-    folder.journal().write_at(0, &bytes).unwrap();
-    assert_eq!(found(&folder.open().unwrap()), (vec![], 0));
-}
-
-#[test]
-fn a_commit_that_has_rotted_since_is_noticed_by_the_next_record() {
-    let folder = appended();
-    let older = folder.bytes();
-    let store = folder.open().unwrap();
-    step(&store, 6).unwrap();
-    append(&store, 3, 7..=7, 6);
-    drop(store);
-    // As if redb had fallen back to the commits of the start.
-    folder.file().set_len(0).unwrap();
-    folder.put(0, &older);
-    let error = folder.open().map(|_| ()).unwrap_err();
-    assert!(error.is_damage() && error.to_string().contains("was durable, and the newest one is"), "{error}");
-}
-
-#[test]
-fn a_journal_without_its_store_is_set_aside() {
-    let folder = appended();
-    disk::remove(&folder.data.join(FILE)).unwrap();
-    assert!(folder.open().unwrap().groups().unwrap().is_empty());
-    assert!(has_set_aside(&folder.data).unwrap());
 }

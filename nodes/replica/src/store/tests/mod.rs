@@ -1,8 +1,11 @@
 //! Damage is noticed, never served; torn commits are none; format 1 is read and replaced.
 
 mod journal;
+mod model;
 mod newer;
+mod wal;
 
+use super::log_table::encode_log_row;
 use super::open::{FILE, FORMAT_1_FILE};
 use super::*;
 use crate::machine::Row;

@@ -1,23 +1,30 @@
 //! A node's data folder: copied, put back and damaged.
 
 use replica::store::{Changes, GroupChanges, Store};
-use std::path::Path;
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
 
-/// What a store consists of.
-const FILES: [&str; 3] = ["replica.store", "replica.journal", "replica.journal-2"];
-
-/// Bytes of each file that is there.
-pub(super) type Files = Vec<Option<Vec<u8>>>;
+/// Names and bytes of the files that a store consists of.
+pub(super) type Files = Vec<(OsString, Vec<u8>)>;
 
 pub(super) fn read(data: &Path) -> Files {
-    FILES.iter().map(|name| rt::disk::read(&data.join(name)).ok()).collect()
+    let read = |path: PathBuf| {
+        let name = path.file_name()?.to_str()?;
+        let is_part =
+            ["replica.store", "replica.log-", "replica.journal"].iter().any(|part| name.starts_with(part));
+        (is_part && !name.contains(".damaged")).then(|| (name.into(), rt::disk::read(&path).unwrap()))
+    };
+    rt::disk::list(data).unwrap_or_default().into_iter().filter_map(read).collect()
 }
 
+/// Puts them in place of those that are there.
 pub(super) fn write(data: &Path, files: &Files) {
     rt::disk::create_durable_dir(data).unwrap();
-    for (name, bytes) in FILES.iter().zip(files).filter_map(|(name, bytes)| Some((name, bytes.as_ref()?))) {
+    for (name, _) in read(data) {
+        rt::disk::remove(&data.join(name)).unwrap();
+    }
+    for (name, bytes) in files {
         let file = rt::disk::open(&data.join(name)).unwrap();
-        file.set_len(bytes.len() as u64).unwrap();
         file.write_at(0, bytes).unwrap();
         file.sync().unwrap();
     }

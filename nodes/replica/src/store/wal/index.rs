@@ -1,0 +1,178 @@
+//! Where the entries of each group lie: one small row of redb, however long the logs are. Touches no disk.
+
+use super::Taken;
+use super::segments::SegmentId;
+use crate::GroupId;
+use raft::eraftpb::Entry;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// What an entry takes in a record beside its content, as a rule.
+const AROUND: usize = 16;
+/// A segment is sparse if less than one in so many of its bytes is needed. So the log takes no more than this many times
+/// what it holds, and of this many bytes that are written less than one is a copy.
+const SPARSE: u64 = 4;
+/// Bytes that one transaction copies, and then one segment's more.
+const COPY_BYTES: u64 = 1 << 20;
+
+/// Records of one segment, by their numbers, both included.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::store) struct Span {
+    pub(super) segment: SegmentId,
+    pub(super) from: u64,
+    pub(super) to: u64,
+}
+
+impl Span {
+    pub(super) fn of(segment: SegmentId, record: u64) -> Self {
+        Span { segment, from: record, to: record }
+    }
+
+    pub(super) fn contains(self, record: u64) -> bool {
+        (self.from..=self.to).contains(&record)
+    }
+}
+
+/// Entries of a group that follow each other, in the log and in the records of a span: either one attached record, or
+/// rounds. No entry is in those twice.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Run {
+    pub(super) span: Span,
+    pub(super) first: u64,
+    pub(super) last: u64,
+    /// An estimate, once some have gone.
+    bytes: u64,
+    /// The next round may be added to it.
+    #[serde(skip)]
+    is_open: bool,
+}
+
+impl Run {
+    /// `None` without entries.
+    pub(super) fn of(span: Span, entries: &[Entry]) -> Option<Self> {
+        let bytes = entries.iter().map(|entry| (AROUND + entry.data.len()) as u64).sum();
+        Some(Run { span, first: entries.first()?.index, last: entries.last()?.index, bytes, is_open: false })
+    }
+
+    pub(super) fn open(self) -> Self {
+        Run { is_open: true, ..self }
+    }
+
+    pub(super) fn len(&self) -> u64 {
+        (self.last + 1).saturating_sub(self.first)
+    }
+
+    /// Keeps the entries from `first` to `last`; false if none is left.
+    fn keep(&mut self, first: u64, last: u64) -> bool {
+        let before = self.len().max(1);
+        (self.first, self.last) = (self.first.max(first), self.last.min(last));
+        self.bytes = self.bytes.saturating_mul(self.len()) / before;
+        self.len() > 0
+    }
+
+    /// Takes up the run behind it, if they are one.
+    fn join(&mut self, next: &Run) -> bool {
+        let goes_on = self.is_open && next.is_open && self.span.segment == next.span.segment;
+        let is_one = self.last + 1 == next.first && (goes_on || self.span == next.span);
+        if is_one {
+            (self.last, self.span.to, self.bytes) = (next.last, next.span.to, self.bytes + next.bytes);
+        }
+        is_one
+    }
+}
+
+/// What a transaction knows of the log.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::store) struct Index {
+    /// Seeds the sums of records.
+    pub(super) seed: u64,
+    /// The last record whose round is in here.
+    pub(super) checkpoint: u64,
+    /// How many segments there are at least.
+    pub(in crate::store) segments: usize,
+    groups: BTreeMap<GroupId, Vec<Run>>,
+}
+
+impl Index {
+    pub(super) fn new(seed: u64) -> Self {
+        Index { seed, checkpoint: 0, segments: 0, groups: BTreeMap::new() }
+    }
+
+    /// Moves the checkpoint behind what was `taken`.
+    pub(in crate::store) fn take_up(&mut self, taken: &Taken) {
+        for added in &taken.added {
+            if let Some(run) = added.run {
+                self.add(added.state.group, run);
+            }
+        }
+        self.checkpoint = self.checkpoint.max(taken.number);
+    }
+
+    /// `entries`, which lie in an attached record, replace everything from the first one's index on.
+    pub(in crate::store) fn append(&mut self, group: GroupId, span: Span, entries: &[Entry]) {
+        if let Some(run) = Run::of(span, entries) {
+            self.add(group, run);
+        }
+    }
+
+    fn add(&mut self, group: GroupId, run: Run) {
+        let runs = self.groups.entry(group).or_default();
+        if runs.last().is_some_and(|last| last.last >= run.first) {
+            runs.retain_mut(|earlier| earlier.keep(0, run.first.saturating_sub(1)));
+            // What is replaced lies between its records and the new one.
+            runs.iter_mut().for_each(|earlier| earlier.is_open = false);
+        }
+        if !runs.last_mut().is_some_and(|last| last.join(&run)) {
+            runs.push(run);
+        }
+    }
+
+    /// A group's entries up to `index` are not needed any more.
+    pub(in crate::store) fn compact(&mut self, group: GroupId, index: u64) {
+        if let Some(runs) = self.groups.get_mut(&group) {
+            runs.retain_mut(|run| run.keep(index.saturating_add(1), u64::MAX));
+        }
+    }
+
+    /// None of them is.
+    pub(in crate::store) fn clear(&mut self, group: GroupId) {
+        self.groups.remove(&group);
+    }
+
+    /// All that was needed of these segments was copied to one attached record.
+    pub(in crate::store) fn moved(&mut self, segments: &[SegmentId], to: Span) {
+        for runs in self.groups.values_mut() {
+            for run in runs.iter_mut().filter(|run| segments.contains(&run.span.segment)) {
+                (run.span, run.is_open) = (to, false);
+            }
+            runs.dedup_by(|next, run| next.span == to && run.join(next));
+        }
+    }
+
+    /// All runs, those of a group in the order of its log.
+    pub(super) fn runs(&self) -> impl Iterator<Item = (GroupId, &Run)> {
+        self.groups.iter().flat_map(|(group, runs)| runs.iter().map(|run| (*group, run)))
+    }
+
+    /// Bytes that are needed, of each segment of which any are.
+    pub(super) fn live_bytes(&self) -> BTreeMap<SegmentId, u64> {
+        let mut live = BTreeMap::new();
+        for (_, run) in self.runs() {
+            *live.entry(run.span.segment).or_default() += run.bytes;
+        }
+        live
+    }
+
+    /// Those to copy now, of segments with so many bytes.
+    pub(super) fn sparse(&self, segments: impl Iterator<Item = (SegmentId, u64)>) -> Vec<SegmentId> {
+        let live = self.live_bytes();
+        let (mut sparse, mut copied) = (Vec::new(), 0);
+        for (id, bytes) in segments {
+            if let Some(live) = live.get(&id).filter(|live| **live * SPARSE < bytes && copied < COPY_BYTES) {
+                sparse.push(id);
+                copied += live;
+            }
+        }
+        sparse
+    }
+}
