@@ -10,6 +10,9 @@ use serde_bytes::Bytes;
 use std::hash::{BuildHasher, RandomState};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
+/// What a definition with a tag or two takes, as a rule.
+const USUAL_BYTES: usize = 48;
+
 /// Definitions, numbered in the order in which they came.
 pub(super) struct Definitions {
     bytes: Vec<u8>,
@@ -23,8 +26,7 @@ pub(super) struct Definitions {
 
 impl Default for Definitions {
     fn default() -> Self {
-        let seed = RandomState::new().hash_one(0u8);
-        Definitions { bytes: Vec::new(), ends: Vec::new(), numbers: HashTable::new(), seed }
+        Definitions::with_capacity(0)
     }
 }
 
@@ -46,6 +48,16 @@ where
 }
 
 impl Definitions {
+    /// None yet, and room for this many.
+    pub(super) fn with_capacity(count: usize) -> Self {
+        Definitions {
+            bytes: Vec::with_capacity(count * USUAL_BYTES),
+            ends: Vec::with_capacity(count),
+            numbers: HashTable::with_capacity(count),
+            seed: RandomState::new().hash_one(0u8),
+        }
+    }
+
     /// The number of the definition with these bytes.
     pub(super) fn number(&self, bytes: &[u8]) -> Option<u32> {
         self.find(self.hash(bytes), bytes)

@@ -1,7 +1,10 @@
 //! From the bytes of a batch to one command a partition.
 //!
 //! The common case, a batch without a mistake, is read once and in place: texts are borrowed from the body.
-//! Only when that fails is every metric read for itself, to say which ones are wrong and why.
+//! Only when that fails is every metric read for itself, to say which ones are wrong and why. Plain JSON
+//! takes a shorter way to the same metrics, see `plain`.
+
+mod plain;
 
 use super::command::{Counts, Kind, MAX_NAME_BYTES, MAX_TAGS, MAX_TEXT_BYTES, MAX_TIME_MS, Part};
 use super::definitions::Definitions;
@@ -17,6 +20,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::time::UNIX_EPOCH;
+use xxhash_rust::xxh3::xxh3_64;
 
 /// Metrics in a batch at most.
 pub const MAX_METRICS: usize = 10_000;
@@ -26,6 +30,8 @@ pub const MAX_BODY_BYTES: usize = 2 << 20;
 const BYTE_NS: u64 = 4;
 /// Mistakes that an answer names at most; it counts all of them.
 pub const MAX_ERRORS: usize = 100;
+/// Names whose groups are remembered while a batch is read.
+const RECENT_NAMES: usize = 128;
 
 /// A batch as it was sent.
 #[derive(Deserialize)]
@@ -171,12 +177,23 @@ impl<'de: 'a, 'a> Deserialize<'de> for Tags<'a> {
 }
 
 /// One rule for names, tags and members.
+#[inline]
 fn check_text(what: fmt::Arguments<'_>, text: &str, shortest: usize, longest: usize) -> Result<(), String> {
+    if (shortest..=longest).contains(&text.len()) && text.bytes().all(|byte| (b' '..=b'~').contains(&byte)) {
+        return Ok(());
+    }
+    check_unusual_text(what, text, shortest, longest)
+}
+
+#[cold]
+fn check_unusual_text(
+    what: fmt::Arguments<'_>,
+    text: &str,
+    shortest: usize,
+    longest: usize,
+) -> Result<(), String> {
     if text.len() < shortest || text.len() > longest {
         return Err(format!("{what} has {} bytes; allowed are {shortest} to {longest}", text.len()));
-    }
-    if text.bytes().all(|byte| (b' '..=b'~').contains(&byte)) {
-        return Ok(());
     }
     match text.chars().find(|c| c.is_control()) {
         Some(found) => Err(format!("{what} holds the control character {found:?}")),
@@ -210,8 +227,33 @@ impl Metric<'_> {
     }
 }
 
+/// Where the metrics of one batch go.
+struct Router<'a, 'w> {
+    partitions: u32,
+    wanted: &'w dyn Fn(GroupId) -> bool,
+    /// Metrics that a part has room for at first: twice its share, as names do not spread evenly.
+    room: usize,
+    /// A batch has few names, as a rule. Of two that meet in one place, the later one stays.
+    recent: [Option<(&'a str, GroupId)>; RECENT_NAMES],
+}
+
+impl<'a, 'w> Router<'a, 'w> {
+    fn new(metrics: usize, partitions: u32, wanted: &'w dyn Fn(GroupId) -> bool) -> Self {
+        let room = metrics.min(2 * metrics.div_ceil(partitions.max(1) as usize));
+        Router { partitions, wanted, room, recent: [None; RECENT_NAMES] }
+    }
+
+    fn group_of(&mut self, name: &Text<'a>) -> GroupId {
+        let Cow::Borrowed(name) = name.0 else { return partition::group_of(&name.0, self.partitions) };
+        let recent = &mut self.recent[xxh3_64(name.as_bytes()) as usize % RECENT_NAMES];
+        match *recent {
+            Some((known, group)) if known == name => group,
+            _ => recent.insert((name, partition::group_of(name, self.partitions))).1,
+        }
+    }
+}
+
 /// The columns of one partition while they are filled.
-#[derive(Default)]
 struct Filling<'a> {
     series: Definitions,
     of: Vec<u32>,
@@ -224,18 +266,30 @@ struct Filling<'a> {
 }
 
 impl<'a> Filling<'a> {
-    fn push(&mut self, metric: Metric<'a>, number: u32) {
+    fn with_capacity(metrics: usize) -> Self {
+        Filling {
+            series: Definitions::with_capacity(metrics),
+            of: Vec::with_capacity(metrics),
+            times: Vec::with_capacity(metrics),
+            timed: false,
+            values: Vec::with_capacity(metrics * size_of::<u64>()),
+            members: Vec::new(),
+            metrics: Vec::with_capacity(metrics),
+        }
+    }
+
+    fn push(&mut self, metric: &Metric<'a>, number: u32) {
         let tags = metric.tags.0.iter().map(|(key, value)| (&*key.0, &*value.0));
         self.of.push(self.series.number_of(metric.kind, &metric.name.0, tags));
         self.times.push(metric.timestamp.map_or(0, |at| at + 1));
         self.timed |= metric.timestamp.is_some();
         self.metrics.push(number);
-        let bits = match (metric.kind, metric.value) {
-            (Kind::Set, Given::Text(member)) => self.member(member),
+        let bits = match (metric.kind, &metric.value) {
+            (Kind::Set, Given::Text(member)) => self.member(member.clone()),
             // 1 and 1.0 are one member.
-            (Kind::Set, Given::Number(value)) => self.member(Cow::Owned((value + 0.0).to_string())),
+            (Kind::Set, Given::Number(value)) => self.member(Cow::Owned((*value + 0.0).to_string())),
             // -0 and 0 are one number to users, and one pattern of bits to replicas.
-            (_, Given::Number(value)) => (value + 0.0).to_bits(),
+            (_, Given::Number(value)) => (*value + 0.0).to_bits(),
             (_, Given::Text(_)) => 0,
         };
         self.values.extend_from_slice(&bits.to_le_bytes());
@@ -347,11 +401,18 @@ impl<'a> Sorted<'a> {
         rt::task::work(BYTE_NS * body.len() as u64);
         // Looked at once, and not text by text.
         let text = std::str::from_utf8(body).ok();
+        if let Some(batch) = text.and_then(plain::scan) {
+            self.count += check_count(batch.count())?;
+            let mut router = Router::new(batch.count(), partitions, wanted);
+            batch.each(|number, metric| self.take(number, metric, &mut router));
+            return Ok(());
+        }
         match text.and_then(|text| serde_json::from_str::<Batch<'_>>(text).ok()) {
             Some(batch) => {
                 self.count += check_count(batch.metrics.len())?;
-                for (number, metric) in batch.metrics.into_iter().enumerate() {
-                    self.take(number, Ok(metric), partitions, wanted);
+                let mut router = Router::new(batch.metrics.len(), partitions, wanted);
+                for (number, metric) in (0..).zip(&batch.metrics) {
+                    self.take(number, metric, &mut router);
                 }
             }
             None => {
@@ -360,9 +421,12 @@ impl<'a> Sorted<'a> {
                     ApiError::invalid(code, format!("the body is not a batch: {error}"))
                 })?;
                 self.count += check_count(batch.metrics.len())?;
-                for (number, raw) in batch.metrics.into_iter().enumerate() {
-                    let metric = serde_json::from_str(raw.get()).map_err(|error| error.to_string());
-                    self.take(number, metric, partitions, wanted);
+                let mut router = Router::new(batch.metrics.len(), partitions, wanted);
+                for (number, raw) in (0..).zip(batch.metrics) {
+                    match serde_json::from_str::<Metric<'_>>(raw.get()) {
+                        Ok(metric) => self.take(number, &metric, &mut router),
+                        Err(error) => self.reject(number, error.to_string()),
+                    }
                 }
             }
         }
@@ -377,28 +441,22 @@ impl<'a> Sorted<'a> {
             return;
         }
         let Err(error) = self.read(body, partitions, wanted) else { return };
-        let metric = serde_json::from_slice::<Metric<'_>>(body).map_err(|_| error.to_string());
         self.count += 1;
-        self.take(0, metric, partitions, wanted);
+        match serde_json::from_slice::<Metric<'_>>(body) {
+            Ok(metric) => self.take(0, &metric, &mut Router::new(1, partitions, wanted)),
+            Err(_) => self.reject(0, error.to_string()),
+        }
     }
 
-    fn take(
-        &mut self,
-        number: usize,
-        metric: Result<Metric<'a>, String>,
-        partitions: u32,
-        wanted: &dyn Fn(GroupId) -> bool,
-    ) {
-        // At most `MAX_METRICS`.
-        let number = number as u32;
-        match metric.and_then(|metric| metric.check().map(|()| metric)) {
-            Ok(metric) => {
-                let group = partition::group_of(&metric.name.0, partitions);
-                if wanted(group) {
-                    self.parts.entry(group).or_default().push(metric, number);
-                }
-            }
-            Err(error) => self.reject(number, error),
+    fn take(&mut self, number: u32, metric: &Metric<'a>, router: &mut Router<'a, '_>) {
+        if let Err(error) = metric.check() {
+            self.reject(number, error);
+            return;
+        }
+        let group = router.group_of(&metric.name);
+        if (router.wanted)(group) {
+            let part = self.parts.entry(group).or_insert_with(|| Filling::with_capacity(router.room));
+            part.push(metric, number);
         }
     }
 }
