@@ -196,6 +196,12 @@ impl Accumulator {
         }
     }
 
+    /// The same, without a copy.
+    pub fn into_stored(mut self) -> Stored {
+        let (sketch, members) = (self.sketch.take(), self.members.take());
+        Stored { sketch, members, ..self.to_stored() }
+    }
+
     /// Back from there; `None` if it makes no sense.
     pub fn from_stored(stored: Stored) -> Option<Self> {
         (stored.count == 0 || stored.min <= stored.max).then_some(())?;
@@ -328,7 +334,7 @@ mod tests {
             for part in [old_right, old_left] {
                 prop_assert!(stored.merge_stored(&part.to_stored()).is_some());
             }
-            prop_assert_eq!(&stored.to_stored(), &whole);
+            prop_assert_eq!(&stored.into_stored(), &whole);
             prop_assert_eq!(&Accumulator::from_stored(whole.clone()).unwrap().to_stored(), &whole);
         }
     }
