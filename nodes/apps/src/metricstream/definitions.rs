@@ -63,6 +63,12 @@ impl Definitions {
         self.find(self.hash(bytes), bytes)
     }
 
+    /// The same, and without a search if `guess` is right.
+    pub(super) fn number_guessing(&self, guess: u32, bytes: &[u8]) -> Option<u32> {
+        let is_right = (guess as usize) < self.ends.len() && at(&self.bytes, &self.ends, guess) == bytes;
+        if is_right { Some(guess) } else { self.number(bytes) }
+    }
+
     /// Takes in one that is new; gives its number.
     pub(super) fn push(&mut self, bytes: &[u8]) -> u32 {
         let hash = self.hash(bytes);
@@ -139,6 +145,10 @@ mod tests {
                 let known = expected.iter().position(|known| *known == bytes);
                 prop_assert_eq!(number, known.unwrap_or(expected.len()));
                 prop_assert_eq!(definitions.number(&bytes), Some(number as u32));
+                for guess in [0, number as u32, number as u32 + 1, u32::MAX] {
+                    prop_assert_eq!(definitions.number_guessing(guess, &bytes), Some(number as u32));
+                    prop_assert_eq!(definitions.number_guessing(guess, b"none"), None);
+                }
                 if known.is_none() {
                     expected.push(bytes);
                 }

@@ -228,8 +228,12 @@ impl State {
         }
         let mut known = Vec::with_capacity(part.series.len());
         let mut kinds = Vec::with_capacity(part.series.len());
+        // Clients tend to bring their series in the order in which they first did.
+        let mut guess = 0;
         for bytes in &part.series {
-            let number = self.number_of(bytes);
+            let place = self.known.number_guessing(guess, bytes);
+            guess = place.map_or(guess, |place| place + 1);
+            let number = place.and_then(|place| self.held.index.numbers().get(place as usize).copied());
             kinds.push(match number {
                 // Its kind comes first.
                 Some(_) => postcard::take_from_bytes::<Kind>(bytes).ok()?.0,
