@@ -51,7 +51,8 @@ impl ExactSum {
         let shift = (exponent - LOWEST_EXPONENT).unsigned_abs();
         let place = (shift / LIMB_BITS) as usize;
         let wide = u128::from(mantissa) << (shift % LIMB_BITS);
-        for (offset, limb) in self.limbs.iter_mut().skip(place).take(3).enumerate() {
+        // The largest float begins in limb 63.
+        for (offset, limb) in self.limbs[place..place + 3].iter_mut().enumerate() {
             let digit = i64::from((wide >> (LIMB_BITS * offset as u32)) as u32);
             *limb += if value < 0.0 { -digit } else { digit };
         }
