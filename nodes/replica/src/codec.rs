@@ -5,6 +5,7 @@
 
 use crate::members::Members;
 use bytes::Bytes;
+use postcard::ser_flavors::Flavor;
 use raft::eraftpb::{ConfState, Entry, EntryType, Message, MessageType, Snapshot};
 use serde::{Deserialize, Serialize};
 
@@ -30,8 +31,7 @@ pub enum CodecError {
 /// assert_eq!(replica::codec::to_bytes(&(7u8, "ab")), [7, 2, b'a', b'b']);
 /// ```
 pub fn to_bytes<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
-    // Serialising plain data into memory cannot fail.
-    postcard::to_stdvec(value).unwrap_or_default()
+    append_to(Vec::new(), value)
 }
 
 /// `bytes`, followed by plain data in postcard's form.
@@ -40,8 +40,35 @@ pub fn to_bytes<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
 /// assert_eq!(replica::codec::append_to(vec![1], &7u8), [1, 7]);
 /// ```
 pub fn append_to<T: Serialize + ?Sized>(bytes: Vec<u8>, value: &T) -> Vec<u8> {
-    // As in `to_bytes`.
-    postcard::to_extend(value, bytes).unwrap_or_default()
+    // Serialising plain data into memory cannot fail.
+    postcard::serialize_with_flavor(value, Appending(bytes)).unwrap_or_default()
+}
+
+/// Where postcard writes to. Its own vector calls `memcpy` for every number, and most take a byte or two.
+struct Appending(Vec<u8>);
+
+impl Flavor for Appending {
+    type Output = Vec<u8>;
+
+    #[inline]
+    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
+        self.0.push(byte);
+        Ok(())
+    }
+
+    #[inline]
+    fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
+        match *bytes {
+            [only] => self.0.push(only),
+            [first, second] => self.0.extend_from_slice(&[first, second]),
+            _ => self.0.extend_from_slice(bytes),
+        }
+        Ok(())
+    }
+
+    fn finalize(self) -> postcard::Result<Vec<u8>> {
+        Ok(self.0)
+    }
 }
 
 /// What the numbers of a message take, and those of an entry, as a rule.
@@ -268,6 +295,11 @@ mod tests {
     }
 
     proptest! {
+        #[test]
+        fn bytes_are_those_of_postcard(value in any::<(u8, u16, u64, f64, Vec<i16>, String)>()) {
+            prop_assert_eq!(to_bytes(&value), postcard::to_stdvec(&value).unwrap());
+        }
+
         #[test]
         fn every_message_survives(message in message()) {
             prop_assert_eq!(decode(&encode(&message)).unwrap(), message);
