@@ -80,6 +80,10 @@ const FULL: [u8; 2] = [0x82, 0x00];
 const BOUNDED_9: [u8; 2] = [0x83, 0x00];
 const FULL_9: [u8; 2] = [0x84, 0x00];
 
+/// What a batch takes in front of its commands, and each of these beside its key and payload, as a rule.
+const HEAD_BYTES: usize = 32;
+const AROUND_COMMAND_BYTES: usize = 6;
+
 /// What a batch says of memory, if it is none of an older form, and what follows.
 fn begun(bytes: &[u8]) -> Option<(Room, &[u8])> {
     let forms = [
@@ -111,7 +115,15 @@ impl Batch {
                     Room::Bounded => BOUNDED,
                     Room::Full => FULL,
                 };
-                append_to(begin.to_vec(), &(at_ms, keys, envelopes))
+                // Large commands are not copied again as the entry grows.
+                let size = |envelope: &Envelope| {
+                    envelope.payload.len()
+                        + envelope.key.as_ref().map_or(0, String::len)
+                        + AROUND_COMMAND_BYTES
+                };
+                let mut bytes = Vec::with_capacity(HEAD_BYTES + envelopes.iter().map(size).sum::<usize>());
+                bytes.extend_from_slice(&begin);
+                append_to(bytes, &(at_ms, keys, envelopes))
             }
         }
     }

@@ -17,7 +17,7 @@ use catalogue::Catalogue;
 pub use moves::Moves;
 use moves::version;
 use parking_lot::{Mutex, RwLock, RwLockReadGuard, RwLockWriteGuard};
-use replica::codec::to_bytes;
+use replica::codec::{append_to, to_bytes};
 use replica::driver::Status;
 use replica::envelope::Answer;
 use replica::frame::{Consistency, Refusal, Response};
@@ -422,7 +422,7 @@ impl Cluster {
         if app.number != 0 {
             self.check_format(replica::format::SEVERAL_APPS).await?;
         }
-        let payload = mark(app.number, to_bytes(command));
+        let payload = append_to(mark(app.number, Vec::new()), command);
         let written = self.write(group, Envelope { key, payload }).await?;
         postcard::from_bytes(&written.answer).map_err(|_| ApiError::Internal)
     }
