@@ -22,6 +22,12 @@ pub enum Command {
     },
 }
 
+/// A [`Command`] as it is applied: its name stays in the bytes that it is read from.
+#[derive(Deserialize)]
+pub(super) enum CommandRef<'a> {
+    Record { name: &'a str, value: f64 },
+}
+
 /// What came of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Reply {

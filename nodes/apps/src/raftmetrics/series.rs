@@ -28,6 +28,7 @@ pub struct Series {
     /// The values of all chunks from `tail_chunk` on.
     tail: Vec<f64>,
     tail_chunk: u64,
+    changed: bool,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -132,6 +133,11 @@ impl Series {
         SERIES_BYTES + 2 * name.len() + BUCKET_BYTES * self.sketch.len()
     }
 
+    /// True if it has got values since its rows were last taken.
+    pub fn is_changed(&self) -> bool {
+        self.changed
+    }
+
     /// True if a value takes no more memory.
     pub fn has_room_for(&self, value: f64) -> bool {
         self.sketch.has_room_for(value)
@@ -149,11 +155,13 @@ impl Series {
         // run backwards here. With it, what a wrong clock left behind heals.
         self.last_ms = if agreed { at_ms } else { self.last_ms.max(at_ms) };
         self.tail.push(value);
+        self.changed = true;
         number
     }
 
     /// Rows that changed since the last call; full chunks leave the memory.
     pub fn take_rows(&mut self, name: &str) -> Vec<RowChange> {
+        self.changed = false;
         let summary = SummaryRow {
             count: self.count,
             sum: self.sum.to_stored(),

@@ -1,13 +1,12 @@
 //! A partition's state machine.
 
-use super::command::{Command, MAX_HELD_BYTES, MAX_SERIES, Reply};
+use super::command::{CommandRef, MAX_HELD_BYTES, MAX_SERIES, Reply};
 use super::query::{Page, Query};
 use super::series::{Paged, RowKey, Series};
 use columns::SharedMap;
 use replica::StateMachine;
 use replica::codec::to_bytes;
 use replica::machine::{Prepared, Room, Row, RowChange};
-use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::sync::Arc;
 
@@ -19,7 +18,8 @@ const EXPORT_NS: u64 = 5_000;
 #[derive(Default)]
 pub struct State {
     series: SharedMap<String, Arc<Series>>,
-    changed: BTreeSet<String>,
+    /// Names of those that have changed since rows were taken, each once.
+    changed: Vec<String>,
     /// What the series take in memory.
     held_bytes: usize,
     /// Times are the cluster's.
@@ -40,26 +40,27 @@ impl State {
         }
     }
 
-    fn record(&mut self, name: String, value: f64, at_ms: u64) -> Reply {
+    fn record(&mut self, name: &str, value: f64, at_ms: u64) -> Reply {
         if !value.is_finite() {
             return Reply::Invalid;
         }
-        let known = self.series.get(&name);
-        let before = known.map_or(0, |series| series.held_bytes(&name));
-        // A known series goes on for as long as its values lie where others did.
-        let takes_more = known.is_none_or(|series| !series.has_room_for(value));
         let is_full = self.held_bytes >= self.room.limit(MAX_HELD_BYTES);
-        if (known.is_none() && self.series.len() >= MAX_SERIES) || (takes_more && is_full) {
-            return Reply::TooManySeries;
-        }
-        if !self.changed.contains(&name) {
-            self.changed.insert(name.clone());
-        }
-        let agreed = self.agreed;
-        let series = self.series_mut(&name);
+        let (has_all_series, agreed) = (self.series.len() >= MAX_SERIES, self.agreed);
+        // One look for a known name: every comparison on the way reads memory that lies somewhere else.
+        let (before, series) = match self.series.get_mut(name) {
+            // A known series goes on for as long as its values lie where others did.
+            Some(series) if is_full && !series.has_room_for(value) => return Reply::TooManySeries,
+            Some(series) => (series.held_bytes(name), Arc::make_mut(series)),
+            None if is_full || has_all_series => return Reply::TooManySeries,
+            None => (0, self.series_mut(name)),
+        };
+        let was_changed = series.is_changed();
         let number = series.record(value, at_ms, agreed);
-        let after = series.held_bytes(&name);
+        let after = series.held_bytes(name);
         self.held_bytes += after - before;
+        if !was_changed {
+            self.changed.push(name.to_owned());
+        }
         Reply::Recorded(number)
     }
 }
@@ -67,7 +68,7 @@ impl State {
 impl StateMachine for State {
     fn apply(&mut self, command: &[u8], at_ms: u64) -> Vec<u8> {
         let reply = match postcard::from_bytes(command) {
-            Ok(Command::Record { name, value }) => self.record(name, value, at_ms),
+            Ok(CommandRef::Record { name, value }) => self.record(name, value, at_ms),
             Err(_) => Reply::Invalid,
         };
         to_bytes(&reply)
@@ -118,7 +119,8 @@ impl StateMachine for State {
     }
 
     fn take_changes(&mut self) -> Vec<RowChange> {
-        let changed = std::mem::take(&mut self.changed);
+        let mut changed = std::mem::take(&mut self.changed);
+        changed.sort_unstable();
         let rows =
             changed.iter().filter_map(|name| Some(Arc::make_mut(self.series.get_mut(name)?).take_rows(name)));
         rows.flatten().collect()
@@ -152,6 +154,7 @@ impl StateMachine for State {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::raftmetrics::command::Command;
     use proptest::prelude::*;
     use replica::machine::RowMap;
 
@@ -194,6 +197,20 @@ mod tests {
             let page = values(&state, &rows, after, limit).map(|page| page.values).unwrap_or_default();
             let slice: Vec<f64> = expected.iter().skip(after as usize).take(limit as usize).copied().collect();
             prop_assert_eq!(page, slice);
+        }
+    }
+
+    #[test]
+    fn rows_of_a_changed_series_are_taken_once_and_in_order() {
+        let mut state = State::default();
+        for _ in 0..2 {
+            for name in ["b", "a", "b"] {
+                record(&mut state, name, 1.0);
+            }
+            let keys = state.take_changes().into_iter().map(|(key, _)| key);
+            let summaries: Vec<Vec<u8>> = keys.filter(|key| key.starts_with(b"s")).collect();
+            assert_eq!(summaries, [b"sa".to_vec(), b"sb".to_vec()]);
+            assert!(state.take_changes().is_empty());
         }
     }
 
