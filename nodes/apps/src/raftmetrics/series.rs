@@ -10,6 +10,7 @@ use replica::codec::to_bytes;
 use replica::machine::{RowChange, Stored};
 use serde::{Deserialize, Serialize};
 use std::ops::Bound;
+use std::sync::OnceLock;
 
 /// Values in a chunk.
 pub const CHUNK: u64 = 128;
@@ -29,6 +30,8 @@ pub struct Series {
     tail: Vec<f64>,
     tail_chunk: u64,
     changed: bool,
+    /// Worked out for the first who asks, and kept until the next value.
+    summary: OnceLock<Summary>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -156,6 +159,7 @@ impl Series {
         self.last_ms = if agreed { at_ms } else { self.last_ms.max(at_ms) };
         self.tail.push(value);
         self.changed = true;
+        self.summary = OnceLock::new();
         number
     }
 
@@ -186,6 +190,7 @@ impl Series {
     /// If the row is damaged.
     pub fn restore_summary(&mut self, row: &[u8]) -> Result<(), String> {
         let row: SummaryRow = postcard::from_bytes(row).map_err(|error| error.to_string())?;
+        self.summary = OnceLock::new();
         let is_sound = row.min <= row.max;
         let sum = ExactSum::from_stored(&row.sum).filter(|_| is_sound);
         self.sum = sum.ok_or("a sum with too many digits, or bounds that make no sense")?;
@@ -226,6 +231,10 @@ impl Series {
 
     /// The series in a few numbers.
     pub fn summary(&self) -> Summary {
+        self.summary.get_or_init(|| self.summarise()).clone()
+    }
+
+    fn summarise(&self) -> Summary {
         let quantile = |q| self.sketch.quantile(q).clamp(self.min, self.max);
         Summary {
             count: self.count,
@@ -255,6 +264,18 @@ impl Series {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_summary_is_never_older_than_its_series() {
+        let (mut series, mut other) = (Series::default(), Series::default());
+        for (value, sum) in [(1.0, 1.0), (2.0, 3.0)] {
+            series.record(value, 5, true);
+            assert_eq!(series.summary().sum, sum);
+            let (_, row) = series.take_rows("m").remove(0);
+            other.restore_summary(&row.unwrap()).unwrap();
+            assert_eq!(other.summary(), series.summary());
+        }
+    }
 
     #[test]
     fn rows_that_make_no_sense_are_refused() {
