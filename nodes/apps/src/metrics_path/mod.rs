@@ -79,7 +79,8 @@ async fn take(cluster: &Cluster, peer: SocketAddr, request: Request) -> Result<R
     let (headers, bytes) = body::read(request, limit, options.deadline).await?;
     if is_batch(&bytes, options.profile) {
         let answer = match body::check_json(&headers) {
-            Ok(()) => metricstream::batch(cluster, &headers, &bytes).await,
+            // On the heap: else every single metric would carry the room that a batch needs.
+            Ok(()) => Box::pin(metricstream::batch(cluster, &headers, &bytes)).await,
             Err(error) => Err(error),
         };
         if let Err(ApiError::Invalid { .. } | ApiError::ContentType { .. }) = &answer {

@@ -3,13 +3,14 @@
 use super::APP;
 use super::command::{Command, MAX_HELD_BYTES, MAX_NAME_BYTES, MAX_SERIES, Reply};
 use super::query::{MAX_PAGE, Page, Query, Summary};
+use axum::body::Body;
 use axum::extract::{Path, Query as UrlQuery, State};
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use axum::routing::get;
 use axum::{Json, Router};
 use client::APPLIED_INDEX;
 use client::raftmetrics::{Aggregate, Record, Recorded, Values};
-use http::HeaderMap;
+use http::{HeaderMap, HeaderName, HeaderValue, header};
 use platform::cluster::Cluster;
 use platform::http::error::ApiError;
 use platform::http::idempotency::key_of;
@@ -17,11 +18,15 @@ use platform::http::timestamp::rfc3339;
 use platform::http::{body, text};
 use platform::profile::ListenerProfile;
 use replica::frame::Consistency;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 /// What is read of a metric in the system's own profile, whose clients send more. The last ones mean something to
 /// MetricStream: they are refused, and not dropped in silence.
 const KNOWN: [&str; 5] = ["metric_name", "value", "tags", "type", "timestamp"];
+/// What an aggregate takes as JSON, as a rule.
+const ANSWER_BYTES: usize = 320;
+
+static APPLIED: HeaderName = HeaderName::from_static(APPLIED_INDEX);
 
 /// `GET /metrics/{name}` and its `/aggregate`. `POST /metrics` is shared: [`crate::metrics_path`].
 pub fn routes() -> Router<Cluster> {
@@ -107,7 +112,7 @@ async fn values(State(cluster): State<Cluster>, path: Name, query: Options) -> R
         values: page.values,
         timestamp: rfc3339(page.last_ms),
     };
-    Ok(([(APPLIED_INDEX, applied.to_string())], Json(values)).into_response())
+    answer(&values, applied)
 }
 
 /// `GET /metrics/{name}/aggregate`.
@@ -133,7 +138,17 @@ async fn aggregate(State(cluster): State<Cluster>, path: Name, query: Options) -
         p99,
         timestamp: rfc3339(summary.last_ms),
     };
-    Ok(([(APPLIED_INDEX, applied.to_string())], Json(aggregate)).into_response())
+    answer(&aggregate, applied)
+}
+
+/// What was read at that index. With [`Json`] it would be copied as it grows, and the header's name parsed each time.
+fn answer(read: &impl Serialize, applied: u64) -> Result<Response, ApiError> {
+    let mut bytes: Vec<u8> = Vec::with_capacity(ANSWER_BYTES);
+    serde_json::to_writer(&mut bytes, read).map_err(|_| ApiError::Internal)?;
+    let mut response = Response::new(Body::from(bytes));
+    response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
+    response.headers_mut().insert(&APPLIED, HeaderValue::from(applied));
+    Ok(response)
 }
 
 /// Two places, as RaftMetrics shows its mean; numbers too large to have places stay as they are.
