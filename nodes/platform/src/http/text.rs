@@ -7,14 +7,14 @@ use super::error::ApiError;
 /// # Errors
 /// [`ApiError`] that says what is allowed.
 pub fn check(code: &'static str, field: &str, text: &str, limit: usize) -> Result<(), ApiError> {
-    let allowed = format!("allowed are 1 to {limit} bytes of UTF-8 without control characters");
     let wrong = match text.chars().find(|c| c.is_control()) {
-        _ if text.is_empty() => format!("`{field}` is empty; {allowed}"),
-        _ if text.len() > limit => format!("`{field}` has {} bytes; {allowed}", text.len()),
-        Some(found) => format!("`{field}` holds the control character {found:?}; {allowed}"),
+        _ if text.is_empty() => "is empty".to_owned(),
+        _ if text.len() > limit => format!("has {} bytes", text.len()),
+        Some(found) => format!("holds the control character {found:?}"),
         None => return Ok(()),
     };
-    Err(ApiError::invalid(code, wrong))
+    let allowed = format!("allowed are 1 to {limit} bytes of UTF-8 without control characters");
+    Err(ApiError::invalid(code, format!("`{field}` {wrong}; {allowed}")))
 }
 
 /// Refuses the names that clients take out of an address: nobody could ask for what is called so.

@@ -6,7 +6,18 @@ pub fn rfc3339(ms: u64) -> String {
     let (year, month, day) = civil_from_days(days);
     let (hour, minute) = (rest / 3_600_000, rest / 60_000 % 60);
     let (second, milli) = (rest / 1000 % 60, rest % 1000);
-    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{milli:03}Z")
+    // Digit by digit: `format!` would pad seven numbers, and copy the text as it grows.
+    let mut digits = *b"0000-00-00T00:00:00.000Z";
+    let places = [0..4, 5..7, 8..10, 11..13, 14..16, 17..19, 20..23];
+    for (mut number, place) in [year, month, day, hour, minute, second, milli].into_iter().zip(places) {
+        for digit in digits[place].iter_mut().rev() {
+            *digit += (number % 10) as u8;
+            number /= 10;
+        }
+    }
+    let mut text = if year < 10_000 { String::new() } else { (year / 10_000).to_string() };
+    text.push_str(&String::from_utf8_lossy(&digits));
+    text
 }
 
 /// Year, month and day of a day counted from 1970-01-01 (Howard Hinnant's `civil_from_days`).
@@ -31,5 +42,6 @@ mod tests {
         assert_eq!(rfc3339(0), "1970-01-01T00:00:00.000Z");
         assert_eq!(rfc3339(1_732_568_363_376), "2024-11-25T20:59:23.376Z");
         assert_eq!(rfc3339(951_782_400_000), "2000-02-29T00:00:00.000Z");
+        assert_eq!(rfc3339(253_402_300_800_000), "10000-01-01T00:00:00.000Z");
     }
 }
