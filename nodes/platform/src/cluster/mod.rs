@@ -292,8 +292,8 @@ impl Cluster {
     /// # Errors
     /// If the placement is not known yet.
     pub fn spread(&self) -> Result<u32, ApiError> {
-        let view = self.view().ok_or(ApiError::NotReady)?;
-        let genesis = view.genesis.as_ref().ok_or(ApiError::NotReady)?;
+        let now = self.now();
+        let genesis = now.view.as_ref().and_then(|view| view.genesis.as_ref()).ok_or(ApiError::NotReady)?;
         Ok(u32::try_from(genesis.partitions.len()).unwrap_or(u32::MAX))
     }
 
@@ -301,8 +301,8 @@ impl Cluster {
     /// whoever leads and whatever moves, so that an answer never changes. 1 where a control node founded the
     /// cluster alone, before there were workers.
     pub fn home_worker(&self, group: GroupId) -> u64 {
-        let view = self.view();
-        let genesis = view.as_ref().and_then(|view| view.genesis.as_ref());
+        let now = self.now();
+        let genesis = now.view.as_ref().and_then(|view| view.genesis.as_ref());
         let place = genesis.and_then(|genesis| {
             let home = genesis.partitions.iter().find(|spec| spec.group == group)?.home;
             genesis.workers.iter().position(|worker| *worker == home)
@@ -312,7 +312,7 @@ impl Cluster {
 
     /// When a request that begins now has to be answered.
     pub fn deadline(&self) -> Instant {
-        Instant::now() + self.options().deadline
+        Instant::now() + self.0.options.read().deadline
     }
 
     /// Puts a command into a group's log and waits for its answer.

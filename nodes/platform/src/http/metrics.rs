@@ -2,22 +2,51 @@
 
 use axum::extract::{MatchedPath, Request};
 use http::StatusCode;
-use prometheus_client::encoding::EncodeLabelSet;
+use prometheus_client::encoding::{EncodeLabelSet, EncodeLabelValue, LabelValueEncoder};
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 use rt::time::Instant;
+use std::fmt;
+use std::hash::{Hash, Hasher};
 
 /// What `seedstorm_http_requests` counts by.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-pub struct RequestLabels {
-    /// The route's pattern: no label grows with what users send.
-    pub route: String,
-    /// HTTP method.
-    pub method: &'static str,
-    /// HTTP status.
-    pub status: u16,
+struct RequestLabels {
+    route: Pattern,
+    method: &'static str,
+    status: u16,
+}
+
+/// A route's pattern, shared with the router: no label grows with what users send.
+#[derive(Clone, Debug)]
+struct Pattern(Option<MatchedPath>);
+
+impl Pattern {
+    fn as_str(&self) -> &str {
+        self.0.as_ref().map_or("unmatched", MatchedPath::as_str)
+    }
+}
+
+impl PartialEq for Pattern {
+    fn eq(&self, other: &Self) -> bool {
+        self.as_str() == other.as_str()
+    }
+}
+
+impl Eq for Pattern {}
+
+impl Hash for Pattern {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.as_str().hash(state);
+    }
+}
+
+impl EncodeLabelValue for Pattern {
+    fn encode(&self, encoder: &mut LabelValueEncoder<'_>) -> fmt::Result {
+        EncodeLabelValue::encode(&self.as_str(), encoder)
+    }
 }
 
 /// A node's own measurements.
@@ -54,15 +83,14 @@ impl NodeMetrics {
 /// A request that is under way.
 pub(super) struct Measured {
     began: Instant,
-    route: String,
+    route: Pattern,
     method: &'static str,
 }
 
 impl Measured {
     /// Begins now, and takes the pattern out of the request: nobody else needs it, and the next extension finds room.
     pub(super) fn begin(request: &mut Request) -> Self {
-        let matched = request.extensions_mut().remove::<MatchedPath>();
-        let route = matched.as_ref().map_or("unmatched", MatchedPath::as_str).to_owned();
+        let route = Pattern(request.extensions_mut().remove::<MatchedPath>());
         // A label must not grow with what users send.
         let known = ["GET", "POST", "PUT", "DELETE", "HEAD", "OPTIONS", "PATCH"];
         let method = known.into_iter().find(|known| *known == request.method().as_str()).unwrap_or("other");
