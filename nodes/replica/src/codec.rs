@@ -31,7 +31,7 @@ pub enum CodecError {
 /// assert_eq!(replica::codec::to_bytes(&(7u8, "ab")), [7, 2, b'a', b'b']);
 /// ```
 pub fn to_bytes<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
-    append_to(Vec::new(), value)
+    append_to(Vec::with_capacity(FIRST_BYTES), value)
 }
 
 /// `bytes`, followed by plain data in postcard's form.
@@ -71,6 +71,8 @@ impl Flavor for Appending {
     }
 }
 
+/// Room that most commands, queries and answers fit into: begun with none, they would be moved three times.
+const FIRST_BYTES: usize = 64;
 /// What the numbers of a message take, and those of an entry, as a rule.
 const AROUND_BYTES: usize = 64;
 

@@ -249,8 +249,20 @@ pub enum Refusal {
 
 /// The bytes of a frame, with its length before it.
 pub fn encode(frame: &Frame) -> Vec<u8> {
-    // Most frames are raft's, or small: they are not copied again as they grow.
-    let content = if let Frame::Raft { message, .. } = frame { message.len() } else { 0 };
+    // Frequent frames are not copied again as they grow; 8 bytes are for what stands around a command, or a reply.
+    let content = match frame {
+        Frame::Raft { message, .. } => message.len(),
+        Frame::Request { request: Request::Propose { envelopes, .. }, .. } => {
+            let room = |envelope: &Envelope| {
+                envelope.payload.len() + envelope.key.as_ref().map_or(0, String::len) + 8
+            };
+            envelopes.iter().map(room).sum::<usize>()
+        }
+        Frame::Request { request: Request::ReadWithin { query, .. }, .. } => query.len(),
+        Frame::Response { response: Response::Proposed { answers, .. }, .. } => 8 * answers.len(),
+        Frame::Response { response: Response::Read { answer, .. }, .. } => answer.len(),
+        _ => 0,
+    };
     let mut bytes = Vec::with_capacity(content + 64);
     bytes.extend([0; 4]);
     let mut bytes = append_to(bytes, frame);
