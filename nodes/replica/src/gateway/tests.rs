@@ -32,6 +32,16 @@ fn a_write_that_reached_no_leader_in_time_was_not_done() {
 }
 
 #[test]
+fn a_read_that_reaches_no_leader_ends_at_its_deadline() {
+    run(async {
+        let (gateway, deadline) = (gateway(), Instant::now() + Duration::from_millis(300));
+        let read = gateway.read(GROUP, vec![1], Consistency::Linearizable, deadline);
+        assert_eq!(time::timeout(Duration::from_secs(30), read).await, Ok(Err(ReadError::Unavailable)));
+        assert!(Instant::now() >= deadline);
+    });
+}
+
+#[test]
 fn writes_whose_senders_have_gone_count_until_they_are_over() {
     run(async {
         let gateway = gateway();
