@@ -18,7 +18,8 @@ const BATCHES_UNDER_WAY: usize = 4;
 
 pub(super) struct Batcher {
     group: GroupId,
-    routes: Routes,
+    /// Each batch takes it along: one count in place of six.
+    routes: Arc<Routes>,
     max_batch: usize,
     slots: Arc<Semaphore>,
     /// How long one node may take before the outcome counts as unknown.
@@ -29,7 +30,7 @@ impl Batcher {
     pub(super) fn new(group: GroupId, routes: Routes, options: &ReplicaOptions) -> Self {
         Batcher {
             group,
-            routes,
+            routes: Arc::new(routes),
             max_batch: options.max_batch,
             slots: Arc::new(Semaphore::new(BATCHES_UNDER_WAY)),
             patience: options.tick * options.election_ticks as u32 * 2,

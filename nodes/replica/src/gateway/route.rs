@@ -11,8 +11,10 @@ use parking_lot::{Mutex, MutexGuard};
 use rt::time::{self, Instant};
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
+use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 use tokio::sync::{Notify, mpsc, oneshot};
 
@@ -215,29 +217,44 @@ impl Routes {
                 }
             }
         };
-        let mut asked = std::pin::pin!(self.ask(node, request, patience));
+        let mut asked = time::timeout(patience, self.ask(node, request));
         rt::select! {
-            attempt = asked.as_mut() => return attempt,
+            attempt = &mut asked => return attempt.unwrap_or(Attempt::Lost),
             () = another_leads => {}
         }
         // One that was deposed in peace soon hears from its successor what became of what it was told.
-        time::timeout(LAST_WORD, asked).await.unwrap_or(Attempt::Lost)
+        time::timeout(LAST_WORD, asked).await.ok().and_then(Result::ok).unwrap_or(Attempt::Lost)
     }
 
-    async fn ask(&self, node: NodeId, request: Request, patience: Duration) -> Attempt {
+    fn ask(&self, node: NodeId, request: Request) -> Asked {
         if node == self.node {
             let (waiting, answer) = oneshot::channel();
             transport::submit(&self.events, Event::Request { request, reply: ReplyTo::Local(waiting) });
-            return match time::timeout(patience, answer).await {
-                Ok(Ok(response)) => Attempt::Answered(response),
-                _ => Attempt::Lost,
-            };
+            return Asked::Here(answer);
         }
         rt::reachable!("gateway: a request was forwarded to another node");
-        match time::timeout(patience, self.transport.request(node, request)).await {
+        Asked::There(self.transport.request(node, request))
+    }
+}
+
+/// A request that has left. It keeps nothing of it, so the futures of all who wait are small.
+enum Asked {
+    Here(oneshot::Receiver<Response>),
+    There(oneshot::Receiver<Result<Response, Failure>>),
+}
+
+impl Future for Asked {
+    type Output = Attempt;
+
+    fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Attempt> {
+        let answer = match self.get_mut() {
+            Asked::Here(answer) => ready!(Pin::new(answer).poll(cx)).map(Ok),
+            Asked::There(answer) => ready!(Pin::new(answer).poll(cx)),
+        };
+        Poll::Ready(match answer {
             Ok(Ok(response)) => Attempt::Answered(response),
             Ok(Err(Failure::NotSent)) => Attempt::NotSent,
-            Ok(Err(Failure::Lost)) | Err(time::Elapsed) => Attempt::Lost,
-        }
+            Ok(Err(Failure::Lost)) | Err(_) => Attempt::Lost,
+        })
     }
 }

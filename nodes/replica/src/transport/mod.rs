@@ -363,20 +363,23 @@ impl Transport {
         queue.send(outgoing).await.ok().map(|()| told)
     }
 
-    /// Asks `peer` and waits for its answer, without a deadline of its own.
-    pub async fn request(&self, peer: NodeId, request: Request) -> Result<Response, Failure> {
+    /// Asks `peer`. What is given brings its answer, without a deadline; if it ends without one, that is
+    /// [`Failure::Lost`].
+    pub fn request(&self, peer: NodeId, request: Request) -> oneshot::Receiver<Result<Response, Failure>> {
         let peer = self.lock().peers.get(&peer).map(|peer| (peer.queue.clone(), peer.pending.clone()));
-        let (queue, pending) = peer.ok_or(Failure::NotSent)?;
         let (waiting, answer) = oneshot::channel();
+        let Some((queue, pending)) = peer else {
+            // Its receiver is still here.
+            let _ = waiting.send(Err(Failure::NotSent));
+            return answer;
+        };
+        // The sender lives in `pending` until it is settled, or the connection ends.
         let id = pending.add(waiting);
         let bytes = frame::encode(&Frame::Request { id, request });
         if queue.try_send(Outgoing { bytes, request: Some(id), ..Outgoing::default() }).is_err() {
             pending.settle(id, Err(Failure::NotSent));
         }
-        // Only the connection may keep them alive: they end with it.
-        drop((queue, pending));
-        // The sender lives in `pending` until it is settled.
-        answer.await.unwrap_or(Err(Failure::Lost))
+        answer
     }
 }
 
