@@ -1,5 +1,6 @@
 //! The dialling side of a connection: one task a peer.
 
+use super::quiet::Quiet;
 use super::reader::FrameReader;
 use super::{
     CONNECT_TIMEOUT, Failure, Outgoing, Pending, Transport, WRITE_BYTES, emptied, silence, write_all,
@@ -247,6 +248,7 @@ async fn write_queue(
     mut seal: Seal,
     mut buffer: Buffer,
 ) -> io::Error {
+    let mut quiet = Quiet::new(link.alive_every);
     loop {
         // Whatever else can run now may have more to send: each write is a system call here and a wake there.
         rt::task::yield_now().await;
@@ -270,7 +272,7 @@ async fn write_queue(
                 Some(outgoing) => buffer.take(link, &mut seal, outgoing),
                 None => return io::ErrorKind::ConnectionAborted.into(),
             },
-            () = time::sleep(link.alive_every) => seal.seal(&mut buffer.bytes, &frame::encode(&Frame::Alive)),
+            () = quiet.too_long() => seal.seal(&mut buffer.bytes, &frame::encode(&Frame::Alive)),
         }
     }
 }

@@ -1,6 +1,7 @@
 //! The listening side: frames from peers become events of the driver, its answers go back.
 
 use super::acceptor::{Acceptor, Caller};
+use super::quiet::Quiet;
 use super::reader::FrameReader;
 use super::reply::Answer;
 use super::{Transport, WRITE_BYTES, emptied, silence, write_all};
@@ -96,13 +97,14 @@ async fn write_answers(
     let mut buffer = Vec::new();
     // Of what is in the buffer: they weigh until it is out.
     let mut answers: Vec<Answer> = Vec::new();
+    let mut quiet = Quiet::new(alive_every);
     loop {
         rt::select! {
             answer = queue.recv() => match answer {
                 Some(answer) => answers.push(answer),
                 None => return,
             },
-            () = time::sleep(alive_every) => seal.seal(&mut buffer, &frame::encode(&Frame::Alive)),
+            () = quiet.too_long() => seal.seal(&mut buffer, &frame::encode(&Frame::Alive)),
         }
         // As in `dial`: answers that are ready at the same time go in one write.
         rt::task::yield_now().await;

@@ -8,6 +8,7 @@ mod acceptor;
 pub mod bootstrap;
 mod dial;
 mod listen;
+mod quiet;
 mod reader;
 mod reply;
 mod session;
