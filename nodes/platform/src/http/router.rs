@@ -85,14 +85,15 @@ impl Service<Request> for Guarded {
         let checks = self.checks.clone();
         let measured = Measured::begin(&mut request);
         let (method, peer) = (request.method().clone(), peer_of(&request));
-        let routed = checks.check(&request).map(|()| {
+        let mut routed = checks.check(&request).map(|()| {
             let account = Account::new(checks.memory.clone(), peer);
             request.extensions_mut().insert(account.clone());
             (account, self.route.call(request))
         });
         Box::pin(async move {
             let response = match routed {
-                Ok((account, answer)) => {
+                // Awaited where it lies: moved out, it would take its room once more.
+                Ok((account, ref mut answer)) => {
                     let Ok(answer) = answer.await;
                     account.cover(&method, answer).await
                 }
