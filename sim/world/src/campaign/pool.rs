@@ -19,6 +19,8 @@ const LOOK: Duration = Duration::from_millis(20);
 const LAST_WORDS: usize = 8;
 /// A worker that has served this many seeds makes room for a fresh one: what leaks stays small.
 const SEEDS_PER_WORKER: u32 = 500;
+/// After how many milliseconds mimalloc gives free memory back to the system; -1 is never.
+const PURGE_DELAY: &str = "MIMALLOC_PURGE_DELAY";
 
 /// A worker process and what is known of it.
 struct Worker {
@@ -76,7 +78,9 @@ impl WorkerSlot {
                 worker.served += 1;
                 self.last_bytes = resident_bytes(worker.child.id());
                 self.peak_bytes = self.peak_bytes.max(self.last_bytes);
-                self.worker = (worker.served < SEEDS_PER_WORKER).then_some(worker);
+                // A worker keeps what a large seed took, and that must not count against the next one.
+                let is_small = self.last_bytes <= self.limits.memory_bytes / 2;
+                self.worker = (is_small && worker.served < SEEDS_PER_WORKER).then_some(worker);
                 Ok(result)
             }
             Err(reason) => {
@@ -125,6 +129,9 @@ impl Worker {
         // pass for a fault.
         #[cfg(unix)]
         std::os::unix::process::CommandExt::process_group(&mut command, 0);
+        // What one seed frees the next one takes again, and the system would clear every page of it. Within a
+        // simulation the allocator's delay passes in simulated time, which is at once.
+        command.env(PURGE_DELAY, "-1");
         let mut child =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
         let taken = (child.stdin.take(), child.stdout.take(), child.stderr.take());
@@ -188,5 +195,26 @@ fn listen(errors: impl Read, heard: &Mutex<VecDeque<String>>) {
         if heard.len() > LAST_WORDS {
             heard.pop_front();
         }
+    }
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_worker_keeps_its_memory_and_is_replaced_when_that_is_much() {
+        let start = || {
+            let mut command = Command::new("sh");
+            let script = format!("while read -r task; do echo \"$0${PURGE_DELAY}\"; done");
+            command.args(["-c", script.as_str(), ANSWER]);
+            command
+        };
+        let mut slot = WorkerSlot::new(start, Limits::default(), Arc::default());
+        assert_eq!(slot.run::<i64>(&0), Ok(-1));
+        assert!(slot.worker.is_some());
+        slot.limits.memory_bytes = slot.last_bytes * 3 / 2;
+        assert_eq!(slot.run::<i64>(&0), Ok(-1));
+        assert!(slot.worker.is_none() && slot.deaths == 0);
     }
 }
