@@ -1,7 +1,7 @@
 //! One file: what is durable, what is live, the writes between them, and which sectors are bad.
 
 use super::SECTOR_BYTES;
-use super::pages::Pages;
+use super::pages::{Pages, Written};
 use crate::injection::Injection;
 use crate::rng::Rng;
 use std::collections::BTreeMap;
@@ -36,7 +36,7 @@ pub(super) struct Content {
 
 #[derive(Clone)]
 enum Pending {
-    Write { offset: usize, bytes: Vec<u8> },
+    Write(Written),
     SetLen(usize),
 }
 
@@ -94,9 +94,10 @@ impl Content {
     }
 
     pub(super) fn write(&mut self, offset: usize, bytes: &[u8]) {
-        self.live.write(offset, bytes);
+        let written = Written::new(offset, bytes);
+        self.live.share(&written);
         self.age(touched(offset, bytes.len()), UNSYNCED);
-        self.pending.push(Pending::Write { offset, bytes: bytes.to_vec() });
+        self.pending.push(Pending::Write(written));
     }
 
     /// A write that lands elsewhere, which shows later.
@@ -140,10 +141,10 @@ impl Content {
                     self.durable.set_len(len);
                     self.bad.split_off(&len.div_ceil(SECTOR_BYTES));
                 }
-                Pending::Write { offset, bytes } => {
-                    self.durable.write(offset, &bytes);
-                    self.heal(covered(offset, bytes.len()));
-                    self.settle(touched(offset, bytes.len()));
+                Pending::Write(written) => {
+                    self.durable.share(&written);
+                    self.heal(covered(written.offset(), written.len()));
+                    self.settle(touched(written.offset(), written.len()));
                 }
             }
         }
@@ -208,7 +209,8 @@ impl Content {
             match pending {
                 Pending::SetLen(len) if keep => self.durable.set_len(len),
                 Pending::SetLen(_) => lost += 1,
-                Pending::Write { offset, bytes } => {
+                Pending::Write(written) => {
+                    let (offset, bytes) = (written.offset(), written.to_vec());
                     lost += u64::from(!keep || torn);
                     let sectors = bytes.len().div_ceil(SECTOR_BYTES) as u64;
                     let torn_at = if torn && in_order { rng.below(sectors + 1) } else { 0 };

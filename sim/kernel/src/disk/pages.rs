@@ -1,17 +1,59 @@
-//! The bytes of a file, in pages: one that nobody has written to takes no memory and no time.
+//! The bytes of a file, in pages: one that is full of zeros takes no memory.
 //!
-//! Stores begin with files that are mostly empty, and a crash point keeps a copy of the whole disk.
+//! Stores begin with files that are mostly empty, and a crash point keeps a copy of the whole disk. A page that is
+//! written as a whole is copied once: what is live, what waits for a sync and what is durable share it.
 
 use std::ops::Range;
 use std::sync::Arc;
 
 const PAGE_BYTES: usize = 4096;
+static ZEROS: [u8; PAGE_BYTES] = [0; PAGE_BYTES];
+
+/// Of `PAGE_BYTES` bytes; `None` is full of zeros.
+type Page = Option<Arc<[u8]>>;
 
 #[derive(Clone, Default)]
 pub(super) struct Pages {
     len: usize,
-    /// `None` is full of zeros, as is whatever a page holds behind the end of the file.
-    pages: Vec<Option<Arc<[u8; PAGE_BYTES]>>>,
+    /// Whatever a page holds behind the end of the file is zeros.
+    pages: Vec<Page>,
+}
+
+/// The bytes of one write, cut where the file's pages begin.
+#[derive(Clone)]
+pub(super) struct Written {
+    offset: usize,
+    head: Vec<u8>,
+    whole: Vec<Page>,
+    tail: Vec<u8>,
+}
+
+impl Written {
+    pub(super) fn new(offset: usize, bytes: &[u8]) -> Self {
+        let (head, rest) = bytes.split_at(bytes.len().min(offset.next_multiple_of(PAGE_BYTES) - offset));
+        let (whole, tail) = rest.as_chunks::<PAGE_BYTES>();
+        let whole: Vec<Page> =
+            whole.iter().map(|page| (*page != ZEROS).then(|| Arc::<[u8]>::from(page.as_slice()))).collect();
+        Written { offset, head: head.to_vec(), whole, tail: tail.to_vec() }
+    }
+
+    pub(super) fn offset(&self) -> usize {
+        self.offset
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.head.len() + self.whole.len() * PAGE_BYTES + self.tail.len()
+    }
+
+    pub(super) fn to_vec(&self) -> Vec<u8> {
+        let mut bytes = Vec::with_capacity(self.len());
+        bytes.extend_from_slice(&self.head);
+        for page in &self.whole {
+            bytes.extend_from_slice(page.as_deref().unwrap_or(ZEROS.as_slice()));
+        }
+        bytes.extend_from_slice(&self.tail);
+        bytes
+    }
 }
 
 /// Where `len` bytes from `offset` on lie: a page's number, the place in it, and the part of the bytes.
@@ -47,9 +89,25 @@ impl Pages {
             self.set_len(offset + bytes.len());
         }
         for (page, place, part) in parts(offset, bytes.len()) {
-            let page = self.pages[page].get_or_insert_with(|| Arc::new([0; PAGE_BYTES]));
-            Arc::make_mut(page)[place].copy_from_slice(&bytes[part]);
+            let (page, bytes) = (&mut self.pages[page], &bytes[part]);
+            if page.is_some() || bytes != &ZEROS[..bytes.len()] {
+                let page = page.get_or_insert_with(|| Arc::<[u8]>::from(ZEROS.as_slice()));
+                Arc::make_mut(page)[place].copy_from_slice(bytes);
+            }
         }
+    }
+
+    /// The same without a copy of whole pages.
+    pub(super) fn share(&mut self, written: &Written) {
+        let Written { offset, head, whole, tail } = written;
+        self.write(*offset, head);
+        let begin = offset + head.len();
+        let end = begin + whole.len() * PAGE_BYTES;
+        if !whole.is_empty() {
+            self.set_len(self.len.max(end));
+            self.pages[begin / PAGE_BYTES..end / PAGE_BYTES].clone_from_slice(whole);
+        }
+        self.write(end, tail);
     }
 
     /// Behind the end there are zeros.
@@ -75,6 +133,25 @@ mod tests {
     use crate::rng::{Purpose, Rng};
 
     #[test]
+    fn whole_pages_are_shared_until_one_is_changed() {
+        let written = Written::new(PAGE_BYTES, &[7; PAGE_BYTES]);
+        let (mut live, mut durable) = (Pages::default(), Pages::default());
+        live.share(&written);
+        durable.share(&written);
+        assert_eq!(written.whole[0].as_ref().map(Arc::strong_count), Some(3));
+        live.write(PAGE_BYTES, &[8]);
+        assert_eq!((live.to_vec()[PAGE_BYTES], durable.to_vec()[PAGE_BYTES], written.to_vec()[0]), (8, 7, 7));
+    }
+
+    #[test]
+    fn zeros_take_no_pages() {
+        let mut pages = Pages::default();
+        pages.share(&Written::new(100, &[0; 3 * PAGE_BYTES]));
+        assert_eq!(pages.len(), 100 + 3 * PAGE_BYTES);
+        assert!(pages.pages.iter().all(Option::is_none));
+    }
+
+    #[test]
     fn they_hold_what_a_vector_would() {
         let mut rng = Rng::new(1, Purpose::Disk);
         let mut below = |most: usize| usize::try_from(rng.below(most as u64)).unwrap();
@@ -85,9 +162,16 @@ mod tests {
                 pages.set_len(offset);
                 bytes.resize(offset, 0);
             } else {
-                pages.write(offset, &vec![round; len]);
+                let byte = if below(4) == 0 { 0 } else { round };
+                let written = Written::new(offset, &vec![byte; len]);
+                assert!(written.to_vec() == vec![byte; len], "round {round}");
+                if below(2) == 0 {
+                    pages.write(offset, &written.to_vec());
+                } else {
+                    pages.share(&written);
+                }
                 bytes.resize(bytes.len().max(offset + len), 0);
-                bytes[offset..offset + len].fill(round);
+                bytes[offset..offset + len].fill(byte);
             }
             assert!(pages.to_vec() == bytes, "round {round}");
             let mut some = vec![round; len];
