@@ -65,12 +65,15 @@ pub fn current() -> Option<Arc<World>> {
     CURRENT.with(|current| current.borrow().clone())
 }
 
+/// What `act` makes of the [`current`] world, which it only borrows: for what is asked at every turn.
+pub fn with_current<T>(act: impl FnOnce(&World) -> T) -> Option<T> {
+    CURRENT.with_borrow(|current| current.as_deref().map(act))
+}
+
 /// Where and when the current task runs: number of its machine (0 for the supervisor) and simulated
 /// nanoseconds. `None` outside a simulation. For log lines and filters.
 pub fn whereabouts() -> Option<(u16, u64)> {
-    let world = current()?;
-    let machine = trace::here().machine.map_or(0, MachineId::number);
-    Some((machine, world.now_ns()))
+    with_current(|world| (trace::here().machine.map_or(0, MachineId::number), world.now_ns()))
 }
 
 /// Longer than any simulation. With a limit beyond it, such as `Duration::MAX`, the clock would run over.
@@ -315,6 +318,7 @@ impl World {
         &self.clock
     }
 
+    #[inline]
     pub(crate) fn state(&self) -> MutexGuard<'_, State> {
         // One thread runs the whole world: the lock is never contended, and a panic ends the world.
         let mut state = self.state.lock();

@@ -4,7 +4,7 @@
 //! the others.
 
 use super::rng::{Purpose, Rng};
-use super::{World, current, trace};
+use super::{World, current, trace, with_current};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -98,7 +98,10 @@ impl Site {
     /// `buggify!`
     #[doc(hidden)]
     pub fn fires(&'static self, probability: f64) -> bool {
-        let Some(world) = current() else { return false };
+        with_current(|world| self.fires_in(world, probability)).unwrap_or(false)
+    }
+
+    fn fires_in(&'static self, world: &World, probability: f64) -> bool {
         let fires = {
             let sites = &mut world.state().sites;
             let stopped = sites.stopped;

@@ -134,16 +134,27 @@ pub(super) const HEADERS_BYTES: usize = 54;
 pub(super) struct WakeSlot(Mutex<Option<Waker>>);
 
 impl WakeSlot {
-    pub(super) fn set(&self, waker: Option<Waker>) -> Option<Waker> {
-        std::mem::replace(&mut *self.0.lock(), waker)
+    pub(super) fn wait(&self, waker: &Waker) {
+        let mut waiting = self.0.lock();
+        if !waiting.as_ref().is_some_and(|known| known.will_wake(waker)) {
+            let before = waiting.replace(waker.clone());
+            // The last waker of something may drop more with it.
+            drop(waiting);
+            drop(before);
+        }
+    }
+
+    fn ring(&self) {
+        let waiting = self.0.lock().take();
+        if let Some(waker) = waiting {
+            waker.wake();
+        }
     }
 }
 
 impl Wake for WakeSlot {
     fn wake(self: Arc<Self>) {
-        if let Some(waker) = self.set(None) {
-            waker.wake();
-        }
+        self.ring();
     }
 }
 
@@ -220,6 +231,6 @@ impl Pipe {
     }
 
     pub(super) fn wake_writer(&self) {
-        self.room.clone().wake();
+        self.room.ring();
     }
 }

@@ -146,7 +146,7 @@ impl Socket {
                 return Poll::Ready(Err(io::Error::from(ErrorKind::NotConnected)));
             }
             let Some(datagram) = queue.take(world.clock().now_instant()) else {
-                self.mailbox.arrival.set(Some(cx.waker().clone()));
+                self.mailbox.arrival.wait(cx.waker());
                 return Poll::Pending;
             };
             world.record(self.machine.number(), "recv_from", 0, datagram.bytes.len() as u64);

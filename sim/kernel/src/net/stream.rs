@@ -81,7 +81,10 @@ impl Stream {
     /// As `AsyncRead::poll_read`.
     pub fn poll_read(&mut self, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let _span = span(Section::Network);
-        let Some(world) = crate::current() else { return Poll::Ready(Err(ErrorKind::NotConnected.into())) };
+        crate::with_current(|world| self.read_in(world, cx, buffer)).unwrap_or_else(no_world)
+    }
+
+    fn read_in(&mut self, world: &World, cx: &Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         if self.broken {
             return Poll::Ready(Ok(()));
         }
@@ -92,14 +95,14 @@ impl Stream {
             let failure = self.outgoing().lock().failure(now);
             if let Some(kind) = failure {
                 drop(state);
-                return Poll::Ready(Err(self.fail(&world, kind)));
+                return Poll::Ready(Err(self.fail(world, kind)));
             }
-            pipe.arrival.set(Some(cx.waker().clone()));
+            pipe.arrival.wait(cx.waker());
             return Poll::Pending;
         };
         match &mut segment.content {
             Content::Data(bytes) => {
-                let n = Self::amount(&world, bytes.len().min(buffer.remaining()));
+                let n = Self::amount(world, bytes.len().min(buffer.remaining()));
                 buffer.put_slice(&bytes[..n]);
                 bytes.advance(n);
                 if bytes.is_empty() {
@@ -108,14 +111,14 @@ impl Stream {
                 state.unread_bytes -= n;
                 drop(state);
                 pipe.wake_writer();
-                self.record(&world, "recv", n as u64);
+                self.record(world, "recv", n as u64);
                 Poll::Ready(Ok(()))
             }
             // Stays in place: every further read says the same.
             Content::End => Poll::Ready(Ok(())),
             Content::Reset => {
                 drop(state);
-                Poll::Ready(Err(self.fail(&world, ErrorKind::ConnectionReset)))
+                Poll::Ready(Err(self.fail(world, ErrorKind::ConnectionReset)))
             }
         }
     }
@@ -141,21 +144,24 @@ impl Stream {
     /// As `AsyncWrite::poll_write`.
     pub fn poll_write(&mut self, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         let _span = span(Section::Network);
-        let Some(world) = crate::current() else { return Poll::Ready(Err(ErrorKind::NotConnected.into())) };
+        crate::with_current(|world| self.write_in(world, cx, bytes)).unwrap_or_else(no_world)
+    }
+
+    fn write_in(&mut self, world: &World, cx: &Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         if bytes.is_empty() && !self.shut {
             return Poll::Ready(Ok(0));
         }
-        if let Some(error) = self.write_failure(&world, world.clock().now_instant()) {
+        if let Some(error) = self.write_failure(world, world.clock().now_instant()) {
             return Poll::Ready(Err(error));
         }
         let room = WINDOW_BYTES.saturating_sub(self.outgoing().lock().unread_bytes);
         if room == 0 {
-            self.outgoing().room.set(Some(cx.waker().clone()));
+            self.outgoing().room.wait(cx.waker());
             return Poll::Pending;
         }
-        let n = Self::amount(&world, room.min(bytes.len()));
+        let n = Self::amount(world, room.min(bytes.len()));
         let sent = Bytes::copy_from_slice(&bytes[..n]);
-        self.record(&world, "send", xxhash_rust::xxh3::xxh3_64(&sent));
+        self.record(world, "send", xxhash_rust::xxh3::xxh3_64(&sent));
         self.outgoing().lock().unread_bytes += n;
         world.transmit(&self.connection, self.side, Content::Data(sent));
         Poll::Ready(Ok(n))
@@ -174,6 +180,10 @@ impl Stream {
         }
         Ok(())
     }
+}
+
+fn no_world<T>() -> Poll<io::Result<T>> {
+    Poll::Ready(Err(ErrorKind::NotConnected.into()))
 }
 
 impl Drop for Stream {

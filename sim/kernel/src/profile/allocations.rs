@@ -101,22 +101,26 @@ pub(crate) fn end_life(number: u16) {
 pub(crate) struct Turn(Owner);
 
 impl Drop for Turn {
+    #[inline]
     fn drop(&mut self) {
         OWNER.set(self.0);
     }
 }
 
 /// A task of life number `life` of machine `number` runs; 0 is nobody.
+#[inline]
 pub(crate) fn turn(number: u16, life: u32) -> Turn {
     // A machine that dies 65,536 times within a run is beyond what a run can hold.
     Turn(OWNER.replace(Owner { machine: number, life: life as u16 }))
 }
 
 /// What is asked for now is the world's, whoever's task runs.
+#[inline]
 pub(crate) fn nobodys() -> Turn {
     Turn(OWNER.replace(NOBODY))
 }
 
+#[inline]
 fn account(header: Header, taken: usize, given_back: usize) {
     let Header { run, owner } = header;
     if owner.machine == 0 || run != RUN.get() {
@@ -133,17 +137,20 @@ fn account(header: Header, taken: usize, given_back: usize) {
     });
 }
 
+#[inline]
 fn count(bytes: usize) {
     COUNT.set(COUNT.get() + 1);
     BYTES.set(BYTES.get().wrapping_add(bytes as u64));
 }
 
 /// Bytes between the start of what mimalloc gives and the block.
+#[inline]
 fn offset(layout: Layout) -> usize {
     layout.align().max(16)
 }
 
 /// The layout with room for a header. `None` if that is too large for this world.
+#[inline]
 fn outer(layout: Layout) -> Option<Layout> {
     let outer = Layout::from_size_align(layout.size().checked_add(offset(layout))?, layout.align().max(16));
     // mimalloc gives blocks of whole multiples of their alignment faster.
@@ -159,6 +166,7 @@ impl CountingAllocator {
     ///
     /// # Safety
     /// `begin` is null, or the start of memory with the layout `outer(layout)`.
+    #[inline]
     unsafe fn finish(begin: *mut u8, layout: Layout) -> *mut u8 {
         if begin.is_null() {
             return begin;
@@ -176,6 +184,7 @@ impl CountingAllocator {
 
     /// # Safety
     /// `block` was given by this allocator and not freed.
+    #[inline]
     unsafe fn header(block: *mut u8) -> Header {
         // SAFETY: `finish` wrote it there.
         unsafe { block.sub(size_of::<Header>()).cast::<Header>().read() }
@@ -186,6 +195,7 @@ impl CountingAllocator {
 // SAFETY: every block lies in memory of mimalloc's that is large enough and aligned for it,
 // behind a header; it is freed with the layout that it was asked for with.
 unsafe impl GlobalAlloc for CountingAllocator {
+    #[inline]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         let Some(whole) = outer(layout) else { return std::ptr::null_mut() };
         // SAFETY: the size is not 0: there is a header at least.
@@ -215,6 +225,7 @@ unsafe impl GlobalAlloc for CountingAllocator {
         }
     }
 
+    #[inline]
     unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
         let Some(whole) = outer(layout) else { return };
         // SAFETY: as above.

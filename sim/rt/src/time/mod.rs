@@ -23,8 +23,8 @@ impl Instant {
     #[allow(clippy::disallowed_methods, reason = "this is the door the lint points to")]
     pub fn now() -> Self {
         #[cfg(feature = "sim")]
-        if let Some(world) = kernel::current() {
-            return Instant(world.monotonic());
+        if let Some(now) = kernel::with_current(kernel::World::monotonic) {
+            return Instant(now);
         }
         Instant(std::time::Instant::now())
     }
@@ -124,8 +124,8 @@ impl SubAssign<Duration> for Instant {
 #[allow(clippy::disallowed_methods, reason = "this is the door the lint points to")]
 pub fn wall_ms() -> u64 {
     #[cfg(feature = "sim")]
-    if let Some(world) = kernel::current() {
-        return world.wall_ms();
+    if let Some(ms) = kernel::with_current(kernel::World::wall_ms) {
+        return ms;
     }
     millis(std::time::SystemTime::now())
 }
@@ -144,8 +144,8 @@ pub fn sleep(duration: Duration) -> Sleep {
 /// Waits until `deadline`.
 pub fn sleep_until(deadline: Instant) -> Sleep {
     #[cfg(feature = "sim")]
-    if kernel::current().is_some() {
-        return Sleep { deadline, arm: Arm::Sim(kernel::timer::Sleep::here(deadline.0)) };
+    if let Some(sleep) = kernel::with_current(|_| kernel::timer::Sleep::here(deadline.0)) {
+        return Sleep { deadline, arm: Arm::Sim(sleep) };
     }
     Sleep { deadline, arm: Arm::Real(None) }
 }
