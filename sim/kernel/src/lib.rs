@@ -33,6 +33,7 @@ pub mod task;
 pub mod timer;
 pub mod trace;
 mod wake;
+mod wheel;
 
 #[doc(hidden)]
 pub use linkme as __linkme;
@@ -211,8 +212,10 @@ where
         let limit = options.simulated_limit;
         let world = Arc::new(World::new(seed, options));
         CURRENT.with(|current| *current.borrow_mut() = Some(world.clone()));
+        let turner = madsim::task::spawn(wheel::keep_turning(world.clock.clone()));
         let output = within(limit, main(world.clone())).await;
         panics::over(output.is_err());
+        turner.abort();
         world.end().await;
         output
     })

@@ -5,12 +5,11 @@
 //! its speed.
 
 use super::clock::Owner;
-use super::wake::{Slot, wake_at};
+use super::wheel::{self, Key};
 use madsim::time::TimeHandle;
 use std::future::Future;
 use std::pin::Pin;
-use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, Waker};
 use std::time::Instant;
 
 /// A future that ends at its deadline.
@@ -19,7 +18,7 @@ pub struct Sleep {
     /// Whose clock the deadline is on; `None` is the world's.
     owner: Option<Owner>,
     /// The timer that is set.
-    armed: Option<Arc<Slot>>,
+    armed: Option<Key>,
 }
 
 impl Sleep {
@@ -40,31 +39,30 @@ impl Sleep {
     }
 
     fn disarm(&mut self) {
-        if let Some(slot) = self.armed.take() {
-            slot.take();
+        if let Some(key) = self.armed.take() {
+            wheel::cancel(key);
         }
     }
 
-    /// When it is to fire, in the world's time; `None` if it is over. `slot` is told when the owner's clock changes its
-    /// speed.
-    fn due(&self, clock: &TimeHandle, slot: &Arc<Slot>) -> Option<Instant> {
-        match (self.owner, super::current()) {
-            (Some(owner), Some(world)) => world.set_timer(owner, self.deadline, slot),
-            _ => Some(self.deadline).filter(|deadline| *deadline > clock.now_instant()),
-        }
+    /// Sets a timer for the deadline; `None` if that is over.
+    fn arm(&self, waker: &Waker) -> Option<Key> {
+        let by = |clock: &TimeHandle| {
+            (self.deadline > clock.now_instant()).then(|| wheel::set(clock, self.deadline, waker))
+        };
+        let in_world = super::with_current(|world| match self.owner {
+            Some(owner) => world.set_timer(owner, self.deadline, waker),
+            None => by(world.clock()),
+        });
+        in_world.unwrap_or_else(|| by(&TimeHandle::current()))
     }
 
     /// As [`Future::poll`], without a pin.
     pub fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        if self.armed.as_ref().is_some_and(|slot| slot.waits_on(cx.waker())) {
+        if self.armed.is_some_and(|key| wheel::waits_on(key, cx.waker())) {
             return Poll::Pending;
         }
-        let clock = TimeHandle::current();
-        let slot = Arc::new(Slot::new(cx.waker().clone()));
-        let Some(at) = self.due(&clock, &slot) else { return Poll::Ready(()) };
-        wake_at(&clock, at, slot.clone().into());
-        self.armed = Some(slot);
-        Poll::Pending
+        self.armed = self.arm(cx.waker());
+        if self.armed.is_some() { Poll::Pending } else { Poll::Ready(()) }
     }
 }
 

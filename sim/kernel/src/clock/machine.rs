@@ -5,9 +5,6 @@
 
 use super::ClockFault;
 use crate::injection::{Bites, Injection};
-use crate::wake::Slot;
-use std::sync::{Arc, Weak};
-use std::task::Waker;
 
 const MILLION: u64 = 1_000_000;
 const NS_PER_MS: i128 = 1_000_000;
@@ -28,8 +25,6 @@ pub(crate) struct MachineClock {
     /// All jumps so far.
     jumped_ms: i128,
     faults: Vec<InForce>,
-    /// Timers to set anew when the speed changes.
-    sleepers: Vec<Weak<Slot>>,
 }
 
 struct InForce {
@@ -47,7 +42,6 @@ impl MachineClock {
             speed: MILLION,
             jumped_ms: 0,
             faults: Vec::new(),
-            sleepers: Vec::new(),
         }
     }
 
@@ -94,7 +88,8 @@ impl MachineClock {
         counted + (standing + self.jumped_ms) * NS_PER_MS
     }
 
-    pub(super) fn begin(&mut self, injection: Injection, fault: ClockFault, world_ns: u64) -> Vec<Waker> {
+    /// True if the speed changes.
+    pub(super) fn begin(&mut self, injection: Injection, fault: ClockFault, world_ns: u64) -> bool {
         if let ClockFault::Jump { ms } = fault {
             self.jumped_ms += i128::from(ms);
         }
@@ -102,15 +97,15 @@ impl MachineClock {
         self.set_speed(world_ns)
     }
 
-    /// `None` if there is no such fault here.
-    pub(super) fn mend(&mut self, injection: Injection, world_ns: u64) -> Option<Vec<Waker>> {
+    /// Whether the speed changes; `None` if there is no such fault here.
+    pub(super) fn mend(&mut self, injection: Injection, world_ns: u64) -> Option<bool> {
         let place = self.faults.iter().position(|known| known.injection == injection)?;
         self.faults.remove(place);
         Some(self.set_speed(world_ns))
     }
 
-    /// Gives those who wait for a timer that has become wrong.
-    fn set_speed(&mut self, world_ns: u64) -> Vec<Waker> {
+    /// True if it is another one than before.
+    fn set_speed(&mut self, world_ns: u64) -> bool {
         let drifts = self.faults.iter().map(|known| match known.fault {
             ClockFault::Drift { ppm } => ppm,
             _ => 0,
@@ -118,25 +113,12 @@ impl MachineClock {
         let drift = drifts.fold(0, i64::saturating_add).clamp(DRIFT_PPM_MIN, DRIFT_PPM_MAX);
         let speed = MILLION.saturating_add_signed(drift);
         if speed == self.speed {
-            return Vec::new();
+            return false;
         }
         self.changed_local_ns = self.local_ns(world_ns);
         self.changed_world_ns = world_ns;
         self.speed = speed;
-        let sleepers = std::mem::take(&mut self.sleepers);
-        sleepers.iter().filter_map(|slot| slot.upgrade()?.take()).collect()
-    }
-
-    /// A timer was set.
-    pub(super) fn watch(&mut self, slot: &Arc<Slot>) {
-        // Room for a new one is made by letting go of those that are over, before more is asked for.
-        if self.sleepers.len() == self.sleepers.capacity() {
-            self.sleepers.retain(|slot| slot.upgrade().is_some_and(|slot| slot.is_waiting()));
-            if self.sleepers.len() > self.sleepers.capacity() / 2 {
-                self.sleepers.reserve(self.sleepers.capacity());
-            }
-        }
-        self.sleepers.push(Arc::downgrade(slot));
+        true
     }
 
     /// Counts a bite of each fault that changes the monotonic clock, and of those of the wall clock if
@@ -204,14 +186,5 @@ mod tests {
         assert!(clock.mend(one, 3 * SECOND_NS).is_none());
         assert_eq!(clock.local_ns(4 * SECOND_NS), 4_100_000_000);
         assert_eq!(clock.wall_error_ns(4 * SECOND_NS), 100_000_000);
-    }
-
-    #[test]
-    fn ended_sleeps_are_let_go() {
-        let mut clock = MachineClock::new((0, 0));
-        for _ in 0..10_000 {
-            clock.watch(&Arc::default());
-        }
-        assert!(clock.sleepers.capacity() <= 8);
     }
 }

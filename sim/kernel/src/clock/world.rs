@@ -4,9 +4,9 @@ use super::{ClockFault, Owner};
 use crate::injection::Injection;
 use crate::machine::MachineId;
 use crate::trace::{self, Here};
-use crate::wake::Slot;
+use crate::wheel::{self, Key};
 use crate::{State, World, processor};
-use std::sync::Arc;
+use std::task::Waker;
 use std::time::{Duration, Instant};
 
 impl Owner {
@@ -22,13 +22,15 @@ impl World {
     /// this changed, or sets a timer by it. Faults of one clock add up.
     pub fn disturb_clock(&self, machine: MachineId, fault: ClockFault) -> Injection {
         let now_ns = self.now_ns();
-        let (injection, woken) = {
+        let (injection, changed_speed) = {
             let mut state = self.state();
             let injection = state.bites.begin();
             (injection, state.clocks.of(machine).begin(injection, fault, now_ns))
         };
         self.record(machine.number(), "clock_fault", 0, 0);
-        woken.into_iter().for_each(std::task::Waker::wake);
+        if changed_speed {
+            wheel::wake_all_of(machine);
+        }
         injection
     }
 
@@ -37,12 +39,16 @@ impl World {
         let now_ns = self.now_ns();
         let mended = {
             let mut state = self.state();
-            let mut clocks = state.clocks.machines.iter_mut().zip(1u16..);
-            clocks.find_map(|(clock, number)| Some((number, clock.mend(injection, now_ns)?)))
+            let mut clocks = state.clocks.machines.iter_mut().enumerate();
+            clocks.find_map(|(index, clock)| {
+                Some((MachineId::from_index(index), clock.mend(injection, now_ns)?))
+            })
         };
-        let Some((number, woken)) = mended else { return };
-        self.record(number, "clock_mended", 0, 0);
-        woken.into_iter().for_each(std::task::Waker::wake);
+        let Some((machine, changed_speed)) = mended else { return };
+        self.record(machine.number(), "clock_mended", 0, 0);
+        if changed_speed {
+            wheel::wake_all_of(machine);
+        }
     }
 
     /// What a machine's wall clock shows, in milliseconds since the Unix epoch.
@@ -95,9 +101,9 @@ impl World {
         })
     }
 
-    /// When a timer of `owner` for `deadline` on its monotonic clock is to fire, as the clock goes now; `None` if it is
-    /// over. When the clock's speed changes, `slot` is woken.
-    pub(crate) fn set_timer(&self, owner: Owner, deadline: Instant, slot: &Arc<Slot>) -> Option<Instant> {
+    /// Sets a timer of `owner` for `deadline` on its monotonic clock, as the clock goes now; `None` if it is over.
+    /// When the clock's speed changes, `waker` is woken too.
+    pub(crate) fn set_timer(&self, owner: Owner, deadline: Instant, waker: &Waker) -> Option<Key> {
         let now_ns = self.now_ns();
         let State { clocks, bites, .. } = &mut *self.state();
         let (begin, boot_ns) = (clocks.begin, clocks.boot_ns(owner));
@@ -108,7 +114,6 @@ impl World {
             return None;
         }
         clock.bite(bites, now_ns, false);
-        clock.watch(slot);
-        Some(begin + Duration::from_nanos(clock.world_ns(local_ns)))
+        Some(wheel::set_for(owner.machine, self.clock(), now_ns, clock.world_ns(local_ns), waker))
     }
 }
