@@ -18,10 +18,6 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::sync::oneshot;
 
-/// Connections that may wait to be accepted. tokio allows 128; the kernel drops the SYNs of a larger burst, and
-/// their senders try again only after a second.
-const BACKLOG: u32 = 1024;
-
 /// Why a node did not start.
 #[allow(missing_docs, reason = "the names say it")]
 #[derive(Debug, thiserror::Error)]
@@ -96,14 +92,7 @@ pub(crate) fn check(options: &NodeOptions) -> Result<BTreeMap<String, serde_json
 
 pub(crate) async fn bind(address: &str) -> Result<TcpListener, StartError> {
     let failed = |source| StartError::Listen { address: address.into(), source };
-    let mut bound = Err(io::Error::new(io::ErrorKind::InvalidInput, "it has no IP address"));
-    for resolved in rt::net::lookup_host(address).await.map_err(failed)? {
-        bound = TcpListener::bind_with_backlog(&resolved.to_string(), BACKLOG).await;
-        if bound.is_ok() {
-            break;
-        }
-    }
-    bound.map_err(failed)
+    TcpListener::bind(address).await.map_err(failed)
 }
 
 /// Starts a node.

@@ -13,6 +13,7 @@ use tokio::io::{AsyncReadExt, AsyncWrite, AsyncWriteExt};
 both_arms! {
     nobody_listens_is_refused,
     a_connect_that_is_not_answered_hangs,
+    a_burst_of_connections_waits_to_be_accepted,
     an_address_is_bound_once,
     a_freed_address_can_be_bound_again,
     a_host_and_port_is_asked_for,
@@ -73,6 +74,20 @@ async fn a_connect_that_is_not_answered_hangs(place: Place) {
     let (mut accepted, _) = listener.accept().await.unwrap();
     dialed.write_all(b"x").await.unwrap();
     assert_eq!(accepted.read_u8().await.unwrap(), b'x');
+}
+
+async fn a_burst_of_connections_waits_to_be_accepted(place: Place) {
+    let listener = place.listen().await;
+    let address = listener.local_addr().unwrap().to_string();
+    let mut waiting = Vec::new();
+    // More than tokio's own listener has room for.
+    for number in 0..160 {
+        let dialed = timeout(Duration::from_secs(20), TcpStream::connect(&address)).await;
+        waiting.push(dialed.unwrap_or_else(|_| panic!("no room for connection {number}")).unwrap());
+    }
+    for _ in &waiting {
+        listener.accept().await.unwrap();
+    }
 }
 
 async fn an_address_is_bound_once(place: Place) {

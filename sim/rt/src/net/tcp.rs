@@ -14,8 +14,8 @@ pub type ReadHalf<'a> = tokio::io::ReadHalf<&'a mut TcpStream>;
 /// What goes out, for as long as a [`TcpStream`] is split. It knows no addresses.
 pub type WriteHalf<'a> = tokio::io::WriteHalf<&'a mut TcpStream>;
 
-/// Connections that wait to be accepted, as tokio asks for.
-#[cfg(feature = "sim")]
+/// Connections that may wait to be accepted. tokio allows 128; the kernel drops the SYNs of a larger burst, and
+/// their senders try again only after a second.
 const BACKLOG: u32 = 1024;
 
 /// Waits for connections.
@@ -34,7 +34,7 @@ enum Listener {
 }
 
 impl TcpListener {
-    /// Binds `addr` (port 0 picks a free one).
+    /// Binds `addr` (port 0 picks a free one), with room for 1,024 connections that wait to be accepted.
     ///
     /// # Errors
     /// As the operating system says, most often `AddrInUse`.
@@ -44,8 +44,14 @@ impl TcpListener {
             let listener = first(addr, |address| world.listen(address, BACKLOG))?;
             return Ok(TcpListener(Listener::Sim(listener)));
         }
-        #[allow(clippy::disallowed_methods, reason = "this is the door the lint points to")]
-        Ok(TcpListener(Listener::Real(tokio::net::TcpListener::bind(addr).await?)))
+        let mut bound = Err(io::Error::new(io::ErrorKind::InvalidInput, "there is no address"));
+        for address in super::lookup_host(addr).await? {
+            bound = Self::listen(address, BACKLOG);
+            if bound.is_ok() {
+                break;
+            }
+        }
+        bound
     }
 
     /// Like [`TcpListener::bind`], on an address with an IP, with room for about `backlog` connections that
@@ -59,7 +65,11 @@ impl TcpListener {
             return Ok(TcpListener(Listener::Sim(world.listen(address, backlog)?)));
         }
         let invalid = |_| io::Error::new(io::ErrorKind::InvalidInput, format!("{address:?} is not IP:port"));
-        let address: SocketAddr = address.parse().map_err(invalid)?;
+        Self::listen(address.parse().map_err(invalid)?, backlog)
+    }
+
+    /// A listener of the operating system.
+    fn listen(address: SocketAddr, backlog: u32) -> io::Result<Self> {
         let v4 = address.is_ipv4();
         let socket = if v4 { tokio::net::TcpSocket::new_v4()? } else { tokio::net::TcpSocket::new_v6()? };
         socket.set_reuseaddr(true)?;
