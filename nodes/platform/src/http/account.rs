@@ -61,6 +61,12 @@ impl Account {
         self.take(bytes).ok_or(ApiError::Read(ReadError::Busy))
     }
 
+    /// The same for an answer that is streamed, and keeps the memory itself.
+    pub(super) fn hand_over(&self, bytes: usize) -> Result<Taken, ApiError> {
+        self.keep(0);
+        self.0.memory.share(self.0.peer).try_take(bytes).ok_or(ApiError::Read(ReadError::Busy))
+    }
+
     fn take(&self, bytes: usize) -> Option<()> {
         let Inner { memory, peer, taken } = &*self.0;
         let more = memory.share(*peer).try_take(bytes)?;

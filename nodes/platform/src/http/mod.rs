@@ -12,6 +12,7 @@ pub mod health;
 pub mod idempotency;
 pub mod json;
 pub mod limiter;
+pub mod list;
 pub mod metrics;
 pub mod openapi;
 mod origin;
