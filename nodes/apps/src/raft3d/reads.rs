@@ -1,6 +1,7 @@
 //! Questions to Raft3D over HTTP: one object, or a list of them.
 
 use super::APP;
+use super::command::{MAX_ID_BYTES, MAX_TEXT_BYTES};
 use super::query::{Page, Query};
 use super::routes::{Counted, PathId, id_of, unknown};
 use axum::extract::Query as UrlQuery;
@@ -14,6 +15,7 @@ use platform::META_GROUP;
 use platform::cluster::Cluster;
 use platform::http::account::Account;
 use platform::http::error::ApiError;
+use platform::http::list::{List, Pages};
 use replica::frame::Consistency;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -101,37 +103,8 @@ fn list_options(query: ListQuery, jobs: bool) -> Result<(ListOptions, Option<Job
     Ok((options, status))
 }
 
-/// A JSON array that is written page by page.
-struct Listing {
-    bytes: Vec<u8>,
-    account: Account,
-}
-
-impl Listing {
-    fn new(account: Account) -> Self {
-        Listing { bytes: vec![b'['], account }
-    }
-
-    fn add<T: Serialize>(&mut self, objects: &[T]) {
-        for object in objects {
-            if self.bytes.len() > 1 {
-                self.bytes.push(b',');
-            }
-            self.bytes.extend(client::to_json(object));
-        }
-    }
-
-    /// Takes memory for what is written, before more is waited for: any number of clients may ask for
-    /// everything.
-    fn hold(&self) -> Result<(), ApiError> {
-        self.account.hold_answer(self.bytes.len())
-    }
-
-    fn finish(mut self) -> Vec<u8> {
-        self.bytes.push(b']');
-        self.bytes
-    }
-}
+/// What an object takes at most, in memory or as JSON: three ids and two texts, of which each byte may be escaped.
+const OBJECT_BYTES: usize = 2 * (3 * MAX_ID_BYTES + 2 * MAX_TEXT_BYTES);
 
 /// Answers all objects, or a page of them where a limit was asked for.
 async fn list<T: DeserializeOwned + Serialize + Send + 'static>(
@@ -139,9 +112,9 @@ async fn list<T: DeserializeOwned + Serialize + Send + 'static>(
     account: Account,
     options: ListOptions,
     id: fn(&T) -> &String,
-    ask: impl Fn(Page) -> Query,
+    ask: impl Fn(Page) -> Query + Send + 'static,
 ) -> Result<Response, ApiError> {
-    let mut all = Listing::new(account);
+    let mut all = List::<T>::within(&[(); 0])?;
     let mut after = options.after;
     loop {
         let limit = options.limit.unwrap_or(MAX_PAGE);
@@ -150,13 +123,41 @@ async fn list<T: DeserializeOwned + Serialize + Send + 'static>(
             cluster.query(&APP, META_GROUP, &ask(page), options.consistency).await?;
         let last = objects.len() < limit || options.limit.is_some();
         after = objects.last().map(|object| id(object).clone());
-        all.add(&objects);
-        if last {
-            let headers = [(APPLIED_INDEX, applied.to_string())];
-            return Ok((headers, [(header::CONTENT_TYPE, "application/json")], all.finish()).into_response());
-        }
-        all.hold()?;
+        all.extend(objects)?;
+        let body = if last {
+            all.into_body(&account, |_| OBJECT_BYTES)?
+        } else if all.is_long() {
+            let pages = pages(cluster.clone(), options.consistency, after, id, ask);
+            all.with_pages(&account, MAX_PAGE * OBJECT_BYTES, pages)?
+        } else {
+            // Before more is waited for: any number of clients may ask for everything.
+            account.hold_answer(all.written_bytes())?;
+            continue;
+        };
+        let headers = [(APPLIED_INDEX, applied.to_string())];
+        return Ok((headers, [(header::CONTENT_TYPE, "application/json")], body).into_response());
     }
+}
+
+/// The pages that follow the id `after`; without one, none.
+fn pages<T: DeserializeOwned + Send + 'static>(
+    cluster: Cluster,
+    consistency: Consistency,
+    after: Option<String>,
+    id: fn(&T) -> &String,
+    ask: impl Fn(Page) -> Query + Send + 'static,
+) -> Pages<T> {
+    let next = move |after: Option<String>| {
+        let cluster = cluster.clone();
+        let query = after.map(|after| ask(Page { after: Some(after), limit: MAX_PAGE as u64 }));
+        async move {
+            let Some(query) = query else { return Ok(None) };
+            let (objects, _): (Vec<T>, u64) = cluster.query(&APP, META_GROUP, &query, consistency).await?;
+            let after = objects.get(MAX_PAGE - 1).map(|object| id(object).clone());
+            Ok::<_, ApiError>(Some((objects, after)))
+        }
+    };
+    Box::pin(futures::stream::try_unfold(after, next))
 }
 
 pub(super) async fn printers(
@@ -183,30 +184,6 @@ pub(super) async fn jobs(
     query: ListQuery,
 ) -> Result<Response, ApiError> {
     let (options, status) = list_options(query, true)?;
-    list::<PrintJob>(&cluster, account, options, |job| &job.id, |page| Query::Jobs { page, status }).await
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use platform::memory::Memory;
-    use replica::ReadError;
-    use std::sync::Arc;
-
-    #[test]
-    fn a_list_takes_memory_while_it_grows() {
-        let memory = Arc::new(Memory::default());
-        memory.limit(2 << 20);
-        let listing = || Listing::new(Account::new(memory.clone(), [127, 0, 0, 1].into()));
-        let (mut first, mut second, page) = (listing(), listing(), ["x".repeat(400 << 10)]);
-        for _ in 0..3 {
-            first.add(&page);
-            assert_eq!(first.hold(), Ok(()), "one may be larger than a share");
-        }
-        second.add(&page);
-        assert_eq!(second.hold(), Err(ApiError::Read(ReadError::Busy)));
-        assert_eq!(serde_json::from_slice::<Vec<String>>(&first.finish()).unwrap().len(), 3);
-        assert_eq!(second.hold(), Ok(()));
-        assert_eq!(listing().finish(), b"[]");
-    }
+    list::<PrintJob>(&cluster, account, options, |job| &job.id, move |page| Query::Jobs { page, status })
+        .await
 }

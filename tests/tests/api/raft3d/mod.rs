@@ -3,7 +3,7 @@
 mod admin;
 mod files;
 
-use super::site::{Peers, assert_problem, json_of};
+use super::site::{Peers, Site, assert_problem, json_of};
 use serde_json::Value;
 use server::{ListenerProfile, NodeOptions};
 use tests::client::Client;
@@ -51,4 +51,24 @@ pub(super) fn furnish(client: &mut Client) {
 /// Everything of Raft3D.
 fn everything(client: &mut Client) -> [Value; 3] {
     ["printers", "filaments", "print_jobs"].map(|kind| json_of(&client.get(&format!("/api/v1/{kind}"))))
+}
+
+#[test]
+fn a_long_list_is_streamed_and_a_short_one_has_its_length() {
+    // A page is beyond 1 MiB, so the second one is read while the answer goes out.
+    const COUNT: usize = 1010;
+    let site = Site::start(ListenerProfile::Raft3d);
+    let mut client = site.client();
+    let text = "x".repeat(512);
+    let printer = |number: usize| format!(r#"{{"id":"p{number:04}","company":"{text}","model":"{text}"}}"#);
+    let printers: Vec<String> = (0..COUNT).map(printer).collect();
+    for printer in &printers {
+        assert_eq!(client.post("/api/v1/printers", printer.as_str()).status, 201);
+    }
+    for (query, count, coding) in [("", COUNT, Some("chunked")), ("?limit=900", 900, None)] {
+        let answer = client.get(&format!("/api/v1/printers{query}"));
+        assert_eq!((answer.status, answer.header("transfer-encoding")), (200, coding));
+        assert!(answer.header("x-applied-index").is_some());
+        assert!(answer.text() == format!("[{}]", printers[..count].join(",")), "{query}");
+    }
 }
