@@ -361,3 +361,27 @@ fn sliding_windows_are_bounded_by_their_work() {
     assert!(windows.iter().map(|window| &window["count"]).eq([400, 400]), "{two}");
     assert_problem("400 panes in each of many windows", &client.get(&target(10_500)), 422, "too-many-steps");
 }
+
+#[test]
+fn long_answers_are_streamed() {
+    const BATCHES: usize = 30;
+    const SIZE: usize = 10;
+    let site = Site::start(ListenerProfile::MetricStream);
+    let mut client = site.client();
+    // Series of 4 KiB.
+    let metric = |number: usize| {
+        let tags = (0..16).map(|tag| (format!("t{tag}"), Value::from(format!("{number:0250}"))));
+        json!({ "name": "wide", "value": 1, "tags": tags.collect::<serde_json::Map<String, Value>>() })
+    };
+    for batch in 0..BATCHES {
+        let metrics: Vec<Value> = (batch * SIZE..).take(SIZE).map(metric).collect();
+        let answer = posted(&mut client, json!({ "metrics": metrics }).to_string());
+        assert_eq!(json_of(&answer)["accepted"], SIZE, "{}", answer.text());
+    }
+    for target in ["/series", "/query?name=wide", "/query?name=wide&agg=sum", "/rollups?name=wide"] {
+        let answer = client.get(target);
+        assert_eq!((answer.status, answer.header("transfer-encoding")), (200, Some("chunked")), "{target}");
+        assert_eq!(json_of(&answer)["series"].as_array().unwrap().len(), BATCHES * SIZE, "{target}");
+    }
+    assert!(client.get("/query?name=wide&limit=10").header("content-length").is_some());
+}

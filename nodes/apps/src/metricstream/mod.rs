@@ -11,6 +11,7 @@
 
 pub mod accumulator;
 pub mod ages;
+mod answers;
 pub mod columns;
 pub mod command;
 mod definitions;

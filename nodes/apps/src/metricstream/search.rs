@@ -5,23 +5,25 @@
 
 use super::APP;
 use super::accumulator::{Accumulator, Aggregate, Need};
+use super::answers::Answer;
 use super::command::{Kind, MAX_NAME_BYTES, MAX_TAGS};
 use super::query::{
     Listed, MAX_ANSWER_BYTES, MAX_CELLS, MAX_LISTED, MAX_POINTS, Points, Query, Select, Sum, Sums, Value,
 };
-use axum::Router;
 use axum::extract::{RawQuery, State};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
+use axum::{Extension, Router};
 use client::APPLIED_INDEX;
 use client::metricstream as wire;
 use http::{StatusCode, header};
 use platform::cluster::Cluster;
+use platform::http::account::Account;
 use platform::http::admission::admit;
 use platform::http::error::ApiError;
+use platform::http::list::List;
 use replica::frame::Consistency;
 use rt::time::Instant;
-use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
 type Group = (Kind, Vec<(String, String)>);
@@ -190,15 +192,20 @@ async fn beside<T: Send + 'static>(much: bool, work: impl FnOnce() -> T + Send +
     if much { rt::task::background(work).await } else { work() }
 }
 
-/// An answer, which may be long.
-pub(super) async fn respond<T: Serialize + Send + 'static>(
+/// An answer, which may be long. It is found whole, and only its text is streamed.
+pub(super) async fn respond<T: Answer>(
+    account: Account,
     applied: u64,
     cells: usize,
     answer: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
 ) -> Result<Response, ApiError> {
     let work = move || {
         rt::task::work(CELL_NS * cells as u64);
-        answer().map(|answer| client::to_json(&answer))
+        let mut answer = answer()?;
+        let series = std::mem::take(answer.series());
+        let mut list = List::<T::Series>::within(&answer)?;
+        list.extend(series)?;
+        list.into_body(&account, T::bytes_of)
     };
     let body = beside(cells > MANY_CELLS, work).await?;
     Ok(with_index(applied, ([(header::CONTENT_TYPE, "application/json")], body)))
@@ -248,7 +255,11 @@ pub(super) async fn gather(
 }
 
 /// `GET /query`.
-async fn query(State(cluster): State<Cluster>, RawQuery(raw): RawQuery) -> Result<Response, ApiError> {
+async fn query(
+    State(cluster): State<Cluster>,
+    Extension(account): Extension<Account>,
+    RawQuery(raw): RawQuery,
+) -> Result<Response, ApiError> {
     let allowed = ["name", "from", "to", "step", "agg", "by", "limit", "after", "consistency"];
     let asked = Asked::new(&cluster, raw.as_deref(), &allowed)?;
     let name = asked.name()?;
@@ -259,7 +270,7 @@ async fn query(State(cluster): State<Cluster>, RawQuery(raw): RawQuery) -> Resul
     let deadline = cluster.deadline();
     let _ticket = admit(&cluster).await?;
     if raw {
-        return points(&cluster, &asked, name, deadline).await;
+        return points(&cluster, account, &asked, name, deadline).await;
     }
     let sum = Sum {
         select: asked.select.clone(),
@@ -288,7 +299,7 @@ async fn query(State(cluster): State<Cluster>, RawQuery(raw): RawQuery) -> Resul
         let (agg, step_ms) = (Some(aggregate_name.into()), asked.step_ms);
         Ok(wire::QueryAnswer { name, agg, step_ms, series: found, next_after: None })
     };
-    respond(applied, count(&cells), move || answer(cells)).await
+    respond(account, applied, count(&cells), move || answer(cells)).await
 }
 
 /// What the usual aggregates need.
@@ -319,6 +330,7 @@ fn length_of(select: &Select, steps: &BTreeMap<u64, Accumulator>, now_ms: u64) -
 /// Points as they came.
 async fn points(
     cluster: &Cluster,
+    account: Account,
     asked: &Asked,
     name: String,
     deadline: Instant,
@@ -358,11 +370,15 @@ async fn points(
         Ok(wire::QueryAnswer { name, agg: None, step_ms: None, series, next_after: next })
     };
     let count = usize::try_from(asked.limit - left).unwrap_or(usize::MAX);
-    respond(applied, count, answer).await
+    respond(account, applied, count, answer).await
 }
 
 /// `GET /series`.
-async fn series(State(cluster): State<Cluster>, RawQuery(raw): RawQuery) -> Result<Response, ApiError> {
+async fn series(
+    State(cluster): State<Cluster>,
+    Extension(account): Extension<Account>,
+    RawQuery(raw): RawQuery,
+) -> Result<Response, ApiError> {
     let asked = Asked::new(&cluster, raw.as_deref(), &["name", "after", "consistency"])?;
     let _ticket = admit(&cluster).await?;
     let groups = match &asked.select.name {
@@ -398,7 +414,7 @@ async fn series(State(cluster): State<Cluster>, RawQuery(raw): RawQuery) -> Resu
         found.sort_by(|a, b| (&a.name, &a.kind, &a.tags).cmp(&(&b.name, &b.kind, &b.tags)));
         Ok(wire::SeriesAnswer { series: found, next_after: next })
     };
-    respond(highest, count, answer).await
+    respond(account, highest, count, answer).await
 }
 
 /// Ends a page of series before the number `next`, or earlier if names and tags take more than `most_bytes`.

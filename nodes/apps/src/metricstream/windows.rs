@@ -5,12 +5,13 @@ use super::command::Kind;
 use super::query::{MAX_ANSWER_BYTES, MAX_CELLS, Select, Sum};
 use super::rollup::{self, PANE_MS};
 use super::search::{Asked, CELL_NS, EITHER, count, gather, respond, too_many, wrong};
-use axum::Json;
 use axum::extract::{RawQuery, State};
 use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
 use client::metricstream as wire;
 use http::StatusCode;
 use platform::cluster::Cluster;
+use platform::http::account::Account;
 use platform::http::admission::admit;
 use platform::http::error::ApiError;
 use replica::ReadError;
@@ -26,6 +27,7 @@ const MEMBERS_A_MERGE: u64 = 8;
 /// `GET /rollups`: tumbling windows, or sliding ones.
 pub(super) async fn rollups(
     State(cluster): State<Cluster>,
+    Extension(account): Extension<Account>,
     RawQuery(raw): RawQuery,
 ) -> Result<Response, ApiError> {
     let asked = Asked::new(
@@ -77,7 +79,7 @@ pub(super) async fn rollups(
         }
         Ok(answer)
     };
-    respond(applied, count, work).await
+    respond(account, applied, count, work).await
 }
 
 fn too_much_work() -> ApiError {
