@@ -375,3 +375,16 @@ fn everything_documented_of_sql_is_answered_as_the_model_says() {
     missing.retain(|part| part.starts_with("POST /sql"));
     assert!(missing.is_empty(), "nobody compares:\n{missing:#?}");
 }
+
+#[test]
+fn a_long_answer_is_streamed() {
+    let folder = tempfile::tempdir().unwrap();
+    let dev = Dev::start(folder.path());
+    let text = "SELECT range, repeat('x', 1000) FROM range(3000)";
+    let answer = dev.send(0, Request::post("/sql"), text).unwrap();
+    assert!(!answer.headers().contains_key("content-length"));
+    let answer: Value = serde_json::from_slice(answer.body()).unwrap();
+    let rows: Vec<Value> = (0..3000).map(|number| json!([number, "x".repeat(1000)])).collect();
+    assert!(answer["rows"].as_array() == Some(&rows));
+    assert_eq!(answer["truncated"], false);
+}

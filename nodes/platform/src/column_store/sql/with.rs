@@ -3,16 +3,18 @@
 use crate::cluster::Cluster;
 use crate::column_store::settings::Settings;
 use crate::column_store::store::Store;
+use crate::http::account::Account;
 use crate::http::body;
 use crate::http::error::ApiError;
-use axum::Json;
+use crate::http::list::List;
+use axum::body::Body;
 use axum::extract::Request;
 use axum::response::{IntoResponse, Response};
 use columns::EngineError;
 use columns::sql::{Cell, Column, Cut, Limits, Table};
 use http::{HeaderMap, StatusCode, header};
 use rt::time::{self, Elapsed};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 use std::time::Duration;
 
@@ -28,36 +30,60 @@ struct Question {
 #[derive(Serialize)]
 struct Answer {
     columns: Vec<Value>,
-    rows: Vec<Vec<Value>>,
+    /// Where they go.
+    rows: [(); 0],
     truncated: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     truncated_by: Option<&'static str>,
     is_partial: bool,
 }
 
-fn cell(cell: Cell) -> Value {
-    match cell {
-        Cell::Null => Value::Null,
-        Cell::Bool(value) => value.into(),
-        Cell::Int(number) => number.into(),
-        Cell::UInt(number) => number.into(),
-        Cell::Double(number) => number.into(),
-        Cell::Text(text) => text.into(),
+/// A row as JSON.
+struct Row(Vec<Cell>);
+
+impl Serialize for Row {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.0.iter().map(cell))
     }
 }
 
-fn to_json(table: Table, is_partial: bool) -> Answer {
+impl Row {
+    /// What it takes, as it is or as JSON, in which a character may become six.
+    fn bytes(&self) -> usize {
+        let escaped = |byte: u8| if byte < b' ' || byte == b'"' || byte == b'\\' { 6_usize } else { 1 };
+        let texts = self.0.iter().map(|cell| match cell {
+            Cell::Text(text) => text.bytes().map(escaped).sum::<usize>(),
+            _ => 0,
+        });
+        self.0.len() * size_of::<Cell>() + texts.sum::<usize>()
+    }
+}
+
+fn cell(cell: &Cell) -> Value {
+    match cell {
+        Cell::Null => Value::Null,
+        Cell::Bool(value) => (*value).into(),
+        Cell::Int(number) => (*number).into(),
+        Cell::UInt(number) => (*number).into(),
+        Cell::Double(number) => (*number).into(),
+        Cell::Text(text) => text.as_str().into(),
+    }
+}
+
+fn to_json(table: Table, is_partial: bool, account: &Account) -> Result<Body, ApiError> {
     let column = |Column { name, kind }| serde_json::json!({ "name": name, "type": kind });
-    Answer {
+    let mut list = List::<Row>::within(&Answer {
         columns: table.columns.into_iter().map(column).collect(),
-        rows: table.rows.into_iter().map(|row| row.into_iter().map(cell).collect()).collect(),
+        rows: [],
         truncated: table.cut.is_some(),
         truncated_by: table.cut.map(|cut| match cut {
             Cut::Rows => "rows",
             Cut::Bytes => "bytes",
         }),
         is_partial,
-    }
+    })?;
+    list.extend(table.rows.into_iter().map(Row).collect())?;
+    list.into_body(account, Row::bytes)
 }
 
 /// The query: the body as it is, or a field of a JSON object.
@@ -99,6 +125,7 @@ fn problem(error: EngineError) -> ApiError {
 
 /// Brings DuckDB up to date, and asks it.
 pub async fn answer(cluster: &Cluster, store: &Store, request: Request) -> Result<Response, ApiError> {
+    let account = request.extensions().get::<Account>().cloned().ok_or(ApiError::Internal)?;
     let (headers, bytes) = body::take(cluster, request).await?;
     let text = question(&headers, &bytes)?;
     let settings = Settings::of(cluster);
@@ -119,5 +146,6 @@ pub async fn answer(cluster: &Cluster, store: &Store, request: Request) -> Resul
         remote.ask(&text, limits)
     });
     let table = asked.await.map_err(problem)?;
-    Ok(Json(to_json(table, is_partial)).into_response())
+    let json = to_json(table, is_partial, &account)?;
+    Ok(([(header::CONTENT_TYPE, "application/json")], json).into_response())
 }
