@@ -1,17 +1,28 @@
 //! What SQL is asked with and answered: plain data, with or without DuckDB.
 
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
 
 /// Bytes of an answer, roughly: what is longer is cut.
 pub const MAX_ANSWER_BYTES: usize = 8 << 20;
+
+/// A query that gets a third of a processor can still use all of its time.
+const BACKSTOP_TIMES: u64 = 3;
 
 /// What a query may cost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Limits {
     /// Rows of an answer; the rest is cut off.
     pub rows: u32,
-    /// How long it may take, in milliseconds.
+    /// Processor time that it may use, in milliseconds.
     pub timeout_ms: u64,
+}
+
+impl Limits {
+    /// How long it may take by the clock, however little of a processor it gets.
+    pub fn backstop(&self) -> Duration {
+        Duration::from_millis(self.timeout_ms.saturating_mul(BACKSTOP_TIMES))
+    }
 }
 
 /// One value of a row.

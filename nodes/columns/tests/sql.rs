@@ -7,7 +7,8 @@ use columns::process::{Program, Remote};
 use columns::sql::{Cell, Cut, Limits, Table};
 use columns::{EngineError, Row};
 use std::path::Path;
-use std::time::Instant;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
 
 const LIMITS: Limits = Limits { rows: 1000, timeout_ms: 20_000 };
 
@@ -155,6 +156,30 @@ fn who_takes_too_long_is_stopped() {
     assert!(matches!(found, Err(EngineError::Limit(_))), "{found:?}");
     assert!(began.elapsed().as_secs() < 10, "{:?}", began.elapsed());
     assert_eq!(ask(&remote, "SELECT 1").unwrap().rows, [[Cell::Int(1)]]);
+}
+
+#[test]
+fn a_query_is_stopped_before_or_while_it_runs_and_no_other_is() {
+    let folder = tempfile::tempdir().unwrap();
+    let remote = full(folder.path());
+    let endless = "SELECT count(*) FROM range(1000000000) a, range(1000000000) b";
+    for after_ms in [0, 200] {
+        let stop = AtomicBool::new(after_ms == 0);
+        let found = std::thread::scope(|scope| {
+            scope.spawn(|| {
+                std::thread::sleep(Duration::from_millis(after_ms));
+                stop.store(true, Ordering::Relaxed);
+            });
+            remote.ask_until(endless, LIMITS, &stop)
+        });
+        let is_stopped = matches!(&found, Err(EngineError::Limit(why)) if why.contains("nobody waits"));
+        assert!(is_stopped, "{found:?}");
+    }
+    // This one is likely to have ended before it is looked at.
+    drop(remote.ask_until("SELECT 1", LIMITS, &AtomicBool::new(true)));
+    let slow = ask(&remote, "SELECT count(*) FROM range(30000000) WHERE range % 3 = 0").unwrap();
+    assert_eq!(slow.rows, [[Cell::Int(10_000_000)]]);
+    assert_eq!(remote.applied(1).unwrap(), 300, "the process is the same, with what it has not written");
 }
 
 #[test]

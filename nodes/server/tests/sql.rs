@@ -11,7 +11,7 @@ use conform::systems::System;
 use http::{Request, Response};
 use serde_json::{Value, json};
 use std::fs;
-use std::io::{BufRead, BufReader};
+use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -387,4 +387,22 @@ fn a_long_answer_is_streamed() {
     let rows: Vec<Value> = (0..3000).map(|number| json!([number, "x".repeat(1000)])).collect();
     assert!(answer["rows"].as_array() == Some(&rows));
     assert_eq!(answer["truncated"], false);
+}
+
+#[test]
+fn a_query_ends_when_its_client_goes() {
+    /// What `sql_timeout_ms` would let it run.
+    const BUDGET: Duration = Duration::from_secs(5);
+    let folder = tempfile::tempdir().unwrap();
+    let dev = Dev::start(folder.path());
+    dev.becomes(0, "SELECT 1", &json!([[1]]));
+    let (host, endless) = (&dev.hosts[0], "SELECT count(*) FROM range(1000000000) a, range(1000000000) b");
+    let head = format!("POST /sql HTTP/1.1\r\nHost: {host}\r\nContent-Length: {}\r\n\r\n", endless.len());
+    let began = Instant::now();
+    let mut client = std::net::TcpStream::connect(host).unwrap();
+    client.write_all((head + endless).as_bytes()).unwrap();
+    std::thread::sleep(Duration::from_millis(500));
+    drop(client);
+    dev.becomes(0, "SELECT 2", &json!([[2]]));
+    assert!(began.elapsed() < BUDGET, "the next one waited for it: {:?}", began.elapsed());
 }

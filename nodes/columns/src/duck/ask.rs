@@ -10,8 +10,10 @@ use super::{Duck, EngineError};
 use crate::sql::{Cell, Column, Cut, Limits, MAX_ANSWER_BYTES, Table};
 use duckdb::Connection;
 use duckdb::types::Value;
+use rustix::time::{ClockId, clock_gettime};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// Types that arrive as they are; all others become text on the way.
 const PLAIN: [&str; 12] = [
@@ -28,8 +30,24 @@ const PLAIN: [&str; 12] = [
     "DOUBLE",
     "VARCHAR",
 ];
-/// After the first interruption there may be more to interrupt.
-const AGAIN: Duration = Duration::from_millis(50);
+const STOPPED: &str = "nobody waits for the query any more";
+/// Pause between two looks at a query.
+const LOOK: Duration = Duration::from_millis(10);
+
+/// DuckDB counts no work, so this stands for it. The process does one thing at a time: all of it is the query's,
+/// on whatever thread.
+fn processor_time() -> Duration {
+    Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).unwrap_or_default()
+}
+
+/// Why a query must end that has `used` so much of a processor while so much time `passed`.
+fn excess(limits: Limits, used: Duration, passed: Duration) -> Option<String> {
+    let (budget, backstop) = (Duration::from_millis(limits.timeout_ms), limits.backstop());
+    if used >= budget {
+        return Some(format!("the query took more than {budget:?} of processor time"));
+    }
+    (passed >= backstop).then(|| format!("the query took longer than {backstop:?} on a busy machine"))
+}
 
 /// The first line; the others advise on settings that nobody can change here.
 fn memory(error: &duckdb::Error) -> String {
@@ -49,6 +67,14 @@ impl Duck {
     /// [`EngineError::Refused`] if it is wrong or not allowed, [`EngineError::Limit`] if it takes too long,
     /// [`EngineError::Memory`] if it takes too much of that.
     pub fn ask(&self, text: &str, limits: Limits) -> Result<Table, EngineError> {
+        self.ask_until(text, limits, &AtomicBool::new(false))
+    }
+
+    /// The same, given up when `stop` is set.
+    ///
+    /// # Errors
+    /// As [`Duck::ask`]; [`EngineError::Limit`] if it was given up.
+    pub fn ask_until(&self, text: &str, limits: Limits, stop: &AtomicBool) -> Result<Table, EngineError> {
         let text = text.trim().trim_end_matches(';').trim_end();
         if text.is_empty() {
             return Err(EngineError::Refused("there is no query".into()));
@@ -57,29 +83,33 @@ impl Duck {
             let detail = "a query is one statement; a semicolon in a text is written as chr(59)";
             return Err(EngineError::Refused(detail.into()));
         }
+        // Its own, so that an interruption hits no other query.
         let connection = self.connection.try_clone().map_err(|error| refused(&error))?;
         let handle = connection.interrupt_handle();
         let (done, waiting) = mpsc::channel::<()>();
-        let limit = Duration::from_millis(limits.timeout_ms);
+        let (used_before, began) = (processor_time(), Instant::now());
         std::thread::scope(|scope| {
             let watch = scope.spawn(move || {
-                let (mut patience, mut late) = (limit, false);
-                while waiting.recv_timeout(patience) == Err(RecvTimeoutError::Timeout) {
-                    handle.interrupt();
-                    (patience, late) = (AGAIN, true);
+                let mut reason: Option<String> = None;
+                while waiting.recv_timeout(LOOK) == Err(RecvTimeoutError::Timeout) {
+                    let used = processor_time().saturating_sub(used_before);
+                    let stopped = stop.load(Ordering::Relaxed).then(|| STOPPED.to_owned());
+                    reason = reason.or(stopped).or_else(|| excess(limits, used, began.elapsed()));
+                    // Again and again: DuckDB forgets an interruption when a statement begins.
+                    if reason.is_some() {
+                        handle.interrupt();
+                    }
                 }
-                late
+                reason
             });
             let table = answer(&connection, text, limits.rows as usize);
             drop(done);
-            let late = watch.join().unwrap_or(true);
-            match table {
-                Err(_) if late => Err(EngineError::Limit(format!("the query took longer than {limit:?}"))),
-                Err(error) if error.to_string().contains("Out of Memory") => {
-                    Err(EngineError::Memory(memory(&error)))
-                }
-                table => table.map_err(|error| refused(&error)),
-            }
+            let reason = watch.join().unwrap_or_default();
+            table.map_err(|error| match reason {
+                Some(reason) => EngineError::Limit(reason),
+                None if error.to_string().contains("Out of Memory") => EngineError::Memory(memory(&error)),
+                None => refused(&error),
+            })
         })
     }
 }
@@ -150,4 +180,18 @@ fn cell(value: Value) -> Cell {
 
 fn size(cell: &Cell) -> usize {
     16 + if let Cell::Text(text) = cell { text.len() } else { 0 }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn waiting_for_a_processor_costs_nothing_up_to_the_backstop() {
+        let limits = Limits { rows: 1, timeout_ms: 1000 };
+        let ms = Duration::from_millis;
+        assert_eq!(excess(limits, ms(999), ms(2999)), None);
+        assert!(excess(limits, ms(1000), ms(1000)).unwrap().contains("1s of processor time"));
+        assert!(excess(limits, ms(1), ms(3000)).unwrap().contains("3s on a busy machine"));
+    }
 }

@@ -25,16 +25,34 @@ const MAX_FRAME: usize = 64 << 20;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 enum Request {
     Applied(u64),
-    Append { partition: u64, first: u64, rows: Vec<Row> },
-    Partial { partition: u64, filter: Filter },
+    Append {
+        partition: u64,
+        first: u64,
+        rows: Vec<Row>,
+    },
+    Partial {
+        partition: u64,
+        filter: Filter,
+    },
     Last(u64),
     Checkpoint,
-    Ask { text: String, limits: Limits },
+    Ask {
+        text: String,
+        limits: Limits,
+    },
     Held(u64),
-    AppendPoints { partition: u64, batch: Batch },
-    ForgetPoints { partition: u64, kept: Kept },
+    AppendPoints {
+        partition: u64,
+        batch: Batch,
+    },
+    ForgetPoints {
+        partition: u64,
+        kept: Kept,
+    },
     ClearPoints(u64),
     LastPoint(u64),
+    /// Gives up the question before it, if that is SQL and still runs. It has no answer of its own.
+    Stop,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

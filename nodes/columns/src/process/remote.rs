@@ -11,13 +11,16 @@ use std::fs;
 use std::io::BufReader;
 use std::path::PathBuf;
 use std::process::{Child, ChildStdin, Command, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// For anything but SQL: longer than any of it takes on a machine that works.
 pub(super) const PATIENCE: Duration = Duration::from_secs(60);
-/// What a query may take beyond its limit until it says so itself.
+/// What a query may take beyond its limit, or after it was stopped, until it says so itself.
 const GRACE: Duration = Duration::from_secs(2);
+/// Pause between two looks whether an answer is still wanted.
+const LOOK: Duration = Duration::from_millis(20);
 
 /// How the process is started.
 #[derive(Clone, Debug)]
@@ -43,6 +46,21 @@ struct Running {
     input: ChildStdin,
     /// Filled by a thread that ends with the process.
     answers: Receiver<Answered>,
+}
+
+impl Running {
+    /// The answer to the last question, which the process is told to give up when `stop` is set.
+    fn answer(&mut self, patience: Duration, stop: &AtomicBool) -> Result<Answered, RecvTimeoutError> {
+        let began = Instant::now();
+        while !stop.load(Ordering::Relaxed) {
+            match self.answers.recv_timeout(LOOK) {
+                Err(RecvTimeoutError::Timeout) if began.elapsed() < patience => {}
+                found => return found,
+            }
+        }
+        write_frame(&mut self.input, &Request::Stop).map_err(|_| RecvTimeoutError::Disconnected)?;
+        self.answers.recv_timeout(GRACE)
+    }
 }
 
 impl Drop for Running {
@@ -95,6 +113,10 @@ impl Remote {
     }
 
     pub(super) fn request(&self, request: &Request, patience: Duration) -> Answered {
+        self.request_until(request, patience, &AtomicBool::new(false))
+    }
+
+    fn request_until(&self, request: &Request, patience: Duration, stop: &AtomicBool) -> Answered {
         let mut slot = self.running();
         let mut running = match slot.take() {
             Some(running) => running,
@@ -106,7 +128,7 @@ impl Remote {
             running = self.start()?;
             write_frame(&mut running.input, request).map_err(gone)?;
         }
-        match running.answers.recv_timeout(patience) {
+        match running.answer(patience, stop) {
             // What has once used up its memory may not find enough for the next question: another begins.
             Ok(answer @ Err(EngineError::Memory(_))) => answer,
             Ok(answer) => {
@@ -183,8 +205,16 @@ impl Remote {
     /// # Errors
     /// [`EngineError`].
     pub fn ask(&self, text: &str, limits: Limits) -> Result<Table, EngineError> {
-        let patience = Duration::from_millis(limits.timeout_ms) + GRACE;
-        match self.request(&Request::Ask { text: text.into(), limits }, patience)? {
+        self.ask_until(text, limits, &AtomicBool::new(false))
+    }
+
+    /// As [`crate::duck::Duck::ask_until`].
+    ///
+    /// # Errors
+    /// [`EngineError`].
+    pub fn ask_until(&self, text: &str, limits: Limits, stop: &AtomicBool) -> Result<Table, EngineError> {
+        let request = Request::Ask { text: text.into(), limits };
+        match self.request_until(&request, limits.backstop() + GRACE, stop)? {
             Answer::Table(table) => Ok(table),
             _ => Err(gone("a strange answer")),
         }

@@ -30,7 +30,7 @@ pub struct Settings {
     pub engine: Choice,
     /// Rows that an answer to `POST /sql` has at most.
     pub sql_rows: u32,
-    /// How long a query may take, in milliseconds.
+    /// Processor time that a query may use, in milliseconds; by the clock it may take three times as long.
     pub sql_timeout_ms: u64,
     /// Memory that DuckDB may take.
     pub sql_memory_mb: u32,

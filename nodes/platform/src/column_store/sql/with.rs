@@ -16,6 +16,8 @@ use http::{HeaderMap, StatusCode, header};
 use rt::time::{self, Elapsed};
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 /// Longest query in bytes.
@@ -123,6 +125,15 @@ fn problem(error: EngineError) -> ApiError {
     ApiError::app(status, code, title, error.to_string())
 }
 
+/// Stops a query when it is dropped, as it is with a request whose client has gone.
+struct Stopper(Arc<AtomicBool>);
+
+impl Drop for Stopper {
+    fn drop(&mut self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+}
+
 /// Brings DuckDB up to date, and asks it.
 pub async fn answer(cluster: &Cluster, store: &Store, request: Request) -> Result<Response, ApiError> {
     let account = request.extensions().get::<Account>().cloned().ok_or(ApiError::Internal)?;
@@ -140,10 +151,12 @@ pub async fn answer(cluster: &Cluster, store: &Store, request: Request) -> Resul
     };
     let is_partial = !store.catch_up_all(cluster, settings.deadline()).await;
     let limits = Limits { rows: settings.sql_rows, timeout_ms: settings.sql_timeout_ms };
+    let stop = Arc::new(AtomicBool::new(false));
+    let _stopper = Stopper(stop.clone());
     let asked = store.call(move |remote| {
-        // DuckDB goes on if the client has gone, and the next query could not catch up meanwhile.
+        // Until DuckDB has stopped, the next query could not catch up.
         let _turn = turn;
-        remote.ask(&text, limits)
+        remote.ask_until(&text, limits, &stop)
     });
     let table = asked.await.map_err(problem)?;
     let json = to_json(table, is_partial, &account)?;
