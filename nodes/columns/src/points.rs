@@ -1,7 +1,7 @@
 //! Points of tagged series, as they are brought to DuckDB: columns, with series by their numbers.
 //!
 //! A partition numbers its points and its series from 0 on, and both numbers stay. Points may be forgotten,
-//! so that numbers can be missing; series are not.
+//! so that numbers can be missing; series come without gaps, and may be removed later.
 //!
 //! Leaves out what the kinds of series mean: here they are words.
 

@@ -2,12 +2,13 @@
 //!
 //! Points come as they lie in the partitions, a block or what is open at a time, with the definitions of
 //! series that are new. Numbers of both say what is missing. What a partition's answers leave out because it is
-//! too old is not held here either.
+//! too old is not held here either, nor are the series that it has forgotten.
 
 use super::APP;
 use super::columns::Columns;
 use super::command::Definition;
 use super::query::{Points, Query, Select, Slice, Value};
+use super::slice::FORGOTTEN;
 use columns::points::{Batch, Held, Kept, Point, Series};
 use platform::cluster::Cluster;
 use platform::column_store::store::Store;
@@ -15,6 +16,9 @@ use platform::column_store::table::Table;
 use replica::GroupId;
 use replica::format::CLOCKS;
 use replica::frame::Consistency;
+
+/// Forgotten series are looked for when what is kept has moved on by so much: it takes a look at every point.
+const SWEEP_MS: u64 = 10 * 60_000;
 
 /// How the column store's table `metrics` follows the partitions.
 pub static TABLE: Table = Table {
@@ -86,9 +90,42 @@ async fn bring(
             if held.kept.max(kept) != held.kept {
                 store.call(move |remote| remote.forget_points(group, kept)).await.map_err(text)?;
             }
+            if kept.from_ms / SWEEP_MS > held.kept.from_ms / SWEEP_MS
+                && let Err(error) = sweep(store, cluster, group).await
+            {
+                // No point is missing for that.
+                tracing::warn!(group, error, "DuckDB keeps forgotten series for now");
+            }
             return Ok(true);
         }
     }
+}
+
+/// Removes the series that the partition has forgotten. One without points may get some yet, and is not told again:
+/// so the partition is asked. Any replica will do, since none comes back.
+async fn sweep(store: &Store, cluster: &Cluster, group: GroupId) -> Result<(), String> {
+    let idle = store.call(move |remote| remote.idle_series(group)).await.map_err(text)?;
+    let mut left = idle.as_slice();
+    while let Some(&first) = left.first() {
+        let query = Query::Slice { from: u64::MAX, series: first };
+        let found = cluster.query::<Slice>(&APP, group, &query, Consistency::Stale).await;
+        let (slice, _) = found.map_err(text)?;
+        if slice.series.is_empty() {
+            // It lags behind.
+            break;
+        }
+        let (gone, rest) = forgotten(left, first, &slice.series);
+        left = rest;
+        store.call(move |remote| remote.forget_series(group, gone)).await.map_err(text)?;
+    }
+    Ok(())
+}
+
+/// Of rising `numbers` from `first` on, where `series` begin: those that are forgotten, and those that lie beyond.
+fn forgotten<'a>(numbers: &'a [u32], first: u32, series: &[Definition]) -> (Vec<u32>, &'a [u32]) {
+    let place = |number: u32| (number - first) as usize;
+    let (told, rest) = numbers.split_at(numbers.partition_point(|number| place(*number) < series.len()));
+    (told.iter().copied().filter(|number| series[place(*number)] == FORGOTTEN).collect(), rest)
 }
 
 /// A slice as the engine takes it.
@@ -117,4 +154,18 @@ fn batch_of(slice: Slice, held: &Held, kept: Kept) -> Result<Batch, String> {
 
 fn text(error: impl ToString) -> String {
     error.to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_series_that_are_told_as_forgotten_go() {
+        let alive = Definition { name: "m".into(), ..FORGOTTEN.clone() };
+        let series = [FORGOTTEN.clone(), alive, FORGOTTEN.clone(), FORGOTTEN.clone()];
+        let (gone, rest) = forgotten(&[5, 6, 8, 9, 20], 5, &series);
+        assert_eq!(gone, [5, 8]);
+        assert_eq!(rest, [9, 20]);
+    }
 }

@@ -12,7 +12,8 @@ use std::ops::Bound;
 const MAX_DEFINITION_BYTES: usize = 1 << 20;
 /// What stands for a series that was forgotten: copies count series to number them. None of its points is
 /// kept.
-static FORGOTTEN: Definition = Definition { kind: Kind::Gauge, name: String::new(), tags: Vec::new() };
+pub(super) static FORGOTTEN: Definition =
+    Definition { kind: Kind::Gauge, name: String::new(), tags: Vec::new() };
 
 impl Picture {
     /// The points from number `from` on that lie together, as far as they belong to series that the asker

@@ -2,7 +2,8 @@
 //!
 //! What a name and its tags take is stored once a series, so that a point costs a few numbers. As with rows,
 //! each transaction leaves a line in a ledger: how many points it brought, or took away, what their numbers
-//! come to, and which is next. A file whose points are not those of its ledger is begun anew.
+//! come to, and which is next. A file whose points are not those of its ledger is begun anew. Series that
+//! are removed leave such a line too: with those that are there, they come to all numbers up to the next one.
 
 use super::{Duck, in_transaction, store};
 use crate::EngineError;
@@ -22,6 +23,10 @@ pub(super) const TABLES: &str = "
     CREATE TABLE IF NOT EXISTS points(
         part UBIGINT, seq UBIGINT, series UINTEGER, at_ms UBIGINT, value DOUBLE, member VARCHAR);
     CREATE TABLE IF NOT EXISTS points_ledger(part UBIGINT, next_seq UBIGINT, n BIGINT, total HUGEINT);
+    CREATE TABLE IF NOT EXISTS series_gone(part UBIGINT, n BIGINT, total HUGEINT, most UINTEGER);
+    CREATE OR REPLACE VIEW series_ledger AS
+        SELECT s.part, count(*) AS n, sum(s.series) AS total, max(s.series) AS most FROM series s GROUP BY s.part
+        UNION ALL SELECT part, n, total, most FROM series_gone;
     CREATE OR REPLACE VIEW metrics AS
         SELECT p.part, p.seq, s.name, s.type, s.tags, p.at_ms, p.value, p.member
         FROM points p JOIN series s ON p.part = s.part AND p.series = s.series;";
@@ -30,11 +35,15 @@ pub(super) const TABLES: &str = "
 const WRONG: &str = "
     WITH held AS (SELECT part, count(*) n, sum(seq) total, max(seq) newest, max(series) most FROM points GROUP BY part),
          said AS (SELECT part, sum(n) n, sum(total) total, max(next_seq) next_seq FROM points_ledger GROUP BY part),
-         known AS (SELECT part, count(*) n, sum(series) total, max(series) most FROM series GROUP BY part)
+         known AS (SELECT part, sum(n) n, sum(total) total, max(most) most FROM series_ledger GROUP BY part)
     SELECT count(*) FROM said FULL JOIN held USING (part) FULL JOIN known USING (part)
     WHERE coalesce(held.n, 0) IS DISTINCT FROM said.n OR coalesce(held.total, 0) IS DISTINCT FROM said.total
        OR held.newest >= said.next_seq OR held.most >= coalesce(known.n, 0)
        OR known.most + 1 <> known.n OR known.total * 2 <> known.n * (known.n - 1)";
+
+/// Series without points that are named at a time: far more than a partition has, so that forgotten ones are among
+/// them.
+const MAX_IDLE: u32 = 1 << 20;
 
 type Column = (&'static str, ArrayRef);
 
@@ -63,7 +72,7 @@ pub(super) fn held(connection: &Connection) -> Result<BTreeMap<u64, Held>, Engin
     let sql = "
         SELECT part, next_seq, CAST(coalesce(known.n, 0) AS UINTEGER)
         FROM (SELECT part, max(next_seq) AS next_seq FROM points_ledger GROUP BY part)
-        LEFT JOIN (SELECT part, count(*) n FROM series GROUP BY part) known USING (part)";
+        LEFT JOIN (SELECT part, sum(n) n FROM series_ledger GROUP BY part) known USING (part)";
     let mut statement = connection.prepare(sql).map_err(store)?;
     let row = |row: &duckdb::Row<'_>| {
         Ok((row.get(0)?, Held { next: row.get(1)?, series: row.get(2)?, kept: Kept::default() }))
@@ -155,13 +164,46 @@ impl Duck {
         self.count_changes(count)
     }
 
+    /// The first series of which no point is held, by their numbers, which rise.
+    ///
+    /// # Errors
+    /// [`EngineError::Store`].
+    pub fn idle_series(&self, partition: u64) -> Result<Vec<u32>, EngineError> {
+        let sql = format!(
+            "SELECT s.series FROM series s WHERE s.part = {partition}
+             AND s.series NOT IN (SELECT DISTINCT p.series FROM points p WHERE p.part = {partition})
+             ORDER BY s.series LIMIT {MAX_IDLE}"
+        );
+        let mut statement = self.connection.prepare(&sql).map_err(store)?;
+        let numbers = statement.query_map([], |row| row.get::<_, u32>(0)).map_err(store)?;
+        numbers.collect::<Result<_, _>>().map_err(store)
+    }
+
+    /// Removes series that a partition has forgotten. Their numbers stay used.
+    ///
+    /// # Errors
+    /// [`EngineError::Store`].
+    pub fn forget_series(&mut self, partition: u64, numbers: &[u32]) -> Result<(), EngineError> {
+        if numbers.is_empty() {
+            return Ok(());
+        }
+        let list = numbers.iter().map(u32::to_string).collect::<Vec<_>>().join(", ");
+        let gone = format!("FROM series WHERE part = {partition} AND series IN ({list})");
+        let line = "INSERT INTO series_gone SELECT part, count(*), sum(series), max(series)";
+        in_transaction(&self.connection, |connection| {
+            connection.execute_batch(&format!("{line} {gone} GROUP BY part"))?;
+            connection.execute_batch(&format!("DELETE {gone}"))
+        })?;
+        self.count_changes(numbers.len() as u64)
+    }
+
     /// Forgets everything of a partition's points and series.
     ///
     /// # Errors
     /// [`EngineError::Store`].
     pub fn clear_points(&mut self, partition: u64) -> Result<(), EngineError> {
         in_transaction(&self.connection, |connection| {
-            for table in ["points", "series", "points_ledger"] {
+            for table in ["points", "series", "points_ledger", "series_gone"] {
                 connection.execute(&format!("DELETE FROM {table} WHERE part = ?"), params![partition])?;
             }
             Ok(())

@@ -49,6 +49,11 @@ enum Request {
         partition: u64,
         kept: Kept,
     },
+    IdleSeries(u64),
+    ForgetSeries {
+        partition: u64,
+        numbers: Vec<u32>,
+    },
     ClearPoints(u64),
     LastPoint(u64),
     /// Gives up the question before it, if that is SQL and still runs. It has no answer of its own.
@@ -63,6 +68,7 @@ enum Answer {
     Last(Option<Row>),
     Table(Table),
     Held(Held),
+    Series(Vec<u32>),
     LastPoint(Option<Point>),
 }
 

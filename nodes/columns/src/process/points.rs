@@ -37,6 +37,25 @@ impl Remote {
         self.request(&Request::ForgetPoints { partition, kept }, PATIENCE).map(drop)
     }
 
+    /// As [`crate::duck::Duck::idle_series`].
+    ///
+    /// # Errors
+    /// [`EngineError`].
+    pub fn idle_series(&self, partition: u64) -> Result<Vec<u32>, EngineError> {
+        match self.request(&Request::IdleSeries(partition), PATIENCE)? {
+            Answer::Series(numbers) => Ok(numbers),
+            _ => Err(gone("a strange answer")),
+        }
+    }
+
+    /// As [`crate::duck::Duck::forget_series`].
+    ///
+    /// # Errors
+    /// [`EngineError`].
+    pub fn forget_series(&self, partition: u64, numbers: Vec<u32>) -> Result<(), EngineError> {
+        self.request(&Request::ForgetSeries { partition, numbers }, PATIENCE).map(drop)
+    }
+
     /// As [`crate::duck::Duck::clear_points`].
     ///
     /// # Errors

@@ -84,6 +84,11 @@ fn answer(duck: &mut Duck, request: Request, stop: &AtomicBool) -> Result<Answer
             duck.forget_points(partition, kept)?;
             Answer::Done
         }
+        Request::IdleSeries(partition) => Answer::Series(duck.idle_series(partition)?),
+        Request::ForgetSeries { partition, numbers } => {
+            duck.forget_series(partition, &numbers)?;
+            Answer::Done
+        }
         Request::ClearPoints(partition) => {
             duck.clear_points(partition)?;
             Answer::Done

@@ -225,6 +225,34 @@ fn columns_that_do_not_fit_are_refused() {
     assert_eq!(duck.append_points(1, &good).unwrap().next, 1);
 }
 
+#[test]
+fn series_that_are_removed_keep_their_numbers() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = env!("CARGO_BIN_EXE_duckdb-engine").into();
+    let program = Program { path, arguments: Vec::new(), folder: folder.path().into(), memory_mb: 256 };
+    let remote = Remote::new(program.clone());
+    let given = [(0, 1), (1, 9), (2, 1), (3, 1), (4, 9)].map(|(of, at_ms)| Given { of, at_ms, value: 1.0 });
+    for partition in [1, 7] {
+        remote.append_points(partition, batch(&given, 0, 0, 4, 0, Kept::default())).unwrap();
+    }
+    remote.forget_points(1, Kept { from_ms: 5, from: 0 }).unwrap();
+    assert_eq!(remote.idle_series(1).unwrap(), [0, 2, 3]);
+    // The first and the last; twice is as good as once.
+    for _ in 0..2 {
+        remote.forget_series(1, vec![0, 3]).unwrap();
+    }
+    remote.checkpoint().unwrap();
+    drop(remote);
+
+    let remote = Remote::new(program);
+    assert_eq!(remote.held(1).unwrap(), Held { next: 4, series: 4, kept: Kept::default() });
+    remote.append_points(1, batch(&given, 4, 4, 5, 4, Kept::default())).unwrap();
+    let text =
+        "SELECT string_agg(series::VARCHAR, '' ORDER BY series) FROM series GROUP BY part ORDER BY part";
+    let left = ["124", "0123"].map(|numbers| [Cell::Text(numbers.into())]);
+    assert_eq!(remote.ask(text, LIMITS).unwrap().rows, left);
+}
+
 /// How fast points and rows go in, and are added up: for people who ask with `--nocapture`.
 #[test]
 fn many_points_go_in_and_come_back() {
