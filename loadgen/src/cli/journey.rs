@@ -59,6 +59,10 @@ pub(crate) struct JourneyArguments {
     #[arg(long, value_name = "LIMITS", default_value = "p99<100ms")]
     slo: Slo,
 
+    /// Requests that can be under way at once
+    #[arg(long, value_name = "COUNT", default_value_t = USERS)]
+    users: usize,
+
     /// Worker nodes of the cluster
     #[arg(long, value_name = "COUNT", default_value_t = 3)]
     workers: usize,
@@ -93,6 +97,7 @@ pub(crate) fn journey(arguments: &JourneyArguments, cancel: &CancelToken) -> any
             step_seconds: arguments.duration.as_secs_f64(),
             settle_seconds: arguments.settle.as_secs_f64(),
             slo: arguments.slo.clone(),
+            users: Some(arguments.users),
             workers: arguments.workers,
             cancel: cancel.clone(),
             ..options(&scenario)

@@ -62,6 +62,7 @@ fn loadgen_explains_itself() {
         let text = help(LOADGEN, &[subcommand]);
         assert!(text.contains("Examples:") && text.contains("Exit codes:"), "{text}");
     }
+    assert!(help(LOADGEN, &["journey"]).contains("--users"), "its steps advise it");
 }
 
 #[test]
