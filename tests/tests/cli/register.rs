@@ -20,9 +20,10 @@ fn it_explains_itself_and_refuses_what_it_does_not_know() {
     for word in ["Examples:", "--serve", "--bug", "early-answer", "Exit codes:"] {
         assert!(stdout.contains(word), "{word}: {stdout}");
     }
-    for arguments in
-        [&["--bug", "none"][..], &["--peers", "a:1"], &["--seeds", "many"], &["--serve", "nowhere"]]
-    {
+    // It makes its folder before it listens.
+    let folder = tempfile::tempdir().unwrap();
+    let nowhere = ["--serve", "nowhere", "--data", folder.path().to_str().unwrap()];
+    for arguments in [&["--bug", "none"][..], &["--peers", "a:1"], &["--seeds", "many"], &nowhere] {
         let refused = register(arguments);
         assert_eq!((refused.code, refused.stdout.as_str()), (Some(2), ""), "{arguments:?}: {refused:?}");
     }
