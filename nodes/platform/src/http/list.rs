@@ -131,9 +131,9 @@ struct Rest<T> {
 }
 
 /// A piece, and what is left after it.
-async fn next_piece<T: Serialize + Send + 'static>(
-    rest: Option<Rest<T>>,
-) -> io::Result<Option<(Bytes, Option<Rest<T>>)>> {
+type Step<T> = (Bytes, Option<Rest<T>>);
+
+async fn next_piece<T: Serialize + Send + 'static>(rest: Option<Rest<T>>) -> io::Result<Option<Step<T>>> {
     let Some(mut rest) = rest else { return Ok(None) };
     let is_last = loop {
         rest.list.write(PIECE_BYTES).map_err(broken)?;
