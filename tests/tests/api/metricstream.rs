@@ -366,7 +366,7 @@ fn sliding_windows_are_bounded_by_their_work() {
 fn long_answers_are_streamed() {
     const BATCHES: usize = 30;
     const SIZE: usize = 10;
-    let site = Site::start(ListenerProfile::MetricStream);
+    let site = Site::start(ListenerProfile::Unified);
     let mut client = site.client();
     // Series of 4 KiB.
     let metric = |number: usize| {

@@ -7,7 +7,7 @@
 //! (points as they come, for copies), `export` and [`export_files`] (`metrics.jsonl`), [`queue`] (message queues in
 //! and out), `sources` (how far those are), `slice` and `feed` (points on their way to the column store),
 //! [`search`] (queries over HTTP), `send` (a batch's parts on their way to their groups), [`settings`],
-//! `restore` (the state from its rows), `expiry` (series whose points are gone).
+//! `restore` (the state from its rows), `expiry` (series whose points are gone), `answers` (long ones over HTTP).
 
 pub mod accumulator;
 pub mod ages;
