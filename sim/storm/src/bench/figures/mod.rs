@@ -54,7 +54,7 @@ pub enum Figure {
     Failover,
     /// Time that a worker which was away for a moment takes to catch up under load.
     CatchUp,
-    /// Memory at the start of a worker with 14 million points.
+    /// Time and memory of the start of a worker with 14 million points.
     Restart,
     /// By how much running writes are fewer while 10 million points are backed up.
     Backup,
@@ -94,7 +94,7 @@ impl Figure {
             Figure::Beside => beside::measure(place, options),
             Figure::Failover => return failover::measure(place, options),
             Figure::CatchUp => catch_up::measure(place, options),
-            Figure::Restart => restart::measure(place, options),
+            Figure::Restart => return restart::measure(place, options),
             Figure::Backup => backup::measure(place, options),
             Figure::Distri => distri::measure(place),
             Figure::Requests => return requests::measure(place, options),
