@@ -10,6 +10,8 @@ use server::println;
 use std::process::{Command, Stdio};
 
 const RPS: f64 = 10_000.0;
+/// Processors that cluster and generator may keep busy together: of two, 0.8 stay idle.
+const BUSY: f64 = 1.2;
 
 /// The part of a load report that is read here, as `loadgen` of every version writes it.
 #[derive(Deserialize)]
@@ -25,7 +27,7 @@ struct Load {
 pub(super) fn measure(place: &Place, options: &FiguresOptions) -> anyhow::Result<Vec<Row>> {
     println!();
     let program = place.beside("loadgen")?;
-    let (mut cluster, mut generator, mut spoiled) = (Vec::new(), Vec::new(), None);
+    let (mut cluster, mut generator, mut busy, mut spoiled) = (Vec::new(), Vec::new(), Vec::new(), None);
     for round in 1..=options.rounds {
         let file = place.fresh_folder("load")?.join("load.json");
         let mut load = Command::new(&program);
@@ -39,7 +41,8 @@ pub(super) fn measure(place: &Place, options: &FiguresOptions) -> anyhow::Result
         let written: Written = serde_json::from_slice(&text).context("a report that cannot be read")?;
         let step = written.load.and_then(|mut load| load.steps.pop()).context("a report without a step")?;
         let each = |cpus: f64| cpus * 1e6 * step.duration_seconds / step.sent.max(1) as f64;
-        let of_cluster = each(step.cluster_cpus.context("processor use is not known on this system")?);
+        let cluster_cpus = step.cluster_cpus.context("processor use is not known on this system")?;
+        let of_cluster = each(cluster_cpus);
         let of_generator = each(step.client_cpus);
         println!(
             "requests   round {round}: cluster {of_cluster:.1} us, generator {of_generator:.1} us a request; \
@@ -49,13 +52,19 @@ pub(super) fn measure(place: &Place, options: &FiguresOptions) -> anyhow::Result
         );
         cluster.push(of_cluster);
         generator.push(of_generator);
+        busy.push(cluster_cpus + step.client_cpus);
         spoiled = spoiled.or_else(|| complaint(&step));
     }
     let row = |name, ours, most| Row {
         spoiled: spoiled.clone(),
         ..Row::new(name, "us", median(ours), Bar::AtMostTimes(most, Peer::Other))
     };
-    Ok(vec![row("CPU a request, cluster", cluster, 0.5), row("CPU a request, generator", generator, 0.3)])
+    let busy = Row::new("CPUs busy at 10,000/s", "processors", median(busy), Bar::AtMost(BUSY));
+    Ok(vec![
+        row("CPU a request, cluster", cluster, 0.5),
+        row("CPU a request, generator", generator, 0.3),
+        Row { spoiled: spoiled.clone(), ..busy },
+    ])
 }
 
 /// Why the step's figures are worth nothing, if they are.
