@@ -30,7 +30,7 @@ pub(super) struct Figures {
     /// Runs of each figure, in turn with its rival's; failover makes at least 10.
     #[arg(long, requires = "figures", default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=1000))]
     rounds: u16,
-    /// Seconds that a run of ingest, writes, reads, backup or beside lasts (the last one 10 at least).
+    /// Seconds that a run under load lasts; those of beside and elections last 10 at least.
     #[arg(long, requires = "figures", default_value_t = 5, value_parser = clap::value_parser!(u16).range(1..=3600))]
     seconds: u16,
     /// The binary `node`. Without it: the one beside this program.

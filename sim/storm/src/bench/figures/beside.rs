@@ -17,14 +17,14 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 const BAR: f64 = 2.0;
-const POINTS: u64 = 1_500_000;
+pub(super) const POINTS: u64 = 1_500_000;
 const CLIENTS: usize = 200;
 /// Quantiles of small steps over everything, all hosts together.
 const HEAVIEST: &str = "agg=p99&step=1s&by=";
 /// Between two writes.
 const PACE: Duration = Duration::from_millis(5);
 /// A run lasts this long at least: of fewer writes the p99 is luck.
-const LEAST: Duration = Duration::from_secs(10);
+pub(super) const LEAST: Duration = Duration::from_secs(10);
 const DEADLINE: Duration = Duration::from_secs(10);
 /// The first moments of the queries are left out.
 const WARM_UP: Duration = Duration::from_secs(2);
@@ -34,24 +34,13 @@ pub(super) fn measure(place: &Place, options: &FiguresOptions) -> anyhow::Result
     let cluster = ours::start(place)?;
     let apis: Vec<String> = cluster.targets(&place.http)?;
     let first = query::store(place, &apis[0], POINTS)?;
-    let path = query::path(first, HEAVIEST);
     let length = Duration::from_secs(options.seconds).max(LEAST);
     let (mut ratios, mut wrong) = (Vec::new(), Vec::new());
     for round in 1..=options.rounds {
         let before = terms(place, &apis)?;
-        let (calm, beside, asked) = place.http.runtime().block_on(async {
-            let calm = write(place.http.client(), &apis, length).await;
-            let queries = Arc::new(Queries::default());
-            for client in 0..CLIENTS {
-                let (queries, http) = (queries.clone(), place.http.client());
-                tokio::spawn(queries.ask(http, apis[client % apis.len()].clone(), path.clone()));
-            }
-            tokio::time::sleep(WARM_UP).await;
-            let beside = write(place.http.client(), &apis, length).await;
-            queries.over.store(true, Ordering::Relaxed);
-            tokio::time::sleep(WARM_UP).await;
-            (calm, beside, queries)
-        });
+        let writes = || write(place.http.client(), &apis, length);
+        let calm = place.http.runtime().block_on(writes());
+        let (beside, asked) = among_queries(place, &apis, first, writes());
         let changed = terms(place, &apis)? != before;
         let (calm_ms, beside_ms) = (p99_ms(&calm), p99_ms(&beside));
         println!(
@@ -77,6 +66,28 @@ pub(super) fn measure(place: &Place, options: &FiguresOptions) -> anyhow::Result
         peer: "nobody publishes it",
         spoiled: (!wrong.is_empty()).then(|| wrong.join(", ")),
         ..Row::new("writes beside queries", "x of p99", median(ratios), Bar::AtMost(BAR))
+    })
+}
+
+/// Does `work` while all clients ask for the points that begin at `first`.
+pub(super) fn among_queries<T>(
+    place: &Place,
+    apis: &[String],
+    first: u64,
+    work: impl Future<Output = T>,
+) -> (T, Arc<Queries>) {
+    let path = query::path(first, HEAVIEST);
+    place.http.runtime().block_on(async {
+        let queries = Arc::new(Queries::default());
+        for client in 0..CLIENTS {
+            let (queries, http) = (queries.clone(), place.http.client());
+            tokio::spawn(queries.ask(http, apis[client % apis.len()].clone(), path.clone()));
+        }
+        tokio::time::sleep(WARM_UP).await;
+        let done = work.await;
+        queries.over.store(true, Ordering::Relaxed);
+        tokio::time::sleep(WARM_UP).await;
+        (done, queries)
     })
 }
 
@@ -122,10 +133,10 @@ fn p99_ms(writes: &Writes) -> f64 {
 
 /// Clients that ask without end.
 #[derive(Default)]
-struct Queries {
+pub(super) struct Queries {
     over: AtomicBool,
-    answered: AtomicUsize,
-    refused: AtomicUsize,
+    pub answered: AtomicUsize,
+    pub refused: AtomicUsize,
 }
 
 impl Queries {
@@ -141,7 +152,7 @@ impl Queries {
 }
 
 /// The groups' terms: who becomes a leader begins one.
-fn terms(place: &Place, apis: &[String]) -> anyhow::Result<BTreeMap<u64, u64>> {
+pub(super) fn terms(place: &Place, apis: &[String]) -> anyhow::Result<BTreeMap<u64, u64>> {
     let mut terms = BTreeMap::new();
     for api in apis {
         let answer: Value = serde_json::from_slice(&place.http.get(api, "/replicas")?)?;

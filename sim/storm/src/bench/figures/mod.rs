@@ -13,6 +13,7 @@ mod beside;
 mod catch_up;
 mod cluster;
 mod distri;
+mod elections;
 mod etcd;
 mod failover;
 mod http;
@@ -52,6 +53,8 @@ pub enum Figure {
     Beside,
     /// Time from `kill -9` of a leader to the next acknowledged write.
     Failover,
+    /// Elections under 10,000 writes a second and 200 heavy queries.
+    Elections,
     /// Time that a worker which was away for a moment takes to catch up under load.
     CatchUp,
     /// Time and memory of the start of a worker with 14 million points.
@@ -68,7 +71,7 @@ pub enum Figure {
 
 impl Figure {
     /// All of them, in the order of the table.
-    pub const ALL: [Figure; 13] = [
+    pub const ALL: [Figure; 14] = [
         Figure::Ingest,
         Figure::Writes,
         Figure::Alone,
@@ -76,6 +79,7 @@ impl Figure {
         Figure::Query,
         Figure::Beside,
         Figure::Failover,
+        Figure::Elections,
         Figure::CatchUp,
         Figure::Restart,
         Figure::Backup,
@@ -93,6 +97,7 @@ impl Figure {
             Figure::Query => return query::measure(place),
             Figure::Beside => beside::measure(place, options),
             Figure::Failover => return failover::measure(place, options),
+            Figure::Elections => elections::measure(place, options),
             Figure::CatchUp => catch_up::measure(place, options),
             Figure::Restart => return restart::measure(place, options),
             Figure::Backup => backup::measure(place, options),

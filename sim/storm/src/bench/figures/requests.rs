@@ -7,9 +7,10 @@ use anyhow::Context;
 use reports::model::{LoadStep, Validity};
 use serde::Deserialize;
 use server::println;
+use std::path::Path;
 use std::process::{Command, Stdio};
 
-const RPS: f64 = 10_000.0;
+pub(super) const RPS: f64 = 10_000.0;
 /// Processors that cluster and generator may keep busy together: of two, 0.8 stay idle.
 const BUSY: f64 = 1.2;
 
@@ -29,17 +30,7 @@ pub(super) fn measure(place: &Place, options: &FiguresOptions) -> anyhow::Result
     let program = place.beside("loadgen")?;
     let (mut cluster, mut generator, mut busy, mut spoiled) = (Vec::new(), Vec::new(), Vec::new(), None);
     for round in 1..=options.rounds {
-        let file = place.fresh_folder("load")?.join("load.json");
-        let mut load = Command::new(&program);
-        load.args(["--once", "--quiet", "--rps", &RPS.to_string()])
-            .args(["--duration", &format!("{}s", options.seconds)])
-            .arg("--json")
-            .arg(&file)
-            .stdout(Stdio::null());
-        let status = load.status().with_context(|| format!("running {}", program.display()))?;
-        let text = std::fs::read(&file).with_context(|| format!("loadgen ended with {status}"))?;
-        let written: Written = serde_json::from_slice(&text).context("a report that cannot be read")?;
-        let step = written.load.and_then(|mut load| load.steps.pop()).context("a report without a step")?;
+        let step = drive(&program, &place.fresh_folder("load")?, options.seconds, &[])?;
         let each = |cpus: f64| cpus * 1e6 * step.duration_seconds / step.sent.max(1) as f64;
         let cluster_cpus = step.cluster_cpus.context("processor use is not known on this system")?;
         let of_cluster = each(cluster_cpus);
@@ -65,6 +56,27 @@ pub(super) fn measure(place: &Place, options: &FiguresOptions) -> anyhow::Result
         row("CPU a request, generator", generator, 0.3),
         Row { spoiled: spoiled.clone(), ..busy },
     ])
+}
+
+/// One step of this `loadgen` against these addresses; without any, against a cluster in its own process.
+pub(super) fn drive(
+    program: &Path,
+    folder: &Path,
+    seconds: u64,
+    apis: &[String],
+) -> anyhow::Result<LoadStep> {
+    let file = folder.join("load.json");
+    let mut load = Command::new(program);
+    load.args(["--once", "--quiet", "--rps", &RPS.to_string()])
+        .args(["--duration", &format!("{seconds}s")])
+        .args(apis.iter().map(|api| format!("--target=http://{api}")))
+        .arg("--json")
+        .arg(&file)
+        .stdout(Stdio::null());
+    let status = load.status().with_context(|| format!("running {}", program.display()))?;
+    let text = std::fs::read(&file).with_context(|| format!("loadgen ended with {status}"))?;
+    let written: Written = serde_json::from_slice(&text).context("a report that cannot be read")?;
+    written.load.and_then(|mut load| load.steps.pop()).context("a report without a step")
 }
 
 /// Why the step's figures are worth nothing, if they are.
