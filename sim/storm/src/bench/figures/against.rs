@@ -20,7 +20,7 @@ pub(super) fn measure(
     let Some(node) = other else { return figure.measure(place, options) };
     let once = FiguresOptions { rounds: 1, node: Some(node.to_owned()), ..options.clone() };
     let mut beside = Place::new(&once)?;
-    (beside.etcd, beside.victoria) = (None, None);
+    (beside.etcd, beside.victoria, beside.duckdb) = (None, None, false);
     let (mut ours, mut others) = (Vec::new(), Vec::new());
     for _ in 0..options.rounds {
         ours.push(figure.measure(place, &once)?);

@@ -13,6 +13,7 @@ mod beside;
 mod catch_up;
 mod cluster;
 mod distri;
+mod duckdb;
 mod elections;
 mod etcd;
 mod failover;

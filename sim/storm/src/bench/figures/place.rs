@@ -1,7 +1,7 @@
 //! What is measured with, and where: programs, folder, machine.
 
-use super::FiguresOptions;
 use super::http::Http;
+use super::{FiguresOptions, duckdb};
 use anyhow::Context;
 use server::println;
 use std::cell::Cell;
@@ -16,6 +16,8 @@ const NO_ETCD: &str = "etcd       is not on PATH, so writes, reads and failover 
                        apt-get install etcd-server";
 const NO_VICTORIA: &str = "victoria   is not on PATH, so ingest has no rival; on Debian: \
                            apt-get install victoria-metrics";
+const NO_DUCKDB: &str = "duckdb     is not in this node, so query has no rival; build it with \
+                         --features duckdb, as docs/systems/analytics.md says";
 
 /// Programs and a folder that goes at the end.
 pub(super) struct Place {
@@ -23,6 +25,8 @@ pub(super) struct Place {
     pub wrk: PathBuf,
     pub etcd: Option<PathBuf>,
     pub victoria: Option<PathBuf>,
+    /// Whether `node` was built with DuckDB.
+    pub duckdb: bool,
     pub http: Http,
     folder: tempfile::TempDir,
     folders: Cell<u32>,
@@ -48,6 +52,7 @@ impl Place {
             None => tempfile::tempdir(),
         };
         Ok(Place {
+            duckdb: duckdb::is_in(&node),
             node,
             wrk: on_path("wrk").context(NO_WRK)?,
             etcd: on_path("etcd"),
@@ -101,6 +106,11 @@ impl Place {
         match &self.victoria {
             Some(victoria) => println!("victoria   {}, 1 node", victoria.display()),
             None => println!("{NO_VICTORIA}"),
+        }
+        if self.duckdb {
+            println!("duckdb     in the same nodes with --engine duckdb, asked by POST /sql");
+        } else {
+            println!("{NO_DUCKDB}");
         }
         Ok(())
     }

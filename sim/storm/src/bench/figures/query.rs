@@ -2,18 +2,18 @@
 
 use super::place::Place;
 use super::table::{Bar, Peer, Row};
-use super::{median, ours};
+use super::{duckdb, median, ours};
 use anyhow::Context;
 use serde_json::Value;
 use server::println;
 use std::fmt::Write;
 use std::time::Instant;
 
-const POINTS: u64 = 1_000_000;
+pub(super) const POINTS: u64 = 1_000_000;
 const BATCH: u64 = 1000;
-const HOSTS: u64 = 10;
+pub(super) const HOSTS: u64 = 10;
 /// The points are spread evenly over an hour.
-const SPAN_MS: u64 = 3_600_000;
+pub(super) const SPAN_MS: u64 = 3_600_000;
 const REPEATS: usize = 21;
 
 /// What is asked, and how long it may take, in milliseconds: windows that sums are kept of, quantiles of those, and
@@ -31,21 +31,29 @@ pub(super) fn measure(place: &Place) -> anyhow::Result<Vec<Row>> {
     let first = store(place, api, POINTS)?;
     let mut rows = Vec::new();
     for (name, options, bar) in QUERIES {
-        let mut times = Vec::new();
-        for _ in 0..REPEATS {
-            let began = Instant::now();
-            place.http.get(api, &path(first, options))?;
-            times.push(began.elapsed().as_secs_f64() * 1000.0);
-        }
-        let worst = times.iter().copied().fold(0.0, f64::max);
-        let middle = median(times);
-        println!("{name}: median {middle:.1} ms, worst {worst:.1} ms of {REPEATS}, {POINTS} points");
+        let middle = median_ms(name, || place.http.get(api, &path(first, options)).map(drop))?;
         rows.push(Row::new(name, "ms", middle, bar));
     }
+    drop(cluster);
     if let Some(first) = rows.first_mut() {
         first.peer = "DuckDB 2.0 in one process, 861,000 rows: avg 2.2 ms, one series 3.6 ms";
+        first.rival = place.duckdb.then(|| duckdb::average(place)).transpose()?;
     }
     Ok(rows)
+}
+
+/// Asks again and again, and prints how long that took.
+pub(super) fn median_ms(name: &str, ask: impl Fn() -> anyhow::Result<()>) -> anyhow::Result<f64> {
+    let mut times = Vec::new();
+    for _ in 0..REPEATS {
+        let began = Instant::now();
+        ask()?;
+        times.push(began.elapsed().as_secs_f64() * 1000.0);
+    }
+    let worst = times.iter().copied().fold(0.0, f64::max);
+    let middle = median(times);
+    println!("{name}: median {middle:.1} ms, worst {worst:.1} ms of {REPEATS}, {POINTS} points");
+    Ok(middle)
 }
 
 /// Stores this many points, spread evenly over an hour; gives the time of the first one.
