@@ -115,6 +115,20 @@ impl Cluster {
         Ok(kib.trim().parse()?)
     }
 
+    /// Context switches so far, of all threads that live; `None` without `/proc`.
+    pub fn switches(&self) -> Option<u64> {
+        let mut sum = 0;
+        for child in self.members.iter().filter_map(|member| member.child.as_ref()) {
+            for thread in std::fs::read_dir(format!("/proc/{}/task", child.id())).ok()?.flatten() {
+                // It may have ended since it was listed.
+                let status = std::fs::read_to_string(thread.path().join("status")).unwrap_or_default();
+                let counts = status.lines().filter_map(|line| line.split_once("voluntary_ctxt_switches:"));
+                sum += counts.filter_map(|(_, count)| count.trim().parse::<u64>().ok()).sum::<u64>();
+            }
+        }
+        Some(sum)
+    }
+
     /// Addresses to ask under load.
     pub fn targets(&self, http: &Http) -> anyhow::Result<Vec<String>> {
         let leader = self.wait_ready(http)?;

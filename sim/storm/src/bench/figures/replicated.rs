@@ -41,24 +41,28 @@ pub(super) struct Medians {
     pub rival_p50_ms: Option<Rival>,
     pub ours_p99_ms: f64,
     pub rival_p99_ms: Option<Rival>,
+    /// Context switches of our nodes for a good answer.
+    pub ours_switches: f64,
     pub spoiled: Option<String>,
 }
 
 pub(super) fn measure(place: &Place, options: &FiguresOptions, work: &Work) -> anyhow::Result<Medians> {
     println!();
     let (mut of_ours, mut of_rival, mut errors) = (Vec::new(), Vec::new(), 0);
+    let mut switches = Vec::new();
     for round in 1..=options.rounds {
         let cluster = ours::start(place)?;
-        let found = under_load(place, options, work, &cluster, work.fill, work.ours)?;
+        let (found, switched) = under_load(place, options, work, &cluster, work.fill, work.ours)?;
         (work.check)(place, &cluster, found)?;
         drop(cluster);
         say(work, round, "ours", found);
         errors += found.errors;
         of_ours.push(found);
+        switches.push(switched);
         if let Some(rival) = &work.rival
             && let Some(cluster) = (rival.start)(place)?
         {
-            let found = under_load(place, options, work, &cluster, rival.fill, rival.script)?;
+            let (found, _) = under_load(place, options, work, &cluster, rival.fill, rival.script)?;
             say(work, round, rival.name, found);
             of_rival.push(found);
         }
@@ -78,11 +82,12 @@ pub(super) fn measure(place: &Place, options: &FiguresOptions, work: &Work) -> a
         rival_p50_ms: beside(&p50_ms),
         ours_p99_ms: p99_ms(&of_ours),
         rival_p99_ms: beside(&p99_ms),
+        ours_switches: median(switches),
         spoiled: (errors > 0).then(|| format!("{errors} requests to ours failed")),
     })
 }
 
-/// Fills, warms up, measures.
+/// Fills, warms up, measures; also gives the context switches for a good answer.
 fn under_load(
     place: &Place,
     options: &FiguresOptions,
@@ -90,14 +95,17 @@ fn under_load(
     cluster: &Cluster,
     fill: Option<&str>,
     script: &str,
-) -> anyhow::Result<Round> {
+) -> anyhow::Result<(Round, f64)> {
     let targets = cluster.targets(&place.http)?;
     let load = |script, seconds| Load { script, targets: &targets, connections: work.connections, seconds };
     if let Some(fill) = fill {
         run(place, &load(fill, WARM_UP))?;
     }
     run(place, &load(script, WARM_UP))?;
-    run(place, &load(script, options.seconds))
+    let before = cluster.switches();
+    let found = run(place, &load(script, options.seconds))?;
+    let switches = cluster.switches().zip(before).and_then(|(after, before)| after.checked_sub(before));
+    Ok((found, switches.map_or(f64::NAN, |switches| switches as f64 / found.good as f64)))
 }
 
 fn say(work: &Work, round: usize, who: &str, found: Round) {

@@ -36,5 +36,14 @@ pub(super) fn measure(place: &Place, options: &FiguresOptions) -> anyhow::Result
         peer: "",
         ..rate.clone()
     };
-    Ok(vec![rate, slowest])
+    let switches = Row {
+        spoiled: rate.spoiled.clone(),
+        ..Row::new(
+            "context switches a write",
+            "switches",
+            found.ours_switches,
+            Bar::AtMostTimes(0.5, Peer::Other),
+        )
+    };
+    Ok(vec![rate, slowest, switches])
 }
