@@ -166,6 +166,7 @@ impl Driver {
             dedup: Dedup::new(),
             time: LogTime::default(),
             applied,
+            commands: 0,
             role: StateRole::Follower,
             arrived: Vec::new(),
             arrived_waiting: Vec::new(),

@@ -86,6 +86,8 @@ pub(crate) struct Group {
     pub(crate) dedup: Dedup,
     pub(crate) time: LogTime,
     pub(crate) applied: Position,
+    /// Commands applied in this round.
+    pub(crate) commands: usize,
     pub(crate) role: StateRole,
     /// Commands that came in this round.
     pub(crate) arrived: Vec<Envelope>,
@@ -187,6 +189,7 @@ impl Group {
                 if let Some(keys) = self.time.keys() {
                     self.dedup.pass(keys);
                 }
+                self.commands += batch.envelopes.len();
                 let numbered = batch.envelopes.iter().zip(dedup::numbers(entry.index));
                 numbered.map(|(envelope, number)| self.apply_envelope(envelope, number, at_ms)).collect()
             }

@@ -13,6 +13,7 @@ mod election;
 pub(crate) mod group;
 mod label;
 mod memory;
+mod pacing;
 mod readers;
 mod reads;
 mod ready;
@@ -35,20 +36,14 @@ use crate::transport::Transport;
 use crate::{GroupId, NodeId, ReplicaOptions};
 pub(crate) use disk_space::DiskSpace;
 use group::Group;
+use pacing::Pacing;
 use rt::time::{self, Instant, MissedTickBehavior};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 /// Events taken in one round at most, so that a flood does not keep raft from the disk.
 const EVENTS_PER_ROUND: usize = 4096;
-/// After a round with this many events the next one waits for company,
-const BUSY_EVENTS: u32 = 8;
-/// for this long by each of them,
-const ROOM_FOR_EACH: Duration = Duration::from_micros(60);
-/// and no longer than this from one round's beginning to the next.
-const LONGEST_ROUND: Duration = Duration::from_millis(2);
 /// Ticks between two looks for damage in the store.
 const SCRUB_TICKS: u64 = 10;
 /// Blocks of the store looked at each time.
@@ -106,6 +101,7 @@ pub struct Driver {
     pub(crate) journaled: bool,
     /// A transaction that is written while the loop goes on.
     pub(crate) writing: Option<write::Writing>,
+    pub(crate) pacing: Pacing,
     /// Where queries are worked out.
     pub(crate) queries: QueryPool,
     /// Peers whose machines refuse connections, until they are heard again.
@@ -153,6 +149,7 @@ impl Driver {
             none_waited: 0,
             journaled: false,
             writing: None,
+            pacing: Pacing::default(),
             queries: QueryPool::new(&options),
             options,
             gone: BTreeSet::new(),
@@ -178,9 +175,8 @@ impl Driver {
         let tick = self.options.tick;
         let mut ticks = time::interval_at(Instant::now() + tick, tick);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut pacing = Pacing::default();
         loop {
-            pacing.wait().await;
+            self.pacing.wait().await;
             rt::select! {
                 // First, for something else is always there under load.
                 written = write::written(&mut self.writing) => self.wrote(written?),
@@ -199,9 +195,9 @@ impl Driver {
                     Ok(event) => self.take(event).await?,
                     Err(_) => break,
                 }
-                pacing.count += 1;
+                self.pacing.count(1);
             }
-            pacing.since = Some(Instant::now());
+            self.pacing.begin_round();
             let commits = self.commits;
             self.propose_arrived();
             self.ask_for_read_indexes();
@@ -209,9 +205,10 @@ impl Driver {
                 // Who has waited for the answer to the question before.
                 self.ask_for_read_indexes();
             }
+            let commands = self.groups.values_mut().map(|group| std::mem::take(&mut group.commands));
+            self.pacing.count(commands.sum());
             if self.commits == commits {
-                // Nothing went to the disk: reads, which only cost messages, do not wait for others.
-                pacing.count = 0;
+                self.pacing.was_cheap();
             }
             if self.stopped() {
                 self.queries.close().await;
@@ -264,25 +261,6 @@ impl Driver {
         let (commits, room, memory) = (self.commits, self.disk_space.status(), self.memory);
         let (commit_latency, fsync_latency) = (self.commit_latency, self.fsync_latency);
         Status { groups: groups.collect(), commits, commit_latency, fsync_latency, room, memory }
-    }
-}
-
-/// Events of the last round. At low load a write leaves at once; at high load rounds fill: each costs a sync and
-/// messages to all members, however little is in it.
-#[derive(Default)]
-struct Pacing {
-    count: u32,
-    since: Option<Instant>,
-}
-
-impl Pacing {
-    /// Waits for company, if there was much.
-    async fn wait(&mut self) {
-        let count = std::mem::take(&mut self.count);
-        let next = self.since.map(|since| since + (ROOM_FOR_EACH * count).min(LONGEST_ROUND));
-        if let Some(next) = next.filter(|next| count >= BUSY_EVENTS && Instant::now() < *next) {
-            time::sleep_until(next).await;
-        }
     }
 }
 

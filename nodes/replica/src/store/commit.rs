@@ -2,8 +2,8 @@
 
 use super::wal::{self, Index, Taken, Wal};
 use super::{
-    Appended, Changes, GROUPS, GroupChanges, LOG, LOG_INDEX, NEWEST_COMMIT, Store, StoreError, appended,
-    journal, log_table, newest_commit,
+    Appended, Changes, GROUPS, LOG, LOG_INDEX, NEWEST_COMMIT, Store, StoreError, appended, journal,
+    log_table, newest_commit,
 };
 use crate::format::{JOURNAL, SEGMENTS};
 use crate::{GroupId, codec};
