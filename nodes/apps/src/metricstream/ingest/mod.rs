@@ -399,18 +399,20 @@ impl<'a> Sorted<'a> {
         wanted: &dyn Fn(GroupId) -> bool,
     ) -> Result<(), ApiError> {
         rt::task::work(BYTE_NS * body.len() as u64);
+        // Items may be tiny and all wrong: what is reserved for them must follow the body, which is accounted for.
+        let expected = |metrics: usize| metrics.min(body.len() / 64);
         // Looked at once, and not text by text.
         let text = std::str::from_utf8(body).ok();
         if let Some(batch) = text.and_then(plain::scan) {
             self.count += check_count(batch.count())?;
-            let mut router = Router::new(batch.count(), partitions, wanted);
+            let mut router = Router::new(expected(batch.count()), partitions, wanted);
             batch.each(|number, metric| self.take(number, metric, &mut router));
             return Ok(());
         }
         match text.and_then(|text| serde_json::from_str::<Batch<'_>>(text).ok()) {
             Some(batch) => {
                 self.count += check_count(batch.metrics.len())?;
-                let mut router = Router::new(batch.metrics.len(), partitions, wanted);
+                let mut router = Router::new(expected(batch.metrics.len()), partitions, wanted);
                 for (number, metric) in (0..).zip(&batch.metrics) {
                     self.take(number, metric, &mut router);
                 }
@@ -421,7 +423,7 @@ impl<'a> Sorted<'a> {
                     ApiError::invalid(code, format!("the body is not a batch: {error}"))
                 })?;
                 self.count += check_count(batch.metrics.len())?;
-                let mut router = Router::new(batch.metrics.len(), partitions, wanted);
+                let mut router = Router::new(0, partitions, wanted);
                 for (number, raw) in (0..).zip(batch.metrics) {
                     match serde_json::from_str::<Metric<'_>>(raw.get()) {
                         Ok(metric) => self.take(number, &metric, &mut router),
