@@ -19,6 +19,7 @@ pub static TABLE: Table = Table {
     name: "rows",
     is_ours: |store, cluster, group| Box::pin(is_ours(store, cluster, group)),
     bring: |store, cluster, group, consistency| Box::pin(bring(store, cluster, group, consistency)),
+    tidy: None,
 };
 
 /// What the wanted rows of a partition come to; `None` if DuckDB cannot tell within `patience`.

@@ -25,6 +25,7 @@ pub static TABLE: Table = Table {
     name: "metrics",
     is_ours: |store, cluster, group| Box::pin(is_ours(store, cluster, group)),
     bring: |store, cluster, group, consistency| Box::pin(bring(store, cluster, group, consistency)),
+    tidy: Some(|store, cluster, group, swept| Box::pin(sweep(store, cluster, group, swept))),
 };
 
 /// The newest point held must be the cluster's point of that number.
@@ -90,12 +91,6 @@ async fn bring(
             if held.kept.max(kept) != held.kept {
                 store.call(move |remote| remote.forget_points(group, kept)).await.map_err(text)?;
             }
-            if kept.from_ms / SWEEP_MS > held.kept.from_ms / SWEEP_MS
-                && let Err(error) = sweep(store, cluster, group).await
-            {
-                // No point is missing for that.
-                tracing::warn!(group, error, "DuckDB keeps forgotten series for now");
-            }
             return Ok(true);
         }
     }
@@ -103,7 +98,14 @@ async fn bring(
 
 /// Removes the series that the partition has forgotten. One without points may get some yet, and is not told again:
 /// so the partition is asked. Any replica will do, since none comes back.
-async fn sweep(store: &Store, cluster: &Cluster, group: GroupId) -> Result<(), String> {
+///
+/// `swept` and the answer are the time from which points were kept at the last whole sweep, in [`SWEEP_MS`].
+async fn sweep(store: &Store, cluster: &Cluster, group: GroupId, swept: u64) -> Result<u64, String> {
+    let held = store.call(move |remote| remote.held(group)).await.map_err(text)?;
+    let due = held.kept.from_ms / SWEEP_MS;
+    if due <= swept {
+        return Ok(swept);
+    }
     let idle = store.call(move |remote| remote.idle_series(group)).await.map_err(text)?;
     let mut left = idle.as_slice();
     while let Some(&first) = left.first() {
@@ -112,13 +114,13 @@ async fn sweep(store: &Store, cluster: &Cluster, group: GroupId) -> Result<(), S
         let (slice, _) = found.map_err(text)?;
         if slice.series.is_empty() {
             // It lags behind.
-            break;
+            return Ok(swept);
         }
         let (gone, rest) = forgotten(left, first, &slice.series);
         left = rest;
         store.call(move |remote| remote.forget_series(group, gone)).await.map_err(text)?;
     }
-    Ok(())
+    Ok(due)
 }
 
 /// Of rising `numbers` from `first` on, where `series` begin: those that are forgotten, and those that lie beyond.

@@ -41,6 +41,8 @@ pub struct Store {
     feeding: Lock<BTreeMap<Part, Arc<Mutex<()>>>>,
     /// Parts that have been compared with the cluster since the node started.
     compared: Lock<BTreeSet<Part>>,
+    /// What [`Table::tidy`] returned last.
+    tidied: Lock<BTreeMap<Part, u64>>,
 }
 
 /// The store, on nodes that have one.
@@ -82,7 +84,7 @@ pub fn serve_if_started_for_it() -> Option<ExitCode> {
 /// Brings rows for as long as the node runs.
 pub async fn run(cluster: Cluster) {
     let Some(store) = of(&cluster) else { return };
-    let mut said = BTreeMap::new();
+    let (mut said, mut untidy) = (BTreeMap::new(), BTreeSet::new());
     loop {
         time::sleep(LOOK).await;
         for table in tables(&cluster) {
@@ -92,6 +94,15 @@ pub async fn run(cluster: Cluster) {
                 // Once, and not at every look.
                 if found.is_some() && found != before {
                     tracing::warn!(group, table = table.name, error = found, "DuckDB lacks rows for now");
+                }
+                if found.is_some() {
+                    continue;
+                }
+                let error = store.tidy(&cluster, table, group).await.err();
+                if error.is_none() {
+                    untidy.remove(&(table.name, group));
+                } else if untidy.insert((table.name, group)) {
+                    tracing::warn!(group, table = table.name, error, "DuckDB keeps forgotten rows for now");
                 }
             }
         }
@@ -167,12 +178,25 @@ impl Store {
         Ok(())
     }
 
+    /// Without the part's turn at feeding, which a query would have to wait for.
+    async fn tidy(&self, cluster: &Cluster, table: &Table, group: GroupId) -> Result<(), String> {
+        let Some(tidy) = table.tidy else { return Ok(()) };
+        let part = (table.name, group);
+        let before = self.tidied.lock().get(&part).copied().unwrap_or(0);
+        let after = tidy(self, cluster, group, before).await?;
+        if after != before {
+            self.tidied.lock().insert(part, after);
+        }
+        Ok(())
+    }
+
     fn compared(&self) -> MutexGuard<'_, BTreeSet<Part>> {
         self.compared.lock()
     }
 
     async fn reset(&self) -> Result<(), String> {
         self.compared().clear();
+        self.tidied.lock().clear();
         self.call(Remote::reset).await.map_err(|error| error.to_string())
     }
 }

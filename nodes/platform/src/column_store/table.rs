@@ -16,6 +16,12 @@ pub type IsOurs = for<'a> fn(&'a Store, &'a Cluster, GroupId) -> Told<'a>;
 /// Brings a partition's part.
 pub type Bring = for<'a> fn(&'a Store, &'a Cluster, GroupId, Consistency) -> Told<'a>;
 
+/// How far a part is tidied, by a measure of the table's own, or why it could not be.
+pub type Tidied<'a> = Pin<Box<dyn Future<Output = Result<u64, String>> + Send + 'a>>;
+
+/// Tidies a partition's part, given what it returned last; 0 at first.
+pub type Tidy = for<'a> fn(&'a Store, &'a Cluster, GroupId, u64) -> Tidied<'a>;
+
 /// All tables of a node, among the parts that it is started with.
 #[derive(Clone, Default)]
 pub struct Tables(pub Vec<&'static Table>);
@@ -30,6 +36,9 @@ pub struct Table {
     pub is_ours: IsOurs,
     /// Brings all of a partition that is missing. False if more is held than the cluster has.
     pub bring: Bring,
+    /// Removes what no query has to wait for. Called in the background only, after rows were brought; a query
+    /// may bring more meanwhile.
+    pub tidy: Option<Tidy>,
 }
 
 impl Table {
