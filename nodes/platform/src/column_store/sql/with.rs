@@ -18,7 +18,6 @@ use serde::{Deserialize, Serialize, Serializer};
 use serde_json::Value;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
 /// Longest query in bytes.
 const MAX_QUERY_BYTES: usize = 16 << 10;
@@ -140,8 +139,9 @@ pub async fn answer(cluster: &Cluster, store: &Store, request: Request) -> Resul
     let (headers, bytes) = body::take(cluster, request).await?;
     let text = question(&headers, &bytes)?;
     let settings = Settings::of(cluster);
+    let limits = Limits { rows: settings.sql_rows, timeout_ms: settings.sql_timeout_ms };
     // One after the other: a long query holds up the others, and for no longer than it may take itself.
-    let patience = Duration::from_millis(settings.sql_timeout_ms) + settings.deadline();
+    let patience = limits.backstop() + settings.deadline();
     let turn = match time::timeout(patience, store.turn.clone().lock_owned()).await {
         Ok(turn) => turn,
         Err(Elapsed) => {
@@ -150,7 +150,6 @@ pub async fn answer(cluster: &Cluster, store: &Store, request: Request) -> Resul
         }
     };
     let is_partial = !store.catch_up_all(cluster, settings.deadline()).await;
-    let limits = Limits { rows: settings.sql_rows, timeout_ms: settings.sql_timeout_ms };
     let stop = Arc::new(AtomicBool::new(false));
     let _stopper = Stopper(stop.clone());
     let asked = store.call(move |remote| {
