@@ -202,6 +202,17 @@ impl Gateway {
         consistency: Consistency,
         deadline: Instant,
     ) -> Result<ReadAnswer, ReadError> {
+        let asking = self.ask_until_answered(group, query, consistency, deadline);
+        time::timeout_at(deadline, asking).await.unwrap_or(Err(ReadError::Unavailable))
+    }
+
+    async fn ask_until_answered(
+        &self,
+        group: GroupId,
+        query: Vec<u8>,
+        consistency: Consistency,
+        deadline: Instant,
+    ) -> Result<ReadAnswer, ReadError> {
         let routes = &self.shared.routes;
         let mut pause = route::FIRST_PAUSE;
         let mut nearest = consistency == Consistency::Stale;
@@ -232,11 +243,7 @@ impl Gateway {
                 }
                 _ => routes.learn(group, node, None),
             }
-            // No attempt outlasts the deadline, so one that is answered needs no second timer.
-            time::sleep(pause.min(deadline - Instant::now())).await;
-            if Instant::now() >= deadline {
-                return Err(ReadError::Unavailable);
-            }
+            time::sleep(pause).await;
             pause = (pause * 2).min(route::LONGEST_PAUSE);
         }
     }
