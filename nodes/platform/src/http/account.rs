@@ -152,6 +152,20 @@ mod tests {
     }
 
     #[test]
+    fn an_answer_takes_memory_while_it_grows() {
+        const PAGE: usize = 400 << 10;
+        let memory = Arc::new(Memory::default());
+        memory.limit(2 << 20);
+        let (first, second) = (account(&memory), account(&memory));
+        for pages in 1..=3 {
+            assert_eq!(first.hold_answer(pages * PAGE), Ok(()), "one may be larger than a share");
+        }
+        assert_eq!(second.hold_answer(PAGE), Err(ApiError::Read(ReadError::Busy)));
+        drop(first);
+        assert_eq!(second.hold_answer(PAGE), Ok(()));
+    }
+
+    #[test]
     fn an_answer_as_large_as_its_body_has_room() {
         let memory = Arc::new(Memory::default());
         let account = account(&memory);
