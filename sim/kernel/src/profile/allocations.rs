@@ -195,7 +195,6 @@ impl CountingAllocator {
 // SAFETY: every block lies in memory of mimalloc's that is large enough and aligned for it,
 // behind a header; it is freed with the layout that it was asked for with.
 unsafe impl GlobalAlloc for CountingAllocator {
-    #[inline]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         let Some(whole) = outer(layout) else { return std::ptr::null_mut() };
         // SAFETY: the size is not 0: there is a header at least.
@@ -225,7 +224,6 @@ unsafe impl GlobalAlloc for CountingAllocator {
         }
     }
 
-    #[inline]
     unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
         let Some(whole) = outer(layout) else { return };
         // SAFETY: as above.
