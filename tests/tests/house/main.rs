@@ -138,7 +138,7 @@ const DOORS: [(&str, &str); 16] = [
 ];
 
 /// What runs before there is a node or around a simulation, and the runtime of a cluster in one process.
-const MAINS: [&str; 18] = [
+const MAINS: [&str; 19] = [
     "nodes/server/src/main.rs",
     "nodes/server/src/cli/mod.rs",
     "nodes/server/src/cli/secret.rs",
@@ -153,6 +153,7 @@ const MAINS: [&str; 18] = [
     "nodes/columns/src/duck/mod.rs",
     "nodes/columns/src/duck/ask.rs",
     "nodes/columns/src/process/remote.rs",
+    "nodes/columns/src/process/serve.rs",
     "nodes/columns/tests/engines/points.rs",
     "nodes/columns/tests/killed.rs",
     "nodes/columns/tests/sql.rs",

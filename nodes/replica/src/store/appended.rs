@@ -1,30 +1,11 @@
-//! What a round of raft adds to a group: entries, and what raft says of itself.
+//! What raft says of itself in a round, on its way to the group's record.
 //!
-//! No rows, and nothing of where they stand: only the transaction that writes rows says that. So a record of the
+//! A round has no rows, and nothing of where they stand: only the transaction that writes rows says that. So a record of the
 //! log is right whichever transactions came before it or come after it.
 
-use super::{GROUPS, GroupChanges, GroupRecord, StoreError};
-use crate::GroupId;
-use raft::eraftpb::Entry;
+use super::{Appended, GROUPS, GroupChanges, GroupRecord, StoreError};
 use redb::{ReadableTable, WriteTransaction};
 use std::collections::BTreeMap;
-
-/// What is added to a group's log.
-#[allow(missing_docs, reason = "the names say it")]
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Appended {
-    pub group: GroupId,
-    /// Raft's term.
-    pub term: u64,
-    /// Whom this replica voted for in that term, 0 for nobody.
-    pub vote: u64,
-    /// Raft's commit index.
-    pub commit: u64,
-    /// New entries; the first one replaces everything from its index on.
-    pub entries: Vec<Entry>,
-    /// Last index of the log before this, to know what the first new entry replaces.
-    pub last_index_before: u64,
-}
 
 impl Appended {
     /// What `record` says of raft, and no entries.

@@ -31,7 +31,6 @@ pub use crate::chunk::Chunk;
 use crate::members::GroupSpec;
 use crate::trust::Incarnation;
 use crate::{GroupId, NodeId};
-pub use appended::Appended;
 pub use aside::{has_set_aside, set_aside};
 use blocks::Blocks;
 pub use changes::{Changes, GroupChanges, GroupRecord, Position};
@@ -52,6 +51,7 @@ use std::path::Path;
 use std::sync::Arc;
 pub use view::{GroupRows, View};
 pub use wal::Taken;
+pub use wal::record::Appended;
 pub(crate) use wal::record::again as record_again;
 use wal::{Index, Wal};
 

@@ -11,8 +11,6 @@ use rt::sim::Options;
 use rt::sim::disk::DiskFault;
 use rt::sim::machine::StopKind;
 use std::path::Path;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 const DATA: &str = "/data/store";
 /// A group that gets little and keeps it, and one that gets much and compacts.
@@ -38,8 +36,8 @@ fn entry(group: u64, round: u64) -> Entry {
     Entry { index: round, term: round, data: data.into(), ..Entry::default() }
 }
 
-/// `acknowledged` counts the rounds that have returned.
-fn live(acknowledged: &AtomicU64) -> Result<(), StoreError> {
+/// Tells when a round has returned.
+fn live(mut acknowledge: impl FnMut()) -> Result<(), StoreError> {
     let store = open()?;
     let commit = |groups| store.commit(&Changes { groups, staged: Vec::new() });
     commit([QUIET, BUSY].map(|group| GroupChanges::of(record(group, 0))).into())?;
@@ -47,7 +45,7 @@ fn live(acknowledged: &AtomicU64) -> Result<(), StoreError> {
         let part =
             |group| Appended { entries: vec![entry(group, round)], ..Appended::of(&record(group, round)) };
         store.append([QUIET, BUSY].map(part).into())?;
-        acknowledged.store(round, Ordering::Relaxed);
+        acknowledge();
         if round % BETWEEN == 0 {
             let mut record = record(BUSY, round);
             record.truncated.index = round - 1;
@@ -72,36 +70,43 @@ fn rounds() -> Result<u64, StoreError> {
     Ok(rounds)
 }
 
-/// The disk operations of a life that nothing happens to.
-fn operations() -> u64 {
+/// The disk operations of a life that nothing happens to: up to the end of each round, and all.
+fn undisturbed() -> (Vec<u64>, u64) {
     run(0, Options::default(), |world| async move {
-        let machine = idle(&world, 1);
-        let files = work(&world, machine, || {
-            live(&AtomicU64::new(0)).unwrap();
-            rt::disk::list(Path::new(DATA))
+        let (machine, counted) = (idle(&world, 1), world.clone());
+        let life = work(&world, machine, move || {
+            let mut rounds = Vec::new();
+            live(|| rounds.push(counted.disk_counters(machine).operations)).unwrap();
+            Ok((rounds, rt::disk::list(Path::new(DATA))?))
         });
-        let segments = files.await.iter().filter(|file| file.to_string_lossy().contains("log-")).count();
+        let (rounds, files) = life.await;
+        let segments = files.iter().filter(|file| file.to_string_lossy().contains("log-")).count();
         assert!((2..=3).contains(&segments), "segments are used again, and there are {segments}");
-        world.disk_counters(machine).operations
+        (rounds, world.disk_counters(machine).operations)
     })
+}
+
+fn operations() -> u64 {
+    undisturbed().1
 }
 
 #[test]
 fn the_log_survives_a_death_at_every_operation() {
-    for operation in 1..=operations() {
+    let (ends, operations) = undisturbed();
+    for operation in 1..=operations {
+        // The operation that it dies at does not happen.
+        let acknowledged = ends.partition_point(|end| *end < operation) as u64;
         for (stop_kind, seed) in [(StopKind::Crash, 0), (StopKind::Power, 0), (StopKind::Power, operation)] {
-            run(seed, Options::default(), move |world| async move {
-                let (machine, acknowledged) = (idle(&world, 1), Arc::new(AtomicU64::new(0)));
-                let counted = acknowledged.clone();
-                dies_at(&world, machine, (operation, stop_kind), move || live(&counted)).await;
+            let found = run(seed, Options::default(), move |world| async move {
+                let machine = idle(&world, 1);
+                dies_at(&world, machine, (operation, stop_kind), || live(|| ())).await;
                 dies_at(&world, machine, (1 + operation % 47, StopKind::Power), open).await;
-                let found = work(&world, machine, || Ok(rounds())).await;
-                let acknowledged = acknowledged.load(Ordering::Relaxed);
-                assert!(
-                    found.as_ref().is_ok_and(|found| (acknowledged..=acknowledged + 1).contains(found)),
-                    "{stop_kind:?} at {operation}, seed {seed}: {found:?} of {acknowledged} rounds"
-                );
+                work(&world, machine, || Ok(rounds())).await
             });
+            assert!(
+                found.as_ref().is_ok_and(|found| (acknowledged..=acknowledged + 1).contains(found)),
+                "{stop_kind:?} at {operation}, seed {seed}: {found:?} of {acknowledged} rounds"
+            );
         }
     }
 }
@@ -113,10 +118,10 @@ fn injured(seed: u64, fault: DiskFault) -> (u64, [Result<u64, StoreError>; 2]) {
         let machine = idle(&world, 1);
         let injection = world.injure_disk(machine, fault);
         let acknowledged = work(&world, machine, || {
-            let acknowledged = AtomicU64::new(0);
+            let mut acknowledged = 0;
             // It ends with the fault, if it notices.
-            let _ = live(&acknowledged);
-            Ok(acknowledged.into_inner())
+            let _ = live(|| acknowledged += 1);
+            Ok(acknowledged)
         });
         let acknowledged = acknowledged.await;
         world.mend(injection);

@@ -56,7 +56,8 @@ impl Pair {
         let spec = |group| GroupSpec { group, voters: vec![2], learners: vec![], home: 2 };
         let group = |id| FoundGroup { record: GroupRecord::new(spec(id)), entries: Vec::new() };
         let pair = Pair { store: folder.open().unwrap(), model: (0..3).map(group).collect() };
-        (0..3).for_each(|group| pair.commit(pair.changes(group)));
+        let groups = (0..3).map(|group| pair.changes(group)).collect();
+        pair.store.commit(&Changes { groups, staged: Vec::new() }).unwrap();
         pair
     }
 
@@ -177,13 +178,16 @@ fn rounds_go_on_while_segments_are_copied_freed_and_filled() {
     let folder = Folder::new();
     let mut pair = Pair::new(&folder);
     let store = pair.store.clone();
-    std::thread::scope(|threads| {
-        let rounds =
-            threads.spawn(|| (0..1500).for_each(|round| pair.append(round % 3, round % 7 / 6, 1, 20)));
+    let pair = tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let rounds = rt::task::spawn_blocking(move || {
+            (0..1500).for_each(|round| pair.append(round % 3, round % 7 / 6, 1, 20));
+            pair
+        });
         while !rounds.is_finished() {
             store.commit(&Changes::default()).unwrap();
             store.scrub(8).unwrap();
         }
+        rounds.await.unwrap()
     });
     drop(store);
     pair.step(&folder, &Step::Restart);

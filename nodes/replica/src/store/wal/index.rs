@@ -17,7 +17,7 @@ const COPY_BYTES: u64 = 1 << 20;
 
 /// Records of one segment, by their numbers, both included.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(in crate::store) struct Span {
+pub(crate) struct Span {
     pub(super) segment: SegmentId,
     pub(super) from: u64,
     pub(super) to: u64,
@@ -83,13 +83,13 @@ impl Run {
 
 /// What a transaction knows of the log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(in crate::store) struct Index {
+pub(crate) struct Index {
     /// Seeds the sums of records.
     pub(super) seed: u64,
     /// The last record whose round is in here.
     pub(super) checkpoint: u64,
     /// How many segments there are at least.
-    pub(in crate::store) segments: usize,
+    pub(crate) segments: usize,
     groups: BTreeMap<GroupId, Vec<Run>>,
 }
 
@@ -99,7 +99,7 @@ impl Index {
     }
 
     /// Moves the checkpoint behind what was `taken`.
-    pub(in crate::store) fn take_up(&mut self, taken: &Taken) {
+    pub(crate) fn take_up(&mut self, taken: &Taken) {
         for added in &taken.added {
             if let Some(run) = added.run {
                 self.add(added.state.group, run);
@@ -109,7 +109,7 @@ impl Index {
     }
 
     /// `entries`, which lie in an attached record, replace everything from the first one's index on.
-    pub(in crate::store) fn append(&mut self, group: GroupId, span: Span, entries: &[Entry]) {
+    pub(crate) fn append(&mut self, group: GroupId, span: Span, entries: &[Entry]) {
         if let Some(run) = Run::of(span, entries) {
             self.add(group, run);
         }
@@ -128,19 +128,19 @@ impl Index {
     }
 
     /// A group's entries up to `index` are not needed any more.
-    pub(in crate::store) fn compact(&mut self, group: GroupId, index: u64) {
+    pub(crate) fn compact(&mut self, group: GroupId, index: u64) {
         if let Some(runs) = self.groups.get_mut(&group) {
             runs.retain_mut(|run| run.keep(index.saturating_add(1), u64::MAX));
         }
     }
 
     /// None of them is.
-    pub(in crate::store) fn clear(&mut self, group: GroupId) {
+    pub(crate) fn clear(&mut self, group: GroupId) {
         self.groups.remove(&group);
     }
 
     /// All that was needed of these segments was copied to one attached record.
-    pub(in crate::store) fn moved(&mut self, segments: &[SegmentId], to: Span) {
+    pub(crate) fn moved(&mut self, segments: &[SegmentId], to: Span) {
         for runs in self.groups.values_mut() {
             for run in runs.iter_mut().filter(|run| segments.contains(&run.span.segment)) {
                 (run.span, run.is_open) = (to, false);

@@ -36,9 +36,9 @@ pub(super) use read::{entries, entries_in};
 pub(super) use segments::{Filling, is_segment};
 
 use super::blocks::BLOCK;
-use super::{Appended, StoreError};
+use super::error::StoreError;
 use index::{Run, Span};
-use record::{Head, Kind};
+use record::{Appended, Head, Kind};
 use segments::{SegmentId, Segments};
 use std::io::{self, ErrorKind};
 use std::path::Path;

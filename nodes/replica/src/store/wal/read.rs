@@ -2,16 +2,16 @@
 
 use super::damaged;
 use super::index::{Index, Run};
-use super::record::{self, Kind};
+use super::record::{self, Appended, Kind};
 use super::segments::{self, SegmentId};
 use crate::GroupId;
-use crate::store::{Appended, StoreError};
+use crate::store::error::StoreError;
 use raft::eraftpb::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// The logs of the groups that are `wanted`. Each segment is read once, however many groups share it.
-pub(in crate::store) fn entries(
+pub(crate) fn entries(
     data: &Path,
     index: &Index,
     wanted: impl Fn(GroupId) -> bool,
@@ -24,7 +24,7 @@ pub(in crate::store) fn entries(
 }
 
 /// What is needed of these segments.
-pub(in crate::store) fn entries_in(
+pub(crate) fn entries_in(
     data: &Path,
     index: &Index,
     segments: &[SegmentId],

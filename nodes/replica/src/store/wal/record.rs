@@ -7,7 +7,8 @@
 use crate::GroupId;
 use crate::codec::{self, WireEntry};
 use crate::store::blocks::{BLOCK, read_again, word};
-use crate::store::{Appended, StoreError};
+use crate::store::error::StoreError;
+use raft::eraftpb::Entry;
 use rt::disk::File;
 use serde::{Deserialize, Serialize};
 use std::io::{self, ErrorKind};
@@ -21,9 +22,26 @@ const AROUND: usize = 64;
 /// The bit beside the length that tells the kind.
 const ATTACHED: u64 = 1 << 63;
 
+/// What is added to a group's log.
+#[allow(missing_docs, reason = "the names say it")]
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Appended {
+    pub group: GroupId,
+    /// Raft's term.
+    pub term: u64,
+    /// Whom this replica voted for in that term, 0 for nobody.
+    pub vote: u64,
+    /// Raft's commit index.
+    pub commit: u64,
+    /// New entries; the first one replaces everything from its index on.
+    pub entries: Vec<Entry>,
+    /// Last index of the log before this, to know what the first new entry replaces.
+    pub last_index_before: u64,
+}
+
 /// When what a record holds counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::store) enum Kind {
+pub(crate) enum Kind {
     /// As soon as it is durable: what a round of raft has added.
     Round,
     /// When a transaction says so: entries that come with one, and copies.
@@ -31,11 +49,11 @@ pub(in crate::store) enum Kind {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::store) struct Head {
-    pub(in crate::store) number: u64,
+pub(crate) struct Head {
+    pub(crate) number: u64,
     /// The newest commit of redb that was durable.
-    pub(in crate::store) commit: u64,
-    pub(in crate::store) kind: Kind,
+    pub(crate) commit: u64,
+    pub(crate) kind: Kind,
 }
 
 /// A group's part of a record.
@@ -50,7 +68,7 @@ struct Part<'a> {
     entries: Vec<WireEntry<'a>>,
 }
 
-pub(in crate::store) fn encode(head: Head, appended: &[Appended], seed: u64) -> Vec<u8> {
+pub(crate) fn encode(head: Head, appended: &[Appended], seed: u64) -> Vec<u8> {
     let size = |group: &Appended| AROUND + group.entries.iter().map(|e| AROUND + e.data.len()).sum::<usize>();
     let size = HEAD + appended.iter().map(size).sum::<usize>();
     let parts = appended.iter().map(|appended| {
@@ -83,8 +101,8 @@ pub(super) fn size(bytes: &[u8]) -> Option<usize> {
 }
 
 /// A record that is whole.
-pub(in crate::store) struct Record<'a> {
-    pub(in crate::store) head: Head,
+pub(crate) struct Record<'a> {
+    pub(crate) head: Head,
     body: &'a [u8],
 }
 
@@ -98,7 +116,7 @@ impl<'a> Record<'a> {
         whole.then(|| Record { head, body: &bytes[HEAD..end] })
     }
 
-    pub(in crate::store) fn appended(&self) -> Result<Vec<Appended>, StoreError> {
+    pub(crate) fn appended(&self) -> Result<Vec<Appended>, StoreError> {
         let unreadable = |reason: String| StoreError::Unreadable {
             group: 0,
             reason: format!("record {} of the log: {reason}", self.head.number),
@@ -115,7 +133,7 @@ impl<'a> Record<'a> {
     }
 
     /// Fails if it was written after a commit that is newer than `newest`.
-    pub(in crate::store) fn check_commit(&self, newest: u64) -> Result<(), StoreError> {
+    pub(crate) fn check_commit(&self, newest: u64) -> Result<(), StoreError> {
         let durable = self.head.commit;
         if durable > newest {
             return Err(super::damaged(format!(
@@ -127,7 +145,7 @@ impl<'a> Record<'a> {
 }
 
 /// The whole records among the bytes of a file, and where they lie.
-pub(in crate::store) fn records(bytes: &[u8], seed: u64) -> impl Iterator<Item = (Range<usize>, Record<'_>)> {
+pub(crate) fn records(bytes: &[u8], seed: u64) -> impl Iterator<Item = (Range<usize>, Record<'_>)> {
     let mut next = 0;
     std::iter::from_fn(move || {
         while next < bytes.len() {
@@ -143,10 +161,7 @@ pub(in crate::store) fn records(bytes: &[u8], seed: u64) -> impl Iterator<Item =
 
 /// Fails unless `numbers` follow `checkpoint` without a gap. Records were synced one after the other, whichever file
 /// took them.
-pub(in crate::store) fn check_numbers(
-    checkpoint: u64,
-    numbers: impl Iterator<Item = u64>,
-) -> Result<(), StoreError> {
+pub(crate) fn check_numbers(checkpoint: u64, numbers: impl Iterator<Item = u64>) -> Result<(), StoreError> {
     match (checkpoint + 1..).zip(numbers).find(|(expected, number)| expected != number) {
         Some((expected, number)) => {
             Err(super::damaged(format!("record {number} stands where {expected} should")))
@@ -156,7 +171,7 @@ pub(in crate::store) fn check_numbers(
 }
 
 /// All bytes of a file.
-pub(in crate::store) fn read_all(file: &File) -> io::Result<Vec<u8>> {
+pub(crate) fn read_all(file: &File) -> io::Result<Vec<u8>> {
     let length = usize::try_from(file.size_bytes()?).map_err(|_| io::Error::from(ErrorKind::FileTooLarge))?;
     read(file, 0, length)
 }

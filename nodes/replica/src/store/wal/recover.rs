@@ -4,7 +4,7 @@ use super::index::{Index, Span};
 use super::record::{self, Kind};
 use super::segments::{SegmentId, Segments};
 use super::{Added, Taken, Wal};
-use crate::store::StoreError;
+use crate::store::error::StoreError;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
@@ -19,11 +19,7 @@ struct Found {
 impl Wal {
     /// The log in the folder `data`, and what a transaction has to take up before anything is appended. `commit`: the
     /// store's newest one.
-    pub(in crate::store) fn recover(
-        data: &Path,
-        index: &Index,
-        commit: u64,
-    ) -> Result<(Self, Taken), StoreError> {
+    pub(crate) fn recover(data: &Path, index: &Index, commit: u64) -> Result<(Self, Taken), StoreError> {
         let mut segments = Segments::new(data);
         let (mut tail, mut youngest) = (BTreeMap::new(), None);
         while let Some(file) = segments.next_file(index.segments)? {

@@ -5,8 +5,8 @@
 
 use super::damaged;
 use super::record::{self, Record};
-use crate::store::StoreError;
 use crate::store::blocks::BLOCK;
+use crate::store::error::StoreError;
 use rt::disk::{self, File};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -17,14 +17,14 @@ const LARGEST: u64 = 8 << 20;
 static ZEROS: [u8; 128 << 10] = [0; 128 << 10];
 
 /// The number in a segment's name.
-pub(in crate::store) type SegmentId = usize;
+pub(crate) type SegmentId = usize;
 
 pub(super) fn name(id: SegmentId) -> String {
     format!("{PREFIX}{id}")
 }
 
 /// True if `file` is named like a segment.
-pub(in crate::store) fn is_segment(file: &Path) -> bool {
+pub(crate) fn is_segment(file: &Path) -> bool {
     let number = file.file_name().and_then(|name| name.to_str()?.strip_prefix(PREFIX));
     number.is_some_and(|number| number.parse::<SegmentId>().is_ok())
 }
@@ -78,7 +78,7 @@ pub(super) struct Segments {
 }
 
 /// A segment that nobody writes records to, while it is filled.
-pub(in crate::store) struct Filling {
+pub(crate) struct Filling {
     id: SegmentId,
     file: File,
     size: u64,
@@ -87,7 +87,7 @@ pub(in crate::store) struct Filling {
 
 impl Filling {
     /// Writes the zeros, as far as there is room: records can do without.
-    pub(in crate::store) fn fill(&mut self) -> Result<(), StoreError> {
+    pub(crate) fn fill(&mut self) -> Result<(), StoreError> {
         let mut write = || {
             while self.size < self.wanted {
                 let zeros = &ZEROS[..(self.wanted - self.size).min(ZEROS.len() as u64) as usize];
