@@ -1,13 +1,15 @@
-//! The store's log through a life in which segments are filled, closed, copied and used again: every write and sync
-//! fails, every write goes astray. What was acknowledged is there afterwards, or, where the disk has lost it, the store
-//! says so. Leaves out deaths at every disk operation, which `store_crashes` has for a life within one segment.
+//! The store's log through a life in which segments are filled, closed, copied and used again: the machine dies at every
+//! disk operation, every write and sync fails, every write goes astray. What was acknowledged is there afterwards, or,
+//! where the disk has lost it, the store says so.
 
+use super::store_crashes::dies_at;
 use crate::stage::{idle, run, work};
 use raft::eraftpb::Entry;
 use replica::GroupSpec;
 use replica::store::{Appended, Changes, GroupChanges, GroupRecord, Store, StoreError};
 use rt::sim::Options;
 use rt::sim::disk::DiskFault;
+use rt::sim::machine::StopKind;
 use std::path::Path;
 
 const DATA: &str = "/data/store";
@@ -68,18 +70,45 @@ fn rounds() -> Result<u64, StoreError> {
     Ok(rounds)
 }
 
-/// The disk operations of a life that nothing happens to.
-fn operations() -> u64 {
+/// The disk operations of a life that nothing happens to: up to the end of each round, and all.
+fn undisturbed() -> (Vec<u64>, u64) {
     run(0, Options::default(), |world| async move {
-        let machine = idle(&world, 1);
-        let files = work(&world, machine, || {
-            live(|| ()).unwrap();
-            rt::disk::list(Path::new(DATA))
+        let (machine, counted) = (idle(&world, 1), world.clone());
+        let life = work(&world, machine, move || {
+            let mut rounds = Vec::new();
+            live(|| rounds.push(counted.disk_counters(machine).operations)).unwrap();
+            Ok((rounds, rt::disk::list(Path::new(DATA))?))
         });
-        let segments = files.await.iter().filter(|file| file.to_string_lossy().contains("log-")).count();
+        let (rounds, files) = life.await;
+        let segments = files.iter().filter(|file| file.to_string_lossy().contains("log-")).count();
         assert!((2..=3).contains(&segments), "segments are used again, and there are {segments}");
-        world.disk_counters(machine).operations
+        (rounds, world.disk_counters(machine).operations)
     })
+}
+
+fn operations() -> u64 {
+    undisturbed().1
+}
+
+#[test]
+fn the_log_survives_a_death_at_every_operation() {
+    let (ends, operations) = undisturbed();
+    for operation in 1..=operations {
+        // The operation that it dies at does not happen.
+        let acknowledged = ends.partition_point(|end| *end < operation) as u64;
+        for (stop_kind, seed) in [(StopKind::Crash, 0), (StopKind::Power, 0), (StopKind::Power, operation)] {
+            let found = run(seed, Options::default(), move |world| async move {
+                let machine = idle(&world, 1);
+                dies_at(&world, machine, (operation, stop_kind), || live(|| ())).await;
+                dies_at(&world, machine, (1 + operation % 47, StopKind::Power), open).await;
+                work(&world, machine, || Ok(rounds())).await
+            });
+            assert!(
+                found.as_ref().is_ok_and(|found| (acknowledged..=acknowledged + 1).contains(found)),
+                "{stop_kind:?} at {operation}, seed {seed}: {found:?} of {acknowledged} rounds"
+            );
+        }
+    }
 }
 
 /// A life with `fault`, a start, a loss of power and another start: rounds that were acknowledged, and those that the

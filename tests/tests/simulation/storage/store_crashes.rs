@@ -249,7 +249,7 @@ fn undisturbed(prepare: fn() -> Result<()>) -> Contents {
 }
 
 /// Begins something on a machine that dies at disk operation `operation`, or by a power loss after it.
-async fn dies_at<T: Send + 'static>(
+pub(super) async fn dies_at<T: Send + 'static>(
     world: &World,
     machine: MachineId,
     (operation, stop_kind): (u64, StopKind),
