@@ -59,7 +59,7 @@ pub fn give_way() {
     if kernel::current().is_some() {
         return;
     }
-    crate::task::background::lower_priority();
+    crate::task::priority::lower_priority();
 }
 
 /// Being asked to end: SIGTERM or SIGINT; in a simulation `World::terminate`.

@@ -4,19 +4,13 @@
 //! They are the process's, started with the first piece of work and kept. Leaves out a bound on what waits for
 //! them, which is whoever hands the work in.
 
+use super::priority::lower_priority;
 use parking_lot::Mutex;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, OnceLock};
 use std::thread;
 use tokio::sync::oneshot;
-
-/// What the priority is lower by: about a tenth of the time of a thread that wants the same processor.
-const NICE: i32 = 10;
-/// How long it may keep the processor from others that want it. With the usual 3 ms a write that crosses nodes waits
-/// for it several times. Kernels before 6.12 do not know this setting, and ignore it.
-#[cfg(target_os = "linux")]
-const SLICE_NS: u64 = 100_000;
 
 type Work = Box<dyn FnOnce() + Send>;
 
@@ -48,31 +42,6 @@ fn start(number: usize, work: Arc<Mutex<Receiver<Work>>>) -> bool {
     });
     thread.is_ok()
 }
-
-/// Of this thread alone. If it may not be, work is done all the same.
-#[cfg(target_os = "linux")]
-#[allow(unsafe_code, reason = "the libc calls have no safe form; they take plain numbers")]
-pub(crate) fn lower_priority() {
-    let wanted = libc::sched_attr {
-        size: size_of::<libc::sched_attr>() as u32,
-        sched_policy: libc::SCHED_OTHER as u32,
-        sched_flags: 0,
-        sched_nice: NICE,
-        sched_priority: 0,
-        sched_runtime: SLICE_NS,
-        sched_deadline: 0,
-        sched_period: 0,
-    };
-    // SAFETY: the kernel reads as many bytes as `size` says, and writes none.
-    let refused = unsafe { libc::syscall(libc::SYS_sched_setattr, 0, &raw const wanted, 0) } != 0;
-    if refused {
-        // SAFETY: the call takes numbers and no pointers.
-        unsafe { libc::setpriority(libc::PRIO_PROCESS, 0, NICE) };
-    }
-}
-
-#[cfg(not(target_os = "linux"))]
-pub(crate) fn lower_priority() {}
 
 /// See [`crate::task::background`].
 pub(crate) async fn run<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {

@@ -1,10 +1,11 @@
 //! Tasks, blocking work beside them, and the time that work takes.
 
-pub(crate) mod background;
+mod background;
 mod join;
 mod join_set;
 mod local;
 mod own_thread;
+pub(crate) mod priority;
 
 use join::Handle;
 pub use join::{AbortHandle, JoinError, JoinHandle};
@@ -35,7 +36,8 @@ where
 }
 
 /// Starts `future`, which waits for a disk again and again, on a thread of its own, called `name`: there it need not
-/// change threads for that ([`blocking`]).
+/// change threads for that ([`blocking`]). While all processors are busy, Linux lets whoever wakes it go on first, so
+/// that it finds several messages at a time.
 ///
 /// In a simulation it is as [`spawn`].
 ///

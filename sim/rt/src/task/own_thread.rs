@@ -40,6 +40,7 @@ where
     #[allow(clippy::disallowed_methods, reason = "this is the door the lint points to")]
     thread::Builder::new().name(name.to_owned()).spawn(move || {
         HERE.set(true);
+        super::priority::wake_without_preempting();
         let ended = match catch_unwind(AssertUnwindSafe(|| runtime.block_on(future))) {
             Ok(output) => output.map_err(|_| JoinError::Stopped),
             Err(panic) => Err(JoinError::of(&*panic)),
