@@ -163,16 +163,56 @@ impl Index {
         live
     }
 
-    /// Those to copy now, of segments with so many bytes.
-    pub(super) fn sparse(&self, segments: impl Iterator<Item = (SegmentId, u64)>) -> Vec<SegmentId> {
+    /// Those to copy now, of segments with so many bytes; the emptiest first.
+    ///
+    /// Unless `is_scarce`, only while all of them together are sparse: groups compact their logs one after the other, so
+    /// under load every segment is sparse for a moment before it is free without any copy.
+    pub(super) fn sparse(
+        &self,
+        segments: impl Iterator<Item = (SegmentId, u64)>,
+        is_scarce: bool,
+    ) -> Vec<SegmentId> {
         let live = self.live_bytes();
+        let mut held: Vec<_> =
+            segments.filter_map(|(id, bytes)| Some((*live.get(&id)?, id, bytes))).collect();
+        held.sort_unstable();
+        let (mut needed, mut taken) = held.iter().fold((0, 0), |sum, one| (sum.0 + one.0, sum.1 + one.2));
         let (mut sparse, mut copied) = (Vec::new(), 0);
-        for (id, bytes) in segments {
-            if let Some(live) = live.get(&id).filter(|live| **live * SPARSE < bytes && copied < COPY_BYTES) {
+        for (live, id, bytes) in held {
+            if live * SPARSE < bytes && copied < COPY_BYTES && (is_scarce || needed * SPARSE < taken) {
                 sparse.push(id);
-                copied += live;
+                (copied, needed, taken) = (copied + live, needed - live, taken - bytes);
             }
         }
         sparse
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SEGMENT: u64 = 10_000;
+
+    /// Those that are copied, of segments of which so many bytes are needed.
+    fn copied(needed: &[usize], is_scarce: bool) -> Vec<SegmentId> {
+        let mut index = Index::new(0);
+        for (id, bytes) in needed.iter().enumerate() {
+            let entry = Entry { index: 1, data: vec![0; bytes - AROUND].into(), ..Entry::default() };
+            index.append(id as GroupId, Span::of(id, 1), &[entry]);
+        }
+        index.sparse((0..needed.len()).map(|id| (id, SEGMENT)), is_scarce)
+    }
+
+    #[test]
+    fn no_more_is_copied_than_bounds_the_log() {
+        assert_eq!(copied(&[2_000, 9_000, 100], false), [0; 0]);
+        assert_eq!(copied(&[2_000, 6_000, 100, 200], false), [2]);
+        assert_eq!(copied(&[2_000, 100], false), [1, 0]);
+    }
+
+    #[test]
+    fn a_disk_that_is_nearly_full_gets_back_all_that_is_sparse() {
+        assert_eq!(copied(&[2_000, 9_000, 100], true), [2, 0]);
     }
 }

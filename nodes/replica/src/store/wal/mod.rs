@@ -172,7 +172,7 @@ impl Wal {
         if self.is_scarce && !self.segments.has_filled_spare() {
             return Vec::new();
         }
-        index.sparse(self.segments.closed(index.checkpoint))
+        index.sparse(self.segments.closed(index.checkpoint), self.is_scarce)
     }
 
     /// How many segments there are.
