@@ -2,6 +2,7 @@
 
 use super::election::fix_timeout;
 use super::group::{Group, Loaded, Reads};
+use super::pacing::Applied;
 use super::transfer::Readers;
 use super::{Driver, DriverError};
 use crate::clock::log_time::LogTime;
@@ -166,7 +167,7 @@ impl Driver {
             dedup: Dedup::new(),
             time: LogTime::default(),
             applied,
-            commands: 0,
+            in_round: Applied::default(),
             role: StateRole::Follower,
             arrived: Vec::new(),
             arrived_waiting: Vec::new(),

@@ -3,6 +3,7 @@
 //! Holds the data and what follows from applying entries. Everything that drives raft-rs is in
 //! [`crate::driver`].
 
+use super::pacing::Applied;
 use super::transfer::Readers;
 use crate::clock::log_time::LogTime;
 use crate::dedup::{self, Dedup};
@@ -86,8 +87,8 @@ pub(crate) struct Group {
     pub(crate) dedup: Dedup,
     pub(crate) time: LogTime,
     pub(crate) applied: Position,
-    /// Commands applied in this round.
-    pub(crate) commands: usize,
+    /// What was applied in this round.
+    pub(crate) in_round: Applied,
     pub(crate) role: StateRole,
     /// Commands that came in this round.
     pub(crate) arrived: Vec<Envelope>,
@@ -189,7 +190,7 @@ impl Group {
                 if let Some(keys) = self.time.keys() {
                     self.dedup.pass(keys);
                 }
-                self.commands += batch.envelopes.len();
+                self.in_round.add(batch.envelopes.len(), entry.data.len());
                 let numbered = batch.envelopes.iter().zip(dedup::numbers(entry.index));
                 numbered.map(|(envelope, number)| self.apply_envelope(envelope, number, at_ms)).collect()
             }

@@ -36,14 +36,14 @@ use crate::transport::Transport;
 use crate::{GroupId, NodeId, ReplicaOptions};
 pub(crate) use disk_space::DiskSpace;
 use group::Group;
-use pacing::Pacing;
+use pacing::{Applied, Pacing};
 use rt::time::{self, Instant, MissedTickBehavior};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 /// Events taken in one round at most, so that a flood does not keep raft from the disk.
-const EVENTS_PER_ROUND: usize = 4096;
+const EVENTS_PER_ROUND: u32 = 4096;
 /// Ticks between two looks for damage in the store.
 const SCRUB_TICKS: u64 = 10;
 /// Blocks of the store looked at each time.
@@ -190,14 +190,14 @@ impl Driver {
                     None => return Ok(()),
                 },
             }
-            for _ in 0..EVENTS_PER_ROUND {
-                match self.events.try_recv() {
-                    Ok(event) => self.take(event).await?,
-                    Err(_) => break,
-                }
-                self.pacing.count(1);
+            let mut events = 0;
+            while events < EVENTS_PER_ROUND
+                && let Ok(event) = self.events.try_recv()
+            {
+                self.take(event).await?;
+                events += 1;
             }
-            self.pacing.begin_round();
+            self.pacing.begin_round(events);
             let commits = self.commits;
             self.propose_arrived();
             self.ask_for_read_indexes();
@@ -205,8 +205,8 @@ impl Driver {
                 // Who has waited for the answer to the question before.
                 self.ask_for_read_indexes();
             }
-            let commands = self.groups.values_mut().map(|group| std::mem::take(&mut group.commands));
-            self.pacing.count(commands.sum());
+            let applied = self.groups.values_mut().map(|group| std::mem::take(&mut group.in_round));
+            self.pacing.end_round(applied.fold(Applied::default(), Applied::and));
             if self.commits == commits {
                 self.pacing.was_cheap();
             }

@@ -15,8 +15,8 @@ use raft::{Ready, SnapshotStatus, StateRole};
 
 /// Ticks that what was applied, or appended, waits for the store at most,
 const FLUSH_TICKS: u64 = 10;
-/// and while more comes: so that no transaction is a long one, and snapshots are not old when they begin.
-const BUSY_FLUSH_TICKS: u64 = 2;
+/// and while a busy log waits for it to be cut. Else sooner is waste: a row is written once, however often it changed.
+const CUT_FLUSH_TICKS: u64 = 2;
 /// A round with more bytes of entries than this goes with a transaction, which writes them piece by piece.
 const HEAVY_BYTES: usize = 8 << 20;
 /// Entries from one state hash that the observer is shown to the next.
@@ -76,7 +76,8 @@ impl Driver {
         if !waits {
             self.none_waited = self.ticks;
         }
-        let due = self.ticks >= self.none_waited + if busy { BUSY_FLUSH_TICKS } else { FLUSH_TICKS }
+        let soon = busy && self.groups.values().any(|group| transfer::is_long(&self.options, group));
+        let due = self.ticks >= self.none_waited + if soon { CUT_FLUSH_TICKS } else { FLUSH_TICKS }
             || self.store.wants_commit();
         let early = || rt::buggify!("driver: applied rows are written early", 0.05);
         self.is_urgent() || waits && self.writing.is_none() && (due || early())

@@ -114,6 +114,12 @@ fn needs(options: &ReplicaOptions, group: &Group) -> Vec<u64> {
     next.collect()
 }
 
+/// True if a group's log is one to be cut, which only a transaction does.
+pub(super) fn is_long(options: &ReplicaOptions, group: &Group) -> bool {
+    let log = group.raw.store();
+    log.len() >= options.compact_after_entries || log.size_bytes() >= COMPACT_AFTER_BYTES
+}
+
 /// How far a group's log may be cut, when this many groups of the node keep theirs for readers.
 pub(super) fn cut(options: &ReplicaOptions, group: &Group, holding: usize) -> Cut {
     let log = group.raw.store();

@@ -202,17 +202,6 @@ impl Gateway {
         consistency: Consistency,
         deadline: Instant,
     ) -> Result<ReadAnswer, ReadError> {
-        let asking = self.ask_until_answered(group, query, consistency, deadline);
-        time::timeout_at(deadline, asking).await.unwrap_or(Err(ReadError::Unavailable))
-    }
-
-    async fn ask_until_answered(
-        &self,
-        group: GroupId,
-        query: Vec<u8>,
-        consistency: Consistency,
-        deadline: Instant,
-    ) -> Result<ReadAnswer, ReadError> {
         let routes = &self.shared.routes;
         let mut pause = route::FIRST_PAUSE;
         let mut nearest = consistency == Consistency::Stale;
@@ -243,7 +232,11 @@ impl Gateway {
                 }
                 _ => routes.learn(group, node, None),
             }
-            time::sleep(pause).await;
+            // Each wait ends by the deadline, so no second timer has to be set for every read.
+            time::sleep_until(deadline.min(Instant::now() + pause)).await;
+            if Instant::now() >= deadline {
+                return Err(ReadError::Unavailable);
+            }
             pause = (pause * 2).min(route::LONGEST_PAUSE);
         }
     }
