@@ -73,7 +73,8 @@ pub struct Stats {
     pub metrics_received: u64,
     /// Batches of which at least one metric was accepted.
     pub batches_processed: u64,
-    /// Metrics that were rejected, and bodies that were refused as a whole.
+    /// Metrics that were rejected, and bodies that were refused as a whole. Those of a batch that was then refused
+    /// with 503 may be among them.
     pub validation_errors: u64,
     /// Requests that were answered with 429.
     pub rate_limited_requests: u64,

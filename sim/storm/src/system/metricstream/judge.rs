@@ -249,9 +249,9 @@ fn statistics(history: &History, found: &Final) -> Vec<Violation> {
                 let good = kept(metrics, &stored, found);
                 (false, [good, u64::from(good > 0), wrong + late])
             }
-            // Metrics that came too late are counted, although nothing was accepted.
-            Outcome::Rejected(_) if late > 0 => (false, [0, 0, wrong + late]),
-            Outcome::Rejected(_) => continue,
+            // Nothing was accepted; but one partition may have counted what is wrong, or came too late, while another one
+            // refused its part.
+            Outcome::Rejected(_) => (false, [0, 0, wrong + late]),
         };
         for (count, (sure, most)) in counted.into_iter().zip(sure.iter_mut().zip(most.iter_mut())) {
             *sure += if is_sure { count } else { 0 };
@@ -343,6 +343,15 @@ mod tests {
         assert_eq!(judges(&history, &found(&[1, 2, 4], 2, 1)), []);
         // None of it is: then it does not count either.
         assert_eq!(judges(&history, &found(&[1, 2], 2, 1)), [Judge::Conservation]);
+    }
+
+    #[test]
+    fn of_a_refused_batch_only_the_mistakes_may_count() {
+        let history = [batch(0, &[1, 2], 3, Outcome::Rejected("too many writes are waiting".into()))];
+        assert_eq!(judges(&history, &found(&[], 0, 0)), []);
+        assert_eq!(judges(&history, &found(&[], 0, 3)), []);
+        assert_eq!(judges(&history, &found(&[], 0, 4)), [Judge::Conservation]);
+        assert_eq!(judges(&history, &found(&[], 1, 3)), [Judge::Conservation]);
     }
 
     #[test]
