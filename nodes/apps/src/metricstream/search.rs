@@ -73,12 +73,13 @@ fn duration(name: &str, text: &str) -> Result<u64, ApiError> {
 }
 
 /// Milliseconds since the Unix epoch, or `now` by the cluster's time, or a time before that: `-15m`.
-fn moment(name: &str, text: &str, now_ms: u64) -> Result<u64, ApiError> {
+fn moment(name: &str, text: &str, cluster: &Cluster) -> Result<u64, ApiError> {
     if text == "now" {
-        return Ok(now_ms);
+        return cluster.time_ms();
     }
     if let Some(before) = text.strip_prefix('-') {
-        return Ok(now_ms.saturating_sub(duration(name, before)?));
+        let before_ms = duration(name, before)?;
+        return Ok(cluster.time_ms()?.saturating_sub(before_ms));
     }
     let text_of =
         || wrong(format!("`{name}` is milliseconds since the Unix epoch, now, or -15m; not {text:?}"));
@@ -136,8 +137,8 @@ impl Asked {
         match name {
             "name" if (1..=MAX_NAME_BYTES).contains(&value.len()) => self.select.name = Some(value),
             "name" => return Err(wrong(format!("`name` has 1 to {MAX_NAME_BYTES} bytes"))),
-            "from" => self.select.from_ms = moment(name, &value, cluster.now_ms())?,
-            "to" => self.select.to_ms = moment(name, &value, cluster.now_ms())?,
+            "from" => self.select.from_ms = moment(name, &value, cluster)?,
+            "to" => self.select.to_ms = moment(name, &value, cluster)?,
             "step" => self.step_ms = Some(duration(name, &value)?),
             "window" => self.window_ms = duration(name, &value)?,
             "slide" => self.slide_ms = Some(duration(name, &value)?),
@@ -164,6 +165,12 @@ impl Asked {
             _ => {}
         }
         Ok(())
+    }
+
+    /// True for a rate over a span that has a beginning and no end.
+    fn lasts_until_now(&self) -> bool {
+        let is_rate = matches!(self.aggregate, Some((_, Aggregate::Rate)));
+        is_rate && self.step_ms.is_none() && self.select.from_ms > 0 && self.select.to_ms == u64::MAX
     }
 
     pub(super) fn name(&self) -> Result<String, ApiError> {
@@ -281,7 +288,7 @@ async fn query(
         from: 0,
     };
     let (cells, applied, _) = gather(&cluster, &asked, sum, deadline).await?;
-    let now_ms = cluster.now_ms();
+    let now_ms = if asked.lasts_until_now() { cluster.time_ms()? } else { 0 };
     let answer = move |cells: Cells| {
         let mut found = Vec::new();
         let (aggregate_name, aggregate) = asked.aggregate.unwrap_or_else(|| usual(&cells));

@@ -223,9 +223,18 @@ impl Cluster {
     }
 
     /// The cluster's time; as long as that is not known here, what this machine's clock shows. For what is
-    /// shown and asked, not for what is decided.
+    /// only shown: an answer that depends on it takes [`Cluster::time_ms`].
     pub fn now_ms(&self) -> u64 {
         self.agreed_ms().unwrap_or_else(time::wall_ms)
+    }
+
+    /// The cluster's time; in a cluster whose format has none, what this machine's clock shows.
+    ///
+    /// # Errors
+    /// [`ApiError::NotReady`] until a node that has started has heard it: its own clock may be far off.
+    pub fn time_ms(&self) -> Result<u64, ApiError> {
+        let has_none = || self.view().is_some_and(|view| view.format < replica::format::CLOCKS);
+        self.agreed_ms().or_else(|| has_none().then(time::wall_ms)).ok_or(ApiError::NotReady)
     }
 
     /// By how much this machine's clock is ahead of the cluster's time, if that is known.

@@ -54,8 +54,8 @@ pub enum ApiError {
          takes no new ones"
     )]
     TooManySeries { series: usize, mib: usize },
-    /// The placement is not known yet.
-    #[error("this node does not know the cluster's placement yet; try again in a moment")]
+    /// The placement, or the time, is not known yet.
+    #[error("this node does not know the cluster's placement or time yet; try again in a moment")]
     NotReady,
     /// The node cannot work, and knows why.
     #[error("this node cannot take part: {0}")]

@@ -3,12 +3,14 @@
 //! There are no leases: reads ask a quorum (ReadIndex), whatever any clock says.
 
 use crate::stage::{MS, SECOND, heard, idle, on, run, simulate, simulate_seeds};
-use crate::trio::trio;
+use crate::trio::{TOKEN, trio};
 use axum::extract::{Request, State};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use axum::{Router, routing::get};
 use check::{Admission, Rate, judge_limits};
+use client::metricstream::QueryAnswer;
+use client::{ApiRequest, CallError, Client, ClientOptions};
 use parking_lot::Mutex;
 use platform::http::rate_limit::{Gate, RateLimit};
 use rt::sim::clock::ClockFault;
@@ -156,6 +158,48 @@ fn leaders_stay_under_drift_of_a_tenth_and_go_when_they_are_paused() {
         let (done, failed) = trio.write(&world, 10 * SECOND).await;
         assert_eq!(failed, 0);
         assert!(done > 50, "{done} writes");
+    });
+}
+
+/// Points that node 1 finds from that time on, or the status of its refusal.
+async fn points_from(from: &str) -> Result<usize, u16> {
+    let path = format!("/query?name=point&from={from}&consistency=stale");
+    match first_node().read::<QueryAnswer>(&path).await {
+        Ok(read) => Ok(read.answer.unwrap().series.iter().map(|series| series.points.len()).sum()),
+        Err(CallError::Rejected { status, .. }) => Err(status),
+        Err(error) => panic!("{error}"),
+    }
+}
+
+fn first_node() -> Client {
+    Client::new(ClientOptions {
+        endpoints: vec!["10.0.0.1:8080".into()],
+        token: TOKEN.into(),
+        deadline: SECOND,
+    })
+}
+
+#[test]
+fn now_is_never_that_of_one_machines_clock() {
+    simulate(|world| async move {
+        let trio = trio(&world, |_| {}).await;
+        world.disturb_clock(trio.nodes[0], ClockFault::Offset { ms: 1000 * HOUR_MS });
+        let point = ApiRequest::post("/metrics", r#"{"metrics":[{"name":"point","value":1}]}"#.into(), None);
+        on(&world, trio.client, async move { first_node().send(&point, SECOND).await.unwrap() }).await;
+        sleep(3 * SECOND).await;
+        assert_eq!(on(&world, trio.client, points_from("-15m")).await, Ok(1));
+
+        for node in &trio.nodes {
+            world.crash(*node);
+        }
+        world.start(trio.nodes[0]);
+        sleep(3 * SECOND).await;
+        assert_eq!(on(&world, trio.client, points_from("1")).await, Ok(1), "it answers, alone as it is");
+        assert_eq!(on(&world, trio.client, points_from("-15m")).await, Err(503));
+
+        trio.nodes[1..].iter().for_each(|node| world.start(*node));
+        sleep(10 * SECOND).await;
+        assert_eq!(on(&world, trio.client, points_from("-15m")).await, Ok(1));
     });
 }
 
