@@ -197,7 +197,7 @@ impl Driver {
                 self.take(event).await?;
                 events += 1;
             }
-            self.pacing.begin_round(events);
+            self.pacing.begin_round(events, Instant::now());
             let commits = self.commits;
             self.propose_arrived();
             self.ask_for_read_indexes();

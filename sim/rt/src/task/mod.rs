@@ -36,8 +36,7 @@ where
 }
 
 /// Starts `future`, which waits for a disk again and again, on a thread of its own, called `name`: there it need not
-/// change threads for that ([`blocking`]). While all processors are busy, Linux lets whoever wakes it go on first, so
-/// that it finds several messages at a time.
+/// change threads for that ([`blocking`]).
 ///
 /// In a simulation it is as [`spawn`].
 ///
@@ -54,6 +53,17 @@ where
         return Ok(spawn(future));
     }
     own_thread::start(name, future).map(|thread| JoinHandle(Handle::Thread(thread)))
+}
+
+/// Says whether a task of [`spawn_on_thread`] that is woken while all processors are busy lets the thread that runs go
+/// on first. Mostly that is the one that woke it, and has more for it: under load this halves the context switches. It
+/// also makes it wait for a few milliseconds behind work that never pauses.
+///
+/// Without effect in other tasks, in a simulation, and on other systems than Linux.
+pub fn gather_wakes(gathers: bool) {
+    if own_thread::is_here() {
+        priority::set_batch(gathers);
+    }
 }
 
 /// Runs `work`, which blocks on a disk, without blocking other tasks.

@@ -40,7 +40,6 @@ where
     #[allow(clippy::disallowed_methods, reason = "this is the door the lint points to")]
     thread::Builder::new().name(name.to_owned()).spawn(move || {
         HERE.set(true);
-        super::priority::wake_without_preempting();
         let ended = match catch_unwind(AssertUnwindSafe(|| runtime.block_on(future))) {
             Ok(output) => output.map_err(|_| JoinError::Stopped),
             Err(panic) => Err(JoinError::of(&*panic)),
@@ -90,6 +89,26 @@ mod tests {
         });
         assert_eq!(task.unwrap().await.unwrap(), [Some("mine".to_owned()), Some("mine".to_owned())]);
         assert_ne!(blocking(here).await.as_deref(), Some("mine"));
+    }
+
+    /// Field 41 of `stat` is the policy.
+    #[cfg(target_os = "linux")]
+    #[tokio::test]
+    async fn only_a_thread_of_its_own_gathers_wakes() {
+        let policy_after = |gathers| {
+            crate::task::gather_wakes(gathers);
+            #[allow(clippy::disallowed_methods, reason = "the real kernel is asked")]
+            let stat = std::fs::read_to_string("/proc/thread-self/stat").unwrap();
+            stat.rsplit(") ").next().unwrap().split(' ').nth(38).unwrap().parse::<i32>().unwrap()
+        };
+        let before = policy_after(false);
+        assert_eq!(policy_after(true), before);
+        let own = spawn_on_thread("mine", async move { [true, false].map(policy_after) });
+        let expected = match before {
+            libc::SCHED_OTHER | libc::SCHED_BATCH => [libc::SCHED_BATCH, libc::SCHED_OTHER],
+            other => [other; 2],
+        };
+        assert_eq!(own.unwrap().await.unwrap(), expected);
     }
 
     #[tokio::test]

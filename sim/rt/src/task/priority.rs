@@ -34,21 +34,23 @@ pub(crate) fn lower_priority() {
 #[cfg(not(target_os = "linux"))]
 pub(crate) fn lower_priority() {}
 
-/// When it is woken and no processor is free, it lets the thread that runs go on (`SCHED_BATCH`); its share stays.
-///
-/// That thread is mostly the one that woke it, and has more for it: else the two would take turns for every message.
+/// See [`crate::task::gather_wakes`]: `SCHED_BATCH`, or the usual policy again. Its share stays as it is.
 #[cfg(target_os = "linux")]
-#[allow(unsafe_code, reason = "the libc call has no safe form")]
-pub(crate) fn wake_without_preempting() {
+#[allow(unsafe_code, reason = "the libc calls have no safe form")]
+pub(crate) fn set_batch(is_batch: bool) {
+    let (from, to) = match is_batch {
+        true => (libc::SCHED_OTHER, libc::SCHED_BATCH),
+        false => (libc::SCHED_BATCH, libc::SCHED_OTHER),
+    };
     // SAFETY: the struct is plain numbers, of which C libraries have different ones; the kernel only reads it.
     unsafe {
         let usual: libc::sched_param = std::mem::zeroed();
-        // Whoever has started the process with another policy had a reason.
-        if libc::sched_getscheduler(0) == libc::SCHED_OTHER {
-            libc::sched_setscheduler(0, libc::SCHED_BATCH, &raw const usual);
+        // Whoever has started the process with a third policy had a reason.
+        if libc::sched_getscheduler(0) == from {
+            libc::sched_setscheduler(0, to, &raw const usual);
         }
     }
 }
 
 #[cfg(not(target_os = "linux"))]
-pub(crate) fn wake_without_preempting() {}
+pub(crate) fn set_batch(_: bool) {}

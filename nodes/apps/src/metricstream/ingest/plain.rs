@@ -208,7 +208,7 @@ impl<'a> Scanner<'a> {
         self.token(b':').map(|()| key)
     }
 
-    #[inline]
+    #[inline(always)]
     fn string(&mut self) -> Option<&'a str> {
         self.token(b'"')?;
         let begin = self.at;
