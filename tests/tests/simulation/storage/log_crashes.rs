@@ -36,15 +36,25 @@ fn entry(group: u64, round: u64) -> Entry {
     Entry { index: round, term: round, data: data.into(), ..Entry::default() }
 }
 
+/// A store with both groups.
+fn founded() -> Result<Store, StoreError> {
+    let store = open()?;
+    let groups = [QUIET, BUSY].map(|group| GroupChanges::of(record(group, 0))).into();
+    store.commit(&Changes { groups, staged: Vec::new() })?;
+    Ok(store)
+}
+
+fn append(store: &Store, round: u64) -> Result<(), StoreError> {
+    let part = |group| Appended { entries: vec![entry(group, round)], ..Appended::of(&record(group, round)) };
+    store.append([QUIET, BUSY].map(part).into())
+}
+
 /// Tells when a round has returned.
 fn live(mut acknowledge: impl FnMut()) -> Result<(), StoreError> {
-    let store = open()?;
+    let store = founded()?;
     let commit = |groups| store.commit(&Changes { groups, staged: Vec::new() });
-    commit([QUIET, BUSY].map(|group| GroupChanges::of(record(group, 0))).into())?;
     for round in 1..=ROUNDS {
-        let part =
-            |group| Appended { entries: vec![entry(group, round)], ..Appended::of(&record(group, round)) };
-        store.append([QUIET, BUSY].map(part).into())?;
+        append(&store, round)?;
         acknowledge();
         if round % BETWEEN == 0 {
             let mut record = record(BUSY, round);
@@ -109,6 +119,26 @@ fn the_log_survives_a_death_at_every_operation() {
             );
         }
     }
+}
+
+#[test]
+fn a_segment_that_was_filled_beside_a_transaction_is_not_free() {
+    let life = || {
+        let store = founded()?;
+        // The first segment has a record and no entry that a transaction knows of, and a second one is ready.
+        store.append(vec![Appended::of(&record(QUIET, 0))])?;
+        store.commit(&Changes::default())?;
+        let taken = store.take_appended()?;
+        (1..=7).try_for_each(|round| append(&store, round))?;
+        store.commit_taken(&taken, &Changes::default())?;
+        (8..=14).try_for_each(|round| append(&store, round))?;
+        drop(store);
+        rounds()
+    };
+    let found = run(0, Options::default(), move |world| async move {
+        work(&world, idle(&world, 1), move || Ok(life())).await
+    });
+    assert_eq!(found.unwrap(), 14);
 }
 
 /// A life with `fault`, a start, a loss of power and another start: rounds that were acknowledged, and those that the
