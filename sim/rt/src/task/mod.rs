@@ -56,7 +56,7 @@ where
 }
 
 /// Says whether a task of [`spawn_on_thread`] that is woken while all processors are busy lets the thread that runs go
-/// on first. Mostly that is the one that woke it, and has more for it: under load this halves the context switches. It
+/// on first. Mostly that is the one that woke it, and has more for it: under load this saves context switches. It
 /// also makes it wait for a few milliseconds behind work that never pauses.
 ///
 /// Without effect in other tasks, in a simulation, and on other systems than Linux.
