@@ -17,9 +17,9 @@
 //! answered `Swapped(false)`, which tells that the register did not hold what was expected. If you record it
 //! as rejected, bugs that only it shows stay hidden. A timeout is `Outcome::Unknown`.
 //!
-//! **What it takes.** 1,000 operations of ten clients on one register take a millisecond, 100,000 take 0.2 s
-//! and 70 MB. If the last answer of the 100,000 is wrong, it is 0.7 s and 100 MB, explanation included
-//! (release build, one core at 2 GHz; `tests/examples/linearizability_speed.rs`). It grows with the
+//! **What it takes.** 1,000 operations of ten clients on one register take a millisecond, 100,000 take 0.2 s.
+//! If the last answer of the 100,000 is wrong, it is 0.75 s and 120 MiB, history and explanation included
+//! (release build, one core of an AMD EPYC; the example `linearizability_speed`). It grows with the
 //! number of writes that overlap at one moment, not with the length of the history: some thirty clients that
 //! are always busy can be judged within the standard limits. Writes without an answer are cheap where they
 //! overwrite ([`Specification::overwrites`]); where every subset of them leaves another state (a counter),

@@ -1,5 +1,6 @@
 //! Histories of a key-value store.
 
+use super::every_order::{is_linearizable, shows_no_more_than_needed};
 use crate::history::{Operation, Outcome};
 use crate::linearizability::{
     Evidence, KeyValue, KeyValueAnswer, KeyValueCall, Limits, Specification, judge,
@@ -74,17 +75,30 @@ fn step() -> impl Strategy<Value = (KeyValueCall, KeyValueAnswer)> {
     ]
 }
 
+/// Few operations that overlap much.
+fn history() -> impl Strategy<Value = Vec<Stored>> {
+    prop::collection::vec((0_u64..20, 0_u64..8, step()), 0..8).prop_map(|steps| {
+        (0..)
+            .zip(steps)
+            .map(|(id, (begin, length, (call, answer)))| operation(id, begin, begin + length, call, answer))
+            .collect()
+    })
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(5000))]
 
     #[test]
-    fn what_was_seen_makes_no_difference(
-        steps in prop::collection::vec((0_u64..20, 0_u64..8, step()), 0..8),
-    ) {
-        let history: Vec<Stored> = (0..)
-            .zip(steps)
-            .map(|(id, (begin, length, (call, answer)))| operation(id, begin, begin + length, call, answer))
-            .collect();
+    fn evidence_is_enough_and_nothing_can_be_left_out(history in history()) {
+        let found = judge(&KeyValue::of(&history), &history, Limits::default()).evidence;
+        prop_assert_eq!(found.is_empty(), is_linearizable(&Plain, &history));
+        if let Some(evidence) = found.first() {
+            shows_no_more_than_needed(&Plain, &history, evidence)?;
+        }
+    }
+
+    #[test]
+    fn what_was_seen_makes_no_difference(history in history()) {
         let found = judge(&KeyValue::of(&history), &history, Limits::default()).evidence;
         let plainly = judge(&Plain, &history, Limits::default()).evidence;
         prop_assert_eq!(found.is_empty(), plainly.is_empty());

@@ -6,6 +6,7 @@
 //! | `key_value` | histories of a key-value store |
 //! | `random` | random histories, against a search that tries every order |
 
+mod every_order;
 mod evidence;
 mod key_value;
 mod random;

@@ -1,52 +1,12 @@
-//! Random histories, and a search that tries every order.
+//! Random histories of a register.
 
-use super::{Registered, Story};
+use super::Story;
+use super::every_order::{is_linearizable, shows_no_more_than_needed};
 use crate::history::Outcome;
 use crate::linearizability::{
     Judgement, Limits, Register, RegisterAnswer, RegisterCall, Specification, Verdict, verdict,
 };
 use proptest::prelude::*;
-
-/// Tries every order, without any cleverness. What is not needed takes effect as it was answered, or not at
-/// all; the last effect was at `now`.
-fn has_order(left: &[(&Registered, bool)], now: u64, state: Option<u64>) -> bool {
-    if left.iter().all(|(_, is_needed)| !is_needed) {
-        return true;
-    }
-    let is_over = |operation: &Registered, at: u64| {
-        matches!(operation.outcome, Outcome::Ok(_)) && operation.end_ns.is_some_and(|end_ns| end_ns < at)
-    };
-    (0..left.len()).any(|place| {
-        let (operation, _) = left[place];
-        let at = now.max(operation.begin_ns);
-        let too_late = |(other, is_needed): &(&Registered, bool)| *is_needed && is_over(other, at);
-        if is_over(operation, at) || left.iter().any(too_late) {
-            return false;
-        }
-        let answer = match &operation.outcome {
-            Outcome::Ok(answer) => Some(answer),
-            Outcome::Unknown(_) => None,
-            Outcome::Rejected(_) => return false,
-        };
-        let after = Register::new().step(&state, &operation.call, answer);
-        let rest = [&left[..place], &left[place + 1..]].concat();
-        after.is_some_and(|after| has_order(&rest, at, after))
-    })
-}
-
-/// Whether an order explains everything that was answered.
-fn is_linearizable(story: &Story) -> bool {
-    let needed = |operation: &Registered| matches!(operation.outcome, Outcome::Ok(_));
-    let needed = story.0.iter().map(|operation| (operation, needed(operation)));
-    has_order(&needed.collect::<Vec<_>>(), 0, None)
-}
-
-/// Whether an order explains the operations with these numbers, whatever became of the others until `end_ns`.
-fn are_explained(story: &Story, ids: &[u64], end_ns: u64) -> bool {
-    let called = story.0.iter().filter(|operation| operation.begin_ns <= end_ns);
-    let needed = called.map(|operation| (operation, ids.contains(&operation.id)));
-    has_order(&needed.collect::<Vec<_>>(), 0, None)
-}
 
 /// An operation of a small history, few values and much overlap.
 fn operation() -> impl Strategy<Value = (u64, u64, RegisterCall, Outcome<RegisterAnswer>)> {
@@ -125,7 +85,7 @@ proptest! {
         let story = story(operations);
         let Judgement { evidence, undecided, .. } = story.judge();
         prop_assert_eq!(undecided, vec![]);
-        prop_assert_eq!(evidence.is_empty(), is_linearizable(&story), "{:?}", evidence);
+        prop_assert_eq!(evidence.is_empty(), is_linearizable(&Register::new(), &story.0), "{:?}", evidence);
     }
 
     #[test]
@@ -134,13 +94,7 @@ proptest! {
     ) {
         let story = story(operations);
         if let Some(evidence) = story.judge().evidence.first() {
-            let ids: Vec<u64> = evidence.core.iter().map(|operation| operation.id).collect();
-            prop_assert_eq!((evidence.is_minimal, evidence.after), (true, 0));
-            prop_assert!(!are_explained(&story, &ids, evidence.end_ns()), "{}", evidence);
-            for left_out in &ids {
-                let rest: Vec<u64> = ids.iter().copied().filter(|id| id != left_out).collect();
-                prop_assert!(are_explained(&story, &rest, evidence.end_ns()), "{left_out}: {}", evidence);
-            }
+            shows_no_more_than_needed(&Register::new(), &story.0, evidence)?;
         }
     }
 
@@ -164,6 +118,6 @@ proptest! {
             _ => {}
         }
         let found = matches!(verdict(&Register::new(), &story.0, Limits::default()), Verdict::Violated(_));
-        prop_assert_eq!(found, !is_linearizable(&story));
+        prop_assert_eq!(found, !is_linearizable(&Register::new(), &story.0));
     }
 }

@@ -1,50 +1,56 @@
 //! How long the judge of linearizability takes, and how much memory, by the number of clients that work on
 //! one register.
 //!
-//! `cargo run --release -p tests --example linearizability_speed`. Each history is judged as it is, and once
-//! more with a false read at its end: then everything has to be searched, and the violation to be explained.
+//! `cargo run --release -p seedstorm-check --example linearizability_speed`. Each history is judged as it is, and
+//! once more with a false read at its end: then everything has to be searched, and the violation to be explained.
 
 #![allow(clippy::disallowed_methods, reason = "it measures real time")]
 
 use check::history::{Operation, Outcome};
 use check::linearizability::{Judgement, Limits, Register, RegisterAnswer, RegisterCall, judge};
+use rand_chacha::ChaCha8Rng;
+use rand_chacha::rand_core::{Rng, SeedableRng};
 use std::time::Instant;
-use tests::random::Random;
 
 type Registered = Operation<RegisterCall, RegisterAnswer>;
 
-/// Operations, clients, and one write in how many is not answered.
+/// Operations, clients, and one write in how many is not answered. Memory is told as the most until then, so those
+/// that need most come last.
 const CASES: [(u64, u64, u64); 7] = [
     (1_000, 10, 1_000_000),
     (1_000, 10, 10),
-    (1_000, 20, 50),
-    (1_000, 40, 50),
     (100_000, 10, 1_000_000),
     (100_000, 10, 1_000),
+    (1_000, 20, 50),
+    (1_000, 40, 50),
     (100_000, 20, 1_000_000),
 ];
 const SEEDS: u64 = 5;
 
+fn between(random: &mut ChaCha8Rng, low: u64, high: u64) -> u64 {
+    low + random.next_u64() % (high - low + 1)
+}
+
 /// Half writes of unique values, half reads. Each client has an operation under way almost all the time.
-fn history(random: &mut Random, (operations, clients, unknown): (u64, u64, u64)) -> Vec<Registered> {
+fn history(random: &mut ChaCha8Rng, (operations, clients, unknown): (u64, u64, u64)) -> Vec<Registered> {
     let mut effects = Vec::new();
     for client in 0..clients {
-        let mut now = random.between(0, 100);
+        let mut now = between(random, 0, 100);
         for _ in 0..operations / clients {
-            let effect = now + random.between(1, 1_000);
-            let end = effect + random.between(1, 1_000);
+            let effect = now + between(random, 1, 1_000);
+            let end = effect + between(random, 1, 1_000);
             effects.push((effect, now, end, client as u32));
-            now = end + random.between(1, 100);
+            now = end + between(random, 1, 100);
         }
     }
     effects.sort_unstable();
     let mut state = None;
     let mut operation = |(id, (_, begin_ns, end_ns, client)): (u64, (u64, u64, u64, u32))| {
-        let (call, outcome) = if random.below(2) == 0 {
+        let (call, outcome) = if between(random, 0, 1) == 0 {
             (RegisterCall::read("x"), Outcome::Ok(RegisterAnswer::Value(state)))
         } else {
             state = Some(id);
-            let is_lost = random.between(1, unknown) == 1;
+            let is_lost = between(random, 1, unknown) == 1;
             let answered = Outcome::Ok(RegisterAnswer::Written);
             (RegisterCall::write("x", id), if is_lost { Outcome::Unknown("lost".into()) } else { answered })
         };
@@ -79,11 +85,13 @@ fn peak_memory() -> String {
 
 fn main() {
     println!("one register, the slowest of {SEEDS} seeds: time and configurations");
-    println!("operations  clients  unanswered     legal                 a false read at the end");
+    println!(
+        "operations  clients  unanswered     legal                 a false read at the end     most memory until then"
+    );
     for case in CASES {
         let mut slowest = [(0.0, String::new()), (0.0, String::new())];
         for seed in 0..SEEDS {
-            let mut history = history(&mut Random::new(seed), case);
+            let mut history = history(&mut ChaCha8Rng::seed_from_u64(seed), case);
             for slowest in &mut slowest {
                 let measured = measure(&history);
                 if measured.0 > slowest.0 {
@@ -94,7 +102,6 @@ fn main() {
         }
         let (operations, clients, unknown) = case;
         let [(_, legal), (_, wrong)] = slowest;
-        println!("{operations:>10} {clients:>8}  1 in {unknown:<9} {legal}  {wrong}");
+        println!("{operations:>10} {clients:>8}  1 in {unknown:<9} {legal}  {wrong:<29} {}", peak_memory());
     }
-    println!("most memory held: {}", peak_memory());
 }
