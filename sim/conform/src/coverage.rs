@@ -5,6 +5,7 @@ use crate::request::Request;
 use crate::schema::text_of;
 use serde_json::Value;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 /// Operations, parameters, media types, fields and values that a document lists, each with its operation's name:
 /// `GET /query: agg=p99`.
@@ -38,6 +39,13 @@ impl Coverage {
             take(&body.media, &Value::Null);
             visit("body", &body.value, &mut take);
         }
+    }
+
+    /// What is missing of these operations.
+    pub(crate) fn missing_of(&self, operations: &[Arc<Operation>]) -> Vec<String> {
+        let names: BTreeSet<String> = operations.iter().map(|operation| operation.name()).collect();
+        let is_theirs = |part: &&String| part.split(": ").next().is_some_and(|name| names.contains(name));
+        self.missing.iter().filter(is_theirs).cloned().collect()
     }
 
     /// Takes what another one has: only what both of them miss is missing still.
@@ -96,6 +104,7 @@ mod tests {
         let missing = |coverage: &Coverage| coverage.missing.iter().cloned().collect::<Vec<String>>();
         let left = ["GET /a", "POST /a: body.items[].kind=a", "POST /a: limit=1"];
         assert_eq!(missing(&coverage), left);
+        assert_eq!(coverage.missing_of(std::slice::from_ref(post)), left[1..]);
         let mut other = Coverage::new(&document);
         other.note(&Request::new(document.operations.iter().find(|one| one.is("GET", "/a")).unwrap()));
         other.add(&coverage);

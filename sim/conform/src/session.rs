@@ -74,6 +74,10 @@ pub struct Outcome {
     pub is_given_up: bool,
     /// What was not compared.
     pub coverage: Coverage,
+    /// The same without requests that were refused: a refusal does not show what a parameter does.
+    pub carried_out: Coverage,
+    /// What [`Outcome::coverage`] misses of the operations that the model knows.
+    pub left_out: Vec<String>,
     /// Every request, if [`Options::now_ns`] tells the time.
     pub calls: Vec<Call>,
 }
@@ -140,14 +144,16 @@ pub async fn run<M: Model>(document: &Document, options: &Options) -> Outcome {
         }
         session.step(&operation).await;
     }
-    Outcome { is_given_up: session.silent >= SILENT, ..session.outcome }
+    let left_out = session.outcome.coverage.missing_of(&operations);
+    Outcome { is_given_up: session.silent >= SILENT, left_out, ..session.outcome }
 }
 
 impl<'a, M: Model> Session<'a, M> {
     fn new(document: &Document, options: &'a Options) -> Self {
         let http = Client::new(ClientOptions::default());
         let (draw, life) = (Draw::new(options.seed), Life::new(&format!("{}-1-", options.name)));
-        let outcome = Outcome { coverage: Coverage::new(document), ..Outcome::default() };
+        let coverage = Coverage::new(document);
+        let outcome = Outcome { carried_out: coverage.clone(), coverage, ..Outcome::default() };
         Session { options, http, draw, life, lives: 1, tries: 0, keys: 0, silent: 0, outcome }
     }
 
@@ -193,6 +199,9 @@ impl<'a, M: Model> Session<'a, M> {
             Ok(()) => {
                 if request.wrong.is_none() && self.life.model.can_tell(&request, &answer) {
                     self.outcome.coverage.note(&request);
+                    if answer.status < 400 {
+                        self.outcome.carried_out.note(&request);
+                    }
                 }
                 let is_done = (200..300).contains(&answer.status) && request.values.contains_key(KEY);
                 let stays = is_done && self.life.model.is_done_once(&request);

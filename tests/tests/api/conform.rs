@@ -34,16 +34,21 @@ fn ask(endpoints: &[String], patience: Duration, system: &System, document: &Doc
 #[test]
 fn everything_documented_is_answered_as_documented() {
     let (site, document) = (Site::start(ListenerProfile::Unified), document());
-    let mut coverage = Coverage::new(&document);
+    let (mut coverage, mut carried_out) = (Coverage::new(&document), Coverage::new(&document));
     for system in &SYSTEMS {
         let outcome = ask(site.addresses(), wait::LONG, system, &document);
         assert_eq!(outcome.wrong, [], "{}", system.name);
         assert_eq!(outcome.unanswered, 0, "{}", system.name);
         coverage.add(&outcome.coverage);
+        carried_out.add(&outcome.carried_out);
     }
     // No node here runs DuckDB: `nodes/server/tests/sql.rs` holds the same of those that do.
     coverage.missing.retain(|part| !part.starts_with("POST /sql"));
     assert!(coverage.missing.is_empty(), "nobody compares:\n{:#?}", coverage.missing);
+    // Members that came or went would change the cluster for everybody: the model asks only for what is refused.
+    let is_excused = |part: &str| part.starts_with("POST /sql") || part.contains(" /cluster/members");
+    carried_out.missing.retain(|part| !is_excused(part));
+    assert!(carried_out.missing.is_empty(), "only refusals are compared:\n{:#?}", carried_out.missing);
 }
 
 #[test]

@@ -21,6 +21,9 @@ leadership moves now and then.
 
 Exit codes: 0 every answer was as documented; 1 one was not; 2 wrong usage, or nobody answered to the end.";
 
+/// Operations, parameters and values that were not compared, of which no more are named.
+const MOST_NAMED: usize = 5;
+
 #[derive(Args)]
 pub(super) struct Conform {
     /// Address of an API; several are asked in turn.
@@ -92,7 +95,7 @@ impl Conform {
 }
 
 fn text(system: &str, outcome: &Outcome) -> String {
-    let Outcome { wrong, judged, unanswered, .. } = outcome;
+    let Outcome { wrong, judged, unanswered, left_out, .. } = outcome;
     let mut text = format!(
         "{system}: {judged} answers compared, {} wrong, {unanswered} without an answer\n",
         wrong.len()
@@ -101,5 +104,27 @@ fn text(system: &str, outcome: &Outcome) -> String {
         text +=
             &format!("  {}\n    answered: {}\n    expected: {}\n", one.question, one.answer, one.expected);
     }
+    if *judged > 0 && !left_out.is_empty() {
+        let named = left_out.iter().take(MOST_NAMED).map(String::as_str).collect::<Vec<_>>().join("; ");
+        let more = left_out.len().saturating_sub(MOST_NAMED);
+        let more = if more > 0 { format!("; and {more} more") } else { String::new() };
+        text += &format!("  not compared: {named}{more}\n");
+    }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_was_not_compared_is_said() {
+        let said = |parts: usize| {
+            let left_out = (1..=parts).map(|part| format!("GET /{part}")).collect();
+            text("shop", &Outcome { judged: 9, left_out, ..Outcome::default() })
+        };
+        assert_eq!(said(0), "shop: 9 answers compared, 0 wrong, 0 without an answer\n");
+        assert!(said(2).ends_with("\n  not compared: GET /1; GET /2\n"), "{}", said(2));
+        assert!(said(7).ends_with("; GET /5; and 2 more\n"), "{}", said(7));
+    }
 }
