@@ -31,6 +31,16 @@ fn ask(endpoints: &[String], patience: Duration, system: &System, document: &Doc
     runtime.block_on(system.run(document, &options))
 }
 
+/// True for a part of the document that no model can use with success.
+fn is_always_refused(part: &str) -> bool {
+    // Members that came or went would change the cluster for everybody.
+    let changes_members =
+        ["POST /cluster/members", "DELETE /cluster/members/"].iter().any(|it| part.starts_with(it));
+    let new_job = part.strip_prefix("POST /api/v1/print_jobs: body.status=");
+    let is_for_nodes = part == "POST /distri/{service}: service=UpdateInfo";
+    changes_members || new_job.is_some_and(|status| status != "Queued") || is_for_nodes
+}
+
 #[test]
 fn everything_documented_is_answered_as_documented() {
     let (site, document) = (Site::start(ListenerProfile::Unified), document());
@@ -45,9 +55,7 @@ fn everything_documented_is_answered_as_documented() {
     // No node here runs DuckDB: `nodes/server/tests/sql.rs` holds the same of those that do.
     coverage.missing.retain(|part| !part.starts_with("POST /sql"));
     assert!(coverage.missing.is_empty(), "nobody compares:\n{:#?}", coverage.missing);
-    // Members that came or went would change the cluster for everybody: the model asks only for what is refused.
-    let is_excused = |part: &str| part.starts_with("POST /sql") || part.contains(" /cluster/members");
-    carried_out.missing.retain(|part| !is_excused(part));
+    carried_out.missing.retain(|part| !part.starts_with("POST /sql") && !is_always_refused(part));
     assert!(carried_out.missing.is_empty(), "only refusals are compared:\n{:#?}", carried_out.missing);
 }
 
