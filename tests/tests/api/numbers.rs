@@ -55,4 +55,6 @@ fn numbers_are_kept_exactly() {
     sums_are_exact_and_say_so_when_they_do_not_fit(&mut client);
     record(&mut client, "lowest", f64::MIN);
     assert_eq!(json_of(&client.get("/metrics/lowest/aggregate"))["p50"].as_f64(), Some(f64::MIN));
+    [-1.0, 0.0, 1.0].into_iter().for_each(|value| drop(record(&mut client, "around", value)));
+    assert_eq!(json_of(&client.get("/metrics/around/aggregate"))["p50"].as_f64(), Some(0.0));
 }

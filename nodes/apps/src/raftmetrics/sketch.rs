@@ -83,6 +83,13 @@ fn bounds(bucket: i32) -> (f64, f64) {
     }
 }
 
+/// The value that is told for all in a bucket: its middle.
+fn stands_for(bucket: i32) -> f64 {
+    let (low, high) = bounds(bucket);
+    // Zero is common, and no other number is within a percentage of it. What shares its bucket is below 1e-309.
+    if low == 0.0 { 0.0 } else { low + (high - low) / 2.0 }
+}
+
 impl Sketch {
     /// Number of buckets.
     pub fn len(&self) -> usize {
@@ -146,8 +153,7 @@ impl Sketch {
         for (bucket, n) in &self.buckets {
             seen += n;
             if seen >= rank {
-                let (low, high) = bounds(*bucket);
-                return low + (high - low) / 2.0;
+                return stands_for(*bucket);
             }
         }
         0.0
@@ -187,12 +193,14 @@ mod tests {
         }
 
         #[test]
-        fn the_median_is_close(mut values in proptest::collection::vec(0.001f64..1e6, 1..200)) {
+        fn the_median_is_close(
+            mut values in proptest::collection::vec(prop_oneof![-1e6f64..1e6, Just(0.0), Just(-0.0)], 1..200)
+        ) {
             let mut sketch = Sketch::default();
             values.iter().for_each(|value| sketch.add(*value));
             values.sort_by(f64::total_cmp);
             let exact = values[values.len().div_ceil(2) - 1];
-            prop_assert!((sketch.quantile(0.5) - exact).abs() <= exact * 0.016);
+            prop_assert!((sketch.quantile(0.5) - exact).abs() <= exact.abs() * 0.016);
         }
 
         /// Cut anywhere, through bytes and back, the whole is the same.
