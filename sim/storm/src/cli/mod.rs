@@ -46,7 +46,7 @@ Examples (cargo storm … is short for cargo run --release -p storm --features s
   cargo storm sweep --seeds 200              seeds only, without a page
   cargo storm sweep --for 30m                half an hour of seeds
   cargo storm sweep --faults disk            only faults of disks; `sweep --help` lists the others
-  cargo storm sweep --strategy guided --for 1h   varies what led to rare states: for rare bugs
+  cargo storm sweep --strategy guided --for 1h   varies the plans that led to rare states
   cargo storm sweep --shard 2/8 --seeds 9999 one machine's part; `merge --help` puts all together
   cargo storm campaign --state DIR           what failed before, then new seeds; a page over time
   cargo storm --no-load --baseline old.json  the summary says what changed since that report.json
