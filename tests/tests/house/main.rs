@@ -138,13 +138,14 @@ const DOORS: [(&str, &str); 16] = [
 ];
 
 /// What runs before there is a node or around a simulation, and the runtime of a cluster in one process.
-const MAINS: [&str; 19] = [
+const MAINS: [&str; 20] = [
     "nodes/server/src/main.rs",
     "nodes/server/src/cli/mod.rs",
     "nodes/server/src/cli/secret.rs",
     "nodes/server/src/config.rs",
     "nodes/server/src/tls.rs",
     "nodes/server/src/embedded.rs",
+    "sim/check/examples/linearizability_speed.rs",
     "sim/world/src/artifacts.rs",
     "sim/world/src/campaign/",
     "sim/world/src/mutants/",
