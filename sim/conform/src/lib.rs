@@ -22,6 +22,7 @@ pub mod coverage;
 pub mod document;
 pub mod draw;
 pub mod model;
+mod pattern;
 pub mod request;
 pub mod schema;
 pub mod session;

@@ -32,7 +32,8 @@ impl Schema {
     /// [`BadSchema`] says what is wrong.
     pub fn new(text: Value) -> Result<Self, BadSchema> {
         let text = if text.is_null() { json!({}) } else { text };
-        let validator = jsonschema::validator_for(&text).map_err(|error| BadSchema(error.to_string()))?;
+        let options = jsonschema::options().with_keyword("pattern", crate::pattern::keyword);
+        let validator = options.build(&text).map_err(|error| BadSchema(error.to_string()))?;
         Ok(Schema { text, validator })
     }
 

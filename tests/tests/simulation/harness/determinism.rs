@@ -195,3 +195,16 @@ fn our_cluster_has_one_history_a_seed() {
     let hashes: BTreeSet<&String> = one.iter().map(|result| &result.event_hash).collect();
     assert_eq!(hashes.len(), one.len());
 }
+
+/// All runs of a process share the OpenAPI document. Caches of its regular expressions were kept from one run for a
+/// later one, by the number of its thread modulo eight.
+#[test]
+fn what_models_share_does_not_remember_earlier_runs() {
+    let mut plan = Scenario::named("raft3d").unwrap().plan(0);
+    (plan.duration_ms, plan.faults) = (2000, Vec::new());
+    plan.knobs.remove("first_format");
+    plan.knobs.insert("models".into(), 1);
+    let hash = |_| run_plan(plan.clone(), Keep::default(), String::new()).unwrap().result.event_hash;
+    let hashes: BTreeSet<String> = (0..12).map(hash).collect();
+    assert_eq!(hashes.len(), 1, "{hashes:?}");
+}
