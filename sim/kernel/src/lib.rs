@@ -21,6 +21,7 @@ mod machine_id;
 pub mod mutants;
 pub mod net;
 mod panics;
+mod priorities;
 pub mod processor;
 pub mod profile;
 pub mod recording;
@@ -43,6 +44,7 @@ use machine::{Machine, MachineId};
 pub use mutants::mutant;
 pub use panics::{Panic, post_mortem};
 use parking_lot::{Mutex, MutexGuard};
+use priorities::Priorities;
 use recording::Recording;
 use rng::{Purpose, Reseed, Rng};
 pub use running::{Running, processors};
@@ -107,6 +109,9 @@ pub struct Options {
     pub profile: bool,
     /// Draw from another seed from some moment on; `None`: never.
     pub reseed: Option<Reseed>,
+    /// The tasks of each process run by random priorities, which change this many times in the run (PCT); `None`: any
+    /// task that is ready may be next.
+    pub priority_changes: Option<u32>,
 }
 
 impl Default for Options {
@@ -123,6 +128,7 @@ impl Default for Options {
             wall_limit: Duration::from_secs(120),
             simulated_limit: None,
             reseed: None,
+            priority_changes: None,
         }
     }
 }
@@ -243,6 +249,7 @@ pub struct World {
     state: Mutex<State>,
     trace: Mutex<Trace>,
     recording: Mutex<Recording>,
+    priorities: Option<Priorities>,
 }
 
 pub(crate) struct State {
@@ -287,6 +294,7 @@ impl World {
             }),
             trace: Mutex::new(Trace::new(options.keep_events)),
             recording: Mutex::default(),
+            priorities: options.priority_changes.map(|changes| Priorities::new(seed, changes)),
             options,
         }
     }

@@ -22,6 +22,8 @@ pub enum Purpose {
     Clock = 6,
     /// Which `buggify!` sites are on, and when they fire.
     Buggify = 7,
+    /// Priorities of tasks, and when they change.
+    Schedule = 8,
 }
 
 /// Another seed takes over in the middle of a run: what came before is the same, and what the world draws from then on

@@ -5,6 +5,7 @@
 
 use super::machine::MachineId;
 use super::{processor, stops};
+use crate::priorities::Rank;
 use crate::profile::{Turn, turn};
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -158,32 +159,40 @@ pub(crate) fn numbered_on<F: Future + Unpin>(
     future: F,
     origin: &'static Location<'static>,
 ) -> Numbered<F> {
-    let task = super::current().map_or(0, |world| {
+    let (task, rank) = super::current().map_or((0, None), |world| {
         let mut trace = world.trace();
         trace.tasks.push(origin);
-        u32::try_from(trace.tasks.len() - 1).unwrap_or(u32::MAX)
+        let task = u32::try_from(trace.tasks.len() - 1).unwrap_or(u32::MAX);
+        let ordered = world.priorities.as_ref().zip(machine);
+        (task, ordered.map(|(priorities, machine)| priorities.rank((machine.number(), incarnation), task)))
     });
-    Numbered { here: Here { task, machine, incarnation }, armed_ns: 0, future: Some(future) }
+    Numbered { here: Here { task, machine, incarnation }, armed_ns: 0, rank, future: Some(future) }
 }
 
 pub(crate) struct Numbered<F> {
     here: Here,
     /// When it is to be woken because its machine was busy.
     armed_ns: u64,
+    /// Where tasks run by priorities.
+    rank: Option<Rank>,
     /// `None` only while this is dropped.
     future: Option<F>,
 }
 
 impl<F: Future + Unpin> Future for Numbered<F> {
     type Output = F::Output;
-    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<F::Output> {
-        let here = self.here;
-        if processor::is_busy(here, &mut self.armed_ns, cx) {
+    fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<F::Output> {
+        let Numbered { here, armed_ns, rank, future } = self.get_mut();
+        let here = *here;
+        if processor::is_busy(here, armed_ns, cx) {
             return Poll::Pending;
         }
+        let waker = rank.as_ref().map_or(Some(cx.waker()), |rank| rank.take_turn(cx.waker()));
+        let Some(cx) = &mut waker.map(Context::from_waker) else { return Poll::Pending };
         let outer = HERE.replace(here);
         let turn = here.turn();
-        let poll = self.future.as_mut().map_or(Poll::Pending, |future| Pin::new(future).poll(cx));
+        let poll = future.as_mut().map_or(Poll::Pending, |future| Pin::new(future).poll(cx));
+        rank.iter().for_each(Rank::pass_on);
         processor::settle(here);
         HERE.set(outer);
         drop(turn);

@@ -61,6 +61,10 @@ pub struct WorldKnobs {
     pub short_io_percent: u64,
     /// `buggify!` sites fire.
     pub buggify: bool,
+    /// The tasks of each process run by random priorities, which change this many times (PCT). Without it, any task that
+    /// is ready may be next.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub priority_changes: Option<u32>,
 }
 
 impl Default for WorldKnobs {
@@ -72,6 +76,7 @@ impl Default for WorldKnobs {
             disk_us_max: 800,
             short_io_percent: 0,
             buggify: false,
+            priority_changes: None,
         }
     }
 }
@@ -195,6 +200,7 @@ impl WorldKnobs {
             disk_us_max: disk_us_min + rng.between(100, 20_000),
             short_io_percent: if rng.chance(0.3) { rng.between(1, 40) } else { 0 },
             buggify: rng.chance(0.5),
+            priority_changes: None,
         }
     }
 
@@ -207,6 +213,7 @@ impl WorldKnobs {
             disk_delay_min: micros(self.disk_us_min),
             disk_delay_max: micros(self.disk_us_max),
             buggify: self.buggify,
+            priority_changes: self.priority_changes,
             ..Options::default()
         }
     }
@@ -219,6 +226,7 @@ impl WorldKnobs {
         let most = |name: &str, found, low: u64| range(Key::plain(name), found, low.max(1), 10_000_000);
         most("world.latency_us_max", self.latency_us_max, self.latency_us_min)?;
         most("world.disk_us_max", self.disk_us_max, self.disk_us_min)?;
+        range(Key::plain("world.priority_changes"), self.priority_changes.map_or(0, u64::from), 0, 100)?;
         range(Key::plain("world.short_io_percent"), self.short_io_percent, 0, 100)
     }
 }

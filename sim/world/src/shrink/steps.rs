@@ -166,6 +166,7 @@ pub(super) fn as_usual(plan: &Plan, counts: &[Knob]) -> Vec<Candidate> {
         WorldKnobs { short_io_percent: usual.short_io_percent, ..world },
         WorldKnobs { latency_us_min: usual.latency_us_min, latency_us_max: usual.latency_us_max, ..world },
         WorldKnobs { disk_us_min: usual.disk_us_min, disk_us_max: usual.disk_us_max, ..world },
+        WorldKnobs { priority_changes: usual.priority_changes, ..world },
     ];
     let worlds = worlds.into_iter().map(|world| Plan { world, ..plan.clone() });
     let is_count = |name: &String| counts.iter().any(|knob| knob.name == name);
