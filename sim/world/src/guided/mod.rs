@@ -1,6 +1,6 @@
 //! A campaign that learns: plans that met something rare are varied, the others are not.
 //!
-//! Half of the runs draw their plans as the swarm does, seed after seed. The others change a plan that is known to lead
+//! Most runs draw their plans as the swarm does, seed after seed. The others change a plan that is known to lead
 //! somewhere: to a mark (`rt::sometimes!`, `rt::reachable!`) that few plans reach, to one that was reached more often
 //! than ever, or to one under a kind of fault that had never bitten there. What becomes of a run is not looked at.
 //!
@@ -53,8 +53,13 @@ use rt::sim::rng::{Purpose, Rng};
 pub use source::Source;
 use std::sync::Arc;
 
-/// One of so many plans is drawn from a seed.
-const DRAWN: u64 = 2;
+/// One of so many plans is a variation in a young campaign. A bug that one seed in hundreds finds is found sooner by new
+/// seeds than by variations, so these may delay it by a fifth at most.
+const VARIED_EARLY: u64 = 6;
+/// One of so many later on: what is still hidden then is too rare to wait for a seed that draws it.
+const VARIED_LATER: u64 = 2;
+/// Plans for which a campaign is young.
+const YOUNG: u64 = 1000;
 /// Plans of the first generations.
 const FEWEST: u64 = 16;
 /// Plans of the last ones. The more is known, the less a single run adds to it, and the more processors have work.
@@ -95,8 +100,11 @@ impl<S: Source> Guided<S> {
     /// The next plans.
     pub fn next_generation(&mut self) -> Vec<Planned> {
         let size = (self.planned / 4).clamp(FEWEST, MOST);
+        let numbers = self.planned + 1..=self.planned + size;
         self.planned += size;
-        (0..size).map(|place| self.next_plan(place % DRAWN == 0)).collect()
+        let is_drawn =
+            |number: u64| !number.is_multiple_of(if number <= YOUNG { VARIED_EARLY } else { VARIED_LATER });
+        numbers.map(|number| self.next_plan(is_drawn(number))).collect()
     }
 
     /// Takes in what a plan has met: all of a generation, in the order in which they were given, before the next one.

@@ -74,7 +74,7 @@ fn a_bug_behind_three_rare_marks_is_found_far_sooner() {
 fn generations(first_seed: u64) -> Vec<Planned> {
     let mut campaign = Guided::new(input(), first_seed);
     let mut all = Vec::new();
-    for _ in 0..6 {
+    for _ in 0..14 {
         let generation = campaign.next_generation();
         all.extend(generation.clone());
         for planned in generation {
@@ -93,6 +93,20 @@ fn the_first_seed_decides_the_campaign() {
     assert!(drawn.iter().zip(7..).all(|(planned, seed)| planned.plan == input().plan(seed)));
     let different: BTreeSet<String> = varied.iter().map(|planned| planned.plan.to_toml()).collect();
     assert!(varied.len() >= 40 && different.len() == varied.len(), "{} of {}", different.len(), varied.len());
+}
+
+#[test]
+fn some_variations_run_by_priorities_and_no_drawn_plan() {
+    let all = generations(7);
+    let ordered = all.iter().filter(|planned| planned.plan.world.priority_changes.is_some());
+    assert!(ordered.clone().count() > 0 && ordered.clone().all(Planned::is_varied));
+}
+
+#[test]
+fn a_young_campaign_delays_the_seeds_of_the_swarm_by_a_fifth_at_most() {
+    let all = generations(7);
+    let places = (1..).zip(&all).filter(|(_, planned)| !planned.is_varied()).map(|(place, _)| place);
+    assert!(places.zip(1..).all(|(place, in_the_swarm): (u64, u64)| place * 5 <= in_the_swarm * 6));
 }
 
 proptest! {

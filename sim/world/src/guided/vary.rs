@@ -12,6 +12,9 @@ const MOST_FAULTS: usize = 24;
 /// How many variations repeat the run up to some moment, and go on otherwise.
 const REPEATED: f64 = 0.25;
 
+/// How many of those that do not repeat it schedule their tasks by priorities.
+const PRIORITIES: f64 = 0.33;
+
 /// Kinds that make a machine, a link or a disk slower than the others.
 const SLOW: [&str; 3] = ["slow_cpu", "slow_link", "slow_disk"];
 
@@ -21,6 +24,7 @@ pub(super) fn vary(plan: &Plan, other: &Plan, source: &dyn Source, rng: &mut Rng
     let mut varied = Varied { plan: plan.clone(), other, source, rng };
     if plan.faults.is_empty() {
         varied.reseed();
+        varied.reschedule();
     } else if varied.rng.chance(REPEATED) {
         varied.redraw_the_end();
     } else {
@@ -30,6 +34,7 @@ pub(super) fn vary(plan: &Plan, other: &Plan, source: &dyn Source, rng: &mut Rng
         if varied.rng.chance(0.5) {
             varied.reseed();
         }
+        varied.reschedule();
     }
     while varied.plan.faults.len() > most {
         let place = varied.place();
@@ -67,6 +72,12 @@ impl Varied<'_> {
     /// The same faults in another history: latencies, scheduling, what clients do.
     fn reseed(&mut self) {
         self.plan.seed = seed(self.rng);
+    }
+
+    /// Tasks by priorities, or at random. Bugs of order seldom need more than three changes (PCT; Burckhardt and others:
+    /// "A Randomized Scheduler with Probabilistic Guarantees of Finding Bugs", 2010).
+    fn reschedule(&mut self) {
+        self.plan.world.priority_changes = self.rng.chance(PRIORITIES).then(|| self.rng.below(4) as u32);
     }
 
     /// Other faults from one of them on. As many: until then the run goes as it did, as a rule, for every fault has a
@@ -130,9 +141,8 @@ impl Varied<'_> {
         }
     }
 
-    /// One machine, link or disk after the other is the slowest, with three changes at most over the whole load. Bugs
-    /// of order seldom need more (PCT; Burckhardt and others: "A Randomized Scheduler with Probabilistic Guarantees of
-    /// Finding Bugs", 2010).
+    /// One machine, link or disk after the other is the slowest, with three changes at most over the whole load: what
+    /// priorities are to the tasks of one process.
     fn take_turns(&mut self) {
         let mut kinds = self.source.kinds();
         kinds.retain(|kind| SLOW.contains(kind));

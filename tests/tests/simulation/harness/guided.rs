@@ -1,5 +1,6 @@
 //! Campaigns that vary their plans: what they make can be carried out, and one seed decides all of it.
 
+use reports::model::SeedVerdict;
 use seedstorm::guided::{Guided, Met};
 use seedstorm::plan::Family;
 use seedstorm::{FaultKind, FaultProfile, Plan, Strategy};
@@ -8,6 +9,7 @@ use storm::build_info;
 use storm::campaign::Workers;
 use storm::catalogue::scenarios;
 use storm::determinism::fingerprint;
+use storm::run::Keep;
 use storm::scenario::{Knobs, Scenario};
 use storm::sweep::{SweepOptions, sweep};
 
@@ -16,7 +18,7 @@ fn varied_plans_of_every_scenario_can_be_carried_out() {
     for scenario in scenarios() {
         for faults in FaultProfile::ALL {
             let mut campaign = Guided::new(scenario.with_faults(faults), 0);
-            for planned in (0..4).flat_map(|_| learned(&mut campaign)) {
+            for planned in (0..9).flat_map(|_| learned(&mut campaign)) {
                 let text = planned.to_toml();
                 Knobs::of(&planned).unwrap_or_else(|error| panic!("{}", error.in_file("varied", &text)));
             }
@@ -50,12 +52,12 @@ fn learned(campaign: &mut Guided<Scenario>) -> Vec<Plan> {
     plans
 }
 
-/// Fingerprints of the first runs of a campaign: a generation, and half of the next one.
+/// Fingerprints of the first runs of a campaign: two generations, and a part of the third.
 fn campaign(jobs: usize) -> Vec<String> {
     let options = SweepOptions {
         scenario: Scenario::named("storm").unwrap().with_strategy(Strategy::Guided),
         first_seed: 0,
-        seeds: 24,
+        seeds: 36,
         shard: None,
         lasts: None,
         jobs,
@@ -72,6 +74,18 @@ fn campaign(jobs: usize) -> Vec<String> {
 #[test]
 fn a_guided_campaign_is_the_same_however_many_run_at_a_time() {
     let alone = campaign(1);
-    assert_eq!(alone.len(), 24);
+    assert_eq!(alone.len(), 36);
     assert_eq!(alone, campaign(3));
+}
+
+#[test]
+fn a_cluster_holds_when_its_tasks_run_by_priorities() {
+    let mut plan = Scenario::named("storm").unwrap().plan(1);
+    let run = |plan: &Plan| storm::run::run(plan.clone(), Keep::default(), String::new()).unwrap().result;
+    let random = run(&plan);
+    plan.world.priority_changes = Some(2);
+    let ordered = run(&Plan::from_toml(&plan.to_toml()).unwrap());
+    assert_eq!(ordered.verdict, SeedVerdict::Held, "{:?}", ordered.violations);
+    assert_ne!(fingerprint(&ordered), fingerprint(&random));
+    assert_eq!(fingerprint(&ordered), fingerprint(&run(&plan)));
 }
