@@ -14,15 +14,17 @@
 //! Most patches are *switches*: they put the bug behind `if rt::mutant("NAME")`, so that many are compiled at once and
 //! the environment variable [`MUTANT`] turns one on. A patch without such a line is compiled alone.
 //!
-//! [`Mutant::read_all`] reads a folder of them, [`Tree`] is a copy of the sources that they are applied to. Building the
-//! copy and sweeping its seeds is up to the caller, who knows both: the example `known_bugs` does it with `cargo test`.
+//! [`Hunt`] takes a folder of them and a test that sweeps seeds, and gives a table. For a runner of your own,
+//! [`Mutant::read_all`] reads the folder, and [`Tree`] is a copy of the sources that they are applied to.
 #![allow(
     clippy::disallowed_methods,
     reason = "runs around simulations, on files and processes of the real machine"
 )]
 
+mod hunt;
 mod tree;
 
+pub use hunt::{Found, Hunt, Hunted, Score};
 pub use rt::sim::mutants::MUTANT;
 use std::path::{Path, PathBuf};
 pub use tree::Tree;
@@ -53,6 +55,16 @@ pub enum MutantError {
         name: String,
         /// What git says.
         text: String,
+    },
+    /// A test that says nothing about a bug.
+    #[error("the test of {name} {what}:\n{said}")]
+    Test {
+        /// The mutant.
+        name: String,
+        /// What is wrong with the test.
+        what: &'static str,
+        /// What cargo and the test print.
+        said: String,
     },
     /// git does not run, or refuses to list files.
     #[error("git: {0}")]

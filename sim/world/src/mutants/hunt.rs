@@ -1,0 +1,192 @@
+//! A folder of known bugs, a test that sweeps seeds, and a table of what it finds.
+
+use super::{MUTANT, Mutant, MutantError, Tree, next_batch};
+use std::fmt;
+use std::path::PathBuf;
+use std::process::{Command, ExitCode};
+use std::time::{Duration, Instant};
+
+/// Puts the known bugs of any crate back, one at a time, and runs a test with each: a `#[seedstorm::test]`, or
+/// one that prints a [`crate::Sweep`] and fails if that does not hold.
+///
+/// ```no_run
+/// use seedstorm::mutants::Hunt;
+///
+/// let score = Hunt::new(".", "tests/mutants").run(|mutant| format!("--test {}", mutant.scenario))?;
+/// println!("{score}");
+/// # Ok::<(), seedstorm::mutants::MutantError>(())
+/// ```
+#[derive(Clone, Debug)]
+pub struct Hunt {
+    /// The git work tree of the project.
+    pub sources: PathBuf,
+    /// The folder of patches.
+    pub patches: PathBuf,
+    /// Where the sources are copied to and compiled. Not the project's own target folder: cargo would take what has the
+    /// bugs for what has none.
+    pub target: PathBuf,
+}
+
+/// What became of each bug, those that were not found first. It is shown as a table in Markdown.
+#[derive(Clone, Debug, Default)]
+pub struct Score(pub Vec<Hunted>);
+
+/// What became of one bug.
+#[derive(Clone, Debug)]
+pub struct Hunted {
+    /// The bug.
+    pub mutant: Mutant,
+    /// `None` if every seed held all the same.
+    pub found: Option<Found>,
+    /// Wall time of its test, without the build.
+    pub took: Duration,
+}
+
+/// What a sweep that did not hold has said.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Found {
+    /// Such as `25 of 200 seeds`.
+    pub share: String,
+    /// The first seed that violated a law.
+    pub seed: u64,
+    /// What the judge says of that seed.
+    pub evidence: String,
+}
+
+impl Hunt {
+    /// For the project at `sources`, with `patches` relative to it. It compiles in `target/known_bugs`.
+    pub fn new(sources: impl Into<PathBuf>, patches: &str) -> Self {
+        let sources = sources.into();
+        Hunt { patches: sources.join(patches), target: sources.join("target/known_bugs"), sources }
+    }
+
+    /// Hunts all of them. `test` gives the arguments of `cargo test` for a bug, such as `--features sim --test lock`.
+    ///
+    /// # Errors
+    /// [`MutantError`] if a patch does not apply or compile, or its test says nothing about it: because there is none,
+    /// it fails without the bug too, or it fails without a violated law.
+    pub fn run(&self, test: impl Fn(&Mutant) -> String) -> Result<Score, MutantError> {
+        let tree = Tree::new(&self.sources, &self.target.join("tree"));
+        let mut waiting = Mutant::read_all(&self.patches)?;
+        // The control. With nothing to apply, the copy is as the sources are.
+        let mut controlled: Vec<&Mutant> = waiting.iter().collect();
+        controlled.sort_by_key(|mutant| test(mutant));
+        controlled.dedup_by_key(|mutant| test(mutant));
+        next_batch(&tree, &mut Vec::new())?;
+        for mutant in controlled {
+            let (has_passed, said) = self.cargo_test(&tree, &test(mutant), None)?;
+            if !has_passed || !said.contains(" seeds held") {
+                return Err(no_answer(mutant, "holds no sweep even without the bug", &said));
+            }
+        }
+        let mut score = Vec::new();
+        while !waiting.is_empty() {
+            for mutant in next_batch(&tree, &mut waiting)? {
+                score.push(self.hunt(&tree, &test(&mutant), mutant)?);
+            }
+        }
+        score.sort_by_key(|hunted| hunted.found.is_some());
+        Ok(Score(score))
+    }
+
+    fn hunt(&self, tree: &Tree, arguments: &str, mutant: Mutant) -> Result<Hunted, MutantError> {
+        let (is_built, said) = self.cargo_test(tree, &format!("--no-run {arguments}"), None)?;
+        if !is_built {
+            return Err(no_answer(&mutant, "does not compile", &said));
+        }
+        let began = Instant::now();
+        let (has_passed, said) = self.cargo_test(tree, arguments, Some(&mutant))?;
+        let found = Found::read(&said).filter(|_| !has_passed);
+        if !has_passed && found.is_none() {
+            return Err(no_answer(&mutant, "fails, and no law is violated", &said));
+        }
+        Ok(Hunted { mutant, found, took: began.elapsed() })
+    }
+
+    /// Whether it passes, and all that it prints.
+    fn cargo_test(
+        &self,
+        tree: &Tree,
+        arguments: &str,
+        on: Option<&Mutant>,
+    ) -> Result<(bool, String), MutantError> {
+        let program = PathBuf::from(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+        let failed = |source| MutantError::File { path: program.clone(), source };
+        let mut cargo = Command::new(&program);
+        cargo.args(["test", "--quiet"]).args(arguments.split_whitespace()).args(["--", "--show-output"]);
+        cargo.current_dir(tree.path()).env_remove(MUTANT).envs(on.map(|mutant| (MUTANT, &mutant.name)));
+        cargo.env("CARGO_TARGET_DIR", std::path::absolute(&self.target).map_err(failed)?);
+        let output = cargo.output().map_err(failed)?;
+        let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        Ok((output.status.success(), said))
+    }
+}
+
+fn no_answer(mutant: &Mutant, what: &'static str, said: &str) -> MutantError {
+    MutantError::Test { name: mutant.name.clone(), what, said: said.to_owned() }
+}
+
+impl Found {
+    /// From the text of the first [`crate::Sweep`] that did not hold.
+    fn read(said: &str) -> Option<Found> {
+        let (runs, share) = said.split_once(" did not hold;")?.0.rsplit_once('\n')?;
+        let violated = |line: &str| line.rsplit_once("seed ")?.1.strip_suffix(" VIOLATED")?.parse().ok();
+        let mut lines = runs.lines();
+        let seed = lines.find_map(violated)?;
+        let (share, evidence) = (share.to_owned(), lines.next()?.trim().to_owned());
+        Some(Found { share, seed, evidence })
+    }
+}
+
+impl Score {
+    /// Bugs that were not found, though their patches do not say that something is `missing` for it.
+    pub fn lost(&self) -> impl Iterator<Item = &Mutant> {
+        let missed = self.0.iter().filter(|hunted| hunted.found.is_none()).map(|hunted| &hunted.mutant);
+        missed.filter(|mutant| mutant.missing.is_none())
+    }
+
+    /// For CI: 1 if any bug is [lost](Score::lost).
+    pub fn exit_code(&self) -> ExitCode {
+        ExitCode::from(u8::from(self.lost().next().is_some()))
+    }
+}
+
+impl fmt::Display for Score {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let cell = |text: &str| text.replace('|', "\\|");
+        writeln!(f, "| known bug | found in | first by | seconds |\n|---|---|---|---:|")?;
+        for Hunted { mutant, found, took } in &self.0 {
+            let (share, first) = match (found, &mutant.missing) {
+                (Some(found), _) => (&*found.share, format!("seed {}: {}", found.seed, found.evidence)),
+                (None, Some(missing)) => ("**no seed**", format!("what is missing: {missing}")),
+                (None, None) => ("**no seed**", "add a judge, or a line `missing: …` to the patch".into()),
+            };
+            let (name, bug, first) = (&mutant.name, cell(&mutant.bug), cell(&first));
+            writeln!(f, "| **{name}**: {bug} | {share} | {first} | {:.1} |", took.as_secs_f64())?;
+        }
+        let found = self.0.iter().filter(|hunted| hunted.found.is_some()).count();
+        write!(f, "\n{found} of {} known bugs were found.", self.0.len())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Stage;
+
+    #[test]
+    fn only_a_violated_law_is_a_find() {
+        let said = |violated_from: u64| {
+            let scenario = move |stage: Stage| async move {
+                rt::always!(stage.seed() < violated_from, "example: the seed is small");
+            };
+            crate::sweep(0..5, scenario).to_string()
+        };
+        let found = Found::read(&said(3)).unwrap();
+        assert_eq!((found.seed, &*found.share), (3, "2 of 5 seeds"));
+        assert!(found.evidence.contains("the seed is small"), "{found:?}");
+        assert_eq!(Found::read(&said(5)), None);
+        let hung = "seed 1 gave no result: it hung\n1 of 5 seeds did not hold; 0 simulated seconds";
+        assert_eq!(Found::read(&format!("{hung}\n{}", said(3))), None);
+    }
+}
