@@ -122,16 +122,7 @@ impl Workload for Models {
     }
 
     fn operations(&self) -> Vec<OperationSpan> {
-        self.calls(|_, call| OperationSpan {
-            begin_ns: call.between_ns.0,
-            end_ns: call.status.map(|_| call.between_ns.1),
-            outcome: match call.status {
-                Some(_) => OutcomeKind::Ok,
-                None if call.is_unknown => OutcomeKind::Unknown,
-                None => OutcomeKind::Rejected,
-            },
-            write: call.is_write,
-        })
+        spans(&self.calls(|_, call| call.clone()))
     }
 
     fn history(&self) -> Vec<String> {
@@ -144,6 +135,31 @@ impl Workload for Models {
         };
         self.calls(line)
     }
+}
+
+/// Calls as operations, for the judge of writes among others.
+///
+/// A model draws many writes that are to be refused, and may draw nothing else for a while: a right refusal is as good as
+/// a success then. But any node can refuse without a quorum. So while another client is held up it shows nothing, and
+/// would hide an outage.
+fn spans(calls: &[Call]) -> Vec<OperationSpan> {
+    let is_refused = |call: &Call| call.status.is_some_and(|status| status >= 400);
+    // Some reads wait because they are told to.
+    let held_up: Vec<&Call> = calls.iter().filter(|call| call.is_write || call.status.is_none()).collect();
+    let span = |call: &Call| {
+        let (begin_ns, end_ns) = call.between_ns;
+        let outlasts = |other: &&Call| other.between_ns.0 < begin_ns && other.between_ns.1 > end_ns;
+        let shows_nothing = call.is_write && is_refused(call) && held_up.iter().any(outlasts);
+        let outcome = match call.status {
+            Some(_) if shows_nothing => OutcomeKind::Rejected,
+            Some(_) => OutcomeKind::Ok,
+            None if call.is_unknown => OutcomeKind::Unknown,
+            None => OutcomeKind::Rejected,
+        };
+        let end_ns = call.status.filter(|_| !shows_nothing).map(|_| end_ns);
+        OperationSpan { begin_ns, end_ns, outcome, write: call.is_write }
+    };
+    calls.iter().map(span).collect()
 }
 
 /// Longest wait for one answer to a chosen question.
@@ -224,4 +240,21 @@ pub(crate) fn request(operation: &str, values: Value, body: Value) -> Option<Req
         request.body = Some(Body { media: JSON.into(), value: body, bytes });
     }
     Some(request)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn refusals_do_not_hide_a_write_that_waits() {
+        let write = |status, between_ns| {
+            let question = String::new();
+            Call { question, status: Some(status), is_write: true, is_unknown: false, between_ns }
+        };
+        let calls = [write(400, (1, 2)), write(200, (10, 90)), write(400, (40, 41)), write(201, (50, 51))];
+        let succeeded =
+            spans(&calls).into_iter().filter(|span| span.write && span.outcome == OutcomeKind::Ok);
+        assert_eq!(succeeded.map(|span| span.begin_ns).collect::<Vec<_>>(), [1, 10, 50]);
+    }
 }
