@@ -28,6 +28,7 @@ const ALL: &[Sequence] = &[
     Sequence { chance: 0.3, kinds: &["crash", "rolling_restart"], faults: many_snapshots },
     Sequence { chance: 0.2, kinds: &["reset_connections"], faults: lost_answers },
     Sequence { chance: 0.2, kinds: &["cut_symmetric"], faults: old_nearby },
+    Sequence { chance: 0.035, kinds: &["disk_full", "crash"], faults: full_under_the_log },
 ];
 
 /// What a sequence may change beside the faults.
@@ -194,6 +195,21 @@ fn old_nearby(rng: &mut Rng, scene: &mut Scene) -> Vec<Fault> {
     let (near, others) = (vec!["worker-1".to_owned()], scene.machines().split_off(2));
     let kind = FaultKind::CutSymmetric { left: near, right: others };
     vec![Fault { at_ms: rng.between(3000, 5000), for_ms: rng.between(7000, 9000), kind }]
+}
+
+/// So much is written that the log meets the end of a disk before a transaction does. The node is started again while
+/// the disk is still full, and has to live with what it wrote.
+fn full_under_the_log(rng: &mut Rng, scene: &mut Scene) -> Vec<Fault> {
+    let usual = ClusterKnobs::default();
+    let cluster = &mut scene.cluster;
+    (cluster.clients, cluster.operations_per_second, cluster.models) = (8, 600, 0);
+    // Compaction would make room, or meet the end first.
+    (cluster.compact_after_entries, cluster.max_batch) = (usual.compact_after_entries, usual.max_batch);
+    (scene.duration_ms, scene.buggify) = (5000, false);
+    let (node, at_ms) = (format!("worker-{}", rng.between(1, cluster.workers)), rng.between(200, 1200));
+    let kind = FaultKind::Crash { nodes: vec![node.clone()] };
+    let crash = Fault { at_ms: at_ms + rng.between(400, 900), for_ms: 300, kind };
+    vec![Fault { at_ms, for_ms: 1500, kind: FaultKind::DiskFull { node, free_bytes: 0 } }, crash]
 }
 
 #[cfg(test)]
