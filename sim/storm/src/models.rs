@@ -137,29 +137,40 @@ impl Workload for Models {
     }
 }
 
-/// Calls as operations, for the judge of writes among others.
+/// Calls, in the order in which they began, as operations: for the judge of writes among others.
 ///
 /// A model draws many writes that are to be refused, and may draw nothing else for a while: a right refusal is as good as
-/// a success then. But any node can refuse without a quorum. So while another client is held up it shows nothing, and
-/// would hide an outage.
+/// a success then. But any node can refuse without a quorum. So while another client is held up it is inconclusive, or
+/// it would hide an outage.
 fn spans(calls: &[Call]) -> Vec<OperationSpan> {
-    let is_refused = |call: &Call| call.status.is_some_and(|status| status >= 400);
-    // Some reads wait because they are told to.
-    let held_up: Vec<&Call> = calls.iter().filter(|call| call.is_write || call.status.is_none()).collect();
-    let span = |call: &Call| {
-        let (begin_ns, end_ns) = call.between_ns;
-        let outlasts = |other: &&Call| other.between_ns.0 < begin_ns && other.between_ns.1 > end_ns;
-        let shows_nothing = call.is_write && is_refused(call) && held_up.iter().any(outlasts);
-        let outcome = match call.status {
-            Some(_) if shows_nothing => OutcomeKind::Rejected,
-            Some(_) => OutcomeKind::Ok,
-            None if call.is_unknown => OutcomeKind::Unknown,
-            None => OutcomeKind::Rejected,
-        };
-        let end_ns = call.status.filter(|_| !shows_nothing).map(|_| end_ns);
-        OperationSpan { begin_ns, end_ns, outcome, write: call.is_write }
+    let mut spans = Vec::with_capacity(calls.len());
+    let mut held_until_ns = 0;
+    for together in calls.chunk_by(|one, next| one.between_ns.0 == next.between_ns.0) {
+        spans.extend(together.iter().map(|call| span(call, held_until_ns)));
+        // Some reads wait because they are told to.
+        let held_up = together.iter().filter(|call| call.is_write || call.status.is_none());
+        held_until_ns = held_up.map(|call| call.between_ns.1).fold(held_until_ns, u64::max);
+    }
+    spans
+}
+
+/// One call, where those that began before it are held up until `held_until_ns`.
+fn span(call: &Call, held_until_ns: u64) -> OperationSpan {
+    let (begin_ns, end_ns) = call.between_ns;
+    let outcome = match call.status {
+        Some(_) => OutcomeKind::Ok,
+        None if call.is_unknown => OutcomeKind::Unknown,
+        None => OutcomeKind::Rejected,
     };
-    calls.iter().map(span).collect()
+    let is_refused = call.status.is_some_and(|status| status >= 400);
+    let inconclusive = call.is_write && is_refused && held_until_ns > end_ns;
+    OperationSpan {
+        begin_ns,
+        end_ns: call.status.map(|_| end_ns),
+        outcome,
+        write: call.is_write,
+        inconclusive,
+    }
 }
 
 /// Longest wait for one answer to a chosen question.
@@ -253,8 +264,9 @@ mod tests {
             Call { question, status: Some(status), is_write: true, is_unknown: false, between_ns }
         };
         let calls = [write(400, (1, 2)), write(200, (10, 90)), write(400, (40, 41)), write(201, (50, 51))];
-        let succeeded =
-            spans(&calls).into_iter().filter(|span| span.write && span.outcome == OutcomeKind::Ok);
-        assert_eq!(succeeded.map(|span| span.begin_ns).collect::<Vec<_>>(), [1, 10, 50]);
+        let spans = spans(&calls);
+        let served = spans.iter().filter(|span| span.ends_an_outage());
+        assert_eq!(served.map(|span| span.begin_ns).collect::<Vec<_>>(), [1, 10, 50]);
+        assert!(spans.iter().all(|span| span.outcome == OutcomeKind::Ok), "each of them was answered");
     }
 }

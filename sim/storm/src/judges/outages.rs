@@ -1,6 +1,6 @@
 //! The longest time in which no read succeeded, and no write: in a whole run, and per kind of fault.
 
-use crate::scenario::workload::{OperationSpan, OutcomeKind};
+use crate::scenario::workload::OperationSpan;
 use reports::extremes::Outage;
 use seedstorm::nemesis::FaultSpan;
 use seedstorm::phases::Course;
@@ -68,7 +68,7 @@ fn gaps<'a>(operations: impl Iterator<Item = &'a OperationSpan> + Clone, course:
         return Vec::new();
     }
     let load = course.load_from_ns..=course.load_to_ns;
-    let succeeded = operations.filter(|operation| operation.outcome == OutcomeKind::Ok);
+    let succeeded = operations.filter(|operation| operation.ends_an_outage());
     let mut ends: Vec<u64> =
         succeeded.filter_map(|operation| operation.end_ns).filter(|at_ns| load.contains(at_ns)).collect();
     ends.push(course.load_to_ns);
@@ -80,11 +80,12 @@ fn gaps<'a>(operations: impl Iterator<Item = &'a OperationSpan> + Clone, course:
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::scenario::workload::OutcomeKind;
     use seedstorm::nemesis::Reach;
 
     fn operation(end_s: u64, write: bool, outcome: OutcomeKind) -> OperationSpan {
         let end_ns = end_s * 1_000_000_000;
-        OperationSpan { begin_ns: end_ns - 1, end_ns: Some(end_ns), outcome, write }
+        OperationSpan { begin_ns: end_ns - 1, end_ns: Some(end_ns), outcome, write, inconclusive: false }
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use super::facts::Facts;
 use super::leaders::{BOUND_NS, Time, healthy_times};
-use crate::scenario::workload::{OperationSpan, OutcomeKind};
+use crate::scenario::workload::OperationSpan;
 use check::{AvailabilityFacts, Violation, judge_availability};
 use rt::sim::sites::Kind;
 use seedstorm::observe::Observed;
@@ -42,8 +42,8 @@ fn promised(
     let Time { from_ns, to_ns, .. } = *time;
     let ended_within =
         |it: &&OperationSpan| it.end_ns.is_some_and(|end_ns| (from_ns..=to_ns).contains(&end_ns));
-    let writes = operations.iter().filter(|operation| operation.write).filter(ended_within);
-    let succeeded = writes.clone().filter(|write| write.outcome == OutcomeKind::Ok);
+    let writes = operations.iter().filter(|it| it.write && !it.inconclusive).filter(ended_within);
+    let succeeded = writes.clone().filter(|write| write.ends_an_outage());
     let mut successes_ns: Vec<u64> = succeeded.filter_map(|write| write.end_ns).collect();
     successes_ns.sort_unstable();
     let Some(away) = &time.away else {
@@ -65,12 +65,13 @@ fn promised(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::scenario::workload::OutcomeKind;
 
     /// A write every `pause_ns` from 0 to 1,000, of which those within `outage` fail.
     fn is_violated(away: Option<&str>, pause_ns: usize, outage: std::ops::Range<u64>) -> bool {
         let write = |begin_ns| {
             let outcome = if outage.contains(&begin_ns) { OutcomeKind::Rejected } else { OutcomeKind::Ok };
-            OperationSpan { begin_ns, end_ns: Some(begin_ns + 1), outcome, write: true }
+            OperationSpan { begin_ns, end_ns: Some(begin_ns + 1), outcome, write: true, inconclusive: false }
         };
         let writes: Vec<OperationSpan> = (0..1000).step_by(pause_ns).map(write).collect();
         let time = Time { from_ns: 200, to_ns: 800, away: away.map(str::to_owned), fresh: false };
@@ -81,6 +82,20 @@ mod tests {
     fn an_outage_counts_only_while_all_are_well() {
         assert!(is_violated(None, 5, 300..400));
         assert!(!is_violated(None, 5, 0..220) && !is_violated(None, 5, 780..1000));
+    }
+
+    #[test]
+    fn inconclusive_answers_do_not_end_an_outage() {
+        let write = |begin_ns| OperationSpan {
+            begin_ns,
+            end_ns: Some(begin_ns + 1),
+            outcome: OutcomeKind::Ok,
+            write: true,
+            inconclusive: (300..400).contains(&begin_ns),
+        };
+        let writes: Vec<OperationSpan> = (0..1000).step_by(5).map(write).collect();
+        let time = Time { from_ns: 200, to_ns: 800, away: None, fresh: false };
+        assert_eq!(judge_availability(&promised(&writes, &time, 40, 70).unwrap()).len(), 1);
     }
 
     #[test]

@@ -219,7 +219,13 @@ mod tests {
     #[test]
     fn an_operation_stands_in_its_clients_lane() {
         let lanes = Lanes::new(&names(&["client-0", "client-1", "client-2"]), &[]);
-        let span = OperationSpan { begin_ns: 5, end_ns: Some(9), outcome: OutcomeKind::Ok, write: true };
+        let span = OperationSpan {
+            begin_ns: 5,
+            end_ns: Some(9),
+            outcome: OutcomeKind::Ok,
+            write: true,
+            inconclusive: false,
+        };
         let line = |client: u32| {
             format!(r#"{{"client":{client},"id":69,"call":{{"add":"x"}},"outcome":{{"ok":"done"}}}}"#)
         };

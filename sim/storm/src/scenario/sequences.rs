@@ -203,7 +203,7 @@ fn full_under_the_log(rng: &mut Rng, scene: &mut Scene) -> Vec<Fault> {
     let usual = ClusterKnobs::default();
     let cluster = &mut scene.cluster;
     (cluster.clients, cluster.operations_per_second, cluster.models) = (8, 600, 0);
-    // Compaction would make room, or meet the end first.
+    // Not as drawn: the log is to grow, and not to be compacted every few entries.
     (cluster.compact_after_entries, cluster.max_batch) = (usual.compact_after_entries, usual.max_batch);
     (scene.duration_ms, scene.buggify) = (5000, false);
     let (node, at_ms) = (format!("worker-{}", rng.between(1, cluster.workers)), rng.between(200, 1200));

@@ -198,6 +198,8 @@ pub struct OperationSpan {
     pub outcome: OutcomeKind,
     /// True for a write.
     pub write: bool,
+    /// True for an answer that says nothing of whether the cluster serves, as any node could have given it alone.
+    pub inconclusive: bool,
 }
 
 impl OperationSpan {
@@ -208,6 +210,12 @@ impl OperationSpan {
             Outcome::Rejected(_) => OutcomeKind::Rejected,
             Outcome::Unknown(_) => OutcomeKind::Unknown,
         };
-        OperationSpan { begin_ns: operation.begin_ns, end_ns: operation.end_ns, outcome, write }
+        let Operation { begin_ns, end_ns, .. } = *operation;
+        OperationSpan { begin_ns, end_ns, outcome, write, inconclusive: false }
+    }
+
+    /// Whether it shows that the cluster serves.
+    pub fn ends_an_outage(&self) -> bool {
+        self.outcome == OutcomeKind::Ok && !self.inconclusive
     }
 }
