@@ -63,8 +63,8 @@ impl Hunt {
     /// Hunts all of them. `test` gives the arguments of `cargo test` for a bug, such as `--features sim --test lock`.
     ///
     /// # Errors
-    /// [`MutantError`] if a patch does not apply or compile, or its test says nothing about it: because there is none,
-    /// it fails without the bug too, or it fails without a violated law.
+    /// [`MutantError`] if there is no patch, one does not apply or compile, or its test says nothing about it: because
+    /// there is none, it fails without the bug too, or it fails without a violated law.
     pub fn run(&self, test: impl Fn(&Mutant) -> String) -> Result<Score, MutantError> {
         let tree = Tree::new(&self.sources, &self.target.join("tree"));
         let mut waiting = Mutant::read_all(&self.patches)?;
@@ -173,6 +173,12 @@ impl fmt::Display for Score {
 mod tests {
     use super::*;
     use crate::Stage;
+
+    #[test]
+    fn a_folder_without_patches_is_an_error() {
+        let hunted = Hunt::new(env!("CARGO_MANIFEST_DIR"), "src").run(|_| String::new());
+        assert!(matches!(hunted, Err(MutantError::Empty(_))), "{hunted:?}");
+    }
 
     #[test]
     fn only_a_violated_law_is_a_find() {

@@ -40,6 +40,9 @@ pub enum MutantError {
         /// What the system says.
         source: std::io::Error,
     },
+    /// A folder without patches, in which no hunt could fail.
+    #[error("{}: there is no file NAME.patch in this folder", .0.display())]
+    Empty(PathBuf),
     /// A patch does not say what it is.
     #[error("{}: there is no line `{missing}: …` before the patch", path.display())]
     Header {
@@ -127,7 +130,7 @@ impl Mutant {
     /// Reads all `*.patch` of a folder, in the order of their names.
     ///
     /// # Errors
-    /// If the folder or one of them cannot be read.
+    /// If the folder or one of them cannot be read, or there is none.
     pub fn read_all(folder: &Path) -> Result<Vec<Mutant>, MutantError> {
         let failed = |source| MutantError::File { path: folder.into(), source };
         let mut patches = Vec::new();
@@ -136,6 +139,9 @@ impl Mutant {
             if path.extension().is_some_and(|extension| extension == "patch") {
                 patches.push(path);
             }
+        }
+        if patches.is_empty() {
+            return Err(MutantError::Empty(folder.into()));
         }
         patches.sort();
         patches.iter().map(|path| Mutant::read(path)).collect()
