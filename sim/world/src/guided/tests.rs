@@ -70,11 +70,11 @@ fn a_bug_behind_three_rare_marks_is_found_far_sooner() {
     assert!(guided * 3 < swarm, "{guided} runs, and {swarm} of the swarm");
 }
 
-/// The first generations of a campaign.
+/// The first generations of a campaign, with 1,000 plans or a few more.
 fn generations(first_seed: u64) -> Vec<Planned> {
     let mut campaign = Guided::new(input(), first_seed);
     let mut all = Vec::new();
-    for _ in 0..14 {
+    while all.len() < 1000 {
         let generation = campaign.next_generation();
         all.extend(generation.clone());
         for planned in generation {
@@ -105,7 +105,7 @@ fn some_variations_run_by_priorities_and_no_drawn_plan() {
 #[test]
 fn a_young_campaign_delays_the_seeds_of_the_swarm_by_a_fifth_at_most() {
     let all = generations(7);
-    let places = (1..).zip(&all).filter(|(_, planned)| !planned.is_varied()).map(|(place, _)| place);
+    let places = (1..=1000).zip(&all).filter(|(_, planned)| !planned.is_varied()).map(|(place, _)| place);
     assert!(places.zip(1..).all(|(place, in_the_swarm): (u64, u64)| place * 5 <= in_the_swarm * 6));
 }
 
