@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 /// ```
 #[derive(Clone, Debug)]
 pub struct Hunt {
-    /// The git work tree of the project.
+    /// The git work tree of the project; of a workspace, its root.
     pub sources: PathBuf,
     /// The folder of patches.
     pub patches: PathBuf,

@@ -22,6 +22,7 @@
 )]
 
 mod hunt;
+mod manifest;
 mod tree;
 
 pub use hunt::{Found, Hunt, Hunted, Score};

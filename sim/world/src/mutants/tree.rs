@@ -1,7 +1,7 @@
 //! A copy of a project's sources. Files that have not changed keep their times, so that cargo compiles only what a
 //! patch touches.
 
-use super::{Mutant, MutantError};
+use super::{Mutant, MutantError, manifest};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -30,7 +30,8 @@ impl Tree {
         &self.path
     }
 
-    /// Makes the copy equal to its source again, uncommitted changes and new files included.
+    /// Makes the copy equal to its source again, uncommitted changes and new files included. Only a path in a
+    /// `Cargo.toml` that leads out of the project differs: it is made absolute, to lead to the same place.
     ///
     /// # Errors
     /// If git or a file says no, or the folder holds files and is no copy: they would be deleted.
@@ -46,7 +47,7 @@ impl Tree {
             let (from, to) = (self.source.join(name), self.path.join(name));
             // Deleted and not yet committed, or a link to a folder.
             if from.is_file() {
-                copy_if_changed(&from, &to)
+                copy_if_changed(&self.source, &from, &to)
                     .map_err(|source| MutantError::File { path: to.clone(), source })?;
                 wanted.insert(to);
             }
@@ -121,8 +122,11 @@ fn succeeded(output: io::Result<Output>) -> Result<Vec<u8>, String> {
     Err(String::from_utf8_lossy(&output.stderr).trim().to_owned())
 }
 
-fn copy_if_changed(from: &Path, to: &Path) -> io::Result<()> {
-    let bytes = fs::read(from)?;
+fn copy_if_changed(project: &Path, from: &Path, to: &Path) -> io::Result<()> {
+    let bytes = match from.parent().filter(|_| from.ends_with("Cargo.toml")) {
+        Some(folder) => manifest::anchored(fs::read_to_string(from)?, folder, project)?.into_bytes(),
+        None => fs::read(from)?,
+    };
     if fs::read(to).is_ok_and(|old| old == bytes) {
         return Ok(());
     }
