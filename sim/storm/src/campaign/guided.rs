@@ -6,17 +6,18 @@ use crate::artifacts;
 use crate::build_info::{campaign_line, replay_case_line};
 use parking_lot::Mutex;
 use reports::model::SeedResult;
+use seedstorm::Plan;
 use seedstorm::campaign::{WorkerSlot, in_parallel_while};
 use seedstorm::guided::{Guided, Met, Planned};
 use std::collections::BTreeMap;
 use std::time::Instant;
 
-/// Runs `most` plans at most, and hands their results to `done`, in the order in which they end. Gives the workers.
+/// Runs `most` plans at most, and hands each to `done` with its result, as they end. Gives the workers.
 pub(crate) fn run(
     options: &SweepOptions,
     began: Instant,
     most: u64,
-    mut done: impl FnMut(SeedResult),
+    mut done: impl FnMut(&Plan, SeedResult),
 ) -> Vec<Option<WorkerSlot>> {
     let mut campaign = Guided::new(options.scenario, options.first_seed);
     let idle = Mutex::new(Vec::new());
@@ -28,14 +29,14 @@ pub(crate) fn run(
         let work = |slot: &mut Option<WorkerSlot>, number: u64| {
             let planned = &generation[usize::try_from(number).unwrap_or(usize::MAX)];
             let result = run_next(options, began, slot, || task_of(options, planned, ran + number))?;
-            Some((number, result))
+            Some((number, &planned.plan, result))
         };
         let mut all_met = BTreeMap::new();
-        let workers =
-            in_parallel_while(options.jobs, 0..generation.len() as u64, worker, work, |(number, result)| {
-                all_met.insert(number, met(&result));
-                done(result);
-            });
+        let take = |(number, plan, result): (u64, &Plan, SeedResult)| {
+            all_met.insert(number, met(&result));
+            done(plan, result);
+        };
+        let workers = in_parallel_while(options.jobs, 0..generation.len() as u64, worker, work, take);
         idle.lock().extend(workers);
         if all_met.len() < generation.len() {
             // The time is over, or somebody has ended the sweep.
@@ -76,7 +77,6 @@ mod tests {
     use crate::build_info;
     use crate::campaign::Workers;
     use crate::scenario::Scenario;
-    use seedstorm::Plan;
     use std::sync::Arc;
 
     #[test]

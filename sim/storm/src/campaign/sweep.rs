@@ -52,6 +52,14 @@ pub struct SweepOptions {
 
 /// Runs all seeds and calls `done` after each, in the order in which they end.
 pub fn sweep(options: &SweepOptions, mut done: impl FnMut(&SeedResult)) -> SimulationReport {
+    sweep_plans(options, |_, result| done(result))
+}
+
+/// Like [`sweep`], and tells each result with its plan, which the seed does not draw if it was varied.
+pub(crate) fn sweep_plans(
+    options: &SweepOptions,
+    mut done: impl FnMut(&Plan, &SeedResult),
+) -> SimulationReport {
     let began = Instant::now();
     let mut report = SimulationReport {
         scenario: options.scenario.name.into(),
@@ -65,11 +73,11 @@ pub fn sweep(options: &SweepOptions, mut done: impl FnMut(&SeedResult)) -> Simul
     };
     let mut memory = MemoryUse::default();
     let most = options.lasts.map_or(options.seeds, |_| u64::MAX);
-    let take = |result: SeedResult| {
+    let mut take = |plan: &Plan, result: SeedResult| {
         let own = resident_bytes(std::process::id());
         memory.own_peak_bytes = memory.own_peak_bytes.max(own);
         memory.own_last_bytes = own;
-        done(&result);
+        done(plan, &result);
         report.add(result, KEPT_SEEDS);
     };
     let slots = if options.scenario.strategy == Strategy::Guided {
@@ -77,10 +85,11 @@ pub fn sweep(options: &SweepOptions, mut done: impl FnMut(&SeedResult)) -> Simul
     } else {
         let run = |slot: &mut Option<WorkerSlot>, number: u64| {
             let offset = options.shard.map_or(number, |shard| shard.offset(number));
-            let seed = options.first_seed.wrapping_add(offset);
-            run_next(options, began, slot, || task(options, options.scenario.plan(seed), offset == 0))
+            let plan = options.scenario.plan(options.first_seed.wrapping_add(offset));
+            let result = run_next(options, began, slot, || task(options, plan.clone(), offset == 0))?;
+            Some((plan, result))
         };
-        in_parallel_while(options.jobs, 0..most, || slot(options), run, take)
+        in_parallel_while(options.jobs, 0..most, || slot(options), run, |(plan, result)| take(&plan, result))
     };
     for slot in slots.into_iter().flatten() {
         memory.worker_peak_bytes = memory.worker_peak_bytes.max(slot.peak_bytes);

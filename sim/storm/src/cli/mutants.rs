@@ -2,7 +2,7 @@
 
 use crate::build_info;
 use crate::mutants::{MutantOptions, hunt};
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 use clap::Args;
 use loadgen::CancelToken;
 use reports::mutants::MutantReport;
@@ -26,7 +26,7 @@ Examples:
   cargo storm mutants --shrink 20s --explain 60s   and what is found of their causes
 
 Exit codes: 0 as many were found as before; 1 one of the baseline is not found any more, or something was found without
-a bug; 2 wrong usage, a patch that does not apply or compile, or Ctrl-C before all were hunted.";
+a bug; 2 wrong usage, a patch that is gone, does not apply or compile, or Ctrl-C before all were hunted.";
 
 #[derive(Args)]
 pub(super) struct Mutants {
@@ -42,7 +42,7 @@ pub(super) struct Mutants {
     /// How plans are chosen: random, swarm or guided. Each bug is hunted with all that are named.
     #[arg(long, value_delimiter = ',', default_value = "swarm", value_parser = Strategy::from_str)]
     strategy: Vec<Strategy>,
-    /// Wall time for each bug and strategy.
+    /// Wall time for the seeds of each bug and strategy; a test takes as long as it takes.
     #[arg(long, default_value = "60s", value_parser = humantime::parse_duration)]
     budget: Duration,
     /// Campaigns for each, from different first seeds, as far as its time allows.
@@ -75,8 +75,14 @@ impl Mutants {
     pub(super) fn run(self) -> anyhow::Result<ExitCode> {
         let mut dormant = Mutant::read_all(&self.patches)?;
         let mutants = self.chosen(dormant.clone())?;
-        dormant.retain(|mutant| mutant.is_switch() && !mutants.contains(mutant));
         let before = self.baseline.as_deref().map(read).transpose()?;
+        if let Some(name) = before.as_ref().and_then(|before| gone(before, &dormant)) {
+            let folder = self.patches.display();
+            bail!(
+                "the baseline has found {name}, and there is no {name}.patch in {folder}: renew the baseline"
+            );
+        }
+        dormant.retain(|mutant| mutant.is_switch() && !mutants.contains(mutant));
         let options = MutantOptions {
             source: source()?,
             target: target()?,
@@ -142,6 +148,12 @@ impl Mutants {
     }
 }
 
+/// A bug that was found before, and whose patch is not there any more: nobody would miss it.
+fn gone<'a>(before: &'a MutantReport, patches: &[Mutant]) -> Option<&'a str> {
+    let mut found = before.mutants.iter().filter(|old| old.is_found()).map(|old| old.name.as_str());
+    found.find(|name| patches.iter().all(|mutant| mutant.name != *name))
+}
+
 /// Of bugs that were not hunted nobody knows whether they are still found.
 fn exit_code(report: &MutantReport, has_lost: bool, is_part: bool) -> u8 {
     let cried_wolf = report.control.as_ref().is_some_and(|control| control.found_by.is_some());
@@ -173,7 +185,20 @@ fn target() -> anyhow::Result<PathBuf> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use reports::mutants::MutantCampaign;
+    use reports::mutants::{MutantCampaign, MutantScore};
+
+    #[test]
+    fn a_bug_of_the_baseline_cannot_be_dropped_in_silence() {
+        let patches = Mutant::read_all(&source().unwrap().join("tests/mutants")).unwrap();
+        let found = |name: &str| {
+            let campaign = MutantCampaign { found_by: Some("always".into()), ..MutantCampaign::default() };
+            MutantScore { name: name.into(), campaigns: vec![campaign], ..MutantScore::default() }
+        };
+        let mut before = MutantReport { mutants: vec![found("canary")], ..MutantReport::default() };
+        assert_eq!(gone(&before, &patches), None);
+        before.mutants.push(found("deleted"));
+        assert_eq!(gone(&before, &patches), Some("deleted"));
+    }
 
     #[test]
     fn a_hunt_that_was_ended_early_is_no_success() {

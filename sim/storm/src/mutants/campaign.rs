@@ -1,25 +1,45 @@
 //! Seeds until a judge finds something.
 
-use crate::campaign::sweep::{SweepOptions, sweep};
+use crate::campaign::sweep::{SweepOptions, run_all, sweep_plans, task};
 use reports::model::{SeedResult, SeedVerdict};
 use reports::mutants::MutantCampaign;
+use seedstorm::Plan;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+/// What a find is taken for if its plan does not hold without the bug either.
+pub(super) const FALSE_ALARM: &str = "a seed that fails without it, too";
+
+/// A run in which a judge has found something.
+pub(super) struct Failing {
+    pub(super) plan: Plan,
+    pub(super) result: SeedResult,
+}
+
 /// Sweeps until a seed is found, which is given too, or `hunt` is over, or `cancel` is set.
-pub(super) fn until_found(hunt: &SweepOptions, cancel: &AtomicBool) -> (MutantCampaign, Option<SeedResult>) {
+pub(super) fn until_found(hunt: &SweepOptions, cancel: &AtomicBool) -> (MutantCampaign, Option<Failing>) {
     let (strategy, first_seed) = (hunt.scenario.strategy.to_string(), hunt.first_seed);
     let mut campaign = MutantCampaign { strategy, first_seed, ..MutantCampaign::default() };
     let mut failing = None;
-    sweep(hunt, |result| {
+    sweep_plans(hunt, |plan, result| {
         if failing.is_none() {
             count(&mut campaign, result);
-            failing = campaign.found_by.is_some().then(|| result.clone());
+            failing =
+                campaign.found_by.is_some().then(|| Failing { plan: plan.clone(), result: result.clone() });
         }
         if failing.is_some() || cancel.load(Ordering::Relaxed) {
             hunt.cancel.store(true, Ordering::Relaxed);
         }
     });
     (campaign, failing)
+}
+
+/// Runs the plan of a find where there is no bug, and takes the find back unless the plan holds there.
+pub(super) fn confirm(campaign: &mut MutantCampaign, plan: &Plan, without_bug: &SweepOptions) {
+    let results = run_all(without_bug, &[task(without_bug, plan.clone(), false)]);
+    if results.get(&0).is_none_or(|result| result.verdict != SeedVerdict::Held) {
+        campaign.found_by = None;
+        campaign.mistaken_for.insert(FALSE_ALARM.into());
+    }
 }
 
 /// A fault of the harness is no find, nor is a library that panics: that is luck, and no judge's doing.
@@ -52,7 +72,35 @@ pub(super) fn said(campaigns: &[MutantCampaign]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::build_info;
+    use crate::campaign::Workers;
+    use crate::scenario::Scenario;
     use reports::model::ViolationReport;
+    use seedstorm::{Fault, FaultKind, FaultProfile};
+
+    #[test]
+    fn a_find_counts_only_if_its_plan_holds_without_the_bug() {
+        let without_bug = SweepOptions {
+            scenario: Scenario::named("storm").unwrap().with_faults(FaultProfile::Calm),
+            first_seed: 0,
+            seeds: 1,
+            shard: None,
+            lasts: None,
+            jobs: 1,
+            workers: Workers::Threads,
+            artifacts: None,
+            cancel: std::sync::Arc::default(),
+            build: build_info::current(),
+        };
+        let mut campaign = MutantCampaign { found_by: Some("monotonic".into()), ..MutantCampaign::default() };
+        let mut plan = without_bug.scenario.plan(1000);
+        confirm(&mut campaign, &plan, &without_bug);
+        assert!(campaign.found_by.is_some() && campaign.mistaken_for.is_empty(), "{campaign:?}");
+        let kind = FaultKind::Crash { nodes: vec!["nobody".into()] };
+        plan.faults.push(Fault { at_ms: 100, for_ms: 100, kind });
+        confirm(&mut campaign, &plan, &without_bug);
+        assert!(campaign.found_by.is_none() && campaign.mistaken_for.contains(FALSE_ALARM), "{campaign:?}");
+    }
 
     #[test]
     fn only_a_judge_finds_a_bug() {

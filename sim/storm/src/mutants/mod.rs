@@ -18,7 +18,7 @@ use crate::scenario::Scenario;
 use anyhow::{Context, bail};
 use build::Build;
 pub use build::test_of;
-use campaign::{said, until_found};
+use campaign::{FALSE_ALARM, confirm, said, until_found};
 use reports::model::{BuildInfo, SeedResult};
 use reports::mutants::{MutantCampaign, MutantReport, MutantScore};
 use seedstorm::campaign::{Limits, in_parallel_while};
@@ -111,7 +111,19 @@ pub fn hunt(options: &MutantOptions, mut told: impl FnMut(&str)) -> anyhow::Resu
         report.mutants.extend(scores.into_iter().collect::<anyhow::Result<Vec<_>>>()?);
     }
     report.mutants.sort_by(|one, other| one.name.cmp(&other.name));
+    if let Some(evidence) = report.mutants.iter().find_map(false_alarm) {
+        let control = report.control.get_or_insert_default();
+        if control.found_by.is_none() {
+            (control.found_by, control.evidence) = (Some("the plan of a find".into()), evidence);
+        }
+    }
     Ok(report)
+}
+
+/// Where the hunt for a bug has met a plan that fails without it.
+fn false_alarm(score: &MutantScore) -> Option<String> {
+    let campaign = score.campaigns.iter().find(|campaign| campaign.mistaken_for.contains(FALSE_ALARM))?;
+    Some(format!("{}, {}, {}", score.scenario, campaign.strategy, campaign.evidence))
 }
 
 /// The scenario that a mutant names, in the words of the command line: `distri --faults long`.
@@ -161,7 +173,7 @@ impl Hunt<'_> {
         let mut campaigns: Vec<MutantCampaign> = self.build.test(mutant)?.into_iter().collect();
         if campaigns.is_empty() {
             for strategy in &self.options.strategies {
-                self.add_campaigns(&mutant.name, scenario.with_strategy(*strategy), &mut campaigns);
+                self.add_campaigns(mutant, scenario.with_strategy(*strategy), &mut campaigns);
             }
         }
         let Mutant { name, bug, seen, judge, scenario, missing, .. } = mutant.clone();
@@ -169,8 +181,8 @@ impl Hunt<'_> {
     }
 
     /// Campaigns from different first seeds, until the time is over.
-    fn add_campaigns(&self, name: &str, scenario: Scenario, campaigns: &mut Vec<MutantCampaign>) {
-        let (options, mut left) = (self.options, self.options.budget);
+    fn add_campaigns(&self, mutant: &Mutant, scenario: Scenario, campaigns: &mut Vec<MutantCampaign>) {
+        let (name, options, mut left) = (mutant.name.as_str(), self.options, self.options.budget);
         for first_seed in (0..options.campaigns).map(|number| number * STRIDE) {
             if left.is_zero() || options.cancel.load(Ordering::Relaxed) {
                 return;
@@ -182,8 +194,16 @@ impl Hunt<'_> {
             let began = Instant::now();
             let (mut campaign, failing) = until_found(&hunt, &options.cancel);
             left = left.saturating_sub(began.elapsed());
-            if let Some(failing) = failing.filter(|_| wants_case) {
-                self.diagnose(name, scenario, &failing, &mut campaign);
+            // The control has neither these faults nor these seeds.
+            if let Some(failing) = failing.as_ref().filter(|_| mutant.is_switch()) {
+                confirm(
+                    &mut campaign,
+                    &failing.plan,
+                    &SweepOptions { jobs: 1, ..self.sweep(None, scenario) },
+                );
+            }
+            if let Some(failing) = failing.filter(|_| wants_case && campaign.found_by.is_some()) {
+                self.diagnose(name, scenario, &failing.result, &mut campaign);
             }
             campaigns.push(campaign);
         }
@@ -201,7 +221,8 @@ impl Hunt<'_> {
     }
 
     fn sweep(&self, mutant: Option<&str>, scenario: Scenario) -> SweepOptions {
-        let (program, mutant) = (self.build.program(), mutant.map(str::to_owned));
+        // An empty name turns off what the caller's environment may have turned on.
+        let (program, mutant) = (self.build.program(), Some(mutant.unwrap_or_default().to_owned()));
         SweepOptions {
             scenario,
             first_seed: 0,
