@@ -103,8 +103,8 @@ jobs:
       - name: Hunt
         run: |
           part=$(( GITHUB_RUN_NUMBER % 7 + 1 ))
-          # In the release profile, as the baseline was: a bug has a minute of wall time.
-          cargo storm mutants --shard "$part/7" --baseline tests/mutants/score.json
+          # Until the first find. The rarest bugs take a minute on average, and must not be lost by chance.
+          cargo storm mutants --shard "$part/7" --campaigns 1 --budget 10m --baseline tests/mutants/score.json
 
       - name: Score
         if: always()
