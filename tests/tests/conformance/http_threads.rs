@@ -18,6 +18,7 @@ both_arms! {
     two_threads_serve_two,
     many_clients_are_served_by_few,
     an_end_waits_for_the_connection_that_is_served,
+    an_end_is_not_put_off_by_those_who_wait,
     an_end_frees_the_address,
     a_dropped_server_takes_nobody_new,
     what_threads_serve_is_counted_and_limited,
@@ -30,7 +31,7 @@ fn admission() -> Admission {
 }
 
 fn hello() -> Router {
-    Router::new().route("/hello", get(async || "hello"))
+    Router::new().route("/hello", get(async || "hello").post(async |body: String| body))
 }
 
 async fn serving(place: &Place, count: usize) -> (Threads, String) {
@@ -112,6 +113,24 @@ async fn an_end_waits_for_the_connection_that_is_served(place: Place) {
     slow.write_all(&HELLO[20..]).await.unwrap();
     assert!(answer(&mut slow).await.ends_with("hello"));
     timeout(DEADLINE, ending).await.expect("nothing is left to wait for").unwrap();
+}
+
+/// Under load somebody always waits: a thread that served them first would never end.
+async fn an_end_is_not_put_off_by_those_who_wait(place: Place) {
+    let (threads, address) = serving(&place, 1).await;
+    let mut served = TcpStream::connect(&address).await.unwrap();
+    // Its interim answer tells that the thread is busy with it.
+    let head = b"POST /hello HTTP/1.1\r\nhost: x\r\nexpect: 100-continue\r\ncontent-length: 1\r\n\r\n";
+    served.write_all(head).await.unwrap();
+    assert!(hears(&mut served, DEADLINE).await);
+    let mut waiting = TcpStream::connect(&address).await.unwrap();
+    waiting.write_all(HELLO).await.unwrap();
+    drop(threads);
+    served.write_all(b"x").await.unwrap();
+    assert!(answer(&mut served).await.ends_with('x'));
+    drop(served);
+    let heard = timeout(DEADLINE, waiting.read_u8()).await.expect("the connection ends");
+    assert!(heard.is_err(), "it was served after the end");
 }
 
 async fn an_end_frees_the_address(place: Place) {

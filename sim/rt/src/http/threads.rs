@@ -107,9 +107,9 @@ fn thread_of(
 async fn serve_in_turn(listener: Arc<TcpListener>, served: Served, mut ending: watch::Receiver<()>) {
     loop {
         let accepted = crate::select! {
-            accepted = listener.accept() => accepted,
-            // Nothing is ever sent: the sender is gone.
+            // First, for under load a connection always waits. Nothing is ever sent: the sender is gone.
             _ = ending.changed() => return,
+            accepted = listener.accept() => accepted,
         };
         match accepted {
             // Who is slow is left alone in the end; an error is the peer's.
