@@ -40,6 +40,8 @@ fn every_patch_applies_and_says_what_it_is() {
 /// True if there is a test `folder::module::name` in that suite.
 fn is_test(suite: &str, path: &str) -> bool {
     let (module, name) = path.rsplit_once("::").unwrap_or_default();
+    // The arms of a conformance test are modules that a macro makes.
+    let module = module.trim_end_matches("::simulated");
     let file = format!("tests/tests/{suite}/{}.rs", module.replace("::", "/"));
     let file = Path::new(ROOT).join(file);
     std::fs::read_to_string(file).is_ok_and(|text| text.contains(&format!("fn {name}(")))
