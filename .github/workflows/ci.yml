@@ -47,8 +47,8 @@ jobs:
         uses: actions/cache/restore@v4
         with:
           path: ~/.cache/seedstorm/main-report.json
-          key: main-report-${{ hashFiles('reports/src/model/*.rs') }}-${{ github.run_id }}
-          restore-keys: main-report-${{ hashFiles('reports/src/model/*.rs') }}-
+          key: main-report-${{ hashFiles('reports/render/src/model/*.rs') }}-${{ github.run_id }}
+          restore-keys: main-report-${{ hashFiles('reports/render/src/model/*.rs') }}-
 
       - name: Main job
         # The load half depends on the machine: a target that is missed (exit code 3) is shown and does not
@@ -80,7 +80,7 @@ jobs:
         if: github.ref == 'refs/heads/main'
         with:
           path: ~/.cache/seedstorm/main-report.json
-          key: main-report-${{ hashFiles('reports/src/model/*.rs') }}-${{ github.run_id }}
+          key: main-report-${{ hashFiles('reports/render/src/model/*.rs') }}-${{ github.run_id }}
 
       - name: Report, and what failing seeds left behind
         if: always()

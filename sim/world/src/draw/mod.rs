@@ -166,6 +166,17 @@ mod tests {
     }
 
     #[test]
+    fn every_kind_has_its_name_in_a_plan() {
+        for kind in one_of_each(&["a".into(), "b".into(), "c".into()]) {
+            let faults = vec![Fault { at_ms: 1, for_ms: 1, kind: kind.clone() }];
+            let (scenario, world, knobs) = Default::default();
+            let text = crate::Plan { scenario, seed: 3, duration_ms: 1000, world, knobs, faults }.to_toml();
+            assert!(text.contains(&format!("kind = \"{}\"", kind.name())), "{text}");
+            assert_eq!(crate::Plan::from_toml(&text).unwrap().faults[0].kind, kind);
+        }
+    }
+
+    #[test]
     fn all_shapes_of_a_cut_are_drawn() {
         let mut sizes = BTreeSet::new();
         for kind in drawn_of(FaultProfile::Network) {

@@ -6,17 +6,15 @@
 mod error;
 mod fault;
 mod knobs;
+#[cfg(feature = "sim")]
+mod world;
 
 pub use error::{Key, PlanError};
 pub use fault::{Blocked, Family, FaultKind, Folder, Hostility, KindInfo, Lie, Limited, Order, Shape};
 pub use knobs::{Knob, Values};
-use rt::sim::Options;
-use rt::sim::net::Latency;
-use rt::sim::rng::{Purpose, Rng};
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 /// Longest run that a plan may ask for.
 const MAX_DURATION_MS: u64 = 24 * 3_600_000;
@@ -107,7 +105,7 @@ impl Plan {
     /// [`PlanError::Syntax`], or [`PlanError::UnknownField`].
     ///
     /// ```
-    /// use seedstorm::Plan;
+    /// use seedstorm_plan::Plan;
     /// let text = r#"
     ///     scenario = "storm"
     ///     seed = 17
@@ -123,32 +121,12 @@ impl Plan {
     /// assert_eq!(plan.faults[0].kind.name(), "isolate");
     /// let wrong = Plan::from_toml(&text.replace("isolate", "insulate")).unwrap_err();
     /// assert!(wrong.to_string().contains("unknown variant `insulate`"));
-    /// # Ok::<(), seedstorm::PlanError>(())
+    /// # Ok::<(), seedstorm_plan::PlanError>(())
     /// ```
     pub fn from_toml(text: &str) -> Result<Self, PlanError> {
         let plan: Plan = toml::from_str(text).map_err(|error| PlanError::Syntax(error.to_string()))?;
-        plan.refuse_unknown_fields(text)?;
+        refuse_unknown_fields(&plan.faults, text)?;
         Ok(plan)
-    }
-
-    /// serde cannot see unknown fields beside a flattened kind: what does not come back is unknown.
-    fn refuse_unknown_fields(&self, text: &str) -> Result<(), PlanError> {
-        let written: Written = toml::from_str(text).map_err(|error| PlanError::Syntax(error.to_string()))?;
-        for ((number, fault), written) in (1..).zip(&self.faults).zip(&written.fault) {
-            // Plain data with string keys always has a JSON form; a table of TOML holds no number above 2^63.
-            let known = serde_json::to_value(fault).unwrap_or_default();
-            let mut allowed: Vec<&str> =
-                known.as_object().into_iter().flatten().map(|(field, _)| field.as_str()).collect();
-            if let Some(unknown) = written.keys().find(|field| !allowed.contains(&field.as_str())) {
-                allowed.sort_unstable();
-                return Err(PlanError::UnknownField {
-                    key: Key::of_fault(number, unknown),
-                    kind: fault.kind.name(),
-                    allowed: allowed.join(", "),
-                });
-            }
-        }
-        Ok(())
     }
 
     /// As a TOML text.
@@ -185,39 +163,6 @@ impl Plan {
 }
 
 impl WorldKnobs {
-    /// Those of a seed: no two worlds are equally fast.
-    pub fn of_seed(seed: u64) -> Self {
-        WorldKnobs::draw(&mut Rng::numbered(seed, Purpose::Plan, 1))
-    }
-
-    /// The next ones of `rng`.
-    pub fn draw(rng: &mut Rng) -> Self {
-        let (latency_us_min, disk_us_min) = (rng.between(20, 1000), rng.between(20, 500));
-        WorldKnobs {
-            latency_us_min,
-            latency_us_max: latency_us_min + rng.between(100, 20_000),
-            disk_us_min,
-            disk_us_max: disk_us_min + rng.between(100, 20_000),
-            short_io_percent: if rng.chance(0.3) { rng.between(1, 40) } else { 0 },
-            buggify: rng.chance(0.5),
-            priority_changes: None,
-        }
-    }
-
-    /// What a simulation is started with for such a world.
-    pub fn options(&self) -> Options {
-        let micros = Duration::from_micros;
-        Options {
-            latency: Latency::Uniform { min: micros(self.latency_us_min), max: micros(self.latency_us_max) },
-            short_io_chance: self.short_io_percent as f64 / 100.0,
-            disk_delay_min: micros(self.disk_us_min),
-            disk_delay_max: micros(self.disk_us_max),
-            buggify: self.buggify,
-            priority_changes: self.priority_changes,
-            ..Options::default()
-        }
-    }
-
     fn is_usual(&self) -> bool {
         *self == WorldKnobs::default()
     }
@@ -232,6 +177,21 @@ impl WorldKnobs {
 }
 
 impl Fault {
+    /// The `[[fault]]` tables of a plan, whatever else its text says: real processes have no use for the rest.
+    ///
+    /// # Errors
+    /// As [`Plan::from_toml`].
+    pub fn all_in_toml(text: &str) -> Result<Vec<Fault>, PlanError> {
+        #[derive(Deserialize)]
+        struct Faults {
+            #[serde(default)]
+            fault: Vec<Fault>,
+        }
+        let file: Faults = toml::from_str(text).map_err(|error| PlanError::Syntax(error.to_string()))?;
+        refuse_unknown_fields(&file.fault, text)?;
+        Ok(file.fault)
+    }
+
     fn check(&self, number: usize, duration_ms: u64, machines: &[String]) -> Result<(), PlanError> {
         range(Key::of_fault(number, "at_ms"), self.at_ms, 0, duration_ms)?;
         range(Key::of_fault(number, "for_ms"), self.for_ms, 1, MAX_DURATION_MS)?;
@@ -251,6 +211,26 @@ impl Fault {
         }
     }
 }
+
+    /// serde cannot see unknown fields beside a flattened kind: what does not come back is unknown.
+    fn refuse_unknown_fields(faults: &[Fault], text: &str) -> Result<(), PlanError> {
+        let written: Written = toml::from_str(text).map_err(|error| PlanError::Syntax(error.to_string()))?;
+        for ((number, fault), written) in (1..).zip(faults).zip(&written.fault) {
+            // Plain data with string keys always has a JSON form; a table of TOML holds no number above 2^63.
+            let known = serde_json::to_value(fault).unwrap_or_default();
+            let mut allowed: Vec<&str> =
+                known.as_object().into_iter().flatten().map(|(field, _)| field.as_str()).collect();
+            if let Some(unknown) = written.keys().find(|field| !allowed.contains(&field.as_str())) {
+                allowed.sort_unstable();
+                return Err(PlanError::UnknownField {
+                    key: Key::of_fault(number, unknown),
+                    kind: fault.kind.name(),
+                    allowed: allowed.join(", "),
+                });
+            }
+        }
+        Ok(())
+    }
 
 fn range(key: Key, found: u64, low: u64, high: u64) -> Result<(), PlanError> {
     if (low..=high).contains(&found) {
@@ -342,15 +322,5 @@ mod tests {
         line(|plan| plan.knobs = BTreeMap::from([("wrokers".into(), 1)]), "wrokers");
         line(|plan| plan.faults[1].kind = FaultKind::Isolate { node: "z".into() }, "kind = \"isolate\"");
         line(|plan| plan.faults[1].kind = FaultKind::ClockDrift { node: "a".into(), ppm: -600_000 }, "ppm");
-    }
-
-    #[test]
-    fn every_kind_has_its_name_in_a_plan() {
-        for kind in crate::draw::one_of_each(&["a".into(), "b".into(), "c".into()]) {
-            let text =
-                Plan { faults: vec![Fault { at_ms: 1, for_ms: 1, kind: kind.clone() }], ..plan() }.to_toml();
-            assert!(text.contains(&format!("kind = \"{}\"", kind.name())), "{text}");
-            assert_eq!(Plan::from_toml(&text).unwrap().faults[0].kind, kind);
-        }
     }
 }

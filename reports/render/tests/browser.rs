@@ -3,8 +3,8 @@
 //! Needs the feature `browser`, as not every machine has one.
 #![allow(clippy::disallowed_methods, reason = "it starts a browser and writes a page for it")]
 
-use reports::model::{LoadFault, Report};
-use reports::{html, sample};
+use seedstorm_reports::model::{LoadFault, Report};
+use seedstorm_reports::{html, sample};
 use serde_json::Value;
 use std::fs;
 use std::path::Path;

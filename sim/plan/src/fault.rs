@@ -2,7 +2,7 @@
 //!
 //! Machines are named; `@leader:N` names the machine that leads raft group N when the fault begins, or
 //! what else the scenario says that it knows. Leaves out how a fault is carried out
-//! ([`crate::nemesis`]) and which ones a seed draws ([`mod@crate::draw`]).
+//! (`seedstorm::nemesis`) and which ones a seed draws (`seedstorm::draw`).
 
 use serde::{Deserialize, Serialize};
 

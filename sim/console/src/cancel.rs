@@ -6,13 +6,19 @@
 //!
 //! SIGTERM does the same. `ctrlc` could take it, but only with SIGHUP, which `nohup` has the program ignore.
 
-use crate::live::screen::give_back;
-use crate::os;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 /// Exit code of a program that is interrupted a second time.
 const INTERRUPTED: i32 = 130;
+
+static CLEAN_UP: OnceLock<fn()> = OnceLock::new();
+
+/// Has `clean_up` run before a second signal ends the process, to restore the terminal for example. A process has one;
+/// the first stays.
+pub fn before_forced_exit(clean_up: fn()) {
+    CLEAN_UP.get_or_init(|| clean_up);
+}
 
 /// Says that a run should end now, with what it has. Clones share one state.
 #[derive(Clone, Debug, Default)]
@@ -35,7 +41,7 @@ impl CancelToken {
                 let token = CancelToken::new();
                 let (interrupted, terminated) = (token.clone(), token.clone());
                 let _taken = ctrlc::set_handler(move || interrupted.hear());
-                let _heard = os::on_termination(move || terminated.hear());
+                let _heard = on_termination(move || terminated.hear());
                 token
             })
             .clone()
@@ -44,7 +50,9 @@ impl CancelToken {
     /// A signal came.
     fn hear(&self) {
         if self.is_cancelled() {
-            give_back();
+            if let Some(clean_up) = CLEAN_UP.get() {
+                clean_up();
+            }
             std::process::exit(INTERRUPTED);
         }
         self.cancel();
@@ -55,7 +63,7 @@ impl CancelToken {
         self.0.store(true, Ordering::Release);
     }
 
-    /// The flag that it sets, for who knows no token.
+    /// The flag that it sets, for callers that take an `AtomicBool`.
     pub fn flag(self) -> Arc<AtomicBool> {
         self.0
     }
@@ -64,4 +72,17 @@ impl CancelToken {
     pub fn is_cancelled(&self) -> bool {
         self.0.load(Ordering::Acquire)
     }
+}
+
+/// Calls `action` at each SIGTERM, which no longer ends the process.
+#[cfg(unix)]
+fn on_termination(action: impl Fn() + Send + 'static) -> std::io::Result<()> {
+    let mut signals = signal_hook::iterator::Signals::new([signal_hook::consts::SIGTERM])?;
+    let listen = move || signals.forever().for_each(|_| action());
+    std::thread::Builder::new().name("signals".to_owned()).spawn(listen).map(drop)
+}
+
+#[cfg(not(unix))]
+fn on_termination(_: impl Fn() + Send + 'static) -> std::io::Result<()> {
+    Ok(())
 }

@@ -30,9 +30,9 @@ impl Knob {
 /// Declares a scenario's knobs as a struct of numbers. A knob without a default is an `Option`.
 ///
 /// ```
-/// use seedstorm::plan::Values;
+/// use seedstorm_plan::Values;
 ///
-/// seedstorm::knobs! {
+/// seedstorm_plan::knobs! {
 ///     /// What a run of the queue is like.
 ///     pub struct QueueKnobs {
 ///         /// Workers that take jobs
@@ -64,7 +64,7 @@ macro_rules! knobs {
 
         impl $set {
             /// What there is to set.
-            pub const ALL: &'static [$crate::plan::Knob] = &[$($crate::plan::Knob {
+            pub const ALL: &'static [$crate::Knob] = &[$($crate::Knob {
                 name: ::core::stringify!($knob),
                 low: *($range).start(),
                 high: *($range).end(),
@@ -72,13 +72,13 @@ macro_rules! knobs {
             }),*];
 
             /// Those of a plan.
-            pub fn of(values: &$crate::plan::Values) -> Self {
+            pub fn of(values: &$crate::Values) -> Self {
                 $set { $($knob: $crate::__knob!(read values.get(::core::stringify!($knob)) $(, $default)?)),* }
             }
 
             /// All that have a value.
-            pub fn values(&self) -> $crate::plan::Values {
-                let mut values = $crate::plan::Values::new();
+            pub fn values(&self) -> $crate::Values {
+                let mut values = $crate::Values::new();
                 $(if let Some(value) = Option::<u64>::from(self.$knob) {
                     values.insert(::core::stringify!($knob).to_owned(), value);
                 })*
@@ -88,7 +88,7 @@ macro_rules! knobs {
 
         impl Default for $set {
             fn default() -> Self {
-                Self::of(&$crate::plan::Values::new())
+                Self::of(&$crate::Values::new())
             }
         }
     };

@@ -1,0 +1,71 @@
+//! Plain data in, bytes out. One report shows both verdicts of a Seedstorm run: does the cluster stay
+//! correct when everything goes wrong, and how much load does it carry? Nothing here reads a clock,
+//! opens a file or knows where the data came from; the caller writes the bytes where it wants them.
+//!
+//! Reading order:
+//!
+//! | module | what it is |
+//! |---|---|
+//! | [`model`] | the data; its JSON form is `report.json` |
+//! | [`verdict`] | what the data amounts to, and the exit code |
+//! | [`causes`] | failures that seem to have one cause |
+//! | `repeats` | what counts of a rate that was driven several times |
+//! | [`knee`] | where a load bends, by three rules |
+//! | [`window`] | the operations that show a history not to be linearizable |
+//! | [`comparison`] | a load against that of an earlier report |
+//! | [`json`], [`junit`], [`markdown`], [`terminal`], [`html`] | one form each |
+//! | [`csv`], [`hgrm`] | the figures of a load, for other programs |
+//! | [`mutants`] | which known bugs are found |
+//! | [`recording`] | every event of one seed, for its timeline ([`html::recording`]) |
+//! | [`sarif`], [`annotations`] | findings alone, each at its line of the sources |
+//! | [`shards`] | campaigns on several machines, and their merged report |
+//! | [`trend`] | campaigns over time |
+//! | [`bisection`] | which of their cases are bisected, and what came of it |
+//! | [`journey`] | what each stage of an architecture carries |
+//! | `folded` | results of long campaigns, taken in one by one |
+//! | `slices` | a load over time, in bounded space |
+//! | [`histograms`] | histograms that several generators can be merged from |
+//! | [`extremes`] | the longest outages and the slowest seeds |
+//! | `changes` | what is different from an earlier report |
+//! | `score` | the detection score in summaries and trends |
+//! | `findings` | what is to be looked at in the code, for forms that point there |
+//! | `totals`, `format` | sums and number formats that the forms share |
+//! | `sample` | an invented report, for tests and for looking at the page |
+
+pub mod bisection;
+pub mod causes;
+pub mod comparison;
+pub mod knee;
+pub mod model;
+pub mod verdict;
+
+pub mod annotations;
+pub mod csv;
+pub mod hgrm;
+pub mod html;
+pub mod json;
+pub mod junit;
+pub mod markdown;
+pub mod mutants;
+pub mod recording;
+pub mod sarif;
+pub mod terminal;
+
+mod changes;
+pub mod extremes;
+mod findings;
+mod folded;
+mod format;
+pub mod histograms;
+pub mod journey;
+mod repeats;
+mod score;
+pub mod shards;
+mod slices;
+mod smallest;
+mod totals;
+pub mod trend;
+pub mod window;
+
+#[doc(hidden)]
+pub mod sample;

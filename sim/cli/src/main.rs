@@ -1,0 +1,2 @@
+//! The command `seedstorm`.
+fn main() {}
