@@ -14,6 +14,7 @@
 //! | [`window`] | the operations that show a history not to be linearizable |
 //! | [`comparison`] | a load against that of an earlier report |
 //! | [`json`], [`junit`], [`markdown`], [`terminal`], [`html`] | one form each |
+//! | [`bundle`] | all files of a report directory at once |
 //! | [`csv`], [`hgrm`] | the figures of a load, for other programs |
 //! | [`mutants`] | which known bugs are found |
 //! | [`recording`] | every event of one seed, for its timeline ([`html::recording`]) |
@@ -40,6 +41,7 @@ pub mod model;
 pub mod verdict;
 
 pub mod annotations;
+pub mod bundle;
 pub mod csv;
 pub mod hgrm;
 pub mod html;
