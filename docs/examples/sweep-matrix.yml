@@ -23,7 +23,7 @@ jobs:
     needs: build
     runs-on: ubuntu-latest
     strategy:
-      # What the other shards find is wanted, too.
+      # One failing shard must not cancel the others.
       fail-fast: false
       matrix:
         shard: [1, 2, 3, 4, 5, 6, 7, 8]
@@ -44,7 +44,7 @@ jobs:
 
   report:
     needs: [build, shard]
-    # A shard that failed has a report. One that has none is named, and the whole does not hold.
+    # A shard that fails still leaves a report. If one is missing, the merge names it and does not pass.
     if: always() && needs.build.result == 'success'
     runs-on: ubuntu-latest
     steps:
@@ -55,7 +55,7 @@ jobs:
           ./storm/storm merge shard-*/report.json --out merged
       - if: always()
         run: cat merged/summary.md >> "$GITHUB_STEP_SUMMARY"
-      - uses: github/codeql-action/upload-sarif@v3
+      - uses: github/codeql-action/upload-sarif@v4
         if: always()
         with:
           sarif_file: merged/findings.sarif
