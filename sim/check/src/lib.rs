@@ -18,7 +18,7 @@
 //! | append order | Jepsen Elle, list-append (prefixes) | [`client::append_order`] |
 //! | linearizability | Herlihy and Wing 1990; Lowe 2017; Knossos, porcupine | [`mod@linearizability`] |
 //! | limits | the sliding-window contract of the rate limiter | [`limits`] |
-//! | true time | the promise about wrong clocks (`docs/operate/trouble.md`) | [`true_time`] |
+//! | true time | the promise about wrong clocks (`nodes/docs/operate/trouble.md`) | [`true_time`] |
 //! | liveness | TigerBeetle's VOPR | [`liveness`] |
 //! | one vote | Raft paper, section 5.2, for ids that two processes use | [`raft::one_vote`] |
 //! | possible terms | Raft paper, section 5.1: terms are consecutive integers | [`raft::possible_terms`] |

@@ -5,7 +5,8 @@
 //! [`TrueTime::bound_ms`]; it is there until it is as old as [`TrueTime::kept_ms`] says, and not for much
 //! longer. The clocks of some machines were wrong at times; as soon as those of a majority are, all bets are
 //! off, from then to the end: what a majority says is what a cluster goes by. Source: the promise about wrong
-//! clocks in `docs/operate/trouble.md`; lease-free designs in general (nothing may depend on one clock).
+//! clocks in `nodes/docs/operate/trouble.md`; lease-free designs in general (nothing may depend on
+//! one clock).
 //!
 //! Does not check times that clients give themselves, but for when they are forgotten; nor how far a clock
 //! was off: one that was touched counts as wrong.

@@ -65,7 +65,7 @@ fn values(text: &str) -> Vec<&str> {
 fn what_is_printed_is_a_file_that_says_the_same() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("node.toml");
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/operate/configuration.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../nodes/docs/operate/configuration.md");
     let page = fs::read_to_string(page).unwrap();
     let founder =
         "--role all --id 1 --peers 1=127.0.0.1:9090 --listen 127.0.0.1:8080 --data d --profile metricstream";
@@ -79,7 +79,10 @@ fn what_is_printed_is_a_file_that_says_the_same() {
         assert!(!second.contains("  # default"), "everything is in the file: {second}");
         let keys = first.lines().take_while(|line| !line.is_empty());
         for key in keys.filter_map(|line| line.split_once(" = ")).map(|(key, _)| key) {
-            assert!(page.contains(&format!("`{key}`")), "{key} is missing in docs/operate/configuration.md");
+            assert!(
+                page.contains(&format!("`{key}`")),
+                "{key} is missing in nodes/docs/operate/configuration.md"
+            );
         }
     }
 }

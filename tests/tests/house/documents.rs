@@ -1,4 +1,4 @@
-//! Rules for documents: they name only what exists, stay short, and are all part of the book.
+//! Rules for documents: they name only what exists, stay short, and are all part of a book.
 
 use super::assert_none;
 use super::source::{links, named_paths, root};
@@ -11,6 +11,9 @@ const MAX_COLUMNS: usize = 120;
 const MAX_README: usize = 150;
 const MAX_ROOM: usize = 250;
 
+/// The harness's manual, and the reference cluster's.
+const BOOKS: [&str; 2] = ["docs", "nodes/docs"];
+
 /// A document: its path from the root, and its text.
 type Document = (PathBuf, String);
 
@@ -19,7 +22,9 @@ fn documents() -> Vec<Document> {
         ["README.md", "CONTRIBUTING.md", "nodes/README.md", "sim/README.md", "tests/golden/README.md"]
             .map(PathBuf::from)
             .to_vec();
-    collect(Path::new("docs"), &mut paths);
+    for book in BOOKS {
+        collect(Path::new(book), &mut paths);
+    }
     paths.sort();
     paths.into_iter().map(|path| (path.clone(), fs::read_to_string(root().join(path)).unwrap())).collect()
 }
@@ -77,8 +82,7 @@ fn documents_name_only_what_exists() {
 #[test]
 fn documents_are_short_enough_to_read() {
     let mut complaints = Vec::new();
-    // The examples are output of `storm`, as it is.
-    for (path, text) in documents().into_iter().filter(|(path, _)| !path.starts_with("docs/examples")) {
+    for (path, text) in documents() {
         let is_readme = path.ends_with("README.md");
         let room = if path == Path::new("README.md") { MAX_README } else { MAX_ROOM };
         let count = text.lines().count();
@@ -97,11 +101,14 @@ fn documents_are_short_enough_to_read() {
 
 #[test]
 fn every_page_is_part_of_the_book() {
-    let summary = fs::read_to_string(root().join("docs/SUMMARY.md")).unwrap();
-    let listed = links(&summary);
-    let pages =
-        documents().into_iter().filter_map(|(path, _)| Some(path.strip_prefix("docs").ok()?.to_owned()));
-    let missing = pages.filter(|page| page != Path::new("SUMMARY.md"));
-    let missing = missing.filter(|page| !listed.iter().any(|link| Path::new(link) == page));
-    assert_none("docs/SUMMARY.md leaves out:", missing.map(|page| page.display().to_string()).collect());
+    for book in BOOKS {
+        let summary = fs::read_to_string(root().join(book).join("SUMMARY.md")).unwrap();
+        let listed = links(&summary);
+        let pages =
+            documents().into_iter().filter_map(|(path, _)| Some(path.strip_prefix(book).ok()?.to_owned()));
+        let missing = pages.filter(|page| page != Path::new("SUMMARY.md"));
+        let missing = missing.filter(|page| !listed.iter().any(|link| Path::new(link) == page));
+        let missing = missing.map(|page| page.display().to_string()).collect();
+        assert_none(&format!("{book}/SUMMARY.md leaves out:"), missing);
+    }
 }

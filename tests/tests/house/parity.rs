@@ -1,4 +1,4 @@
-//! `rt` has what tokio has, under the same names and with the same signatures, or `docs/porting.md` says why not.
+//! `rt` has what tokio has, under the same names and with the same signatures, or `docs/rt.md` says why not.
 //!
 //! Reads the source of the tokio that the lock file names. Leaves out traits, apart from `From` for
 //! `io::Error`, and what tokio has only on other systems or behind `tokio_unstable`.
@@ -157,9 +157,9 @@ fn read(module: &str, place: &Path, api: &mut Api) {
     }
 }
 
-/// What `docs/porting.md` says that `rt` does not have: names, of which the last part may be `*`.
+/// What `docs/rt.md` says that `rt` does not have: names, of which the last part may be `*`.
 fn left_out() -> Vec<String> {
-    let page = fs::read_to_string(root().join("docs/porting.md")).unwrap();
+    let page = fs::read_to_string(root().join("docs/rt.md")).unwrap();
     let table = page.split("| left out | why |").nth(1).expect("a table of what is left out");
     let rows = table.lines().skip(2).take_while(|line| line.starts_with('|'));
     let names = rows.flat_map(|row| row.split('|').nth(1).unwrap().split('`').skip(1).step_by(2));
@@ -202,5 +202,5 @@ fn rt_has_what_tokio_has() {
     }
     let stale = left_out.iter().filter(|pattern| !theirs.keys().any(|name| matches(pattern, name)));
     complaints.extend(stale.map(|pattern| format!("tokio has no {pattern}")));
-    assert_none("rt differs from tokio (docs/porting.md says what is left out, and why):", complaints);
+    assert_none("rt differs from tokio (docs/rt.md says what is left out, and why):", complaints);
 }
