@@ -30,7 +30,7 @@ fn a_report_keeps_every_key_and_renders() {
     let again = reports::json::to_bytes(&report).unwrap();
     assert_kept("", &serde_json::from_slice(&bytes).unwrap(), &serde_json::from_slice(&again).unwrap());
     assert!(report.simulation.is_some() && report.load.is_some());
-    assert_eq!(Verdict::of(&report).exit_code(), 0);
+    assert_eq!(Verdict::of(&report).exit_code(), 3, "its generator fell behind the schedule");
 
     let out = tempfile::tempdir().unwrap();
     let page = storm::job::write(&storm::job::read(&file("report.json")).unwrap(), out.path(), Some(&report));
