@@ -4,12 +4,12 @@
 //! refused. In the end the server's statistics must have grown by exactly what was acknowledged. Closed loop:
 //! it says whether the API keeps its word under many clients, not what load it carries (that is `loadgen`).
 
-use crate::measurement::latency::{Latencies, add, latencies, record, summary};
 use anyhow::{Context, bail};
 use clap::Parser;
 use indicatif::{ProgressBar, ProgressStyle};
+use seedstorm_console::{eprintln, println};
+use seedstorm_load::latency::{Latencies, add, latencies, record, summary};
 use serde::Deserialize;
-use server::{eprintln, println};
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -20,7 +20,7 @@ Examples:
   test_client                                      1,000 clients against http://127.0.0.1:8080
   test_client --url http://127.0.0.1:8085 --clients 200 --batches 5
 
-Exit codes: 0 everything was counted; 1 something was lost, doubled or wrongly answered; 2 wrong usage, the
+Exit codes: 0 everything was counted; 1 something was lost, duplicated or answered wrongly; 2 usage error, the
 server cannot be reached, or it acknowledged nothing.";
 
 /// Load and validation for MetricStream: many clients, each with a name of its own.
@@ -36,7 +36,7 @@ struct Options {
     /// Batches of each client.
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     batches: u32,
-    /// Sound metrics in a batch; beside them, every tenth batch holds one that must be refused.
+    /// Valid metrics per batch; every tenth batch also has one that must be rejected.
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=900))]
     metrics: u32,
 }
@@ -94,7 +94,9 @@ pub fn main() -> ExitCode {
 fn run(options: Options) -> anyhow::Result<bool> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(async {
-        let http = reqwest::Client::builder().timeout(Duration::from_secs(30)).build()?;
+        let http = reqwest::Client::builder().timeout(Duration::from_secs(30));
+        // Loading the system's CA certificates fails on a host that has none, and plain HTTP needs none.
+        let http = if options.url.starts_with("http:") { http.tls_certs_only([]) } else { http }.build()?;
         let before = stats(&http, &options.url).await?;
         let (seen, began) = (Arc::<Seen>::default(), Instant::now());
         let bar = ProgressBar::new(u64::from(options.clients) * u64::from(options.batches));
@@ -106,7 +108,7 @@ fn run(options: Options) -> anyhow::Result<bool> {
             .collect();
         let mut all = latencies();
         for client in clients {
-            add(&mut all, &client.await.context("a client broke")?);
+            add(&mut all, &client.await.context("a client panicked")?);
         }
         bar.finish_and_clear();
         let after = stats(&http, &options.url).await?;
@@ -245,7 +247,7 @@ fn report(
     );
     println!("limited       {} times 429, waited for and sent again", get(&seen.limited));
     println!("sent again    {} times, after 503 or 504", get(&seen.repeated));
-    println!("unknown       {} batches without an answer", get(&seen.unknown));
+    println!("unknown       {} batches without a response", get(&seen.unknown));
     let all = summary(all);
     let [p50, p99, longest] = [all.p50_us, all.p99_us, all.max_us].map(|us| us as f64 / 1000.0);
     println!("a batch took  p50 {p50:.1} ms, p99 {p99:.1} ms, at most {longest:.1} ms, waits included");
@@ -273,7 +275,7 @@ fn report(
     ];
     let mut right = get(&seen.wrong) == 0;
     if !right {
-        println!("WRONG         {} answers are not what was sent", get(&seen.wrong));
+        println!("WRONG         {} responses do not match what was sent", get(&seen.wrong));
     }
     for (name, grown, acknowledged, unknown) in counted {
         let fits = (acknowledged..=acknowledged + unknown).contains(&grown);

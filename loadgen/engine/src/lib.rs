@@ -1,1 +1,50 @@
-//! Open-loop load.
+//! Open-loop load on any HTTP service, with results that say when they cannot be trusted.
+//!
+//! The schedule decides when a request is due, whatever the target does; goose's users only send the requests.
+//! [`run()`] drives a load, and [`ScenarioBuilder`] has an example. In reading order:
+//!
+//! | module | holds |
+//! |---|---|
+//! | `options`, `workload`, `error` | what a caller may choose, and what is refused |
+//! | [`schedule`] | when each arrival is due, and which rates are driven: pure |
+//! | [`connection`] | a user's own connections, and the responses that arrive on them |
+//! | `scenario` | requests as a file describes them |
+//! | `measurement` | what happened, how the generator itself was doing, and whether a step is valid |
+//! | `generator` | from the schedule to requests: pacer, queue, and users on goose |
+//! | `run` | a load from its first step to its last, and the [`Hooks`] of a caller that runs the target itself |
+//! | `faults` | what each injected fault cost |
+//! | `live` | what operators and their tools get during a run |
+//! | [`cli`] | `seedstorm load`, and the parts that other command lines share with it |
+//! | [`os`], `random` | what the standard library does not offer, and seeded random numbers |
+#![allow(clippy::disallowed_methods, reason = "runs outside the simulation")]
+#![deny(
+    clippy::print_stdout,
+    clippy::print_stderr,
+    reason = "`seedstorm_console` has macros that survive a closed pipe"
+)]
+
+pub mod cli;
+pub mod connection;
+pub mod os;
+pub mod schedule;
+
+mod error;
+mod faults;
+mod generator;
+mod live;
+mod measurement;
+mod options;
+mod random;
+mod run;
+mod scenario;
+mod workload;
+
+pub use error::LoadError;
+pub use faults::{InjectedFault, free_address, simulated_impacts};
+pub use live::progress::{self, Bars, Progress, Silent};
+pub use measurement::{Slo, latency, step};
+pub use options::Options;
+pub use run::{Hooks, Started, run, run_with_hooks};
+pub use scenario::{Request, ScenarioBuilder, ScenarioSource};
+pub use seedstorm_console::CancelToken;
+pub use workload::{SingleRequest, Workload};

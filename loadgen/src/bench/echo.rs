@@ -2,13 +2,13 @@
 //!
 //! It runs in a process of its own, so that it can be stopped, and takes no processor time in the generator's name.
 
-use crate::connection::{Answer, Connections, Target};
 use crate::faults::Process;
-use crate::generator::Executor;
-use crate::os::{self, Signal};
+use crate::os::Signal;
 use anyhow::{Context, bail};
 use parking_lot::Mutex;
-use server::println;
+use seedstorm_console::println;
+use seedstorm_load::connection::{Answer, Connections, Target};
+use seedstorm_load::os;
 use std::io;
 use std::net::SocketAddr;
 use std::path::Path;
@@ -67,7 +67,7 @@ impl Count {
 pub(crate) fn serve() -> io::Result<()> {
     let _limit = os::raise_open_files();
     let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(Executor::threads())
+        .worker_threads(os::worker_threads())
         .enable_all()
         .build()?;
     runtime.block_on(accept())
@@ -151,7 +151,7 @@ impl Echo {
         let Answer { body, .. } =
             answer.map_err(|failure| anyhow::anyhow!("the echo server does not answer: {failure}"))?;
         let body = String::from_utf8_lossy(&body);
-        let (requests, seconds) = body.split_once(' ').context("the echo server counts otherwise")?;
+        let (requests, seconds) = body.split_once(' ').context("unexpected response from the echo server")?;
         Ok(Seen { requests: requests.parse()?, seconds: seconds.parse()? })
     }
 
@@ -170,7 +170,8 @@ impl Echo {
                 self.freeze().context("cannot stop the echo server")
             });
             let result = work(begins);
-            let frozen = frozen.join().map_err(|_| anyhow::anyhow!("the thread that stops the server broke"));
+            let frozen =
+                frozen.join().map_err(|_| anyhow::anyhow!("the thread that stops the server panicked"));
             // The work's own error says more.
             Ok((result?, frozen??))
         })

@@ -7,16 +7,16 @@
 //! | `throttle` | goose with its own client and throttle |
 //! | `table` | what was to be reached, and what was |
 
-use crate::generator::Executor;
-use crate::measurement::cpu;
-use crate::{CancelToken, LoadOptions, Progress, os, run};
+use crate::os::seconds_of_children;
+use crate::{CancelToken, LoadOptions, Progress, run};
 use anyhow::{Context, bail};
 use echo::{Echo, Seen};
 use parking_lot::Mutex;
 use reports::model::{LoadReport, LoadSecond};
 use reports::terminal::DUE;
 use rivals::{Extent, Rival};
-use server::{eprintln, print, println};
+use seedstorm_console::{eprintln, print, println};
+use seedstorm_load::os;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::process::Command;
@@ -33,11 +33,11 @@ pub(crate) use echo::serve;
 pub(crate) use throttle::{GooseArguments, plain_goose};
 
 pub(crate) const EXAMPLES: &str = "Examples:
-  loadgen bench                 five seconds for each figure, about two minutes in all
+  loadgen bench                 five seconds per measurement, about two minutes in total
   loadgen bench --seconds 20    more accurate
 
-Exit codes: 0 everything was reached; 2 wrong usage, a fault of the harness, or a figure could not be
-judged (one needs wrk); 3 something was missed.";
+Exit codes: 0 every goal was met; 2 usage error, harness error, or a result could not be checked
+(one needs wrk); 3 a goal was missed.";
 
 /// Rates whose accuracy is measured, in requests a second.
 const RATES: [u64; 4] = [200, 1_000, 5_000, 10_000];
@@ -64,7 +64,7 @@ pub(crate) struct BenchArguments {
 /// Measures, prints the table, and returns the exit code.
 pub(crate) fn bench(arguments: &BenchArguments, cancel: CancelToken) -> anyhow::Result<u8> {
     println!("{DUE}");
-    let folder = tempfile::tempdir().context("no folder for the echo server")?;
+    let folder = tempfile::tempdir().context("cannot create a directory for the echo server")?;
     let scenario = folder.path().join("echo.toml");
     std::fs::write(&scenario, SCENARIO).context("cannot write the scenario")?;
     let echo = Echo::start(folder.path())?;
@@ -73,7 +73,7 @@ pub(crate) fn bench(arguments: &BenchArguments, cancel: CancelToken) -> anyhow::
         Bench { echo, scenario, seconds: arguments.seconds, installed, cancel, notes: Mutex::default() };
     let rows = bench.rows()?;
     println!(
-        "{} s for each figure, against a server in a process of its own; {} processors",
+        "{} s per measurement, against a server in a separate process; {} CPUs",
         bench.seconds,
         os::cpus()
     );
@@ -114,9 +114,9 @@ impl Bench {
             rows.push(Row::of_rate(rate, ours, others));
         }
         rows.push(Row::of_lag(lag_us));
-        eprintln!("latency at {FROZEN_RATE}/s while the server stands still");
+        eprintln!("latency at {FROZEN_RATE}/s while the server is frozen");
         rows.push(self.frozen()?);
-        eprintln!("processor time of a request");
+        eprintln!("CPU time per request");
         rows.push(self.cost()?);
         Ok(rows)
     }
@@ -149,7 +149,7 @@ impl Bench {
 
     fn frozen_p99_of(&self, command: Command, after: Duration) -> anyhow::Result<Option<f64>> {
         let work = |begins: Sender<()>| {
-            begins.send(()).context("nobody stops the server")?;
+            begins.send(()).context("the thread that stops the server is gone")?;
             rivals::run(command)
         };
         let (printed, _) = self.echo.freeze_during(after, work)?;
@@ -175,14 +175,15 @@ impl Bench {
     /// What the server saw of a program, and the processor time that it took.
     fn seen_of(&self, command: Command) -> anyhow::Result<(Seen, Option<f64>)> {
         self.echo.seen()?;
-        let before = cpu::seconds_of_children();
+        let before = seconds_of_children();
         rivals::run(command)?;
-        let used = cpu::seconds_of_children().zip(before).map(|(after, before)| after - before);
+        let used = seconds_of_children().zip(before).map(|(after, before)| after - before);
         Ok((self.echo.seen()?, used.filter(|used| *used > 0.0)))
     }
 
     fn flat_out(&self, rival: Rival) -> Option<Command> {
-        let extent = Extent { seconds: self.seconds, connections: CONNECTIONS, threads: Executor::threads() };
+        let extent =
+            Extent { seconds: self.seconds, connections: CONNECTIONS, threads: os::worker_threads() };
         self.is_installed(rival).then(|| rival.flat_out(&self.echo.url(), extent))
     }
 

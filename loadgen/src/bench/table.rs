@@ -29,7 +29,7 @@ impl Row {
     pub(super) fn of_rate(rate: u64, ours: Seen, others: [Option<Seen>; 3]) -> Self {
         let error = |seen: Seen| rate_error(seen, rate as f64);
         Self {
-            what: format!("error of the rate at {rate}/s"),
+            what: format!("rate error at {rate}/s"),
             bar: format!("<= {} %", RATE_ERROR * 100.0),
             ours: percent(error(ours)),
             is_reached: Some(error(ours) <= RATE_ERROR),
@@ -40,7 +40,7 @@ impl Row {
     /// The median wake of the pacer, in microseconds.
     pub(super) fn of_lag(lag_us: u64) -> Self {
         Self {
-            what: "median lag of the pacer".to_owned(),
+            what: "median pacer lag".to_owned(),
             bar: format!("<= {LAG_US} µs"),
             ours: format!("{lag_us} µs"),
             is_reached: Some(lag_us <= LAG_US),
@@ -73,12 +73,12 @@ impl Row {
         let [wrk, ..] = others;
         let share = ours.zip(wrk).map(|(ours, wrk)| ours / wrk);
         Self {
-            what: "requests a CPU second".to_owned(),
+            what: "requests per CPU second".to_owned(),
             bar: format!(">= {SHARE_OF_WRK} x wrk"),
             ours: match (ours, share) {
                 (Some(ours), Some(share)) => format!("{} ({share:.2} x)", figure(ours)),
                 (Some(ours), None) => figure(ours),
-                (None, _) => "not known".to_owned(),
+                (None, _) => "unknown".to_owned(),
             },
             is_reached: share.map(|share| share >= SHARE_OF_WRK),
             others: others.map(|each| each.map(figure)),
@@ -117,12 +117,12 @@ pub(super) fn exit_code(rows: &[Row]) -> u8 {
 /// The table, at most 100 columns wide.
 pub(super) fn text(rows: &[Row]) -> String {
     let [wrk, hey, goose] = Rival::ALL.map(Rival::name);
-    let mut text = line(["", "to be reached", "loadgen", "", wrk, hey, goose]);
+    let mut text = line(["", "goal", "loadgen", "", wrk, hey, goose]);
     for row in rows {
         let word = match row.is_reached {
-            Some(true) => "reached",
-            Some(false) => "MISSED",
-            None => "UNJUDGED",
+            Some(true) => "PASS",
+            Some(false) => "FAIL",
+            None => "UNKNOWN",
         };
         let [wrk, hey, goose] = row.others.each_ref().map(|other| other.as_deref().unwrap_or("-"));
         text += &line([&row.what, &row.bar, &row.ours, word, wrk, hey, goose]);
@@ -167,14 +167,14 @@ mod tests {
         ];
         let text = text(&rows);
         assert!(text.lines().all(|line| line.chars().count() <= 100), "{text}");
-        assert!(text.contains("951.2 ms MISSED") || text.contains("951.2 ms reached"), "{text}");
-        assert!(text.contains("123457 (0.53 x) MISSED     234568     34568"), "{text}");
+        assert!(text.contains("951.2 ms FAIL") || text.contains("951.2 ms PASS"), "{text}");
+        assert!(text.contains("123457 (0.53 x) FAIL        234568     34568"), "{text}");
     }
 
     #[test]
     fn a_bar_that_was_not_judged_is_not_reached() {
         let rows = [Row::of_lag(1), Row::of_cost(Some(9.0), [None; 3]), Row::of_lag(999)];
         assert_eq!([1, 2, 3].map(|count| exit_code(&rows[..count])), [0, 2, 3]);
-        assert!(text(&rows).contains("UNJUDGED"));
+        assert!(text(&rows).contains("UNKNOWN"));
     }
 }

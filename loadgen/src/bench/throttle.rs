@@ -2,13 +2,13 @@
 //!
 //! It is a hidden subcommand, so that its processor time is counted as that of the other rivals is.
 
-use crate::generator::Executor;
 use anyhow::anyhow;
 use goose::GooseAttack;
 use goose::client::GooseClientBuilder;
 use goose::config::GooseConfiguration;
 use goose::goose::{GooseUser, Scenario, Transaction, TransactionResult};
-use server::println;
+use seedstorm_console::println;
+use seedstorm_load::os::worker_threads;
 use std::sync::Arc;
 
 /// What the command line says.
@@ -17,7 +17,7 @@ pub(crate) struct GooseArguments {
     /// Where requests go
     url: String,
 
-    /// Requests under way at once
+    /// Requests in flight at once
     #[arg(long)]
     users: usize,
 
@@ -39,14 +39,14 @@ pub(crate) fn plain_goose(arguments: &GooseArguments) -> anyhow::Result<u8> {
     configuration.run_time = Some(arguments.seconds.to_string());
     configuration.throttle_requests = arguments.throttle;
     configuration.no_telnet = true;
+    // The echo server speaks plain HTTP. With verification on, goose fails on a host without CA certificates.
+    configuration.accept_invalid_certs = true;
     configuration.no_print_metrics = true;
     configuration.quiet = 1;
     let transaction = Transaction::new(Arc::new(|user| Box::pin(get(user))));
     let scenario = Scenario::new("echo").register_transaction(transaction);
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(Executor::threads())
-        .enable_all()
-        .build()?;
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().worker_threads(worker_threads()).enable_all().build()?;
     let attack = GooseAttack::initialize_with_config(configuration)
         .and_then(|attack| {
             attack.set_client_builder_without_cookies(GooseClientBuilder::new().without_cookies())

@@ -1,25 +1,25 @@
 //! `loadgen journey`: what MetricStream carries in each of its serving modes, one after the other.
 
-use super::output::{check_writable, write};
 use crate::run::run_on;
-use crate::{Bars, CancelToken, LoadError, LoadOptions, Progress, Slo};
+use crate::{Bars, CancelToken, LoadError, LoadOptions, Progress, Slo, check_writable};
 use anyhow::Context;
 use reports::journey::{Stage, text};
 use reports::terminal::DUE;
 use reports::verdict::{HalfVerdict, correctness};
+use seedstorm_console::{eprintln, print, println};
+use seedstorm_load::cli::write_file;
+use server::Mode;
 use server::embedded::EmbeddedOptions;
-use server::{Mode, eprintln, print, println};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 pub(crate) const EXAMPLES: &str = "Examples:
   loadgen journey                            a few minutes
   loadgen journey --duration 10s --page journey.html
-  loadgen journey --slo 'p99<20ms'           what each mode carries if users are less patient
+  loadgen journey --slo 'p99<20ms'           what each mode sustains under a tighter limit
 
-Exit codes: 0 each mode has its highest rate; 1 lost or doubled writes; 2 wrong usage, a fault of the
-harness, writes that could not be read back, or interrupted; 3 some mode did not even carry the
-first rate.";
+Exit codes: 0 each mode's highest rate was found; 1 lost or duplicated writes; 2 usage error, harness
+error, writes that could not be read back, or interrupted; 3 a mode did not sustain the first rate.";
 
 /// The modes in the order in which servers grew up.
 const MODES: [(Mode, &str, &str); 4] = [
@@ -51,15 +51,15 @@ pub(crate) struct JourneyArguments {
     #[arg(long, value_name = "TIME", default_value = "2s", value_parser = humantime::parse_duration)]
     duration: Duration,
 
-    /// Window before it whose figures do not count
+    /// Warm-up before it; not measured
     #[arg(long, value_name = "TIME", default_value = "1500ms", value_parser = humantime::parse_duration)]
     settle: Duration,
 
-    /// Limits that a rate has to keep
+    /// Limits that a rate must meet
     #[arg(long, value_name = "LIMITS", default_value = "p99<100ms")]
     slo: Slo,
 
-    /// Requests that can be under way at once
+    /// Most requests in flight at once
     #[arg(long, value_name = "COUNT", default_value_t = USERS)]
     users: usize,
 
@@ -67,11 +67,11 @@ pub(crate) struct JourneyArguments {
     #[arg(long, value_name = "COUNT", default_value_t = 3)]
     workers: usize,
 
-    /// Write the figures as JSON
+    /// Write the results as JSON
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
 
-    /// Write them as a page
+    /// Write them as an HTML page
     #[arg(long, value_name = "FILE")]
     page: Option<PathBuf>,
 }
@@ -81,7 +81,7 @@ pub(crate) fn journey(arguments: &JourneyArguments, cancel: &CancelToken) -> any
     let files = [&arguments.json, &arguments.page];
     files.into_iter().flatten().try_for_each(|path| check_writable(path))?;
     println!("{DUE}");
-    let folder = tempfile::tempdir().context("no folder for the scenario")?;
+    let folder = tempfile::tempdir().context("cannot create a directory for the scenario")?;
     let scenario = write_scenario(folder.path())?;
     let mut stages = Vec::new();
     for (mode, name, what) in MODES {
@@ -105,10 +105,10 @@ pub(crate) fn journey(arguments: &JourneyArguments, cancel: &CancelToken) -> any
         stages.push(drive((mode, name, what), options, &Bars::new())?);
     }
     if let Some(path) = &arguments.json {
-        write(path, &serde_json::to_vec_pretty(&stages)?)?;
+        write_file(path, &serde_json::to_vec_pretty(&stages)?)?;
     }
     if let Some(path) = &arguments.page {
-        write(path, reports::html::journey::page("MetricStream's serving modes", &stages).as_bytes())?;
+        write_file(path, reports::html::journey::page("MetricStream's serving modes", &stages).as_bytes())?;
     }
     print!("\nHighest rate with {}:\n\n{}", arguments.slo, text(&stages));
     println!("\nRead back:");
@@ -138,7 +138,7 @@ fn exit_code(stages: &[Stage], is_cancelled: bool) -> u8 {
 
 fn write_scenario(folder: &Path) -> anyhow::Result<PathBuf> {
     let path = folder.join("metricstream.toml");
-    write(&path, SCENARIO.as_bytes())?;
+    write_file(&path, SCENARIO.as_bytes())?;
     Ok(path)
 }
 
@@ -179,7 +179,7 @@ mod tests {
 
     #[test]
     fn a_node_alone_answers_the_scenario_in_every_mode() {
-        let folder = tempfile::tempdir().expect("a temporary folder");
+        let folder = tempfile::tempdir().expect("a temporary directory");
         let scenario = write_scenario(folder.path()).expect("it can be written");
         for served in MODES.into_iter().filter(|(mode, ..)| mode.is_alone()) {
             let options = LoadOptions {

@@ -1,39 +1,29 @@
 //! The command line of `loadgen`: from arguments to options, and from the report to an exit code.
 //!
-//! Leaves out judging and drawing: `reports` holds the verdict, the exit codes and the screen, `output` writes them.
+//! Leaves out the report, its files and its exit code: those are shared with `seedstorm load`.
 //!
 //! | file | holds |
 //! |---|---|
-//! | `output` | where a report goes |
-//! | `repeat` | the same load several times, and against an earlier report |
-//! | `shards` | `loadgen merge`: one load from several generators |
 //! | `trend` | `loadgen trend`: many runs on one page |
-//! | `journey` | `loadgen journey`: what each serving mode of MetricStream carries |
+//! | `journey` | `loadgen journey`: what each serving mode of MetricStream sustains |
 
 use crate::bench::{self, BenchArguments};
 use crate::faults::AS_NODE;
-use crate::live::{Live, LiveArguments};
 use crate::scenario::{self, ScenarioArguments};
-use crate::{CancelToken, Fault, FaultPlan, LoadError, LoadOptions, Progress, Slo};
-use crate::{check_writable, end_with_parent, os, run, run_embedded, run_with_faults};
+use crate::{CancelToken, Fault, FaultPlan, LoadError, LoadOptions, Progress};
+use crate::{check_writable, end_with_parent, run, run_embedded, run_with_faults};
 use anyhow::Context;
 use clap::{Parser, Subcommand};
 use journey::JourneyArguments;
-use output::Output;
-use repeat::{Baseline, repeat};
-use reports::model::{BuildInfo, LoadReport, Report, SCHEMA_VERSION};
-use server::eprintln;
-use shards::MergeArguments;
+use reports::model::LoadReport;
+use seedstorm_console::{eprintln, error_line};
+use seedstorm_load::cli::{MergeCommand, Reporting};
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::time::{Instant, SystemTime};
 use trend::{TrendArguments, trend};
 
 mod journey;
-pub(crate) mod output;
-mod repeat;
-mod shards;
 mod trend;
 
 /// Usage is wrong, or the harness failed.
@@ -44,9 +34,9 @@ const EXAMPLES: &str = "Examples:
                                              in this process: 1 control node and 3 workers
   loadgen --rps 2000 --once                  only 2,000 requests/s
   loadgen --target http://10.0.0.1:8080 --token \"$TOKEN\" --duration 30s
-                                             a cluster that already runs, half a minute a step
+                                             an existing cluster, 30 seconds per step
   loadgen --rps 500 --duration 3s --json load.json --quiet
-                                             figures into a file
+                                             write the results to a file
   loadgen --scenario shop.toml --target http://10.0.0.1:8080 --rps 300 --slo 'p99<50ms,errors<0.1%'
                                              your own requests to your own service; docs/load.md
   loadgen scenario --openapi http://10.0.0.1:8080/openapi.json > shop.toml
@@ -61,12 +51,20 @@ const EXAMPLES: &str = "Examples:
   loadgen --rps 500 --fault 'at 5s crash @leader' --fault 'at 12s slow_disk worker-1 by 50ms'
                                              process, link, disk, clock faults; docs/load-faults.md
 
-Exit codes: 0 the target was carried; 1 lost writes or a violation; 2 wrong usage, a fault of the
-harness, results that could not be read or written, or interrupted before anything was shown; 3 the
-target or a limit of --slo was missed, it went worse than in --baseline, or the generator could not
-offer the load (INVALID: then the figures say nothing about the cluster).";
+Exit codes: 0 the rate was sustained; 1 lost writes or a violation; 2 usage error, harness error,
+results that could not be read or written, or interrupted before there was a result; 3 the rate or
+an --slo limit was missed, the result is worse than --baseline, or the generator could not keep its
+schedule (INVALID: the results then say nothing about the target).";
 
-/// How much load does it carry? Open-loop requests at a constant rate, step by step up to a target.
+const MERGE_EXAMPLES: &str = "Examples:
+  at=$(date -u -d '+1 minute' +%FT%TZ)       on each of two machines:
+  loadgen --shard 1/2 --start-at $at --target http://10.0.0.1:8080 --rps 20000 --json 1.json
+  loadgen --shard 2/2 --start-at $at --target http://10.0.0.1:8080 --rps 20000 --json 2.json
+  loadgen merge 1.json 2.json --page load.html
+
+Exit codes: as for `loadgen`; also 2 if the reports do not belong together.";
+
+/// How much load does it sustain? Open-loop requests at a constant rate, step by step up to a target.
 #[derive(Debug, Parser)]
 #[command(name = "loadgen", version, after_help = EXAMPLES)]
 #[command(args_conflicts_with_subcommands = true, disable_help_subcommand = true)]
@@ -74,7 +72,7 @@ struct Arguments {
     #[command(subcommand)]
     command: Option<Command>,
 
-    /// `path`: climb to the rate and on to the highest that is carried, up to four times the rate
+    /// `path`: climb to the rate and on to the highest sustained one, at most four times it
     #[arg(value_name = "path", value_parser = ["path"], conflicts_with_all = ["ladder", "schedule"])]
     walk: Option<String>,
 
@@ -82,54 +80,38 @@ struct Arguments {
     options: LoadOptions,
 
     /// Run nodes as processes, and inject this: `at 10s crash @leader`
-    #[arg(long, value_name = "FAULT", conflicts_with_all = ["targets", "walk", "first_rps"])]
+    #[arg(long, value_name = "FAULT", conflicts_with_all = ["targets", "walk", "first_rps", "repeat"])]
     fault: Vec<Fault>,
 
-    /// The same, with the faults of a plan of the simulator
+    /// The same, with the faults of a simulation plan
     #[arg(long, value_name = "FILE", value_parser = FaultPlan::read)]
-    #[arg(conflicts_with_all = ["targets", "walk", "first_rps"])]
+    #[arg(conflicts_with_all = ["targets", "walk", "first_rps", "repeat"])]
     plan: Option<FaultPlan>,
 
     /// The program `node` for these processes [default: this program]
     #[arg(long, value_name = "FILE", conflicts_with = "targets")]
     node: Option<PathBuf>,
 
-    /// Limits to keep, for example `p99<50ms,errors<0.1%` [default: no errors]
-    #[arg(long, value_name = "LIMITS")]
-    slo: Option<Slo>,
-
-    /// Drive the whole load so many times, each on a new cluster unless there is a --target
-    #[arg(long, value_name = "COUNT", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=10))]
-    #[arg(conflicts_with_all = ["fault", "plan", "data", "goose_report"])]
-    repeat: u8,
-
-    /// An earlier report.json: is this one better or worse, or is that noise?
-    #[arg(long, value_name = "FILE")]
-    baseline: Option<PathBuf>,
-
     #[command(flatten)]
-    output: Output,
-
-    #[command(flatten)]
-    live: LiveArguments,
+    reporting: Reporting,
 }
 
 /// What has arguments of its own.
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// How accurate is the generator? Beside wrk, hey and goose's own throttle
+    /// Measure the generator's accuracy against wrk, hey and goose's own throttle
     #[command(after_help = bench::EXAMPLES)]
     Bench(BenchArguments),
-    /// What MetricStream carries in each of its serving modes, from one thread to a cluster
+    /// Find what MetricStream sustains in each serving mode, from one thread to a cluster
     #[command(after_help = journey::EXAMPLES)]
     Journey(JourneyArguments),
-    /// One report out of those of several generators, see --shard
-    #[command(after_help = shards::EXAMPLES)]
-    Merge(MergeArguments),
-    /// What a scenario would send, or a draft of one from an OpenAPI document
+    /// Merge the reports of several generators; see --shard
+    #[command(after_help = MERGE_EXAMPLES)]
+    Merge(MergeCommand),
+    /// Show what a scenario would send, or draft one from an OpenAPI document
     #[command(after_help = scenario::EXAMPLES)]
     Scenario(ScenarioArguments),
-    /// What earlier runs carried, as a page
+    /// Chart what earlier runs sustained, as an HTML page
     Trend(TrendArguments),
     /// The server that `bench` sends to
     #[command(hide = true)]
@@ -145,7 +127,7 @@ impl Command {
         match self {
             Self::Bench(arguments) => bench::bench(arguments, cancel),
             Self::Journey(arguments) => journey::journey(arguments, &cancel),
-            Self::Merge(arguments) => shards::merge_files(arguments),
+            Self::Merge(arguments) => arguments.run(),
             Self::Scenario(arguments) => scenario::show(arguments),
             Self::Trend(arguments) => trend(arguments),
             Self::Goose(arguments) => bench::plain_goose(arguments),
@@ -160,12 +142,7 @@ impl Arguments {
     }
 
     fn options(&self, cancel: CancelToken) -> LoadOptions {
-        LoadOptions {
-            knee: self.walk.is_some(),
-            slo: self.slo.clone().unwrap_or_default(),
-            cancel,
-            ..self.options.clone()
-        }
+        LoadOptions { knee: self.walk.is_some(), slo: self.reporting.slo(), cancel, ..self.options.clone() }
     }
 }
 
@@ -196,43 +173,21 @@ where
     match arguments.command.as_ref().map_or_else(|| load(&arguments), Command::run) {
         Ok(code) => ExitCode::from(code),
         Err(error) => {
-            eprintln!("loadgen: {error:#}");
+            eprintln!("loadgen: {}", error_line(&error));
             ExitCode::from(FAULT)
         }
     }
 }
 
 fn load(arguments: &Arguments) -> anyhow::Result<u8> {
-    let times = usize::from(arguments.repeat);
-    let baseline = arguments.baseline.as_deref().map(|path| Baseline::read(path, times)).transpose()?;
-    arguments.output.check()?;
     arguments.options.goose_report.as_deref().map_or(Ok(()), check_writable)?;
-    let cancel = CancelToken::on_ctrl_c();
-    let options = arguments.options(cancel.clone());
-    // Before an earlier log is written over. Faults may make the load longer: they are checked with it.
+    let options = arguments.options(CancelToken::on_ctrl_c());
+    // Before an earlier log is overwritten. Faults may make the load longer: they are checked with it.
     if arguments.faults().is_empty() {
         options.check()?;
     }
-    let live = Live::open(&arguments.live, arguments.output.quiet)?;
-    let started_at = humantime::format_rfc3339_seconds(SystemTime::now()).to_string();
-    let begin = Instant::now();
-    let mut load = repeat(times, &cancel, || drive(options.clone(), arguments, &live))?;
-    let logged = live.end();
-    let baseline = baseline.filter(|_| !cancel.is_cancelled() && !load.aborted);
-    let compared = baseline.map_or(Ok(()), |baseline| baseline.compare(&mut load));
-    let report = Report {
-        schema_version: SCHEMA_VERSION,
-        build: build_info(),
-        started_at,
-        elapsed_seconds: begin.elapsed().as_secs_f64(),
-        interrupted: cancel.is_cancelled(),
-        simulation: None,
-        load: Some(load),
-    };
-    for error in [&compared, &logged].into_iter().filter_map(|result| result.as_ref().err()) {
-        eprintln!("loadgen: {error:#}");
-    }
-    Ok(arguments.output.show(&report, compared.is_err() || logged.is_err()))
+    let features: &[&str] = if cfg!(feature = "sim") { &["sim"] } else { &[] };
+    arguments.reporting.run(&options.cancel, features, |progress| drive(options.clone(), arguments, progress))
 }
 
 fn drive(
@@ -245,22 +200,10 @@ fn drive(
         return run_with_faults(options, faults, arguments.node.clone(), progress);
     }
     if arguments.node.is_some() {
-        let reason = "nodes are processes only with --fault or --plan".to_owned();
+        let reason = "requires --fault or --plan".to_owned();
         return Err(LoadError::Option { option: "--node", reason });
     }
     if options.targets.is_empty() { run_embedded(options, progress) } else { run(options, progress) }
-}
-
-/// What is known of this build. The commit comes from the one who builds, as `SEEDSTORM_COMMIT`.
-fn build_info() -> BuildInfo {
-    BuildInfo {
-        commit: option_env!("SEEDSTORM_COMMIT").unwrap_or("unknown").to_owned(),
-        dirty: false,
-        profile: if cfg!(debug_assertions) { "debug" } else { "release" }.to_owned(),
-        features: if cfg!(feature = "sim") { vec!["sim".to_owned()] } else { Vec::new() },
-        cpus: os::cpus(),
-        platform: format!("{} {}", std::env::consts::OS, std::env::consts::ARCH),
-    }
 }
 
 #[cfg(test)]
@@ -309,10 +252,10 @@ mod tests {
             ["--fault", "at 1s crash worker-9"],
             ["--baseline", "/no/such/file"],
             ["--repeat", "0"],
-            ["--json", "/no/such/folder/x.json"],
-            ["--page", "/no/such/folder/x.html"],
-            ["--hgrm", "/no/such/folder/x.hgrm"],
-            ["--hlog", "/no/such/folder/x.hlog"],
+            ["--json", "/no/such/directory/x.json"],
+            ["--page", "/no/such/directory/x.html"],
+            ["--hgrm", "/no/such/directory/x.hgrm"],
+            ["--hlog", "/no/such/directory/x.hlog"],
             ["--metrics", "nowhere"],
             ["--otlp", "nowhere"],
             ["--no-such", "1"],

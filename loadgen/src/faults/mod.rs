@@ -5,32 +5,25 @@
 //! | `plan` | what goes wrong, and when, in the simulator's format |
 //! | `notation` | the same on the command line |
 //! | `process` | a node in a process of its own |
-//! | `ports` | addresses that stay free for a process that was killed |
 //! | `nodes` | the cluster: starting it, and who leads |
 //! | `links` | connections between nodes, which can be cut and slowed down |
 //! | `shim`, `machine` | a preloaded library, and the faults of disks and clocks that it brings about |
 //! | `nemesis` | carries the faults out |
-//! | `impact` | what each fault cost: pure |
 //! | `elections` | how long it took until there was a new leader: pure |
 
 mod elections;
-mod impact;
 mod links;
 mod machine;
 mod nemesis;
 mod nodes;
 mod notation;
 mod plan;
-mod ports;
 mod process;
 mod shim;
 
 pub(crate) use elections::time_elections;
-pub(crate) use impact::impacts;
-pub use impact::simulated_impacts;
 pub(crate) use nemesis::Nemesis;
 pub(crate) use nodes::{AS_NODE, NodeSettings, PARTITIONS};
 pub use plan::{Fault, FaultKind, FaultPlan, LinkShape};
-pub use ports::free_address;
 pub(crate) use process::Process;
 pub use process::end_with_parent;

@@ -1,9 +1,9 @@
 //! Carries faults out while the load goes on, and puts everything right afterwards.
 
-use super::impact::Happened;
 use super::nodes::{NodeSettings, Nodes};
 use super::plan::{Fault, FaultKind};
 use crate::LoadError;
+use seedstorm_load::InjectedFault;
 use std::io;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -11,7 +11,7 @@ use tokio::runtime::Runtime;
 use tokio::task::JoinHandle;
 
 /// What became of a fault.
-type Outcome = Result<Happened, String>;
+type Outcome = Result<InjectedFault, String>;
 
 /// The nodes, and what is going to happen to them. Both end when this is dropped.
 pub(crate) struct Nemesis {
@@ -64,7 +64,7 @@ impl Nemesis {
 
     /// The load is over. Waits for the faults that have begun, unless the run was `cancelled`, and until all nodes
     /// are ready again.
-    pub(crate) fn end(&mut self, cancelled: bool) -> Result<Vec<Happened>, LoadError> {
+    pub(crate) fn end(&mut self, cancelled: bool) -> Result<Vec<InjectedFault>, LoadError> {
         let over = self.begin.elapsed();
         let mut happened = Vec::new();
         for (fault, task) in self.under_way.drain(..) {
@@ -91,7 +91,7 @@ impl Nemesis {
 }
 
 /// Brings a fault about, waits, and ends it.
-async fn carry_out(nodes: &Nodes, fault: &Fault) -> io::Result<Happened> {
+async fn carry_out(nodes: &Nodes, fault: &Fault) -> io::Result<InjectedFault> {
     let (kind, lasts) = (&fault.kind, fault.lasts);
     let mut over = None;
     let (from, hit) = match kind {
@@ -148,7 +148,7 @@ async fn carry_out(nodes: &Nodes, fault: &Fault) -> io::Result<Happened> {
         }
     };
     let (kind, nodes) = (kind.name().to_owned(), nodes.names(&hit));
-    Ok(Happened { kind, nodes, from, to: over.unwrap_or_else(Instant::now) })
+    Ok(InjectedFault { kind, nodes, from, to: over.unwrap_or_else(Instant::now) })
 }
 
 async fn revive_after(nodes: &Nodes, hit: &[usize], pause: Duration) -> io::Result<()> {

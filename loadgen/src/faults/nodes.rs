@@ -2,12 +2,12 @@
 
 use super::links::{Condition, Links, Way};
 use super::plan::group_led;
-use super::ports::free_address;
 use super::process::Process;
 use super::shim::{Control, Shim};
-use crate::connection::{Answer, Connections, Target};
 use crate::os::Signal;
 use parking_lot::Mutex;
+use seedstorm_load::connection::{Answer, Connections, Target};
+use seedstorm_load::free_address;
 use serde_json::Value;
 use std::io;
 use std::path::PathBuf;
@@ -87,7 +87,7 @@ impl Node {
     fn can_still_come(&self, give_up: Instant) -> Result<(), String> {
         let mut process = self.process.lock();
         let what = match process.has_ended() {
-            true => "ended by itself",
+            true => "exited unexpectedly",
             false if Instant::now() >= give_up => "is not ready",
             false => return Ok(()),
         };
@@ -347,7 +347,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_node_comes_back_with_the_end_of_the_last_fault() {
-        let folder = tempfile::tempdir().expect("a temporary folder");
+        let folder = tempfile::tempdir().expect("a temporary directory");
         let nodes = nodes(folder.path(), "exec sleep 600");
         let is_dead = || nodes.nodes[1].process.lock().has_ended();
         nodes.kill(1).await;
@@ -360,7 +360,7 @@ mod tests {
 
     #[tokio::test]
     async fn nodes_are_asked_to_end_all_at_once() {
-        let folder = tempfile::tempdir().expect("a temporary folder");
+        let folder = tempfile::tempdir().expect("a temporary directory");
         // Each ends once the other was asked, too.
         let script = "end() {
                 touch asked$0; until [ -e asked$((1 - $0)) ]; do sleep 0.01; done; touch ended$0; exit

@@ -31,14 +31,15 @@ impl FromStr for Fault {
             }
         }
         let kind = kind_of(kind, sides, by_ms)
-            .ok_or_else(|| format!("real nodes have no fault `{kind}` of this form; {EXAMPLES}"))?;
+            .ok_or_else(|| format!("this form of `{kind}` cannot be injected into real nodes; {EXAMPLES}"))?;
         Ok(Self { at: time(Some(*at))?, lasts, kind })
     }
 }
 
 fn time(text: Option<&str>) -> Result<Duration, String> {
     let text = text.unwrap_or_default();
-    humantime::parse_duration(text).map_err(|error| format!("`{text}` is no time: {error}; {EXAMPLES}"))
+    humantime::parse_duration(text)
+        .map_err(|error| format!("`{text}` is not a duration: {error}; {EXAMPLES}"))
 }
 
 fn signed_ms(text: &str) -> Result<i64, String> {

@@ -2,9 +2,9 @@
 //! Kinds that nobody can bring about in real processes are refused by name.
 
 use super::shim::Row;
+use seedstorm_plan::{FaultKind as Planned, Shape};
 use serde::Deserialize;
 use std::time::Duration;
-use toml::{Table, Value};
 
 /// A fault with its time.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -84,37 +84,45 @@ impl FaultPlan {
     /// # Errors
     /// As [`FaultPlan::read`].
     pub fn parse(text: &str) -> Result<Self, String> {
-        /// Everything else is about the simulated world.
-        #[derive(Deserialize)]
-        struct File {
-            #[serde(default)]
-            fault: Vec<Table>,
+        let written = seedstorm_plan::Fault::all_in_toml(text).map_err(|error| error.to_string())?;
+        if written.is_empty() {
+            return Err("the plan has no [[fault]]".to_owned());
         }
-        let file: File = toml::from_str(text).map_err(|error| error.to_string())?;
-        if file.fault.is_empty() {
-            return Err("there is no [[fault]] in it".to_owned());
-        }
-        let faults = (1..)
-            .zip(file.fault)
-            .map(|(number, table)| fault(table).map_err(|reason| format!("fault {number}: {reason}")));
-        Ok(Self { faults: faults.collect::<Result<_, _>>()? })
+        let convert = |(number, fault): (usize, seedstorm_plan::Fault)| {
+            let kind =
+                real(fault.kind).map_err(|what| format!("fault {number}: {what} can only be simulated"));
+            let [at, lasts] = [fault.at_ms, fault.for_ms].map(Duration::from_millis);
+            kind.map(|kind| Fault { at, lasts, kind })
+        };
+        Ok(Self { faults: (1..).zip(written).map(convert).collect::<Result<_, _>>()? })
     }
 }
 
-fn fault(mut table: Table) -> Result<Fault, String> {
-    let mut time = |name: &str| match table.remove(name) {
-        Some(Value::Integer(ms)) if ms >= 0 => Ok(Duration::from_millis(ms.unsigned_abs())),
-        Some(other) => Err(format!("{name} is {other}; allowed are whole milliseconds")),
-        None => Err(format!("{name} is missing")),
-    };
-    let (at, lasts) = (time("at_ms")?, time("for_ms")?);
-    let kind = table.try_into::<FaultKind>().map_err(|error| {
-        let reason = error.message().replace('\n', ", ");
-        // Of a plan that was drawn, as a rule a kind.
-        let hint = if reason.contains("unknown variant") { "; the others can only be simulated" } else { "" };
-        format!("{reason}{hint}")
-    })?;
-    Ok(Fault { at, lasts, kind })
+/// The same fault for real processes; the error names what cannot be injected into them.
+fn real(kind: Planned) -> Result<FaultKind, String> {
+    Ok(match kind {
+        Planned::Crash { nodes } => FaultKind::Crash { nodes },
+        Planned::Terminate { nodes } => FaultKind::Terminate { nodes },
+        Planned::Pause { node } => FaultKind::Pause { node },
+        Planned::Isolate { node } => FaultKind::Isolate { node },
+        Planned::CutSymmetric { left, right } => FaultKind::CutSymmetric { left, right },
+        Planned::SlowLink { from, to, shape: Shape::Fixed, typical_ms, worst_ms } => {
+            FaultKind::SlowLink { from, to, shape: LinkShape::Fixed, typical_ms, worst_ms }
+        }
+        Planned::SlowLink { shape, .. } => {
+            let shape = serde_json::json!(shape);
+            return Err(format!("`slow_link` with the shape `{}`", shape.as_str().unwrap_or_default()));
+        }
+        Planned::SlowDisk { node, min_ms, max_ms } => FaultKind::SlowDisk { node, min_ms, max_ms },
+        Planned::StalledDisk { node } => FaultKind::StalledDisk { node },
+        Planned::DiskFull { node, free_bytes } => FaultKind::DiskFull { node, free_bytes },
+        Planned::DisksFull { nodes, free_bytes } => FaultKind::DisksFull { nodes, free_bytes },
+        Planned::WriteError { node, after } => FaultKind::WriteError { node, after },
+        Planned::SyncError { node, after } => FaultKind::SyncError { node, after },
+        Planned::ClockOffset { node, ms } => FaultKind::ClockOffset { node, ms },
+        Planned::ClockJump { node, ms } => FaultKind::ClockJump { node, ms },
+        other => return Err(format!("`{}`", other.name())),
+    })
 }
 
 impl Fault {
@@ -127,7 +135,7 @@ impl Fault {
     pub(crate) fn check(&self, nodes: &[String], partitions: u32) -> Result<(), String> {
         let names = self.kind.nodes();
         if names.is_empty() || self.lasts.is_zero() {
-            return Err(format!("`{}` needs a node and some time", self.kind.name()));
+            return Err(format!("`{}` needs a node and a duration", self.kind.name()));
         }
         let is_known = |name: &str| match group_led(name) {
             Some(group) => group <= u64::from(partitions),
@@ -136,7 +144,7 @@ impl Fault {
         match names.into_iter().find(|name| !is_known(name)) {
             None => Ok(()),
             Some(name) => Err(format!(
-                "there is no node `{name}`; there are {}, and @leader:0 to @leader:{partitions}",
+                "unknown node `{name}`; expected one of {}, and @leader:0 to @leader:{partitions}",
                 nodes.join(", ")
             )),
         }
@@ -273,14 +281,12 @@ mod tests {
     #[test]
     fn what_cannot_be_done_for_real_is_refused_by_name() {
         let reason = refusal("\"crash\"", "\"power_loss\"");
-        assert!(reason.starts_with("fault 1: unknown variant `power_loss`"), "{reason}");
-        assert!(reason.ends_with("the others can only be simulated"), "{reason}");
+        assert!(reason.starts_with("fault 1: `power_loss`"), "{reason}");
+        assert!(reason.ends_with("can only be simulated"), "{reason}");
         assert!(refusal("\"fixed\"", "\"uniform\"").contains("`uniform`"));
         assert!(refusal("worst_ms", "longest_ms").contains("longest_ms"));
-        assert_eq!(
-            refusal("for_ms = 500", "for_ms = -1"),
-            "fault 1: for_ms is -1; allowed are whole milliseconds"
-        );
+        let reason = refusal("for_ms = 500", "for_ms = -1");
+        assert!(reason.contains("for_ms = -1") && reason.contains("expected u64"), "{reason}");
     }
 
     #[test]

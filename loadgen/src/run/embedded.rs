@@ -2,8 +2,7 @@
 
 use super::drive;
 use super::polling::Observed;
-use crate::live::progress::Progress;
-use crate::{LoadError, LoadOptions};
+use crate::{LoadError, LoadOptions, Progress};
 use reports::model::LoadReport;
 use server::embedded::{Cluster, EmbeddedOptions};
 use std::path::{Path, PathBuf};
@@ -70,8 +69,7 @@ fn load(
         options.targets.truncate(1);
     }
     options.token = cluster.token().to_owned();
-    let plan = options.plan()?;
-    drive(&plan, target, progress, observed, None)
+    drive(&options, Some(target), progress, observed, None)
 }
 
 /// Where the cluster keeps its data.
@@ -85,7 +83,7 @@ pub(crate) enum Data {
 impl Data {
     /// The folder that was given, or a temporary one.
     pub(crate) fn new(given: Option<&Path>) -> Result<Self, LoadError> {
-        let start = |source| LoadError::Start { what: "the folder for the cluster's data", source };
+        let start = |source| LoadError::Start { what: "the cluster's data directory", source };
         match given {
             Some(path) => {
                 std::fs::create_dir_all(path).map_err(start)?;

@@ -2,15 +2,18 @@
 //!
 //! `/prometheus` is left alone: it grows with the data.
 
-use crate::connection::{Address, Connections, Failure, Wire};
+use crate::LoadError;
 use parking_lot::Mutex;
 use reports::model::{Gauge, LoadDetail, LoadSlice};
 use reqwest::Url;
+use seedstorm_load::Started;
+use seedstorm_load::connection::{Address, Connections, Failure, Wire};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use tokio::runtime::{Builder, Runtime};
 
 const SECOND: Duration = Duration::from_secs(1);
 /// Between two polls around a fault: the resolution of the time to a new leader.
@@ -37,8 +40,21 @@ impl Observed {
         (!all.is_empty()).then(|| all.values().sum::<u64>() as f64 / 100.0)
     }
 
+    /// Polls all nodes until the returned runtime is dropped.
+    pub(super) fn start(&self, run: &Started) -> Result<Runtime, LoadError> {
+        let runtime =
+            Builder::new_multi_thread().worker_threads(1).thread_name("observer").enable_all().build();
+        let runtime =
+            runtime.map_err(|source| LoadError::Start { what: "the observer of the nodes", source })?;
+        for index in 0..self.nodes.len() {
+            runtime.spawn(self.clone().poll(index, run.clone()));
+        }
+        Ok(runtime)
+    }
+
     /// Polls the node at `place` until it is dropped. One that does not answer leaves a gap.
-    pub(super) async fn poll(self, place: usize, begin: Instant, detail: Arc<Mutex<LoadDetail>>) {
+    async fn poll(self, place: usize, run: Started) {
+        let begin = run.begin;
         let (name, url) = &self.nodes[place];
         let address = Url::parse(url).ok().and_then(|url| Address::new(0, &url, Wire::default()).ok());
         let Some(Address { target, host, .. }) = address else { return };
@@ -50,7 +66,8 @@ impl Observed {
             match connections.ask(&target, request.as_bytes(), Instant::now()).await {
                 Ok(answer) => {
                     let said = serde_json::from_slice(&answer.body).unwrap_or_default();
-                    self.enter(name, Sample { at: begin.elapsed(), said }, &mut before, &mut detail.lock());
+                    let sample = Sample { at: begin.elapsed(), said };
+                    run.record(|detail| self.enter(name, sample, &mut before, detail));
                 }
                 Err(failure) => {
                     self.cpu_percent.lock().remove(name);

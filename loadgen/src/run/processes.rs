@@ -4,9 +4,8 @@ use super::drive;
 use super::embedded::Data;
 use super::polling::Observed;
 use crate::faults::{Fault, Nemesis, NodeSettings, PARTITIONS, time_elections};
-use crate::live::progress::Progress;
 use crate::schedule::Shape;
-use crate::{LoadError, LoadOptions};
+use crate::{LoadError, LoadOptions, Progress};
 use reports::model::LoadReport;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -38,7 +37,7 @@ pub fn run_with_faults(
     // Before anything is started: a wrong option should cost nothing.
     options.check()?;
     if peak * (options.settle_seconds + options.step_seconds) > ARRIVALS_MAX {
-        let reason = format!("more than {ARRIVALS_MAX} requests; with faults, each is remembered");
+        let reason = format!("more than {ARRIVALS_MAX} requests; with faults, each is kept in memory");
         return Err(LoadError::Option { option: "--duration", reason });
     }
     if let Some(Shape::Recorded(times)) = options.schedule.as_ref().map(|pattern| &pattern.shape)
@@ -77,7 +76,7 @@ pub fn run_with_faults(
     }
     let target =
         format!("cluster of processes: 1 control + {} workers, {PARTITIONS} partitions", options.workers);
-    let report = drive(&options.plan()?, target, progress, &observed, Some(&mut nemesis));
+    let report = drive(&options, Some(target), progress, &observed, Some(&mut nemesis));
     drop(nemesis);
     // Only now: the nodes write to it until they end.
     drop(data);

@@ -1,8 +1,8 @@
 //! The calls of a history as requests to RaftMetrics. Each goes to the next node; none is repeated here.
 
-use crate::connection::{self, Address, Connections};
 use check::SeriesFinal;
 use check::history::{Answer, Call};
+use seedstorm_load::connection::{self, Address, Connections};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
@@ -103,5 +103,5 @@ fn field<T: DeserializeOwned>(answer: &connection::Answer, name: &str) -> Result
     }
     let body = serde_json::from_slice::<Value>(&answer.body);
     body.and_then(|body| serde_json::from_value(body[name].clone()))
-        .map_err(|error| format!("no `{name}` in the answer: {error}"))
+        .map_err(|error| format!("no `{name}` in the response: {error}"))
 }

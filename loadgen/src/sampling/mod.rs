@@ -9,16 +9,16 @@
 
 mod api;
 
-use crate::LoadError;
-use crate::connection::Address;
 use crate::faults::{Nemesis, PARTITIONS};
-use crate::options::Plan;
+use crate::{LoadError, LoadOptions};
 use api::Api;
 use check::history::{Call, Operation, Outcome};
 use check::{FinalState, Violation, judge_history};
 use parking_lot::Mutex;
 use reports::model::{Judged, ViolationReport};
 use reqwest::Url;
+use seedstorm_load::Started;
+use seedstorm_load::connection::{Address, Wire};
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 use std::thread::JoinHandle;
@@ -48,31 +48,28 @@ pub(crate) struct Sampler {
 }
 
 impl Sampler {
-    /// Starts the clients, unless the plan wants none. `run` is a word that no other run has.
+    /// Starts the clients.
     pub(crate) fn start(
-        plan: &Plan,
-        run: String,
-        begin: Instant,
+        options: &LoadOptions,
+        run: &Started,
         nemesis: Option<&Nemesis>,
     ) -> Result<Self, LoadError> {
         // Under faults every node is asked: the one that was cut off is the one that would be stale.
-        let urls: Vec<Url> = match nemesis {
-            Some(nemesis) => nemesis.api_urls().iter().filter_map(|url| url.parse().ok()).collect(),
-            None => plan.targets.clone(),
-        };
+        let urls = nemesis.map_or_else(|| options.targets.clone(), Nemesis::api_urls);
+        // The engine has checked them. Paths are appended, so each ends in a slash.
+        let base = |url: &String| format!("{}/", url.trim().trim_end_matches('/')).parse().ok();
+        let urls: Vec<Url> = urls.iter().filter_map(base).collect();
+        let wire = Wire { http2: options.http2, insecure: options.insecure, tls: false };
         let keys_may_expire = nemesis.is_some_and(|nemesis| nemesis.clock_shift() >= KEYS_SAFE);
         let clients = Arc::new(Clients {
-            addresses: Address::all(&urls, plan.wire)?,
-            token: plan.options.token.clone(),
+            addresses: Address::all(&urls, wire)?,
+            token: options.token.clone(),
             attempts: if keys_may_expire { 1 } else { ATTEMPTS },
-            run,
-            begin,
+            run: run.id.clone(),
+            begin: run.begin,
             stopped: OnceLock::new(),
             history: Mutex::default(),
         });
-        if !plan.options.sampling {
-            return Ok(Self { clients, thread: None });
-        }
         let failed = |source| LoadError::Start { what: "the sampling clients", source };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
         let shared = clients.clone();

@@ -1,153 +1,139 @@
-//! Requests to any HTTP service, as a file describes them.
+//! `loadgen scenario`: what a scenario would send, or the draft of one.
 //!
 //! | file | holds |
 //! |---|---|
-//! | `file` | a scenario as it is written, and in which line it is wrong |
-//! | `template`, `zipf` | text with words that stand for something else in each request |
-//! | `call`, `expected` | one request, and what counts as its success |
-//! | `verify` | a number of the service that writes make grow |
-//! | `order` | which extracted values are there when |
-//! | `source`, `builder` | where a scenario comes from: a file, or code |
-//! | `session`, `mix` | a scenario under way, and several by weight |
-//! | `openapi` | a scenario drafted from what a service says of itself |
-//! | `command` | `loadgen scenario`: what would be sent, and such drafts |
+//! | `openapi` | a scenario drafted from an OpenAPI document |
 
-use crate::{LoadError, read_text};
-use std::path::Path;
-use std::time::Duration;
-use toml::Spanned;
+use crate::{ScenarioSource, read_text};
+use anyhow::{Context, bail};
+use reqwest::Url;
+use seedstorm_console::print;
+use seedstorm_load::connection::{Address, Connections, Wire, reach};
+use serde_json::Value;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+use yaml_rust2::{Yaml, YamlLoader};
 
-mod builder;
-mod call;
-mod command;
-mod expected;
-mod file;
-mod mix;
 mod openapi;
-mod order;
-mod session;
-mod source;
-mod template;
-mod verify;
-mod zipf;
 
-pub use builder::{Request, ScenarioBuilder};
-pub(crate) use command::{EXAMPLES, ScenarioArguments, show};
-pub(crate) use mix::Mix;
-pub(crate) use session::Session;
-pub use source::ScenarioSource;
-pub(crate) use verify::Counter;
+pub(crate) const EXAMPLES: &str = "Examples:
+  loadgen scenario shop.toml                 each of its requests once, as it would be sent
+  loadgen scenario --openapi http://127.0.0.1:3000/openapi.json > shop.toml
+                                             a draft from the service's OpenAPI document
 
-use call::{Call, When};
-use file::{Entry, Fault, File};
-use order::Stage;
-use template::Template;
-use verify::Verify;
+Exit codes: 0; 2 if the scenario or the document is invalid.";
 
-/// A scenario that was found good.
-#[derive(Debug)]
-pub(crate) struct Scenario {
-    setup: Vec<Call>,
-    load: Vec<Call>,
-    verify: Vec<Verify>,
-    teardown: Vec<Call>,
-    /// What is drawn for the first names; the others are those of extracted values.
-    drawn: Vec<Template>,
-    /// By name: the request to send as long as there is no such value yet.
-    sources: Vec<Option<usize>>,
-    /// By name: the longest time that somebody thinks before such a value is used.
-    thinks: Vec<Duration>,
-    /// Weights of the load's requests, added up.
-    sums: Vec<u64>,
+/// How long the document may take.
+const PATIENCE: Duration = Duration::from_secs(30);
+
+/// What the command line says.
+#[derive(Clone, Debug, clap::Args)]
+pub(crate) struct ScenarioArguments {
+    /// The scenario to check; nothing is sent
+    #[arg(value_name = "FILE", required_unless_present = "openapi")]
+    file: Option<PathBuf>,
+
+    /// Draft a scenario from an OpenAPI 3 document: a URL or a file, JSON or YAML
+    #[arg(long, value_name = "URL", conflicts_with = "file")]
+    openapi: Option<String>,
+
+    /// Accept any TLS certificate
+    #[arg(long, requires = "openapi")]
+    insecure: bool,
 }
 
-impl Scenario {
-    /// Reads a file.
-    pub(crate) fn read(path: &Path) -> Result<Self, LoadError> {
-        let file = path.display().to_string();
-        let text =
-            read_text(path).map_err(|error| LoadError::Scenario(format!("cannot read {file}: {error}")))?;
-        Self::parse(&text).map_err(|fault| LoadError::Scenario(fault.in_file(&file, &text)))
-    }
-
-    fn parse(text: &str) -> Result<Self, Fault> {
-        let file = File::parse(text)?;
-        let names = names(&file)?;
-        let mut drawn = Vec::new();
-        for text in file.values.values() {
-            drawn.push(Template::parse(text.get_ref(), &[]).map_err(|reason| Fault::at(text, reason))?);
-        }
-        let calls = |entries: &[Entry], when| {
-            let calls = entries.iter().map(|entry| Call::new(entry, when, &file.headers, &names));
-            calls.collect::<Result<Vec<Call>, Fault>>()
+/// Prints the requests of a scenario, or a new scenario.
+pub(crate) fn show(arguments: &ScenarioArguments) -> anyhow::Result<u8> {
+    if let Some(address) = &arguments.openapi {
+        let text = if address.starts_with("http://") || address.starts_with("https://") {
+            fetch(&Url::parse(address)?, arguments.insecure)?
+        } else {
+            read_text(address).with_context(|| format!("cannot read {address}"))?
         };
-        let setup = calls(&file.setup, When::Around)?;
-        let load = calls(&file.request, When::Load)?;
-        let teardown = calls(&file.teardown, When::Around)?;
-        let stages = [
-            Stage { calls: &setup, entries: &file.setup },
-            Stage { calls: &load, entries: &file.request },
-            Stage { calls: &teardown, entries: &file.teardown },
-        ];
-        let sources = order::sources(&names, drawn.len(), stages)?;
-        let thinks = thinks(&load, &file.request, names.len(), drawn.len())?;
-        let is_set_up =
-            |name: usize| setup.iter().flat_map(|call| &call.expected.extract).any(|kept| kept.0 == name);
-        let verify = Verify::all(&file, &names, |name| name < drawn.len() || is_set_up(name))?;
-        let add = |sum: &mut u64, call: &Call| {
-            *sum += call.count;
-            Some(*sum)
-        };
-        let sums = load.iter().scan(0, add).collect();
-        Ok(Self { setup, load, verify, teardown, drawn, sources, thinks, sums })
+        let draft = document(&text).and_then(|document| openapi::draft(&document));
+        print!("{}", draft.map_err(anyhow::Error::msg).with_context(|| address.clone())?);
     }
+    if let Some(file) = &arguments.file {
+        print!("{}", requests(file)?);
+    }
+    Ok(0)
 }
 
-/// The longest time to think, by name; the first `drawn` names are not extracted.
-fn thinks(load: &[Call], entries: &[Entry], names: usize, drawn: usize) -> Result<Vec<Duration>, Fault> {
-    let mut thinks = vec![Duration::ZERO; names];
-    for (call, entry) in load.iter().zip(entries) {
-        if let Some(think) = &entry.think
-            && call.uses.iter().all(|name| *name < drawn)
-        {
-            let reason = "`think` is the time since a value was extracted, and this request uses none";
-            return Err(Fault::at(think, reason));
-        }
-        for name in &call.uses {
-            thinks[*name] = thinks[*name].max(call.think);
-        }
-    }
-    Ok(thinks)
+fn requests(file: &Path) -> anyhow::Result<String> {
+    Ok(ScenarioSource::from(file.to_owned()).preview()?)
 }
 
-/// Names of what is drawn, then of what is extracted.
-fn names(file: &File) -> Result<Vec<String>, Fault> {
-    let mut names = Vec::new();
-    for (name, text) in &file.values {
-        names.push(check_name(name, text)?);
+fn fetch(url: &Url, insecure: bool) -> anyhow::Result<String> {
+    let Address { target, host, .. } = Address::new(0, url, Wire { insecure, ..Wire::default() })?;
+    let query = url.query().map(|query| format!("?{query}")).unwrap_or_default();
+    let request = format!(
+        "GET {}{query} HTTP/1.1\r\nhost: {host}\r\naccept: application/json, */*\r\n\r\n",
+        url.path()
+    );
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let answer = runtime.block_on(async {
+        reach(&target).await.map_err(anyhow::Error::msg)?;
+        let answer = Connections::new(PATIENCE).ask(&target, request.as_bytes(), Instant::now()).await;
+        answer.map_err(|failure| anyhow::anyhow!("{failure}"))
+    });
+    let answer = answer.with_context(|| format!("cannot read {url}"))?;
+    if answer.status != 200 {
+        bail!("{url} returned status {}", answer.status);
     }
-    let entries = file.setup.iter().chain(&file.request).chain(&file.teardown);
-    for (name, text) in entries.flat_map(|entry| &entry.extract) {
-        let name = check_name(name, text)?;
-        if file.values.contains_key(&name) {
-            return Err(Fault::at(text, format!("`{name}` is drawn already, in `[values]`")));
-        }
-        if !names.contains(&name) {
-            names.push(name);
-        }
-    }
-    Ok(names)
+    String::from_utf8(answer.body).with_context(|| format!("{url} is not UTF-8 text"))
 }
 
-fn check_name(name: &str, text: &Spanned<String>) -> Result<String, Fault> {
-    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || letter == '_' || letter == '-';
-    if !name.is_empty() && name.chars().all(is_plain) && !template::is_word(name) {
-        return Ok(name.to_owned());
+/// Reads JSON or YAML.
+fn document(text: &str) -> Result<Value, String> {
+    if let Ok(value) = serde_json::from_str(text) {
+        return Ok(value);
     }
-    let reason =
-        format!("`{name}` can be no name: letters, digits, `-` and `_` can, and no word of `${{…}}`");
-    Err(Fault::at(text, reason))
+    let documents =
+        YamlLoader::load_from_str(text).map_err(|error| format!("neither JSON nor YAML: {error}"))?;
+    Ok(documents.first().map(value).unwrap_or_default())
+}
+
+fn value(yaml: &Yaml) -> Value {
+    match yaml {
+        Yaml::Real(text) => text.parse::<f64>().map_or_else(|_| text.as_str().into(), Value::from),
+        Yaml::Integer(number) => (*number).into(),
+        Yaml::String(text) => text.as_str().into(),
+        Yaml::Boolean(is) => (*is).into(),
+        Yaml::Array(items) => items.iter().map(value).collect(),
+        // A status is a number there, and a name in JSON.
+        Yaml::Hash(fields) => {
+            let name = |key: &Yaml| key.as_str().map_or_else(|| value(key).to_string(), str::to_owned);
+            Value::Object(fields.iter().map(|(key, field)| (name(key), value(field))).collect())
+        }
+        Yaml::Alias(_) | Yaml::Null | Yaml::BadValue => Value::Null,
+    }
 }
 
 #[cfg(test)]
-mod tests;
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_document_may_be_in_yaml() {
+        let text =
+            "openapi: 3.0.3\npaths:\n  /a:\n    get:\n      responses: {200: {x: [1, 0.5, true, null]}}\n";
+        let responses = json!({"200": {"x": [1, 0.5, true, null]}});
+        let expected = json!({"openapi": "3.0.3", "paths": {"/a": {"get": {"responses": responses}}}});
+        assert_eq!(document(text), Ok(expected.clone()));
+        assert_eq!(document(&expected.to_string()), Ok(expected));
+        assert!(document("a: [").is_err_and(|reason| reason.starts_with("neither JSON nor YAML")));
+    }
+
+    #[test]
+    fn each_request_is_shown_as_it_is_sent() {
+        let folder = tempfile::tempdir().expect("a temporary directory");
+        let file = folder.path().join("shop.toml");
+        let text = "[[setup]]\npath = \"/a\"\nbody = '{\"n\": ${counter}}'\nextract.id = \"/id\"\n\
+                    [[request]]\npath = \"/b/${id}\"\n";
+        std::fs::write(&file, text).expect("written");
+        let expected = "POST /a HTTP/1.1\nhost: localhost\ncontent-type: application/json\ncontent-length: 8\n\n\
+                        {\"n\": 0}\n\nGET /b/EXTRACTED HTTP/1.1\nhost: localhost\n\n";
+        assert_eq!(requests(&file).expect("a good scenario"), expected);
+    }
+}

@@ -20,7 +20,7 @@ static NOTHING: Value = Value::Null;
 /// In words, if this is no such document, or nothing in it can be sent.
 pub(super) fn draft(document: &Value) -> Result<String, String> {
     if !document["openapi"].as_str().is_some_and(|version| version.starts_with("3.")) {
-        return Err("this is no document of OpenAPI 3, which says `openapi: 3…` at its top".to_owned());
+        return Err("not an OpenAPI 3 document: expected `openapi: 3…` at the top level".to_owned());
     }
     let server = document["servers"][0]["url"].as_str().filter(|url| url.len() > 1);
     let target = match server {
@@ -320,7 +320,7 @@ fn invented(schema: &Value) -> (String, bool) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::Scenario;
+    use crate::ScenarioSource;
     use serde_json::json;
 
     fn shop() -> Value {
@@ -396,7 +396,9 @@ weight = 9
 "#;
         let draft = draft(&shop()).expect("a document");
         assert_eq!(draft, expected);
-        assert!(Scenario::parse(&draft).is_ok());
+        let file = tempfile::NamedTempFile::new().expect("a temporary file");
+        std::fs::write(&file, draft).expect("written");
+        assert!(ScenarioSource::from(file.path().to_owned()).preview().is_ok());
     }
 
     #[test]

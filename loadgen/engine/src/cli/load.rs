@@ -1,0 +1,101 @@
+//! `seedstorm load`: load on one URL, or a scenario against a base URL.
+
+use super::request::RequestArguments;
+use super::{Reporting, parse_seconds, parse_shard};
+use crate::schedule::{Pattern, parse};
+use crate::{CancelToken, Options};
+use reports::shards::Shard;
+use std::time::SystemTime;
+
+/// Examples and exit codes, for the end of `--help`.
+pub const LOAD_EXAMPLES: &str = "Examples:
+  seedstorm load http://127.0.0.1:8080/health --rps 500 --duration 10s
+  seedstorm load http://127.0.0.1:8080/orders -H \"authorization: Bearer $TOKEN\" -d @order.json
+  seedstorm load http://127.0.0.1:8080/ --slo 'p99<50ms,errors<0.1%' --page load.html
+  seedstorm load http://127.0.0.1:8080 --scenario shop.toml --rps 300
+  seedstorm load http://127.0.0.1:8080/ --schedule spike:200..2000,at=4s,for=2s
+      also ramp:200..2000, stairs:200,500,900, sine:200..900,every=5s, poisson:500, replay:FILE
+
+Exit codes:
+  0  PASS: the rate was sustained
+  1  a scenario's [[verify]] found lost or duplicated writes
+  2  usage error, harness error, or interrupted before there was a result
+  3  the rate or an --slo limit was missed, the result is worse than --baseline, or the generator
+     could not keep its schedule (INVALID: the results then say nothing about the target)";
+
+/// Send open-loop HTTP load to a URL and report latencies and errors
+#[derive(Clone, Debug, clap::Args)]
+pub struct LoadCommand {
+    #[command(flatten)]
+    request: RequestArguments,
+
+    /// Requests per second
+    #[arg(long, value_name = "RATE", default_value_t = Options::default().rps)]
+    rps: f64,
+
+    /// How long to measure, for example `10s` or `1m`
+    #[arg(long, value_name = "TIME", default_value = "10s", value_parser = parse_seconds)]
+    duration: f64,
+
+    /// Warm-up before that, at the same rate; not measured
+    #[arg(long, value_name = "TIME", default_value = "1500ms", value_parser = parse_seconds)]
+    settle: f64,
+
+    /// A rate that changes, as SHAPE:RATES; see the examples
+    #[arg(long, value_name = "SCHEDULE", value_parser = parse, conflicts_with = "rps")]
+    schedule: Option<Pattern>,
+
+    /// Seed for the random choices of schedule and scenario
+    #[arg(long, value_name = "NUMBER", default_value_t = 1)]
+    seed: u64,
+
+    /// How long a response may take
+    #[arg(long, value_name = "TIME", default_value = "5s", value_parser = parse_seconds)]
+    timeout: f64,
+
+    /// Most requests in flight at once [default: twice the rate, 64 to 2000]
+    #[arg(long, value_name = "COUNT")]
+    users: Option<usize>,
+
+    /// Stop as soon as the limits can no longer be met
+    #[arg(long, conflicts_with = "shard")]
+    abort_on_breach: bool,
+
+    /// Send only every n-th request, as one of n generators: 1/3, 2/3, 3/3
+    #[arg(long, value_name = "PART", value_parser = parse_shard, requires = "start_at")]
+    #[arg(conflicts_with_all = ["repeat", "baseline"])]
+    shard: Option<Shard>,
+
+    /// When all shards start, in UTC: 2027-01-31T12:00:00Z
+    #[arg(long, value_name = "TIME", value_parser = humantime::parse_rfc3339_weak, requires = "shard")]
+    start_at: Option<SystemTime>,
+
+    #[command(flatten)]
+    reporting: Reporting,
+}
+
+impl LoadCommand {
+    /// Runs the load, writes and prints its report, and returns the exit code. Ctrl-C ends it early, with a report.
+    ///
+    /// # Errors
+    /// If the arguments are invalid or the run could not be made; the exit code for that is 2.
+    pub fn run(&self) -> anyhow::Result<u8> {
+        let options = Options {
+            rps: self.rps,
+            step_seconds: self.duration,
+            settle_seconds: self.settle,
+            schedule: self.schedule.clone(),
+            seed: self.seed,
+            request_timeout_seconds: self.timeout,
+            users: self.users,
+            abort_on_breach: self.abort_on_breach,
+            shard: self.shard,
+            start_at: self.start_at,
+            slo: self.reporting.slo(),
+            cancel: CancelToken::on_ctrl_c(),
+            ..self.request.options()?
+        };
+        options.check()?;
+        self.reporting.run(&options.cancel, &[], |progress| crate::run(&options, progress))
+    }
+}

@@ -1,0 +1,48 @@
+//! `seedstorm load`, and the parts that other command lines share with it.
+//!
+//! Leaves out verdicts and rendering: `reports` holds those, and the exit codes.
+//!
+//! | file | holds |
+//! |---|---|
+//! | `load` | the flags of `seedstorm load` |
+//! | `request` | its URL, headers and body |
+//! | `reporting` | from a run to its report and exit code |
+//! | `output` | where a report goes |
+//! | `repeat` | the same load several times, and against an earlier report |
+//! | `shards` | one report from those of several generators |
+
+use reports::shards::Shard;
+
+mod load;
+mod output;
+mod repeat;
+mod reporting;
+mod request;
+mod shards;
+
+pub use load::{LOAD_EXAMPLES, LoadCommand};
+pub use output::{read_report, write_file};
+pub use reporting::Reporting;
+pub use shards::{MergeCommand, merge_reports};
+
+/// Parses a duration such as `1m` into seconds.
+///
+/// # Errors
+/// If it has no unit, or is not a duration.
+pub fn parse_seconds(text: &str) -> Result<f64, humantime::DurationError> {
+    humantime::parse_duration(text).map(|time| time.as_secs_f64())
+}
+
+/// Parses `2/3`.
+///
+/// # Errors
+/// A message with an example.
+pub fn parse_shard(text: &str) -> Result<Shard, String> {
+    let parts = text
+        .split_once('/')
+        .and_then(|(one, all)| Some((one.parse::<u64>().ok()?, all.parse::<u64>().ok()?)));
+    parts
+        .filter(|(number, of)| (1..=*of).contains(number))
+        .map(|(number, of)| Shard { number, of, seeds: None })
+        .ok_or_else(|| "expected NUMBER/COUNT, for example 1/2 and 2/2".to_owned())
+}

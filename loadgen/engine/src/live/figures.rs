@@ -1,0 +1,79 @@
+//! What the generator tells Prometheus and OpenTelemetry, by the same names and in the same ranges.
+
+use super::progress::Interval;
+use crate::measurement::latency::{Latencies, by_range};
+use prometheus_client::collector::Collector;
+use prometheus_client::encoding::{DescriptorEncoder, NoLabelSet};
+use prometheus_client::metrics::MetricType;
+
+/// Name and description of what is counted since the run began. Prometheus adds `_total`.
+pub(super) const COUNTERS: [(&str, &str); 4] = [
+    ("loadgen_offered", "Requests that were due"),
+    ("loadgen_sent", "Requests sent"),
+    ("loadgen_ok", "Requests that succeeded"),
+    ("loadgen_failed", "Requests that failed or were never sent"),
+];
+/// The same of how things stood at the end of the latest second.
+pub(super) const GAUGES: [(&str, &str); 3] = [
+    ("loadgen_in_flight", "Requests sent and not answered yet"),
+    ("loadgen_waiting", "Requests due while every user was waiting for a response"),
+    ("loadgen_pacer_lag_seconds", "How late the pacer woke in the latest second, at worst"),
+];
+/// The histogram.
+pub(super) const LATENCY: (&str, &str) =
+    ("loadgen_latency_seconds", "From the moment a request was due to the end of its response");
+const RANGES: usize = 18;
+
+/// The figures of a run so far.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Figures {
+    pub(super) counters: [u64; COUNTERS.len()],
+    pub(super) gauges: [f64; GAUGES.len()],
+    /// Answers by how long they took: the last range has no end.
+    pub(super) latencies: [u64; RANGES],
+    pub(super) latency_seconds: f64,
+}
+
+/// Ends of all ranges but the last: 100 us to 6.5 s.
+fn ends_us() -> [u64; RANGES - 1] {
+    std::array::from_fn(|k| 100 << k)
+}
+
+impl Figures {
+    /// Adds a second.
+    pub(super) fn add(&mut self, interval: &Interval<'_>) {
+        let second = interval.second;
+        for (all, one) in
+            self.counters.iter_mut().zip([second.offered, second.sent, second.ok, second.failed])
+        {
+            *all += one;
+        }
+        self.gauges = [interval.in_flight as f64, interval.waiting as f64, interval.pacer_lag.as_secs_f64()];
+        let latencies: &Latencies = interval.intended;
+        for (all, one) in self.latencies.iter_mut().zip(by_range(latencies, &ends_us())) {
+            *all += one;
+        }
+        self.latency_seconds += latencies.mean() * latencies.len() as f64 / 1e6;
+    }
+
+    /// Ends of the ranges in seconds, but for the last, which has none.
+    pub(super) fn ends() -> impl Iterator<Item = f64> {
+        ends_us().into_iter().map(|us| us as f64 / 1e6)
+    }
+}
+
+impl Collector for Figures {
+    fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> std::fmt::Result {
+        for ((name, help), count) in COUNTERS.iter().zip(&self.counters) {
+            let mut counter = encoder.encode_descriptor(name, help, None, MetricType::Counter)?;
+            counter.encode_counter::<NoLabelSet, u64, f64>(count, None)?;
+        }
+        for ((name, help), value) in GAUGES.iter().zip(&self.gauges) {
+            encoder.encode_descriptor(name, help, None, MetricType::Gauge)?.encode_gauge(value)?;
+        }
+        let buckets: Vec<(f64, u64)> = Self::ends().chain([f64::INFINITY]).zip(self.latencies).collect();
+        let mut histogram = encoder.encode_descriptor(LATENCY.0, LATENCY.1, None, MetricType::Histogram)?;
+        let count = self.latencies.iter().sum();
+        histogram.encode_histogram::<NoLabelSet>(self.latency_seconds, count, &buckets, None)
+    }
+}

@@ -1,0 +1,46 @@
+//! What a run does about its limits, and says of them. Leaves out checking a step, which is `measurement::step`.
+
+use super::{Load, SECOND};
+use crate::schedule::Schedule;
+use crate::{LoadError, Options};
+use reports::knee::knees;
+use reports::model::{LoadReport, LoadStep, Validity};
+use std::sync::atomic::Ordering;
+use std::time::Instant;
+
+/// Adds to a report what follows from its steps and the options.
+pub(super) fn conclude(mut load: LoadReport, options: &Options) -> LoadReport {
+    load.slo.clone_from(&options.slo.limits);
+    load.aborted = is_aborted(&load.steps, options);
+    if options.knee {
+        load.knees = knees(&load);
+    }
+    load
+}
+
+/// Does the run end with the last of these steps, because that has breached?
+pub(super) fn is_aborted(steps: &[LoadStep], options: &Options) -> bool {
+    options.abort_on_breach
+        && steps.last().is_some_and(|step| step.validity == Validity::Valid && !step.carried)
+}
+
+impl Load<'_> {
+    /// Waits for the end of the measured part; with `abort_on_breach`, cuts it short once a breach is certain.
+    pub(super) fn watch_measured(&mut self, schedule: &Schedule) -> Result<(), LoadError> {
+        if !self.plan.options.abort_on_breach {
+            return self.watch_until(self.measured.end);
+        }
+        let planned = (schedule.mean() * schedule.measured().as_secs_f64()).ceil() as u64;
+        while !self.is_cancelled() && Instant::now() + SECOND < self.measured.end {
+            self.watch_until(Instant::now() + SECOND)?;
+            let failed = self.recorder.so_far(|step| step.failures.values().sum());
+            let slow =
+                |us: u64| self.recorder.so_far(|step| step.intended.count_between(us, step.intended.high()));
+            if self.plan.options.slo.is_budget_spent(planned, failed, slow) {
+                self.emission.is_cut_short.store(true, Ordering::Relaxed);
+                self.measured.end = Instant::now();
+            }
+        }
+        self.watch_until(self.measured.end)
+    }
+}

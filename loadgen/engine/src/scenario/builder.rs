@@ -1,0 +1,189 @@
+//! A scenario built in code. It becomes the text of a file, so that both are checked and sent alike.
+
+use super::ScenarioSource;
+use crate::LoadError;
+use serde_json::{Value, json};
+use std::time::Duration;
+
+/// Builds what a scenario file can say. Paths, headers and bodies take the same `${…}` placeholders.
+///
+/// ```
+/// use seedstorm_load::{Options, Request, ScenarioBuilder, Silent, Workload};
+/// # let runtime = tokio::runtime::Runtime::new()?;
+/// # let listener = runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0"))?;
+/// # let url = format!("http://{}", listener.local_addr()?);
+/// # let shop: axum::Router = axum::Router::new().fallback(|_: String| async { r#"{"id": 7}"# });
+/// # runtime.spawn(async move { axum::serve(listener, shop).await });
+///
+/// let scenario = ScenarioBuilder::default()
+///     .request(Request::new("/orders").body(r#"{"article": ${zipf:1000}}"#).extract("order", "/id"))
+///     .request(Request::new("/orders/${order}").weight(9))
+///     .build()?;
+/// let mut options = Options::default();
+/// options.targets = vec![url];
+/// options.workload = Workload::Scenarios(vec![scenario]);
+/// options.rps = 20.0;
+/// options.step_seconds = 1.0;
+/// options.settle_seconds = 0.0;
+/// let report = seedstorm_load::run(&options, &Silent)?;
+/// assert_eq!(report.steps[0].ok, 20);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct ScenarioBuilder(Value);
+
+impl Default for ScenarioBuilder {
+    fn default() -> Self {
+        Self(json!({}))
+    }
+}
+
+impl ScenarioBuilder {
+    /// A header for every request that has none of this name.
+    pub fn header(mut self, name: &str, value: &str) -> Self {
+        self.0["headers"][name] = value.into();
+        self
+    }
+
+    /// `${name}`, drawn once for each request that uses it.
+    pub fn value(mut self, name: &str, template: &str) -> Self {
+        self.0["values"][name] = template.into();
+        self
+    }
+
+    /// Adds a request before the load.
+    pub fn setup(self, request: Request) -> Self {
+        self.push("setup", request)
+    }
+
+    /// Adds a request to the load.
+    pub fn request(self, request: Request) -> Self {
+        self.push("request", request)
+    }
+
+    /// Adds a request that reads a number before and after the load; it needs a `count` and `writes`.
+    pub fn verify(self, request: Request) -> Self {
+        self.push("verify", request)
+    }
+
+    /// Adds a request after the load.
+    pub fn teardown(self, request: Request) -> Self {
+        self.push("teardown", request)
+    }
+
+    /// Checks the scenario.
+    ///
+    /// # Errors
+    /// What would be wrong with a file that says the same, and the text of that file.
+    pub fn build(self) -> Result<ScenarioSource, LoadError> {
+        let text = toml::to_string(&self.0).map_err(|error| LoadError::Scenario(error.to_string()))?;
+        let source = ScenarioSource::of_text(text);
+        source.read()?;
+        Ok(source)
+    }
+
+    fn push(mut self, stage: &str, request: Request) -> Self {
+        match &mut self.0[stage] {
+            Value::Array(requests) => requests.push(request.0),
+            missing => *missing = Value::Array(vec![request.0]),
+        }
+        self
+    }
+}
+
+/// A request of a [`ScenarioBuilder`].
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct Request(Value);
+
+impl Request {
+    /// A GET, or with a body a POST, that expects any 2xx.
+    pub fn new(path: &str) -> Self {
+        Self(json!({ "path": path }))
+    }
+
+    /// Another method, in capitals.
+    pub fn method(mut self, method: &str) -> Self {
+        self.0["method"] = method.into();
+        self
+    }
+
+    /// Adds a header.
+    pub fn header(mut self, name: &str, value: &str) -> Self {
+        self.0["headers"][name] = value.into();
+        self
+    }
+
+    /// Its body: JSON, unless a `content-type` says otherwise.
+    pub fn body(mut self, body: &str) -> Self {
+        self.0["body"] = body.into();
+        self
+    }
+
+    /// How often it is sent, relative to the other requests of the load.
+    pub fn weight(mut self, weight: u32) -> Self {
+        self.0["weight"] = weight.into();
+        self
+    }
+
+    /// How often it is sent in setup or teardown.
+    pub fn repeat(mut self, times: u32) -> Self {
+        self.0["repeat"] = times.into();
+        self
+    }
+
+    /// How old the extracted values must be that it uses; in setup and teardown, a pause before it.
+    pub fn think(mut self, time: Duration) -> Self {
+        self.0["think"] = humantime::format_duration(time).to_string().into();
+        self
+    }
+
+    /// Expects one of these statuses.
+    pub fn status(mut self, statuses: &[u16]) -> Self {
+        self.0["status"] = statuses.into();
+        self
+    }
+
+    /// Expects this text in the response's body.
+    pub fn contains(mut self, text: &str) -> Self {
+        self.0["contains"] = text.into();
+        self
+    }
+
+    /// Expects this value, which cannot be null, at a JSON pointer of the response.
+    pub fn json(mut self, pointer: &str, value: impl Into<Value>) -> Self {
+        self.0["json"][pointer] = value.into();
+        self
+    }
+
+    /// Keeps what the response has at a JSON pointer as `${name}`.
+    pub fn extract(mut self, name: &str, pointer: &str) -> Self {
+        self.0["extract"][name] = pointer.into();
+        self
+    }
+
+    /// What [`Request::writes`] calls this request of the load.
+    pub fn name(mut self, name: &str) -> Self {
+        self.0["name"] = name.into();
+        self
+    }
+
+    /// To verify: the JSON pointer to the number that writes make grow.
+    pub fn count(mut self, pointer: &str) -> Self {
+        self.0["count"] = pointer.into();
+        self
+    }
+
+    /// To verify: that number, where the response has none.
+    pub fn missing(mut self, number: u32) -> Self {
+        self.0["missing"] = number.into();
+        self
+    }
+
+    /// To verify: what each request of this name adds to it.
+    pub fn writes(mut self, name: &str, adds: u32) -> Self {
+        self.0["writes"][name] = adds.into();
+        self
+    }
+}

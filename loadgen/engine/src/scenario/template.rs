@@ -1,0 +1,287 @@
+//! Text with words like `${counter}` in it, which stand for something else in each request.
+
+use super::zipf::{KEYS_MAX, Zipf};
+use crate::random::Random;
+use std::fmt::Write;
+use std::str::FromStr;
+
+/// Every word, as errors list them.
+const WORDS: &str = "${counter}, ${run}, ${token}, ${int:1..100}, ${float:0..1}, ${string:12}, ${choice:a|b|c}, \
+    ${uniform:1000}, ${zipf:1000}";
+/// Longest random text.
+const LETTERS_MAX: u64 = 1 << 20;
+const LETTERS: &[u8; 36] = b"abcdefghijklmnopqrstuvwxyz0123456789";
+
+/// Text with words in it.
+#[derive(Debug)]
+pub(super) struct Template(Vec<Part>);
+
+#[derive(Debug)]
+enum Part {
+    Text(String),
+    Word(Word),
+}
+
+#[derive(Debug)]
+enum Word {
+    /// Number of the request.
+    Counter,
+    /// What no other run has.
+    Run,
+    Token,
+    Int(i64, i64),
+    Float(f64, f64),
+    /// The least and the most.
+    Letters(u64, u64),
+    Choice(Vec<String>),
+    Zipf(Zipf),
+    /// A value of the scenario, by the number of its name.
+    Value(usize),
+}
+
+/// What words stand for in one request.
+pub(super) struct Context<'a> {
+    pub(super) counter: u64,
+    pub(super) run: &'a str,
+    pub(super) token: &'a str,
+    /// By the number of their names.
+    pub(super) values: Vec<String>,
+    pub(super) random: Random,
+}
+
+/// Where a text goes, which decides how what stands for a word is written. What was typed stays as it is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Place {
+    Path,
+    Header,
+    /// Between the quotes of a string, or as a number.
+    Json,
+    Plain,
+}
+
+impl Template {
+    /// Reads a text. `names` are those of the scenario's values.
+    pub(super) fn parse(text: &str, names: &[String]) -> Result<Self, String> {
+        let mut parts = Vec::new();
+        let mut rest = text;
+        while let Some((before, after)) = rest.split_once("${") {
+            let (word, after) = after.split_once('}').ok_or("`${` is not closed by a `}`")?;
+            parts.push(Part::Text(before.to_owned()));
+            parts.push(Part::Word(Word::parse(word, names)?));
+            rest = after;
+        }
+        parts.push(Part::Text(rest.to_owned()));
+        Ok(Self(parts))
+    }
+
+    /// Text in which nothing is a placeholder.
+    pub(super) fn literal(text: String) -> Self {
+        Self(vec![Part::Text(text)])
+    }
+
+    pub(super) fn uses_token(&self) -> bool {
+        self.0.iter().any(|part| matches!(part, Part::Word(Word::Token)))
+    }
+
+    /// The values that it needs, by the numbers of their names.
+    pub(super) fn uses(&self) -> impl Iterator<Item = usize> + '_ {
+        self.0.iter().filter_map(|part| match part {
+            Part::Word(Word::Value(name)) => Some(*name),
+            _ => None,
+        })
+    }
+
+    /// What was typed, without the words.
+    pub(super) fn typed(&self) -> impl Iterator<Item = &str> + '_ {
+        self.0.iter().filter_map(|part| match part {
+            Part::Text(text) => Some(text.as_str()),
+            Part::Word(_) => None,
+        })
+    }
+
+    /// Adds the text of one request to `out`.
+    pub(super) fn write(&self, out: &mut String, place: Place, context: &mut Context<'_>) {
+        for part in &self.0 {
+            match part {
+                Part::Text(text) => out.push_str(text),
+                Part::Word(word) => place.write(out, &word.text(context)),
+            }
+        }
+    }
+}
+
+impl Word {
+    fn parse(word: &str, names: &[String]) -> Result<Self, String> {
+        if let Some(name) = names.iter().position(|name| name == word) {
+            return Ok(Self::Value(name));
+        }
+        let allowed = |what: &str| format!("`${{{word}}}`: {what}");
+        let (kind, rest) = word.split_once(':').unwrap_or((word, ""));
+        let up_to = |most: u64| {
+            let number: Option<u64> = rest.parse().ok();
+            let number = number.filter(|number| (1..=most).contains(number));
+            number.ok_or_else(|| allowed(&format!("expected a number from 1 to {most} after the colon")))
+        };
+        Ok(match kind {
+            "counter" if rest.is_empty() => Self::Counter,
+            "run" if rest.is_empty() => Self::Run,
+            "token" if rest.is_empty() => Self::Token,
+            "int" => {
+                let (low, high) = range(rest).ok_or_else(|| allowed("for example ${int:1..100}"))?;
+                Self::Int(low, high)
+            }
+            "float" => {
+                let (low, high) = range(rest).ok_or_else(|| allowed("for example ${float:0..1}"))?;
+                Self::Float(low, high)
+            }
+            "string" if rest.contains("..") => {
+                let lengths = range::<u64>(rest).filter(|(_, most)| *most <= LETTERS_MAX);
+                let example = || allowed(&format!("for example ${{string:100..10000}}, up to {LETTERS_MAX}"));
+                let (least, most) = lengths.ok_or_else(example)?;
+                Self::Letters(least, most)
+            }
+            "string" => up_to(LETTERS_MAX).map(|length| Self::Letters(length, length))?,
+            "choice" if !rest.is_empty() => Self::Choice(rest.split('|').map(str::to_owned).collect()),
+            "uniform" => Self::Int(0, up_to(i64::MAX as u64)? as i64 - 1),
+            "zipf" => Self::Zipf(Zipf::new(up_to(KEYS_MAX)?)),
+            _ if names.is_empty() => return Err(allowed(&format!("allowed are {WORDS}"))),
+            _ => return Err(allowed(&format!("allowed are {WORDS}, and this file's {}", names.join(", ")))),
+        })
+    }
+
+    fn text(&self, context: &mut Context<'_>) -> String {
+        let random = &mut context.random;
+        match self {
+            Self::Counter => context.counter.to_string(),
+            Self::Run => context.run.to_owned(),
+            Self::Token => context.token.to_owned(),
+            Self::Int(low, high) => {
+                let more = random.below(high.abs_diff(*low).saturating_add(1));
+                low.wrapping_add_unsigned(more).to_string()
+            }
+            Self::Float(low, high) => (low + (high - low) * random.share()).to_string(),
+            Self::Letters(least, most) => {
+                let more = if least < most { random.below(most - least + 1) } else { 0 };
+                let letter = |_| char::from(LETTERS[random.below(LETTERS.len() as u64) as usize]);
+                (0..least + more).map(letter).collect()
+            }
+            Self::Choice(texts) => texts[random.below(texts.len() as u64) as usize].clone(),
+            Self::Zipf(zipf) => zipf.key(random).to_string(),
+            Self::Value(name) => context.values[*name].clone(),
+        }
+    }
+}
+
+/// Is this how a word begins, so that no value can have the name?
+pub(super) fn is_word(name: &str) -> bool {
+    WORDS.split(", ").any(|word| word.trim_matches(['$', '{', '}']).split(':').next() == Some(name))
+}
+
+/// `1..100`, the lower end first.
+fn range<T: FromStr + PartialOrd>(text: &str) -> Option<(T, T)> {
+    let (low, high) = text.split_once("..")?;
+    let (low, high): (T, T) = (low.parse().ok()?, high.parse().ok()?);
+    (low <= high).then_some((low, high))
+}
+
+impl Place {
+    fn write(self, out: &mut String, text: &str) {
+        if self == Self::Plain
+            || text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte))
+        {
+            out.push_str(text);
+            return;
+        }
+        match self {
+            Self::Path => {
+                for byte in text.bytes() {
+                    if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
+                        out.push(char::from(byte));
+                    } else {
+                        // Writing to a string has no way to fail.
+                        let _written = write!(out, "%{byte:02X}");
+                    }
+                }
+            }
+            // What no header may carry would end it.
+            Self::Header => out.extend(text.chars().filter(|letter| !letter.is_control())),
+            Self::Json => {
+                let quoted = serde_json::Value::from(text).to_string();
+                out.push_str(&quoted[1..quoted.len() - 1]);
+            }
+            Self::Plain => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::collections::BTreeSet;
+
+    fn written(text: &str, place: Place, stream: u64) -> String {
+        let names = ["id".to_owned()];
+        let template = Template::parse(text, &names).unwrap_or_else(|error| panic!("{text}: {error}"));
+        let values = vec!["a b/\"ü\"\n".to_owned()];
+        let random = Random::new(1, stream);
+        let mut context = Context { counter: 17, run: "7f", token: "secret", values, random };
+        let mut out = String::new();
+        template.write(&mut out, place, &mut context);
+        out
+    }
+
+    #[test]
+    fn words_are_replaced_and_all_else_stays() {
+        assert_eq!(
+            written("{\"a\":{\"n\":${counter}}, \"$\":1}", Place::Json, 0),
+            "{\"a\":{\"n\":17}, \"$\":1}"
+        );
+        assert_eq!(written("/${run}-${counter}?t=${token}", Place::Path, 0), "/7f-17?t=secret");
+        // One request after the other draws anew, and the same request the same.
+        let words = "${int:-5..5} ${float:0..1} ${string:12} ${choice:a|b|c} ${uniform:1000} ${zipf:1000}";
+        assert_eq!(written(words, Place::Plain, 1), written(words, Place::Plain, 1));
+        assert_ne!(written(words, Place::Plain, 1), written(words, Place::Plain, 2));
+        for stream in 0..200 {
+            let text = written(words, Place::Plain, stream);
+            let drawn: Vec<&str> = text.split(' ').collect();
+            assert!(drawn[0].parse::<i64>().is_ok_and(|number| (-5..=5).contains(&number)), "{text}");
+            assert!(drawn[1].parse::<f64>().is_ok_and(|number| (0.0..1.0).contains(&number)), "{text}");
+            assert!(drawn[2].len() == 12 && ["a", "b", "c"].contains(&drawn[3]), "{text}");
+            assert!(drawn[4..].iter().all(|key| key.parse::<u64>().is_ok_and(|key| key < 1_000)), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_value_cannot_break_out_of_its_place() {
+        assert_eq!(written("/x/${id}", Place::Path, 0), "/x/a%20b%2F%22%C3%BC%22%0A");
+        assert_eq!(written("\"${id}\"", Place::Json, 0), "\"a b/\\\"ü\\\"\\n\"");
+        assert_eq!(written("${id}", Place::Header, 0), "a b/\"ü\"");
+        assert_eq!(written("${id}", Place::Plain, 0), "a b/\"ü\"\n");
+    }
+
+    #[test]
+    fn an_unknown_word_is_answered_with_all_that_there_are() {
+        let table = [
+            ("${count}", "`${count}`: allowed are ${counter}, "),
+            ("${count}", "and this file's id"),
+            ("${int:9..1}", "`${int:9..1}`: for example ${int:1..100}"),
+            ("${string:none}", "a number from 1 to 1048576"),
+            ("${string:9..1}", "for example ${string:100..10000}"),
+            ("${string:1..2000000}", "up to 1048576"),
+            ("${zipf:2000000}", "a number from 1 to 1000000"),
+            ("${counter:5}", "allowed are"),
+            ("${counter", "not closed"),
+        ];
+        for (text, expected) in table {
+            let error = Template::parse(text, &["id".to_owned()]).expect_err(text);
+            assert!(error.contains(expected), "{text}: {error}");
+        }
+        assert!(is_word("zipf") && is_word("counter") && !is_word("id"));
+    }
+
+    #[test]
+    fn a_text_has_every_length_of_its_range() {
+        let lengths = (0..100).map(|stream| written("${string:2..4}", Place::Plain, stream).len());
+        assert_eq!(lengths.collect::<BTreeSet<usize>>(), BTreeSet::from([2, 3, 4]));
+    }
+}

@@ -1,0 +1,59 @@
+//! The program as a system treats it: signals, limits and missing certificates.
+
+use crate::stub::{Behaviour, Server};
+use crate::{LOADGEN, nobody};
+use std::io::{BufRead, BufReader, Read};
+use std::process::{Command, Stdio};
+
+/// A load on `target`, on a system that allows so many open files.
+fn load(target: &str, files: u32, arguments: &[&str]) -> Command {
+    let mut command = Command::new("sh");
+    command.args(["-c", &format!("ulimit -n {files}; exec \"$@\""), "sh", LOADGEN]);
+    command.args(["--plain", "--once", "--target", target]).args(arguments);
+    command.stdout(Stdio::null()).stderr(Stdio::piped());
+    command
+}
+
+#[test]
+fn sigterm_ends_a_run_with_its_report() {
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let json = directory.path().join("load.json");
+    let (_socket, target) = nobody();
+    let mut command = load(&target, 1_024, &["--rps", "20", "--duration", "60s", "--json"]);
+    let mut program = command.arg(&json).spawn().expect("the program can be started");
+    let mut said = BufReader::new(program.stderr.take().expect("it is a pipe"));
+    let mut line = String::new();
+    said.read_line(&mut line).expect("it says how latency counts before it begins");
+    let sent = Command::new("kill").args(["-TERM", &program.id().to_string()]).status();
+    // A pipe that is full would stop it.
+    said.read_to_string(&mut line).expect("text");
+    let status = program.wait().expect("it was started");
+    assert!(sent.is_ok_and(|sent| sent.success()) && status.code().is_some(), "{status}: {line}");
+    let report = std::fs::read(&json).expect("the report");
+    assert!(reports::json::from_bytes(&report).expect("a report").interrupted);
+}
+
+#[test]
+fn users_that_the_system_does_not_allow_are_missed_aloud() {
+    let (_socket, target) = nobody();
+    let mut command =
+        load(&target, 300, &["--rps", "20", "--duration", "100ms", "--settle", "0s", "--users", "500"]);
+    let output = command.output().expect("the program can be started");
+    let said = String::from_utf8_lossy(&output.stderr);
+    assert!(said.contains("only 22 of 500 users"), "{said}");
+}
+
+#[test]
+fn plain_http_needs_no_ca_certificates() {
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let (none, json) = (directory.path().join("none.pem"), directory.path().join("load.json"));
+    std::fs::write(&none, "").expect("written");
+    let target = Server::start(Behaviour::default());
+    let arguments = ["--rps", "20", "--duration", "200ms", "--settle", "0s", "--otlp", &target, "--json"];
+    let mut command = load(&target, 1_024, &arguments);
+    command.arg(&json).env("SSL_CERT_FILE", &none).env("SSL_CERT_DIR", directory.path());
+    let output = command.env("NO_PROXY", "*").output().expect("the program can be started");
+    let report = std::fs::read(&json).unwrap_or_else(|error| panic!("{error}: {output:?}"));
+    let load = reports::json::from_bytes(&report).expect("a report").load.expect("a load");
+    assert_eq!(load.steps[0].ok, 4, "{output:?}");
+}
