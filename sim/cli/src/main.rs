@@ -1,2 +1,94 @@
-//! The command `seedstorm`.
-fn main() {}
+//! The `seedstorm` command: everything that works without compiling the system under test.
+//!
+//! | subcommand | implemented in |
+//! |---|---|
+//! | `load` | `seedstorm_load::cli` |
+//! | `check` | `seedstorm_runner::check` |
+//! | `merge` | [`merge`], which chooses between the runner and the load engine |
+//! | `doctor` | [`doctor`] |
+//! | `completions` | [`completions`] |
+
+#![allow(clippy::disallowed_methods, reason = "runs outside the simulation")]
+
+mod completions;
+mod doctor;
+mod merge;
+
+use clap::{CommandFactory, Parser, Subcommand};
+use completions::CompletionsCommand;
+use doctor::DoctorCommand;
+use seedstorm_console::{eprintln, error_line};
+use seedstorm_load::cli::{LOAD_EXAMPLES, LoadCommand};
+use seedstorm_runner::check::{self, CheckCommand};
+use seedstorm_runner::merge::MergeCommand;
+use std::process::ExitCode;
+
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
+/// Exit code of a command that reached no verdict. clap uses the same one for wrong usage.
+const ERROR: u8 = 2;
+
+const EXAMPLES: &str = "\
+Examples:
+  seedstorm doctor                                  what this host can and cannot do
+  seedstorm load http://127.0.0.1:8080/ --rps 500   500 requests/s against your service
+  seedstorm check history.edn                       is this Jepsen history linearizable?
+  seedstorm merge shard-*/report.json --out merged  one report from all shards
+  seedstorm load --help                             a subcommand's options and examples
+
+Simulations of a Rust service run from its own crate, with the library `seedstorm`.
+
+Exit codes: 0 PASS; 1 FAIL, a violation was found; 2 wrong usage, an error, or no verdict;
+3 a load test missed its target.";
+
+/// Load tests and correctness checks for distributed systems
+#[derive(Parser)]
+#[command(name = "seedstorm", bin_name = "seedstorm", version, after_help = EXAMPLES)]
+struct Arguments {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Subcommand)]
+enum Command {
+    /// Send HTTP requests at a fixed rate, and report latencies and errors
+    #[command(after_help = LOAD_EXAMPLES)]
+    Load(Box<LoadCommand>),
+    /// Check a Jepsen history for linearizability
+    #[command(after_help = check::examples("seedstorm check"))]
+    Check(CheckCommand),
+    /// Merge the shards of a campaign or a load test into one report
+    #[command(after_help = merge::EXAMPLES)]
+    Merge(MergeCommand),
+    /// Show what this host can and cannot do, and how to fix it
+    #[command(after_help = doctor::EXAMPLES)]
+    Doctor(DoctorCommand),
+    /// Print a completion script for a shell
+    #[command(after_help = completions::EXAMPLES)]
+    Completions(CompletionsCommand),
+}
+
+fn main() -> ExitCode {
+    let outcome = match Arguments::parse().command {
+        Command::Load(command) => command.run(),
+        Command::Check(command) => command.run(),
+        Command::Merge(command) => merge::run(&command),
+        Command::Doctor(command) => command.run(),
+        Command::Completions(command) => command.run(Arguments::command()),
+    };
+    ExitCode::from(outcome.unwrap_or_else(|error| {
+        eprintln!("error: {}", error_line(&error));
+        ERROR
+    }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_arguments_are_well_formed() {
+        Arguments::command().debug_assert();
+    }
+}

@@ -1,0 +1,62 @@
+//! `seedstorm doctor`: what this host can and cannot do, and the fix for each problem.
+//!
+//! Each area measures its `Facts` and turns them into findings with a pure function. Nothing uses the network or
+//! changes a setting of the host.
+//!
+//! | module | what it holds |
+//! |---|---|
+//! | `finding` | findings, and their text |
+//! | `load`, `simulation`, `debugger` | the three areas |
+//! | `cgroup` | the CPU quota of this process |
+//! | `rustflags` | whether cargo passes `--cfg madsim` |
+//! | `program` | running other programs, with a time limit |
+
+mod cgroup;
+mod debugger;
+mod finding;
+mod load;
+mod program;
+mod rustflags;
+mod simulation;
+
+use finding::Area;
+use seedstorm_console::println;
+use serde_json::json;
+
+pub(crate) const EXAMPLES: &str = "\
+Examples:
+  seedstorm doctor                   run it in your crate to check its cargo configuration too
+  seedstorm doctor --json | jq -e '.areas[] | select(.name == \"load\") | .status != \"fail\"'
+                                     stop a script on a host that cannot generate load
+
+OK: works. WARN: works with a limit. FAIL: does not work until it is fixed. SKIP: was not measured.
+It uses no network and changes no setting.
+
+Exit codes: 0 whatever it finds; 2 wrong usage.";
+
+/// Version of the output of `--json`.
+const SCHEMA_VERSION: u32 = 1;
+
+#[derive(clap::Args)]
+pub(crate) struct DoctorCommand {
+    /// Print the findings as JSON
+    #[arg(long)]
+    json: bool,
+}
+
+impl DoctorCommand {
+    /// Measures the host and prints the findings. A problem with the host is a finding, not an error.
+    pub(crate) fn run(&self) -> anyhow::Result<u8> {
+        let areas = [
+            Area::new("load", "Load tests", load::Facts::measure().findings()),
+            Area::new("simulation", "Simulation of Rust services", simulation::Facts::measure().findings()),
+            Area::new("debugger", "Attaching gdb to a simulation", debugger::Facts::measure().findings()),
+        ];
+        if self.json {
+            println!("{:#}", json!({ "schema_version": SCHEMA_VERSION, "areas": areas }));
+        } else {
+            println!("{}", areas.map(|area| area.to_string()).join("\n\n"));
+        }
+        Ok(0)
+    }
+}

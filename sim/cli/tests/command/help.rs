@@ -1,0 +1,46 @@
+//! `--help`, `--version` and wrong usage.
+
+use crate::Sandbox;
+
+const SUBCOMMANDS: [&str; 5] = ["load", "check", "merge", "doctor", "completions"];
+
+fn help(subcommand: Option<&str>) -> String {
+    let arguments: Vec<&str> = subcommand.into_iter().chain(["--help"]).collect();
+    let text = Sandbox::new().run(&arguments).exits_with(0);
+    assert!(text.contains("\nExamples:\n") && text.contains("\nExit codes:"), "{text}");
+    text
+}
+
+#[test]
+fn the_command_lists_its_subcommands() {
+    let text = help(None);
+    let listed =
+        text.lines().skip_while(|line| *line != "Commands:").skip(1).take_while(|line| !line.is_empty());
+    let listed: Vec<&str> = listed.filter_map(|line| line.split_whitespace().next()).collect();
+    assert_eq!(listed, [&SUBCOMMANDS[..], &["help"]].concat(), "each subcommand needs a snapshot");
+    insta::assert_snapshot!("seedstorm", text);
+}
+
+#[test]
+fn each_subcommand_has_examples_and_exit_codes() {
+    for subcommand in SUBCOMMANDS {
+        insta::assert_snapshot!(subcommand, help(Some(subcommand)));
+    }
+}
+
+#[test]
+fn the_version_is_the_package_version() {
+    let version = Sandbox::new().run(&["--version"]).exits_with(0);
+    assert_eq!(version, format!("seedstorm {}\n", env!("CARGO_PKG_VERSION")));
+}
+
+#[test]
+fn wrong_usage_is_exit_code_two() {
+    let sandbox = Sandbox::new();
+    sandbox.run(&["lode"]).assert_error("'load'");
+    for subcommand in SUBCOMMANDS {
+        sandbox.run(&[subcommand, "--no-such-flag"]).assert_error("--no-such-flag");
+    }
+    let bare = sandbox.run(&[]);
+    assert!(bare.code == Some(2) && bare.stderr.contains("Usage: seedstorm"), "{bare:#?}");
+}

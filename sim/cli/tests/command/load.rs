@@ -1,0 +1,47 @@
+//! `seedstorm load`, checked by what a server receives and never by how fast.
+
+use crate::Sandbox;
+use crate::server::Server;
+
+#[test]
+fn the_server_receives_the_request_that_was_asked_for() {
+    let (sandbox, server) = (Sandbox::new(), Server::start());
+    let url = format!("{}/orders?from=test", server.url);
+    let rate = ["--rps", "50", "--duration", "1s", "--settle", "100ms"];
+    let request = ["-H", "X-Key: open-sesame", "-d", r#"{"item":7}"#];
+    let outcome = sandbox.run(&[&["load", &url, "--json", "load.json"][..], &rate, &request].concat());
+    outcome.assert_load_ran();
+
+    let received = server.received();
+    // The schedule bounds the count from above, however slow the machine is: 50 and 5 for the warm-up.
+    assert!((1..=55).contains(&received.len()), "{} requests", received.len());
+    for request in &received {
+        assert_eq!(request.line, "POST /orders?from=test HTTP/1.1");
+        assert!(request.headers.contains(&"x-key: open-sesame".to_owned()), "{request:?}");
+        assert_eq!(request.body, br#"{"item":7}"#);
+    }
+    let steps = sandbox.report("load.json").load.unwrap().steps;
+    let [step] = &steps[..] else { panic!("{steps:?}") };
+    assert_eq!(step.offered, 50);
+    assert!(step.ok <= received.len() as u64, "{step:?}");
+
+    let report = std::fs::read_to_string(sandbox.path("load.json")).unwrap();
+    for text in [&outcome.stdout, &outcome.stderr, &report] {
+        assert!(!text.contains("open-sesame"), "a header may be a secret: {text}");
+    }
+}
+
+#[test]
+fn bad_input_sends_nothing() {
+    let (sandbox, server) = (Sandbox::new(), Server::start());
+    for (flag, value, words) in [
+        ("--rps", "0", "--rps"),
+        ("-H", "no colon", "name: value"),
+        ("-d", "@missing.json", "missing.json"),
+        ("--json", "missing/load.json", "missing/load.json"),
+    ] {
+        sandbox.run(&["load", &server.url, "--duration", "1s", flag, value]).assert_error(words);
+    }
+    sandbox.run(&["load"]).assert_error("<URL>");
+    assert!(server.received().is_empty());
+}
