@@ -190,7 +190,7 @@ impl Options {
             let mut scenario = source.read()?;
             scenario.set_headers(&self.headers);
             if self.token.is_none() && scenario.uses_token() {
-                return Err(refuse("--token", format!("is required, because {source} uses ${{token}}")));
+                return Err(refuse("--token", format!("required, because {source} uses ${{token}}")));
             }
             Ok((Arc::new(scenario), source.weight.get()))
         };

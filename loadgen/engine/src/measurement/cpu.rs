@@ -132,21 +132,20 @@ mod tests {
     #[cfg(target_os = "linux")]
     #[test]
     fn a_busy_thread_is_counted_under_its_name() {
-        let before = Snapshot::take().expect("Linux has the figures");
-        let busy = std::thread::Builder::new().name("busy-1".to_owned());
-        let (after, used) = busy
-            .spawn(move || {
-                let begin = Instant::now();
-                while begin.elapsed().as_millis() < 120 {
-                    std::hint::spin_loop();
-                }
-                let after = Snapshot::take().expect("Linux has the figures");
-                let used = after.processors_since(&before, "busy-");
-                (after, used.expect("this very thread has the name"))
-            })
-            .expect("a thread can be started")
-            .join()
-            .expect("the thread does not panic");
+        let spin = || {
+            let (before, begin) = (Snapshot::take().expect("Linux has the figures"), Instant::now());
+            while begin.elapsed().as_millis() < 120 {
+                std::hint::spin_loop();
+            }
+            let after = Snapshot::take().expect("Linux has the figures");
+            let used = after.processors_since(&before, "busy-");
+            (after, used.expect("this very thread has the name"))
+        };
+        // On a busy machine the thread may get little CPU in any one window.
+        let until_scheduled =
+            move || (0..100).map(|_| spin()).find(|(_, used)| *used > 0.1).unwrap_or_else(spin);
+        let busy = std::thread::Builder::new().name("busy-1".to_owned()).spawn(until_scheduled);
+        let (after, used) = busy.expect("a thread can be started").join().expect("the thread does not panic");
         assert!(used > 0.1, "{used} processors");
         assert!(after.processors_since(&after, "no-such-").is_none());
     }

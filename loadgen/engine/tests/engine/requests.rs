@@ -69,7 +69,7 @@ fn a_scenario_runs_below_the_base_url_with_the_headers_of_the_command_line() {
     let (_file, name) =
         file(b"headers = { x-key = 'old', x-token = '${token}' }\n[[request]]\npath = '/items/${counter}'\n");
     let url = server.url("/v1");
-    assert!(refusal(&[&url, "--scenario", &name]).starts_with("--token: is required"));
+    assert!(refusal(&[&url, "--scenario", &name]).starts_with("--token: required"));
     load(&[&url, "--scenario", &name, "--token", "mine", "-H", "X-Key: ${new}"]);
     let mut received = server.received();
     received.sort_by(|one, other| one.uri.cmp(&other.uri));
