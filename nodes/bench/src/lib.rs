@@ -1,18 +1,22 @@
 //! The figures that this project promises, measured in one run: how fast the simulation is and where its time goes,
 //! whether seeds repeat, what load the real cluster carries, and how much memory an idle node takes.
 
+#![allow(clippy::disallowed_methods, reason = "runs outside the simulation, beside the cluster")]
+#![deny(clippy::print_stdout, clippy::print_stderr, reason = "the console's macros survive a closed pipe")]
+#![cfg(feature = "sim")]
+
 pub mod figures;
 
-use crate::campaign::sweep::SweepOptions;
-use crate::diagnosis::determinism::{self, Checked};
-use crate::run::{Keep, run};
-use crate::scenario::Scenario;
 use anyhow::Context;
 use loadgen::{Bars, LoadOptions};
 use reports::model::SeedVerdict;
 use reports::model::{LoadStep, Validity};
 use rt::profile::{Section, SectionTimes};
-use server::println;
+use scenarios::run::{Keep, run};
+use scenarios::scenario::Scenario;
+use seedstorm::campaign::{SweepOptions, determinism};
+use seedstorm::determinism::Checked;
+use seedstorm_console::println;
 use std::time::Duration;
 
 /// Simulated seconds a wall second.
@@ -31,7 +35,7 @@ pub struct BenchOptions {
     /// The real cluster under load, and an idle one.
     pub real: bool,
     /// How the seeds that are run twice are swept.
-    pub sweep: SweepOptions,
+    pub sweep: SweepOptions<Scenario>,
 }
 
 /// Measures what is asked for and prints it.
@@ -48,6 +52,7 @@ pub fn bench(options: &BenchOptions) -> anyhow::Result<Score> {
     let mut repeats = true;
     if options.determinism > 0 {
         let sweep = SweepOptions { seeds: options.determinism, ..options.sweep.clone() };
+        let sweep = sweep.clone().with_scenario(sweep.scenario.into());
         let Checked { differences, unknown } = determinism::check(&sweep, || ());
         println!("repeats    {} seeds run twice, {} differences", options.determinism, differences.len());
         repeats = differences.is_empty();
@@ -142,7 +147,7 @@ fn speed(seeds: u64) -> anyhow::Result<bool> {
     println!("scenario   bench: {}", scenario.about);
     println!(
         "seeds      {seeds}, one thread, judges and faults on, {} build",
-        crate::build_info::current().profile
+        scenarios::program().build_info().profile
     );
     println!(
         "speed      {:.0} simulated seconds a wall second (median of seeds {median:.0})",

@@ -1,14 +1,15 @@
-//! `#[seedstorm::test]`. Only turns the function into a test; what that does is in `seedstorm::testing`.
+//! `#[seedstorm::test]`. Only turns the function into a test, and registers it for the runner; what a test does is in
+//! `seedstorm::testing`.
 
 use proc_macro::TokenStream;
 use proc_macro2::TokenStream as Tokens;
 use quote::quote;
-use syn::{ItemFn, LitInt, LitStr, parse_macro_input};
+use syn::{Attribute, Expr, ExprLit, ItemFn, Lit, LitInt, LitStr, parse_macro_input};
 
 /// What every service has to survive.
 const USUAL: &str = "crash, power_loss, pause, cut_symmetric, cut_one_way, isolate, slow_link";
 
-/// Makes a scenario a test: it runs with many seeds, and panics with all that is known if one does not hold.
+/// Makes a scenario a test: it runs with many seeds, and panics with all that is known if one fails.
 ///
 /// The function is `async`, takes a `seedstorm::Stage`, and returns what can become a `seedstorm::Verdict`.
 ///
@@ -18,7 +19,7 @@ const USUAL: &str = "crash, power_loss, pause, cut_symmetric, cut_one_way, isola
 /// | `faults = "network"` | `"crash, power_loss, pause, …"` | what `Stage::inject_faults` draws from: a profile, or kinds with commas between them. Without it, what every service has to survive: crashes, power losses, pauses and a network that is cut. `swarm` has disks that fail as well, which end most processes |
 ///
 /// `SEEDSTORM_SEEDS`, `SEEDSTORM_SEED` and `SEEDSTORM_PLAN` run more seeds, one seed, or a plan file; see
-/// `seedstorm::testing`.
+/// `seedstorm::testing`. With `seedstorm_runner::main!`, scenarios outside `src` also get a command line.
 #[proc_macro_attribute]
 pub fn test(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let mut seeds: Option<LitInt> = None;
@@ -50,18 +51,61 @@ fn expand(mut function: ItemFn, seeds: Option<LitInt>, faults: Option<LitStr>) -
     let name = &signature.ident;
     // What is said about a test, such as `#[cfg(…)]` and its documentation, is said about the whole.
     let attributes = std::mem::take(&mut function.attrs);
+    let test = quote! {
+        ::seedstorm::testing::Test {
+            path: ::core::concat!(::core::module_path!(), "::", ::core::stringify!(#name)),
+            package: ::core::env!("CARGO_PKG_NAME"),
+            seeds: #seeds,
+            faults: #faults,
+        }
+    };
+    let registration = (!is_under_src()).then(|| registration(&function, &attributes, &test));
     Ok(quote! {
         #(#attributes)*
         #[::core::prelude::v1::test]
         fn #name() {
             #function
-            let test = ::seedstorm::testing::Test {
-                path: ::core::concat!(::core::module_path!(), "::", ::core::stringify!(#name)),
-                package: ::core::env!("CARGO_PKG_NAME"),
-                seeds: #seeds,
-                faults: #faults,
-            };
-            ::seedstorm::testing::run(&test, #name);
+            ::seedstorm::testing::run(&#test, #name);
         }
+        #registration
     })
+}
+
+/// Outside a test build `#[test]` leaves nothing, so the scenario is entered into a list that the linker gathers.
+fn registration(function: &ItemFn, attributes: &[Attribute], test: &Tokens) -> Tokens {
+    let name = &function.sig.ident;
+    let is_kept =
+        |attribute: &&Attribute| ["cfg", "allow"].iter().any(|kept| attribute.path().is_ident(kept));
+    let kept = attributes.iter().filter(is_kept);
+    let about = attributes.iter().find_map(documentation).unwrap_or_default();
+    quote! {
+        #(#kept)*
+        #[cfg(not(test))]
+        const _: () = {
+            #function
+            #[::seedstorm::testing::__linkme::distributed_slice(::seedstorm::testing::REGISTERED)]
+            #[linkme(crate = ::seedstorm::testing::__linkme)]
+            static __SEEDSTORM_TEST: ::seedstorm::testing::Registered = ::seedstorm::testing::Registered {
+                test: #test,
+                about: #about,
+                scenario: |__name, __faults| ::seedstorm::scenario::Staged::new(__name, __faults, #name),
+            };
+        };
+    }
+}
+
+/// The text of a line of documentation.
+fn documentation(attribute: &Attribute) -> Option<String> {
+    let pair = attribute.meta.require_name_value().ok().filter(|pair| pair.path.is_ident("doc"))?;
+    match &pair.value {
+        Expr::Lit(ExprLit { lit: Lit::Str(text), .. }) => Some(text.value().trim().to_owned()),
+        _ => None,
+    }
+}
+
+/// A test under `src` may use dev-dependencies, which the crate does not have when it is built as no test.
+fn is_under_src() -> bool {
+    let Some(file) = proc_macro::Span::call_site().local_file() else { return true };
+    let kind = file.iter().rev().find(|part| ["src", "tests", "examples"].iter().any(|kind| part == kind));
+    kind.is_none_or(|kind| kind == "src")
 }

@@ -212,25 +212,25 @@ impl Fault {
     }
 }
 
-    /// serde cannot see unknown fields beside a flattened kind: what does not come back is unknown.
-    fn refuse_unknown_fields(faults: &[Fault], text: &str) -> Result<(), PlanError> {
-        let written: Written = toml::from_str(text).map_err(|error| PlanError::Syntax(error.to_string()))?;
-        for ((number, fault), written) in (1..).zip(faults).zip(&written.fault) {
-            // Plain data with string keys always has a JSON form; a table of TOML holds no number above 2^63.
-            let known = serde_json::to_value(fault).unwrap_or_default();
-            let mut allowed: Vec<&str> =
-                known.as_object().into_iter().flatten().map(|(field, _)| field.as_str()).collect();
-            if let Some(unknown) = written.keys().find(|field| !allowed.contains(&field.as_str())) {
-                allowed.sort_unstable();
-                return Err(PlanError::UnknownField {
-                    key: Key::of_fault(number, unknown),
-                    kind: fault.kind.name(),
-                    allowed: allowed.join(", "),
-                });
-            }
+/// serde cannot see unknown fields beside a flattened kind: what does not come back is unknown.
+fn refuse_unknown_fields(faults: &[Fault], text: &str) -> Result<(), PlanError> {
+    let written: Written = toml::from_str(text).map_err(|error| PlanError::Syntax(error.to_string()))?;
+    for ((number, fault), written) in (1..).zip(faults).zip(&written.fault) {
+        // Plain data with string keys always has a JSON form; a table of TOML holds no number above 2^63.
+        let known = serde_json::to_value(fault).unwrap_or_default();
+        let mut allowed: Vec<&str> =
+            known.as_object().into_iter().flatten().map(|(field, _)| field.as_str()).collect();
+        if let Some(unknown) = written.keys().find(|field| !allowed.contains(&field.as_str())) {
+            allowed.sort_unstable();
+            return Err(PlanError::UnknownField {
+                key: Key::of_fault(number, unknown),
+                kind: fault.kind.name(),
+                allowed: allowed.join(", "),
+            });
         }
-        Ok(())
     }
+    Ok(())
+}
 
 fn range(key: Key, found: u64, low: u64, high: u64) -> Result<(), PlanError> {
     if (low..=high).contains(&found) {

@@ -163,12 +163,12 @@ async fn scenario(stage: Stage, book: Book) -> Verdict {
 }
 
 fn main() -> ExitCode {
-    ExitCode::from(u8::from(!only_the_bug_is_caught()))
+    ExitCode::from(u8::from(!only_the_bug_is_caught(200)))
 }
 
 /// Runs the sound version, and the one with the bug until a seed finds it.
-fn only_the_bug_is_caught() -> bool {
-    let sound = seedstorm::sweep(0..200, |stage| scenario(stage, Book::Once));
+fn only_the_bug_is_caught(seeds: u64) -> bool {
+    let sound = seedstorm::sweep(0..seeds, |stage| scenario(stage, Book::Once));
     println!("as it should be: {sound}\n");
     let began = Instant::now();
     let found = seedstorm::hunt(0..2000, |stage| scenario(stage, Book::Always));
@@ -180,7 +180,8 @@ fn only_the_bug_is_caught() -> bool {
     sound.held() && !found.held()
 }
 
+/// `.ci/nightly` runs the program itself, with all of its seeds.
 #[test]
 fn the_bug_is_caught_and_nothing_else() {
-    assert!(only_the_bug_is_caught());
+    assert!(only_the_bug_is_caught(10));
 }

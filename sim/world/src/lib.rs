@@ -20,7 +20,9 @@
 //! | [`guided`] | a campaign that varies the plans that met something rare |
 //! | [`shrink`] | the smallest plan that still fails |
 //! | [`explain`] | why it fails: the fault that decides, and when |
-//! | [`campaign`] | seeds in worker processes, with limits of time and memory |
+//! | [`scenario`] | the [`Scenario`] trait: what campaigns and the runner need to know about a system |
+//! | [`timeline`] | what the timeline of a run shows, and what a scenario adds to it |
+//! | [`campaign`] | many runs of a scenario in worker processes: sweeps, shrinking, explanations, failure files |
 //! | [`mutants`] | known bugs, put back: what is found, and how soon |
 //! | [`testing`] | scenarios as tests of `cargo test`, see [`macro@test`] |
 //!
@@ -40,14 +42,15 @@ pub mod mutants;
 pub mod nemesis;
 pub mod observe;
 pub mod phases;
-pub mod plan;
 pub mod prelude;
 pub mod record;
 pub mod run;
+pub mod scenario;
 pub mod shrink;
 pub mod stage;
 pub mod sweep;
 pub mod testing;
+pub mod timeline;
 pub mod verdict;
 
 pub use atlas::Atlas;
@@ -58,8 +61,13 @@ pub use observe::{Observed, Unfinished, observe};
 pub use plan::{Fault, FaultKind, Plan, PlanError};
 pub use record::Recorder;
 pub use run::{Run, run, run_with};
+pub use scenario::Scenario;
 pub use seedstorm_macros::test;
+pub use seedstorm_plan as plan;
+#[doc(hidden)]
+pub use seedstorm_plan::__knob;
+pub use seedstorm_plan::knobs;
 pub use stage::Stage;
 pub use sweep::{Sweep, hunt, sweep, sweep_with};
 pub use verdict::{Finding, Verdict};
-pub use {check, rt};
+pub use {check, reports, rt};

@@ -167,8 +167,8 @@ impl<T> Observed<T> {
 
 /// True if the harness itself panicked, and not the program under test.
 pub fn is_harness(panic: &Panic) -> bool {
-    const OWN: [&str; 6] =
-        ["sim/world/src/", "sim/check/", "sim/rt/", "sim/kernel/", "seedstorm-", "madsim-"];
+    const OWN: [&str; 7] =
+        ["sim/world/src/", "sim/plan/", "sim/check/", "sim/rt/", "sim/kernel/", "seedstorm-", "madsim-"];
     OWN.iter().any(|part| panic.place.contains(part))
 }
 

@@ -1,7 +1,9 @@
 //! Client operations as they happen. What has no answer at the end counts as unknown.
 
+use crate::timeline;
 use check::history::{Answer, Call, Operation, Outcome};
 use parking_lot::Mutex;
+use reports::recording::OperationKind;
 use rt::sim::World;
 use serde::Serialize;
 use std::sync::Arc;
@@ -30,18 +32,20 @@ use std::sync::Arc;
 pub struct Recorder<C = Call, A = Answer> {
     world: Arc<World>,
     book: Arc<Mutex<Vec<Operation<C, A>>>>,
+    /// The number of the machine that made each call.
+    callers: Arc<Mutex<Vec<u16>>>,
 }
 
 impl<C, A> Clone for Recorder<C, A> {
     fn clone(&self) -> Self {
-        Recorder { world: self.world.clone(), book: self.book.clone() }
+        Recorder { world: self.world.clone(), book: self.book.clone(), callers: self.callers.clone() }
     }
 }
 
 impl<C: Clone, A: Clone> Recorder<C, A> {
     /// An empty book.
     pub fn new(world: Arc<World>) -> Self {
-        Recorder { world, book: Arc::default() }
+        Recorder { world, book: Arc::default(), callers: Arc::default() }
     }
 
     /// A client calls. Gives the number of the call.
@@ -51,6 +55,7 @@ impl<C: Clone, A: Clone> Recorder<C, A> {
         let begin_ns = self.world.now_ns();
         let outcome = Outcome::Unknown("the run ended before the answer".into());
         book.push(Operation { client, id, begin_ns, end_ns: None, call, outcome });
+        self.callers.lock().push(rt::sim::whereabouts().map_or(0, |(machine, _)| machine));
         id
     }
 
@@ -70,12 +75,58 @@ impl<C: Clone, A: Clone> Recorder<C, A> {
     }
 }
 
-/// Gives a recorder's operations so far, a line of JSON each.
-type Lines = Box<dyn Fn() -> Vec<String> + Send>;
+/// What is left of a recorder without its world, which it would keep alive.
+struct Kept<C, A> {
+    book: Arc<Mutex<Vec<Operation<C, A>>>>,
+    callers: Arc<Mutex<Vec<u16>>>,
+}
+
+/// A history of any type.
+trait History: Send {
+    fn lines(&self) -> Vec<String>;
+    fn operations(&self, machines: &[String], in_words: bool) -> Vec<timeline::Operation>;
+}
+
+impl<C: Serialize + Send, A: Serialize + Send> History for Kept<C, A> {
+    fn lines(&self) -> Vec<String> {
+        let line = |operation: &Operation<C, A>| {
+            serde_json::to_string(operation)
+                .unwrap_or_else(|error| serde_json::json!({ "error": error.to_string() }).to_string())
+        };
+        self.book.lock().iter().map(line).collect()
+    }
+
+    fn operations(&self, machines: &[String], in_words: bool) -> Vec<timeline::Operation> {
+        let drawn = |(operation, caller): (&Operation<C, A>, &u16)| {
+            let machine = usize::from(*caller).checked_sub(1).and_then(|index| machines.get(index));
+            let line = if in_words { serde_json::to_value(operation).ok() } else { None };
+            let kind = match operation.outcome {
+                Outcome::Ok(_) if reads(&operation.call) => OperationKind::ReadOk,
+                Outcome::Ok(_) => OperationKind::WriteOk,
+                Outcome::Rejected(_) => OperationKind::Rejected,
+                Outcome::Unknown(_) => OperationKind::Unknown,
+            };
+            timeline::Operation {
+                machine: machine.cloned().unwrap_or_default(),
+                begin_ns: operation.begin_ns,
+                end_ns: operation.end_ns,
+                kind,
+                text: line.as_ref().map(timeline::operation_text).unwrap_or_default(),
+            }
+        };
+        self.book.lock().iter().zip(self.callers.lock().iter()).map(drawn).collect()
+    }
+}
+
+/// A guess from the words of a call. It only chooses the colour on the timeline.
+fn reads(call: &impl Serialize) -> bool {
+    let text = serde_json::to_string(call).unwrap_or_default().to_lowercase();
+    text.split(|letter: char| !letter.is_alphanumeric()).any(|word| word == "read" || word == "get")
+}
 
 /// Recorders of any type, to be read when their run is over. Clones share them.
 #[derive(Clone, Default)]
-pub(crate) struct Histories(Arc<Mutex<Vec<Lines>>>);
+pub(crate) struct Histories(Arc<Mutex<Vec<Box<dyn History>>>>);
 
 impl Histories {
     pub(crate) fn add<C, A>(&self, recorder: &Recorder<C, A>)
@@ -83,17 +134,16 @@ impl Histories {
         C: Serialize + Send + 'static,
         A: Serialize + Send + 'static,
     {
-        // Not the recorder, which would keep its world alive.
-        let book = recorder.book.clone();
-        let line = |operation: &Operation<C, A>| {
-            serde_json::to_string(operation)
-                .unwrap_or_else(|error| serde_json::json!({ "error": error.to_string() }).to_string())
-        };
-        self.0.lock().push(Box::new(move || book.lock().iter().map(line).collect()));
+        self.0.lock().push(Box::new(Kept { book: recorder.book.clone(), callers: recorder.callers.clone() }));
     }
 
-    /// One recorder after the other.
+    /// A line of JSON for each operation, one recorder after the other.
     pub(crate) fn lines(&self) -> Vec<String> {
-        self.0.lock().iter().flat_map(|lines| lines()).collect()
+        self.0.lock().iter().flat_map(|history| history.lines()).collect()
+    }
+
+    /// The same operations for the timeline; they have a text only `in_words`.
+    pub(crate) fn operations(&self, machines: &[String], in_words: bool) -> Vec<timeline::Operation> {
+        self.0.lock().iter().flat_map(|history| history.operations(machines, in_words)).collect()
     }
 }

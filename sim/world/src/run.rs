@@ -95,11 +95,9 @@ where
 impl Run {
     /// What the scenario says, and the laws that hold in every run.
     pub(crate) fn of(seed: u64, observed: Result<Observed<Verdict>, Unfinished>) -> Self {
-        let observed = observed
-            .unwrap_or_else(|Unfinished { error, until_then }| until_then.with(Verdict::of_error(&error)));
-        let verdict = observed.output.clone().and(observed.findings().into());
+        let observed = Verdict::of_ending(observed);
         let reached = observed.reached(&[Kind::Sometimes, Kind::Reachable]);
-        let Observed { event_hash, event_count: events, simulated, faults, .. } = observed;
+        let Observed { output: verdict, event_hash, event_count: events, simulated, faults, .. } = observed;
         Run { seed, verdict, event_hash, events, simulated, faults, reached }
     }
 
@@ -107,16 +105,17 @@ impl Run {
     pub(crate) fn is_known(&self) -> bool {
         !matches!(self.verdict, Verdict::Fault(_)) || !self.simulated.is_zero()
     }
-
-    /// A run of which nothing is known but this.
-    pub(crate) fn without_result(seed: u64, verdict: Verdict) -> Self {
-        let (event_hash, events, simulated) = (0, 0, Duration::ZERO);
-        let (faults, reached) = Default::default();
-        Run { seed, verdict, event_hash, events, simulated, faults, reached }
-    }
 }
 
 impl Verdict {
+    /// A run, however it ended, with its whole verdict as output: the scenario's, and the invariants of every run.
+    pub(crate) fn of_ending(ended: Result<Observed<Verdict>, Unfinished>) -> Observed<Verdict> {
+        let mut observed = ended
+            .unwrap_or_else(|Unfinished { error, until_then }| until_then.with(Verdict::of_error(&error)));
+        observed.output = observed.output.clone().and(observed.findings().into());
+        observed
+    }
+
     /// Why a run did not come to its end: a panic of what is tested breaks a law, all else is the harness's fault.
     fn of_error(error: &SimulationError) -> Self {
         match error {
@@ -132,19 +131,19 @@ impl fmt::Display for Run {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Run { seed, verdict, event_hash, events, simulated, faults, .. } = self;
         match verdict {
-            Verdict::Held => writeln!(f, "seed {seed} held")?,
+            Verdict::Held => writeln!(f, "seed {seed} PASS")?,
             Verdict::Violated(evidence) => {
-                writeln!(f, "seed {seed} VIOLATED")?;
+                writeln!(f, "seed {seed} FAIL")?;
                 evidence.iter().try_for_each(|text| writeln!(f, "  {text}"))?;
             }
             Verdict::Undecided(reasons) => {
-                writeln!(f, "seed {seed} undecided")?;
+                writeln!(f, "seed {seed} INCONCLUSIVE")?;
                 reasons.iter().try_for_each(|text| writeln!(f, "  {text}"))?;
             }
             Verdict::Fault(reason) => writeln!(f, "seed {seed} gave no result: {reason}")?,
         }
         if !self.is_known() {
-            return write!(f, "  what had happened until then is not known");
+            return write!(f, "  nothing is known about the run up to that point");
         }
         write!(
             f,
@@ -152,7 +151,7 @@ impl fmt::Display for Run {
             simulated.as_secs_f64()
         )?;
         for (kind, counts) in &faults.counts {
-            write!(f, "\n  {kind}: fired {}, bit {}", counts.fired, counts.bit)?;
+            write!(f, "\n  {kind}: injected {}, took effect {}", counts.fired, counts.bit)?;
         }
         Ok(())
     }
@@ -244,9 +243,9 @@ mod tests {
         let seeds: Vec<u64> = sweep.runs.iter().map(|run| run.seed).collect();
         assert_eq!((seeds, sweep.exit_code()), (vec![0, 1, 2, 3], 1));
         let text = sweep.to_string();
-        assert!(text.contains("seed 3 VIOLATED\n  3 is odd\n"), "{text}");
-        assert!(text.contains("\n  replay: mine --seed 3\n2 of 4 seeds did not hold"), "{text}");
-        assert!(text.contains("without any fault\n  never reached: "), "{text}");
+        assert!(text.contains("seed 3 FAIL\n  3 is odd\n"), "{text}");
+        assert!(text.contains("\n  replay: mine --seed 3\n2 of 4 seeds failed"), "{text}");
+        assert!(text.contains("no faults were injected\n  never reached: "), "{text}");
     }
 
     #[test]

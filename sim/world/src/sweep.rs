@@ -153,19 +153,19 @@ impl fmt::Display for Sweep {
         let (all, failed) = (self.runs.len(), self.failures().count());
         let simulated: f64 = self.runs.iter().map(|run| run.simulated.as_secs_f64()).sum();
         if failed > SHOWN {
-            writeln!(f, "the first {SHOWN} of them are shown")?;
+            writeln!(f, "(only the first {SHOWN} failures are shown)")?;
         }
         match failed {
-            0 => write!(f, "all {all} seeds held")?,
-            _ => write!(f, "{failed} of {all} seeds did not hold")?,
+            0 => write!(f, "all {all} seeds passed")?,
+            _ => write!(f, "{failed} of {all} seeds failed")?,
         }
         write!(f, "; {simulated:.0} simulated seconds")?;
         let faults = self.faults();
         if faults.is_empty() && self.runs.iter().all(Run::is_known) {
-            write!(f, "\n  without any fault")?;
+            write!(f, "\n  no faults were injected")?;
         }
         for (kind, counts) in faults {
-            write!(f, "\n  {kind}: fired {}, bit {}", counts.fired, counts.bit)?;
+            write!(f, "\n  {kind}: injected {}, took effect {}", counts.fired, counts.bit)?;
         }
         self.unreached().iter().try_for_each(|state| write!(f, "\n  never reached: {state}"))
     }

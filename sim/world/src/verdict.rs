@@ -37,15 +37,17 @@ impl Finding {
     /// assert_eq!(Finding::from("job 17 was done twice".to_owned()).law(), "job was done twice");
     /// ```
     pub fn law(&self) -> String {
-        let Finding { judge, evidence, place, .. } = self;
-        let Some(judge) = judge else {
-            return without_numbers(evidence);
-        };
-        let mut words = evidence.split(|letter: char| letter.is_whitespace() || "()".contains(letter));
-        match words.rfind(|word| word.contains(".rs:")).or(place.as_deref()) {
-            Some(place) => format!("{judge} at {place}"),
-            None => judge.clone(),
+        match (&self.judge, self.location()) {
+            (None, _) => without_numbers(&self.evidence),
+            (Some(judge), Some(location)) => format!("{judge} at {location}"),
+            (Some(judge), None) => judge.clone(),
         }
+    }
+
+    /// The line of source that the evidence names, or else that of the checker: `src/log.rs:17`.
+    pub fn location(&self) -> Option<&str> {
+        let mut words = self.evidence.split(|letter: char| letter.is_whitespace() || "()".contains(letter));
+        words.rfind(|word| word.contains(".rs:")).or(self.place.as_deref())
     }
 }
 

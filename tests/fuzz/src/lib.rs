@@ -11,7 +11,7 @@
 //! | [`corpus`], [`mutate`] | what inputs begin with, and what becomes of it |
 //!
 //! A target panics if its decoder does, or if what was read is something else when it is written and read again.
-//! [`Target::feed`] looks at memory, too. `docs/fuzzing.md` tells how all of this is run.
+//! [`Target::feed`] looks at memory, too. `nodes/docs/fuzzing.md` tells how all of this is run.
 
 #![allow(clippy::disallowed_methods, reason = "it reads the files of its corpus")]
 

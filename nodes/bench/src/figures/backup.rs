@@ -6,7 +6,7 @@ use super::table::{Bar, Row};
 use super::wrk::{self, Load};
 use super::{FiguresOptions, median, ours, query};
 use anyhow::Context;
-use server::println;
+use seedstorm_console::println;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};

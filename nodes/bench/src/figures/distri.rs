@@ -9,8 +9,8 @@ use bytes::Bytes;
 use client::distri::ClientOptions;
 use client::distri::trial::{self, Images};
 use loadgen::free_address;
+use seedstorm_console::println;
 use serde_json::Value;
-use server::println;
 use std::fs;
 
 const CLOUDS: [usize; 2] = [4, 6];

@@ -5,7 +5,7 @@ use super::place::Place;
 use super::requests::{self, RPS};
 use super::table::{Bar, Row, number};
 use super::{FiguresOptions, beside, ours, query};
-use server::println;
+use seedstorm_console::println;
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 const IDLE: Duration = Duration::from_secs(3);
 
 /// Resident memory of a worker, in megabytes of 10^6 bytes.
-pub(in crate::bench) fn resident_mb() -> anyhow::Result<f64> {
+pub(crate) fn resident_mb() -> anyhow::Result<f64> {
     let folder = tempfile::tempdir()?;
     let program = std::env::current_exe().context("this program's own path")?;
     let cluster = ours::start_in(folder.path(), &program, &["node", "run"], 3, &Http::new()?)?;

@@ -3,7 +3,7 @@
 use super::http::Http;
 use super::{FiguresOptions, duckdb};
 use anyhow::Context;
-use server::println;
+use seedstorm_console::println;
 use std::cell::Cell;
 use std::fs::{self, File};
 use std::io::Write;
@@ -17,7 +17,7 @@ const NO_ETCD: &str = "etcd       is not on PATH, so writes, reads and failover 
 const NO_VICTORIA: &str = "victoria   is not on PATH, so ingest has no rival; on Debian: \
                            apt-get install victoria-metrics";
 const NO_DUCKDB: &str = "duckdb     is not in this node, so query has no rival; build it with \
-                         --features duckdb, as docs/systems/analytics.md says";
+                         --features duckdb, as nodes/docs/systems/analytics.md says";
 
 /// Programs and a folder that goes at the end.
 pub(super) struct Place {
@@ -83,7 +83,7 @@ impl Place {
 
     /// Prints what the figures depend on.
     pub fn describe(&self) -> anyhow::Result<()> {
-        let build = crate::build_info::current();
+        let build = scenarios::program().build_info();
         let load = fs::read_to_string("/proc/loadavg").unwrap_or_default();
         let load = load.split(' ').next().unwrap_or("unknown");
         println!(

@@ -4,8 +4,8 @@ use super::place::Place;
 use super::table::{Bar, Peer, Row};
 use super::{duckdb, median, ours};
 use anyhow::Context;
+use seedstorm_console::println;
 use serde_json::Value;
-use server::println;
 use std::fmt::Write;
 use std::time::Instant;
 

@@ -5,7 +5,7 @@ use super::place::Place;
 use super::table::{self, Rival};
 use super::wrk::{Load, Round, run};
 use super::{FiguresOptions, median, ours};
-use server::println;
+use seedstorm_console::println;
 
 /// Seconds of the same load before each run.
 const WARM_UP: u64 = 2;

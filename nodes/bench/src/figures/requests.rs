@@ -5,8 +5,8 @@ use super::table::{Bar, Peer, Row};
 use super::{FiguresOptions, median};
 use anyhow::Context;
 use reports::model::{LoadStep, Validity};
+use seedstorm_console::println;
 use serde::Deserialize;
-use server::println;
 use std::path::Path;
 use std::process::{Command, Stdio};
 

@@ -8,7 +8,7 @@ use super::table::{Bar, Row};
 use super::{FiguresOptions, cluster::Cluster, median, ours};
 use anyhow::Context;
 use bytes::Bytes;
-use server::println;
+use seedstorm_console::println;
 use std::time::{Duration, Instant};
 
 const POINTS: u64 = 14_000_000;

@@ -4,7 +4,7 @@ use super::place::Place;
 use super::table::{Bar, Peer, Row};
 use super::{FiguresOptions, median};
 use anyhow::Context;
-use server::println;
+use seedstorm_console::println;
 use std::process::{Command, Output};
 use std::time::Instant;
 

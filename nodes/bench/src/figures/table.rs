@@ -1,6 +1,6 @@
 //! The table at the end.
 
-use server::println;
+use seedstorm_console::println;
 
 /// Somebody measured in turn with ours.
 #[derive(Clone, Copy, Debug)]

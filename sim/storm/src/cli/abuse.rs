@@ -1,11 +1,11 @@
-//! `storm abuse`: whether a running service, or the simulated cluster, stands what no document allows.
+//! `storm abuse`: whether a running service, or the simulated cluster, survives hostile clients.
 
-use super::one::print_outcome;
-use crate::run::Keep;
-use crate::{build_info, scenario};
+use ::conform::abuse::{self, Finding, Options};
 use clap::Args;
-use conform::abuse::{self, Finding, Options};
-use std::process::ExitCode;
+use scenarios::run::{Keep, run};
+use scenarios::scenario;
+use seedstorm_console::{print, println};
+use seedstorm_runner::cli::print_outcome;
 use std::time::Duration;
 
 pub(super) const EXAMPLES: &str = "\
@@ -20,7 +20,7 @@ Examples:
 Attacks come one after the other, while a well-behaved client asks for --path over a new connection each time. Only this
 machine is attacked, unless --i-own-this-host says that another one is yours. What is written has the name `abuse`.
 
-Exit codes: 0 it stood everything; 1 it did not; 2 wrong usage, or nobody answered.";
+Exit codes: 0 it survived every attack; 1 it did not; 2 wrong usage, or nobody answered.";
 
 /// Wall time after which a simulation is given up.
 const WALL_LIMIT: Duration = Duration::from_secs(30 * 60);
@@ -36,7 +36,7 @@ pub(super) struct Abuse {
     /// Address of its byte protocol of Distri: four more attacks.
     #[arg(long, value_name = "ADDRESS", conflicts_with = "simulated")]
     distri: Option<String>,
-    /// Attacks the simulated cluster instead, for 1m to 24h of simulated time, and judges its memory and p99.
+    /// Attacks the simulated cluster instead, for 1m to 24h of simulated time, and checks its memory and p99.
     #[arg(long, value_name = "LENGTH", value_parser = length_ms)]
     #[arg(conflicts_with_all = ["target", "i_own_this_host", "path", "p99", "connections", "patience"])]
     simulated: Option<u64>,
@@ -64,7 +64,7 @@ pub(super) struct Abuse {
 }
 
 impl Abuse {
-    pub(super) fn run(self) -> anyhow::Result<ExitCode> {
+    pub(super) fn run(self) -> anyhow::Result<u8> {
         if let Some(duration_ms) = self.simulated {
             return simulate(self.seed, duration_ms);
         }
@@ -84,17 +84,17 @@ impl Abuse {
         // The probe has a thread of its own: what it measures is not how busy the attacker is.
         let mut runtime = tokio::runtime::Builder::new_multi_thread();
         let runtime = runtime.worker_threads(2).enable_all().build()?;
-        let attacked = abuse::run(options, |finding| server::print!("{}", text(finding)));
+        let attacked = abuse::run(options, |finding| print!("{}", text(finding)));
         let findings = runtime.block_on(attacked).map_err(|error| match error {
             abuse::Error::Elsewhere(_) => anyhow::anyhow!("{error}: --i-own-this-host says that it is yours"),
             error => error.into(),
         })?;
         let stood = findings.iter().filter(|finding| finding.is_stood()).count();
         if findings.len() < all {
-            server::println!("It does not answer any more: {} attacks were left out", all - findings.len());
+            println!("It does not answer any more: {} attacks were left out", all - findings.len());
         }
-        server::println!("{stood} of {all} attacks stood");
-        Ok(ExitCode::from(u8::from(stood < all)))
+        println!("{stood} of {all} attacks survived");
+        Ok(u8::from(stood < all))
     }
 }
 
@@ -105,21 +105,22 @@ fn length_ms(text: &str) -> Result<u64, String> {
     }
 }
 
-fn simulate(seed: u64, duration_ms: u64) -> anyhow::Result<ExitCode> {
-    let program = build_info::program(&build_info::current());
+fn simulate(seed: u64, duration_ms: u64) -> anyhow::Result<u8> {
+    let program = scenarios::program();
+    let program = program.command(&program.build_info());
     let replay = format!("{program} abuse --simulated {}s --seed {seed}", duration_ms / 1000);
     let keep = Keep { wall_limit: Some(WALL_LIMIT), ..Keep::default() };
-    let outcomes = crate::run::run(scenario::abuse::plan(seed, duration_ms), keep, replay)?;
-    let code = print_outcome(&outcomes);
+    let outcomes = run(scenario::abuse::plan(seed, duration_ms), keep, replay)?;
     let is_judged = outcomes.latency.is_some_and(|latency| latency.unjudged.is_none());
-    anyhow::ensure!(code != 0 || is_judged, "the p99 could not be judged");
-    Ok(ExitCode::from(code))
+    let code = print_outcome(&outcomes.into());
+    anyhow::ensure!(code != 0 || is_judged, "the p99 could not be checked");
+    Ok(code)
 }
 
 fn text(finding: &Finding) -> String {
     let Finding { attack, seen, probe, .. } = finding;
     let verdict = match (finding.is_expected, finding.is_served) {
-        (true, true) => "stood",
+        (true, true) => "survived",
         (false, _) => "NOT AS EXPECTED",
         (true, false) => "OTHERS SUFFERED",
     };

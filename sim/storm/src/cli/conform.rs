@@ -1,12 +1,11 @@
 //! `storm conform`: whether a running system answers as its documents say.
 
-use crate::models::document;
+use ::conform::session::{Options, Outcome};
+use ::conform::systems::{SYSTEMS, System};
 use anyhow::ensure;
 use clap::Args;
-use conform::session::{Options, Outcome};
-use conform::systems::{SYSTEMS, System};
 use loadgen::CancelToken;
-use std::process::ExitCode;
+use scenarios::models::document;
 use std::time::Duration;
 
 pub(super) const EXAMPLES: &str = "\
@@ -48,11 +47,11 @@ pub(super) struct Conform {
 
 fn system(name: &str) -> Result<&'static System, String> {
     let known = SYSTEMS.iter().map(|system| system.name).collect::<Vec<_>>().join(", ");
-    System::named(name).ok_or_else(|| format!("there are {known}"))
+    System::named(name).ok_or_else(|| format!("unknown system; expected one of {known}"))
 }
 
 impl Conform {
-    pub(super) fn run(self) -> anyhow::Result<ExitCode> {
+    pub(super) fn run(self) -> anyhow::Result<u8> {
         let document = document().map_err(|error| anyhow::anyhow!("{error}"))?;
         let stop = CancelToken::on_ctrl_c().flag();
         let options = Options {
@@ -73,7 +72,7 @@ impl Conform {
         for system in SYSTEMS.iter().filter(|system| self.system.is_none_or(|only| only.name == system.name))
         {
             let outcome = runtime.block_on(system.run(document, &options));
-            server::print!("{}", text(system.name, &outcome));
+            seedstorm_console::print!("{}", text(system.name, &outcome));
             wrong += outcome.wrong.len();
             judged += outcome.judged;
             if outcome.judged == 0 || outcome.is_given_up {
@@ -90,7 +89,7 @@ impl Conform {
         );
         // What was wrong is wrong, whatever nobody answered.
         ensure!(wrong > 0 || silent.is_empty(), "nobody answered to the end: {}", silent.join(", "));
-        Ok(ExitCode::from(u8::from(wrong > 0)))
+        Ok(u8::from(wrong > 0))
     }
 }
 

@@ -1,16 +1,18 @@
 //! `storm run --real`: the faults of a plan in real processes, beside the simulation.
 
-use super::campaign::worst;
-use crate::scenario::Knobs;
 use anyhow::Context;
 use check::Judge;
+use clap::{ArgMatches, Args, FromArgMatches};
 use loadgen::{Bars, CancelToken, Fault, FaultPlan, LoadOptions, run_with_faults, simulated_impacts};
 use reports::html::side_by_side;
 use reports::model::{Judged, Report, SeedResult, SeedVerdict};
 use reports::terminal::faults_beside;
 use reports::verdict::{HalfVerdict, Verdict};
+use scenarios::scenario::Knobs;
 use seedstorm::Plan;
-use server::{eprintln, print, println};
+use seedstorm::scenario::Program;
+use seedstorm_console::{eprintln, print, println};
+use seedstorm_runner::cli::{RunSeed, print_outcome, worst};
 use std::path::{Path, PathBuf};
 
 /// Load of metrics, in requests a second.
@@ -27,8 +29,28 @@ const RAFT_JUDGES: [Judge; 6] = [
     Judge::ReplicaEquality,
 ];
 
+// What `storm run` has beyond the runner's flags. A doc comment would become the help of the command.
+#[derive(Args)]
+pub(super) struct Flags {
+    /// Also injects its faults into real processes under load, and compares what they cost.
+    #[arg(long)]
+    real: bool,
+    /// The page that shows both side by side [default: reports/out/side-by-side.html].
+    #[arg(long, value_name = "FILE", requires = "real")]
+    html: Option<PathBuf>,
+}
+
+/// Runs a plan in the simulation, and then on real processes.
+pub(super) fn run(program: &Program, matches: &ArgMatches) -> anyhow::Result<u8> {
+    let (seed, flags) = (RunSeed::from_arg_matches(matches)?, Flags::from_arg_matches(matches)?);
+    // Before the simulation: faults that are refused need not be waited for.
+    let real = Real::of(&seed.plan(program)?, flags.html.as_deref())?;
+    let simulated = seed.run(program, true)?;
+    Ok(worst(print_outcome(&simulated), real.beside(&simulated.result)))
+}
+
 /// Load on real processes, and what happens to them.
-pub(super) struct Real {
+struct Real {
     options: LoadOptions,
     faults: Vec<Fault>,
     /// Judges of the simulated run.
@@ -39,7 +61,7 @@ pub(super) struct Real {
 impl Real {
     /// # Errors
     /// If the plan's system or one of its faults can only be simulated, or the page has no folder.
-    pub(super) fn of(plan: &Plan, page: Option<&Path>) -> anyhow::Result<Self> {
+    fn of(plan: &Plan, page: Option<&Path>) -> anyhow::Result<Self> {
         let knobs = Knobs::of(plan)?;
         anyhow::ensure!(
             knobs.system.has_real_load(),
@@ -69,7 +91,7 @@ impl Real {
 
     /// Runs the load, prints what each fault cost here and there, and writes the page. Gives an exit code: 1 for a
     /// violation here, 2 if nobody knows. What else the load comes to is not asked.
-    pub(super) fn beside(self, simulated: &SeedResult) -> u8 {
+    fn beside(self, simulated: &SeedResult) -> u8 {
         let load = match run_with_faults(self.options, self.faults, None, &Bars::new()) {
             Ok(load) => load,
             Err(error) => {
@@ -79,7 +101,7 @@ impl Real {
         };
         let faults = simulated.timeline.as_ref().map(simulated_impacts).unwrap_or_default();
         print!("\n{}", faults_beside(&faults, &load.faults));
-        let real = Report { build: crate::build_info::current(), load: Some(load), ..Report::default() };
+        let real = Report { build: scenarios::program().build_info(), load: Some(load), ..Report::default() };
         let verdict = Verdict::of(&real).load;
         println!("\nreal processes under {RPS} requests/s: {}", verdict.sentence);
         let code = match verdict.verdict {

@@ -1,4 +1,15 @@
-//! Seeds in worker processes: a seed that hangs, dies or eats memory costs that seed alone.
+//! Many runs of a [`crate::Scenario`]. `#[seedstorm::test]` and the runner's command line are both built on this.
+//!
+//! | module | what it holds |
+//! |---|---|
+//! | `sweep`, `guided` | many seeds: a number of them, or as many as fit into a time |
+//! | [`shrink`] | the smallest plan that fails the same way |
+//! | [`explain`] | why it fails |
+//! | [`determinism`] | every seed again, in a fresh process |
+//! | [`failure_files`] | what a failing seed leaves behind |
+//! | `task`, `pool`, `worker` | one run, and the process that it runs in |
+//!
+//! Seeds run in worker processes, so that one that hangs, dies or eats memory costs no other.
 //!
 //! A thread that loops cannot be stopped, and one that eats memory takes all others with it. So a campaign starts as
 //! many processes of its own program as there are jobs, hands each of them one task at a time over its standard
@@ -7,15 +18,27 @@
 //! decides: both are a line of JSON.
 #![allow(clippy::disallowed_methods, reason = "runs around simulations, in processes and threads of its own")]
 
+pub mod determinism;
+pub mod explain;
+pub mod failure_files;
+#[cfg(test)]
+pub(crate) mod fixture;
+mod guided;
 mod memory;
 mod parallel;
 mod pool;
+pub mod shrink;
+mod sweep;
+mod task;
 mod worker;
 
 pub use memory::{MIB, resident_bytes};
 pub use parallel::{in_parallel, in_parallel_while};
 pub use pool::WorkerSlot;
 use std::time::Duration;
+pub use sweep::{SweepOptions, report, run_all, sweep, sweep_plans};
+pub(crate) use task::WORKER;
+pub use task::{Task, Workers, serve_tasks};
 pub use worker::serve;
 
 /// Begins a line that is an answer: a worker's program may say other things, too.

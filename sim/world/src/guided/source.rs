@@ -27,6 +27,28 @@ pub trait Source {
     fn check(&self, plan: &Plan) -> Result<(), PlanError>;
 }
 
+impl Source for Box<dyn Source + Send + Sync> {
+    fn plan(&self, seed: u64) -> Plan {
+        (**self).plan(seed)
+    }
+
+    fn kinds(&self) -> Vec<&'static str> {
+        (**self).kinds()
+    }
+
+    fn faults(&self, plan: &Plan, kinds: Vec<&'static str>) -> Vec<Fault> {
+        (**self).faults(plan, kinds)
+    }
+
+    fn restrict(&self, plan: &mut Plan) {
+        (**self).restrict(plan);
+    }
+
+    fn check(&self, plan: &Plan) -> Result<(), PlanError> {
+        (**self).check(plan)
+    }
+}
+
 impl Source for DrawInput {
     fn plan(&self, seed: u64) -> Plan {
         let (scenario, knobs) = Default::default();

@@ -1,9 +1,9 @@
 //! A folder of known bugs, a test that sweeps seeds, and a table of what it finds.
 
-use super::{MUTANT, Mutant, MutantError, Tree, next_batch};
+use super::{Ended, Mutant, MutantError, Workshop};
 use std::fmt;
 use std::path::PathBuf;
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 /// Puts the known bugs of any crate back, one at a time, and runs a test with each: a `#[seedstorm::test]`, or
@@ -66,60 +66,46 @@ impl Hunt {
     /// [`MutantError`] if there is no patch, one does not apply or compile, or its test says nothing about it: because
     /// there is none, it fails without the bug too, or it fails without a violated law.
     pub fn run(&self, test: impl Fn(&Mutant) -> String) -> Result<Score, MutantError> {
-        let tree = Tree::new(&self.sources, &self.target.join("tree"));
+        let workshop = Workshop::new(&self.sources, &self.target.join("tree"), &self.target);
         let mut waiting = Mutant::read_all(&self.patches)?;
-        // The control. With nothing to apply, the copy is as the sources are.
+        // The control: each test once, without any bug.
         let mut controlled: Vec<&Mutant> = waiting.iter().collect();
         controlled.sort_by_key(|mutant| test(mutant));
         controlled.dedup_by_key(|mutant| test(mutant));
-        next_batch(&tree, &mut Vec::new())?;
+        workshop.next_batch(&mut Vec::new())?;
         for mutant in controlled {
-            let (has_passed, said) = self.cargo_test(&tree, &test(mutant), None)?;
-            if !has_passed || !said.contains(" seeds held") {
-                return Err(no_answer(mutant, "holds no sweep even without the bug", &said));
+            let Ended { has_passed, output } = cargo_test(&workshop, &test(mutant), None)?;
+            if !has_passed || !output.contains(" seeds passed") {
+                return Err(no_answer(mutant, "has no sweep that passes, even without the bug", &output));
             }
         }
         let mut score = Vec::new();
         while !waiting.is_empty() {
-            for mutant in next_batch(&tree, &mut waiting)? {
-                score.push(self.hunt(&tree, &test(&mutant), mutant)?);
+            for mutant in workshop.next_batch(&mut waiting)? {
+                score.push(hunt(&workshop, &test(&mutant), mutant)?);
             }
         }
         score.sort_by_key(|hunted| hunted.found.is_some());
         Ok(Score(score))
     }
+}
 
-    fn hunt(&self, tree: &Tree, arguments: &str, mutant: Mutant) -> Result<Hunted, MutantError> {
-        let (is_built, said) = self.cargo_test(tree, &format!("--no-run {arguments}"), None)?;
-        if !is_built {
-            return Err(no_answer(&mutant, "does not compile", &said));
-        }
-        let began = Instant::now();
-        let (has_passed, said) = self.cargo_test(tree, arguments, Some(&mutant))?;
-        let found = Found::read(&said).filter(|_| !has_passed);
-        if !has_passed && found.is_none() {
-            return Err(no_answer(&mutant, "fails, and no law is violated", &said));
-        }
-        Ok(Hunted { mutant, found, took: began.elapsed() })
+fn hunt(workshop: &Workshop, arguments: &str, mutant: Mutant) -> Result<Hunted, MutantError> {
+    let built = cargo_test(workshop, &format!("--no-run {arguments}"), None)?;
+    if !built.has_passed {
+        return Err(no_answer(&mutant, "does not compile", &built.output));
     }
+    let began = Instant::now();
+    let Ended { has_passed, output } = cargo_test(workshop, arguments, Some(&mutant))?;
+    let found = Found::read(&output).filter(|_| !has_passed);
+    if !has_passed && found.is_none() {
+        return Err(no_answer(&mutant, "fails without violating an invariant", &output));
+    }
+    Ok(Hunted { mutant, found, took: began.elapsed() })
+}
 
-    /// Whether it passes, and all that it prints.
-    fn cargo_test(
-        &self,
-        tree: &Tree,
-        arguments: &str,
-        on: Option<&Mutant>,
-    ) -> Result<(bool, String), MutantError> {
-        let program = PathBuf::from(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-        let failed = |source| MutantError::File { path: program.clone(), source };
-        let mut cargo = Command::new(&program);
-        cargo.args(["test", "--quiet"]).args(arguments.split_whitespace()).args(["--", "--show-output"]);
-        cargo.current_dir(tree.path()).env_remove(MUTANT).envs(on.map(|mutant| (MUTANT, &mutant.name)));
-        cargo.env("CARGO_TARGET_DIR", std::path::absolute(&self.target).map_err(failed)?);
-        let output = cargo.output().map_err(failed)?;
-        let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-        Ok((output.status.success(), said))
-    }
+fn cargo_test(workshop: &Workshop, arguments: &str, on: Option<&Mutant>) -> Result<Ended, MutantError> {
+    workshop.run(workshop.cargo("test").args(arguments.split_whitespace()).args(["--", "--show-output"]), on)
 }
 
 fn no_answer(mutant: &Mutant, what: &'static str, said: &str) -> MutantError {
@@ -129,8 +115,8 @@ fn no_answer(mutant: &Mutant, what: &'static str, said: &str) -> MutantError {
 impl Found {
     /// From the text of the first [`crate::Sweep`] that did not hold.
     fn read(said: &str) -> Option<Found> {
-        let (runs, share) = said.split_once(" did not hold;")?.0.rsplit_once('\n')?;
-        let violated = |line: &str| line.rsplit_once("seed ")?.1.strip_suffix(" VIOLATED")?.parse().ok();
+        let (runs, share) = said.split_once(" failed;")?.0.rsplit_once('\n')?;
+        let violated = |line: &str| line.rsplit_once("seed ")?.1.strip_suffix(" FAIL")?.parse().ok();
         let mut lines = runs.lines();
         let seed = lines.find_map(violated)?;
         let (share, evidence) = (share.to_owned(), lines.next()?.trim().to_owned());
@@ -159,7 +145,7 @@ impl fmt::Display for Score {
             let (share, first) = match (found, &mutant.missing) {
                 (Some(found), _) => (&*found.share, format!("seed {}: {}", found.seed, found.evidence)),
                 (None, Some(missing)) => ("**no seed**", format!("what is missing: {missing}")),
-                (None, None) => ("**no seed**", "add a judge, or a line `missing: …` to the patch".into()),
+                (None, None) => ("**no seed**", "add a checker, or a line `missing: …` to the patch".into()),
             };
             let (name, bug, first) = (&mutant.name, cell(&mutant.bug), cell(&first));
             writeln!(f, "| **{name}**: {bug} | {share} | {first} | {:.1} |", took.as_secs_f64())?;
@@ -192,7 +178,7 @@ mod tests {
         assert_eq!((found.seed, &*found.share), (3, "2 of 5 seeds"));
         assert!(found.evidence.contains("the seed is small"), "{found:?}");
         assert_eq!(Found::read(&said(5)), None);
-        let hung = "seed 1 gave no result: it hung\n1 of 5 seeds did not hold; 0 simulated seconds";
+        let hung = "seed 1 gave no result: it hung\n1 of 5 seeds failed; 0 simulated seconds";
         assert_eq!(Found::read(&format!("{hung}\n{}", said(3))), None);
     }
 }

@@ -6,7 +6,10 @@ use toml::{Table, Value};
 
 /// The `text` of the manifest in `folder`, with every `path` made absolute that leads out of `project`. All else stays
 /// as it is written, so that patches apply.
-pub(super) fn anchored(mut text: String, folder: &Path, project: &Path) -> io::Result<String> {
+///
+/// # Errors
+/// If `project` does not exist.
+pub fn anchored(mut text: String, folder: &Path, project: &Path) -> io::Result<String> {
     // What is wrong with it is for cargo to say.
     let Ok(manifest) = text.parse::<Table>() else { return Ok(text) };
     let project = project.canonicalize()?;

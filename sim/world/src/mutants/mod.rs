@@ -24,11 +24,14 @@
 mod hunt;
 mod manifest;
 mod tree;
+mod workshop;
 
 pub use hunt::{Found, Hunt, Hunted, Score};
+pub use manifest::anchored;
 pub use rt::sim::mutants::MUTANT;
 use std::path::{Path, PathBuf};
 pub use tree::Tree;
+pub use workshop::{Ended, Workshop};
 
 /// Why mutants cannot be run.
 #[derive(Debug, thiserror::Error)]
@@ -42,7 +45,7 @@ pub enum MutantError {
         source: std::io::Error,
     },
     /// A folder without patches, in which no hunt could fail.
-    #[error("{}: there is no file NAME.patch in this folder", .0.display())]
+    #[error("{}: this directory has no file NAME.patch", .0.display())]
     Empty(PathBuf),
     /// A patch does not say what it is.
     #[error("{}: there is no line `{missing}: …` before the patch", path.display())]

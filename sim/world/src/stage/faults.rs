@@ -1,82 +1,16 @@
 //! Faults that a scenario brings about: one by one, at the moment it wants them, or drawn from its seed.
 
 use super::Stage;
-use crate::draw::{DrawInput, FaultProfile, draw};
+use super::source::{FaultSource, kind_named};
+use crate::draw::{DrawInput, draw};
 use crate::nemesis::{FaultLog, Nemesis};
 use crate::plan::{Fault, FaultKind};
-use parking_lot::Mutex;
 use rt::sim::injection::Injection;
 use rt::sim::machine::MachineId;
-use std::str::FromStr;
-use std::sync::Arc;
 use std::time::Duration;
 
 /// Most faults that are drawn for ten seconds.
 const FAULTS_IN_TEN_SECONDS: u64 = 8;
-
-/// Where [`Stage::inject_faults`] takes its faults from.
-#[derive(Clone, Debug)]
-pub struct FaultSource {
-    kinds: Vec<&'static str>,
-    /// Instead of drawn ones.
-    plan: Option<Vec<Fault>>,
-    /// What was injected, with the time that it had.
-    injected: Arc<Mutex<(Duration, Vec<Fault>)>>,
-}
-
-impl Default for FaultSource {
-    fn default() -> Self {
-        FaultSource::of(FaultProfile::Swarm.kinds())
-    }
-}
-
-impl FaultSource {
-    fn of(kinds: Vec<&'static str>) -> Self {
-        FaultSource { kinds, plan: None, injected: Arc::default() }
-    }
-
-    /// These faults, whatever the seed.
-    pub fn plan(faults: Vec<Fault>) -> Self {
-        FaultSource { plan: Some(faults), ..FaultSource::default() }
-    }
-
-    /// The same source, with an account of its own.
-    pub(crate) fn afresh(&self) -> Self {
-        FaultSource { injected: Arc::default(), ..self.clone() }
-    }
-
-    /// What was injected so far, and for how long that was asked for.
-    pub(crate) fn injected(&self) -> (Duration, Vec<Fault>) {
-        self.injected.lock().clone()
-    }
-}
-
-/// A profile's name, or kinds with commas between them: `swarm`, `crash, power_loss`.
-///
-/// ```
-/// use seedstorm::stage::FaultSource;
-/// assert!("network".parse::<FaultSource>().is_ok());
-/// let error = "crush".parse::<FaultSource>().unwrap_err();
-/// assert!(error.starts_with("no kind of fault and no profile is called \"crush\""), "{error}");
-/// ```
-impl FromStr for FaultSource {
-    type Err = String;
-    fn from_str(text: &str) -> Result<Self, String> {
-        if let Ok(profile) = text.parse::<FaultProfile>() {
-            return Ok(FaultSource::of(profile.kinds()));
-        }
-        let names = text.split(',').map(str::trim);
-        names.map(kind_named).collect::<Result<_, _>>().map(FaultSource::of)
-    }
-}
-
-fn kind_named(name: &str) -> Result<&'static str, String> {
-    FaultKind::NAMES.iter().copied().find(|known| *known == name).ok_or_else(|| {
-        let (kinds, profiles) =
-            (FaultKind::NAMES.join(", "), FaultProfile::ALL.map(|it| it.to_string()).join(", "));
-        format!("no kind of fault and no profile is called {name:?}; kinds: {kinds}; profiles: {profiles}")
-    })
-}
 
 /// A fault of the scenario's own.
 pub(super) struct Own {
@@ -128,48 +62,49 @@ impl Stage {
     /// If there is no machine of such a name, as all of these do.
     #[track_caller]
     pub fn cut(&self, one: &str, other: &str) {
-        let (one, other) = (self.find(one), self.find(other));
-        self.injected("cut_symmetric", self.world().cut_links(&[(one, other), (other, one)]));
+        let (a, b) = (self.find(one), self.find(other));
+        self.injected("cut_symmetric", &[one, other], self.world().cut_links(&[(a, b), (b, a)]));
     }
 
     /// Drops every packet from one machine to another; the way back is free.
     #[track_caller]
     pub fn cut_one_way(&self, from: &str, to: &str) {
         let link = (self.find(from), self.find(to));
-        self.injected("cut_one_way", self.world().cut_links(&[link]));
+        self.injected("cut_one_way", &[from, to], self.world().cut_links(&[link]));
     }
 
     /// Holds every packet between two machines; they arrive in order after [`Stage::heal`].
     #[track_caller]
     pub fn hold(&self, one: &str, other: &str) {
-        let (one, other) = (self.find(one), self.find(other));
-        self.injected("clog", self.world().clog(&[(one, other), (other, one)]));
+        let (a, b) = (self.find(one), self.find(other));
+        self.injected("clog", &[one, other], self.world().clog(&[(a, b), (b, a)]));
     }
 
     /// Kills the process on a machine (`kill -9`): what it wrote survives.
     #[track_caller]
     pub fn crash(&self, machine: &str) {
         let bit = self.world().crash(self.find(machine));
-        self.note("crash", How::Process(bit));
+        self.note("crash", &[machine], How::Process(bit));
     }
 
     /// Cuts the power of a machine: what was not synced may be lost.
     #[track_caller]
     pub fn power_loss(&self, machine: &str) {
         let bit = self.world().power_loss(self.find(machine));
-        self.note("power_loss", How::Process(bit));
+        self.note("power_loss", &[machine], How::Process(bit));
     }
 
     /// Stops a process from running (`SIGSTOP`); its sockets stay open.
     #[track_caller]
     pub fn pause(&self, machine: &str) {
         let bit = self.world().pause(self.find(machine));
-        self.note("pause", How::Process(bit));
+        self.note("pause", &[machine], How::Process(bit));
     }
 
     /// Starts what is down on a machine, or lets it run on, and leaves everything else as it is.
     #[track_caller]
     pub fn start(&self, machine: &str) {
+        self.timeline().end_faults(Some(machine), self.world().now_ns());
         let machine = self.find(machine);
         self.world().resume(machine);
         self.world().start(machine);
@@ -177,6 +112,7 @@ impl Stage {
 
     /// Ends all of these faults: links work, and what is down or paused runs again.
     pub fn heal(&self) {
+        self.timeline().end_faults(None, self.world().now_ns());
         for own in &self.state().own {
             if let How::Injected(injection) = own.how {
                 self.world().mend(injection);
@@ -197,11 +133,12 @@ impl Stage {
         })
     }
 
-    fn injected(&self, kind: &'static str, injection: Injection) {
-        self.note(kind, How::Injected(injection));
+    fn injected(&self, kind: &'static str, machines: &[&str], injection: Injection) {
+        self.note(kind, machines, How::Injected(injection));
     }
 
-    fn note(&self, kind: &'static str, how: How) {
+    fn note(&self, kind: &'static str, machines: &[&str], how: How) {
+        self.timeline().begin_fault(kind, machines, self.world().now_ns());
         self.state().own.push(Own { kind, how });
     }
 }
@@ -214,6 +151,11 @@ impl Stage {
     /// If there is no such kind.
     #[track_caller]
     pub fn draw(&self, kinds: &[&str], duration: Duration, at_most: u64) -> Vec<Fault> {
+        draw(self.seed(), &self.draw_input(kinds, duration, at_most))
+    }
+
+    #[track_caller]
+    fn draw_input(&self, kinds: &[&str], duration: Duration, at_most: u64) -> DrawInput {
         let known: Result<Vec<&'static str>, String> = kinds.iter().map(|kind| kind_named(kind)).collect();
         let mut kinds = known.unwrap_or_else(|error| panic!("{error}"));
         // The same kinds in another order are the same plan.
@@ -226,10 +168,7 @@ impl Stage {
         }
         let duration_ms = u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
         let (clients, selectors) = (Vec::new(), Vec::new());
-        draw(
-            self.seed(),
-            &DrawInput { machines, clients, selectors, duration_ms, max_faults: at_most, kinds },
-        )
+        DrawInput { machines, clients, selectors, duration_ms, max_faults: at_most, kinds }
     }
 
     /// Carries out faults that begin within `duration`, and returns when the last one has ended and everything
@@ -241,12 +180,7 @@ impl Stage {
     pub async fn inject_faults(&self, duration: Duration) {
         let source = self.state().source.clone();
         let at_most = (duration.as_secs() * FAULTS_IN_TEN_SECONDS / 10).max(2);
-        let faults = source.plan.clone().unwrap_or_else(|| self.draw(&source.kinds, duration, at_most));
-        {
-            let mut injected = source.injected.lock();
-            injected.0 += duration;
-            injected.1.extend(faults.iter().cloned());
-        }
+        let faults = source.next_round(self.seed(), |kinds| self.draw_input(kinds, duration, at_most));
         self.nemesis().carry_out(&faults).await;
     }
 

@@ -4,18 +4,21 @@
 //! what clients do, and what must hold. See [`mod@crate::run`] for how to put it on.
 
 mod faults;
+mod source;
 
 use crate::atlas::Atlas;
 use crate::nemesis::Nemesis;
 use crate::plan::NOBODY;
 use crate::record::{Histories, Recorder};
-pub use faults::FaultSource;
+use crate::timeline::Lanes;
 use parking_lot::{Mutex, MutexGuard};
 use rt::sim::World;
 use rt::sim::machine::MachineId;
 use rt::sim::rng::{Purpose, Rng};
 use rt::task::JoinHandle;
 use serde::Serialize;
+pub use source::FaultSource;
+pub(crate) use source::ROUNDS;
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::net::{IpAddr, Ipv4Addr};
@@ -40,6 +43,7 @@ struct State {
     own: Vec<faults::Own>,
     source: FaultSource,
     histories: Histories,
+    lanes: Lanes,
 }
 
 impl Stage {
@@ -151,7 +155,8 @@ impl Stage {
         Recorder::new(self.world.clone())
     }
 
-    /// Has a failing test write the operations of `recorder` to a file; see [`crate::artifacts`].
+    /// Counts the operations of `recorder` in the report, draws them on the timeline, and has a failing run write them
+    /// to a file.
     pub fn keep_history<C, A>(&self, recorder: &Recorder<C, A>)
     where
         C: Serialize + Send + 'static,
@@ -163,6 +168,17 @@ impl Stage {
     /// Puts what [`Stage::keep_history`] is given where it can be read after the run.
     pub(crate) fn with_histories(self, histories: Histories) -> Self {
         self.state().histories = histories;
+        self
+    }
+
+    /// Adds notes and Raft's lanes to the timeline of this run.
+    pub fn timeline(&self) -> Lanes {
+        self.state().lanes.clone()
+    }
+
+    /// Puts what [`Stage::timeline`] is given where it can be read after the run.
+    pub(crate) fn with_lanes(self, lanes: Lanes) -> Self {
+        self.state().lanes = lanes;
         self
     }
 

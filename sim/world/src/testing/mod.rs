@@ -23,27 +23,39 @@
 //! In a test as in a program, logs are seen where a subscriber is set: call
 //! `tracing_subscriber::fmt().with_env_filter("info").try_init()` in the scenario. A seed that fails runs twice.
 //!
-//! A test that fails panics with the evidence of its first failing seeds, the line that runs the first one again, the
-//! file with its faults, one with those that are enough, for which it looks for ten seconds, and its
-//! [`crate::artifacts`]. Seeds run in processes of the test's own program: as many as there are processors,
-//! or one under `cargo nextest`. A seed that hangs, dies, or takes more than a minute or a GiB costs no
-//! other. A single seed runs in the test itself.
+//! A failing test panics with the evidence of its first failing seeds and the command that replays the first one. It
+//! names what it leaves in `target/debug/seedstorm`: the page of its report, the timeline, the faults as a file to edit,
+//! the fewest of them that are enough (it searches for ten seconds), the events and the history.
+//!
+//! Seeds run in processes of the test's own binary: one for each processor, or one under `cargo nextest`. A seed that
+//! hangs, dies, or takes more than a minute or a GiB costs no other. A single seed runs in the test itself.
+
 #![allow(clippy::disallowed_methods, reason = "plans are read and written outside the simulation")]
 
-mod workers;
+mod failure;
+mod registry;
 
-use crate::artifacts::{Recorded, event_lines, run_recorded, write_lines};
-use crate::determinism::{Checked, check_determinism_with};
-use crate::explain::{Explain, Threads};
-use crate::plan::{Plan, WorldKnobs};
-use crate::run::run_with;
+use crate::campaign::determinism::{Swept, check_again, swept};
+use crate::campaign::{self, Limits, SweepOptions, Task, WORKER, Workers};
+use crate::determinism::Checked;
+use crate::explain::Explain;
+use crate::plan::Plan;
+use crate::run::Run;
+use crate::scenario::{Choice, Program, Scenario, Selection, Staged, Target};
 use crate::stage::{FaultSource, Stage};
 use crate::sweep::Sweep;
 use crate::verdict::Verdict;
+use failure::Failure;
+#[doc(hidden)]
+pub use linkme as __linkme;
+pub use registry::{REGISTERED, Registered};
+use reports::model::{BuildInfo, SeedResult, SimulationReport};
 use rt::sim::processors;
-use std::collections::BTreeMap;
+use std::io::{BufReader, stdin, stdout};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::SystemTime;
 
 /// A test as its attribute describes it.
 #[derive(Clone, Copy, Debug)]
@@ -58,14 +70,11 @@ pub struct Test {
     pub faults: &'static str,
 }
 
-/// What a test runs this time.
+/// What the environment asks a test to run.
 struct Orders {
     seeds: Range<u64>,
-    /// Instead of what the seeds draw.
-    world: Option<WorldKnobs>,
-    source: FaultSource,
-    /// The file that they come from.
-    plan: Option<String>,
+    /// A plan to run instead of the seed's own, and its file.
+    plan: Option<(Plan, PathBuf)>,
     /// Worker processes at a time.
     jobs: usize,
     check_determinism: bool,
@@ -74,192 +83,166 @@ struct Orders {
 /// Runs a test.
 ///
 /// # Panics
-/// If a seed does not hold, or the attribute or the environment says what there is not.
+/// If a seed does not pass, or the attribute or the environment is wrong.
 pub fn run<F, Fut, V>(test: &Test, scenario: F)
 where
     F: FnOnce(Stage) -> Fut + Clone + Send + 'static,
     Fut: Future<Output = V>,
     V: Into<Verdict>,
 {
-    let orders = test.orders(|name| std::env::var(name).ok()).unwrap_or_else(|mistake| panic!("{mistake}"));
-    let Orders { seeds, world, source, plan, jobs, check_determinism } = orders;
-    let world = move |seed| world.unwrap_or_else(|| WorldKnobs::of_seed(seed));
-    let under = |source: FaultSource| {
-        let scenario = scenario.clone();
-        move |stage: Stage| scenario(stage.with_faults(source.afresh()))
-    };
-    let once = |seed| run_with(seed, world(seed).options(), under(source.clone()));
-    let planned =
-        |plan: Plan| run_with(plan.seed, plan.world.options(), under(FaultSource::plan(plan.faults)));
-    let recorded = |seed| run_recorded(seed, world(seed).options(), under(source.clone()));
-    workers::serve_if_worker(once, planned, recorded);
-    let one = seeds.end - seeds.start == 1;
-    let sweep = if one { Sweep::from(once(seeds.start)) } else { workers::sweep(test.name(), seeds, jobs) };
-    if check_determinism {
-        test.assert_deterministic(&sweep, jobs);
-    }
-    let Some(failed) = sweep.failures().next() else {
-        println!("{sweep}");
-        return;
-    };
-    let seed = failed.seed;
-    let again = match &plan {
-        Some(path) => format!("SEEDSTORM_PLAN={path}"),
-        None => format!("SEEDSTORM_SEED={seed}"),
-    };
-    let mut lines = vec![format!("{}: {sweep}", test.name()), format!("again:  {again} {}", test.command())];
-    if !matches!(failed.verdict, Verdict::Fault(_)) {
-        // Once more, to take down its faults and its events.
-        let (account, once) = (source.afresh(), scenario.clone());
-        let taken = account.clone();
-        let again = run_recorded(seed, world(seed).options(), move |stage| once(stage.with_faults(taken)));
-        if (again.run.event_hash, &again.run.verdict) != (failed.event_hash, &failed.verdict) {
-            let difference = check_determinism_with(seed, world(seed).options(), under(source));
-            let difference = difference.err().unwrap_or_else(|| "Run twice in a row it is the same.".into());
-            lines
-                .push(format!("It may not fail again: something asks the system and not `rt`. {difference}"));
-        }
-        // A plan that was given is its owner's, who may have edited it.
-        if plan.is_none() {
-            lines.extend(test.keep_plans(seed, world(seed), &account, jobs));
-        }
-        lines.extend(test.keep_records(&again));
-        lines.extend(plan.and_then(|path| explained(&path, scenario.clone())));
-    }
-    panic!("{}", lines.join("\n"));
-}
-
-/// Why the plan of a file fails, if somebody wants to know.
-fn explained<F, Fut, V>(path: &str, scenario: F) -> Option<String>
-where
-    F: FnOnce(Stage) -> Fut + Clone + Send + 'static,
-    Fut: Future<Output = V>,
-    V: Into<Verdict>,
-{
-    std::env::var_os("SEEDSTORM_EXPLAIN")?;
-    let plan = read_plan(Path::new(path)).ok()?;
-    let explanation = Explain::default().run(&plan, &Threads::of(scenario))?;
-    Some(format!("\n{explanation}"))
+    let faults = test.fault_source().unwrap_or_else(|mistake| panic!("{mistake}"));
+    test.run(Staged::new(test.name(), faults, scenario));
 }
 
 impl Test {
-    /// As the test harness calls it: without the crate.
-    fn name(&self) -> &'static str {
+    /// As libtest calls it: without the crate.
+    pub fn name(&self) -> &'static str {
         self.path.split_once("::").map_or(self.path, |(_, name)| name)
     }
 
-    fn command(&self) -> String {
-        format!("cargo test -p {} -- --exact {}", self.package, self.name())
+    /// What its attribute says about faults.
+    ///
+    /// # Errors
+    /// A sentence that lists the kinds and the profiles.
+    pub fn fault_source(&self) -> Result<FaultSource, String> {
+        self.faults.parse().map_err(|error| format!("faults of {}: {error}", self.name()))
     }
 
-    fn orders(&self, variable: impl Fn(&str) -> Option<String>) -> Result<Orders, String> {
+    fn run(&self, scenario: Staged) {
+        let selection = self.selection(scenario);
+        if std::env::var_os(WORKER).is_some() {
+            // If this fails the campaign is gone, and nobody is left to tell.
+            let _ = campaign::serve_tasks(&selection, BufReader::new(stdin()), stdout());
+            std::process::exit(0);
+        }
+        let orders = self.orders(&*selection.scenario, |name| std::env::var(name).ok());
+        let orders = orders.unwrap_or_else(|mistake| panic!("{mistake}"));
+        let (began, options) = (SystemTime::now(), orders.options(selection));
+        let given = orders.plan.as_ref().map(|(plan, file)| Task {
+            replay: options.scenario.program.replay_case_line(file, &options.build),
+            ..Task::of_seed(&options, plan.clone(), true)
+        });
+        let (mut runs, mut first) = (Vec::new(), Vec::new());
+        let simulation = sweep(&options, given.clone(), |result| {
+            runs.push(Run::from(result));
+            first.extend(orders.check_determinism.then(|| swept(result)));
+        });
+        let sweep = Sweep::of(runs);
+        if orders.check_determinism {
+            self.assert_deterministic(&options, given.as_ref(), &first, sweep.held());
+        }
+        if sweep.held() {
+            println!("{sweep}");
+            return;
+        }
+        let options = SweepOptions { build: options.scenario.program.build_info(), ..options };
+        let report = campaign::report(options.build.clone(), began, simulation);
+        let mut lines = vec![format!("{}: {sweep}", self.name())];
+        lines.extend(Failure { test: self, options: &options, given }.keep(report));
+        if let Some((plan, _)) = orders.plan.filter(|_| std::env::var_os("SEEDSTORM_EXPLAIN").is_some()) {
+            let explanation = campaign::explain::explain(&options, &plan, Explain::default().lasts, || ());
+            lines.extend(explanation.map(|explanation| format!("\n{explanation}")));
+        }
+        panic!("{}", lines.join("\n"));
+    }
+
+    fn selection(&self, scenario: Staged) -> Selection {
+        // Cargo runs a test in the directory of its package.
+        let scenario: Arc<dyn Scenario> = Arc::new(scenario);
+        let program = Program::new(self.package, ".", Target::Test(self.name()), vec![scenario.clone()]);
+        Selection { program, scenario, choice: Choice::default() }
+    }
+
+    fn orders(
+        &self,
+        scenario: &dyn Scenario,
+        variable: impl Fn(&str) -> Option<String>,
+    ) -> Result<Orders, String> {
         let number = |name: &str| {
             let parse =
-                |text: String| text.parse::<u64>().map_err(|_| format!("{name} is {text:?} and no number"));
+                |text: String| text.parse().map_err(|_| format!("{name} must be an integer, got {text:?}"));
             variable(name).map(parse).transpose()
         };
-        let source: FaultSource =
-            self.faults.parse().map_err(|error| format!("faults of {}: {error}", self.name()))?;
         // Nextest runs a test on each processor already.
         let usual_jobs = if variable("NEXTEST").is_some() { 1 } else { processors() };
-        let jobs = number("SEEDSTORM_JOBS")?.and_then(|jobs| usize::try_from(jobs).ok());
+        let jobs = number("SEEDSTORM_JOBS")?.and_then(|jobs: u64| usize::try_from(jobs).ok());
         let jobs = jobs.unwrap_or(usual_jobs).max(1);
         let check_determinism = number("SEEDSTORM_CHECK_DETERMINISM")?.is_some_and(|wanted| wanted > 0);
-        if let Some(path) = variable("SEEDSTORM_PLAN") {
-            let plan = read_plan(Path::new(&path))?;
-            return Ok(Orders {
-                seeds: only(plan.seed)?,
-                world: Some(plan.world),
-                source: FaultSource::plan(plan.faults),
-                plan: Some(path),
-                jobs,
-                check_determinism,
-            });
+        if let Some(file) = variable("SEEDSTORM_PLAN").map(PathBuf::from) {
+            let plan = read_plan(&file, scenario)?;
+            return Ok(Orders { seeds: only(plan.seed)?, plan: Some((plan, file)), jobs, check_determinism });
         }
         let seeds = match number("SEEDSTORM_SEED")? {
             Some(seed) => only(seed)?,
             None => 0..number("SEEDSTORM_SEEDS")?.unwrap_or(self.seeds).max(1),
         };
-        Ok(Orders { seeds, world: None, source, plan: None, jobs, check_determinism })
+        Ok(Orders { seeds, plan: None, jobs, check_determinism })
     }
 
     /// Runs the seeds again in fresh processes, and panics if one differs.
-    fn assert_deterministic(&self, sweep: &Sweep, jobs: usize) {
-        let Checked { differences, unknown } = workers::check_determinism(self.name(), sweep, jobs);
-        let (name, all) = (self.name(), sweep.runs.len());
+    fn assert_deterministic(
+        &self,
+        options: &SweepOptions,
+        given: Option<&Task>,
+        first: &[Swept],
+        has_passed: bool,
+    ) {
+        let plan = |seed| given.map_or_else(|| options.scenario.plan(seed), |task| task.plan.clone());
+        let Checked { differences, unknown } = check_again(options, first, &plan, || ());
+        let (name, all) = (self.name(), first.len());
         if let Some(difference) = differences.first() {
             panic!(
                 "{name}: {} of {all} seeds differ in a fresh process: something outlives a run, or asks the \
-                 system and not `rt`\nseed {}, {}",
+                 operating system instead of `rt`\nseed {}, {}",
                 differences.len(),
                 difference.seed,
                 difference.first
             );
         }
-        // A sweep that did not hold tells more by itself.
-        if sweep.held() {
+        // A sweep that failed tells more by itself.
+        if has_passed {
             assert!(unknown.is_empty(), "{name}: {}", unknown.join("\n"));
             println!("all {all} seeds are the same in a fresh process");
         }
     }
+}
 
-    /// How the files of a seed begin.
-    fn file_stem(&self, seed: u64) -> String {
-        format!("{}-{seed}", self.name().replace("::", "-"))
-    }
-
-    /// Leaves the events of a run behind, and its history if it has one. Says where.
-    fn keep_records(&self, recorded: &Recorded) -> Vec<String> {
-        let keep = |what: &str, extension: &str, lines: &mut dyn Iterator<Item = String>| {
-            let path = folder().join(format!("{}-{what}.{extension}", self.file_stem(recorded.run.seed)));
-            match std::fs::create_dir_all(folder()).and_then(|()| write_lines(&path, lines)) {
-                Ok(()) => format!("{what}: {}", path.display()),
-                Err(error) => format!("{what}: could not be written to {}: {error}", path.display()),
-            }
-        };
-        let mut said = vec![keep("events", "log", &mut event_lines(&recorded.events))];
-        if !recorded.history.is_empty() {
-            said.push(keep("history", "jsonl", &mut recorded.history.iter().cloned()));
-        }
-        said
-    }
-
-    /// Leaves a seed's faults behind, if there are any, and the fewest that are enough. Says where.
-    fn keep_plans(&self, seed: u64, world: WorldKnobs, account: &FaultSource, jobs: usize) -> Vec<String> {
-        let (duration, faults) = account.injected();
-        if faults.is_empty() {
-            return Vec::new();
-        }
-        let duration_ms = u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
-        let plan =
-            Plan { scenario: self.name().into(), seed, duration_ms, world, knobs: BTreeMap::new(), faults };
-        let name = self.file_stem(seed);
-        let mut lines = vec![self.keep_plan("faults", &name, &plan, "a file to edit")];
-        let (all, smallest) = (plan.faults.len(), workers::shrink(self.name(), &plan, jobs));
-        if let Some(smallest) = smallest.filter(|smallest| smallest.plan.faults.len() < all) {
-            let said = format!("{} of {all} faults", smallest.plan.faults.len());
-            lines.push(self.keep_plan("enough", &format!("{name}-smallest"), &smallest.plan, &said));
-        }
-        lines
-    }
-
-    /// Writes a plan, and says how to run it.
-    fn keep_plan(&self, what: &str, name: &str, plan: &Plan, about: &str) -> String {
-        let path = folder().join(format!("{name}.toml"));
-        let written = std::fs::create_dir_all(folder()).and_then(|()| std::fs::write(&path, plan.to_toml()));
-        let path = path.display();
-        match written {
-            Ok(()) => format!("{what}: SEEDSTORM_PLAN={path} {}    ({about})", self.command()),
-            Err(error) => format!("{what}: could not be written to {path}: {error}"),
+impl Orders {
+    fn options(&self, scenario: Selection) -> SweepOptions {
+        SweepOptions {
+            scenario,
+            first_seed: self.seeds.start,
+            seeds: self.seeds.end - self.seeds.start,
+            shard: None,
+            lasts: None,
+            jobs: self.jobs,
+            workers: Workers::here(Limits::default()),
+            artifacts: None,
+            cancel: Arc::default(),
+            // Only a failure is worth asking git.
+            build: BuildInfo::default(),
         }
     }
 }
 
-/// `seedstorm` in the target folder, where the test's program lies; else in the system's temporary one.
-fn folder() -> PathBuf {
-    let program = std::env::current_exe().ok();
-    let profile = program.as_deref().and_then(Path::parent).and_then(Path::parent);
-    profile.map_or_else(std::env::temp_dir, Path::to_path_buf).join("seedstorm")
+/// Runs the seeds, or the plan that was given. A single run stays in this process, with the test's logs and debugger.
+fn sweep(options: &SweepOptions, given: Option<Task>, mut done: impl FnMut(&SeedResult)) -> SimulationReport {
+    if options.seeds > 1 {
+        return campaign::sweep(options, done);
+    }
+    let task =
+        given.unwrap_or_else(|| Task::of_seed(options, options.scenario.plan(options.first_seed), true));
+    let result = task.run(&options.scenario, None);
+    done(&result);
+    SimulationReport {
+        scenario: options.scenario.name().into(),
+        first_seed: result.seed,
+        seeds_requested: 1,
+        elapsed_seconds: result.wall_seconds,
+        jobs: 1,
+        seeds: vec![result],
+        ..SimulationReport::default()
+    }
 }
 
 /// A single seed.
@@ -268,11 +251,13 @@ fn only(seed: u64) -> Result<Range<u64>, String> {
     Ok(seed..end)
 }
 
-fn read_plan(path: &Path) -> Result<Plan, String> {
+/// The plan of a file, for this scenario whichever one the file names.
+fn read_plan(path: &Path, scenario: &dyn Scenario) -> Result<Plan, String> {
     let name = path.display().to_string();
     let text = std::fs::read_to_string(path).map_err(|error| format!("SEEDSTORM_PLAN, {name}: {error}"))?;
-    let plan = Plan::from_toml(&text).and_then(|plan| plan.check_knobs(&[]).map(|()| plan));
-    plan.map_err(|error| error.in_file(&name, &text))
+    let plan = Plan::from_toml(&text).and_then(|plan| scenario.check(&plan).map(|()| plan));
+    let plan = plan.map_err(|error| error.in_file(&name, &text))?;
+    Ok(Plan { scenario: scenario.name().into(), ..plan })
 }
 
 #[cfg(test)]
@@ -284,7 +269,7 @@ mod tests {
     fn orders(variables: &[(&str, &str)]) -> Result<Orders, String> {
         let find =
             |name: &str| variables.iter().find(|(known, _)| *known == name).map(|(_, value)| (*value).into());
-        TEST.orders(find)
+        TEST.orders(&crate::campaign::fixture::staged("holds", async |_| ()), find)
     }
 
     fn seeds(variables: &[(&str, &str)]) -> Result<Range<u64>, String> {
@@ -305,7 +290,10 @@ mod tests {
         assert_eq!(seeds(&[]), Ok(0..7));
         assert_eq!(seeds(&[("SEEDSTORM_SEEDS", "5000")]), Ok(0..5000));
         assert_eq!(seeds(&[("SEEDSTORM_SEEDS", "5000"), ("SEEDSTORM_SEED", "17")]), Ok(17..18));
-        assert_eq!(seeds(&[("SEEDSTORM_SEED", "x")]), Err("SEEDSTORM_SEED is \"x\" and no number".into()));
+        assert_eq!(
+            seeds(&[("SEEDSTORM_SEED", "x")]),
+            Err("SEEDSTORM_SEED must be an integer, got \"x\"".into())
+        );
         assert!(seeds(&[("SEEDSTORM_SEED", &u64::MAX.to_string())]).is_err(), "it would be none at all");
         let error = seeds(&[("SEEDSTORM_PLAN", "/nowhere.toml")]).unwrap_err();
         assert!(error.starts_with("SEEDSTORM_PLAN, /nowhere.toml: "), "{error}");
@@ -318,7 +306,7 @@ mod tests {
             error.ends_with(":5: knob \"workers\" is not known to this scenario; there are none"),
             "{error}"
         );
-        let error = Test { faults: "crush", ..TEST }.orders(|_| None).map(|_| ()).unwrap_err();
+        let error = Test { faults: "crush", ..TEST }.fault_source().unwrap_err();
         assert!(error.starts_with("faults of laws::holds: no kind of fault and no profile"), "{error}");
     }
 }

@@ -1,0 +1,22 @@
+//! Judges that know our cluster: they gather the facts of a run, and hand them to the laws in [`check`]. What is
+//! observed comes first, then who judges it.
+//!
+//! | module | what it holds |
+//! |---|---|
+//! | [`watch`] | replicas' steps on their way to the judges |
+//! | `facts` | what is known of our cluster when a simulation ends |
+//! | `availability` | who is served while hostile clients are at work |
+//! | `latency` | how long they wait |
+//! | `leaders` | who led while all machines but one at most were well |
+//! | `writes` | whether writes succeeded in those times |
+//! | `outages` | how long nothing was read or written |
+//! | `true_time` | what the clocks were like |
+
+pub(crate) mod availability;
+pub(crate) mod facts;
+pub(crate) mod latency;
+pub(crate) mod leaders;
+pub(crate) mod outages;
+pub(crate) mod true_time;
+pub mod watch;
+pub(crate) mod writes;

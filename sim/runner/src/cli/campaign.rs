@@ -1,0 +1,126 @@
+//! `campaign`: campaigns that remember, and campaigns on any number of machines.
+
+use super::seeds::Seeds;
+use super::worst;
+use crate::job;
+use crate::memory::{CampaignState, Replayed};
+use crate::queue::{self, Queued};
+use crate::report_files::{finish, prepare, read, read_score};
+use clap::Args;
+use reports::model::SeedVerdict;
+use reports::verdict::Verdict;
+use seedstorm::campaign::SweepOptions;
+use seedstorm::scenario::{Choice, Program};
+use seedstorm_console::{CancelToken, eprintln, println};
+use std::path::PathBuf;
+use std::time::Duration;
+
+#[derive(Args)]
+pub(super) struct Campaign {
+    #[command(flatten)]
+    seeds: Seeds,
+    /// Runs for this long, instead of for a number of seeds.
+    #[arg(long = "for", value_name = "TIME", value_parser = humantime::parse_duration, conflicts_with_all = ["seeds", "queue"])]
+    lasts: Option<Duration>,
+    /// The directory that remembers: known cases run first, new seeds follow the last ones, and new failures are bisected.
+    #[arg(long, value_name = "DIR", required_unless_present = "queue")]
+    state: Option<PathBuf>,
+    /// Does not look for the commit that made a case fail, which takes a build for each step.
+    #[arg(long, requires = "state")]
+    no_bisect: bool,
+    /// NATS server over which workers get their seeds, such as nats://10.0.0.1:4222.
+    #[arg(long, value_name = "URL")]
+    queue: Option<String>,
+    /// Works for the campaign in the queue until it ends. That campaign says what is run.
+    #[arg(long, requires = "queue", conflicts_with_all = [
+        "state", "seeds", "first_seed", "scenario", "faults", "strategy", "range", "lost_after", "baseline",
+        "score"
+    ])]
+    work: bool,
+    /// Seeds that a worker takes from the queue at a time.
+    #[arg(long, requires = "queue", default_value_t = 50, value_parser = clap::value_parser!(u64).range(1..))]
+    range: u64,
+    /// Seeds of a worker that has been silent for this long go to another one.
+    #[arg(long, requires = "queue", default_value = "30s", value_parser = humantime::parse_duration)]
+    lost_after: Duration,
+    /// The report.json of an earlier run: the summary says what changed since then.
+    #[arg(long)]
+    baseline: Option<PathBuf>,
+    /// The mutants.json of `mutants`: the summary and the page of --state show its detection score.
+    #[arg(long, value_name = "FILE")]
+    score: Option<PathBuf>,
+    /// The directory for the report.
+    #[arg(long, value_name = "DIR", default_value = "reports/out")]
+    out: PathBuf,
+}
+
+impl Campaign {
+    pub(super) fn run(self, program: &Program) -> anyhow::Result<u8> {
+        let before = self.baseline.as_deref().map(read).transpose()?;
+        let score = self.score.as_deref().map(read_score).transpose()?;
+        let cancel = CancelToken::on_ctrl_c();
+        let scenario = match program.scenarios.first().filter(|_| self.work) {
+            // A worker learns its scenario from the queue.
+            Some(any) => program.select(Some(any.name()), Choice::default())?,
+            None => self.seeds.which.select(program)?,
+        };
+        let mut options = SweepOptions {
+            lasts: self.lasts,
+            cancel: cancel.clone().flag(),
+            ..self.seeds.options_of(scenario, Some(&self.out))
+        };
+        let queued = self.queue.map(|url| Queued { url, range: self.range, lost_after: self.lost_after });
+        if let Some(queued) = queued.as_ref().filter(|_| self.work) {
+            queue::work(queued, &options, &cancel)?;
+            return Ok(0);
+        }
+        prepare(&self.out)?;
+        let mut memory =
+            self.state.map(|directory| CampaignState::open(&directory, &options.scenario)).transpose()?;
+        let mut known = 0;
+        if let Some(memory) = &mut memory {
+            known = tell(&memory.replay(&options)?);
+            options.first_seed = options.first_seed.max(memory.next_seed());
+        }
+        let report = match &queued {
+            Some(queued) => job::shrink_merged(&options, queue::hand_out(queued, &options, &cancel)?),
+            None => job::simulate(&options, true, &cancel),
+        };
+        let report = report.with_score(score);
+        let mut has_all = finish(&report, &self.out, before.as_ref());
+        if let Some(memory) = &mut memory {
+            let mut saved = memory.add(&report, &options.scenario);
+            if saved.is_ok() && !self.no_bisect {
+                saved = memory.bisect(&options, |line| println!("{line}"));
+            }
+            match saved {
+                Ok(()) => println!("all campaigns: {}", memory.page().display()),
+                Err(error) => {
+                    eprintln!("error: {error:#}");
+                    has_all = false;
+                }
+            }
+        }
+        Ok(worst(known, Verdict::of(&report).exit_code_after(!has_all)))
+    }
+}
+
+/// Says what became of the known cases. Returns their exit code.
+fn tell(replayed: &[Replayed]) -> u8 {
+    let mut code = 0;
+    for Replayed { file, news, result } in replayed {
+        let file = file.display();
+        if let Some(news) = news {
+            println!("known case {file} {news}");
+        }
+        let Some(result) = result.as_ref().filter(|result| result.verdict != SeedVerdict::Held) else {
+            continue;
+        };
+        if news.is_none() {
+            println!("known case {file} still fails");
+        }
+        println!("  replay: {}", result.replay);
+        code = worst(code, if result.verdict == SeedVerdict::Violated { 1 } else { 2 });
+    }
+    code
+}

@@ -1,0 +1,82 @@
+//! `explain`.
+
+use super::shrink::read_case;
+use crate::job::endless_bar;
+use anyhow::Context;
+use clap::Args;
+use seedstorm::campaign::explain::{explain, timeline};
+use seedstorm::campaign::failure_files::write_case;
+use seedstorm::campaign::shrink::shrink;
+use seedstorm::scenario::Program;
+use seedstorm_console::{print, println};
+use std::fs;
+use std::path::PathBuf;
+use std::time::Duration;
+
+#[derive(Args)]
+pub(super) struct ExplainCase {
+    /// A case file that fails.
+    case: PathBuf,
+    /// Wall time; a third of it goes to shrinking.
+    #[arg(long = "for", value_name = "TIME", default_value = "90s", value_parser = humantime::parse_duration)]
+    lasts: Duration,
+    /// Explains the plan as it is, instead of looking for a smaller one first.
+    #[arg(long)]
+    no_shrink: bool,
+    /// The file for the timeline, which marks the deciding moments [default: explained.html beside the case file]. If
+    /// a smaller plan is explained, it is saved beside it.
+    #[arg(long, value_name = "FILE")]
+    timeline: Option<PathBuf>,
+    /// Prints JSON.
+    #[arg(long)]
+    json: bool,
+}
+
+impl ExplainCase {
+    pub(super) fn run(self, program: &Program) -> anyhow::Result<u8> {
+        let (given, options) = read_case(program, &self.case)?;
+        let bar = endless_bar("runs");
+        let passes =
+            || format!("{} does not fail, or not in time: there is nothing to explain", self.case.display());
+        let page = self.timeline.unwrap_or_else(|| self.case.with_file_name("explained.html"));
+        let (mut plan, mut case, mut left) = (given.clone(), self.case.clone(), self.lasts);
+        if !self.no_shrink {
+            bar.set_message("shrinking");
+            left -= self.lasts / 3;
+            let found = shrink(&options, &given, self.lasts / 3, || bar.inc(1));
+            let (smaller, result) = found.with_context(passes)?;
+            if smaller.plan != given {
+                (plan, case) = (smaller.plan, page.with_extension("toml"));
+                write_case(&case, &plan, &result, program, &options.build)
+                    .with_context(|| format!("cannot write {}", case.display()))?;
+            }
+        }
+        bar.set_message("looking for the deciding fault");
+        let explanation = explain(&options, &plan, left, || bar.inc(1));
+        bar.finish_and_clear();
+        let explanation = explanation.with_context(passes)?;
+        let (drawn, result) = timeline(
+            &options.scenario,
+            &plan,
+            &explanation,
+            program.replay_case_line(&case, &options.build),
+        )?;
+        fs::write(&page, drawn).with_context(|| format!("cannot write {}", page.display()))?;
+        if self.json {
+            println!("{}", serde_json::to_string_pretty(&explanation)?);
+            return Ok(0);
+        }
+        print!("{explanation}");
+        if let Some(found) = result.violations.iter().find(|found| !found.window.is_empty()) {
+            print!("\n{}", reports::window::text(&found.window));
+        }
+        if plan != given {
+            println!("\nThis is about a smaller plan: {}", case.display());
+        }
+        println!(
+            "\nTimes and machines are those of this plan, and may differ from the run that it was shrunk from."
+        );
+        println!("Timeline of this plan: {}", page.display());
+        Ok(0)
+    }
+}

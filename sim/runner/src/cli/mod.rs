@@ -1,0 +1,209 @@
+//! The command line: what can be asked for, and which file does it.
+//!
+//! A program with commands or flags of its own adds them to [`command`], takes the matches from [`parse`], and hands
+//! what is not its own to [`dispatch`].
+
+mod campaign;
+mod debug;
+mod determinism;
+mod explain;
+mod help;
+mod job;
+mod list;
+mod logs;
+mod mutants;
+mod one;
+mod seeds;
+mod shrink;
+mod sweep;
+
+use crate::check::CheckCommand;
+use crate::merge::MergeCommand;
+use clap::{ArgMatches, Args, FromArgMatches, Subcommand};
+pub use determinism::print_fingerprint;
+pub use job::Job;
+pub use list::{Table, table};
+pub use one::{RunSeed, print_outcome};
+use reports::model::BuildInfo;
+use seeds::Which;
+use seedstorm::scenario::{Choice, Program, Target};
+use seedstorm_console::{eprintln, error_line, print};
+use std::ffi::OsString;
+use std::io::{BufReader, stdin, stdout};
+use std::process::ExitCode;
+
+#[derive(Subcommand)]
+enum Command {
+    /// Runs many seeds, and prints a summary.
+    Sweep(sweep::Sweep),
+    /// Remembers what failed, goes on with new seeds, and shares them out among machines.
+    Campaign(campaign::Campaign),
+    /// Makes one report from the shards of a campaign.
+    Merge(MergeCommand),
+    /// Runs one seed.
+    Run(RunSeed),
+    /// Runs a seed or a case file again, with logs in simulated time on request.
+    Replay(one::Replay),
+    /// Looks for the smallest plan that fails as a case file does.
+    Shrink(shrink::ShrinkCase),
+    /// Says why a case file fails: which fault decides, and from when on it is too late.
+    Explain(explain::ExplainCase),
+    /// Stops a run at an event, prints the state of every machine, and goes on step by step.
+    Debug(debug::DebugRun),
+    /// Prints the plan of a seed as TOML, to be edited and replayed.
+    Plan(PlanOf),
+    /// Runs seeds twice, in a sweep and in fresh processes, and compares every event.
+    CheckDeterminism(determinism::Determinism),
+    /// Puts known bugs back, one at a time, and says which are found, and how soon.
+    Mutants(mutants::Mutants),
+    /// Checks whether a history of Jepsen, or one like it, is linearizable.
+    #[command(visible_alias = "judge")]
+    Check(CheckCommand),
+    /// Lists the scenarios, the kinds of faults, or the knobs of a plan.
+    List(list::List),
+    /// Runs the seeds that a campaign hands over.
+    #[command(hide = true)]
+    Worker(Which),
+    /// Prints what must be equal in every run of a seed.
+    #[command(hide = true)]
+    Fingerprint(determinism::Fingerprint),
+}
+
+#[derive(Args)]
+struct PlanOf {
+    /// The seed whose plan is printed.
+    #[arg(long)]
+    seed: u64,
+    #[command(flatten)]
+    which: Which,
+}
+
+/// The commands and flags that every program has.
+pub fn command(program: &Program) -> clap::Command {
+    let (Target::Bin(name) | Target::Example(name) | Target::Test(name)) = program.target;
+    // The alias if there is one, and the same text in every build.
+    let profile = if program.alias.is_some() { "release" } else { "debug" }.to_owned();
+    let spelled = program.command(&BuildInfo { profile, ..BuildInfo::default() });
+    let finish = |command: clap::Command, subcommand: Option<&str>| {
+        let command = command.after_help(help::epilogue(subcommand, &spelled));
+        command.mut_args(|flag| if flag.get_id() == "scenario" { scenario_flag(flag, program) } else { flag })
+    };
+    let all = Command::augment_subcommands(Job::augment_args(clap::Command::new(name)));
+    let all = all.mut_subcommands(|command| {
+        let name = command.get_name().to_owned();
+        finish(command, Some(&name))
+    });
+    let about =
+        "Does the system stay correct when everything goes wrong? Runs its scenarios under seeded faults.";
+    finish(all, None).about(about).long_about(None).version(env!("CARGO_PKG_VERSION"))
+}
+
+/// `--scenario`, which takes only the names of `program`.
+fn scenario_flag(flag: clap::Arg, program: &Program) -> clap::Arg {
+    let help = match program.default {
+        Some(default) => format!("The scenario; `list` names them [default: {default}]"),
+        None => "The scenario, if there are several; `list` names them".to_owned(),
+    };
+    let program = program.clone();
+    let known = move |name: &str| program.select(Some(name), Choice::default()).map(|_| name.to_owned());
+    flag.help(help).value_parser(known)
+}
+
+/// The matches of a command line. Help and mistakes are printed.
+///
+/// # Errors
+/// The exit code, if nothing is left to do.
+pub fn parse(
+    command: clap::Command,
+    arguments: impl IntoIterator<Item = OsString>,
+) -> Result<ArgMatches, ExitCode> {
+    command.try_get_matches_from(arguments).map_err(|error| {
+        // If the terminal is gone, there is nowhere to say so.
+        let _ = error.print();
+        ExitCode::from(if error.use_stderr() { 2 } else { 0 })
+    })
+}
+
+/// Does what the matches of [`command`] ask for, and returns the exit code.
+///
+/// # Errors
+/// Wrong usage that only shows now, or a fault of the harness.
+pub fn dispatch(program: &Program, matches: &ArgMatches) -> anyhow::Result<u8> {
+    if matches.subcommand().is_none() {
+        return Job::from_arg_matches(matches)?.options(program)?.run(|_| true);
+    }
+    match Command::from_arg_matches(matches)? {
+        Command::Sweep(sweep) => sweep.run(program),
+        Command::Campaign(campaign) => campaign.run(program),
+        Command::Merge(merge) => merge.run(),
+        Command::Run(seed) => Ok(print_outcome(&seed.run(program, false)?)),
+        Command::Replay(replay) => replay.run(program),
+        Command::Shrink(case) => case.run(program),
+        Command::Explain(case) => case.run(program),
+        Command::Debug(debug) => debug.run(program),
+        Command::Plan(PlanOf { seed, which }) => {
+            print!("{}", which.select(program)?.written_plan(seed)?.to_toml());
+            Ok(0)
+        }
+        Command::CheckDeterminism(check) => check.run(program),
+        Command::Mutants(mutants) => mutants.run(program),
+        Command::Check(history) => history.run(),
+        Command::List(list) => {
+            print!("{}", list.text(program));
+            Ok(0)
+        }
+        Command::Worker(which) => {
+            seedstorm::campaign::serve_tasks(&which.select(program)?, BufReader::new(stdin()), stdout())?;
+            Ok(0)
+        }
+        Command::Fingerprint(fingerprint) => fingerprint.run(program),
+    }
+}
+
+/// The exit code of a command; an error is printed, and is 2.
+pub fn exit_code(program: &Program, result: anyhow::Result<u8>) -> ExitCode {
+    ExitCode::from(result.unwrap_or_else(|error| {
+        let command = program.command(&program.build_info());
+        eprintln!("error: {}\nSee `{command} --help` for examples.", error_line(&error));
+        2
+    }))
+}
+
+/// Runs a command line, the program's name first.
+pub fn run(program: &Program, arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
+    match parse(command(program), arguments) {
+        Ok(matches) => exit_code(program, dispatch(program, &matches)),
+        Err(code) => code,
+    }
+}
+
+/// The exit code of two results together: a violation outranks everything else.
+pub fn worst(one: u8, other: u8) -> u8 {
+    if one == 1 || other == 1 { 1 } else { one.max(other) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn options_that_would_do_nothing_are_refused() {
+        let command = command(&crate::fixture::program());
+        command.clone().debug_assert();
+        let is_understood = |line: &str| command.clone().try_get_matches_from(line.split(' ')).is_ok();
+        for line in [
+            "storm replay a.toml --scenario idle",
+            "storm sweep --scenario busy",
+            "storm debug a.toml --at 1 --faults disk",
+            "storm campaign --state a --range 5",
+            "storm campaign --queue a --work --strategy random",
+        ] {
+            assert!(!is_understood(line), "{line}");
+        }
+        for line in
+            ["storm replay a.toml", "storm --scenario idle", "storm campaign --queue a --work --jobs 1"]
+        {
+            assert!(is_understood(line), "{line}");
+        }
+    }
+}

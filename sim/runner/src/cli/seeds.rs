@@ -1,0 +1,89 @@
+//! The flags that many commands share: which seeds, under which faults, within which limits.
+
+use clap::Args;
+use seedstorm::campaign::{Limits, MIB, SweepOptions, Workers};
+use seedstorm::scenario::{Choice, Program, Selection, UnknownScenario};
+use seedstorm::{FaultProfile, Strategy};
+use std::path::Path;
+use std::str::FromStr;
+
+#[derive(Args)]
+pub(super) struct Seeds {
+    /// The number of seeds.
+    #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..))]
+    seeds: u64,
+    /// The seed to begin with; the others follow it.
+    #[arg(long, default_value_t = 0)]
+    first_seed: u64,
+    /// Seeds at a time, each in a process of its own [default: one for each processor].
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1024))]
+    jobs: Option<u16>,
+    #[command(flatten)]
+    wall: WallLimit,
+    /// The memory, in MiB, that a seed's process may hold before it is killed.
+    #[arg(long, value_name = "MIB", default_value_t = Limits::default().memory_bytes / MIB)]
+    #[arg(value_parser = clap::value_parser!(u64).range(32..=1 << 30))]
+    seed_memory_limit_mib: u64,
+    #[command(flatten)]
+    pub(super) which: Which,
+}
+
+#[derive(Args)]
+pub(super) struct WallLimit {
+    /// The wall time after which a seed is given up.
+    #[arg(long, value_name = "TIME", default_value_t = Limits::default().wall.into())]
+    pub(super) seed_wall_limit: humantime::Duration,
+}
+
+// Which scenario, and which faults. A doc comment would become the help of the commands.
+#[derive(Args)]
+pub(super) struct Which {
+    // `super::scenario_flag` adds help and parser, which depend on the program.
+    #[arg(long, value_name = "NAME")]
+    scenario: Option<String>,
+    /// The faults to draw from: calm, swarm, disk, network, clock, upgrade, long, impostor, liar, hostile, rollback or
+    /// ruin [default: the scenario's own].
+    #[arg(long, value_name = "PROFILE", value_parser = FaultProfile::from_str)]
+    faults: Option<FaultProfile>,
+    /// How plans are chosen: random, swarm or guided.
+    #[arg(long, default_value_t, value_parser = Strategy::from_str)]
+    pub(super) strategy: Strategy,
+}
+
+impl Which {
+    pub(super) fn select(&self, program: &Program) -> Result<Selection, UnknownScenario> {
+        program.select(self.scenario.as_deref(), Choice { faults: self.faults, strategy: self.strategy })
+    }
+}
+
+impl Seeds {
+    /// Failing seeds leave their files below `out`, if there is one.
+    pub(super) fn options(
+        &self,
+        program: &Program,
+        out: Option<&Path>,
+    ) -> Result<SweepOptions, UnknownScenario> {
+        Ok(self.options_of(self.which.select(program)?, out))
+    }
+
+    pub(super) fn options_of(&self, scenario: Selection, out: Option<&Path>) -> SweepOptions {
+        let limits =
+            Limits { wall: *self.wall.seed_wall_limit, memory_bytes: self.seed_memory_limit_mib * MIB };
+        let usual = SweepOptions::new(scenario);
+        SweepOptions {
+            first_seed: self.first_seed,
+            seeds: self.seeds,
+            jobs: self.jobs.map_or(usual.jobs, usize::from),
+            workers: Workers::here(limits),
+            artifacts: out.map(|out| out.join("failures")),
+            ..usual
+        }
+    }
+}
+
+/// `2/7` as (2, 7).
+pub(super) fn shard(text: &str) -> Result<(usize, usize), String> {
+    let parts = text.split_once('/').and_then(|(one, all)| Some((one.parse().ok()?, all.parse().ok()?)));
+    let parts = parts.filter(|(one, all)| (1..=*all).contains(one));
+    parts.ok_or_else(|| "expected a part and the number of parts: 2/7 is the second of seven".to_owned())
+}

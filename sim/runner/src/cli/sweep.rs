@@ -1,0 +1,83 @@
+//! `sweep`: many seeds, or one machine's part of them.
+
+use super::seeds::{Seeds, shard};
+use crate::job;
+use crate::report_files::{prepare, show, write_json};
+use anyhow::ensure;
+use clap::Args;
+use reports::bundle::DATA;
+use reports::model::Report;
+use reports::shards::Shard;
+use reports::verdict::Verdict;
+use seedstorm::Strategy;
+use seedstorm::campaign::SweepOptions;
+use seedstorm::scenario::Program;
+use seedstorm_console::{CancelToken, check_writable, eprintln};
+use std::path::PathBuf;
+use std::time::Duration;
+
+#[derive(Args)]
+pub(super) struct Sweep {
+    #[command(flatten)]
+    seeds: Seeds,
+    /// Runs for this long, instead of for a number of seeds.
+    #[arg(long = "for", value_name = "TIME", value_parser = humantime::parse_duration, conflicts_with = "seeds")]
+    lasts: Option<Duration>,
+    /// Only a part of the seeds: 2/8 is the second of eight. Leaves report.json in --out, for `merge`.
+    #[arg(long, value_parser = shard)]
+    shard: Option<(usize, usize)>,
+    /// Writes the report as JSON to this file too.
+    #[arg(long, value_name = "FILE")]
+    json: Option<PathBuf>,
+    /// The directory for the files of failing seeds.
+    #[arg(long, value_name = "DIR", default_value = "reports/out")]
+    out: PathBuf,
+    /// Leaves failures as they are, instead of shrinking them for up to a minute.
+    #[arg(long)]
+    no_shrink: bool,
+}
+
+impl Sweep {
+    pub(super) fn run(self, program: &Program) -> anyhow::Result<u8> {
+        let cancel = CancelToken::on_ctrl_c();
+        let mut options = self.seeds.options(program, Some(&self.out))?;
+        if let Some(shard) = self.shard {
+            cut(&mut options, shard, self.lasts.is_some())?;
+            prepare(&self.out)?;
+        }
+        if let Some(path) = &self.json {
+            check_writable(path)?;
+        }
+        options.lasts = self.lasts;
+        let report = job::simulate(&options, !self.no_shrink, &cancel);
+        let written = self.write(&report);
+        if let Err(error) = &written {
+            eprintln!("error: {error:#}");
+        }
+        show(&report, None);
+        Ok(Verdict::of(&report).exit_code_after(written.is_err()))
+    }
+
+    fn write(&self, report: &Report) -> anyhow::Result<()> {
+        let files = self.shard.map(|_| self.out.join(DATA)).into_iter().chain(self.json.clone());
+        files.into_iter().try_for_each(|file| write_json(report, &file))
+    }
+}
+
+/// Cuts a campaign down to one shard. `goes_on`: it runs for a time, whatever the number of seeds.
+fn cut(options: &mut SweepOptions, (number, of): (usize, usize), goes_on: bool) -> anyhow::Result<()> {
+    ensure!(
+        options.scenario.choice.strategy != Strategy::Guided,
+        "a guided campaign learns from all its runs and has no shards: give each machine a --first-seed of its own"
+    );
+    let seeds = (!goes_on).then_some(options.seeds);
+    let shard = Shard { number: number as u64, of: of as u64, seeds };
+    ensure!(
+        seeds.is_none_or(|seeds| seeds >= shard.of),
+        "{of} shards are too many for {} seeds: some would be empty",
+        options.seeds
+    );
+    options.seeds = shard.share(options.seeds);
+    options.shard = Some(shard);
+    Ok(())
+}

@@ -1,0 +1,136 @@
+//! A campaign with progress bars, and its report.
+
+use crate::report_files::{finish, prepare};
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use reports::model::{DetectionScore, Report, SeedResult, SeedVerdict, SimulationReport};
+use reports::verdict::Verdict;
+use seedstorm::campaign::shrink::shrink_failures;
+use seedstorm::campaign::{self, SweepOptions, failure_files, sweep};
+use seedstorm_console::{CancelToken, eprintln};
+use std::collections::BTreeSet;
+use std::io::IsTerminal;
+use std::path::PathBuf;
+use std::time::{Duration, Instant, SystemTime};
+
+/// Wall time for shrinking all failures of a sweep.
+const SHRINKING: Duration = Duration::from_secs(60);
+
+/// What the main job is started with.
+pub struct JobOptions {
+    /// Which seeds are simulated, and how.
+    pub sweep: SweepOptions,
+    /// Shrinks what fails.
+    pub shrink: bool,
+    /// The directory for the report.
+    pub out: PathBuf,
+    /// An earlier report, to compare with.
+    pub baseline: Option<Report>,
+    /// The detection score, to be shown.
+    pub score: Option<DetectionScore>,
+    /// Ctrl-C.
+    pub cancel: CancelToken,
+}
+
+impl JobOptions {
+    /// Runs the seeds, writes the report, prints one screen, and returns the exit code. Before the report is written,
+    /// `add` may add to it; it returns false if results were lost.
+    ///
+    /// # Errors
+    /// If it is known beforehand that the report cannot be written.
+    pub fn run(self, add: impl FnOnce(&mut Report) -> bool) -> anyhow::Result<u8> {
+        prepare(&self.out)?;
+        let mut report = simulate(&self.sweep, self.shrink, &self.cancel).with_score(self.score);
+        let has_all = add(&mut report) & finish(&report, &self.out, self.baseline.as_ref());
+        Ok(Verdict::of(&report).exit_code_after(!has_all))
+    }
+}
+
+/// Sweeps, with a bar on standard error, and shrinks what fails if that is wanted.
+pub fn simulate(options: &SweepOptions, shrink: bool, cancel: &CancelToken) -> Report {
+    let began = SystemTime::now();
+    // It also ends seeds that are under way.
+    let options = SweepOptions { cancel: cancel.clone().flag(), ..options.clone() };
+    let mut simulation = sweep_with_progress(&options);
+    if shrink {
+        shrink_with_progress(&options, &mut simulation);
+    }
+    Report { interrupted: cancel.is_cancelled(), ..campaign::report(options.build, began, simulation) }
+}
+
+fn sweep_with_progress(options: &SweepOptions) -> SimulationReport {
+    let bar = if options.lasts.is_some() { endless_bar("seeds") } else { bar(options.seeds) };
+    let (mut violated, mut faults, mut invariants) = (0, 0, BTreeSet::new());
+    let mut done = |result: &SeedResult| {
+        match result.verdict {
+            SeedVerdict::Held => {}
+            SeedVerdict::Violated => violated += 1,
+            SeedVerdict::HarnessFault => faults += 1,
+        }
+        // One bug would fill the screen with lines that all say the same.
+        if let Some(first) = result.violations.first().filter(|_| invariants.insert(result.law.clone())) {
+            let news = format!("seed {} violated {}: {}", result.seed, first.judge, first.evidence);
+            // A hidden bar would keep it to itself, and a job may be killed before its report.
+            if bar.is_hidden() { eprintln!("{news}") } else { bar.println(news) }
+        }
+        bar.set_message(format!("{violated} failed, {faults} harness faults"));
+        bar.inc(1);
+    };
+    let report = sweep(options, &mut done);
+    bar.finish_and_clear();
+    report
+}
+
+/// Shrinks what other machines have found. Only the merged report tells which failures share a cause.
+pub fn shrink_merged(options: &SweepOptions, mut report: Report) -> Report {
+    let (Some(simulation), Some(directory)) = (&mut report.simulation, &options.artifacts) else {
+        return report;
+    };
+    let began = Instant::now();
+    let mut violated = simulation.seeds.iter_mut().filter(|seed| seed.verdict == SeedVerdict::Violated);
+    let adopted = violated.try_for_each(|seed| {
+        let plan = options.scenario.written_plan(seed.seed).map_err(std::io::Error::other)?;
+        failure_files::adopt(directory, &plan, seed, &options.scenario.program, &options.build)
+    });
+    match adopted {
+        Ok(()) => shrink_with_progress(options, simulation),
+        Err(error) => {
+            eprintln!("warning: nothing is shrunk: cannot write to {}: {error}", directory.display())
+        }
+    }
+    report.elapsed_seconds += began.elapsed().as_secs_f64();
+    report
+}
+
+/// Looks for the smallest cases of what a sweep has found, with a bar on standard error.
+fn shrink_with_progress(options: &SweepOptions, report: &mut SimulationReport) {
+    if report.seeds.iter().all(|seed| seed.verdict != SeedVerdict::Violated) {
+        return;
+    }
+    let bar = endless_bar("plans");
+    bar.set_message("shrinking failures");
+    shrink_failures(options, report, SHRINKING, || bar.inc(1));
+    bar.finish_and_clear();
+}
+
+/// A bar for this many seeds; silent where nobody looks.
+pub fn bar(seeds: u64) -> ProgressBar {
+    let template = "{msg:32} [{bar:40}] {pos}/{len} seeds, {per_sec}, {eta} left";
+    // A template that did not parse would still count.
+    let style = ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar());
+    let target = if std::io::stderr().is_terminal() {
+        ProgressDrawTarget::stderr()
+    } else {
+        ProgressDrawTarget::hidden()
+    };
+    let bar = ProgressBar::with_draw_target(Some(seeds), target).with_style(style.progress_chars("=> "));
+    bar.enable_steady_tick(Duration::from_millis(250));
+    bar
+}
+
+/// A bar for as many seeds or plans as there will be.
+pub fn endless_bar(what: &str) -> ProgressBar {
+    let template = format!("{{msg:32}} {{spinner}} {{pos}} {what} in {{elapsed}}, {{per_sec}}");
+    // A template that did not parse would still count.
+    let style = ProgressStyle::with_template(&template).unwrap_or_else(|_| ProgressStyle::default_spinner());
+    bar(0).with_style(style)
+}

@@ -1,0 +1,331 @@
+//! What campaigns leave to the next one: a directory with the case file of whatever failed, results by commit, and a page
+//! that shows them. `bisect` and `probe` find the commit that made a case fail.
+
+mod bisect;
+mod probe;
+
+use anyhow::{Context, ensure};
+use bisect::bisect;
+use probe::probe;
+use reports::model::{Report, SeedResult};
+use reports::trend::{CaseState, KnownCase, Trend};
+use seedstorm::campaign::failure_files::{CASE, among, write_case};
+use seedstorm::campaign::{SweepOptions, Task, run_all};
+use seedstorm::scenario::{Program, Selection};
+use seedstorm::{Plan, Strategy};
+use std::collections::BTreeSet;
+use std::ffi::OsStr;
+use std::fs;
+use std::io::{ErrorKind, Write as _};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering;
+
+const RESULTS: &str = "campaigns.json";
+const CASES: &str = "cases";
+const BISECT: &str = "bisect";
+const PAGE: &str = "index.html";
+
+/// What is known from all campaigns with the same faults.
+pub struct CampaignState {
+    directory: PathBuf,
+    trend: Trend,
+}
+
+/// A known case that was run again.
+pub struct Replayed {
+    /// Its file.
+    pub file: PathBuf,
+    /// What is new about it.
+    pub news: Option<String>,
+    /// What came of it; `None` if its plan cannot be run any more.
+    pub result: Option<SeedResult>,
+}
+
+impl CampaignState {
+    /// What is in `directory`, which may not be there yet.
+    ///
+    /// # Errors
+    /// If it cannot be read, or is that of another scenario.
+    pub fn open(directory: &Path, scenario: &Selection) -> anyhow::Result<Self> {
+        let file = directory.join(RESULTS);
+        let name = scenario.arguments().join(" ");
+        let trend: Trend = match fs::read(&file) {
+            Ok(bytes) => serde_json::from_slice(&bytes)
+                .with_context(|| format!("{} was not written by `campaign`", file.display()))?,
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                Trend { scenario: name.clone(), ..Trend::default() }
+            }
+            Err(error) => return Err(error).with_context(|| format!("cannot read {}", file.display())),
+        };
+        ensure!(
+            trend.scenario == name,
+            "{} remembers campaigns with the arguments {:?}: give each kind a directory of its own",
+            directory.display(),
+            trend.scenario
+        );
+        fs::create_dir_all(directory.join(CASES))
+            .with_context(|| format!("cannot create {}", directory.display()))?;
+        Ok(CampaignState { directory: directory.to_owned(), trend })
+    }
+
+    /// The seed that no campaign has run yet.
+    pub fn next_seed(&self) -> u64 {
+        self.trend.next_seed
+    }
+
+    /// Where the page is.
+    pub fn page(&self) -> PathBuf {
+        self.directory.join(PAGE)
+    }
+
+    /// Runs every known case again, the newest first. Deleting its file forgets a case.
+    ///
+    /// # Errors
+    /// If a case cannot be read, or what came of them cannot be saved.
+    pub fn replay(&mut self, options: &SweepOptions) -> anyhow::Result<Vec<Replayed>> {
+        let directory = self.directory.join(CASES);
+        self.look_into(&directory, options)?;
+        let (mut replayed, mut indices, mut tasks) = (Vec::new(), Vec::new(), Vec::new());
+        for (index, case) in self.trend.cases.iter_mut().enumerate().rev() {
+            let file = directory.join(&case.file);
+            match read(&options.scenario.program, &file)? {
+                Some(plan) => {
+                    tasks.push(task(options, plan, &file));
+                    indices.push(index);
+                }
+                None => {
+                    let news = case.became(CaseState::Outdated, &options.build.commit);
+                    replayed.push(Replayed { file, news, result: None });
+                }
+            }
+        }
+        for (number, result) in run_all(options, &tasks) {
+            let case = &mut self.trend.cases[indices[number]];
+            let news = case.ran(&result, &options.build.commit);
+            replayed.push(Replayed { file: directory.join(&case.file), news, result: Some(result) });
+        }
+        self.save()?;
+        Ok(replayed)
+    }
+
+    /// The files are the cases, whatever the results say: these may be lost, or older than a campaign that died.
+    fn look_into(&mut self, directory: &Path, options: &SweepOptions) -> anyhow::Result<()> {
+        let commit = &options.build.commit;
+        let cannot = || format!("cannot read {}", directory.display());
+        let mut files: BTreeSet<String> = BTreeSet::new();
+        for entry in fs::read_dir(directory).with_context(cannot)? {
+            let name = entry.with_context(cannot)?.file_name().into_string().ok();
+            files.extend(name.filter(|name| name.ends_with(".toml")));
+        }
+        self.trend.cases.retain(|case| files.remove(&case.file));
+        for file in files {
+            let seed = read(&options.scenario.program, &directory.join(&file))?.map_or(0, |plan| plan.seed);
+            let reason = "no reason was recorded".to_owned();
+            let (found, since, state) = (commit.to_owned(), commit.to_owned(), CaseState::Outdated);
+            self.trend.cases.push(KnownCase { file, seed, reason, found, state, since, bisection: None });
+        }
+        Ok(())
+    }
+
+    /// Keeps what a campaign has found.
+    ///
+    /// # Errors
+    /// If it cannot be saved.
+    pub fn add(&mut self, report: &Report, scenario: &Selection) -> anyhow::Result<()> {
+        for (case, result) in self.trend.add(report) {
+            let Some(plan) = plan_of(result, scenario) else { continue };
+            let file = self.directory.join(CASES).join(&case.file);
+            // Half a case would pass for one that cannot be run any more.
+            let new = file.with_extension("new");
+            write_case(&new, &plan, result, &scenario.program, &report.build)
+                .and_then(|()| fs::rename(&new, &file))
+                .with_context(|| format!("cannot write {}", file.display()))?;
+        }
+        self.save()
+    }
+
+    /// Looks for the commits that made cases fail, and calls `told` with each step. A search that cannot be carried out
+    /// is left to the next campaign.
+    ///
+    /// # Errors
+    /// If a result cannot be saved.
+    pub fn bisect(&mut self, options: &SweepOptions, told: impl Fn(&str)) -> anyhow::Result<()> {
+        let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
+        if self.trend.to_bisect().is_empty() {
+            return Ok(());
+        }
+        match crate::mutants::workspace_root(&options.scenario.program) {
+            Ok(source) => self.bisect_in(&source, &cargo, options, told),
+            Err(error) => {
+                told(&format!("not bisected: {error:#}"));
+                Ok(())
+            }
+        }
+    }
+
+    /// The same among the commits of `source`, which `cargo` builds.
+    fn bisect_in(
+        &mut self,
+        source: &Path,
+        cargo: &OsStr,
+        options: &SweepOptions,
+        told: impl Fn(&str),
+    ) -> anyhow::Result<()> {
+        for (index, good) in self.trend.to_bisect() {
+            if options.cancel.load(Ordering::Relaxed) {
+                break;
+            }
+            let directory = std::path::absolute(self.directory.join(BISECT))?;
+            let case = &mut self.trend.cases[index];
+            let (file, tree) = (self.directory.join(CASES).join(&case.file), directory.join("tree"));
+            let mut log = fs::create_dir_all(&directory)
+                .and_then(|()| fs::File::create(directory.join(&case.file).with_extension("log")))
+                .with_context(|| format!("cannot write to {}", directory.display()))?;
+            told(&format!("bisecting {} between {good} and {}", file.display(), case.since));
+            let found = bisect(source, &tree, (good.as_str(), case.since.as_str()), |commit| {
+                told(&format!("  building {commit}"));
+                writeln!(log, "== {commit}")?;
+                probe(options, cargo, (source, &tree), (file.as_path(), case.judge()), &log)
+            });
+            match &found {
+                Ok(found) => told(&format!("  {}", found.text())),
+                Err(error) => told(&format!("  not bisected: {error:#}")),
+            }
+            case.bisection = found.ok();
+            self.save()?;
+        }
+        Ok(())
+    }
+
+    fn save(&self) -> anyhow::Result<()> {
+        let results = serde_json::to_vec_pretty(&self.trend)?;
+        for (name, bytes) in
+            [(RESULTS, results), (PAGE, reports::html::trend::page(&self.trend).into_bytes())]
+        {
+            let (path, new) = (self.directory.join(name), self.directory.join(format!("{name}.new")));
+            // An interruption leaves the old file whole.
+            fs::write(&new, bytes)
+                .and_then(|()| fs::rename(&new, &path))
+                .with_context(|| format!("cannot write {}", path.display()))?;
+        }
+        Ok(())
+    }
+}
+
+/// The plan of a case file; `None` if it means nothing to this program.
+fn read(program: &Program, file: &Path) -> anyhow::Result<Option<Plan>> {
+    let text =
+        seedstorm_console::read_text(file).with_context(|| format!("cannot read {}", file.display()))?;
+    Ok(Plan::from_toml(&text).ok().filter(|plan| program.select_for(plan).is_ok()))
+}
+
+/// A known case leaves no files: its own says all that is needed.
+fn task(options: &SweepOptions, plan: Plan, file: &Path) -> Task {
+    Task {
+        replay: options.scenario.program.replay_case_line(file, &options.build),
+        ..Task::bare(options, plan)
+    }
+}
+
+/// The plan that failed. The file that it left has its faults written out; a varied plan is only there.
+fn plan_of(result: &SeedResult, scenario: &Selection) -> Option<Plan> {
+    let left = among(&result.artifacts, CASE).and_then(|file| read(&scenario.program, file).ok().flatten());
+    left.or_else(|| (scenario.choice.strategy != Strategy::Guided).then(|| scenario.plan(result.seed)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::bisect::git;
+    use super::*;
+    use crate::fixture::options;
+    use reports::model::{BuildInfo, SeedVerdict, SimulationReport, ViolationReport};
+    use seedstorm::scenario::Choice;
+
+    /// With `sh` in index of cargo, `cargo build` runs this file of the worktree.
+    const BUILD: &str = r#"set -e
+        case "$*" in *--release*) out=$CARGO_TARGET_DIR/release ;; *) out=$CARGO_TARGET_DIR/debug ;; esac
+        test -s storm
+        mkdir -p "$out"
+        cp storm "$out"
+        chmod +x "$out/storm"
+    "#;
+
+    /// A `storm` that holds (h), violates durability (f), violates only another invariant (o), or does not build.
+    fn program(letter: char) -> String {
+        let end = match letter {
+            'h' => "exit 0",
+            'f' => "echo '  violated liveness: late'; echo '  violated durability: gone'; exit 1",
+            'o' => "echo '  violated liveness: durability: unknown'; exit 1",
+            _ => return String::new(),
+        };
+        format!("#!/bin/sh\ntest \"$1\" = replay && grep -q '^seed = ' \"$2\" || exit 2\n{end}\n")
+    }
+
+    /// What is kept of a bisection in a repository with a commit for each letter, whose subjects count
+    /// from 0. A campaign held at the first commit, and one at the last violated durability. Gives the result
+    /// and the log.
+    fn bisected(history: &str) -> (String, String) {
+        let (source, directory) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let run = |line: &str| git(source.path(), &line.split(' ').collect::<Vec<_>>()).unwrap();
+        run("init");
+        fs::write(source.path().join("build"), BUILD).unwrap();
+        for (number, letter) in history.chars().enumerate() {
+            fs::write(source.path().join("storm"), program(letter)).unwrap();
+            run("add --force build storm");
+            let author = "-c user.name=test -c user.email=test@example.com";
+            run(&format!("{author} commit --no-gpg-sign --no-verify --allow-empty -m {number}"));
+        }
+        let options = options(Choice::default());
+        let scenario = options.scenario.clone();
+        let mut memory = CampaignState::open(directory.path(), &scenario).unwrap();
+        let held = SeedResult { verdict: SeedVerdict::Held, ..SeedResult::default() };
+        let violations = vec![ViolationReport { judge: "durability".into(), ..ViolationReport::default() }];
+        let violated = SeedResult { verdict: SeedVerdict::Violated, violations, ..SeedResult::default() };
+        for (back, result) in [(history.len() - 1, held), (0, violated)] {
+            let commit = run(&format!("rev-parse --short=10 HEAD~{back}"));
+            let build = BuildInfo { commit, ..BuildInfo::default() };
+            let simulation = Some(SimulationReport { seeds: vec![result], ..SimulationReport::default() });
+            memory.add(&Report { build, simulation, ..Report::default() }, &scenario).unwrap();
+        }
+        memory.bisect_in(source.path(), OsStr::new("sh"), &options, |_| ()).unwrap();
+        assert_eq!(run("worktree list").lines().count(), 1);
+        let kept = CampaignState::open(directory.path(), &scenario).unwrap().trend;
+        let case = &kept.cases[0];
+        let log = fs::read_to_string(directory.path().join(BISECT).join(&case.file).with_extension("log"));
+        (case.bisection.as_ref().unwrap().text(), log.unwrap())
+    }
+
+    #[test]
+    fn a_new_failure_is_bisected_past_a_commit_that_does_not_build() {
+        let (text, log) = bisected("hhshff");
+        assert!(text.starts_with("first bad commit: ") && text.ends_with("(4)"), "{text}\n{log}");
+        assert!(log.contains("violated durability: gone"), "{log}");
+    }
+
+    #[test]
+    fn another_checker_is_not_the_same_failure() {
+        let (text, log) = bisected("hof");
+        assert!(text.starts_with("commits were skipped") && text.contains("(2)"), "{text}\n{log}");
+    }
+
+    #[test]
+    fn files_are_cases_whatever_the_results_say() {
+        let directory = tempfile::tempdir().unwrap();
+        let options = options(Choice::default());
+        let scenario = options.scenario.clone();
+        let mut memory = CampaignState::open(directory.path(), &scenario).unwrap();
+        assert!(memory.replay(&options).unwrap().is_empty());
+        let cases = directory.path().join(CASES);
+        // No plan of today: so nothing is run here.
+        fs::write(cases.join("lost.toml"), "seed = 'x'").unwrap();
+        let replayed = memory.replay(&options).unwrap();
+        assert_eq!(replayed.len(), 1);
+        assert!(replayed[0].file.ends_with("lost.toml") && replayed[0].result.is_none());
+        fs::remove_file(cases.join("lost.toml")).unwrap();
+        assert!(memory.replay(&options).unwrap().is_empty(), "it is forgotten");
+        // What cannot be read may be a case that fails.
+        fs::create_dir(cases.join("directory.toml")).unwrap();
+        let error = memory.replay(&options).map(drop).unwrap_err();
+        assert!(error.to_string().contains("directory.toml"), "{error:#}");
+    }
+}

@@ -1,0 +1,71 @@
+//! Campaigns on any number of machines, which come and go: one hands out ranges of seeds over NATS JetStream, the
+//! others take them and give back reports.
+//!
+//! | module | what it holds |
+//! |---|---|
+//! | `order` | what all workers of a campaign have to agree on |
+//! | `stream` | ranges and reports in NATS |
+//! | `hand_out` | the machine that has the campaign |
+//! | `work` | the machines that work for it |
+//!
+//! A range is a shard as [`reports::shards`] knows it, so that the merged report is that of one sweep. It stays in the
+//! queue until its report is there: whoever is not heard any more loses it to somebody else. The server takes one
+//! report for each range, so that none is counted twice.
+//!
+//! Without the feature `nats` there is no queue, and both functions say so.
+
+use std::time::Duration;
+
+#[cfg(feature = "nats")]
+mod hand_out;
+#[cfg(feature = "nats")]
+mod order;
+#[cfg(feature = "nats")]
+mod stream;
+#[cfg(feature = "nats")]
+mod work;
+
+#[cfg(feature = "nats")]
+pub use hand_out::hand_out;
+#[cfg(not(feature = "nats"))]
+pub use missing::{hand_out, work};
+#[cfg(feature = "nats")]
+pub use work::work;
+
+/// A queue, and how it is used.
+#[derive(Clone, Debug)]
+pub struct Queued {
+    /// Address of the NATS server.
+    pub url: String,
+    /// Seeds that a worker takes at a time.
+    pub range: u64,
+    /// What a worker has taken goes to another one if it was not heard for this long.
+    pub lost_after: Duration,
+}
+
+#[cfg(not(feature = "nats"))]
+mod missing {
+    use super::Queued;
+    use anyhow::bail;
+    use reports::model::Report;
+    use seedstorm::campaign::SweepOptions;
+    use seedstorm_console::CancelToken;
+
+    const MISSING: &str = "this program has no queues; build it with the feature `nats`";
+
+    /// Cannot hand out anything.
+    ///
+    /// # Errors
+    /// Always.
+    pub fn hand_out(_: &Queued, _: &SweepOptions, _: &CancelToken) -> anyhow::Result<Report> {
+        bail!(MISSING)
+    }
+
+    /// Cannot work for anybody.
+    ///
+    /// # Errors
+    /// Always.
+    pub fn work(_: &Queued, _: &SweepOptions, _: &CancelToken) -> anyhow::Result<()> {
+        bail!(MISSING)
+    }
+}

@@ -1,0 +1,93 @@
+//! One seed, one history: seeds of a sweep run again, each in a fresh process. [`crate::determinism`] compares them.
+
+use super::failure_files::{EVENTS, among};
+use super::task::{attempt, slot};
+use super::{Limits, SweepOptions, Task, WorkerSlot, Workers, sweep};
+use crate::Plan;
+use crate::determinism::{Checked, Rerun, check_in_fresh_processes};
+use reports::model::{OperationCounts, SeedResult, SeedVerdict};
+
+/// A seed, and what must be equal in all of its runs; or why its run has no result.
+pub type Swept = (u64, Result<String, String>);
+
+/// Sweeps, and runs every seed again; calls `done` after each second run.
+pub fn check(options: &SweepOptions, done: impl Fn() + Sync) -> Checked {
+    let mut first = Vec::new();
+    // The report of a long sweep does not keep every seed.
+    sweep(options, |result| first.push(swept(result)));
+    check_again(options, &first, &|seed| options.scenario.plan(seed), done)
+}
+
+/// Runs seeds that have run once again, each in a fresh process. `plan` gives the plan that a seed ran with.
+pub fn check_again(
+    options: &SweepOptions,
+    first: &[Swept],
+    plan: &(dyn Fn(u64) -> Plan + Sync),
+    done: impl Fn() + Sync,
+) -> Checked {
+    let workers = match &options.workers {
+        Workers::Threads => Workers::here(Limits::default()),
+        processes => processes.clone(),
+    };
+    let again = Again { options: SweepOptions { workers, ..options.clone() }, plan };
+    check_in_fresh_processes(first, options.jobs, &again, done)
+}
+
+/// What a later run of this seed is compared with.
+pub fn swept(result: &SeedResult) -> Swept {
+    let evidence: Vec<&str> = result.violations.iter().map(|found| found.evidence.as_str()).collect();
+    let known = match result.verdict {
+        SeedVerdict::HarnessFault => Err(result.harness_fault.clone().unwrap_or_default()),
+        SeedVerdict::Held | SeedVerdict::Violated => Ok(format!("{} {evidence:?}", fingerprint(result))),
+    };
+    (result.seed, known)
+}
+
+/// A run in one line: seed, hash, number of events, operations, verdict.
+pub fn fingerprint(result: &SeedResult) -> String {
+    let SeedResult { seed, event_hash, events, operations, verdict, .. } = result;
+    let OperationCounts { ok, rejected, unknown } = operations;
+    format!("{seed} {event_hash} {events} {ok}/{rejected}/{unknown} {verdict:?}")
+}
+
+/// Runs seeds once more, in worker processes that have run nothing else.
+struct Again<'a> {
+    options: SweepOptions,
+    plan: &'a (dyn Fn(u64) -> Plan + Sync),
+}
+
+impl Again<'_> {
+    fn run(&self, worker: &mut Option<WorkerSlot>, task: &Task) -> Result<SeedResult, String> {
+        attempt(&self.options, worker, task)
+            .map_err(|reason| reason.unwrap_or_else(|| "it was cancelled".into()))
+    }
+
+    fn task(&self, seed: u64) -> Task {
+        Task::bare(&self.options, (self.plan)(seed))
+    }
+
+    fn events(&self, worker: &mut Option<WorkerSlot>, seed: u64) -> Result<Vec<String>, String> {
+        let directory = tempfile::tempdir().map_err(|error| format!("no temporary directory: {error}"))?;
+        let result =
+            self.run(worker, &Task { artifacts: Some(directory.path().into()), ..self.task(seed) })?;
+        let file = among(&result.artifacts, EVENTS).ok_or_else(|| result.artifacts.concat())?;
+        let text = std::fs::read_to_string(file).map_err(|error| format!("{}: {error}", file.display()))?;
+        Ok(text.lines().map(str::to_owned).collect())
+    }
+}
+
+impl Rerun for Again<'_> {
+    fn fingerprint_in_fresh_process(&self, seed: u64) -> Result<String, String> {
+        swept(&self.run(&mut slot(&self.options), &self.task(seed))?).1
+    }
+
+    fn events_in_fresh_process(&self, seed: u64) -> Result<Vec<String>, String> {
+        self.events(&mut slot(&self.options), seed)
+    }
+
+    fn events_in_used_process(&self, seed: u64) -> Result<Vec<String>, String> {
+        let mut worker = slot(&self.options);
+        self.run(&mut worker, &self.task(seed))?;
+        self.events(&mut worker, seed)
+    }
+}

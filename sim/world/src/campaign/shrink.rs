@@ -1,0 +1,160 @@
+//! The smallest plan that fails as a seed did, found with a campaign's workers; see [`crate::shrink`].
+
+use super::failure_files::{self, CASE, SMALLEST};
+use super::task::{run_next, slot};
+use super::{SweepOptions, Task, WorkerSlot, Workers};
+use crate::Plan;
+use crate::explain::{Continued, deciding_fault};
+use crate::scenario::results::laws;
+use crate::shrink::{Shrink, Shrunk};
+use parking_lot::Mutex;
+use reports::causes::causes;
+use reports::model::{SeedResult, SeedVerdict, SimulationReport, SmallestCase};
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::PathBuf;
+use std::sync::OnceLock;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+/// A search that has less time is not worth starting.
+const SHORTEST: Duration = Duration::from_secs(2);
+
+/// The smallest plan that fails as `plan` does, and the result of its run; `None` if `plan` violates nothing. Calls `tried`
+/// for each plan that is run.
+pub fn shrink(
+    options: &SweepOptions,
+    plan: &Plan,
+    lasts: Duration,
+    tried: impl Fn() + Sync,
+) -> Option<(Shrunk, SeedResult)> {
+    let runner = Runner::new(options);
+    let scenario = options.scenario.program.select_for(plan).ok()?.scenario;
+    let (check, counts) = (|plan: &Plan| scenario.check(plan), scenario.counts());
+    let (jobs, cancel) = (options.jobs, options.cancel.clone());
+    let search = Shrink { jobs, lasts, counts: &counts, check: &check, cancel, ..Shrink::default() };
+    let attempt = |plan: &Plan| {
+        tried();
+        runner.run(plan, None, lasts).as_ref().map(laws).unwrap_or_default()
+    };
+    let mut shrunk = search.run(plan, attempt)?;
+    scenario.tidy(&mut shrunk.plan, plan);
+    let result = runner.run(&shrunk.plan, None, Duration::MAX).unwrap_or_default();
+    Some((shrunk, result))
+}
+
+/// Runs one plan after the other, as many side by side as are asked for. Its worker processes stay for the next ones.
+pub(super) struct Runner<'a> {
+    options: &'a SweepOptions,
+    began: Instant,
+    idle: Mutex<Vec<Option<WorkerSlot>>>,
+    /// Wall time for a plan, known since the first one has run: what takes far longer is no smaller plan.
+    longest: OnceLock<Duration>,
+}
+
+impl<'a> Runner<'a> {
+    pub(super) fn new(options: &'a SweepOptions) -> Self {
+        Runner { options, began: Instant::now(), idle: Mutex::default(), longest: OnceLock::new() }
+    }
+
+    /// The result of a plan; `None` if the search was ended. `lasts` is the time for all plans.
+    pub(super) fn run(
+        &self,
+        plan: &Plan,
+        continued: Option<Continued>,
+        lasts: Duration,
+    ) -> Option<SeedResult> {
+        let mut worker = self.idle.lock().pop().unwrap_or_else(|| slot(self.options));
+        if let (Some(worker), Workers::Processes { limits, .. }) = (&mut worker, &self.options.workers) {
+            let longest = self.longest.get().map_or(limits.wall, |longest| limits.wall.min(*longest));
+            worker.limit_wall(longest.min(lasts.saturating_sub(self.began.elapsed())));
+        }
+        let task = || Task { continued, ..Task::bare(self.options, plan.clone()) };
+        let began = Instant::now();
+        let result = run_next(self.options, began, &mut worker, task);
+        self.idle.lock().push(worker);
+        self.longest.get_or_init(|| began.elapsed() * 5 + Duration::from_secs(1));
+        result
+    }
+}
+
+/// Looks for the smallest case of each cause that a sweep has found, in `lasts` altogether.
+pub fn shrink_failures(
+    options: &SweepOptions,
+    report: &mut SimulationReport,
+    lasts: Duration,
+    tried: impl Fn() + Sync,
+) {
+    let (began, mut done) = (Instant::now(), BTreeSet::new());
+    while !options.cancel.load(Ordering::Relaxed) {
+        let waiting = waiting(report, &done);
+        let left = lasts.saturating_sub(began.elapsed());
+        let Some(index) = waiting.first().copied().filter(|_| left >= SHORTEST) else { return };
+        done.insert(index);
+        // With a case that is known to be small, others may turn out to have another cause.
+        let share = left / u32::try_from(waiting.len() + 1).unwrap_or(u32::MAX);
+        let seed = &mut report.seeds[index];
+        if let Some((file, case)) = smallest(options, seed, share.max(SHORTEST), &tried) {
+            seed.artifacts.insert(0, file.display().to_string());
+            seed.smallest = Some(case);
+        }
+    }
+}
+
+/// Indices of the seeds that stand for a cause, and have not been looked at.
+fn waiting(report: &SimulationReport, done: &BTreeSet<usize>) -> Vec<usize> {
+    let index = |seed: &SeedResult| report.seeds.iter().position(|other| std::ptr::eq(other, seed));
+    let open = causes(report).into_iter().map(|cause| cause.shown);
+    let open = open.filter(|seed| seed.verdict == SeedVerdict::Violated && seed.smallest.is_none());
+    open.filter_map(index).filter(|index| !done.contains(index)).collect()
+}
+
+/// Saves the smallest case of a seed beside its own. One that left no file, or cannot leave another, stays as it is.
+pub fn smallest(
+    options: &SweepOptions,
+    seed: &SeedResult,
+    lasts: Duration,
+    tried: impl Fn() + Sync,
+) -> Option<(PathBuf, SmallestCase)> {
+    let case = failure_files::among(&seed.artifacts, CASE)?;
+    let plan = Plan::from_toml(&fs::read_to_string(case).ok()?).ok()?;
+    let (shrunk, result) = shrink(options, &plan, lasts, tried)?;
+    let file = case.with_file_name(SMALLEST);
+    let (program, build) = (&options.scenario.program, &options.build);
+    failure_files::write_case(&file, &shrunk.plan, &result, program, build).ok()?;
+    let faults = shrunk.plan.faults.iter().map(|fault| fault.kind.name().to_owned()).collect();
+    let (replay, explain) = (program.replay_case_line(&file, build), program.explain_line(&file, build));
+    let runner = Runner::new(options);
+    let passes =
+        |plan: &Plan| runner.run(plan, None, lasts).is_some_and(|run| run.verdict == SeedVerdict::Held);
+    let decided_by = deciding_fault(&shrunk.plan, passes).map(|(fault, _)| fault.kind.name().to_owned());
+    Some((
+        file,
+        SmallestCase { faults, faults_before: plan.faults.len() as u64, decided_by, replay, explain },
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::campaign::fixture::{fragile, options, staged};
+    use crate::campaign::sweep;
+
+    #[test]
+    fn one_cause_leaves_one_smallest_case() {
+        let directory = tempfile::tempdir().unwrap();
+        let options =
+            SweepOptions { artifacts: Some(directory.path().into()), ..options(staged("fragile", fragile)) };
+        let mut report = sweep(&options, |_| ());
+        shrink_failures(&options, &mut report, Duration::from_secs(600), || ());
+        let shrunk: Vec<_> = report.seeds.iter().filter(|seed| seed.smallest.is_some()).collect();
+        let [seed] = shrunk[..] else { panic!("{shrunk:?}") };
+        let case = seed.smallest.as_ref().unwrap();
+        assert_eq!(
+            (&case.faults[..], case.decided_by.as_deref()),
+            (&["crash".to_owned()][..], Some("crash"))
+        );
+        let plan = Plan::from_toml(&fs::read_to_string(&seed.artifacts[0]).unwrap()).unwrap();
+        assert_eq!((plan.faults.len(), plan.duration_ms), (1, 10_000));
+    }
+}

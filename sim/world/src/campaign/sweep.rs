@@ -1,0 +1,188 @@
+//! Many seeds: a number of them, or as many as fit into a time.
+
+use super::task::{run_next, slot};
+use super::{Limits, Task, WorkerSlot, Workers, guided, in_parallel_while, resident_bytes};
+use crate::scenario::Selection;
+use crate::{Plan, Strategy};
+use reports::model::{BuildInfo, MemoryUse, Report, SCHEMA_VERSION, SeedResult, SimulationReport};
+use reports::shards::{KEPT_SEEDS, Shard};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::time::{Duration, Instant, SystemTime};
+
+/// Which seeds, and how.
+#[derive(Clone)]
+pub struct SweepOptions<S = Selection> {
+    /// What is run with every seed.
+    pub scenario: S,
+    /// The seed to begin with; the others follow it.
+    pub first_seed: u64,
+    /// Number of seeds.
+    pub seeds: u64,
+    /// The part of a campaign that they are; `None`: each follows the other.
+    pub shard: Option<Shard>,
+    /// Instead of a number: until this much wall time has passed.
+    pub lasts: Option<Duration>,
+    /// Seeds at a time.
+    pub jobs: usize,
+    /// Where they run.
+    pub workers: Workers,
+    /// Where failing seeds leave their files; `None`: nowhere.
+    pub artifacts: Option<PathBuf>,
+    /// Ends the sweep early.
+    pub cancel: Arc<AtomicBool>,
+    /// The program, for replay lines.
+    pub build: BuildInfo,
+}
+
+impl SweepOptions {
+    /// A hundred seeds in worker processes of this program, one for each processor. They leave no files.
+    pub fn new(scenario: Selection) -> Self {
+        let build = scenario.program.build_info();
+        SweepOptions {
+            scenario,
+            first_seed: 0,
+            seeds: 100,
+            shard: None,
+            lasts: None,
+            jobs: rt::sim::processors(),
+            workers: Workers::here(Limits::default()),
+            artifacts: None,
+            cancel: Arc::default(),
+            build,
+        }
+    }
+}
+
+impl<S> SweepOptions<S> {
+    /// The same seeds of another scenario.
+    pub fn with_scenario<T>(self, scenario: T) -> SweepOptions<T> {
+        let SweepOptions { first_seed, seeds, shard, lasts, jobs, workers, artifacts, cancel, build, .. } =
+            self;
+        SweepOptions { scenario, first_seed, seeds, shard, lasts, jobs, workers, artifacts, cancel, build }
+    }
+}
+
+/// Runs all seeds and calls `done` after each, in the order in which they end.
+pub fn sweep(options: &SweepOptions, mut done: impl FnMut(&SeedResult)) -> SimulationReport {
+    sweep_plans(options, |_, result| done(result))
+}
+
+/// Like [`sweep`], but `done` also gets the plan: a guided campaign runs plans that no seed draws.
+pub fn sweep_plans(options: &SweepOptions, mut done: impl FnMut(&Plan, &SeedResult)) -> SimulationReport {
+    let (began, Selection { scenario, choice, .. }) = (Instant::now(), &options.scenario);
+    let mut report = SimulationReport {
+        scenario: scenario.name().into(),
+        first_seed: options.first_seed,
+        seeds_requested: options.seeds,
+        shard: options.shard,
+        jobs: options.jobs,
+        profile: options.scenario.profile(),
+        expected: scenario.expected(*choice),
+        ..SimulationReport::default()
+    };
+    let mut memory = MemoryUse::default();
+    let most = options.lasts.map_or(options.seeds, |_| u64::MAX);
+    let mut take = |plan: &Plan, result: SeedResult| {
+        let own = resident_bytes(std::process::id());
+        memory.own_peak_bytes = memory.own_peak_bytes.max(own);
+        memory.own_last_bytes = own;
+        done(plan, &result);
+        report.add(result, KEPT_SEEDS);
+    };
+    let source = (choice.strategy == Strategy::Guided).then(|| scenario.source(*choice)).flatten();
+    let slots = if let Some(source) = source {
+        guided::run(options, source, began, most, take)
+    } else {
+        let run = |slot: &mut Option<WorkerSlot>, number: u64| {
+            let offset = options.shard.map_or(number, |shard| shard.offset(number));
+            let plan = options.scenario.plan(options.first_seed.wrapping_add(offset));
+            let result =
+                run_next(options, began, slot, || Task::of_seed(options, plan.clone(), offset == 0))?;
+            Some((plan, result))
+        };
+        in_parallel_while(options.jobs, 0..most, || slot(options), run, |(plan, result)| take(&plan, result))
+    };
+    for slot in slots.into_iter().flatten() {
+        memory.worker_peak_bytes = memory.worker_peak_bytes.max(slot.peak_bytes);
+        memory.worker_last_bytes = memory.worker_last_bytes.max(slot.last_bytes);
+        memory.worker_deaths += slot.deaths;
+    }
+    report.seeds.sort_by_key(|result| result.seed);
+    if options.lasts.is_some() {
+        report.seeds_requested = report.ran();
+    }
+    report.memory = Some(memory);
+    report.elapsed_seconds = began.elapsed().as_secs_f64();
+    report
+}
+
+/// The report of a campaign that began at `began` and has just ended.
+pub fn report(build: BuildInfo, began: SystemTime, simulation: SimulationReport) -> Report {
+    Report {
+        schema_version: SCHEMA_VERSION,
+        build,
+        started_at: humantime::format_rfc3339_seconds(began).to_string(),
+        elapsed_seconds: began.elapsed().unwrap_or_default().as_secs_f64(),
+        interrupted: false,
+        simulation: Some(simulation),
+        load: None,
+    }
+}
+
+/// Runs these tasks. Returns their results by index; those that were cancelled have none.
+pub fn run_all(options: &SweepOptions, tasks: &[Task]) -> BTreeMap<usize, SeedResult> {
+    let options = SweepOptions { lasts: None, ..options.clone() };
+    let run = |slot: &mut Option<WorkerSlot>, number: u64| {
+        let index = usize::try_from(number).unwrap_or(usize::MAX);
+        Some((index, run_next(&options, Instant::now(), slot, || tasks[index].clone())?))
+    };
+    let mut results = BTreeMap::new();
+    in_parallel_while(
+        options.jobs,
+        0..tasks.len() as u64,
+        || slot(&options),
+        run,
+        |(index, result)| {
+            results.insert(index, result);
+        },
+    );
+    results
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::campaign::fixture::{fragile, options, staged};
+    use reports::model::SeedVerdict;
+
+    #[test]
+    fn shards_run_the_seeds_of_one_sweep() {
+        let whole = options(staged("fragile", fragile));
+        let hashes = |options: &SweepOptions| -> BTreeMap<u64, String> {
+            sweep(options, |_| ()).seeds.into_iter().map(|seed| (seed.seed, seed.event_hash)).collect()
+        };
+        let shard = |number| {
+            let shard = Shard { number, of: 3, seeds: Some(whole.seeds) };
+            hashes(&SweepOptions { seeds: shard.share(whole.seeds), shard: Some(shard), ..whole.clone() })
+        };
+        assert_eq!((1..=3).flat_map(shard).collect::<BTreeMap<_, _>>(), hashes(&whole));
+    }
+
+    #[test]
+    fn only_failing_seeds_leave_files() {
+        let directory = tempfile::tempdir().unwrap();
+        let options =
+            SweepOptions { artifacts: Some(directory.path().into()), ..options(staged("fragile", fragile)) };
+        let (passed, failed): (Vec<_>, Vec<_>) =
+            sweep(&options, |_| ()).seeds.into_iter().partition(|seed| seed.verdict == SeedVerdict::Held);
+        assert!(!passed.is_empty() && passed.iter().all(|seed| seed.artifacts.is_empty()));
+        assert!(
+            !failed.is_empty()
+                && failed.iter().all(|seed| seed.artifacts.len() == 4 && seed.law == "no-stop")
+        );
+        assert!(failed[0].replay.contains(&format!(" replay --seed {} --scenario fragile ", failed[0].seed)));
+    }
+}

@@ -1,0 +1,106 @@
+//! What was observed of a run, in the terms of a report, and back.
+
+use super::location;
+use crate::nemesis::{Counts, FaultLog};
+use crate::observe::Observed;
+use crate::timeline::Operation;
+use crate::{FaultKind, Finding, Run, Verdict};
+use reports::model::{FaultCount, OperationCounts, SeedResult, SeedVerdict, ViolationReport};
+use reports::recording::OperationKind;
+use rt::sim::sites::Kind;
+use std::time::Duration;
+
+/// The checker of a finding that names none: an invariant of the scenario's own.
+pub const INVARIANT: &str = "invariant";
+
+/// Begins the harness fault of a run whose checkers could not decide.
+const UNDECIDED: &str = "undecided: ";
+
+/// Fills in what is known of every run: time, events, faults and coverage points.
+pub fn count_up<T>(result: &mut SeedResult, observed: &Observed<T>) {
+    result.simulated_seconds = observed.simulated.as_secs_f64();
+    result.event_hash = format!("{:016x}", observed.event_hash);
+    result.events = observed.event_count;
+    result.reached = observed.reached(&[Kind::Sometimes, Kind::Reachable]);
+    result.buggified = observed.reached(&[Kind::Buggify]);
+    let fault = |(kind, counts): (&&str, &Counts)| FaultCount {
+        kind: (*kind).to_owned(),
+        armed: counts.armed,
+        fired: counts.fired,
+        bit: counts.bit,
+    };
+    result.faults = observed.faults.counts.iter().map(fault).collect();
+}
+
+/// A finding as a report has it.
+pub fn violation(finding: Finding) -> ViolationReport {
+    let place = location::of_finding(&finding);
+    let Finding { judge, at_ns, evidence, .. } = finding;
+    let (judge, at_seconds) = (judge.unwrap_or_else(|| INVARIANT.into()), at_ns.map(|ns| ns as f64 / 1e9));
+    ViolationReport { judge, at_seconds, evidence, place, window: Vec::new() }
+}
+
+/// The finding that a violation was made from.
+pub fn finding(violation: &ViolationReport) -> Finding {
+    Finding {
+        judge: Some(violation.judge.clone()).filter(|checker| checker != INVARIANT),
+        at_ns: violation.at_seconds.map(|seconds| (seconds * 1e9) as u64),
+        evidence: violation.evidence.clone(),
+        place: violation.place.as_ref().map(|place| format!("{}:{}", place.file, place.line)),
+    }
+}
+
+/// The invariants that a run violated; see [`Finding::law`].
+pub fn laws(result: &SeedResult) -> Vec<String> {
+    result.violations.iter().map(|violation| finding(violation).law()).collect()
+}
+
+/// The result of a run whose output is its whole verdict.
+pub(super) fn of_run(seed: u64, observed: &Observed<Verdict>, operations: &[Operation]) -> SeedResult {
+    let mut result = SeedResult { seed, ..SeedResult::default() };
+    count_up(&mut result, observed);
+    let count =
+        |kinds: &[OperationKind]| operations.iter().filter(|it| kinds.contains(&it.kind)).count() as u64;
+    result.operations = OperationCounts {
+        ok: count(&[OperationKind::ReadOk, OperationKind::WriteOk]),
+        rejected: count(&[OperationKind::Rejected]),
+        unknown: count(&[OperationKind::Unknown]),
+    };
+    (result.verdict, result.harness_fault) = match observed.output.clone() {
+        Verdict::Held => (SeedVerdict::Held, None),
+        Verdict::Violated(findings) => {
+            result.violations = findings.into_iter().map(violation).collect();
+            (SeedVerdict::Violated, None)
+        }
+        Verdict::Undecided(why) => {
+            (SeedVerdict::HarnessFault, Some(format!("{UNDECIDED}{}", why.join("; "))))
+        }
+        Verdict::Fault(reason) => (SeedVerdict::HarnessFault, Some(reason)),
+    };
+    result
+}
+
+/// A result tells how often faults were injected, but not when.
+impl From<&SeedResult> for Run {
+    fn from(result: &SeedResult) -> Self {
+        let reason = result.harness_fault.clone().unwrap_or_default();
+        let verdict = match (result.verdict, reason.strip_prefix(UNDECIDED)) {
+            (SeedVerdict::Held, _) => Verdict::Held,
+            (SeedVerdict::Violated, _) => Verdict::Violated(result.violations.iter().map(finding).collect()),
+            (SeedVerdict::HarnessFault, Some(why)) => Verdict::Undecided(vec![why.to_owned()]),
+            (SeedVerdict::HarnessFault, None) => Verdict::Fault(reason),
+        };
+        let counts = result.faults.iter().filter_map(|&FaultCount { ref kind, armed, fired, bit }| {
+            Some((*FaultKind::NAMES.iter().find(|known| *known == kind)?, Counts { armed, fired, bit }))
+        });
+        Run {
+            seed: result.seed,
+            verdict,
+            event_hash: u64::from_str_radix(&result.event_hash, 16).unwrap_or(0),
+            events: result.events,
+            simulated: Duration::from_secs_f64(result.simulated_seconds),
+            faults: FaultLog { counts: counts.collect(), ..FaultLog::default() },
+            reached: result.reached.clone(),
+        }
+    }
+}

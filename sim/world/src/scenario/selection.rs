@@ -1,0 +1,105 @@
+//! One scenario of a program, with the faults and the strategy of a campaign.
+
+use super::{Choice, Keep, Outcome, Program, Scenario, Target, Trial, is_open};
+use crate::{Plan, PlanError, Strategy};
+use reports::model::BuildInfo;
+use std::sync::Arc;
+
+/// What a campaign runs; see [`Program::select`].
+#[derive(Clone)]
+pub struct Selection {
+    /// The program that has the scenario.
+    pub program: Program,
+    /// The scenario.
+    pub scenario: Arc<dyn Scenario>,
+    /// Its faults and strategy.
+    pub choice: Choice,
+}
+
+impl Selection {
+    /// A scenario of `program`, or one like it.
+    pub fn new(program: Program, scenario: Arc<dyn Scenario>, choice: Choice) -> Self {
+        Selection { program, scenario, choice }
+    }
+
+    /// The scenario's name.
+    pub fn name(&self) -> &'static str {
+        self.scenario.name()
+    }
+
+    /// The same, with plans that are chosen another way.
+    #[must_use]
+    pub fn with_strategy(&self, strategy: Strategy) -> Self {
+        Selection { choice: Choice { strategy, ..self.choice }, ..self.clone() }
+    }
+
+    /// The plan of a seed, which may be [open](is_open).
+    pub fn plan(&self, seed: u64) -> Plan {
+        self.scenario.plan(seed, self.choice)
+    }
+
+    /// The plan of a seed with its faults written out. An open plan is run to learn them.
+    ///
+    /// # Errors
+    /// If the scenario refuses its own plan.
+    pub fn written_plan(&self, seed: u64) -> Result<Plan, PlanError> {
+        let plan = self.plan(seed);
+        if is_open(&plan) { Ok(self.run(plan, Keep::default(), String::new())?.plan) } else { Ok(plan) }
+    }
+
+    /// Runs a plan. `replay` is the command that runs it again.
+    ///
+    /// # Errors
+    /// If the plan cannot be carried out.
+    pub fn run(&self, plan: Plan, keep: Keep, replay: String) -> Result<Outcome, PlanError> {
+        self.run_trial(Trial::new(plan, keep).replayed_by(replay))
+    }
+
+    /// Runs a trial with the scenario that its plan names: a known case may belong to another one of the program.
+    ///
+    /// # Errors
+    /// If the plan cannot be carried out.
+    pub fn run_trial(&self, trial: Trial) -> Result<Outcome, PlanError> {
+        self.program.select_for(trial.plan())?.scenario.run(trial.chosen_by(self.choice))
+    }
+
+    /// The faults and, unless it is the usual one, the strategy, as a report names them.
+    pub fn profile(&self) -> String {
+        let faults = self.choice.faults.or(self.scenario.usual_faults()).map(|faults| faults.to_string());
+        let strategy = (self.choice.strategy != Strategy::Swarm).then(|| self.choice.strategy.to_string());
+        faults.into_iter().chain(strategy).collect::<Vec<_>>().join(", ")
+    }
+
+    /// The arguments that name it on the command line, and with it the plans that its seeds draw.
+    pub fn arguments(&self) -> Vec<String> {
+        let mut arguments = Vec::new();
+        if self.program.default != Some(self.name()) {
+            arguments.extend(["--scenario".to_owned(), self.name().to_owned()]);
+        }
+        if let Some(faults) = self.choice.faults.filter(|it| Some(*it) != self.scenario.usual_faults()) {
+            arguments.extend(["--faults".to_owned(), faults.to_string()]);
+        }
+        if self.choice.strategy == Strategy::Random {
+            arguments.extend(["--strategy".to_owned(), self.choice.strategy.to_string()]);
+        }
+        arguments
+    }
+
+    /// The command that runs a seed again.
+    pub fn replay_line(&self, seed: u64, build: &BuildInfo) -> String {
+        match self.program.target {
+            Target::Test(_) => format!("SEEDSTORM_SEED={seed} {}", self.program.command(build)),
+            _ => self.program.replay_line(&format!("--seed {seed}{}", self.spelled()), build),
+        }
+    }
+
+    /// The command that runs the first `seeds` runs of a guided campaign again.
+    pub fn campaign_line(&self, first_seed: u64, seeds: u64, build: &BuildInfo) -> String {
+        let (command, arguments) = (self.program.command(build), self.spelled());
+        format!("{command} sweep{arguments} --strategy guided --first-seed {first_seed} --seeds {seeds}")
+    }
+
+    fn spelled(&self) -> String {
+        self.arguments().iter().map(|argument| format!(" {argument}")).collect()
+    }
+}

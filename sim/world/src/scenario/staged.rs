@@ -1,0 +1,175 @@
+//! An `async fn(Stage)` as a scenario.
+
+use super::{Choice, Outcome, Scenario, Trial};
+use crate::draw::DrawInput;
+use crate::guided::Source;
+use crate::plan::{Fault, Plan, PlanError, WorldKnobs};
+use crate::stage::{FaultSource, ROUNDS, Stage};
+use crate::{Verdict, run_with};
+use parking_lot::Mutex;
+use std::pin::Pin;
+use std::sync::Arc;
+
+type Running = Pin<Box<dyn Future<Output = Verdict>>>;
+type Body = Arc<dyn Fn(Stage) -> Running + Send + Sync>;
+
+/// True for a plan without a length and without faults. Only a run shows which machines an `async fn(Stage)` places and
+/// for how long it injects faults, so its seeds have open plans, whose faults are drawn while they run.
+pub fn is_open(plan: &Plan) -> bool {
+    plan.duration_ms == 0 && plan.faults.is_empty()
+}
+
+/// A scenario that places its machines and clients itself, and calls [`Stage::inject_faults`]. Every
+/// `#[seedstorm::test]` is one.
+pub struct Staged {
+    name: &'static str,
+    about: &'static str,
+    faults: FaultSource,
+    body: Body,
+}
+
+impl Staged {
+    /// `body` under this name, with the faults that `faults` draws.
+    pub fn new<F, Fut, V>(name: &'static str, faults: FaultSource, body: F) -> Self
+    where
+        F: FnOnce(Stage) -> Fut + Clone + Send + 'static,
+        Fut: Future<Output = V>,
+        V: Into<Verdict>,
+    {
+        // A body can be cloned, but not shared between threads.
+        let body = Mutex::new(body);
+        let start = move |stage: Stage| -> Running {
+            let body = body.lock().clone();
+            Box::pin(async move { body(stage).await.into() })
+        };
+        Staged { name, about: "", faults, body: Arc::new(start) }
+    }
+
+    /// Says what it is for.
+    #[must_use]
+    pub fn about(self, about: &'static str) -> Self {
+        Staged { about, ..self }
+    }
+}
+
+impl Scenario for Staged {
+    fn name(&self) -> &'static str {
+        self.name
+    }
+
+    fn about(&self) -> &'static str {
+        self.about
+    }
+
+    fn plan(&self, seed: u64, _: Choice) -> Plan {
+        let (knobs, faults) = Default::default();
+        Plan {
+            scenario: self.name.into(),
+            seed,
+            duration_ms: 0,
+            world: WorldKnobs::of_seed(seed),
+            knobs,
+            faults,
+        }
+    }
+
+    fn check(&self, plan: &Plan) -> Result<(), PlanError> {
+        let mut plan = plan.clone();
+        plan.knobs.remove(ROUNDS);
+        plan.check_knobs(&[])
+    }
+
+    fn run(&self, trial: Trial) -> Result<Outcome, PlanError> {
+        self.check(trial.plan())?;
+        let body = self.body.clone();
+        Ok(trial.on_stage_drawing(&self.faults, move |stage| body(stage)))
+    }
+
+    /// One run shows the machines and the length of the load.
+    fn source(&self, choice: Choice) -> Option<Box<dyn Source + Send + Sync>> {
+        let (body, source) = (self.body.clone(), self.faults.chosen_by(choice));
+        let faults = source.clone();
+        run_with(0, WorldKnobs::of_seed(0).options(), move |stage: Stage| body(stage.with_faults(faults)));
+        Some(Box::new(Named { name: self.name, input: source.first_input()? }))
+    }
+
+    fn tidy(&self, smallest: &mut Plan, original: &Plan) {
+        // How long the load lasts is up to the body.
+        smallest.duration_ms = original.duration_ms;
+    }
+}
+
+/// Plans for machines that are always the same, under a scenario's name.
+struct Named {
+    name: &'static str,
+    input: DrawInput,
+}
+
+impl Source for Named {
+    fn plan(&self, seed: u64) -> Plan {
+        Plan { scenario: self.name.into(), ..self.input.plan(seed) }
+    }
+
+    fn kinds(&self) -> Vec<&'static str> {
+        self.input.kinds()
+    }
+
+    fn faults(&self, plan: &Plan, kinds: Vec<&'static str>) -> Vec<Fault> {
+        self.input.faults(plan, kinds)
+    }
+
+    fn check(&self, plan: &Plan) -> Result<(), PlanError> {
+        self.input.check(plan)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::FaultProfile;
+    use crate::campaign::fixture::{idle, staged};
+    use crate::scenario::Keep;
+    use std::time::Duration;
+
+    fn run(scenario: &Staged, plan: Plan, choice: Choice) -> Outcome {
+        scenario.run(Trial::new(plan, Keep::default()).chosen_by(choice)).unwrap()
+    }
+
+    #[test]
+    fn the_plan_that_a_seed_leaves_repeats_its_run() {
+        for rounds in 1..=3 {
+            let scenario = staged("rounds", move |stage: Stage| async move {
+                idle(&stage, &["a", "b"]);
+                for round in 1..=rounds {
+                    stage.inject_faults(Duration::from_secs(round)).await;
+                }
+            });
+            for seed in 0..5 {
+                let drawn = run(&scenario, scenario.plan(seed, Choice::default()), Choice::default());
+                let written = Plan::from_toml(&drawn.plan.to_toml()).unwrap();
+                assert!(written.faults.len() as u64 >= 2 * rounds, "{written:?}");
+                let again = run(&scenario, written, Choice::default()).result;
+                assert_eq!((again.event_hash, again.faults), (drawn.result.event_hash, drawn.result.faults));
+            }
+        }
+    }
+
+    #[test]
+    fn a_campaign_may_choose_other_faults() {
+        let scenario = staged("any", async |stage: Stage| {
+            idle(&stage, &["a", "b"]);
+            stage.inject_faults(Duration::from_secs(5)).await;
+        });
+        let kinds = |faults| {
+            let choice = Choice { faults, ..Choice::default() };
+            let plan = run(&scenario, scenario.plan(1, choice), choice).plan;
+            plan.faults.iter().map(|fault| fault.kind.name()).collect::<Vec<_>>()
+        };
+        assert!(kinds(None).iter().all(|kind| ["crash", "pause"].contains(kind)) && !kinds(None).is_empty());
+        assert!(kinds(Some(FaultProfile::Calm)).is_empty());
+        let network = kinds(Some(FaultProfile::Network));
+        assert!(
+            network.iter().all(|kind| FaultProfile::Network.kinds().contains(kind)) && !network.is_empty()
+        );
+    }
+}

@@ -1,0 +1,197 @@
+//! One run of a plan: what is asked of it, and what it leaves.
+
+use super::results::{laws, of_run};
+use super::{Choice, is_open};
+use crate::campaign::Limits;
+use crate::explain::{Continued, LogLines};
+use crate::observe::{Observed, Unfinished, observe};
+use crate::record::Histories;
+use crate::stage::{FaultSource, Stage};
+use crate::timeline::{self, Lanes};
+use crate::{Plan, Verdict};
+use reports::model::{SeedResult, SeedVerdict, ViolationReport};
+use reports::recording::Recording;
+use rt::sim::Options;
+use rt::sim::trace::{Event, Origin};
+use std::time::{Duration, Instant};
+
+/// What to keep of a run.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Keep {
+    /// Every event, not only their hash.
+    pub events: bool,
+    /// The timeline, even if the run passes.
+    pub timeline: bool,
+    /// Where the wall time goes.
+    pub profile: bool,
+    /// For an explanation: the run goes on with another seed from some moment, and log lines are counted.
+    pub continued: Option<Continued>,
+    /// Wall time after which the run is given up as a harness fault; `None`: what campaigns allow.
+    pub wall_limit: Option<Duration>,
+}
+
+/// Everything that a run leaves.
+#[derive(Clone, Debug)]
+pub struct Outcome {
+    /// For the report.
+    pub result: SeedResult,
+    /// The plan that was carried out, with its faults written out.
+    pub plan: Plan,
+    /// A line of JSON for each operation, if events were kept.
+    pub history: Vec<String>,
+    /// Every event with its task's origin, if they were kept.
+    pub events: Vec<(Event, Origin)>,
+    /// The names of all machines; events number them from 1.
+    pub names: Vec<String>,
+    /// What the timeline draws; empty unless events were kept.
+    pub recording: Recording,
+    /// Further lines for whoever runs this seed alone.
+    pub remarks: Vec<String>,
+}
+
+/// A plan that is to be run, for [`super::Scenario::run`].
+pub struct Trial {
+    plan: Plan,
+    keep: Keep,
+    choice: Choice,
+    replay: String,
+    began: Instant,
+    lanes: Lanes,
+    log_lines: LogLines,
+    begin: Option<Box<dyn FnOnce() + Send>>,
+}
+
+impl Trial {
+    /// A run of `plan` that keeps this much.
+    #[allow(clippy::disallowed_methods, reason = "wall time, taken outside the simulation")]
+    pub fn new(plan: Plan, keep: Keep) -> Self {
+        let (choice, replay, lanes, log_lines) = Default::default();
+        Trial { plan, keep, choice, replay, began: Instant::now(), lanes, log_lines, begin: None }
+    }
+
+    /// Names the command that runs it again.
+    #[must_use]
+    pub fn replayed_by(self, replay: String) -> Self {
+        Trial { replay, ..self }
+    }
+
+    /// Calls `begin` inside the simulation before anything else, to set a breakpoint for example.
+    #[must_use]
+    pub fn beginning_with(self, begin: impl FnOnce() + Send + 'static) -> Self {
+        Trial { begin: Some(Box::new(begin)), ..self }
+    }
+
+    pub(super) fn chosen_by(self, choice: Choice) -> Self {
+        Trial { choice, ..self }
+    }
+
+    /// What is run.
+    pub fn plan(&self) -> &Plan {
+        &self.plan
+    }
+
+    /// What is kept.
+    pub fn keep(&self) -> Keep {
+        self.keep
+    }
+
+    /// How an [open](is_open) plan draws its faults.
+    pub fn choice(&self) -> Choice {
+        self.choice
+    }
+
+    /// What the scenario adds to the timeline; the same as [`Stage::timeline`] inside the run.
+    pub fn lanes(&self) -> &Lanes {
+        &self.lanes
+    }
+
+    /// Runs `scenario`, whose [`Stage::inject_faults`] carries out the faults of the plan, and makes an outcome of its
+    /// verdict.
+    pub fn on_stage<F, Fut, V>(self, scenario: F) -> Outcome
+    where
+        F: FnOnce(Stage) -> Fut + Send + 'static,
+        Fut: Future<Output = V>,
+        V: Into<Verdict>,
+    {
+        self.on_stage_drawing(&FaultSource::default(), scenario)
+    }
+
+    /// The same, where an open plan draws its faults from `usual` unless the campaign has chosen others.
+    pub(super) fn on_stage_drawing<F, Fut, V>(mut self, usual: &FaultSource, scenario: F) -> Outcome
+    where
+        F: FnOnce(Stage) -> Fut + Send + 'static,
+        Fut: Future<Output = V>,
+        V: Into<Verdict>,
+    {
+        let source = if is_open(&self.plan) {
+            usual.chosen_by(self.choice)
+        } else {
+            FaultSource::replaying(&self.plan)
+        };
+        let (faults, histories) = (source.clone(), Histories::default());
+        let kept = histories.clone();
+        let ended = self.observe(None, async move |stage: Stage| {
+            scenario(stage.with_faults(faults).with_histories(kept)).await.into()
+        });
+        let observed = Verdict::of_ending(ended);
+        let operations = histories.operations(&observed.machines, self.keep.events);
+        let mut result = of_run(self.plan.seed, &observed, &operations);
+        if self.keep.timeline || self.keep.events || result.verdict != SeedVerdict::Held {
+            result.timeline = Some(timeline::summary(&observed, &self.lanes, &operations));
+        }
+        self.finish(&mut result);
+        let (history, recording) = match self.keep.events {
+            true => (histories.lines(), timeline::record(&observed, &self.lanes, &operations, &[])),
+            false => Default::default(),
+        };
+        let plan = if is_open(&self.plan) { source.written_into(self.plan) } else { self.plan };
+        let Observed { events, machines: names, .. } = observed;
+        Outcome { result, plan, history, events, names, recording, remarks: Vec::new() }
+    }
+
+    /// Runs `scenario` in the world of the plan, for those who build the outcome themselves. They carry out its faults,
+    /// and call [`Trial::finish`].
+    ///
+    /// # Errors
+    /// If the run did not come to its end, or not within `simulated_limit`.
+    pub fn observe<F, Fut, T>(
+        &mut self,
+        simulated_limit: Option<Duration>,
+        scenario: F,
+    ) -> Result<Observed<T>, Unfinished>
+    where
+        F: FnOnce(Stage) -> Fut + Send + 'static,
+        Fut: Future<Output = T>,
+        T: Send + 'static,
+    {
+        let Keep { events, profile, continued, wall_limit, .. } = self.keep;
+        let options = Options {
+            keep_events: events,
+            profile,
+            wall_limit: wall_limit.unwrap_or(Limits::default().wall),
+            simulated_limit,
+            reseed: continued.map(Into::into),
+            ..self.plan.world.options()
+        };
+        let (begin, lanes, log_lines) = (self.begin.take(), self.lanes.clone(), self.log_lines.clone());
+        observe(self.plan.seed, options, async move |stage| {
+            let _listening = continued.map(|_| log_lines.listen());
+            if let Some(begin) = begin {
+                begin();
+            }
+            scenario(stage.with_lanes(lanes)).await
+        })
+    }
+
+    /// Completes a result whose violations are known: their order, the replay command, the wall time.
+    pub fn finish(&self, result: &mut SeedResult) {
+        // Checkers run one after the other; what was seen first is nearer to the cause.
+        let at = |found: &ViolationReport| found.at_seconds.unwrap_or(f64::INFINITY);
+        result.violations.sort_by(|one, other| at(one).total_cmp(&at(other)));
+        result.replay.clone_from(&self.replay);
+        result.logged = self.log_lines.take();
+        result.law = laws(result).into_iter().next().unwrap_or_default();
+        // The checkers' work is part of the time that a seed takes.
+        result.wall_seconds = self.began.elapsed().as_secs_f64();
+    }
+}
