@@ -23,7 +23,7 @@ jobs:
       - name: Rust
         run: rustup toolchain install stable --profile minimal --component rustfmt,clippy && rustup default stable
 
-      - name: Folders shared by all steps
+      - name: Directories shared by all steps
         run: |
           echo "CARGO_TARGET_DIR=$HOME/.cache/seedstorm/target" >> "$GITHUB_ENV"
           echo "$HOME/.cache/seedstorm/tools/bin" >> "$GITHUB_PATH"
@@ -34,12 +34,11 @@ jobs:
             ~/.cargo/registry/index
             ~/.cargo/registry/cache
             ~/.cache/seedstorm/tools
+            ~/.cache/seedstorm/target
           key: ci-${{ runner.os }}-${{ hashFiles('Cargo.lock') }}
           restore-keys: ci-${{ runner.os }}-
 
       - name: Checks
-        env:
-          SEEDSTORM_CI_COMPLETE: "1"
         run: .ci/run
 
       - name: Report of the main branch, to compare with
@@ -52,7 +51,7 @@ jobs:
 
       - name: Main job
         # The load half depends on the machine: a target that is missed (exit code 3) is shown and does not
-        # fail. A violated law (1) and a fault of the harness (2) do.
+        # fail. A violated invariant (1) and a fault of the harness (2) do.
         run: |
           status=0 compare=()
           before="$HOME/.cache/seedstorm/main-report.json"
@@ -165,7 +164,9 @@ jobs:
       - name: Package and verify
         # In one command, so that they find each other without being on crates.io.
         run: |
-          packages=(-p seedstorm -p seedstorm-rt -p seedstorm-kernel -p seedstorm-check -p seedstorm-macros)
+          packages=(-p seedstorm -p seedstorm-rt -p seedstorm-kernel -p seedstorm-check -p seedstorm-macros
+            -p seedstorm-plan -p seedstorm-reports -p seedstorm-console -p seedstorm-runner -p seedstorm-load
+            -p seedstorm-cli)
           cargo package --locked "${packages[@]}"
           cargo package --locked --all-features "${packages[@]}"
 

@@ -14,11 +14,11 @@
 
 #![allow(clippy::disallowed_methods, reason = "tests look at real nodes from the outside")]
 
-pub mod certificates;
 pub mod client;
 pub mod golden;
 pub mod ports;
 pub mod process;
-pub mod random;
 pub mod wait;
 pub mod wire;
+
+pub use sim_tests::{certificates, random};

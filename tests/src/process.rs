@@ -25,7 +25,7 @@ fn kill_now(child: &mut Child) -> ExitStatus {
 pub fn command(program: &str) -> Command {
     let mut command = Command::new(program);
     for variable in
-        ["SEEDSTORM_TOKEN", "SEEDSTORM_SECRET_FILE", "LOADGEN_TOKEN", "RUST_LOG", "RUST_BACKTRACE"]
+        ["SEEDSTORM_TOKEN", "SEEDSTORM_SECRET_FILE", "LOADGEN_TOKEN", "RUST_LOG", "RUST_BACKTRACE", "COLUMNS"]
     {
         command.env_remove(variable);
     }

@@ -56,8 +56,8 @@ fn as_copied(
         _ if operation.begin_ns > ended_ns && key(&operation.call).is_some_and(|key| keys.contains(key)) => {
             return None;
         }
-        _ if operation.begin_ns > ended_ns => Outcome::Rejected("called after the back-up".into()),
-        _ => Outcome::Unknown("under way during the back-up".into()),
+        _ if operation.begin_ns > ended_ns => Outcome::Rejected("called after the backup".into()),
+        _ => Outcome::Unknown("in flight during the backup".into()),
     };
     Some(Operation { outcome, ..operation.clone() })
 }

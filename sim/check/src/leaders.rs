@@ -40,7 +40,7 @@ pub fn judge_leaders(facts: &LeadersFacts) -> Vec<Violation> {
                 findings.add(Some(since), || {
                     let (since, from, bound) = (time(since), time(from), bound_ns / 1_000_000);
                     format!(
-                        "nobody who was well led group {group} from {since} to {from}, when {matter}; \
+                        "no healthy node led group {group} from {since} to {from}, when {matter}; \
                          the bound is {bound} ms"
                     )
                 });
@@ -52,9 +52,7 @@ pub fn judge_leaders(facts: &LeadersFacts) -> Vec<Violation> {
     if facts.ends_at_most.is_some_and(|most| ended > most) {
         findings.add(Some(*from_ns), || {
             let (from, to) = (time(*from_ns), time(*to_ns));
-            format!(
-                "{ended} leaderships of machines that were well ended between {from} and {to}, when {matter}"
-            )
+            format!("{ended} healthy leaders lost leadership between {from} and {to}, when {matter}")
         });
     }
     findings.into_vec()
@@ -82,7 +80,7 @@ mod tests {
             assert_eq!(found(led).len(), 1, "{led:?}: {:?}", found(led));
         }
         let evidence = &found(&[(141, 300)])[0];
-        assert!(evidence.starts_with("nobody who was well led group 1 from t=100 ns"), "{evidence}");
+        assert!(evidence.starts_with("no healthy node led group 1 from t=100 ns"), "{evidence}");
         assert!(evidence.contains("when worker-2 was away"), "{evidence}");
     }
 

@@ -58,7 +58,7 @@ pub fn judge_limits(rate: &Rate, admissions: &[Admission]) -> Vec<Violation> {
             findings.add(Some(last), || {
                 let Rate { limit, window_ns, drift_ppm_max } = rate;
                 format!(
-                    "{counter} let {client} in {} times between {} and {}; allowed are {limit} in {} ms \
+                    "{counter} admitted {client} {} times between {} and {}; the limit is {limit} per {} ms \
                      on a clock at most {drift_ppm_max} ppm fast",
                     limit + 1,
                     time(first),
@@ -116,8 +116,8 @@ mod tests {
         let found = judge_limits(&rate(0), &admissions("c", "node-1#0", &[1200, 900, 950, 1500]));
         assert_eq!(
             found[0].evidence,
-            "node-1#0 let c in 3 times between t=0.900 s and t=1.200 s; allowed are 2 in 1000 ms on a clock \
-             at most 0 ppm fast"
+            "node-1#0 admitted c 3 times between t=0.900 s and t=1.200 s; the limit is 2 per 1000 ms on a \
+             clock at most 0 ppm fast"
         );
         assert_eq!(found.len(), 2, "and 950, 1200, 1500");
         // A fast clock excuses a tenth, not more.

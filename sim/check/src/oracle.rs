@@ -31,7 +31,7 @@ pub struct Compared {
 pub fn judge_answers(compared: &[Compared]) -> Vec<Violation> {
     let mut findings = Findings::new(Judge::Oracle);
     for Compared { question, answer, expected } in compared.iter().filter(|it| it.answer != it.expected) {
-        findings.add(None, || format!("{question} was answered {answer}, and not {expected}"));
+        findings.add(None, || format!("{question} returned {answer}, expected {expected}"));
     }
     findings.into_vec()
 }

@@ -31,7 +31,7 @@ pub fn judge_rollback(rollbacks: &[RollbackFacts]) -> Vec<Violation> {
         if !touched.is_empty() {
             findings.add(Some(*at_ns), || {
                 let (files, said) = (touched.join(", "), refused.as_deref().unwrap_or("nothing"));
-                format!("an older version touched the newer data of {machine}: {files}; it said: {said}")
+                format!("an older version touched the newer data of {machine}: {files}; its output: {said}")
             });
         }
     }

@@ -59,13 +59,13 @@ pub fn judge_ruin(history: &[Operation], facts: &RuinFacts) -> Vec<Violation> {
     let mut findings = Findings::new(Judge::Ruin);
     reads(history, &mut findings);
     for machine in &facts.silent {
-        findings.add(None, || format!("{machine} does not answer, and so cannot say what is to be done"));
+        findings
+            .add(None, || format!("{machine} does not respond, so it cannot tell the operator what to do"));
     }
     for said in facts.nodes.iter().filter(|_| !facts.serves) {
         let Said { machine, ready, words } = said;
         if *ready {
-            findings
-                .add(None, || format!("{machine} says that it is ready, and nothing can be read or written"));
+            findings.add(None, || format!("{machine} reports ready, but nothing can be read or written"));
         } else if words.is_empty() {
             findings.add(None, || format!("{machine} is not ready, and does not say why"));
         }
@@ -73,7 +73,7 @@ pub fn judge_ruin(history: &[Operation], facts: &RuinFacts) -> Vec<Violation> {
     for Original { machine, file, seen_ns, .. } in facts.originals.iter().filter(|original| !original.kept) {
         findings.add(Some(*seen_ns), || {
             let seen = time(*seen_ns);
-            format!("{file} of {machine}, set aside by {seen}, is no longer there or no longer what it was")
+            format!("{file} of {machine}, set aside by {seen}, is missing or has changed")
         });
     }
     findings.into_vec()
@@ -116,8 +116,8 @@ fn reads(history: &[Operation], findings: &mut Findings) {
             findings.add(Some(operation.begin_ns), || {
                 let (client, at) = (operation.client, time(operation.begin_ns));
                 format!(
-                    "client {client} was answered a read of {series:?}, begun at {at}, without {lacking} of \
-                     the {all} values acknowledged before"
+                    "client {client}'s read of {series:?}, started at {at}, is missing {lacking} of \
+                     the {all} values acknowledged before it"
                 )
             });
         }

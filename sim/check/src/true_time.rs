@@ -1,4 +1,4 @@
-//! True time: as long as a majority of clocks is right, no stamp is far from the true time, and nothing is
+//! True time: as long as a majority of clocks are correct, no stamp is far from the true time, and nothing is
 //! forgotten before its time.
 //!
 //! Law: what was written between two moments carries a stamp from between them, give or take
@@ -95,7 +95,7 @@ pub fn judge_true_time(promise: &TrueTime, written: &[Written]) -> Vec<Violation
             if promise.kept_ms.is_none_or(|kept_ms| age_ms + promise.bound_ms < kept_ms) {
                 findings.add(Some(one.read_ns), || {
                     let (what, from) = (&one.what, time(one.from_ns));
-                    format!("{what}, written at {from} or later, was forgotten at the age of {age_ms} ms")
+                    format!("{what}, written at {from} or later, expired when it was only {age_ms} ms old")
                 });
             }
         }
@@ -112,7 +112,7 @@ fn left(promise: &TrueTime, one: &Written, left_ns: u64, findings: &mut Findings
     let (left_ms, most_ms) = (promise.at_ms(left_ns), kept_ms + promise.bound_ms + promise.lag_ms);
     if found_ms.saturating_add(most_ms) < left_ms {
         findings.add(Some(left_ns), || {
-            format!("{} of {found_ms} is still there at {left_ms}; kept are {kept_ms} ms", one.what)
+            format!("{} of {found_ms} is still there at {left_ms}; retention is {kept_ms} ms", one.what)
         });
     }
 }
@@ -125,8 +125,8 @@ fn stamp(promise: &TrueTime, one: &Written, findings: &mut Findings) {
         findings.add(one.to_ns, || {
             let off = i128::from(found_ms) - i128::from(from_ms);
             format!(
-                "{} was written between {} and {}, and its stamp is {off} ms from the first; allowed are {bound_ms} \
-                 ms while a majority of clocks is right",
+                "{} was written between {} and {}, and its timestamp is {off} ms from the former; the bound is \
+                 {bound_ms} ms while a majority of clocks are correct",
                 one.what,
                 time(one.from_ns),
                 one.to_ns.map_or_else(|| "the end".into(), time),
@@ -184,8 +184,8 @@ mod tests {
         let month = judge_true_time(&right, &[written(10, 11, Some(2_678_410_000), 15)]);
         assert_eq!(
             month[0].evidence,
-            "value 1 of s was written between t=10.000 s and t=11.000 s, and its stamp is 2678400000 ms from the \
-             first; allowed are 2000 ms while a majority of clocks is right"
+            "value 1 of s was written between t=10.000 s and t=11.000 s, and its timestamp is 2678400000 ms \
+             from the former; the bound is 2000 ms while a majority of clocks are correct"
         );
     }
 

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 /// A document that this cannot read.
 #[derive(Debug, thiserror::Error)]
-#[error("the OpenAPI document is not usable: {place}: {reason}")]
+#[error("the OpenAPI document is invalid: {place}: {reason}")]
 pub struct BadDocument {
     place: String,
     reason: String,
@@ -157,7 +157,7 @@ fn parameter_of(parameter: &Value) -> Result<Parameter, String> {
         Some("path") => Place::Path,
         Some("query") => Place::Query,
         Some("header") => Place::Header,
-        other => return Err(format!("{name} is in {other:?}; it may be in path, query or header")),
+        other => return Err(format!("{name} is in {other:?}; expected path, query or header")),
     };
     let schema = schema_of(&parameter["schema"])?;
     Ok(Parameter { name, place, required: parameter["required"] == Value::Bool(true), schema })
@@ -188,13 +188,13 @@ const DEEPEST: usize = 32;
 /// The same value with what it refers to in place of each `$ref`.
 fn inlined(document: &Value, value: &Value, depth: usize) -> Result<Value, String> {
     if depth > DEEPEST {
-        return Err("references lead in a circle".into());
+        return Err("circular reference".into());
     }
     match value {
         Value::Object(fields) => match fields.get("$ref").and_then(Value::as_str) {
             Some(path) => {
                 let found = path.strip_prefix('#').and_then(|path| document.pointer(path));
-                inlined(document, found.ok_or_else(|| format!("there is no {path}"))?, depth + 1)
+                inlined(document, found.ok_or_else(|| format!("{path} does not exist"))?, depth + 1)
             }
             None => {
                 let inline = |(name, field): (&String, &Value)| {
@@ -259,8 +259,8 @@ mod tests {
     fn what_cannot_be_read_is_named() {
         let lost = json!({"paths": {"/a": {"get": {"parameters": [{"$ref": "#/gone"}]}}}});
         let error = Document::new(&lost).unwrap_err().to_string();
-        assert_eq!(error, "the OpenAPI document is not usable: GET /a: there is no #/gone");
+        assert_eq!(error, "the OpenAPI document is invalid: GET /a: #/gone does not exist");
         let circle = json!({"b": {"$ref": "#/b"}, "paths": {"/a": {"get": {"x": {"$ref": "#/b"}}}}});
-        assert!(Document::new(&circle).unwrap_err().to_string().ends_with("references lead in a circle"));
+        assert!(Document::new(&circle).unwrap_err().to_string().ends_with("circular reference"));
     }
 }

@@ -17,7 +17,7 @@ pub(crate) fn keyword<'a>(
     value: &'a Value,
     _: Location,
 ) -> Result<Box<dyn for<'i> Keyword<'i>>, ValidationError<'a>> {
-    let text = value.as_str().ok_or_else(|| ValidationError::schema("a pattern is a string"))?;
+    let text = value.as_str().ok_or_else(|| ValidationError::schema("a pattern must be a string"))?;
     let regex = Regex::new(text).map_err(|error| ValidationError::schema(format!("{text}: {error}")))?;
     Ok(Box::new(Pattern(regex)))
 }

@@ -216,7 +216,7 @@ impl<'a, M: Model> Session<'a, M> {
         let Reached::Answer(answer) = self.reach(request).await else { return };
         self.outcome.judged += 1;
         if (answer.status, &answer.body) != (first.status, &first.body) {
-            let expected = format!("what was answered first under this key: {}", told(first));
+            let expected = format!("the first response for this key: {}", told(first));
             self.found(request, &answer, expected);
         }
     }

@@ -12,6 +12,9 @@
 //! Programs do not use this crate but the façade `rt`, whose simulated arm it is, and through it `rt::sim`: the same
 //! items by another name.
 
+// The examples use `rt`, which has its simulated backend only with this feature.
+#![cfg(any(not(doctest), feature = "sim"))]
+
 mod blame;
 pub mod clock;
 pub mod disk;

@@ -79,7 +79,7 @@ fn a_campaign_by_time_ends_in_time() {
     assert_eq!(output.status.code(), Some(0), "{output:?}");
     assert!((3..60).contains(&began.elapsed().as_secs()), "{:?}", began.elapsed());
     let screen = String::from_utf8(output.stdout).unwrap();
-    assert!(screen.contains("seeds held."), "{screen}");
+    assert!(screen.contains("seeds passed."), "{screen}");
 }
 
 /// Processes that a thread of `parent` started.
@@ -115,7 +115,7 @@ fn ctrl_c_in_a_terminal_is_no_fault_of_the_seeds_under_way() {
     assert!(Command::new("kill").args(["-INT", "--", &format!("-{id}")]).status().unwrap().success());
     let ended = campaign.wait_with_output().unwrap();
     let screen = String::from_utf8(ended.stdout).unwrap();
-    assert!(screen.contains("no seed was judged") && !screen.contains("harness fault"), "{screen}");
+    assert!(screen.contains("no seed was checked") && !screen.contains("harness fault"), "{screen}");
     assert_eq!(ended.status.code(), Some(2), "nothing was shown");
 }
 

@@ -42,5 +42,5 @@ fn what_failed_runs_again_until_it_holds_and_ever_after() {
     assert!(code == Some(2) && screen.contains("seed-1.toml fails"), "{screen}");
 
     let (code, screen, _) = campaign(folder, "disk", "");
-    assert!(code == Some(2) && screen.contains("a folder of its own"), "{screen}");
+    assert!(code == Some(2) && screen.contains("a directory of its own"), "{screen}");
 }

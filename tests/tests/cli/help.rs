@@ -125,12 +125,14 @@ fn storm_explains_itself() {
         "check-determinism",
         "bench",
         "abuse",
-        "judge",
+        "check",
         "list",
     ] {
         assert!(text.contains(&format!("\n  {subcommand} ")), "{subcommand} is not in the overview: {text}");
         help(STORM, &[subcommand]);
     }
+    assert_eq!(help(STORM, &["judge"]), help(STORM, &["check"]));
+    insta::assert_snapshot!("storm", text);
     for arguments in [
         &["--no-such-flag"][..],
         &["no-such-command"],

@@ -37,7 +37,7 @@ fn drive(status: StatusCode, more: &[&str]) -> Finished {
 #[test]
 fn writes_that_cannot_be_read_back_are_no_verdict() {
     let finished = drive_unreadable(&[]);
-    assert!(finished.code == Some(2) && finished.stdout.contains("Nobody knows"), "{finished:?}");
+    assert!(finished.code == Some(2) && finished.stdout.contains("Could not verify"), "{finished:?}");
 }
 
 #[test]

@@ -17,7 +17,7 @@
 //! | `shards` | a campaign in parts, and the files that `docs/shards.md` shows (feature `sim`) |
 //! | `scenarios` | `loadgen --scenario` with those of the five systems, against a cluster |
 //! | `storm` | plans, replays, sweeps and the main job in small (feature `sim`) |
-//! | `tutorial` | `docs/tutorial.md`, as a newcomer would do it (feature `sim`) |
+//! | `nightly_tutorial` | `docs/tutorial.md`, as a newcomer would do it (features `sim` and `nightly`) |
 //! | `test_client` | MetricStream's validator, against servers that keep their word and ones that do not |
 
 #![allow(clippy::disallowed_methods, reason = "tests look at real nodes from the outside")]
@@ -34,6 +34,8 @@ mod load_results;
 mod load_walks;
 #[cfg(feature = "sim")]
 mod mutants;
+#[cfg(all(feature = "sim", feature = "nightly"))]
+mod nightly_tutorial;
 #[cfg(all(feature = "sim", feature = "nats"))]
 mod queue;
 mod register;
@@ -45,8 +47,6 @@ mod shards;
 #[cfg(feature = "sim")]
 mod storm;
 mod test_client;
-#[cfg(feature = "sim")]
-mod tutorial;
 
 const NODE: &str = env!("CARGO_BIN_EXE_node-under-test");
 const REGISTER: &str = env!("CARGO_BIN_EXE_register-under-test");

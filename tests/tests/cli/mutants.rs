@@ -42,7 +42,8 @@ fn is_test(suite: &str, path: &str) -> bool {
     let (module, name) = path.rsplit_once("::").unwrap_or_default();
     // The arms of a conformance test are modules that a macro makes.
     let module = module.trim_end_matches("::simulated");
-    let file = format!("tests/tests/{suite}/{}.rs", module.replace("::", "/"));
+    let package = if ["conformance", "machine"].contains(&suite) { "sim/tests" } else { "tests" };
+    let file = format!("{package}/tests/{suite}/{}.rs", module.replace("::", "/"));
     let file = Path::new(ROOT).join(file);
     std::fs::read_to_string(file).is_ok_and(|text| text.contains(&format!("fn {name}(")))
 }
@@ -53,8 +54,8 @@ fn the_readme_tells_the_score_that_was_committed() {
     let score: MutantReport = serde_json::from_str(&read("tests/mutants/score.json")).unwrap();
     let (all, found) = (score.mutants.len(), score.mutants.iter().filter(|mutant| mutant.is_found()).count());
     let readme = read("README.md");
-    let line = readme.lines().find(|line| line.contains("docs/detection-score.md")).unwrap();
-    assert!(line.contains(&format!("Of {all} ")) && line.contains(&format!(" find {found}:")), "{line}");
+    let line = readme.lines().find(|line| line.contains(&format!("Of {all} "))).unwrap();
+    assert!(line.contains(&format!(" find {found}:")), "{line}");
 }
 
 #[test]

@@ -80,9 +80,9 @@ mod simulated {
     use super::*;
 
     fn every_fault_bites(stdout: &str) {
-        let bites: Vec<&str> = stdout.lines().filter(|line| line.contains(": fired ")).collect();
+        let bites: Vec<&str> = stdout.lines().filter(|line| line.contains(": injected ")).collect();
         assert_eq!(bites.len(), 7, "{stdout}");
-        assert!(!stdout.contains("bit 0"), "{stdout}");
+        assert!(!stdout.contains("took effect 0"), "{stdout}");
     }
 
     /// A bug is found, and the line that it is shown with finds it again in the same run.
@@ -109,10 +109,7 @@ mod simulated {
         assert!(readme.contains(&format!("{bug}--seed {seed}")), "the README shows another seed");
         let arguments: Vec<&str> = bug.split_whitespace().chain(["--seed", seed]).collect();
         let finished = register(&arguments);
-        assert!(
-            finished.code == Some(1) && finished.stdout.contains("VIOLATED"),
-            "{arguments:?}: {finished:?}"
-        );
+        assert!(finished.code == Some(1) && finished.stdout.contains("FAIL"), "{arguments:?}: {finished:?}");
     }
 
     /// Those that simulate, each with the end of the output that it shows.
@@ -126,9 +123,9 @@ mod simulated {
             let arguments: Vec<&str> = arguments.split_whitespace().skip(1).collect();
             let shown = rest.split("```text\n").nth(1).and_then(|text| text.split("\n```").next());
             let finished = register(&arguments);
-            let held = shown.expect("an output").starts_with("all 100 seeds held");
+            let held = shown.expect("an output").starts_with("all 100 seeds passed");
             assert_eq!(finished.code, Some(if held { 0 } else { 1 }), "{arguments:?}: {finished:?}");
-            let end = if held { "all 100 seeds held" } else { "of 100 seeds did not hold" };
+            let end = if held { "all 100 seeds passed" } else { "of 100 seeds failed" };
             assert!(finished.stdout.contains(end), "{arguments:?}: {finished:?}");
             if held {
                 every_fault_bites(&finished.stdout)

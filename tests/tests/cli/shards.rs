@@ -67,7 +67,7 @@ fn shards_merge_into_what_one_sweep_says() {
 
     let Finished { code, stdout, .. } = run(&["merge", two, "--out", &out]);
     assert_eq!(code, Some(2), "{stdout}");
-    assert!(stdout.contains("nothing whole came from shard 1"), "{stdout}");
+    assert!(stdout.contains("no complete report from shard 1"), "{stdout}");
     let Finished { code, stderr, .. } = run(&["merge", two, two, "--out", &out]);
     assert!(code == Some(2) && stderr.contains("overlap: both are shard 2"), "{stderr}");
 }

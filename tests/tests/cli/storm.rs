@@ -105,7 +105,7 @@ fn a_seed_and_its_plan_are_the_same_run() {
     let folder = tempfile::tempdir().unwrap();
     let seed = storm(&["run", "--seed", "3"]);
     assert_eq!(seed.code, Some(0), "{seed:?}");
-    assert!(seed.stdout.contains("seed 3 held"), "{}", seed.stdout);
+    assert!(seed.stdout.contains("seed 3 PASS"), "{}", seed.stdout);
 
     let plan = storm(&["plan", "--seed", "3"]);
     assert_eq!(plan.code, Some(0));
@@ -125,7 +125,7 @@ fn a_case_that_fails_becomes_a_small_one_that_fails_alike() {
     let folder = tempfile::tempdir().unwrap();
     let plan = storm(&["plan", "--seed", "3"]).stdout;
     let held = storm(&["shrink", &file(&folder, "held.toml", &plan), "--for", "10s"]);
-    assert!(held.code == Some(2) && held.stderr.contains("breaks no law"), "{held:?}");
+    assert!(held.code == Some(2) && held.stderr.contains("does not fail"), "{held:?}");
 
     // This program does not count memory, which breaks a law wherever it is bounded.
     let case = file(&folder, "case.toml", &plan.replace("[knobs]", "[knobs]\nmemory_mib = 64"));
@@ -144,7 +144,7 @@ fn a_case_that_fails_is_explained() {
     let folder = tempfile::tempdir().unwrap();
     let plan = storm(&["plan", "--seed", "3"]).stdout;
     let held = storm(&["explain", &file(&folder, "held.toml", &plan), "--for", "10s", "--no-shrink"]);
-    assert!(held.code == Some(2) && held.stderr.contains("breaks no law"), "{held:?}");
+    assert!(held.code == Some(2) && held.stderr.contains("does not fail"), "{held:?}");
 
     let case = file(&folder, "case.toml", &plan.replace("[knobs]", "[knobs]\nmemory_mib = 64"));
     let explained = storm(&["explain", &case, "--for", "30s"]);
@@ -194,13 +194,13 @@ fn a_plan_goes_through_both_worlds() {
     assert!(refused.code == Some(2) && refused.stderr.contains("this plan is for raft3d"), "{refused:?}");
     let done = both("crash");
     assert_eq!(done.code, Some(0), "{done:?}");
-    for text in ["seed 3 held", "  simulated crash worker-1 ", "  real      crash worker-1 "] {
+    for text in ["seed 3 PASS", "  simulated crash worker-1 ", "  real      crash worker-1 "] {
         assert!(done.stdout.contains(text), "{text}: {done:?}");
     }
     let page = fs::read_to_string(&page).unwrap();
     assert!(page.contains("simulated crash worker-1") && page.contains("real crash worker-1"));
     let row = page.split_once(">durability<").unwrap().1.split_once("</tr>").unwrap().0;
-    assert_eq!(row.matches(">held<").count(), 2, "{row}");
+    assert_eq!(row.matches(">PASS<").count(), 2, "{row}");
 }
 
 #[test]

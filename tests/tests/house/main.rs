@@ -13,29 +13,45 @@ mod source;
 use source::{Source, manifest_dependencies, root, rust_files};
 use std::collections::BTreeSet;
 use std::fs;
+use std::path::Path;
 use std::process::Command;
 
-/// Package, its folder, and which of our packages it may import.
-const EDGES: [(&str, &str, &[&str]); 17] = [
+/// Package, its directory, and which of our packages it may import, by their keys in the workspace's dependencies.
+const EDGES: [(&str, &str, &[&str]); 27] = [
     ("check", "sim/check", &[]),
+    ("seedstorm-console", "sim/console", &[]),
+    ("reports", "reports/render", &[]),
     ("reports", "reports", &[]),
     ("kernel", "sim/kernel", &[]),
     ("rt", "sim/rt", &["kernel"]),
+    ("seedstorm-plan", "sim/plan", &["kernel"]),
+    ("seedstorm-macros", "sim/macros", &[]),
+    ("seedstorm", "sim/world", &["rt", "check", "reports", "seedstorm-macros", "seedstorm-plan"]),
+    ("seedstorm-runner", "sim/runner", &["check", "reports", "seedstorm", "seedstorm-console"]),
+    ("conform", "sim/conform", &["rt", "check"]),
+    ("sim-tests", "sim/tests", &["rt"]),
+    ("seedstorm-load", "loadgen/engine", &["check", "reports", "seedstorm-console", "seedstorm-plan"]),
+    ("seedstorm-cli", "sim/cli", &["reports", "seedstorm-console", "seedstorm-load", "seedstorm-runner"]),
     ("client", "nodes/client", &["rt"]),
     ("replica", "nodes/replica", &["rt", "client"]),
     ("columns", "nodes/columns", &[]),
     ("platform", "nodes/platform", &["rt", "client", "replica", "columns"]),
     ("apps", "nodes/apps", &["rt", "client", "replica", "columns", "platform"]),
     ("server", "nodes/server", &["rt", "client", "replica", "platform", "apps"]),
-    ("seedstorm-macros", "sim/macros", &[]),
-    ("seedstorm", "sim/world", &["rt", "check", "seedstorm-macros"]),
-    ("loadgen", "loadgen", &["check", "client", "reports", "server"]),
-    ("conform", "sim/conform", &["rt", "check"]),
-    ("storm", "sim/storm", &ALL),
-    ("tests", "tests", &ALL_AND_STORM),
-    ("fuzz", "tests/fuzz", &ALL),
+    ("scenarios", "nodes/scenarios", ALL.split_at(11).0),
+    (
+        "loadgen",
+        "loadgen",
+        &["check", "client", "reports", "seedstorm-console", "seedstorm-load", "seedstorm-plan", "server"],
+    ),
+    ("bench", "nodes/bench", ALL.split_at(14).0),
+    ("storm", "sim/storm", ALL.split_at(16).0),
+    ("tests", "tests", &ALL),
+    ("fuzz", "tests/fuzz", ALL.split_at(13).0),
+    ("compat", "tests/compat", &[]),
 ];
-const ALL: [&str; 11] = [
+/// What the packages at the top may import; each of them a beginning of this list.
+const ALL: [&str; 18] = [
     "check",
     "conform",
     "reports",
@@ -46,21 +62,14 @@ const ALL: [&str; 11] = [
     "apps",
     "server",
     "seedstorm",
+    "seedstorm-load",
+    "seedstorm-console",
     "loadgen",
-];
-const ALL_AND_STORM: [&str; 12] = [
-    "check",
-    "conform",
-    "reports",
-    "rt",
-    "client",
-    "replica",
-    "platform",
-    "apps",
-    "server",
-    "seedstorm",
-    "loadgen",
+    "scenarios",
+    "bench",
+    "seedstorm-runner",
     "storm",
+    "sim-tests",
 ];
 
 /// Lines past which a file must be cut in two.
@@ -102,19 +111,68 @@ fn packages_import_only_what_the_architecture_allows() {
     assert_none("docs/design.md, who may import whom:", complaints);
 }
 
+/// What `cargo tree` lists for these arguments: a line for each package, with its directory and its features.
+fn tree(arguments: &str) -> BTreeSet<String> {
+    let mut cargo = Command::new(std::env::var("CARGO").unwrap_or_else(|_| "cargo".into()));
+    cargo.args(["tree", "--offline", "--locked", "--prefix", "none", "--format", "{p} [{f}]"]);
+    let output = cargo.args(arguments.split(' ')).current_dir(root()).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let lines = String::from_utf8(output.stdout).unwrap();
+    lines.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+}
+
 #[test]
 fn the_plain_build_holds_no_simulation() {
-    let cargo = std::env::var("CARGO").unwrap_or_else(|_| "cargo".into());
     for package in ["server", "loadgen"] {
-        let arguments = ["tree", "--offline", "--locked", "-e", "normal", "--prefix", "none", "-p", package];
-        let output = Command::new(&cargo).args(arguments).current_dir(root()).output().unwrap();
-        let tree = String::from_utf8_lossy(&output.stdout);
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        assert!(tree.contains("\nseedstorm-rt v"), "{package} builds on the façade: {tree}");
-        let found: Vec<String> =
-            tree.lines().filter(|line| line.starts_with("madsim")).map(str::to_owned).collect();
+        let tree = tree(&format!("-e normal -p {package}"));
+        assert!(
+            tree.iter().any(|line| line.starts_with("seedstorm-rt v")),
+            "{package} builds on rt: {tree:?}"
+        );
+        let found = tree.into_iter().filter(|line| line.starts_with("madsim")).collect();
         assert_none(&format!("without the feature `sim`, {package} must not contain madsim:"), found);
     }
+    // Nor does a dev-dependency switch it on for everybody.
+    let simulated = tree("--workspace").into_iter().filter(|line| line.starts_with("seedstorm-rt v"));
+    let simulated = simulated.filter(|line| line.rsplit('[').next().is_some_and(|it| it.contains("sim")));
+    assert_none("plain `cargo test` and `cargo clippy` must build rt without `sim`:", simulated.collect());
+}
+
+#[test]
+fn the_harness_and_its_tests_need_nothing_of_the_cluster() {
+    let nodes = format!("({}/", root().canonicalize().unwrap().join("nodes").display());
+    assert!(tree("-p storm").iter().any(|line| line.contains(&nodes)), "{nodes} is how the tree names them");
+    let harness = "-p seedstorm -p seedstorm-runner -p seedstorm-cli -p seedstorm-load -p sim-tests";
+    let found = tree(&format!("--all-features {harness}")).into_iter();
+    let found = found.filter(|line| line.contains(&nodes) || line.starts_with("raft"));
+    assert_none("nothing that an outside user needs may import nodes/:", found.collect());
+    let simulation =
+        tree("-e normal,build -p seedstorm-cli").into_iter().filter(|line| line.starts_with("madsim"));
+    assert_none("`seedstorm` installs without `--cfg madsim`:", simulation.collect());
+}
+
+#[test]
+fn loadgen_after_storm_compiles_no_dependency_again() {
+    let [storm, loadgen] =
+        ["storm", "loadgen"].map(|it| tree(&format!("-e normal,build --features sim -p {it}")));
+    assert_none(
+        "give these the features that storm gives them:",
+        loadgen.difference(&storm).cloned().collect(),
+    );
+}
+
+#[test]
+fn the_released_program_is_never_edited() {
+    fn contents(path: &Path) -> Vec<u8> {
+        let Ok(entries) = fs::read_dir(path) else { return fs::read(path).unwrap() };
+        let paths: BTreeSet<_> = entries.map(|entry| entry.unwrap().path()).collect();
+        paths.iter().flat_map(|path| contents(path)).collect()
+    }
+    let checksum = crc32c::crc32c(&contents(&root().join("tests/compat")));
+    assert_eq!(
+        checksum, 0xFFFF_FFFF,
+        "tests/compat is frozen: undo the change, and mend the library instead"
+    );
 }
 
 /// Door around the façade, and the door to use.
@@ -138,7 +196,7 @@ const DOORS: [(&str, &str); 16] = [
 ];
 
 /// What runs before there is a node or around a simulation, and the runtime of a cluster in one process.
-const MAINS: [&str; 20] = [
+const MAINS: [&str; 23] = [
     "nodes/server/src/main.rs",
     "nodes/server/src/cli/mod.rs",
     "nodes/server/src/cli/secret.rs",
@@ -149,7 +207,10 @@ const MAINS: [&str; 20] = [
     "sim/world/src/artifacts.rs",
     "sim/world/src/campaign/",
     "sim/world/src/mutants/",
+    "sim/world/src/scenario/trial.rs",
     "sim/world/src/testing",
+    "nodes/bench/",
+    "nodes/scenarios/src/harness.rs",
     // DuckDB does its own I/O, which no door leads around; no simulation contains it.
     "nodes/columns/src/duck/mod.rs",
     "nodes/columns/src/duck/ask.rs",

@@ -34,7 +34,10 @@ fn final_aggregate(series: &Series<'_>, findings: &mut Findings) {
     let sum = exact_sum(&last.values);
     if !same_sum(sum, last.sum) {
         findings.add(None, || {
-            format!("final sum of {name:?} is {:?}, but its {stored} final values make {sum:?}", last.sum)
+            format!(
+                "final sum of {name:?} is {:?}, but its {stored} final values add up to {sum:?}",
+                last.sum
+            )
         });
     }
 }
@@ -82,7 +85,10 @@ fn reads(series: &Series<'_>, findings: &mut Findings) {
                 )
             }),
             Some(expected) if !same_sum(*expected, sum) => findings.add(read.operation.end_ns, || {
-                format!("{} summed {count} values to {sum:?}, the first {count} make {expected:?}", reader())
+                format!(
+                    "{} summed {count} values to {sum:?}, but the first {count} add up to {expected:?}",
+                    reader()
+                )
             }),
             Some(_) => {}
         }
@@ -135,7 +141,7 @@ mod tests {
     fn an_aggregate_that_never_was() {
         let story = Story::new().acked(0, 10, 1.0).acked(20, 30, 2.0).ends_with(&[1.0, 2.0]);
         let found = only(Judge::Conservation, &story.clone().aggregates(40, 50, 2, 4.0));
-        assert!(found[0].evidence.contains("summed 2 values to 4.0, the first 2 make 3.0"));
+        assert!(found[0].evidence.contains("summed 2 values to 4.0, but the first 2 add up to 3.0"));
         only(Judge::Conservation, &story.clone().aggregates(40, 50, 3, 3.0));
         only(Judge::Conservation, &story.aggregates(12, 13, 1, 2.0));
     }

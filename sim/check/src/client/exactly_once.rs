@@ -30,7 +30,7 @@ fn duplicates(series: &Series<'_>, findings: &mut Findings) {
             let written = series.writes.get(&value.to_bits());
             let by = written.map_or("nobody".to_owned(), |write| words(write.first));
             format!(
-                "value {value:?} is twice in {name:?}: final values {first} and {second}, written by {by}"
+                "value {value:?} appears twice in {name:?}: final values {first} and {second}, written by {by}"
             )
         });
     }

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 /// What a line may be.
 pub(super) const FORMS: &str =
-    "a line is like {:process 0, :type :invoke, :f :write, :value 3} or 0 :invoke :write 3";
+    "expected a line like {:process 0, :type :invoke, :f :write, :value 3} or 0 :invoke :write 3";
 
 /// Letters of a line that an error shows.
 const MAX_SHOWN: usize = 60;
@@ -93,10 +93,11 @@ fn event(line: usize, text: &str) -> Result<Option<Event>, LineError> {
     let (Some(kind), Some(Value::Word(function))) = (field(":type"), field(":f")) else {
         return Err(missing());
     };
-    let client = process.parse().map_err(|_| refuse(line, &process, "a process is a number, or :nemesis"))?;
+    let client =
+        process.parse().map_err(|_| refuse(line, &process, ":process must be a number or :nemesis"))?;
     let kinds = [(":invoke", Kind::Invoke), (":ok", Kind::Ok), (":fail", Kind::Fail), (":info", Kind::Info)];
     let Some((_, kind)) = kinds.into_iter().find(|(name, _)| kind.is_word(name)) else {
-        return Err(refuse(line, &format!("{kind:?}"), "a type is :invoke, :ok, :fail or :info"));
+        return Err(refuse(line, &format!("{kind:?}"), ":type must be :invoke, :ok, :fail or :info"));
     };
     let value = field(":value").unwrap_or_else(|| Value::Word("nil".to_owned()));
     let error = field(":error").filter(|error| !error.is_nil());
@@ -130,7 +131,8 @@ pub(super) fn operations<T: Text>(events: &[Event], text: &T) -> Result<Operatio
         let now = *line as u64;
         if event.kind == Kind::Invoke {
             if let Some((_, called)) = open.insert(*client, (operations.len(), event)) {
-                let allowed = format!("process {client} has had no answer since line {}", called.line);
+                let allowed =
+                    format!("process {client} still has a pending operation from line {}", called.line);
                 return Err(refuse(*line, ":invoke", &allowed));
             }
             let (call, outcome) = (text.call(event)?, Outcome::Unknown("no answer".to_owned()));
@@ -140,10 +142,10 @@ pub(super) fn operations<T: Text>(events: &[Event], text: &T) -> Result<Operatio
             continue;
         }
         let Some((place, called)) = open.remove(client) else {
-            return Err(refuse(*line, function, &format!("process {client} has called nothing")));
+            return Err(refuse(*line, function, &format!("process {client} has no pending operation")));
         };
         if called.function != *function {
-            let allowed = format!("process {client} called {} in line {}", called.function, called.line);
+            let allowed = format!("process {client} invoked {} on line {}", called.function, called.line);
             return Err(refuse(*line, function, &allowed));
         }
         let operation = &mut operations[place];

@@ -74,7 +74,7 @@ impl History {
     pub fn read(text: &str, model: Option<Model>) -> Result<Self, LineError> {
         let events = event::events(text)?;
         let Some(first) = events.first() else {
-            let found = "the end, and no operation before it".to_owned();
+            let found = "the end of the file before any operation".to_owned();
             return Err(LineError {
                 line: text.lines().count().max(1),
                 found,

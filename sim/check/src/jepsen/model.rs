@@ -34,7 +34,7 @@ impl Text for RegisterText {
                     (given, _) => (given.unwrap_or_default(), value),
                 };
                 if value.is_nil() {
-                    return Err(event.refuse(value, "a :write has a value"));
+                    return Err(event.refuse(value, "a :write needs a value"));
                 }
                 Ok(RegisterCall::Write { key, value: value.clone() })
             }
@@ -43,12 +43,14 @@ impl Text for RegisterText {
                 let keyed = pair.and_then(|(key, rest)| Some((name(key), rest.pair()?)));
                 let plain = pair.map(|pair| (given.unwrap_or_default(), pair));
                 let Some((key, (expected, value))) = keyed.or(plain) else {
-                    return Err(event.refuse(value, "the value of a :cas is [expected new]"));
+                    return Err(event.refuse(value, "the value of a :cas must be [expected new]"));
                 };
                 Ok(RegisterCall::CompareAndSet { key, expected: held(expected), value: value.clone() })
             }
-            _ if self.cas => Err(event.refuse(&function(event), "a register knows :read, :write and :cas")),
-            _ => Err(event.refuse(&function(event), "the model register knows :read and :write")),
+            _ if self.cas => {
+                Err(event.refuse(&function(event), "a register supports only :read, :write and :cas"))
+            }
+            _ => Err(event.refuse(&function(event), "the register model supports only :read and :write")),
         }
     }
 
@@ -83,7 +85,7 @@ fn text(event: &Event) -> Result<String, LineError> {
     match &event.value {
         Value::Text(text) => Ok(text.clone()),
         value if value.is_nil() => Ok(String::new()),
-        value => Err(event.refuse(value, "a value is a text in quotes, or nil")),
+        value => Err(event.refuse(value, "a value must be a quoted string or nil")),
     }
 }
 
@@ -95,13 +97,15 @@ impl Text for KeyValueText {
         let key = match &event.key {
             Some(Value::Text(key)) => key.clone(),
             Some(key) => format!("{key:?}"),
-            None => return Err(event.refuse(&function(event), "a key-value operation has a :key")),
+            None => return Err(event.refuse(&function(event), "a key-value operation needs a :key")),
         };
         match event.function.as_str() {
             ":get" => Ok(KeyValueCall::Get { key }),
             ":put" => Ok(KeyValueCall::Put { key, value: text(event)? }),
             ":append" => Ok(KeyValueCall::Append { key, value: text(event)? }),
-            _ => Err(event.refuse(&function(event), "a key-value store knows :get, :put and :append")),
+            _ => {
+                Err(event.refuse(&function(event), "a key-value store supports only :get, :put and :append"))
+            }
         }
     }
 

@@ -110,17 +110,17 @@ impl Evidence {
             text += " (perhaps not all of them are needed)";
         }
         if self.after > 0 {
-            text += &format!(" after the first {} answers", self.after);
+            text += &format!(" after the first {} responses", self.after);
         }
         text += &match self.others {
             0 => String::new(),
-            1 => ", whether or not the other one up to then took effect".to_owned(),
-            others => format!(", whichever of the {others} others up to then took effect"),
+            1 => ", whether or not the one other operation so far took effect".to_owned(),
+            others => format!(", whichever of the {others} other operations so far took effect"),
         };
         match &self.prefix {
-            Prefix { answers: 0, .. } => text + "; nothing was answered before",
+            Prefix { answers: 0, .. } => text + "; no operation completed earlier",
             Prefix { state, .. } => {
-                text + &format!("; the answers before allow an order, which leaves {state}")
+                text + &format!("; the earlier operations are linearizable and leave {state}")
             }
         }
     }

@@ -139,7 +139,7 @@ impl Specification for KeyValue {
     }
 
     fn state_in_words(&self, state: &Option<Beginning>) -> String {
-        state.map_or("a text that no get saw".into(), |state| format!("{:?}", self.text(state)))
+        state.map_or("a value that no get saw".into(), |state| format!("{:?}", self.text(state)))
     }
 
     fn call_in_words(&self, call: &KeyValueCall, answer: Option<&KeyValueAnswer>) -> String {

@@ -288,9 +288,9 @@ fn judge_object<S: Specification>(
     let everything = Scope::new(&timeline, timeline.levels.len(), |_| true);
     match search::search(&timeline, everything, budget) {
         Ruling::Ordered => Ok(None),
-        Ruling::Undecided { limit } => Err(format!(
-            "its search was given up after {limit}: too many operations overlap, or are unanswered"
-        )),
+        Ruling::Undecided { limit } => {
+            Err(format!("the search gave up after {limit}: too many operations overlap or never completed"))
+        }
         Ruling::Stuck { level, state } => {
             let core = explain::core(&timeline, level, budget);
             Ok(Some(Evidence::new(object, &timeline, level, &state, &core)))

@@ -131,8 +131,8 @@ impl<V: Clone + Ord + Debug> Specification for Register<V> {
         match answer {
             None | Some(RegisterAnswer::Written) => call,
             Some(RegisterAnswer::Value(seen)) => format!("{call} saw {}", self.state_in_words(seen)),
-            Some(RegisterAnswer::Swapped(true)) => format!("{call}: it did"),
-            Some(RegisterAnswer::Swapped(false)) => format!("{call}: it did not"),
+            Some(RegisterAnswer::Swapped(true)) => format!("{call}: succeeded"),
+            Some(RegisterAnswer::Swapped(false)) => format!("{call}: failed"),
         }
     }
 }

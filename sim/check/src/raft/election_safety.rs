@@ -36,7 +36,7 @@ impl ElectionSafety {
         if first.node != node {
             reports.add(Judge::ElectionSafety, observation, || {
                 let Leader { node, at_ns } = first;
-                format!("became leader of term {term}, which node {node} led since {}", time(*at_ns))
+                format!("became leader of term {term}, which node {node} has led since {}", time(*at_ns))
             });
         }
         if terms.len() > TERMS {
@@ -57,7 +57,7 @@ mod tests {
         let found = only(Judge::ElectionSafety, &run);
         assert_eq!(
             found[0].evidence,
-            "t=0.002 s: node 2, group 1: became leader of term 3, which node 1 led since t=0.001 s"
+            "t=0.002 s: node 2, group 1: became leader of term 3, which node 1 has led since t=0.001 s"
         );
     }
 

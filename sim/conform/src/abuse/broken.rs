@@ -17,7 +17,7 @@ async fn each(options: &Options, cases: Vec<(&'static str, Vec<u8>)>, is_right: 
             wrong.push(format!("{what}: {}", heard.shown()));
         }
     }
-    let seen = if wrong.is_empty() { format!("so in all {count} cases") } else { wrong.join("; ") };
+    let seen = if wrong.is_empty() { format!("as expected in all {count} cases") } else { wrong.join("; ") };
     (seen, wrong.is_empty())
 }
 
@@ -29,15 +29,15 @@ pub(super) async fn http(options: Arc<Options>) -> Seen {
         ("no request line", b"GARBAGE\r\n\r\n".to_vec()),
         ("another version", bytes(get.replacen("HTTP/1.1", "HTTP/9.9", 1) + "\r\n")),
         ("another protocol", b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03".to_vec()),
-        ("HTTP/2 without asking", b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".to_vec()),
+        ("an unnegotiated HTTP/2 preface", b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".to_vec()),
         ("a header without a colon", bytes(format!("{get}Colon x\r\n\r\n"))),
         ("a space in a header's name", bytes(format!("{get}Sp ace: x\r\n\r\n"))),
-        ("a length that is no number", bytes(format!("{post}Content-Length: ten\r\n\r\n"))),
+        ("a length that is not a number", bytes(format!("{post}Content-Length: ten\r\n\r\n"))),
         ("two lengths", bytes(format!("{post}Content-Length: 2\r\nContent-Length: 9\r\n\r\n{{}}"))),
         ("a negative length", bytes(format!("{post}Content-Length: -1\r\n\r\n"))),
         ("a huge header", bytes(format!("{get}X-Huge: {}\r\n\r\n", "h".repeat(2 << 20)))),
         ("two thousand headers", bytes(format!("{get}{}\r\n", "X-One: 1\r\n".repeat(2000)))),
-        ("a path of a megabyte", bytes(head(&options, "GET", &format!("/{}", "p".repeat(1 << 20))) + "\r\n")),
+        ("a one-megabyte path", bytes(head(&options, "GET", &format!("/{}", "p".repeat(1 << 20))) + "\r\n")),
     ];
     each(&options, cases, Heard::is_refusal).await
 }
@@ -71,9 +71,9 @@ pub(super) async fn types(options: Arc<Options>) -> Seen {
         ("null", json("null")),
         ("a list", json("[1,2,3]")),
         ("a number for a name", json(r#"{"metric_name":7,"value":1}"#)),
-        ("a text for a number", json(r#"{"metric_name":"abuse","value":"1"}"#)),
-        ("a number beyond all", json(r#"{"metric_name":"abuse","value":1e999}"#)),
-        ("nested a thousand times", json(&format!("{}{}", "[".repeat(1000), "]".repeat(1000)))),
+        ("a string for a number", json(r#"{"metric_name":"abuse","value":"1"}"#)),
+        ("a number out of range", json(r#"{"metric_name":"abuse","value":1e999}"#)),
+        ("nested a thousand levels deep", json(&format!("{}{}", "[".repeat(1000), "]".repeat(1000)))),
         ("a megabyte", json(&format!(r#"{{"metric_name":"{}","value":1}}"#, "n".repeat(1 << 20)))),
         ("no UTF-8", post("application/json", b"{\"metric_name\":\"\xff\xfe\",\"value\":1}")),
         ("a picture", post("image/png", b"\x89PNG\r\n\x1a\n")),

@@ -25,26 +25,26 @@ type Length = fn(u32) -> [u8; 4];
 pub(super) static PEER: [Attack; 4] = [
     Attack {
         name: "peer-silence",
-        done: "50 connections to the peer port that say nothing",
-        expected: "the service ends them",
+        done: "50 connections to the peer port that send nothing",
+        expected: "the service closes them",
         act: |options| Box::pin(slow::silence(options)),
     },
     Attack {
         name: "peer-giant-frames",
         done: "frames of 32 MiB and of 4 GiB without a greeting, which are never finished",
-        expected: "every connection ends with its sender, or before",
+        expected: "every connection closes no later than its sender does",
         act: |options| Box::pin(giants(options, u32::to_le_bytes, 32 << 20)),
     },
     Attack {
         name: "peer-garbage",
         done: "300 connections with random bytes, half of them in a frame",
-        expected: "every connection ends with its sender, or before",
+        expected: "every connection closes no later than its sender does",
         act: |options| Box::pin(garbage(options, u32::to_le_bytes)),
     },
     Attack {
         name: "peer-slow-frame",
-        done: "a greeting that comes byte by byte",
-        expected: "the service ends the connection, however busy it looks",
+        done: "a greeting that arrives byte by byte",
+        expected: "the service closes the connection despite the activity",
         act: |options| Box::pin(slow_frame(options, u32::to_le_bytes)),
     },
 ];
@@ -53,26 +53,26 @@ pub(super) static PEER: [Attack; 4] = [
 pub(super) static DISTRI: [Attack; 4] = [
     Attack {
         name: "distri-silence",
-        done: "as many connections as --connections says, which stay and say nothing",
-        expected: "a frame that comes after them is answered",
+        done: "as many idle connections as --connections sets",
+        expected: "a later frame is answered",
         act: |options| Box::pin(flood(options)),
     },
     Attack {
         name: "distri-giant-frames",
         done: "frames of 8 MiB and of 4 GiB, which are never finished",
-        expected: "every connection ends with its sender, or before",
+        expected: "every connection closes no later than its sender does",
         act: |options| Box::pin(giants(options, u32::to_be_bytes, GIANT_BYTES + 1)),
     },
     Attack {
         name: "distri-garbage",
         done: "300 connections with random bytes, half of them in a frame",
-        expected: "every connection ends with its sender, or before",
+        expected: "every connection closes no later than its sender does",
         act: |options| Box::pin(garbage(options, u32::to_be_bytes)),
     },
     Attack {
         name: "distri-slow-frame",
-        done: "a frame that comes byte by byte",
-        expected: "the service ends the connection, however busy it looks",
+        done: "a frame that arrives byte by byte",
+        expected: "the service closes the connection despite the activity",
         act: |options| Box::pin(slow_frame(options, u32::to_be_bytes)),
     },
 ];

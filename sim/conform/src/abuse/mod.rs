@@ -88,10 +88,10 @@ impl Options {
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// It is no address, or TLS is spoken there.
-    #[error("{0:?} is no address of an API; http://host:port is")]
+    #[error("{0:?} is not an API address; expected http://host:port")]
     Address(String),
     /// It cannot be found.
-    #[error("{target} cannot be found: {source}")]
+    #[error("cannot resolve {target}: {source}")]
     Unknown {
         /// As it was given.
         target: String,
@@ -99,10 +99,10 @@ pub enum Error {
         source: io::Error,
     },
     /// It is another machine.
-    #[error("{0} is not this machine, and may be somebody else's")]
+    #[error("{0} is not this machine, and may belong to someone else")]
     Elsewhere(String),
     /// A port beside the API takes no connection.
-    #[error("nobody listens at {0}")]
+    #[error("nothing is listening at {0}")]
     Closed(String),
     /// The probe gets no answer before anything has begun.
     #[error("{target} does not answer GET {path} with success: is it running?")]
@@ -156,26 +156,26 @@ pub struct Attack {
 pub static ATTACKS: [Attack; 12] = [
     Attack {
         name: "broken-http",
-        done: "requests that are no HTTP: lengths, names, versions, heads of a megabyte",
-        expected: "each is refused with 4xx, or its connection ended",
+        done: "malformed HTTP: bad lengths, header names and versions, megabyte-sized headers",
+        expected: "each is refused with 4xx, or its connection is closed",
         act: |options| Box::pin(broken::http(options)),
     },
     Attack {
         name: "lying-lengths",
-        done: "bodies that are longer, shorter or other than they say",
-        expected: "each is refused with 4xx, or its connection ended",
+        done: "bodies that do not match their declared length",
+        expected: "each is refused with 4xx, or its connection is closed",
         act: |options| Box::pin(broken::lengths(options)),
     },
     Attack {
         name: "wrong-types",
-        done: "JSON of wrong types, nested a thousand times, in other codings",
+        done: "JSON with wrong types, nested a thousand levels deep, or in other encodings",
         expected: "each is refused with 4xx",
         act: |options| Box::pin(broken::types(options)),
     },
     Attack {
         name: "random-bytes",
-        done: "300 connections with random bytes, or with requests that have some in them",
-        expected: "no 5xx, and every connection ends with its sender",
+        done: "300 connections with random bytes, or with requests that contain some",
+        expected: "no 5xx, and every connection closes when its sender does",
         act: |options| Box::pin(broken::bytes(options)),
     },
     Attack {
@@ -186,44 +186,44 @@ pub static ATTACKS: [Attack; 12] = [
     },
     Attack {
         name: "half-closed",
-        done: "a request, and then the end of what is sent",
+        done: "a request, then a half-close",
         expected: "it is answered",
         act: |options| Box::pin(crowd::half_close(options)),
     },
     Attack {
         name: "late-body",
-        done: "a request to a path that does not exist, whose body does not come",
-        expected: "the answer says that the connection ends, and it does",
+        done: "a request to a path that does not exist, whose body never arrives",
+        expected: "the response announces that the connection will close, and it does",
         act: |options| Box::pin(slow::late_body(options)),
     },
     Attack {
         name: "silence",
-        done: "50 connections that say nothing",
-        expected: "the service ends them",
+        done: "50 connections that send nothing",
+        expected: "the service closes them",
         act: |options| Box::pin(slow::silence(options)),
     },
     Attack {
         name: "slow-head",
-        done: "a header now and then, and never the last",
-        expected: "the service ends the connection, however busy it looks",
+        done: "headers that trickle in and never end",
+        expected: "the service closes the connection despite the activity",
         act: |options| Box::pin(slow::endless_head(options)),
     },
     Attack {
         name: "slow-body",
         done: "a body that stops in the middle",
-        expected: "the service ends the connection, with 4xx or without a word",
+        expected: "the service closes the connection, with 4xx or silently",
         act: |options| Box::pin(slow::body(options)),
     },
     Attack {
         name: "slow-reader",
-        done: "requests without end, whose answers nobody reads",
-        expected: "the service ends the connection",
+        done: "endless requests whose responses are never read",
+        expected: "the service closes the connection",
         act: |options| Box::pin(slow::reader(options)),
     },
     Attack {
         name: "flood",
-        done: "as many connections as --connections says, which stay and say nothing",
-        expected: "whoever comes after them is served",
+        done: "as many idle connections as --connections sets",
+        expected: "later clients are still served",
         act: |options| Box::pin(crowd::flood(options)),
     },
 ];

@@ -9,11 +9,15 @@
 //! | [`starved`] | queries without end starve nobody |
 //! | [`full_disks`] | disks that fill together, or one alone |
 //! | [`little_memory`] | a member without memory for more |
+//! | [`memory`] | what machines and nodes hold |
+//! | [`terminate`] | processes and nodes that are asked to end |
 
 mod bad_clocks;
 mod full_disks;
 mod little_memory;
+mod memory;
 mod sixth_system;
 mod starved;
+mod terminate;
 mod thin_links;
 mod true_time;

@@ -3,15 +3,11 @@
 use reports::model::SeedVerdict;
 use seedstorm::guided::{Guided, Met};
 use seedstorm::plan::Family;
-use seedstorm::{FaultKind, FaultProfile, Plan, Strategy};
-use std::sync::Arc;
-use storm::build_info;
-use storm::campaign::Workers;
+use seedstorm::{FaultKind, FaultProfile, Plan};
 use storm::catalogue::scenarios;
 use storm::determinism::fingerprint;
 use storm::run::Keep;
 use storm::scenario::{Knobs, Scenario};
-use storm::sweep::{SweepOptions, sweep};
 
 #[test]
 fn varied_plans_of_every_scenario_can_be_carried_out() {
@@ -52,32 +48,6 @@ fn learned(campaign: &mut Guided<Scenario>) -> Vec<Plan> {
     plans
 }
 
-/// Fingerprints of the first runs of a campaign: two generations, and a part of the third.
-fn campaign(jobs: usize) -> Vec<String> {
-    let options = SweepOptions {
-        scenario: Scenario::named("storm").unwrap().with_strategy(Strategy::Guided),
-        first_seed: 0,
-        seeds: 36,
-        shard: None,
-        lasts: None,
-        jobs,
-        workers: Workers::Threads,
-        artifacts: None,
-        cancel: Arc::default(),
-        build: build_info::current(),
-    };
-    let mut fingerprints: Vec<String> = sweep(&options, |_| {}).seeds.iter().map(fingerprint).collect();
-    fingerprints.sort();
-    fingerprints
-}
-
-#[test]
-fn a_guided_campaign_is_the_same_however_many_run_at_a_time() {
-    let alone = campaign(1);
-    assert_eq!(alone.len(), 36);
-    assert_eq!(alone, campaign(3));
-}
-
 #[test]
 fn a_cluster_holds_when_its_tasks_run_by_priorities() {
     let mut plan = Scenario::named("storm").unwrap().plan(1);
@@ -88,4 +58,40 @@ fn a_cluster_holds_when_its_tasks_run_by_priorities() {
     assert_eq!(ordered.verdict, SeedVerdict::Held, "{:?}", ordered.violations);
     assert_ne!(fingerprint(&ordered), fingerprint(&random));
     assert_eq!(fingerprint(&ordered), fingerprint(&run(&plan)));
+}
+
+#[cfg(feature = "nightly")]
+mod nightly {
+    use super::*;
+    use seedstorm::Strategy;
+    use std::sync::Arc;
+    use storm::build_info;
+    use storm::campaign::Workers;
+    use storm::sweep::{SweepOptions, sweep};
+
+    /// Fingerprints of the first runs of a campaign: two generations, and a part of the third.
+    fn campaign(jobs: usize) -> Vec<String> {
+        let options = SweepOptions {
+            scenario: Scenario::named("storm").unwrap().with_strategy(Strategy::Guided),
+            first_seed: 0,
+            seeds: 36,
+            shard: None,
+            lasts: None,
+            jobs,
+            workers: Workers::Threads,
+            artifacts: None,
+            cancel: Arc::default(),
+            build: build_info::current(),
+        };
+        let mut fingerprints: Vec<String> = sweep(&options, |_| {}).seeds.iter().map(fingerprint).collect();
+        fingerprints.sort();
+        fingerprints
+    }
+
+    #[test]
+    fn a_guided_campaign_is_the_same_however_many_run_at_a_time() {
+        let alone = campaign(1);
+        assert_eq!(alone.len(), 36);
+        assert_eq!(alone, campaign(3));
+    }
 }

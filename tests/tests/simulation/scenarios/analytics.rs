@@ -1,14 +1,8 @@
 //! Distributed Analytics in the storm: it holds, and averages that lack something are met and say so.
 
-use super::swept::hold_and_reach;
 use seedstorm::FaultProfile;
 use storm::run::{Keep, run};
 use storm::scenario::Scenario;
-
-#[test]
-fn seeds_hold_and_reach_its_own_states() {
-    hold_and_reach("analytics", 5000, &["analytics: an average lacks a partition"]);
-}
 
 #[test]
 fn on_a_calm_day_nothing_is_missing() {
@@ -20,4 +14,14 @@ fn on_a_calm_day_nothing_is_missing() {
         assert!(outcomes.history.iter().any(|line| line.contains(part)), "no {part} in the history");
     }
     assert!(!outcomes.history.iter().any(|line| line.contains("\"is_partial\":true")));
+}
+
+#[cfg(feature = "nightly")]
+mod nightly {
+    use crate::scenarios::swept::hold_and_reach;
+
+    #[test]
+    fn seeds_hold_and_reach_its_own_states() {
+        hold_and_reach("analytics", 5000, &["analytics: an average lacks a partition"]);
+    }
 }

@@ -33,6 +33,7 @@ pub fn assert_held(result: &SeedResult) {
 }
 
 /// 25 seeds of the swarm hold, and some of them lead to each of `states`.
+#[cfg(feature = "nightly")]
 pub fn hold_and_reach(scenario: &str, first_seed: u64, states: &[&str]) {
     let seeds = swept(scenario, FaultProfile::Swarm, first_seed, 25);
     seeds.iter().for_each(assert_held);

@@ -21,8 +21,8 @@ fn a_sentence_names_what_contradicts_each_other() {
     assert_eq!(
         evidence.to_string(),
         "\"x\": no order explains operation 1 of client 1 (write 2, t=0.020 s to t=0.030 s), operation 3 of \
-         client 3 (read saw 1, t=0.040 s to t=0.050 s), whichever of the 3 others up to then took effect; \
-         the answers before allow an order, which leaves 2"
+         client 3 (read saw 1, t=0.040 s to t=0.050 s), whichever of the 3 other operations so far took \
+         effect; the earlier operations are linearizable and leave 2"
     );
     let lines = evidence.in_words(|ns| format!("line {}", ns / 1_000_000));
     assert!(lines.contains("(write 2, line 20 to line 30)"), "{lines}");
@@ -50,7 +50,7 @@ fn it_can_be_switched_off_and_then_costs_nothing() {
     let found = evidence(&story, cheap);
     assert_eq!((found.core.len(), found.core[0].id, found.after), (1, 3, 3));
     assert!(
-        found.to_string().contains("(read saw 1, t=0.040 s to t=0.050 s) after the first 3 answers"),
+        found.to_string().contains("(read saw 1, t=0.040 s to t=0.050 s) after the first 3 responses"),
         "{found}"
     );
     let steps = |limits| judge(&Register::new(), &story.0, limits).steps;

@@ -165,7 +165,7 @@ impl Analytics {
             return self.rows.judge(&span, average, found["is_partial"] == true);
         }
         if average != 0.0 && span.is_empty(answer.between_ms.1) {
-            return Err("the average 0: nobody has rows from then".into());
+            return Err("the average 0: no node has rows from that time".into());
         }
         Ok(())
     }

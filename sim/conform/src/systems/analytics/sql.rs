@@ -76,7 +76,7 @@ fn judge_all(prefix: &str, rows: &mut Rows, found: &Value) -> Result<(), String>
     }
     for (row, (key, place, value)) in told.iter().zip(&expected) {
         if row[0] != key.as_str() || row[1].as_f64() != Some(*value) {
-            return Err(format!("{value} under {key:?} in the place of {row}"));
+            return Err(format!("{value} under {key:?} instead of {row}"));
         }
         rows.learn(key, *place, row[2].as_u64().unwrap_or(0))?;
     }

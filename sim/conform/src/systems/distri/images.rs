@@ -77,7 +77,7 @@ impl Images {
         }
         // A few bytes may be the same by chance.
         if plain.len() >= TAG_BYTES && encrypted[NONCE_BYTES..].starts_with(&plain) {
-            return Err("something else than the image".into());
+            return Err("something other than the image".into());
         }
         if self.0.len() == KEPT {
             self.0.remove(0);

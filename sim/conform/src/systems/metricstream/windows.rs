@@ -146,7 +146,7 @@ impl MetricStream {
                 return Err(format!("a window that is open until {end_ms}"));
             }
             if !is_closed && !may_lag && end_ms <= *passed_ms {
-                return Err(format!("a window that is closed since {end_ms}: the log was at {passed_ms}"));
+                return Err(format!("a window that closed at {end_ms}: the log was at {passed_ms}"));
             }
             if is_closed {
                 *passed_ms = end_ms.max(*passed_ms);

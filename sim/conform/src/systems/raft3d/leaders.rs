@@ -40,7 +40,7 @@ impl Leaders {
             return Err(format!("the node that was asked, {asked}"));
         }
         if !becomes && api == asked {
-            return Err(format!("another node than the one that was asked, {asked}"));
+            return Err(format!("a node other than the one that was asked, {asked}"));
         }
         Ok(())
     }

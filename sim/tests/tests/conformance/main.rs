@@ -16,7 +16,7 @@
 //! | [`tls`] | certificates: who believes whom, and HTTPS |
 //! | [`disk`] | files and directories |
 //!
-//! Leaves out what only a simulation can do (faults, repeatability): that is `simulation`.
+//! Leaves out what only a simulation can do (faults, repeatability): that is `machine`.
 #![allow(clippy::disallowed_methods, reason = "the real arm's own runtime starts the bodies")]
 
 #[macro_use]

@@ -12,9 +12,9 @@ use rt::net::{TcpListener, TcpStream};
 use rt::task::spawn;
 use rt::time::{Instant, timeout};
 use rt::tls::{Acceptor, Connection, Connector, Distrust, Fault, Identity, Mutual, Pem, Unaccepted};
+use sim_tests::certificates::{authorities, bundle, identity, mutual, pem};
 use std::io;
 use std::time::Duration;
-use tests::certificates::{authorities, bundle, identity, mutual, pem};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 
 both_arms! {

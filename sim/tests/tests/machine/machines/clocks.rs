@@ -5,9 +5,9 @@ use rt::sim::World;
 use rt::sim::clock::ClockFault;
 use rt::sim::machine::MachineId;
 use rt::time::{Instant, sleep, sleep_until, timeout, wall_ms};
+use sim_tests::random::Random;
 use std::sync::Arc;
 use std::time::Duration;
-use tests::random::Random;
 
 const HOUR_MS: i64 = 3_600_000;
 

@@ -1,5 +1,7 @@
 //! Worlds of idle machines, and the few things that most tests do with them.
 
+#![allow(missing_docs, reason = "helpers of tests, whose names say it")]
+
 use rt::net::{TcpListener, TcpStream};
 use rt::sim::machine::MachineId;
 use rt::sim::{Options, Simulation, World};

@@ -28,11 +28,15 @@ fn files(tutorial: &str) -> Vec<(&str, &str)> {
 }
 
 /// Where the tutorial finds a crate, and the published package.
-const PACKAGES: [(&str, &str); 5] = [
+const PACKAGES: [(&str, &str); 9] = [
+    ("reports/render", "seedstorm-reports"),
     ("sim/check", "seedstorm-check"),
+    ("sim/console", "seedstorm-console"),
     ("sim/kernel", "seedstorm-kernel"),
     ("sim/macros", "seedstorm-macros"),
+    ("sim/plan", "seedstorm-plan"),
     ("sim/rt", "seedstorm-rt"),
+    ("sim/runner", "seedstorm-runner"),
     ("sim/world", "seedstorm"),
 ];
 
@@ -56,25 +60,15 @@ fn published(target: &Path) -> Vec<(&'static str, PathBuf)> {
     PACKAGES.iter().map(|(_, name)| (*name, unpacked(name))).collect()
 }
 
-/// Paths and contents of the files in a package, which is a compressed tar archive of plain files.
+/// Paths and contents of the files in a package.
 fn packed_files(package: &Path) -> Vec<(String, Vec<u8>)> {
-    const BLOCK: usize = 512;
-    let mut archive = Vec::new();
-    GzDecoder::new(std::fs::File::open(package).unwrap()).read_to_end(&mut archive).unwrap();
-    let text = |field: &[u8]| std::str::from_utf8(field).unwrap().trim_end_matches(['\0', ' ']).to_owned();
-    let (mut files, mut rest) = (Vec::new(), &archive[..]);
-    while rest.first().is_some_and(|byte| *byte != 0) {
-        let (header, body) = rest.split_at(BLOCK);
-        let (path, size) =
-            (text(&header[..100]), usize::from_str_radix(&text(&header[124..136]), 8).unwrap());
-        assert!(
-            matches!(header[156], 0 | b'0'),
-            "{path} is no plain file, or a path has more than 100 bytes"
-        );
-        files.push((path, body[..size].to_vec()));
-        rest = &body[size.next_multiple_of(BLOCK)..];
-    }
-    files
+    let mut archive = tar::Archive::new(GzDecoder::new(std::fs::File::open(package).unwrap()));
+    let file = |mut entry: tar::Entry<'_, _>| {
+        let mut content = Vec::new();
+        entry.read_to_end(&mut content).unwrap();
+        (entry.path().unwrap().display().to_string(), content)
+    };
+    archive.entries().unwrap().map(Result::unwrap).map(file).collect()
 }
 
 /// Unpacks a package to `name` in `folder`. One that has not changed keeps its files' times, and is not built
@@ -117,7 +111,8 @@ impl Newcomer {
             "src/lib.rs",
             "src/main.rs",
             "tests/visits.rs",
-            "tests/judged.rs",
+            "examples/storm.rs",
+            "tests/checked.rs",
         ];
         let pages = [include_str!("../../../docs/tutorial.md"), include_str!("../../../docs/scenarios.md")];
         let found: Vec<_> = pages.into_iter().flat_map(files).collect();
@@ -160,6 +155,32 @@ impl Newcomer {
     }
 }
 
+/// With the one line in `examples/storm.rs`: page, timeline, JUnit, shards and debugger. `seed` fails, with this hash.
+fn the_command_line_is_theirs(newcomer: &Newcomer, seed: &str, hash: &str) {
+    let storm = |line: &str| {
+        let mut cargo = cargo(&newcomer.target);
+        cargo.args(["run", "--offline", "--example", "storm", "--"]).args(line.split(' '));
+        let output = cargo.current_dir(newcomer.folder.path()).output().unwrap();
+        (output.status.code(), String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned())
+    };
+    for line in [
+        "sweep --seeds 40 --shard 1/2 --out one",
+        "sweep --seeds 40 --shard 2/2 --out two",
+        "merge one/report.json two/report.json",
+    ] {
+        let (code, said) = storm(line);
+        assert_eq!(code, Some(1), "{line}: {said}");
+    }
+    let read =
+        |name: &str| std::fs::read_to_string(newcomer.folder.path().join("reports/out").join(name)).unwrap();
+    assert!(read("index.html").contains("timeline.html") && read("junit.xml").contains("<failure"));
+    assert!(read(&format!("failures/seed-{seed}/timeline.html")).contains(" came "));
+    let (_, replayed) = storm(&format!("replay --seed {seed}"));
+    assert_eq!(after(&replayed, "hash "), hash, "the seed of the test is the seed of the runner");
+    let (code, stopped) = storm(&format!("debug --seed {seed} --at 200ms"));
+    assert!(code == Some(0) && stopped.contains("\ncounter    runs"), "{stopped}");
+}
+
 /// The word after `before`.
 fn after<'a>(text: &'a str, before: &str) -> &'a str {
     text.split_once(before).and_then(|(_, rest)| rest.split_whitespace().next()).unwrap_or_default()
@@ -189,35 +210,39 @@ const CHECK_DETERMINISM: (&str, &str) = ("SEEDSTORM_CHECK_DETERMINISM", "1");
 fn a_newcomer_finds_the_bug_and_sees_it_again() {
     let newcomer = Newcomer::new();
     let (held, said) = newcomer.test(&["--", "--nocapture"], &[CHECK_DETERMINISM]);
-    assert!(held && said.matches("all 100 seeds held").count() == 2, "{said}");
+    assert!(held && said.matches("all 100 seeds passed").count() == 2, "{said}");
     assert_eq!(said.matches("all 100 seeds are the same in a fresh process").count(), 2, "{said}");
 
     let service = newcomer.folder.path().join("src/lib.rs");
     let service = std::fs::read_to_string(service).unwrap();
     newcomer.write("src/lib.rs", &service.replace("    file.sync()\n", "    Ok(())\n"));
-    let (held, judged) = newcomer.test(&["--test", "judged"], &[]);
-    assert!(!held && judged.contains("linearizability: no order explains"), "{judged}");
-    let history = std::fs::read_to_string(after(&judged, "\nhistory: ")).unwrap();
+    let (held, checked) = newcomer.test(&["--test", "checked"], &[]);
+    assert!(!held && checked.contains("linearizability: no order explains"), "{checked}");
+    let history = std::fs::read_to_string(after(&checked, "\nhistory: ")).unwrap();
     assert_eq!(history.lines().filter(|line| line.starts_with('{')).count(), 120, "{history}");
     let (held, said) = newcomer.test(&["--test", "visits"], &[]);
-    assert!(!held && said.contains(" came ") && said.contains("100 seeds did not hold"), "{said}");
+    assert!(!held && said.contains(" came ") && said.contains("100 seeds failed"), "{said}");
 
     let seed = after(&said, "SEEDSTORM_SEED=");
     let (held, again) = newcomer
         .test(&["-p", "counter", "--", "--exact", "no_visit_is_counted_twice"], &[("SEEDSTORM_SEED", seed)]);
-    assert!(!held && again.contains(&format!("seed {seed} VIOLATED")), "{again}");
+    assert!(!held && again.contains(&format!("seed {seed} FAIL")), "{again}");
     assert_eq!(after(&again, "hash "), after(&said, "hash "), "{said}\n{again}");
+    let page = std::fs::read_to_string(after(&said, "\npage: ")).unwrap();
+    assert!(page.contains(&format!("failures/seed-{seed}/timeline.html")), "{said}");
     let faults = std::fs::read_to_string(after(&again, "SEEDSTORM_PLAN=")).unwrap();
     assert!(faults.contains("kind = \"power_loss"), "{faults}");
-    let enough = std::fs::read_to_string(after(&again, "enough: SEEDSTORM_PLAN=")).unwrap();
+    let enough = std::fs::read_to_string(after(&again, "minimized: SEEDSTORM_PLAN=")).unwrap();
     assert!(enough.contains("kind = \"power_loss") && enough.len() < faults.len(), "{enough}\n{again}");
     let events = std::fs::read_to_string(after(&again, "\nevents: ")).unwrap();
     assert!(again.contains(&format!(", {} events, ", events.lines().count())), "{again}");
 
+    the_command_line_is_theirs(&newcomer, seed, after(&said, "hash "));
+
     newcomer.write("tests/misbehaving.rs", MISBEHAVING);
     let (held, said) = newcomer.test(&["--test", "misbehaving", "one_dies"], &[]);
     assert!(!held && said.contains("seed 3 gave no result: the worker process died (signal: 6"), "{said}");
-    assert!(said.contains("1 of 5 seeds did not hold") && said.contains("SEEDSTORM_SEED=3 "), "{said}");
+    assert!(said.contains("1 of 5 seeds failed") && said.contains("SEEDSTORM_SEED=3 "), "{said}");
 
     // Under nextest one worker runs all seeds, so only the first one finds its process fresh.
     let (held, said) =

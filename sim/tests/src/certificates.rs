@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 /// The file of a certificate, or of a key if the name ends in `-key`.
 pub fn file(name: &str) -> PathBuf {
-    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("certificates").join(format!("{name}.pem"))
+    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../tests/certificates").join(format!("{name}.pem"))
 }
 
 /// What is in it.
