@@ -146,7 +146,7 @@ fn speed(seeds: u64) -> anyhow::Result<bool> {
     let median = ratios.get(ratios.len() / 2).copied().unwrap_or(0.0);
     println!("scenario   bench: {}", scenario.about);
     println!(
-        "seeds      {seeds}, one thread, judges and faults on, {} build",
+        "seeds      {seeds}, one thread, checkers and faults on, {} build",
         scenarios::program().build_info().profile
     );
     println!(

@@ -1,4 +1,4 @@
-//! What there is to choose from: scenarios, knobs.
+//! The catalogue of scenarios and their knobs.
 
 use crate::scenario::{self, ClusterKnobs, Knobs, MAIN, Scenario};
 use crate::system::SYSTEMS;

@@ -1,7 +1,7 @@
 //! The cluster's scenarios as the harness sees them, and the program that has them.
 
 use crate::catalogue::{all_knobs, is_foreign, scenarios};
-use crate::judges::watch::in_words;
+use crate::checkers::watch::in_words;
 use crate::run::run_trial;
 use crate::scenario::{ClusterKnobs, Knobs, MAIN, Scenario};
 use reports::model::Expected;

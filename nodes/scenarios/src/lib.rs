@@ -8,7 +8,7 @@
 //! | [`models`] | clients that check every documented answer against a model |
 //! | `machines` | what the simulated machines run: nodes, clients, attackers |
 //! | `recovery` | after the faults: does everything come back, and what is stored? |
-//! | `judges` | what is observed of a run, and the checkers that know the cluster |
+//! | `checkers` | what is observed of a run, and the checkers that know the cluster |
 //! | [`run`] | one seed, from plan to verdict |
 //! | `harness` | all of that as a [`seedstorm::Scenario`] |
 //!
@@ -17,8 +17,8 @@
 #![cfg(feature = "sim")]
 
 pub mod catalogue;
+mod checkers;
 mod harness;
-mod judges;
 mod machines;
 pub mod models;
 mod recovery;
@@ -26,6 +26,6 @@ pub mod run;
 pub mod scenario;
 pub mod system;
 
+pub use checkers::watch;
 pub use harness::program;
-pub use judges::watch;
 pub use recovery::aftermath;

@@ -137,7 +137,7 @@ impl Workload for Models {
     }
 }
 
-/// Calls, in the order in which they began, as operations: for the judge of writes among others.
+/// Calls, in the order in which they began, as operations: for the write checker among others.
 ///
 /// A model draws many writes that are to be refused, and may draw nothing else for a while: a right refusal is as good as
 /// a success then. But any node can refuse without a quorum. So while another client is held up it is inconclusive, or

@@ -105,7 +105,7 @@ pub fn open(options: &mut NodeOptions) {
 
 fn shifted(address: &str, by: u16) -> Result<String, String> {
     let parts = address.rsplit_once(':').and_then(|(host, port)| Some((host, port.parse::<u16>().ok()?)));
-    let (host, port) = parts.ok_or_else(|| format!("{address:?} is no address; host:port is"))?;
+    let (host, port) = parts.ok_or_else(|| format!("{address:?} is not an address; expected host:port"))?;
     let port =
         port.checked_add(by).ok_or_else(|| format!("{address:?}: ports up to {} go", u16::MAX - by))?;
     Ok(format!("{host}:{port}"))

@@ -34,7 +34,8 @@ pub(crate) async fn learn(context: &NodeContext, view: &View) {
         }
         // One log has one id: this store has been in two clusters.
         Ok(kept) => {
-            let reason = format!("its data folder belongs to cluster {kept:016x}, its log to {cluster:016x}");
+            let reason =
+                format!("its data directory belongs to cluster {kept:016x}, its log to {cluster:016x}");
             context.cluster.set_unavailable(Some(reason));
         }
         // The driver hears of it too, and ends.

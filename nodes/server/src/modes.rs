@@ -46,7 +46,7 @@ impl FromStr for Mode {
             "threads" => Ok(Mode::Threads),
             "async" => Ok(Mode::Async),
             "cluster" => Ok(Mode::Cluster),
-            _ => Err(format!("no mode {text:?}; allowed are sequential, threads, async, cluster")),
+            _ => Err(format!("unknown mode {text:?}; expected one of sequential, threads, async, cluster")),
         }
     }
 }

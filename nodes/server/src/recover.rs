@@ -40,15 +40,15 @@ pub enum RecoverError {
     #[error("cannot read {folder}: {source}")]
     Store { folder: String, source: StoreError },
     /// It belongs to nobody.
-    #[error("{0} holds no member's data: choose the folder of a member that is whole")]
+    #[error("{0} holds no member's data: choose the directory of an intact member")]
     Nobody(String),
     /// It knows neither members nor partitions.
     #[error(
-        "{0} has no replica of group 0, which knows members and partitions: choose the folder of a member that has one"
+        "{0} has no replica of group 0, which knows members and partitions: choose the directory of a member with one"
     )]
     NoMeta(String),
     /// Its replica of group 0 never learnt where partitions live.
-    #[error("the replica of group 0 in {0} has not learnt the placement: choose another member's folder")]
+    #[error("the replica of group 0 in {0} has not learnt the placement: choose another member's directory")]
     NoPlacement(String),
 }
 

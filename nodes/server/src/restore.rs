@@ -59,10 +59,10 @@ pub enum RestoreError {
     #[error("its group 0 does not know the partitions that are in it")]
     Partitions,
     /// The new store cannot be written.
-    #[error("data folder: {0}")]
+    #[error("data directory: {0}")]
     Store(#[from] StoreError),
     /// There is a node's data already.
-    #[error("the data folder holds a node's data: choose an empty one")]
+    #[error("the data directory holds a node's data: choose an empty one")]
     NotEmpty,
 }
 

@@ -96,7 +96,7 @@ fn parse_id(text: &str) -> Result<WorkerId, String> {
         _ if text == "auto" => Ok(WorkerId::Joins),
         Ok(id @ 1..=CONFIGURED) => Ok(WorkerId::Configured(id)),
         Ok(1..) => Ok(WorkerId::Joins),
-        _ => Err(format!("{text:?} is no worker's id; allowed are 1, 2, … and auto")),
+        _ => Err(format!("{text:?} is not a worker id; expected 1, 2, … or auto")),
     }
 }
 

@@ -1,4 +1,4 @@
-//! What is wrong with a plan, and in which line of its file.
+//! Plan errors, with the line of the file that causes them.
 
 use std::fmt;
 
@@ -61,7 +61,7 @@ pub enum PlanError {
     #[error("{0}")]
     Syntax(String),
     /// A number out of its range.
-    #[error("{key} is {found}; allowed are {allowed}")]
+    #[error("{key} is {found}; expected {allowed}")]
     Range {
         /// Which number.
         key: Key,
@@ -71,7 +71,7 @@ pub enum PlanError {
         allowed: String,
     },
     /// A fault names a machine that is not there.
-    #[error("fault {number} names the machine {name:?}; there are {known}")]
+    #[error("fault {number} names the machine {name:?}; expected one of {known}")]
     UnknownMachine {
         /// Counted from 1.
         number: usize,
@@ -86,21 +86,21 @@ pub enum PlanError {
         key: Key,
     },
     /// No scenario is called so.
-    #[error("scenario {name:?} is not known; there are {known}")]
+    #[error("unknown scenario {name:?}; expected one of {known}")]
     UnknownScenario {
         name: String,
         /// All names.
         known: String,
     },
     /// A number that the scenario does not know.
-    #[error("knob {name:?} is not known to this scenario; there are {known}")]
+    #[error("knob {name:?} is not known to this scenario; available knobs: {known}")]
     UnknownKnob {
         name: String,
         /// All names.
         known: String,
     },
     /// A fault has a field that its kind does not know.
-    #[error("{key} is not known to {kind}; allowed are {allowed}")]
+    #[error("{key} is not known to {kind}; expected one of {allowed}")]
     UnknownField {
         /// Which field.
         key: Key,

@@ -285,18 +285,18 @@ mod tests {
         let mut crowded = plan();
         crowded.knobs.insert("clients".into(), 6);
         let error = crowded.check_knobs(&CLIENTS).unwrap_err().to_string();
-        assert_eq!(error, "knobs.clients is 6; allowed are 1 to 5");
+        assert_eq!(error, "knobs.clients is 6; expected 1 to 5");
         let mut late = plan();
         late.faults[1].at_ms = 2000;
         let error = late.check(&machines).unwrap_err().to_string();
-        assert_eq!(error, "at_ms of fault 2 is 2000; allowed are 0 to 1000");
+        assert_eq!(error, "at_ms of fault 2 is 2000; expected 0 to 1000");
         let text = plan().to_toml().replace("cut_one_way", "cut_two_ways");
         let Err(PlanError::Syntax(error)) = Plan::from_toml(&text) else { panic!("accepted") };
         assert!(error.contains("cut_one_way") && error.contains("line"), "{error}");
         let text = plan().to_toml().replace("node = ", "knot = 1\nnode = ");
         let error = Plan::from_toml(&text).unwrap_err().in_file("case.toml", &text);
         let line = 1 + text.lines().position(|line| line.starts_with("knot")).unwrap();
-        let known = "knot of fault 2 is not known to isolate; allowed are at_ms, for_ms, kind, node";
+        let known = "knot of fault 2 is not known to isolate; expected one of at_ms, for_ms, kind, node";
         assert_eq!(error, format!("case.toml:{line}: {known}"));
     }
 

@@ -15,7 +15,7 @@ pub(super) fn rivalry(script: &'static str) -> Rivalry {
     Rivalry { name: "etcd", start: begin, script, fill: None }
 }
 
-/// Starts them in a folder of their own.
+/// Starts them in a directory of their own.
 pub(super) fn start(place: &Place, program: &Path) -> anyhow::Result<Cluster> {
     let folder = place.fresh_folder("etcd")?;
     let peers = (1..=3).map(|_| free_address()).collect::<std::io::Result<Vec<_>>>()?;

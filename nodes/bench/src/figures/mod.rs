@@ -1,4 +1,4 @@
-//! The speed of the real cluster: processes of the binary `node`, each with its own data folder and with
+//! The speed of the real cluster: processes of the binary `node`, each with its own data directory and with
 //! fsync, next to three nodes of etcd on the same machine.
 //!
 //! Ours are 1 control node and 2 workers: 4 partitions, 3 replicas of each, the leaders spread over the two
@@ -123,7 +123,7 @@ pub struct FiguresOptions {
     pub node: Option<PathBuf>,
     /// Another binary `node`, measured in turn with it, as are `loadgen` and `storm` beside it.
     pub against: Option<PathBuf>,
-    /// Folder for the data; without it, the system's temporary one.
+    /// Directory for the data; without it, the system's temporary one.
     pub data: Option<PathBuf>,
 }
 

@@ -1,4 +1,4 @@
-//! Our cluster: a control node and some workers.
+//! The cluster: a control node and some workers.
 
 use super::cluster::{Cluster, Kind, Member};
 use super::failover::KEY;
@@ -13,7 +13,7 @@ use std::path::Path;
 /// Partitions of the cluster.
 pub(super) const PARTITIONS: u32 = 4;
 
-/// Starts one with two workers in a folder of its own.
+/// Starts one with two workers in a directory of its own.
 pub(super) fn start(place: &Place) -> anyhow::Result<Cluster> {
     start_in(&place.fresh_folder("ours")?, &place.node, &["run"], 2, &place.http)
 }

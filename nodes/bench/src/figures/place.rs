@@ -1,4 +1,4 @@
-//! What is measured with, and where: programs, folder, machine.
+//! The benchmark environment: programs, directory and machine.
 
 use super::http::Http;
 use super::{FiguresOptions, duckdb};
@@ -19,7 +19,7 @@ const NO_VICTORIA: &str = "victoria   is not on PATH, so ingest has no rival; on
 const NO_DUCKDB: &str = "duckdb     is not in this node, so query has no rival; build it with \
                          --features duckdb, as nodes/docs/systems/analytics.md says";
 
-/// Programs and a folder that goes at the end.
+/// Programs and a directory that goes at the end.
 pub(super) struct Place {
     pub node: PathBuf,
     pub wrk: PathBuf,
@@ -58,7 +58,7 @@ impl Place {
             etcd: on_path("etcd"),
             victoria: on_path("victoria-metrics"),
             http: Http::new()?,
-            folder: folder.context("a folder for the data")?,
+            folder: folder.context("cannot create a data directory")?,
             folders: Cell::new(0),
         })
     }
@@ -73,7 +73,7 @@ impl Place {
         Ok(file)
     }
 
-    /// An empty folder.
+    /// An empty directory.
     pub fn fresh_folder(&self, name: &str) -> anyhow::Result<PathBuf> {
         self.folders.set(self.folders.get() + 1);
         let folder = self.folder.path().join(format!("{name}-{}", self.folders.get()));
@@ -139,7 +139,7 @@ fn version(etcd: &Path) -> String {
     text.lines().next().unwrap_or("version unknown").to_owned()
 }
 
-/// Kind of the file system that a folder lies on: that of the longest mount point above it.
+/// Kind of the file system that a directory lies on: that of the longest mount point above it.
 fn filesystem(folder: &Path) -> Option<String> {
     let folder = folder.canonicalize().ok()?;
     let mounts = fs::read_to_string("/proc/mounts").ok()?;

@@ -1,4 +1,4 @@
-//! A figure that wrk measures, for our cluster and for another system in turn.
+//! A benchmark that wrk measures, for the cluster and for another system in turn.
 
 use super::cluster::Cluster;
 use super::place::Place;

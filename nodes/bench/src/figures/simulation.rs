@@ -20,7 +20,7 @@ pub(super) fn measure(place: &Place, options: &FiguresOptions) -> anyhow::Result
         let began = Instant::now();
         let sweep = storm(place, &["sweep", "--seeds", "100"])?;
         let took = began.elapsed().as_secs_f64();
-        anyhow::ensure!(sweep.status.success(), "seeds did not hold, which is no speed");
+        anyhow::ensure!(sweep.status.success(), "some seeds failed, so the speed cannot be measured");
         println!("simulation round {round}: {speed:.0} simulated seconds a second, 100 seeds in {took:.1} s");
         speeds.push(speed);
         seconds.push(took);

@@ -1,4 +1,4 @@
-//! The table at the end.
+//! The final table of results.
 
 use seedstorm_console::println;
 

@@ -4,7 +4,7 @@
 use super::hostile::{Attackers, Hostile};
 use super::liar::{Liar, topic};
 use super::place::Lives;
-use crate::judges::watch::{Double, Watch};
+use crate::checkers::watch::{Double, Watch};
 use crate::recovery::ruined::Originals;
 use crate::scenario::{Knobs, api_of, machine_names};
 use check::RollbackFacts;

@@ -1,6 +1,6 @@
 //! Machines of a run: the cluster's nodes, watched over by a supervisor, and the clients.
 
-use crate::judges::watch::Watch;
+use crate::checkers::watch::Watch;
 use crate::scenario::{Knobs, client_ip, ip_of, machine_names};
 use parking_lot::Mutex;
 use replica::NodeId;
@@ -62,7 +62,7 @@ impl Lived {
     }
 }
 
-/// The oldest format: older than that of every folder which today's version has written to.
+/// The oldest format: older than that of every directory which today's version has written to.
 const OLDEST: u32 = 1;
 
 /// The cluster's machines by name, with a node on each.

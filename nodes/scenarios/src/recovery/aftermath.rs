@@ -56,7 +56,7 @@ pub struct Aftermath {
     pub token: String,
     /// Within this much time after the faults, everything must work again.
     pub recovery: Duration,
-    /// Names that together lie in every partition: what is written to them is not judged.
+    /// Names that together lie in every partition: what is written to them is not checked.
     pub probes: Vec<String>,
 }
 

@@ -1,9 +1,9 @@
 //! A new cluster that begins with a back-up of the simulated one: in some seeds what is stored is read there. So the
-//! judges of every system look at back-ups too.
+//! checkers of every system look at back-ups too.
 //!
 //! The back-up is begun when the clients have ended and the last fault is healed, while the cluster recovers. Some new
-//! clusters have three nodes that start at the same time, one on the restored data and two on empty folders. These have
-//! to join the first one, and what is stored is read from the last of them.
+//! clusters have three nodes that start at the same time, one on the restored data and two on empty directories. These
+//! have to join the first one, and what is stored is read from the last of them.
 
 use super::aftermath::{PAUSE, REPLACEMENT, tell};
 use crate::scenario::{Knobs, api_of, ip_of, peer_of};

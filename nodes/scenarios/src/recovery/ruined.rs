@@ -94,7 +94,7 @@ impl Originals {
         seen.iter().map(original).collect()
     }
 
-    /// Everything that there is to judge, but for what can be read.
+    /// Everything to be checked, except what is read back.
     pub(crate) fn facts(
         &self,
         world: &World,

@@ -1,10 +1,10 @@
-//! Our cluster on a stage: its machines, who may hurt them and how, and its phases.
+//! The cluster on a stage: its machines, who may hurt them and how, and its phases.
 
 use super::BOOT;
-use crate::judges::availability::{self, Probe, Schedule};
-use crate::judges::facts::{Facts, Left};
-use crate::judges::true_time;
-use crate::judges::watch::Watch;
+use crate::checkers::availability::{self, Probe, Schedule};
+use crate::checkers::facts::{Facts, Left};
+use crate::checkers::true_time;
+use crate::checkers::watch::Watch;
 use crate::machines::hooks::Hooks;
 use crate::machines::place::{Lives, place_clients, place_nodes, supervise, upgrade};
 use crate::models::Models;

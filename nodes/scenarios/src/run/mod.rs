@@ -3,18 +3,17 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `cluster` | the cluster on a stage, and its phases |
-//! | `judging` | the verdict, the counts and the timeline of a run |
+//! | `verdict` | the verdict, the counts and the timeline of a run |
 
 mod cluster;
-mod judging;
+mod verdict;
 
-use crate::judges::facts::{Facts, Left};
-pub use crate::judges::latency::Latency;
+use crate::checkers::facts::{Facts, Left};
+pub use crate::checkers::latency::Latency;
 use crate::recovery::aftermath::{RECOVERY, REPLACEMENT};
 use crate::scenario::workload::OperationSpan;
 use crate::scenario::{ClusterKnobs, Knobs};
 use cluster::Cluster;
-use judging::{drawn, judge, judge_unfinished, report, timeline};
 use reports::model::{SeedResult, SeedVerdict};
 use reports::recording::Recording;
 use rt::profile::{Section, SectionTimes};
@@ -28,11 +27,12 @@ use seedstorm::scenario::{Outcome, Trial};
 use seedstorm::{Finding, Plan, PlanError};
 use std::collections::BTreeMap;
 use std::time::Duration;
+use verdict::{drawn, judge, judge_unfinished, report, timeline};
 
 /// How long a new cluster may take until it is ready.
 pub(crate) const BOOT: Duration = Duration::from_secs(20);
 
-/// Where the code of simulated clients and judges is, which is none of the nodes'.
+/// Where the code of simulated clients and checkers is, which is none of the nodes'.
 const CLIENTS: [&str; 2] = ["nodes/scenarios/", "sim/conform/"];
 
 /// What a rolling restart may take beyond its own time.
@@ -69,7 +69,7 @@ impl From<Outcomes> for Outcome {
         let peak =
             |(node, bytes): (&String, &u64)| format!("{node} {:.1}", *bytes as f64 / f64::from(1 << 20));
         let peaks = memory.iter().map(peak).collect::<Vec<_>>().join(", ");
-        let peaks = (!memory.is_empty()).then(|| format!("most memory held, in MiB: {peaks}"));
+        let peaks = (!memory.is_empty()).then(|| format!("peak memory, in MiB: {peaks}"));
         let latency = latency.map(|latency| format!("a well-behaved client under attack: {latency}"));
         Outcome {
             result,
@@ -109,7 +109,7 @@ pub fn run_trial(mut trial: Trial) -> Result<Outcomes, PlanError> {
     Ok(outcomes)
 }
 
-/// Judges a run, or as much as there was of it.
+/// Checks a run, or as much as there was of it.
 fn outcomes(trial: &Trial, ended: Result<Observed<Facts>, Unfinished>, left: &Left) -> Outcomes {
     let (plan, keep) = (trial.plan().clone(), trial.keep());
     let mut result = SeedResult { seed: plan.seed, ..SeedResult::default() };

@@ -37,7 +37,7 @@ impl Arrivals {
     }
 }
 
-/// Each has the mean `rate`, and never less than half of it: judges take a long silence for an outage.
+/// Each has the mean `rate`, and never less than half of it: checkers take a long silence for an outage.
 fn pattern(knob: u64, rate: f64, length: Duration) -> Pattern {
     let (low, high) = (0.5 * rate, 1.5 * rate);
     let shape = match knob {

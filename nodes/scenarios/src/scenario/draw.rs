@@ -1,8 +1,8 @@
 //! The cluster's knobs, drawn for a seed.
 //!
 //! **Long lives** are hours of simulated time with few operations and much that happens by the clock. Raft's ticks are
-//! longer there, with all timeouts that are counted in them and all bounds of the judges: what an hour costs is mostly
-//! heartbeats.
+//! longer there, with all timeouts that are counted in them and all bounds of the checkers: what an hour costs is
+//! mostly heartbeats.
 
 use super::ClusterKnobs;
 use replica::format::{CLOCKS, FORMAT};
@@ -70,7 +70,8 @@ impl ClusterKnobs {
             return knobs;
         }
         knobs.restored = u64::from(draw.rng("restored").chance(0.1));
-        // What is ruined is judged by what the usual clients know. Before logs had the cluster's time, times went back.
+        // What is ruined is checked by what the usual clients know. Before logs had the cluster's time, times went
+        // back.
         let can_judge = draw.faults != FaultProfile::Ruin && knobs.first_format >= u64::from(CLOCKS);
         knobs.models = u64::from(can_judge && draw.rng("models").chance(0.12));
         // Keys are remembered for longer than any client sends one again.

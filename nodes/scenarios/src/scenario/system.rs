@@ -1,4 +1,4 @@
-//! What a system is: everything that its scenario needs.
+//! The definition of a system: everything its scenario needs.
 
 use super::workload::Workload;
 use super::{ClusterKnobs, Draw, Knobs};
@@ -13,13 +13,13 @@ use std::sync::Arc;
 
 /// A system and its scenario. Everything but a name, a phrase and clients may be left out.
 pub trait System: Send + Sync {
-    /// Its name, and that of its scenario. Marks in its code begin with it.
+    /// Its name, and that of its scenario. Coverage points in its code begin with it.
     fn name(&self) -> &'static str;
 
     /// What its scenario is for, in a phrase.
     fn about(&self) -> &'static str;
 
-    /// The clients of a run, and their judges.
+    /// The clients of a run, and their checkers.
     fn workload(&self, world: &Arc<World>, knobs: &Knobs) -> Arc<dyn Workload>;
 
     /// Its own knobs.

@@ -17,7 +17,7 @@ use std::time::Duration;
 /// A future of its own.
 pub type Boxed<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 
-/// The clients of a run, and their judges.
+/// The clients of a run, and their checkers.
 pub trait Workload: Send + Sync {
     /// Runs one client until [`ClientContext::stop`] is set.
     fn client(&self, context: ClientContext) -> Boxed<()>;
@@ -48,7 +48,7 @@ pub trait Workload: Send + Sync {
         [judge_ruin(&[], facts), self.judge(spoiled)].concat()
     }
 
-    /// What was stamped with the cluster's time, once everything is collected, for the judge of true time.
+    /// What was stamped with the cluster's time, once everything is collected, for the true-time checker.
     fn stamps(&self) -> Option<Stamps> {
         None
     }
@@ -70,11 +70,11 @@ pub struct Stamps {
     pub lag_ms: u64,
     /// What was written.
     pub written: Vec<Written>,
-    /// Sets the system's own marks for what the run gave the judge to check.
+    /// Sets the system's own coverage points for what the run gave the checker to verify.
     pub mark: fn(Judged),
 }
 
-/// What a run gave the judge of true time to check.
+/// What a run gave the true-time checker to verify.
 #[derive(Clone, Copy, Debug)]
 pub struct Judged {
     /// Something was stamped after a clock went wrong, while a majority of clocks was still right.
@@ -83,7 +83,7 @@ pub struct Judged {
     pub retention: bool,
 }
 
-/// Reads what is stored, and keeps it for the judges.
+/// Reads what is stored, and keeps it for the checkers.
 pub(crate) fn keep<T: Send + Sync + 'static>(
     reading: impl Future<Output = Option<T>> + Send + 'static,
     stored: Arc<OnceLock<T>>,

@@ -1,7 +1,7 @@
-//! The systems, each in a folder with all that its scenario needs: its knobs, what nodes are started with, its clients,
-//! and its judges.
+//! The systems, each in a directory with all that its scenario needs: its knobs, what nodes are started with, its
+//! clients, and its checkers.
 //!
-//! | module | what its clients do | what is judged |
+//! | module | what its clients do | what is checked |
 //! |---|---|---|
 //! | [`raftmetrics`] | append to series, read values and aggregates | durability, exactly once, conservation, real-time reads, append order |
 //! | [`metricstream`] | post batches, count, read windows and statistics | durability, exactly once, conservation, real-time reads |
@@ -9,7 +9,7 @@
 //! | [`distri`] | fill collections with documents, change and delete them, by ranges too; encrypt | linearizability of each collection, durability, exactly once, conservation |
 //! | [`analytics`] | insert in three forms, ask for averages | durability, exactly once, conservation, real-time reads |
 //!
-//! A new one is a folder here, and its two lines below.
+//! A new one is a directory here, and its two lines below.
 
 pub mod analytics;
 pub mod distri;

@@ -135,14 +135,14 @@ struct Dev {
     /// where the profile's quick start says so, else free ports.
     #[arg(long)]
     peer_listen: Option<String>,
-    /// Folder for the data. Without it: a temporary one that goes with the cluster.
+    /// Directory for the data. Without it: a temporary one that goes with the cluster.
     #[arg(long)]
     data: Option<PathBuf>,
     /// How the API is served: sequential (one request after the other), threads (a pool), async, each by a
     /// single node; or cluster.
     #[arg(long, default_value = "cluster")]
     mode: Mode,
-    /// With the profile metricstream: folder of metrics.jsonl. Without it: where this was started.
+    /// With the profile metricstream: directory of metrics.jsonl. Without it: where this was started.
     #[arg(long)]
     metrics_folder: Option<PathBuf>,
     /// What Distributed Analytics asks: columnar (the default), or duckdb, which also answers POST /sql.
@@ -182,7 +182,7 @@ struct Run {
     /// Ids of the control nodes.
     #[arg(long, value_delimiter = ',')]
     control: Vec<u64>,
-    /// Folder for the data.
+    /// Directory for the data.
     #[arg(long)]
     data: Option<PathBuf>,
     /// Whose habits it follows: unified, raftmetrics, analytics, metricstream, raft3d, distri.
@@ -194,7 +194,7 @@ struct Run {
     /// How the API is served: by a cluster, or by a node alone: sequential, threads, async.
     #[arg(long)]
     mode: Option<Mode>,
-    /// With the profile metricstream: folder of metrics.jsonl, if not where this was started.
+    /// With the profile metricstream: directory of metrics.jsonl, if not where this was started.
     #[arg(long)]
     metrics_folder: Option<PathBuf>,
     /// What Distributed Analytics asks: columnar (the default), or duckdb, which also answers POST /sql.

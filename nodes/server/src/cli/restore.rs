@@ -20,12 +20,12 @@ Examples:
   node run --role all --id 1 --listen 127.0.0.1:8080 --data ./restored/1 --peers 1=127.0.0.1:9090
                                                      which is started as always
   node run --join 127.0.0.1:9090 --role worker --data ./restored/2 --peer 127.0.0.1:9091 --api 127.0.0.1:8081
-                                                     others join it, with empty folders
+                                                     others join it, with empty directories
 
 It is a new cluster: nodes of the old one and it do not talk, and both may go on. Points that are older than what
 MetricStream keeps go within a minute: set its retention before the node starts.
 
-Exit codes: 0 done; 2 it cannot be, and the folder holds no node's data.";
+Exit codes: 0 done; 2 it cannot be, and the directory holds no node's data.";
 
 /// Makes of a back-up the first node of a new cluster.
 #[derive(Args)]
@@ -33,7 +33,7 @@ Exit codes: 0 done; 2 it cannot be, and the folder holds no node's data.";
 pub(super) struct Restore {
     /// The back-up.
     file: PathBuf,
-    /// An empty folder, or one that is to be made.
+    /// An empty directory, or one that is to be made.
     #[arg(long, required_unless_present = "check")]
     data: Option<PathBuf>,
     /// Id of the node that will live there.
@@ -72,11 +72,11 @@ pub(super) fn run(restoring: &Restore) -> anyhow::Result<ExitCode> {
     println!(
         "  node run --role all --id {id} --listen 127.0.0.1:8080 --data {folder} --peers {id}=127.0.0.1:9090"
     );
-    println!("Others join it as new members: `node run --join`, or with empty folders.");
+    println!("Others join it as new members: `node run --join`, or with empty directories.");
     Ok(ExitCode::SUCCESS)
 }
 
-/// Whatever lies in the folder belongs to another life: files that a node keeps beside its store would be taken for the
+/// Whatever is in the directory is from another life: files that a node keeps beside its store would be taken for the
 /// new one's.
 fn refuse_what_is_not_empty(data: &Path) -> anyhow::Result<()> {
     if !data.exists() {
@@ -87,7 +87,7 @@ fn refuse_what_is_not_empty(data: &Path) -> anyhow::Result<()> {
         let name = entry.with_context(|| format!("cannot look into {folder}"))?.file_name();
         // An earlier try that was interrupted.
         if name != Restoring::FILE {
-            bail!("{folder} holds {}: choose an empty folder", name.display());
+            bail!("{folder} holds {}: choose an empty directory", name.display());
         }
     }
     Ok(())

@@ -26,7 +26,7 @@ fn make_with(file: &Path, sync_dir: fn(&Path) -> io::Result<()>) -> anyhow::Resu
     // Another process that made it may die before its own sync.
     match sync_dir(file.parent().unwrap_or(Path::new(""))) {
         Err(error) if !is_ours && CANNOT_SYNC.contains(&error.kind()) => Ok(()),
-        synced => synced.with_context(|| format!("cannot sync the folder of {}", file.display())),
+        synced => synced.with_context(|| format!("cannot sync the directory of {}", file.display())),
     }
 }
 

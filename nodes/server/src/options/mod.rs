@@ -41,7 +41,7 @@ impl FromStr for Role {
             "control" => Ok(Role::Control),
             "worker" => Ok(Role::Worker),
             "all" => Ok(Role::All),
-            _ => Err(format!("no role {text:?}; allowed are control, worker, all")),
+            _ => Err(format!("unknown role {text:?}; expected one of control, worker, all")),
         }
     }
 }
@@ -222,7 +222,7 @@ pub enum OptionsError {
     )]
     Mode,
     /// No name for a region.
-    #[error("{0:?} is no region; it has 1 to 64 letters, digits, `-`, `_` and `.`")]
+    #[error("{0:?} is not a region name; expected 1 to 64 letters, digits, `-`, `_` and `.`")]
     Region(String),
     /// A time that nobody waits for, or no time.
     #[error("{name} must lie between 1 ms and {} s, not {given:?}", LONGEST.as_secs())]

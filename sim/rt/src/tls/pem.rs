@@ -52,7 +52,7 @@ pub struct BadFile {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Fault {
     /// Not a whole PEM.
-    #[error("it is no whole PEM file: a section is cut off or holds something else than base64")]
+    #[error("it is not a complete PEM file: a section is cut off or is not valid base64")]
     Broken,
     /// PEM or not, there is no certificate in it.
     #[error("there is no certificate in it; a PEM file with `-----BEGIN CERTIFICATE-----` is expected")]
@@ -64,7 +64,7 @@ pub enum Fault {
     )]
     NoKey,
     /// A key of an unknown kind.
-    #[error("its key cannot be used; allowed are Ed25519, ECDSA (P-256, P-384) and RSA (2048 to 8192 bits)")]
+    #[error("its key cannot be used; expected Ed25519, ECDSA (P-256, P-384) or RSA (2048 to 8192 bits)")]
     StrangeKey,
     /// A key without its certificate.
     #[error("its key does not belong to the certificate in {0}")]

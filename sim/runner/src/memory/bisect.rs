@@ -1,4 +1,4 @@
-//! Finds the commit from which on a case fails, in a git worktree of its own: the user's checkout is left alone.
+//! Finds the first commit at which a case fails, in a git worktree of its own: the user's checkout is left alone.
 //!
 //! Git chooses the commits, as for `git bisect`. How one is tried is the caller's; see `probe`.
 

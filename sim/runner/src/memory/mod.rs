@@ -262,7 +262,7 @@ mod tests {
     }
 
     /// What is kept of a bisection in a repository with a commit for each letter, whose subjects count
-    /// from 0. A campaign held at the first commit, and one at the last violated durability. Gives the result
+    /// from 0. A campaign passed at the first commit, and one at the last violated durability. Gives the result
     /// and the log.
     fn bisected(history: &str) -> (String, String) {
         let (source, directory) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());

@@ -1,4 +1,4 @@
-//! Seeds until a checker finds something.
+//! Runs seeds until a checker reports a violation.
 
 use reports::model::{SeedResult, SeedVerdict};
 use reports::mutants::MutantCampaign;

@@ -217,7 +217,7 @@ impl Streams {
 }
 
 /// The body of a message of `most` bytes. Where it would be longer, timelines are left out, for a replay shows them,
-/// too, and seeds that held are only summed up.
+/// too, and seeds that passed are only summed up.
 fn packed(worker: &str, report: &Report, most: usize) -> anyhow::Result<Bytes> {
     let pack = |report: Report| -> anyhow::Result<Vec<u8>> {
         let returned = Returned { worker: worker.to_owned(), report };

@@ -1,4 +1,4 @@
-//! Why a case fails, found out with a campaign's workers; see [`crate::explain`].
+//! Explains why a case fails, using a campaign's workers; see [`crate::explain`].
 
 use super::SweepOptions;
 use super::shrink::Runner;

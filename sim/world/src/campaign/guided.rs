@@ -1,4 +1,4 @@
-//! A sweep that learns: generations of plans, as [`crate::guided`] makes them.
+//! A guided sweep: generations of plans, as [`crate::guided`] makes them.
 
 use super::task::{run_next, slot};
 use super::{SweepOptions, Task, WorkerSlot, failure_files, in_parallel_while};

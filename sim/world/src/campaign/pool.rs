@@ -100,8 +100,9 @@ impl WorkerSlot {
         loop {
             match worker.answers.recv_timeout(LOOK) {
                 Ok(line) => {
-                    return serde_json::from_str(&line)
-                        .map_err(|error| Some(format!("the worker's answer is no result: {error}")));
+                    return serde_json::from_str(&line).map_err(|error| {
+                        Some(format!("the worker's answer is not a valid result: {error}"))
+                    });
                 }
                 Err(RecvTimeoutError::Disconnected) => return Err(Some(worker.death("died"))),
                 Err(RecvTimeoutError::Timeout) => {}
@@ -111,7 +112,7 @@ impl WorkerSlot {
             let Limits { wall, memory_bytes } = self.limits;
             if memory > memory_bytes {
                 let (has, may) = (memory / MIB, memory_bytes / MIB);
-                return Err(Some(format!("memory limit: it held {has} MiB, allowed are {may} MiB")));
+                return Err(Some(format!("memory limit: it used {has} MiB, the limit is {may} MiB")));
             }
             if began.elapsed() > wall {
                 return Err(Some(format!("wall time limit: it did not end within {wall:?}")));

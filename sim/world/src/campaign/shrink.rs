@@ -1,4 +1,4 @@
-//! The smallest plan that fails as a seed did, found with a campaign's workers; see [`crate::shrink`].
+//! Minimizes a failing seed's plan, using a campaign's workers; see [`crate::shrink`].
 
 use super::failure_files::{self, CASE, SMALLEST};
 use super::task::{run_next, slot};

@@ -58,7 +58,7 @@ pub fn draw(seed: u64, input: &DrawInput) -> Vec<Fault> {
 /// The same with another strategy, all at one place if there is one.
 pub(crate) fn drawn(strategy: Strategy, seed: u64, input: &DrawInput, place: Option<&str>) -> Vec<Fault> {
     let unknown = input.kinds.iter().find(|kind| !FaultKind::NAMES.contains(kind));
-    assert!(unknown.is_none(), "there is no fault {unknown:?}; there are {}", FaultKind::NAMES.join(", "));
+    assert!(unknown.is_none(), "unknown fault {unknown:?}; expected one of {}", FaultKind::NAMES.join(", "));
     let mut rng = Rng::new(seed, Purpose::Plan);
     let exists = strategy.kind_exists();
     let mut kinds: Vec<&str> = input.kinds.iter().copied().filter(|_| rng.chance(exists)).collect();

@@ -126,7 +126,10 @@ impl FromStr for FaultProfile {
     fn from_str(text: &str) -> Result<Self, String> {
         let found = FaultProfile::ALL.into_iter().find(|profile| profile.name() == text);
         found.ok_or_else(|| {
-            format!("no faults {text:?}; there are {}", FaultProfile::ALL.map(FaultProfile::name).join(", "))
+            format!(
+                "unknown fault profile {text:?}; expected one of {}",
+                FaultProfile::ALL.map(FaultProfile::name).join(", ")
+            )
         })
     }
 }

@@ -47,7 +47,10 @@ impl FromStr for Strategy {
     fn from_str(text: &str) -> Result<Self, String> {
         let found = Strategy::ALL.into_iter().find(|strategy| strategy.name() == text);
         found.ok_or_else(|| {
-            format!("no strategy {text:?}; there are {}", Strategy::ALL.map(Strategy::name).join(", "))
+            format!(
+                "unknown strategy {text:?}; expected one of {}",
+                Strategy::ALL.map(Strategy::name).join(", ")
+            )
         })
     }
 }

@@ -77,7 +77,7 @@ impl fmt::Display for Explanation {
             let (failed, held) = (self.failed, self.held);
             writeln!(
                 f,
-                "\nSeen more often where it fails ({failed} runs) than where it holds ({held} runs):"
+                "\nSeen more often where it fails ({failed} runs) than where it passes ({held} runs):"
             )?;
         }
         self.signs.iter().try_for_each(|sign| self.write_sign(f, sign))
@@ -141,7 +141,7 @@ impl fmt::Display for PointOfNoReturn {
         )?;
         writeln!(
             f,
-            "numbers did; of those that did so from {:.3} s on, at least one held.",
+            "numbers did; of those that did so from {:.3} s on, at least one passed.",
             seconds(*open_ns)
         )?;
         if between.is_empty() {

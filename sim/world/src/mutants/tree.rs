@@ -89,7 +89,7 @@ impl Tree {
         fs::create_dir_all(&self.path)?;
         if !mark.is_file() {
             if fs::read_dir(&self.path)?.next().is_some() {
-                return Err(io::Error::other("it holds files and is no copy made here"));
+                return Err(io::Error::other("it is not empty and is not a copy made by this command"));
             }
             fs::write(&mark, "Everything here is a copy, and deleted by the next one.\n")?;
         }

@@ -345,7 +345,7 @@ impl Nemesis {
         let found = found.or_else(|| self.world.machine_named(&name));
         let known =
             || self.machines.keys().chain(self.clients.keys()).cloned().collect::<Vec<_>>().join(", ");
-        assert!(found.is_some(), "there is no machine {name:?} for a fault; there are {}", known());
+        assert!(found.is_some(), "there is no machine {name:?} for a fault; expected one of {}", known());
         found
     }
 

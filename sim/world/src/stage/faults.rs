@@ -129,7 +129,7 @@ impl Stage {
         let found = self.world().machine_named(name);
         found.unwrap_or_else(|| {
             let known = self.world().machine_names().join(", ");
-            panic!("there is no machine {name:?}; there are {known}")
+            panic!("there is no machine {name:?}; expected one of {known}")
         })
     }
 

@@ -122,7 +122,7 @@ impl FaultSource {
 /// use seedstorm::stage::FaultSource;
 /// assert!("network".parse::<FaultSource>().is_ok());
 /// let error = "crush".parse::<FaultSource>().unwrap_err();
-/// assert!(error.starts_with("no kind of fault and no profile is called \"crush\""), "{error}");
+/// assert!(error.starts_with("unknown fault kind or profile \"crush\""), "{error}");
 /// ```
 impl FromStr for FaultSource {
     type Err = String;
@@ -139,6 +139,6 @@ pub(super) fn kind_named(name: &str) -> Result<&'static str, String> {
     FaultKind::NAMES.iter().copied().find(|known| *known == name).ok_or_else(|| {
         let (kinds, profiles) =
             (FaultKind::NAMES.join(", "), FaultProfile::ALL.map(|it| it.to_string()).join(", "));
-        format!("no kind of fault and no profile is called {name:?}; kinds: {kinds}; profiles: {profiles}")
+        format!("unknown fault kind or profile {name:?}; kinds: {kinds}; profiles: {profiles}")
     })
 }

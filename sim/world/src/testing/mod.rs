@@ -303,10 +303,10 @@ mod tests {
         let error = seeds(&[("SEEDSTORM_PLAN", &plan.display().to_string())]).unwrap_err();
         std::fs::remove_file(&plan).unwrap();
         assert!(
-            error.ends_with(":5: knob \"workers\" is not known to this scenario; there are none"),
+            error.ends_with(":5: knob \"workers\" is not known to this scenario; available knobs: none"),
             "{error}"
         );
         let error = Test { faults: "crush", ..TEST }.fault_source().unwrap_err();
-        assert!(error.starts_with("faults of laws::holds: no kind of fault and no profile"), "{error}");
+        assert!(error.starts_with("faults of laws::holds: unknown fault kind or profile"), "{error}");
     }
 }

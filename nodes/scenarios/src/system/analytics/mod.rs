@@ -2,7 +2,7 @@
 //!
 //! A key gets few values, drawn with all their digits, so that an average tells which of them are stored.
 
-mod judge;
+mod checker;
 mod oracle;
 mod scenario;
 
@@ -14,9 +14,9 @@ use crate::scenario::{Knobs, api_of};
 use check::Violation;
 use check::history::Outcome;
 use check::oracle::{Compared, judge_answers};
+use checker::Final;
 use client::analytics::{Analytics as Answered, AnalyticsQuery, Bincode, Insert};
 use client::{ApiRequest, CallError, Client, Retries};
-use judge::Final;
 use rt::sim::World;
 use rt::sim::rng::Rng;
 use rt::time::{self, Instant};
@@ -123,7 +123,7 @@ impl Workload for Clients {
         let Some(found) = self.found.get() else { return Vec::new() };
         // Of damaged machines several may be without a successor at once.
         let workers = (spoiled.len() < 2).then_some(self.workers);
-        let mut violations = judge::judge(&self.recorder.history(), found, workers, self.partitions);
+        let mut violations = checker::judge(&self.recorder.history(), found, workers, self.partitions);
         violations.extend(self.compared.get().into_iter().flat_map(|compared| judge_answers(compared)));
         violations
     }

@@ -104,7 +104,7 @@ fn list(documents: &BTreeMap<u32, u32>, low: u32) -> Said {
     Said::Documents(documents.range(low..).map(|(number, version)| (*number, *version)).collect())
 }
 
-/// The law of a collection.
+/// The invariant of a collection.
 pub struct Collection;
 
 impl Specification for Collection {

@@ -3,11 +3,11 @@
 //! decrypted at another node.
 //!
 //! Every request carries a key, and the client sends it again until it is answered: a document that came
-//! twice, or not at all, is the client's fault as much as the cluster's, and is judged here. A collection is busy
+//! twice, or not at all, is the client's fault as much as the cluster's, and is checked here. A collection is busy
 //! for some seconds, then new ones open.
 
+mod checker;
 mod collection;
-mod judge;
 mod oracle;
 mod scenario;
 #[cfg(test)]
@@ -20,9 +20,9 @@ use check::history::Outcome;
 use check::linearizability::{self, Judgement, Limits};
 use check::oracle::{Compared, judge_answers};
 use check::{Judge, Violation};
+use checker::Stored;
 use client::distri::{Client, ClientOptions, SendError, Transport};
 use collection::{Call, Collection, Said, What};
-use judge::Stored;
 use parking_lot::Mutex;
 use rt::sim::World;
 use rt::sim::rng::Rng;
@@ -114,7 +114,7 @@ impl Workload for Clients {
     fn judge(&self, _: &BTreeSet<String>) -> Vec<Violation> {
         let history = self.recorder.history();
         let Some(stored) = self.stored.get() else { return Vec::new() };
-        let mut violations = judge::judge(&history, stored);
+        let mut violations = checker::judge(&history, stored);
         let spoiled = lock(&self.spoiled).clone().into_iter();
         violations.extend(spoiled.map(|evidence| Violation::new(Judge::Durability, None, evidence)));
         violations.extend(judge_answers(&lock(&self.compared)));

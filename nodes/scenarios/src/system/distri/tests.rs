@@ -1,7 +1,7 @@
-//! The judges of Distri see what they are for.
+//! The checkers of Distri catch the bugs they are meant to catch.
 
+use super::checker::{Done, Stored, judge};
 use super::collection::{Call, Collection, Said, What};
-use super::judge::{Done, Stored, judge};
 use check::Judge;
 use check::history::{Operation, Outcome};
 use check::linearizability::{self, Limits};

@@ -1,4 +1,4 @@
-//! Posts that nodes let in, for the judge of limits.
+//! Posts that nodes let in, for the limit checker.
 //!
 //! A client sees when it sent a request and when the answer came: the node let it in sometime between. Only
 //! answers of success count, as others may come from before the limiter, and only if the node lived all the

@@ -1,14 +1,14 @@
 //! MetricStream: batches over several series, some retried under a key, some partly wrong; counts, windows
 //! and statistics read back.
 //!
-//! Judged: what is acknowledged is counted exactly once in its series, points and windows agree with each
+//! Checked: what is acknowledged is counted exactly once in its series, points and windows agree with each
 //! other, the statistics are what the answers add up to, and where posts are limited nobody gets more. In
 //! some seeds batches also come from a broker's stream, and points go out to one, see `queues`. In the end documented
 //! questions are asked whose right answers are known, see `oracle`.
 
 mod broker;
+mod checker;
 mod export;
-mod judge;
 mod limits;
 mod oracle;
 mod queues;
@@ -24,9 +24,9 @@ use bytes::Bytes;
 use check::Violation;
 use check::history::Outcome;
 use check::oracle::{Compared, judge_answers};
+use checker::{Final, Points};
 use client::metricstream::{BatchAnswer, QueryAnswer, RollupAnswer, Stats, Value};
 use client::{ApiRequest, CallError, Client, Retries};
-use judge::{Final, Points};
 use limits::Admissions;
 use oracle::Oracle;
 use queues::Queues;
@@ -145,7 +145,7 @@ impl Workload for Clients {
         let (reading, clients) = (self.collect_rest(context), self.clone());
         Box::pin(async move {
             let is_read = reading.await;
-            // After the reading, so that the other judges see nothing of what is written for it.
+            // After the reading, so that the other checkers see nothing of what is written for it.
             if let Some(oracle) = clients.oracle.filter(|_| is_read) {
                 keep(oracle.ask(http), clients.compared.clone()).await;
             }
@@ -163,9 +163,9 @@ impl Workload for Clients {
     fn judge(&self, spoiled: &BTreeSet<String>) -> Vec<Violation> {
         let found = self.found.get();
         let mut violations =
-            found.map_or_else(Vec::new, |found| judge::judge(&self.recorder.history(), found));
+            found.map_or_else(Vec::new, |found| checker::judge(&self.recorder.history(), found));
         if let Some(found) = found.filter(|_| self.exported) {
-            violations.extend(judge::exports(found, spoiled));
+            violations.extend(checker::exports(found, spoiled));
         }
         violations.extend(found.map_or_else(Vec::new, queues::judge));
         violations.extend(self.admissions.judge());
@@ -273,7 +273,7 @@ impl Clients {
         }
         loop {
             found.exports = export::read(&self.world).await;
-            if judge::has_whole_export(&found) || Instant::now() >= deadline {
+            if checker::has_whole_export(&found) || Instant::now() >= deadline {
                 return Some(found);
             }
             time::sleep(PAUSE).await;
@@ -282,7 +282,7 @@ impl Clients {
 
     /// Waits until `end`, and meanwhile gives some series a point at each `interval`: a series that is
     /// forgotten takes its points out of all answers, and would hide that they had stayed too long. The new
-    /// points are not in the history, and no judge asks for them.
+    /// points are not in the history, and no checker asks for them.
     async fn keep_alive(&self, http: &Http, interval: Duration, end: Instant) {
         // Exports are read afterwards, and compared with what was stored before.
         while !self.exported && Instant::now() < end {
@@ -428,7 +428,7 @@ async fn points_of(http: &Http, name: &str, mut short: usize) -> Result<Vec<(u64
     }
 }
 
-/// The API as one client sees it. What it posts is counted for the judge of limits.
+/// The API as one client sees it. What it posts is counted for the limit checker.
 struct Http {
     api: Client,
     client: u32,
@@ -468,7 +468,7 @@ impl Http {
     }
 }
 
-/// Sums by window of 20 s, as the judge works them out.
+/// Sums by window of 20 s, as the checker works them out.
 fn windows_of(points: &[(u64, u64)]) -> BTreeMap<u64, (u64, u64)> {
     let mut windows: BTreeMap<u64, (u64, u64)> = BTreeMap::new();
     for (at, value) in points {

@@ -1,11 +1,11 @@
 //! Messages in and out: what producers put into the broker's stream, and what the cluster published.
 //!
-//! Judged of what went out: the messages of a partition follow each other without a gap, every stored point is
-//! in one of them, and a series has the order that the cluster gives it. What came in is judged with the
+//! Checked for outgoing messages: the messages of a partition follow each other without a gap, every stored point is
+//! in one of them, and a series has the order that the cluster gives it. What came in is checked with the
 //! batches.
 
 use super::broker::{self, Kept};
-use super::judge::{Final, stored_values, violation};
+use super::checker::{Final, stored_values, violation};
 use super::{Answer, Call, Clients, MetricStreamKnobs, body_of};
 use check::history::Outcome;
 use check::{Judge, MAX_VIOLATIONS_PER_JUDGE, Violation};
@@ -122,7 +122,7 @@ pub(super) async fn published() -> Option<Vec<Sent>> {
     Some(kept.iter().map(sent).collect())
 }
 
-/// A body that cannot be read has no points, which is judged.
+/// A body that cannot be read has no points, which is checked.
 fn sent(kept: &Kept) -> Sent {
     let metrics = serde_json::from_str::<Body>(&kept.body).map_or_else(|_| Vec::new(), |body| body.metrics);
     // Values of a run are whole numbers far below 2^53.

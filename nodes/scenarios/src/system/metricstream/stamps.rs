@@ -1,9 +1,9 @@
-//! Stamps of points, for the judge of true time.
+//! Stamps of points, for the true-time checker.
 //!
 //! A point without a time of its own was stamped between its batch's request and its answer; of a message
 //! only its earliest time is known. What came of it is read in the end.
 
-use super::judge::Final;
+use super::checker::Final;
 use super::{Answer, Call};
 use crate::scenario::workload::{Judged, Stamps};
 use check::Written;

@@ -2,10 +2,10 @@
 //! somebody moves the leadership.
 //!
 //! A shop is busy for some seconds, then new ones open: so each sees beginnings and ends, and none grows
-//! beyond what the search for an order can judge.
+//! beyond what the search for an order can check.
 
+mod checker;
 mod copies;
-mod judge;
 mod oracle;
 mod scenario;
 mod shop;
@@ -21,9 +21,9 @@ use check::Violation;
 use check::history::Outcome;
 use check::linearizability::{self, Judgement, Limits};
 use check::oracle::{Compared, judge_answers};
+use checker::{Stored, filament_id, job_id, printer_id};
 use client::raft3d::{Filament, JobStatus, Object, PrintJob, Printer};
 use client::{CallError, Client};
-use judge::{Stored, filament_id, job_id, printer_id};
 use rt::sim::World;
 use rt::sim::rng::Rng;
 use rt::time::{self, Instant};
@@ -89,7 +89,7 @@ impl Workload for Clients {
         let (reading, clients) = (self.collect_rest(context.clone()), self.clone());
         Box::pin(async move {
             let is_read = reading.await;
-            // After the reading, so that the other judges see nothing of what is written for it.
+            // After the reading, so that the other checkers see nothing of what is written for it.
             if is_read && !clients.is_restored {
                 let objects = clients.stored.get().map_or(0, Stored::count);
                 let behind = copies::behind(clients.world.clone(), clients.machines.clone(), objects).await;
@@ -107,10 +107,10 @@ impl Workload for Clients {
     fn judge(&self, spoiled: &BTreeSet<String>) -> Vec<Violation> {
         let history = self.recorder.history();
         let Some(stored) = self.stored.get() else { return Vec::new() };
-        let mut violations = judge::judge(&history, stored);
+        let mut violations = checker::judge(&history, stored);
         violations.extend(self.compared.get().into_iter().flat_map(|compared| judge_answers(compared)));
         let behind = self.behind.get().into_iter().flatten().filter(|machine| !spoiled.contains(*machine));
-        violations.extend(behind.map(|machine| judge::copy_lacks_something(machine)));
+        violations.extend(behind.map(|machine| checker::copy_lacks_something(machine)));
         violations
     }
 

@@ -148,7 +148,7 @@ impl State {
     }
 }
 
-/// The law of a shop.
+/// The invariant of a shop.
 pub struct Shop;
 
 impl Specification for Shop {

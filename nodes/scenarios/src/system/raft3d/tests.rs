@@ -1,6 +1,6 @@
-//! The judges of Raft3D see what they are for.
+//! The checkers of Raft3D catch the bugs they are meant to catch.
 
-use super::judge::{Done, Stored, judge};
+use super::checker::{Done, Stored, judge};
 use super::shop::{Call, Said, Shop, What};
 use super::{filament, job, printer};
 use check::Judge;

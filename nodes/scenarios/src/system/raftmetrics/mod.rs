@@ -247,7 +247,7 @@ impl Clients {
     }
 }
 
-/// What is stored, for the judges of the history.
+/// What is stored, for the checkers of the history.
 fn state_of(all: BTreeMap<String, Found>) -> FinalState {
     FinalState { series: all.into_iter().map(|(name, (series, _))| (name, series)).collect() }
 }

@@ -1,7 +1,7 @@
 //! What a series answers beyond its values, their number and their sum: extremes, mean, quantiles, the time of the last
 //! write, and pages.
 //!
-//! The right answers are worked out from all values of the series, which other judges hold against the history. The
+//! The right answers are worked out from all values of the series, which other checkers hold against the history. The
 //! aggregates were read beside them, so that only the pages cost requests.
 
 use super::Found;

@@ -33,7 +33,7 @@ impl System for RaftMetrics {
         if cluster.key_memory_ms.is_some() && !draw.is_long() && rng.chance(0.4) {
             cluster.key_memory_bytes = Some(rng.between(1_000, 20_000));
         }
-        // Its judges decide histories of many clients as fast as those of a few.
+        // Its checkers decide histories of many clients as fast as those of a few.
         let mut rng = draw.rng("crowd of clients");
         if draw.faults == FaultProfile::Swarm && cluster.models == 0 && rng.chance(0.15) {
             cluster.clients = rng.between(CROWD, 16);

@@ -1,4 +1,4 @@
-//! What the clocks of a run were like, for the judge of true time.
+//! Clock behaviour during a run, for the true-time checker.
 
 use super::facts::Facts;
 use crate::scenario::workload::{Judged, Stamps};
@@ -10,12 +10,12 @@ const BOUND_MS: u64 = 3_000;
 /// For this long after it is right again a clock may still be taken for what it was.
 const AFTER_NS: u64 = 10_000_000_000;
 
-/// Judges a run's stamps.
+/// Checks a run's stamps.
 pub(crate) fn judge(facts: &Facts, faults: &FaultLog, stamps: &Stamps) -> Vec<Violation> {
     judge_true_time(&promise(facts, faults, stamps), &stamps.written)
 }
 
-/// Notes in which runs there is something to judge: it is not where a majority of clocks was ever wrong.
+/// Notes in which runs there is something to check: it is not where a majority of clocks was ever wrong.
 pub(crate) fn note(facts: &Facts, faults: &FaultLog, end_ns: u64, stamps: &Stamps) {
     let promise = promise(facts, faults, stamps);
     let until_ns = promise.trusted_until_ns();

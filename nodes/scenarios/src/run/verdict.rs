@@ -1,10 +1,10 @@
-//! What a run's facts amount to: the judges' verdict, the counts, the timeline.
+//! Turns a run's facts into its verdict, counts and timeline.
 
 use super::BOOT;
-use crate::judges::facts::Facts;
-use crate::judges::latency::Latency;
-use crate::judges::outages::{by_fault, outages};
-use crate::judges::{availability, leaders, true_time, writes};
+use crate::checkers::facts::Facts;
+use crate::checkers::latency::Latency;
+use crate::checkers::outages::{by_fault, outages};
+use crate::checkers::{availability, leaders, true_time, writes};
 use crate::scenario::workload::{OperationSpan, OutcomeKind};
 use check::Violation;
 use check::linearizability::{CoreOperation, Judgement, Undecided};
@@ -50,7 +50,7 @@ fn with_windows(judgement: &Judgement) -> Vec<ViolationReport> {
     found
 }
 
-/// What could not be judged has not held.
+/// A run that could not be checked has not passed.
 fn conclude(result: &mut SeedResult, undecided: &[Undecided]) {
     result.verdict = match (result.violations.is_empty(), undecided.first()) {
         (false, _) => SeedVerdict::Violated,

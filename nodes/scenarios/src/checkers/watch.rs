@@ -1,4 +1,4 @@
-//! Replicas' steps on their way to the judges, to the trace and to the timeline.
+//! Replicas' steps on their way to the checkers, to the trace and to the timeline.
 
 use check::RaftJudges;
 use check::observation::{Observation, Step as Seen};
@@ -116,7 +116,7 @@ impl Watch {
     }
 }
 
-/// Judges know nodes by their ids; plans and timelines know machines.
+/// Checkers know nodes by their ids; plans and timelines know machines.
 fn with_machines(evidence: &str, machine_of: impl Fn(NodeId) -> Option<String>) -> String {
     let mut parts = evidence.split("node ");
     let first = parts.next().unwrap_or_default().to_owned();
@@ -246,7 +246,7 @@ pub(crate) fn in_words(event: &Event) -> Option<String> {
         "raft_appended" => format!("appends an entry to the log of group {group}"),
         "raft_applied" => format!("applies an entry of group {group}"),
         "raft_snapshot" => format!("installs a snapshot of group {group} up to entry {high}, of term {low}"),
-        "raft_removed" => format!("is no member of group {group} any more"),
+        "raft_removed" => format!("is no longer a member of group {group}"),
         "raft_state" => format!("has applied all of group {group}: its state is hashed"),
         _ => return None,
     })

@@ -1,4 +1,4 @@
-//! What is known of our cluster when a simulation ends, beside what is known of every run.
+//! Cluster-specific facts collected at the end of a simulation.
 
 use super::availability::Answers;
 use super::latency::Latency;

@@ -1,5 +1,5 @@
-//! What must hold of Raft3D in the end, whatever happened: weights add up, acknowledged objects are there,
-//! and nothing is that nobody asked for. What was seen on the way is judged by [`super::shop`].
+//! Invariants of Raft3D in the end, whatever happened: weights add up, acknowledged objects are there,
+//! and nothing is that nobody asked for. What was seen on the way is checked by [`super::shop`].
 
 use super::shop::{Call, Said, What};
 use check::history::{Operation, Outcome};

@@ -1,4 +1,4 @@
-//! When all machines of a run but one at most were well, and who led then, for the judge of leaders.
+//! When all machines of a run but one at most were well, and who led then, for the leader checker.
 
 use super::facts::Facts;
 use check::{LeadersFacts, Violation, judge_leaders};
@@ -11,8 +11,8 @@ use seedstorm::observe::Observed;
 pub(super) const BOUND_NS: u64 = 7_000_000_000;
 /// For this long after a fault a cluster is not yet what it was: replicas catch up, and leaderships go home.
 const SETTLE_NS: u64 = 6_000_000_000;
-/// Marks of leaders that went though they could lead: clients asked for it, another disk had more room, or the code
-/// did so on purpose.
+/// Coverage points of leaders that went though they could lead: clients asked for it, another disk had more room, or
+/// the code did so on purpose.
 const MOVED: [&str; 5] = [
     "raft3d: leadership was moved on request",
     "driver: leadership was handed over to a member whose disk has room",
@@ -31,7 +31,7 @@ pub(super) struct Time {
     pub(super) fresh: bool,
 }
 
-/// Judges every such time of a run.
+/// Checks every such time of a run.
 pub(crate) fn judge(observed: &Observed<Facts>) -> Vec<Violation> {
     let facts = &observed.output;
     if facts.machines.len() < 3 {

@@ -1,6 +1,6 @@
-//! What must hold of Distri in the end, whatever happened: every document that was acknowledged and that
+//! Invariants of Distri in the end, whatever happened: every document that was acknowledged and that
 //! nobody can have deleted is there, none is there twice, none that nobody asked for, and the statistics
-//! count what is there. What was seen on the way is judged by [`super::collection`].
+//! count what is there. What was seen on the way is checked by [`super::collection`].
 
 use super::collection::{Call, Said, What};
 use check::history::{Operation, Outcome};

@@ -65,7 +65,7 @@ impl fmt::Display for Latency {
             write!(f, "{:.1} ms", self.p99.as_secs_f64() * 1e3)?;
         }
         match self.unjudged {
-            Some(reason) => write!(f, " (not judged: {reason})"),
+            Some(reason) => write!(f, " (not checked: {reason})"),
             None => write!(f, " (bound {} ms)", BOUND.as_millis()),
         }
     }
@@ -95,7 +95,7 @@ mod tests {
         let slow = WorldKnobs { latency_us_max: 20_000, ..usual() };
         for (quick, world) in [(5, usual()), (98, slow), (98, WorldKnobs { buggify: true, ..usual() })] {
             let latency = of(quick, &[BOUND, BOUND], &world);
-            assert!(latency.judge().is_none() && latency.to_string().contains("not judged"), "{latency}");
+            assert!(latency.judge().is_none() && latency.to_string().contains("not checked"), "{latency}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! What must hold of Distributed Analytics.
+//! Invariants of Distributed Analytics.
 //!
 //! A key's average must be that of all its acknowledged values and some of those that nobody knows of: if it is that
 //! with a value twice, *exactly once* is broken, otherwise *durability*. The average over all must be that of all
@@ -65,7 +65,7 @@ fn violation(judge: Judge, evidence: String) -> Violation {
 }
 
 /// True if no float is nearer to the exact average of `values` than `found`: worked out backwards, from
-/// what is left when `found` is taken off for each of them, so that it shares nothing with what is judged.
+/// what is left when `found` is taken off for each of them, so that it shares nothing with what is checked.
 fn is_average(values: &[f64], found: f64) -> bool {
     if values.is_empty() || !found.is_finite() {
         return values.is_empty() && found == 0.0;

@@ -1,10 +1,10 @@
-//! Judges that know our cluster: they gather the facts of a run, and hand them to the laws in [`check`]. What is
-//! observed comes first, then who judges it.
+//! Cluster-specific checkers: they gather the facts of a run and hand them to the invariants in [`check`]. What is
+//! observed comes first, then what checks it.
 //!
 //! | module | what it holds |
 //! |---|---|
-//! | [`watch`] | replicas' steps on their way to the judges |
-//! | `facts` | what is known of our cluster when a simulation ends |
+//! | [`watch`] | replicas' steps on their way to the checkers |
+//! | `facts` | what is known of the cluster when a simulation ends |
 //! | `availability` | who is served while hostile clients are at work |
 //! | `latency` | how long they wait |
 //! | `leaders` | who led while all machines but one at most were well |

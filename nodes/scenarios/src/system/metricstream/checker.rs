@@ -1,11 +1,11 @@
-//! What must hold of MetricStream.
+//! Invariants of MetricStream.
 //!
 //! *Durability*: every metric of an acknowledged batch is stored, and nothing that nobody sent. *Exactly
 //! once*: no value twice. *Conservation*: windows sum up to the points, and the statistics lie between what
 //! was acknowledged and that plus what nobody knows. *Real-time reads*: a count is not below what was
 //! acknowledged before it began, nor above what was sent before it ended.
 //!
-//! The copies in `metrics.jsonl` hold every point once, see [`exports`]. Limits of posts are judged in `limits`.
+//! The copies in `metrics.jsonl` hold every point once, see [`exports`]. Limits of posts are checked in `limits`.
 
 use super::export::Export;
 use super::queues::Sent;
@@ -36,7 +36,7 @@ pub struct Final {
     pub read_ns: u64,
     /// See `read_ns`.
     pub epoch_ms: u64,
-    /// How long points are kept, if that is less than a run: whether they are is judged as true time.
+    /// How long points are kept, if that is less than a run: whether they are is checked as true time.
     pub kept_ms: Option<u64>,
     /// Where points are forgotten: series and values that were still there later.
     pub left: BTreeSet<(String, u64)>,

@@ -1,4 +1,4 @@
-//! Writes succeed while a quorum is healthy: to have a leader is not enough.
+//! Writes succeed while a quorum is healthy: having a leader is not enough.
 
 use super::facts::Facts;
 use super::leaders::{BOUND_NS, Time, healthy_times};
@@ -15,10 +15,10 @@ const PAUSES: u32 = 20;
 /// it: time alone says little then.
 const TRIES: usize = 12;
 
-/// The mark at which a write has to wait until there is room for its key, which is no fault of the cluster's.
+/// The coverage point at which a write has to wait until there is room for its key, which is no fault of the cluster's.
 const NO_ROOM: &str = "group: a keyed write was refused, as there was no room for its key";
 
-/// Judges every time of the load in which one machine at most was not well.
+/// Checks every time of the load in which one machine at most was not well.
 pub(crate) fn judge(observed: &Observed<Facts>) -> Vec<Violation> {
     let facts = &observed.output;
     if facts.may_refuse || observed.reached(&[Kind::Reachable]).contains_key(NO_ROOM) {
