@@ -20,7 +20,7 @@ use tokio::sync::{mpsc, oneshot};
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// The store cannot be opened.
-    #[error("data folder {folder}: {source}")]
+    #[error("data directory {folder}: {source}")]
     Store { folder: String, source: StoreError },
     /// The peer address cannot be listened on.
     #[error("cannot listen for peers on {address}: {source}")]

@@ -55,7 +55,7 @@ pub enum Blocked {
     Reset,
 }
 
-/// What an impostor finds in its data folder.
+/// What an impostor finds in its data directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Folder {
@@ -260,7 +260,7 @@ kinds! {
         SlowCpu "slow_cpu" { node: String, times: u64 }
     }
     Stranger {
-        /// A second process runs under the machine's id at another address, with an empty data folder or a
+        /// A second process runs under the machine's id at another address, with an empty data directory or a
         /// copied one that is half as old as the fault is long.
         Impostor "impostor" { node: String, folder: Folder }
         /// Somebody greets the machine correctly, as another member, and then lies to it.
@@ -269,7 +269,7 @@ kinds! {
         Hostile "hostile" { node: String, how: Hostility }
     }
     Version {
-        /// An older version is started on the machine's data folder, and then its own again.
+        /// An older version is started on the machine's data directory, and then its own again.
         Rollback "rollback" { node: String }
     }
     Ruin {

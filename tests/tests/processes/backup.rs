@@ -1,6 +1,6 @@
 //! A back-up of a cluster that serves, and the new cluster that begins with it.
 
-use super::{NODE, one_at_a_time};
+use super::NODE;
 use replica::Credentials;
 use replica::transport::PeerSession;
 use serde_json::{Value, json};
@@ -111,7 +111,6 @@ fn greet(peer: &str, shown: u64) -> (Option<u64>, Result<(), String>) {
 
 #[test]
 fn a_new_cluster_begins_with_what_a_serving_one_had_acknowledged() {
-    let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
     let config = folder.path().join("node.toml");
     fs::write(&config, "[apps.metricstream]\nretention_hours = 1000000\n").unwrap();
@@ -144,7 +143,7 @@ fn a_new_cluster_begins_with_what_a_serving_one_had_acknowledged() {
     let restored = node(&["restore", &file, "--data", &data]);
     assert_eq!(restored.code, Some(0), "{restored:?}");
     let twice = node(&["restore", &file, "--data", &data]);
-    assert!(twice.code == Some(2) && twice.stderr.contains("choose an empty folder"), "{twice:?}");
+    assert!(twice.code == Some(2) && twice.stderr.contains("choose an empty directory"), "{twice:?}");
 
     // The first node alone has everything, beside the old cluster, which goes on.
     let more = |_| vec!["--config".to_owned(), config.clone()];

@@ -1,6 +1,6 @@
 //! A cluster whose API and peers have certificates: who gets in with which, and new ones while it serves.
 
-use super::{NODE, one_at_a_time};
+use super::NODE;
 use bytes::Bytes;
 use client::{Client, ClientOptions};
 use replica::frame::{Request, Response};
@@ -280,7 +280,6 @@ fn certificates_change_while_everybody_works(runtime: &Runtime, fleet: &Fleet, f
 
 #[test]
 fn a_cluster_with_certificates_serves_those_who_belong_to_it() {
-    let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
     let runtime = runtime();
     let (fleet, files) = fleet(&runtime, folder.path());
@@ -292,7 +291,6 @@ fn a_cluster_with_certificates_serves_those_who_belong_to_it() {
 /// Two restarts of each node, one after the other, and nobody is without the others meanwhile.
 #[test]
 fn a_cluster_gets_its_certificates_node_by_node() {
-    let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
     let runtime = runtime();
     let (files, config, secret) =

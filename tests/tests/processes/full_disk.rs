@@ -3,7 +3,7 @@
 //! The tmpfs belongs to a mount namespace of its own, which needs no rights where users may have namespaces
 //! (`unshare -rm`), and is reached by way of `/proc`; it goes with the process that holds it.
 
-use super::{NODE, one_at_a_time};
+use super::NODE;
 use serde_json::Value;
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader, Write};
@@ -113,7 +113,6 @@ fn a_log_that_takes_no_line_ends_no_node() {
 
 #[test]
 fn nodes_on_a_full_disk_live_and_go_on_when_there_is_room() {
-    let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
     let place = folder.path().join("disk");
     fs::create_dir(&place).unwrap();

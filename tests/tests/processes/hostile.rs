@@ -2,7 +2,7 @@
 //! much as they may, and under those that fill it. It has to live, and to serve others as quickly as a node that nobody
 //! attacks. And nodes with few file handles, under idle clients.
 
-use super::{NODE, one_at_a_time};
+use super::NODE;
 use conform::abuse::{self, Options};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -67,7 +67,6 @@ fn largest_batch() -> Vec<u8> {
 
 #[test]
 fn a_node_with_little_memory_stands_hostile_clients() {
-    let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
     let (peer, distri) = (ports::free_address(), ports::free_address());
     let mut nodes = [
@@ -122,7 +121,6 @@ fn add_documents(api: &str) {
 
 #[test]
 fn a_node_with_little_memory_refuses_more_data_than_it_can_hold() {
-    let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
     let mut node = node(folder.path(), "filled", &ports::free_address(), "");
     node.start();
@@ -166,7 +164,6 @@ fn short_of_handles(folder: &Path) -> [NodeProcess; 3] {
 
 #[test]
 fn idle_clients_leave_file_handles_for_peers_and_newcomers() {
-    let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
     let mut nodes = short_of_handles(folder.path());
     nodes.iter_mut().for_each(NodeProcess::start);

@@ -1,8 +1,8 @@
 //! A worker that joins a cluster of processes while writers work, takes its share of the partitions, and gives
 //! them back when it is sent away.
 
+use super::NODE;
 use super::writers::{Writers, check};
-use super::{NODE, one_at_a_time};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -55,7 +55,6 @@ fn newcomer(members: &Value, folder: &Path) -> NodeProcess {
 
 #[test]
 fn a_worker_joins_while_writers_work_and_leaves_again() {
-    let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
     let mut fleet = Fleet::new(NODE, folder.path(), 3);
     fleet.start();

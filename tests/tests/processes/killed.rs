@@ -1,9 +1,9 @@
 //! `kill -9`, and polite restarts, in the middle of a stream of writes. Nothing that was acknowledged may be
 //! missing or double.
 
+use super::NODE;
 use super::regions::health;
 use super::writers::{Account, Writers, check};
-use super::{NODE, one_at_a_time};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tests::process::{Fleet, NodeProcess};
@@ -45,7 +45,6 @@ pub fn leading_worker(fleet: &Fleet, round: usize) -> usize {
 
 #[test]
 fn nothing_acknowledged_is_lost_however_nodes_end() {
-    let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
     let mut fleet = Fleet::new(NODE, folder.path(), 3);
     fleet.start();

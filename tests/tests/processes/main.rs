@@ -20,8 +20,6 @@
 
 #![allow(clippy::disallowed_methods, reason = "tests look at real nodes from the outside")]
 
-use parking_lot::{Mutex, MutexGuard};
-
 mod backup;
 mod certificates;
 mod full_disk;
@@ -39,10 +37,3 @@ mod under_load;
 mod writers;
 
 const NODE: &str = env!("CARGO_BIN_EXE_node-under-test");
-
-/// Heavy tests one after another: two clusters under load at once would measure the machine's patience.
-fn one_at_a_time() -> MutexGuard<'static, ()> {
-    static HEAVY: Mutex<()> = Mutex::new(());
-    // A test that failed says nothing about the next one.
-    HEAVY.lock()
-}

@@ -1,8 +1,8 @@
 //! MetricStream on processes of its own: `test_client`'s many clients, while whoever leads a partition is killed
 //! by `kill -9` again and again. What was acknowledged is counted once, and found by queries.
 
+use super::NODE;
 use super::killed::leading_worker;
-use super::{NODE, one_at_a_time};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -12,7 +12,6 @@ const TEST_CLIENT: &str = env!("CARGO_BIN_EXE_test-client-under-test");
 
 #[test]
 fn every_batch_is_counted_once_while_leaders_die() {
-    let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
     let metrics = folder.path().display().to_string();
     let more = ["--profile", "metricstream", "--metrics-folder", &metrics];

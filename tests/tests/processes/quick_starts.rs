@@ -1,7 +1,7 @@
 //! Each system's quick start (`nodes/apps/src/*/quickstart.md`), typed line by line: against `node dev`, and
 //! against processes whose leaders are killed by `kill -9` between the steps.
 
-use super::{NODE, one_at_a_time};
+use super::NODE;
 use server::{EmbeddedOptions, ListenerProfile};
 use std::fs::File;
 use std::path::Path;
@@ -81,7 +81,6 @@ impl Drop for Killed {
 
 #[test]
 fn every_quick_start_works_as_written() {
-    let _alone = one_at_a_time();
     for app in apps::APPS {
         let folder = tempfile::tempdir().unwrap();
         let log = folder.path().join("log");
@@ -124,7 +123,6 @@ fn processes(profile: ListenerProfile, folder: &Path) -> Vec<NodeProcess> {
 
 #[test]
 fn every_quick_start_goes_on_while_leaders_are_killed() {
-    let _alone = one_at_a_time();
     for app in apps::APPS {
         let profile: ListenerProfile = app.name.parse().unwrap();
         let folder = tempfile::tempdir().unwrap();

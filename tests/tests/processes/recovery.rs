@@ -1,7 +1,7 @@
 //! Damage beyond what a replicated log survives: nothing serves, nothing is founded anew, and the operator's command
 //! is the way on.
 
-use super::{NODE, one_at_a_time};
+use super::NODE;
 use serde_json::json;
 use std::fs;
 use std::path::Path;
@@ -35,7 +35,6 @@ fn record(node: &NodeProcess, series: usize, round: u32) -> Option<u16> {
 
 #[test]
 fn what_is_left_after_a_lost_quorum_goes_on_by_the_operators_command_only() {
-    let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
     let mut fleet = Fleet::new(NODE, folder.path(), 3);
     fleet.start();
@@ -123,7 +122,7 @@ fn nothing_is_recovered_from_a_folder_that_holds_nothing() {
     let nowhere = folder.path().join("nowhere").display().to_string();
     let missing = run(NODE, &["recover", "--data", &nowhere], PATIENCE);
     assert_eq!(missing.code, Some(2));
-    assert!(missing.stderr.contains("there is no folder"), "{missing:?}");
+    assert!(missing.stderr.contains("there is no directory"), "{missing:?}");
     let empty = folder.path().display().to_string();
     let nobody = run(NODE, &["recover", "--data", &empty, "--accept-data-loss"], PATIENCE);
     assert_eq!(nobody.code, Some(2));

@@ -1,6 +1,6 @@
 //! What a node does not start with: exit code 2, and a text that helps.
 
-use super::{NODE, one_at_a_time};
+use super::NODE;
 use std::os::unix::fs::PermissionsExt;
 use std::time::Duration;
 use tests::ports;
@@ -141,14 +141,13 @@ fn addresses_and_folders_that_cannot_be_used() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let path = file.path().display().to_string();
     let Finished { code, stderr, .. } = run_with(&[("--data", Some(&path))]);
-    assert!(code == Some(2) && stderr.contains("data folder") && stderr.contains(&path), "{stderr}");
+    assert!(code == Some(2) && stderr.contains("data directory") && stderr.contains(&path), "{stderr}");
     let Finished { code, stderr, .. } = run_with(&[("--config", Some("/no/such/file.toml"))]);
     assert!(code == Some(2) && stderr.contains("/no/such/file.toml"), "{stderr}");
 }
 
 #[test]
 fn a_data_folder_belongs_to_one_node_and_one_process() {
-    let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
     let mut fleet = Fleet::new(NODE, folder.path(), 3);
     fleet.start();
@@ -165,7 +164,7 @@ fn a_data_folder_belongs_to_one_node_and_one_process() {
     let peers = "1=127.0.0.1:9090,2=127.0.0.1:9091,3=127.0.0.1:0";
     let foreign = run_with(&[("--data", Some(&data)), ("--id", Some("3")), ("--peers", Some(peers))]);
     assert_eq!(foreign.code, Some(2), "{foreign:?}");
-    assert!(foreign.stderr.contains("node of the data folder is 2, this node's is 3"), "{}", foreign.stderr);
+    assert!(foreign.stderr.contains("node of the data directory is 2, this node's is 3"), "{}", foreign.stderr);
     fleet.start();
 }
 

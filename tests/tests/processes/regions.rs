@@ -1,8 +1,8 @@
 //! Six workers in three regions: the death of one region stops no writer and loses nothing, and whoever asks
 //! for the members' health hears of it.
 
+use super::NODE;
 use super::writers::{Writers, check};
-use super::{NODE, one_at_a_time};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use tests::process::{Fleet, NodeProcess};
@@ -53,7 +53,6 @@ fn is_spread(fleet: &Fleet) -> bool {
 
 #[test]
 fn a_region_dies_and_writers_go_on() {
-    let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
     let mut fleet = Fleet::in_regions(NODE, folder.path(), &REGIONS);
     fleet.start();

@@ -2,7 +2,7 @@
 //!
 //! The first half speaks protocol 1, which needs nothing but a number that everybody knows.
 
-use super::{NODE, one_at_a_time};
+use super::NODE;
 use raft::eraftpb::{Message, MessageType};
 use replica::frame::{self, Consistency, Frame, Request};
 use replica::transport::PeerSession;
@@ -192,7 +192,6 @@ fn who_is_not_understood_by_the_others_says_why_it_is_not_ready(fleet: &mut Flee
 
 #[test]
 fn strangers_neither_read_nor_write_and_cost_little() {
-    let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
     let mut fleet = fleet(folder.path());
     // First of all, as it counts what is logged of strangers.

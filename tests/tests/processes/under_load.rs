@@ -1,6 +1,6 @@
 //! The load generator and the processes that it starts, kills, pauses and cuts off.
 
-use super::{NODE, one_at_a_time};
+use super::NODE;
 use reports::model::{Gauge, LoadReport, NewLeader};
 use reports::verdict::consistency_held;
 use std::fs;
@@ -38,7 +38,6 @@ fn assert_nothing_lost(finished: &Finished, load: &LoadReport) {
 
 #[test]
 fn faults_of_processes_are_told_one_by_one() {
-    let _alone = one_at_a_time();
     let faults =
         ["at 2s crash @leader for 1s", "at 6s pause @leader for 2s", "at 11s terminate control for 500ms"];
     let (finished, load) = suffer(&["--fault", faults[0], "--fault", faults[1], "--fault", faults[2]]);
@@ -64,7 +63,6 @@ fn faults_of_processes_are_told_one_by_one() {
 
 #[test]
 fn links_between_processes_are_cut() {
-    let _alone = one_at_a_time();
     let faults = [
         "at 2s isolate @leader for 3s",
         "at 9s slow_link control worker-1,worker-2,worker-3 by 150ms for 1s",
@@ -80,7 +78,6 @@ fn links_between_processes_are_cut() {
 #[cfg(target_os = "linux")]
 #[test]
 fn disks_and_clocks_of_processes_misbehave() {
-    let _alone = one_at_a_time();
     let faults = [
         "at 1s slow_disk worker-1 by 150ms",
         "at 1s slow_disk worker-2 by 150ms",
@@ -99,7 +96,6 @@ fn disks_and_clocks_of_processes_misbehave() {
 
 #[test]
 fn a_lost_write_fails_the_run() {
-    let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
     // A node that forgets everything when it starts.
     let script =
@@ -138,7 +134,6 @@ fn nodes_of(folder: &Path) -> Vec<String> {
 #[cfg(target_os = "linux")]
 #[test]
 fn a_generator_that_is_killed_leaves_no_node_behind() {
-    let _alone = one_at_a_time();
     let folder = tempfile::tempdir().unwrap();
     let mut generator = start_generator(folder.path(), &["--fault", "at 60s pause worker-1"]);
     let folders = ["control", "worker-1", "worker-2", "worker-3"].iter().map(|name| folder.path().join(name));
@@ -153,7 +148,6 @@ fn a_generator_that_is_killed_leaves_no_node_behind() {
 #[cfg(target_os = "linux")]
 #[test]
 fn ctrl_c_leaves_a_report_though_the_nodes_hear_it_too() {
-    let _alone = one_at_a_time();
     let (folder, elsewhere) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let json = elsewhere.path().join("load.json").display().to_string();
     let fault = "at 3s crash worker-3 for 60s";

@@ -1,4 +1,4 @@
-//! Readable copies of the state in the data folder, for people and their backups, and `leader.txt`.
+//! Readable copies of the state in the data directory, for people and their backups, and `leader.txt`.
 //!
 //! `snapshots/raft3d-REVISION.json` holds everything as of one moment, `leader.txt` who leads. The cluster
 //! writes them and never reads them: what it restarts from is its own store, and what a replica that is
@@ -68,7 +68,7 @@ pub async fn run(cluster: Cluster) {
             () = keeper.due() => {}
         }
         if let Err(error) = keeper.look().await {
-            tracing::warn!(%error, "raft3d: cannot write to the data folder");
+            tracing::warn!(%error, "raft3d: cannot write to the data directory");
         }
         time::sleep(LOOK).await;
     }

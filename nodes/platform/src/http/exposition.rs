@@ -202,7 +202,7 @@ fn register_data(registry: &mut Registry, memory: MemoryStatus) {
 }
 
 fn register_room(registry: &mut Registry, room: RoomStatus) {
-    let help = "Free bytes on the disk of the data folder";
+    let help = "Free bytes on the disk of the data directory";
     show(registry, "seedstorm_disk_free_bytes", help, room.free_bytes.map_or(-1, whole));
     let help = "Free bytes below which no new writes are taken";
     show(registry, "seedstorm_disk_mark_bytes", help, whole(room.mark_bytes));

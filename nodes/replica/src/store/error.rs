@@ -16,7 +16,7 @@ pub enum StoreError {
     #[error("store: {0}")]
     Redb(Box<redb::Error>),
     /// The file belongs to another node or cluster, or has another format.
-    #[error("{what} of the data folder is {found}, this node's is {expected}")]
+    #[error("{what} of the data directory is {found}, this node's is {expected}")]
     Foreign {
         /// `format`, `cluster` or `node`.
         what: &'static str,
@@ -38,7 +38,7 @@ pub enum StoreError {
     },
     /// A newer program's file. It was not touched.
     #[error(
-        "the data folder was written in format {found}, and this node speaks formats up to {known}. Nothing was \
+        "the data directory was written in format {found}, and this node speaks formats up to {known}. Nothing was \
          changed; start the newer version again"
     )]
     Newer {
@@ -53,8 +53,8 @@ pub enum StoreError {
         /// What, and why.
         reason: String,
     },
-    /// Another process uses the data folder.
-    #[error("the data folder is in use by another process")]
+    /// Another process uses the data directory.
+    #[error("the data directory is in use by another process")]
     InUse,
 }
 
