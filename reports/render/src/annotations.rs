@@ -3,6 +3,7 @@
 //! GitHub shows ten errors and ten warnings of a step, so that what says the same of the same place comes once.
 
 use crate::findings::{Located, located};
+use crate::format::plural;
 use crate::model::Report;
 use crate::verdict::{HalfVerdict, Verdict};
 
@@ -46,7 +47,7 @@ fn line(finding: &Located<'_>, more: usize) -> String {
     let place = place.map(|place| format!("file={},line={},", property(&place.file), place.line));
     let mut text = finding.text.clone();
     if more > 0 {
-        text += &format!("\n{more} more findings like this one.");
+        text += &format!("\n{} like this one.", plural(more as u64, "more finding"));
     }
     if let Some(seed) = finding.seed {
         text += &format!("\n{}", seed.replay);
@@ -89,7 +90,10 @@ mod tests {
     fn a_campaign_that_shows_nothing_says_so_at_the_mark() {
         let report = crate::sample::pull_request::vacuous();
         let text = lines(&report);
-        assert!(text.starts_with("::warning title=simulation%3A VACUOUS::All 2,400 seeds held"), "{text}");
+        assert!(
+            text.starts_with("::warning title=simulation%3A INCONCLUSIVE::All 2,400 seeds passed"),
+            "{text}"
+        );
         assert!(
             text.contains("::warning file=nodes/replica/src/driver/ready.rs,line=209,title=never-reached::"),
             "{text}"

@@ -24,12 +24,16 @@ impl Bisection {
         match self {
             Bisection::FirstBad(commits) => match commits.as_slice() {
                 [commit] => format!("first bad commit: {commit}"),
-                _ => format!("commits were skipped; the first bad one is among {}", list(commits, 10)),
+                _ => {
+                    format!("commits were skipped; the first bad commit is one of {}", list(commits, 10))
+                }
             },
             Bisection::AlreadyBad(commit) => format!("already fails at {commit}"),
-            Bisection::NotReproduced(commit) => format!("holds in a clean checkout of {commit}"),
+            Bisection::NotReproduced(commit) => format!("passes in a clean checkout of {commit}"),
             Bisection::Untestable(commit) => {
-                format!("unknown: cannot be built or replayed, or fails by another judge, at {commit}")
+                format!(
+                    "unknown: {commit} does not build, cannot replay the case, or fails a different checker"
+                )
             }
         }
     }

@@ -39,7 +39,8 @@ pub fn causes(simulation: &SimulationReport) -> Vec<Cause<'_>> {
 impl<'a> Cause<'a> {
     /// The command to go on with: why the smallest case fails. Without one, the seed's replay.
     pub fn next_command(&self) -> &'a str {
-        self.shown.smallest.as_ref().map_or(self.shown.replay.as_str(), |case| case.explain.as_str())
+        let explain = self.shown.smallest.as_ref().map(|case| case.explain.as_str());
+        explain.filter(|command| !command.is_empty()).unwrap_or(&self.shown.replay)
     }
 
     /// All of its seeds, that with the smallest case first.
@@ -47,11 +48,12 @@ impl<'a> Cause<'a> {
         std::iter::once(&self.shown).chain(&self.others).map(|seed| seed.seed).collect()
     }
 
-    /// `3 more seeds fail alike: 18, 61 and 1 more`, if there are others.
+    /// `3 more seeds fail the same way: 18, 61 and 1 more`, if there are others.
     pub(crate) fn others_text(&self, most: usize) -> Option<String> {
         let seeds = &self.seeds()[1..];
         let (number, verb) = (crate::format::plural(seeds.len() as u64, "more seed"), fail(seeds.len()));
-        (!seeds.is_empty()).then(|| format!("{number} {verb} alike: {}", crate::format::list(seeds, most)))
+        (!seeds.is_empty())
+            .then(|| format!("{number} {verb} the same way: {}", crate::format::list(seeds, most)))
     }
 
     fn add(&mut self, seed: &'a SeedResult) {
@@ -168,10 +170,10 @@ mod tests {
             ..SimulationReport::default()
         };
         let causes = causes(&report);
-        assert_eq!(causes[0].others_text(2).unwrap(), "3 more seeds fail alike: 2, 3 and 1 more");
+        assert_eq!(causes[0].others_text(2).unwrap(), "3 more seeds fail the same way: 2, 3 and 1 more");
         assert_eq!(
             seed(1, "", &["a"; 9], Some(&["a"])).smallest.unwrap().text(),
-            "1 of 9 faults is enough: a"
+            "minimized to 1 of 9 faults: a"
         );
     }
 }

@@ -105,15 +105,15 @@ fn judges(now: &SimulationReport, before: &SimulationReport) -> Vec<String> {
             );
         }
         if found > 0 {
-            return format!("- still there: {judge} in {here}, in {there} before\n");
+            return format!("- still failing: {judge} in {here}, in {there} before\n");
         }
         let needed = before.ran().saturating_mul(3).div_ceil(found_before);
         if clean_seeds(now) >= needed {
-            format!("- gone, with 95 % confidence: {judge}, in {there} before and in {here}\n")
+            format!("- fixed, with 95 % confidence: {judge}, in {there} before and in {here}\n")
         } else {
             let needed = count(needed);
             format!(
-                "- perhaps gone: {judge}, in {there} before and in {here}; {needed} clean seeds would prove it\n"
+                "- possibly fixed: {judge}, in {there} before and in {here}; {needed} passing seeds would confirm it\n"
             )
         }
     };
@@ -136,14 +136,14 @@ fn outages(now: &Extremes, before: &Extremes) -> Vec<String> {
         }
         let (fault, here, there) = (cell(fault), duration(*seconds), duration(*usual));
         lines.push(format!(
-            "- **longer without a write** during {fault}: {here} (seed {seed}), {there} before\n"
+            "- **longer write outage** during {fault}: {here} (seed {seed}), {there} before\n"
         ));
     }
     lines.truncate(MOST_NAMES);
     if !by_chance.is_empty() {
         let (kinds, longest) = (cell(&list(&by_chance, MOST_NAMES)), duration(longest));
         lines.push(format!(
-            "- longer outages during {kinds}, which may be chance: none exceeds the longest before, {longest}\n"
+            "- longer outages during {kinds}, which may be chance: none exceeds the previous maximum of {longest}\n"
         ));
     }
     lines
@@ -154,7 +154,7 @@ fn marks(now: &Sums<'_>, before: &Sums<'_>) -> Vec<String> {
     let met =
         now.campaign.states.iter().filter(|state| state.reached > 0 && before.met(&state.name).is_none());
     for state in met.take(MOST_NAMES) {
-        lines.push(format!("- mark newly met: {}\n", cell(&state.name)));
+        lines.push(format!("- coverage point newly reached: {}\n", cell(&state.name)));
     }
     // A mark that has left the code is not lost.
     let expected = now.simulation.expected.states.iter().filter(|mark| now.met(mark).is_none());
@@ -164,14 +164,14 @@ fn marks(now: &Sums<'_>, before: &Sums<'_>) -> Vec<String> {
         lost.into_iter().partition(|state| state.seeds.saturating_mul(ran) >= ran_before.saturating_mul(3));
     for state in lost.into_iter().take(MOST_NAMES) {
         let often = format!("{} of {}", count(state.seeds), plural(ran_before, "seed"));
-        lines.push(format!("- **mark lost**: {} (met in {often} before)\n", cell(&state.name)));
+        lines.push(format!("- **coverage point lost**: {} (reached in {often} before)\n", cell(&state.name)));
     }
     if !rare.is_empty() {
-        let number = plural(rare.len() as u64, "rare mark");
-        lines.push(format!("- {number} not met this time, which may be chance\n"));
+        let number = plural(rare.len() as u64, "rare coverage point");
+        lines.push(format!("- {number} not reached this time, which may be chance\n"));
     }
     for mark in expected.filter(|mark| !before.is_expected(mark)).take(MOST_NAMES) {
-        lines.push(format!("- new mark, not met yet: {}\n", cell(mark)));
+        lines.push(format!("- new coverage point, not reached yet: {}\n", cell(mark)));
     }
     lines
 }
@@ -186,9 +186,9 @@ fn faults(now: &Sums<'_>, before: &Sums<'_>) -> Vec<String> {
     };
     let (lost, rare) = bitten_before.difference(&bitten).copied().partition(was_common);
     let differences: [(&str, Vec<&str>); 3] = [
-        ("bite now, and did not before", bitten.difference(&bitten_before).copied().collect()),
-        ("**bite no more**", lost),
-        ("rarely bite, and did not this time", rare),
+        ("now take effect, and did not before", bitten.difference(&bitten_before).copied().collect()),
+        ("**no longer take effect**", lost),
+        ("rarely take effect, and did not this time", rare),
     ];
     let lines = differences.into_iter().map(|(what, kinds)| {
         (!kinds.is_empty()).then(|| format!("- faults that {what}: {}\n", cell(&list(&kinds, MOST_NAMES))))
@@ -218,17 +218,19 @@ mod tests {
                 .contains("- **new: durability** in 2 of 600 seeds (18, 342), in none of 600")
         );
         assert!(
-            text(&bad(), &bad()).contains("- still there: durability in 2 of 600 seeds, in 2 of 600 before")
+            text(&bad(), &bad())
+                .contains("- still failing: durability in 2 of 600 seeds, in 2 of 600 before")
         );
         // 2 of 600: three times 300 seeds.
         let gone = text(&good(), &bad());
         assert!(
-            gone.contains("- gone, with 95 % confidence: durability, in 2 of 600 before and in 0 of 1,000"),
+            gone.contains("- fixed, with 95 % confidence: durability, in 2 of 600 before and in 0 of 1,000"),
             "{gone}"
         );
         let few = text(&before(), &bad());
         assert!(
-            few.contains("- perhaps gone: durability") && few.contains("900 clean seeds would prove it"),
+            few.contains("- possibly fixed: durability")
+                && few.contains("900 passing seeds would confirm it"),
             "{few}"
         );
     }
@@ -240,7 +242,7 @@ mod tests {
         let number = seed.seed;
         seed.outage_seconds.insert("crash".to_owned(), 20.0);
         let said = text(&slow, &before());
-        let line = format!("- **longer without a write** during crash: 20.0 s (seed {number})");
+        let line = format!("- **longer write outage** during crash: 20.0 s (seed {number})");
         assert!(said.contains(&line), "{said}");
     }
 
@@ -253,7 +255,7 @@ mod tests {
         };
         let said = text(&with(good(), 7.7), &with(before(), 2.4));
         assert!(said.contains("during pause, which may be chance") && !said.contains("**"), "{said}");
-        assert!(text(&with(good(), 12.0), &with(before(), 2.4)).contains("write** during pause"));
+        assert!(text(&with(good(), 12.0), &with(before(), 2.4)).contains("outage** during pause"));
     }
 
     #[test]
@@ -267,7 +269,7 @@ mod tests {
             report
         };
         let said = text(&biting_in(0), &biting_in(1));
-        assert_eq!(said, "- faults that rarely bite, and did not this time: bit\\_rot\n");
+        assert_eq!(said, "- faults that rarely take effect, and did not this time: bit\\_rot\n");
     }
 
     #[test]
@@ -275,11 +277,11 @@ mod tests {
         let lost = text(&bad(), &before());
         assert!(
             lost.contains(
-                "- **mark lost**: driver: a snapshot was installed over a log with entries (met in 200 of 600"
+                "- **coverage point lost**: driver: a snapshot was installed over a log with entries (reached in 200 of 600"
             ),
             "{lost}"
         );
-        assert!(text(&before(), &bad()).contains("- mark newly met: driver: a snapshot"));
+        assert!(text(&before(), &bad()).contains("- coverage point newly reached: driver: a snapshot"));
         let mut small = bad();
         let simulation = small.simulation.as_mut().unwrap();
         simulation.seeds.truncate(10);
@@ -287,7 +289,8 @@ mod tests {
         let rare = text(&small, &before());
         // One of three seeds had met the lost one, one of six and one of four the others.
         assert!(
-            rare.contains("mark lost**: driver: a snapshot") && rare.contains("- 2 rare marks not met"),
+            rare.contains("point lost**: driver: a snapshot")
+                && rare.contains("- 2 rare coverage points not reached"),
             "{rare}"
         );
     }
@@ -295,7 +298,10 @@ mod tests {
     #[test]
     fn new_marks_and_toothless_faults_are_named() {
         let said = text(&vacuous(), &before());
-        assert!(said.contains("- new mark, not met yet: driver: a log was compacted"), "{said}");
-        assert!(said.contains("- faults that **bite no more**: bit\\_rot"), "{said}");
+        assert!(
+            said.contains("- new coverage point, not reached yet: driver: a log was compacted"),
+            "{said}"
+        );
+        assert!(said.contains("- faults that **no longer take effect**: bit\\_rot"), "{said}");
     }
 }

@@ -93,13 +93,13 @@ fn count(runs: &Runs<'_>) -> usize {
 /// Why not, and what would do.
 pub fn check(runs_now: usize, before: &LoadReport) -> Result<(), String> {
     let runs_before = count(&runs(before));
-    let said = format!("{} there and {runs_now} here", plural(runs_before as u64, "run"));
+    let said = format!("{} in the baseline and {runs_now} now", plural(runs_before as u64, "run"));
     if runs_now + runs_before > MOST_RUNS {
-        return Err(format!("{said}, {MOST_RUNS} in all are allowed"));
+        return Err(format!("{said} are too many; the limit is {MOST_RUNS} in total"));
     }
     let ways = choices(runs_now + runs_before, runs_now);
     if runs_before == 0 || runs_now == 0 || 1.0 / ways as f64 > CHANCE {
-        return Err(format!("{said} tell nothing from noise; make both with --repeat 3"));
+        return Err(format!("{said} are too few to tell a change from noise; run both with --repeat 3"));
     }
     Ok(())
 }
@@ -136,7 +136,10 @@ pub fn compare(now: &LoadReport, before: &LoadReport, baseline: &str) -> Result<
     }
     if figures.is_empty() {
         let rates: Vec<String> = there.keys().map(|rate| format!("{}/s", *rate as f64 / 1e3)).collect();
-        return Err(format!("no rate was offered in all runs of both; there it was {}", list(&rates, 8)));
+        return Err(format!(
+            "no rate is valid in every run of both reports; the baseline has {}",
+            list(&rates, 8)
+        ));
     }
     let higher = overall(&figures, runs_now);
     let (as_high, as_low) = chances(&rank_sums(&figures), runs_now);
@@ -220,14 +223,16 @@ impl LoadComparison {
     /// What is to be made of it, as a sentence.
     pub fn sentence(&self) -> String {
         let side = if self.higher < 0.0 { "lower" } else { "higher" };
-        let cost = if self.rates.iter().any(|rate| rate.cpu.is_some()) { " and processor time" } else { "" };
+        let cost = if self.rates.iter().any(|rate| rate.cpu.is_some()) { " and CPU time" } else { "" };
         let figures = format!("latencies{cost} are {:.0} % {side}", self.higher.abs() * 1e2);
         let (there, here) = self.runs;
         let (baseline, runs) = (&self.baseline, format!("{} against {there}", plural(here, "run")));
         match self.change {
-            LoadChange::Worse => format!("Worse than {baseline}: {figures} on the whole ({runs})."),
-            LoadChange::Better => format!("Better than {baseline}: {figures} on the whole ({runs})."),
-            LoadChange::Noise => format!("Compared with {baseline}, {figures}, which is noise ({runs})."),
+            LoadChange::Worse => format!("Worse than {baseline}: {figures} overall ({runs})."),
+            LoadChange::Better => format!("Better than {baseline}: {figures} overall ({runs})."),
+            LoadChange::Noise => {
+                format!("Compared with {baseline}, {figures}, which is within noise ({runs}).")
+            }
         }
     }
 
@@ -236,7 +241,7 @@ impl LoadComparison {
         let percent = |change: Option<f64>| change.map_or("-".to_owned(), |c| format!("{:+.0} %", c * 1e2));
         let line = |[rate, p50, p99, cpu]: [&str; 4]| format!("{rate:>9}{p50:>10}{p99:>10}{cpu:>16}");
         let heading =
-            format!("{}  against {}", line(["target/s", "p50", "p99", "CPU a request"]), self.baseline);
+            format!("{}  against {}", line(["target/s", "p50", "p99", "CPU/request"]), self.baseline);
         let lines = self.rates.iter().map(|change| {
             let [p50, p99, cpu] = [change.p50, change.p99, change.cpu].map(percent);
             line([&rate(change.target_rps), &p50, &p99, &cpu])
@@ -321,20 +326,20 @@ mod tests {
     fn what_cannot_be_compared_is_refused_with_what_would_do() {
         let refusal = |now: &LoadReport, before: &LoadReport| compare(now, before, "old.json").unwrap_err();
         let three = load(&[1.0; 3]);
-        assert!(refusal(&load(&[1.0]), &load(&[1.0])).ends_with("make both with --repeat 3"));
-        assert!(refusal(&three, &load(&[])).starts_with("0 runs there and 3 here"));
-        assert!(refusal(&load(&[1.0; 18]), &three).contains("20 in all"));
+        assert!(refusal(&load(&[1.0]), &load(&[1.0])).ends_with("run both with --repeat 3"));
+        assert!(refusal(&three, &load(&[])).starts_with("0 runs in the baseline and 3 now"));
+        assert!(refusal(&load(&[1.0; 18]), &three).contains("20 in total"));
         assert!(check(3, &three).is_ok() && check(2, &three).is_err() && check(1, &load(&[1.0; 19])).is_ok());
         let mut other = three.clone();
         other.steps.iter_mut().for_each(|step| step.target_rps += 1.0);
-        assert!(refusal(&three, &other).ends_with("there it was 201/s, 501/s"));
+        assert!(refusal(&three, &other).ends_with("the baseline has 201/s, 501/s"));
     }
 
     #[test]
     fn a_comparison_is_told_in_words_and_lines() {
         let found =
             compare(&load(&[1.2, 1.3, 1.1]), &load(&[1.0, 1.02, 0.98]), "old.json").expect("comparable");
-        let sentence = "Worse than old.json: latencies are 20 % higher on the whole (3 runs against 3).";
+        let sentence = "Worse than old.json: latencies are 20 % higher overall (3 runs against 3).";
         assert_eq!(found.sentence(), sentence);
         assert_eq!(found.baseline_latency.p99_us, 9_000);
         let lines = found.lines();

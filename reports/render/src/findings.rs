@@ -48,7 +48,7 @@ fn never_reached(simulation: &SimulationReport) -> Vec<Located<'_>> {
     let mut found = Vec::new();
     let expected = &simulation.expected;
     for state in Campaign::of(simulation).missing.counted().states {
-        let text = format!("No seed reached this state: {state}");
+        let text = format!("No seed reached this coverage point: {state}");
         let place = expected.places.get(&state).cloned();
         found.push(Located { rule: NEVER_REACHED, text, place, seed: None });
     }

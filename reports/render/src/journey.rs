@@ -39,7 +39,7 @@ impl Reach<'_> {
     /// `1,240/s`, or `at least 1,240/s`.
     pub fn rate(&self) -> String {
         match self.best {
-            None => "nothing".to_owned(),
+            None => "none".to_owned(),
             Some(best) if self.is_open => format!("at least {}/s", rate(best.target_rps)),
             Some(best) => format!("{}/s", rate(best.target_rps)),
         }
@@ -122,7 +122,7 @@ mod tests {
         let all = reached(&stages);
         let rates: Vec<String> = all.iter().map(Reach::rate).collect();
         // A miss below the highest rate, and a rate that the generator could not offer, are no limit.
-        assert_eq!(rates, ["400/s", "at least 1,000/s", "nothing", "800/s"]);
+        assert_eq!(rates, ["400/s", "at least 1,000/s", "none", "800/s"]);
         let gains: Vec<String> = all.iter().map(Reach::gain).collect();
         assert_eq!(gains, ["", "x 2.5", "", ""]);
         let text = text(&stages);

@@ -10,10 +10,10 @@ use thiserror::Error;
 #[derive(Debug, Error)]
 pub enum JsonError {
     /// Not JSON, or not a report.
-    #[error("not a report: {0}")]
+    #[error("not a Seedstorm report: {0}")]
     Malformed(#[from] serde_json::Error),
     /// Written by a program with another schema.
-    #[error("the report has schema version {found}, this program reads version {SCHEMA_VERSION}")]
+    #[error("the report has schema version {found}, but this program reads version {SCHEMA_VERSION}")]
     Schema {
         /// Version in the file.
         found: u64,

@@ -27,9 +27,11 @@ impl Knee {
         let steps = plural(self.repeats, "valid step");
         match [self.rps, self.low_rps, self.high_rps].map(|rps| rps.map(rate)) {
             [Some(rps), Some(low), Some(high)] => format!("{rps}/s, interval {low} to {high}/s ({steps})"),
-            [Some(rps), ..] => format!("at least {rps}/s ({steps}); no valid step above it breached"),
+            [Some(rps), ..] => {
+                format!("at least {rps}/s ({steps}); no valid step above it breached the limit")
+            }
             [None, _, Some(high)] => format!("below {high}/s"),
-            [None, _, None] => "none among the valid steps".to_owned(),
+            [None, _, None] => "not found among the valid steps".to_owned(),
         }
     }
 }

@@ -1,5 +1,5 @@
-//! Plain data in, bytes out. One report shows both verdicts of a Seedstorm run: does the cluster stay
-//! correct when everything goes wrong, and how much load does it carry? Nothing here reads a clock,
+//! Plain data in, bytes out. One report shows both verdicts of a Seedstorm run: does the system stay
+//! correct when everything goes wrong, and how much load does it sustain? Nothing here reads a clock,
 //! opens a file or knows where the data came from; the caller writes the bytes where it wants them.
 //!
 //! Reading order:
@@ -15,14 +15,14 @@
 //! | [`comparison`] | a load against that of an earlier report |
 //! | [`json`], [`junit`], [`markdown`], [`terminal`], [`html`] | one form each |
 //! | [`bundle`] | all files of a report directory at once |
-//! | [`csv`], [`hgrm`] | the figures of a load, for other programs |
+//! | [`csv`], [`hgrm`] | the results of a load test, for other programs |
 //! | [`mutants`] | which known bugs are found |
 //! | [`recording`] | every event of one seed, for its timeline ([`html::recording`]) |
 //! | [`sarif`], [`annotations`] | findings alone, each at its line of the sources |
 //! | [`shards`] | campaigns on several machines, and their merged report |
 //! | [`trend`] | campaigns over time |
 //! | [`bisection`] | which of their cases are bisected, and what came of it |
-//! | [`journey`] | what each stage of an architecture carries |
+//! | [`journey`] | the rate that each stage of an architecture sustains |
 //! | `folded` | results of long campaigns, taken in one by one |
 //! | `slices` | a load over time, in bounded space |
 //! | [`histograms`] | histograms that several generators can be merged from |
@@ -30,8 +30,9 @@
 //! | `changes` | what is different from an earlier report |
 //! | `score` | the detection score in summaries and trends |
 //! | `findings` | what is to be looked at in the code, for forms that point there |
+//! | `subject` | what a report is about, and the build that it comes from |
 //! | `totals`, `format` | sums and number formats that the forms share |
-//! | `sample` | an invented report, for tests and for looking at the page |
+//! | `sample` | invented reports, for tests and for looking at the pages |
 
 pub mod bisection;
 pub mod causes;
@@ -65,6 +66,9 @@ mod score;
 pub mod shards;
 mod slices;
 mod smallest;
+#[cfg(test)]
+mod snapshot_tests;
+mod subject;
 mod totals;
 pub mod trend;
 pub mod window;

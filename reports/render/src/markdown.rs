@@ -8,8 +8,9 @@ use crate::causes::{Cause, causes};
 use crate::changes::{changes, clean_seeds, is_comparable};
 use crate::extremes::Extremes;
 use crate::findings::MOST_LETTERS;
-use crate::format::{clip, count, duration, instant, list, percent, plural, rate};
+use crate::format::{capital, clip, count, duration, instant, list, percent, plural, rate};
 use crate::model::{LoadReport, LoadStep, Report, SeedResult, SimulationReport, Validity, ViolationReport};
+use crate::terminal::DUE;
 use crate::totals::{Campaign, error_classes, goodput, highest_carried, percentiles};
 use crate::verdict::{HalfVerdict, Verdict, consistency_held};
 
@@ -29,12 +30,15 @@ pub fn summary(report: &Report, before: Option<&Report>) -> String {
     let verdict = Verdict::of(report);
     let mut out = format!("# Seedstorm: {}\n\n", verdict.overall().label());
     if report.interrupted {
-        out += "**The run was interrupted.** It is judged on what ran.\n\n";
+        out += "**The run was interrupted.** The results cover only what ran.\n\n";
     }
-    let simulation = report.simulation.as_ref().map(|_| ("simulation", &verdict.simulation));
-    let load = report.load.as_ref().map(|_| ("load", &verdict.load));
-    for (name, half) in simulation.into_iter().chain(load) {
-        out += &format!("- {name} **{}**: {}\n", half.verdict.label(), cell(&half.sentence));
+    let simulation =
+        report.simulation.as_ref().map(|run| ("simulation", run.scenario.as_str(), &verdict.simulation));
+    // The heading of the load's section names its target.
+    let load = report.load.as_ref().map(|_| ("load", "", &verdict.load));
+    for (name, scenario, half) in simulation.into_iter().chain(load) {
+        let of = if scenario.is_empty() { String::new() } else { format!(" ({})", cell(scenario)) };
+        out += &format!("- {name}{of} **{}**: {}\n", half.verdict.label(), cell(&half.sentence));
     }
     if let Some(simulation) =
         report.simulation.as_ref().filter(|_| verdict.simulation.verdict == HalfVerdict::Held)
@@ -44,7 +48,7 @@ pub fn summary(report: &Report, before: Option<&Report>) -> String {
     let comparable = before.filter(|before| is_comparable(report, before));
     out += &figures(report, comparable);
     if before.is_some() && comparable.is_none() {
-        out += "\nThe run to compare with had another scenario or other faults: nothing is compared.\n";
+        out += "\nThe baseline ran a different scenario or different faults, so nothing is compared.\n";
     }
     out += &outages_by_fault(report, comparable);
     let changed = comparable.map(|before| changes(report, before)).unwrap_or_default();
@@ -55,10 +59,12 @@ pub fn summary(report: &Report, before: Option<&Report>) -> String {
         out += &not_shown(&Campaign::of(simulation));
         out += &failing_seeds(simulation);
     }
-    if let Some(load) = report.load.as_ref().filter(|_| verdict.load.verdict != HalfVerdict::Held) {
+    // Beside a simulation, a passing load test is one line; on its own, its steps are the result.
+    let shows_steps = verdict.load.verdict != HalfVerdict::Held || report.simulation.is_none();
+    if let Some(load) = report.load.as_ref().filter(|_| shows_steps) {
         out += &load_section(load);
     }
-    out + &format!("\n{}, exit code {}.\n", build_line(report), verdict.exit_code())
+    out + &format!("\n{}, exit code {}.\n", capital(&cell(&report.build_line())), verdict.exit_code())
 }
 
 /// What seeds that all held say about bugs that nobody knows.
@@ -68,9 +74,7 @@ fn proven(simulation: &SimulationReport) -> String {
         0..10 => String::new(),
         one_of => {
             let one_of = count(one_of);
-            format!(
-                "- a bug that shows in one of {one_of} seeds would have been found, with 95 % confidence\n"
-            )
+            format!("- a bug that affects one seed in {one_of} would have been found, with 95 % confidence\n")
         }
     }
 }
@@ -82,8 +86,8 @@ type Figure = (&'static str, String);
 fn figures(report: &Report, before: Option<&Report>) -> String {
     let runs: Vec<&Report> = before.into_iter().chain([report]).collect();
     let columns: Vec<[Figure; 9]> = runs.iter().copied().map(column).collect();
-    let commits: Vec<String> = runs.iter().map(|run| cell(&run.build.commit)).collect();
-    let mut out = format!("\n| commit | {} |\n|---|{}\n", commits.join(" | "), "---|".repeat(runs.len()));
+    let corner = if report.build.known_commit().is_some() { "commit" } else { "" };
+    let mut out = table_head(corner, report, before);
     for (row, (name, _)) in columns[0].iter().enumerate() {
         let cells: Vec<&str> = columns.iter().map(|column| column[row].1.as_str()).collect();
         if cells.iter().any(|text| !text.is_empty()) {
@@ -91,6 +95,13 @@ fn figures(report: &Report, before: Option<&Report>) -> String {
         }
     }
     out
+}
+
+/// The head of a table with a column for each run, named after its commit if that is known.
+fn table_head(corner: &str, report: &Report, before: Option<&Report>) -> String {
+    let runs = before.map(|before| (before, "baseline")).into_iter().chain([(report, "this run")]);
+    let names: Vec<String> = runs.map(|(run, name)| cell(run.build.known_commit().unwrap_or(name))).collect();
+    format!("\n| {corner} | {} |\n|---|{}\n", names.join(" | "), "---|".repeat(names.len()))
 }
 
 /// The figures of a run by name, always the same names; empty where there is nothing to say.
@@ -112,19 +123,20 @@ fn column(report: &Report) -> [Figure; 9] {
         };
         format!("{} (seed {seed}{during})", duration(outage.seconds()))
     };
-    let slow = worst.slowest.iter().map(|(seed, seconds)| format!("{} (seed {seed})", duration(*seconds)));
+    let timed = worst.slowest.iter().filter(|(_, seconds)| *seconds > 0.0);
+    let slow = timed.map(|(seed, seconds)| format!("{} (seed {seed})", duration(*seconds)));
     let carried = report.load.as_ref().and_then(highest_carried);
     [
         ("verdict", Verdict::of(report).overall().label().to_owned()),
         ("known bugs found", simulation.score.as_ref().map(|score| cell(&score.text())).unwrap_or_default()),
-        ("seeds that held", share(campaign.held, simulation.ran())),
-        ("kinds of faults that bit", share(bit, campaign.faults.len() as u64)),
-        ("marks met", share(met, campaign.states.len() as u64)),
-        ("longest time without a read", outage("reads")),
-        ("longest time without a write", outage("writes")),
+        ("seeds passed", share(campaign.held, simulation.ran())),
+        ("fault kinds that took effect", share(bit, campaign.faults.len() as u64)),
+        ("coverage points reached", share(met, campaign.states.len() as u64)),
+        ("longest read outage", outage("reads")),
+        ("longest write outage", outage("writes")),
         ("slowest seeds", slow.collect::<Vec<_>>().join(", ")),
         (
-            "highest load carried",
+            "highest sustained rate",
             carried.map(|step| format!("{}/s", rate(step.target_rps))).unwrap_or_default(),
         ),
     ]
@@ -139,13 +151,7 @@ fn outages_by_fault(report: &Report, before: Option<&Report>) -> String {
     }
     let mut rows: Vec<(&String, &(u64, f64))> = now.iter().collect();
     rows.sort_by(|(_, one), (_, other)| other.1.total_cmp(&one.1));
-    let commits: Vec<String> =
-        before.into_iter().chain([report]).map(|run| cell(&run.build.commit)).collect();
-    let mut table = format!(
-        "\n| longest time without a write, during | {} |\n|---|{}\n",
-        commits.join(" | "),
-        "---|".repeat(commits.len())
-    );
+    let mut table = table_head("longest write outage during", report, before);
     for (fault, longest) in rows {
         let outages = earlier.iter().map(|earlier| earlier.get(fault)).chain([Some(longest)]);
         let text = |(seed, seconds): &(u64, f64)| format!("{} (seed {seed})", duration(*seconds));
@@ -155,44 +161,30 @@ fn outages_by_fault(report: &Report, before: Option<&Report>) -> String {
     if now.len() <= MOST_UNFOLDED {
         return table;
     }
-    let title = format!("Longest outage for each of {} kinds of faults", now.len());
+    let title = format!("Longest outage for each of {} fault kinds", now.len());
     format!("\n<details>\n<summary>{title}</summary>\n{table}\n</details>\n")
 }
 
-fn build_line(report: &Report) -> String {
-    let build = &report.build;
-    let dirty = if build.dirty { " with changes" } else { "" };
-    let took = duration(report.elapsed_seconds);
-    format!(
-        "Commit {}{dirty}, {} build, {} on {}, took {took}",
-        cell(&build.commit),
-        cell(&build.profile),
-        plural(build.cpus as u64, "processor"),
-        cell(&build.platform),
-    )
-}
-
-/// Faults that never bit and marks that were never met: about these the campaign says nothing.
+/// Faults that never took effect and coverage points that were never reached: the campaign says nothing about them.
 fn not_shown(campaign: &Campaign) -> String {
     let missing = &campaign.missing;
     if missing.is_fine() {
         return String::new();
     }
     let missing = missing.counted();
-    let mut out = "\n## What this campaign does not show\n\n".to_owned();
+    let mut out = "\n## Not exercised by this campaign\n\n".to_owned();
     for kind in missing.faults.iter().take(MOST_NAMES) {
         let fault = campaign.faults.iter().find(|fault| fault.kind == *kind);
         let fired = fault.map_or(0, |fault| fault.fired);
-        out +=
-            &format!("- fault {}: fired {} times, and no node could notice it\n", cell(kind), count(fired));
+        out += &format!("- fault {}: injected {}, never took effect\n", cell(kind), plural(fired, "time"));
     }
     for state in missing.states.iter().take(MOST_NAMES) {
-        out += &format!("- mark never met: {}\n", cell(state));
+        out += &format!("- coverage point never reached: {}\n", cell(state));
     }
     let rest =
         missing.faults.len().saturating_sub(MOST_NAMES) + missing.states.len().saturating_sub(MOST_NAMES);
     if rest > 0 {
-        out += &format!("- and {rest} more, which the page lists\n");
+        out += &format!("- and {rest} more, listed in the HTML report\n");
     }
     out
 }
@@ -201,7 +193,7 @@ fn failing_seeds(simulation: &SimulationReport) -> String {
     let mut out = String::new();
     let causes = causes(simulation);
     if !causes.is_empty() {
-        out += "\n## Seeds that did not hold\n";
+        out += "\n## Failures\n";
     }
     for (number, cause) in causes.iter().take(MOST_SEEDS).enumerate() {
         if number == MOST_OPEN {
@@ -213,7 +205,7 @@ fn failing_seeds(simulation: &SimulationReport) -> String {
     }
     let rest: Vec<u64> = causes.iter().skip(MOST_SEEDS).flat_map(Cause::seeds).collect();
     if !rest.is_empty() {
-        out += &format!("\nNot spelled out: seeds {}.\n", list(&rest, 100));
+        out += &format!("\nNot shown: seeds {}.\n", list(&rest, 100));
     }
     if causes.len() > MOST_OPEN {
         out += "\n</details>\n";
@@ -238,7 +230,7 @@ fn first_of_each_judge(violations: &[ViolationReport]) -> Vec<String> {
     };
     let mut lines: Vec<String> = judges.iter().take(MOST_VIOLATIONS).map(line).collect();
     if let more @ 1.. = judges.len().saturating_sub(MOST_VIOLATIONS) {
-        lines.push(format!("and {}", plural(more as u64, "more judge")));
+        lines.push(format!("and {}", plural(more as u64, "more checker")));
     }
     lines
 }
@@ -261,13 +253,14 @@ fn failing_seed(seed: &SeedResult) -> String {
     text.extend(fault.map(|reason| format!("harness fault: {reason}")));
     text.extend(seed.smallest.iter().map(|case| case.text()));
     text.extend(saved(&seed.artifacts));
-    let smallest = seed.smallest.iter().map(|case| format!("{}\n{}\n", case.explain, case.replay));
-    format!(
-        "\n**Seed {}**\n\n{}\n{}",
-        seed.seed,
-        fenced("text", &text.join("\n")),
-        fenced("sh", &(smallest.collect::<String>() + &seed.replay))
-    )
+    let smallest = seed.smallest.iter().flat_map(|case| [&case.explain, &case.replay]);
+    let commands: Vec<&str> =
+        smallest.chain([&seed.replay]).map(String::as_str).filter(|command| !command.is_empty()).collect();
+    let mut out = format!("\n**Seed {}**\n\n{}", seed.seed, fenced("text", &text.join("\n")));
+    if !commands.is_empty() {
+        out += &format!("\n{}", fenced("sh", &commands.join("\n")));
+    }
+    out
 }
 
 fn load_section(load: &LoadReport) -> String {
@@ -278,11 +271,12 @@ fn load_section(load: &LoadReport) -> String {
     for step in &load.steps {
         out += &step_row(step);
     }
+    out += &format!("\n{DUE}\n");
     if let Some(reason) = &load.unchecked {
         out += &format!("\nConsistency **unknown**: {}.\n", cell(reason));
     }
     if let Some(found) = &load.consistency {
-        let word = if consistency_held(found) { "held" } else { "**violated**" };
+        let word = if consistency_held(found) { "PASS" } else { "**FAIL**" };
         out += &format!(
             "\nConsistency {word}: {} acknowledged, {} stored, {} unknown.\n",
             count(found.acknowledged),
@@ -296,7 +290,7 @@ fn load_section(load: &LoadReport) -> String {
 fn step_row(step: &LoadStep) -> String {
     let result = match &step.validity {
         Validity::Invalid(reason) => format!("INVALID: {reason}"),
-        Validity::Valid if step.carried => "carried".to_owned(),
+        Validity::Valid if step.carried => "sustained".to_owned(),
         Validity::Valid => format!("missed: {}", step.missed.as_deref().unwrap_or("no reason given")),
     };
     let ([p50, p99, p999], [_, service, _]) = (percentiles(&step.intended), percentiles(&step.service));
@@ -344,7 +338,7 @@ mod tests {
     #[test]
     fn says_what_matters() {
         let text = summary(&crate::sample::report(), None);
-        assert!(text.starts_with("# Seedstorm: VIOLATED\n"));
+        assert!(text.starts_with("# Seedstorm: FAIL\n"));
         assert!(text.contains("cargo storm replay --scenario cluster --seed 18"));
         assert!(text.contains("INVALID: 97.30 %"));
         assert!(text.contains("exit code 1"));
@@ -383,7 +377,7 @@ mod tests {
         let outages = &mut report.simulation.as_mut().unwrap().seeds[7].outage_seconds;
         outages.extend((5..10_u32).map(|seconds| (format!("kind_{seconds}"), f64::from(seconds))));
         let text = summary(&report, Some(&before));
-        assert!(text.contains("each of 6 kinds of faults</summary>\n\n| longest"), "{text}");
+        assert!(text.contains("each of 6 fault kinds</summary>\n\n| longest"), "{text}");
         assert!(text.contains(&format!("| kind\\_5 |  | 5.0 s (seed 7) |\n{crash}\n</details>")), "{text}");
         assert!(summary(&report, None).contains("| crash | 4.5 s (seed 88) |\n"));
     }
@@ -428,7 +422,7 @@ mod tests {
         }
         let text = summary(&report, None);
         assert_eq!(text.matches("**Seed ").count(), MOST_SEEDS);
-        assert!(text.contains("Not spelled out: seeds 21, 22,"));
+        assert!(text.contains("Not shown: seeds 21, 22,"));
         let (open, _) = text.split_once("more failures</summary>").unwrap();
         assert_eq!(open.matches("**Seed ").count(), MOST_OPEN);
     }

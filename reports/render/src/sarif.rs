@@ -43,7 +43,7 @@ pub fn to_bytes(report: &Report) -> Result<Vec<u8>, JsonError> {
 }
 
 fn rule(name: &str) -> Value {
-    let help = "`storm replay` runs the seed again; docs/when-a-seed-fails.md tells what to do then.";
+    let help = "A failure names its seed and the command that replays it. The HTML report has its timeline.";
     json!({ "id": name, "shortDescription": { "text": name }, "help": { "text": help } })
 }
 
@@ -131,6 +131,6 @@ mod tests {
         let run = run(&crate::sample::pull_request::bad());
         assert_eq!(run["results"].as_array().unwrap().len(), 1);
         let text = run["results"][0]["message"]["text"].as_str().unwrap();
-        assert!(text.contains("1 more seed fails alike: 342") && text.contains("Seed 18: "), "{text}");
+        assert!(text.contains("1 more seed fails the same way: 342") && text.contains("Seed 18: "), "{text}");
     }
 }

@@ -48,7 +48,7 @@ impl DetectionScore {
             ("no longer found", lost),
             ("newly found", gained),
             ("added and not found", missed),
-            ("not hunted this time", absent),
+            ("not run this time", absent),
         ];
         let changed = kinds.into_iter().filter(|(_, names)| !names.is_empty());
         changed.map(|(what, names)| format!("{what}: {}", list(&names, 10))).collect()
@@ -83,7 +83,7 @@ mod tests {
                 "no longer found: a",
                 "newly found: b",
                 "added and not found: e",
-                "not hunted this time: d",
+                "not run this time: d",
             ] {
                 assert!(text.contains(part), "{part}\n{text}");
             }

@@ -24,6 +24,9 @@ impl Shard {
     }
 }
 
+/// Passing seeds that a report keeps one by one. More are only summed up, so that a million seeds fit into memory.
+pub const KEPT_SEEDS: usize = 5_000;
+
 /// Why reports cannot be merged, in words. Reports are named as the caller names them.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("{0}")]
@@ -41,7 +44,7 @@ struct Part {
 /// [`SimulationReport::add`].
 ///
 /// # Errors
-/// [`MergeError`] if they are not of one campaign, or overlap.
+/// [`MergeError`] if they are from different campaigns, or overlap.
 pub fn merge(reports: Vec<(String, Report)>, kept: usize) -> Result<Report, MergeError> {
     let parts: Result<Vec<Part>, MergeError> = reports.into_iter().map(part).collect();
     let mut parts = parts?;
@@ -60,18 +63,18 @@ fn part((name, mut report): (String, Report)) -> Result<Part, MergeError> {
     let shard = simulation.as_ref().and_then(|simulation| simulation.shard);
     let shard = shard.filter(|shard| (1..=shard.of).contains(&shard.number));
     let (Some(simulation), Some(shard)) = (simulation, shard) else {
-        let reason = "is not the report of a shard: only what `storm sweep --shard` writes can be merged";
+        let reason = "is not the report of a shard: only reports written with `--shard` can be merged";
         return Err(MergeError(format!("{name} {reason}")));
     };
     if report.build.commit == "unknown" {
         // Nobody can tell whether the shards ran the same program.
         let reason =
-            "does not know its commit: set SEEDSTORM_COMMIT where the program runs without its sources";
+            "does not record its commit: set SEEDSTORM_COMMIT when the program runs outside its git checkout";
         return Err(MergeError(format!("{name} {reason}")));
     }
     let is_stray = |seed: &u64| !shard.holds(seed.wrapping_sub(simulation.first_seed));
     if let Some(seed) = simulation.seeds.iter().map(|result| result.seed).find(is_stray) {
-        return Err(MergeError(format!("{name} holds seed {seed}, which is another shard's")));
+        return Err(MergeError(format!("{name} contains seed {seed}, which belongs to another shard")));
     }
     Ok(Part { name, report, simulation, shard })
 }
@@ -81,18 +84,17 @@ fn same_campaign(one: &Part, other: &Part) -> Result<(), MergeError> {
     let Some(((what, here), (_, there))) = different else { return Ok(()) };
     let (one, other) = (&one.name, &other.name);
     let difference = format!("{what} is {here} in the first and {there} in the second");
-    Err(MergeError(format!("{one} and {other} are not of one campaign: {difference}")))
+    Err(MergeError(format!("{one} and {other} are from different campaigns: {difference}")))
 }
 
 /// What all shards of a campaign have in common.
 fn identity(part: &Part) -> [(&'static str, String); 9] {
     let Part { report, simulation, shard, .. } = part;
     let BuildInfo { commit, dirty, profile, features, .. } = &report.build;
-    let seeds =
-        shard.seeds.map_or_else(|| "as many as fit into a time".to_owned(), |seeds| seeds.to_string());
+    let seeds = shard.seeds.map_or_else(|| "limited by time".to_owned(), |seeds| seeds.to_string());
     [
         ("the commit", commit.clone()),
-        ("the work tree", if *dirty { "changed" } else { "clean" }.to_owned()),
+        ("the working tree", if *dirty { "dirty" } else { "clean" }.to_owned()),
         ("the build", profile.clone()),
         ("the list of features", format!("{features:?}")),
         ("the scenario", simulation.scenario.clone()),
@@ -253,7 +255,7 @@ mod tests {
         let mut merged = merge(named(&[(1, 4), (3, 4)]), KEPT).unwrap();
         let verdict = Verdict::of(&merged);
         assert_eq!((verdict.simulation.verdict, verdict.exit_code()), (HalfVerdict::HarnessFault, 2));
-        let expected = "20 of 40 seeds ran; all 20 seeds held; nothing whole came from shards 2, 4.";
+        let expected = "20 of 40 seeds ran; all 20 seeds passed; no complete report from shards 2, 4.";
         assert_eq!(verdict.simulation.sentence, expected);
         merged.interrupted = true;
         assert_eq!(Verdict::of(&merged).exit_code(), 2);
@@ -285,10 +287,10 @@ mod tests {
                 |report| report.build.commit = "b7e1a90".into(),
                 "the commit is 4f0c2d9 in the first and b7e1a90",
             ),
-            (|report| report.build.dirty = true, "the work tree is clean"),
-            (|report| report.build.commit = "unknown".into(), "2.json does not know its commit"),
+            (|report| report.build.dirty = true, "the working tree is clean"),
+            (|report| report.build.commit = "unknown".into(), "2.json does not record its commit"),
             (|report| report.simulation.as_mut().unwrap().scenario = "calm".into(), "the scenario"),
-            (|report| report.simulation.as_mut().unwrap().seeds[0].seed += 1, "2.json holds seed 102"),
+            (|report| report.simulation.as_mut().unwrap().seeds[0].seed += 1, "2.json contains seed 102"),
             (
                 |report| report.simulation.as_mut().unwrap().shard = None,
                 "2.json is not the report of a shard",

@@ -1,6 +1,6 @@
 //! What is left of a failing seed's plan when everything is gone that it does not need.
 
-use crate::format::list;
+use crate::format::{list, plural};
 use serde::{Deserialize, Serialize};
 
 /// The smallest plan that fails as a seed did.
@@ -21,13 +21,13 @@ pub struct SmallestCase {
 }
 
 impl SmallestCase {
-    /// `2 of 12 faults are enough: crash, pause`.
+    /// `minimized to 2 of 12 faults: crash, pause`.
     pub(crate) fn text(&self) -> String {
         let (left, before) = (self.faults.len(), self.faults_before);
-        match left {
-            0 => format!("none of its {before} faults is needed"),
-            1 => format!("1 of {before} faults is enough: {}", self.faults[0]),
-            _ => format!("{left} of {before} faults are enough: {}", list(&self.faults, 5)),
+        match (left, before) {
+            (0, 0) => "fails without any fault".to_owned(),
+            (0, _) => format!("fails without any fault (the seed had {before})"),
+            _ => format!("minimized to {left} of {}: {}", plural(before, "fault"), list(&self.faults, 5)),
         }
     }
 }

@@ -19,6 +19,7 @@ pub(crate) struct Campaign {
     pub harness_faults: Vec<u64>,
     pub simulated_seconds: f64,
     pub operations: OperationCounts,
+    pub events: u64,
     pub elections: u64,
     pub faults: Vec<FaultTotal>,
     /// Expected states and those that were reached, with the number of times and of seeds.
@@ -100,6 +101,7 @@ impl Campaign {
             harness_faults: with(SeedVerdict::HarnessFault),
             simulated_seconds: all.simulated_seconds,
             operations: all.operations,
+            events: all.events,
             elections: all.elections,
             faults: all.faults.into_iter().map(fault).collect(),
             states: all.reached.into_iter().map(state).collect(),
@@ -124,6 +126,16 @@ impl Campaign {
     /// Simulated seconds for one second of wall time.
     pub(crate) fn speed(&self, simulation: &SimulationReport) -> f64 {
         self.simulated_seconds / simulation.elapsed_seconds
+    }
+
+    /// Client operations that were recorded, whatever their outcome.
+    pub(crate) fn all_operations(&self) -> u64 {
+        self.operations.ok + self.operations.rejected + self.operations.unknown
+    }
+
+    /// A counter summed over all fault kinds.
+    pub(crate) fn fault_sum(&self, counter: fn(&FaultTotal) -> u64) -> u64 {
+        self.faults.iter().map(counter).sum()
     }
 
     /// Kinds that fired and never bit.
@@ -155,11 +167,11 @@ impl Missing {
         self.faults.is_empty() && self.states.is_empty()
     }
 
-    /// `never bit: bit_rot; never reached: "…"`.
+    /// `never took effect: bit_rot; never reached: "…"`.
     pub(crate) fn text(&self, most: usize) -> String {
         let mut parts = Vec::new();
         if !self.faults.is_empty() {
-            parts.push(format!("never bit: {}", crate::format::list(&self.faults, most)));
+            parts.push(format!("never took effect: {}", crate::format::list(&self.faults, most)));
         }
         if !self.states.is_empty() {
             parts.push(format!("never reached: {}", crate::format::list(&self.states, most)));
@@ -213,7 +225,7 @@ pub(crate) fn error_classes(step: &LoadStep) -> String {
 
 /// `crash worker-2`
 pub(crate) fn fault_name(fault: &LoadFault) -> String {
-    let hit = if fault.nodes.is_empty() { "nobody".to_owned() } else { fault.nodes.join(", ") };
+    let hit = if fault.nodes.is_empty() { "(no machine)".to_owned() } else { fault.nodes.join(", ") };
     format!("{} {hit}", fault.kind)
 }
 

@@ -128,11 +128,13 @@ impl KnownCase {
             return None;
         }
         let said = match (self.state, state) {
-            (CaseState::Outdated, CaseState::Fixed) => "holds".to_owned(),
-            (_, CaseState::Fixed) => format!("is fixed; it failed since {}", self.since),
-            (CaseState::Fixed, CaseState::Fails) => format!("FAILS AGAIN; it had held since {}", self.since),
+            (CaseState::Outdated, CaseState::Fixed) => "passes".to_owned(),
+            (_, CaseState::Fixed) => format!("is fixed; it had failed since {}", self.since),
+            (CaseState::Fixed, CaseState::Fails) => {
+                format!("FAILS AGAIN; it had passed since {}", self.since)
+            }
             (_, CaseState::Fails) => "fails".to_owned(),
-            (_, CaseState::Outdated) => "cannot be run any more".to_owned(),
+            (_, CaseState::Outdated) => "can no longer be run".to_owned(),
         };
         (self.state, self.since) = (state, commit.to_owned());
         if state == CaseState::Fails {
@@ -184,7 +186,7 @@ impl Trend {
         let mut totals: Vec<CommitTotal> = Vec::new();
         for campaign in &self.campaigns {
             let BuildInfo { commit, dirty, .. } = &campaign.build;
-            let commit = if *dirty { format!("{commit} with changes") } else { commit.clone() };
+            let commit = if *dirty { format!("{commit} (dirty)") } else { commit.clone() };
             let place = totals.iter().position(|total| total.commit == commit).unwrap_or_else(|| {
                 let started_at = campaign.started_at.clone();
                 totals.push(CommitTotal { commit, started_at, ..CommitTotal::default() });
@@ -213,7 +215,7 @@ fn reason(result: &SeedResult) -> String {
     let reason = match (result.violations.first(), &result.harness_fault) {
         (Some(violation), _) => format!("{}: {}", violation.judge, violation.evidence),
         (None, Some(fault)) => format!("harness fault: {fault}"),
-        (None, None) => "nobody said why".to_owned(),
+        (None, None) => "no reason given".to_owned(),
     };
     clip(&reason, MOST_LETTERS)
 }
@@ -296,13 +298,13 @@ mod tests {
     fn a_case_says_what_has_changed() {
         let mut case = KnownCase { since: "one".into(), ..KnownCase::default() };
         assert_eq!(case.became(CaseState::Fails, "two"), None);
-        assert_eq!(case.became(CaseState::Fixed, "two").unwrap(), "is fixed; it failed since one");
+        assert_eq!(case.became(CaseState::Fixed, "two").unwrap(), "is fixed; it had failed since one");
         assert_eq!(case.became(CaseState::Fixed, "three"), None);
         let again = case.became(CaseState::Fails, "four").unwrap();
-        assert_eq!(again, "FAILS AGAIN; it had held since two");
+        assert_eq!(again, "FAILS AGAIN; it had passed since two");
         assert_eq!(case.since, "four");
-        assert_eq!(case.became(CaseState::Outdated, "five").unwrap(), "cannot be run any more");
-        assert_eq!(case.became(CaseState::Fixed, "six").unwrap(), "holds", "nobody has seen it fail since");
+        assert_eq!(case.became(CaseState::Outdated, "five").unwrap(), "can no longer be run");
+        assert_eq!(case.became(CaseState::Fixed, "six").unwrap(), "passes", "nobody has seen it fail since");
     }
 
     #[test]

@@ -38,7 +38,7 @@ pub(crate) fn bars(window: &[WindowOperation]) -> Vec<Bar> {
 pub(crate) fn caption(window: &[WindowOperation]) -> String {
     let all = window.len();
     let part = if all > MOST_BARS { format!("the last {MOST_BARS} of {all}; ") } else { String::new() };
-    format!("No order explains these operations ({part}from call to answer, not to scale)")
+    format!("No order explains these operations ({part}from call to response, not to scale)")
 }
 
 /// A caption, and a line for each operation.

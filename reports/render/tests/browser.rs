@@ -36,6 +36,7 @@ fn outcome(name: &str, page: &str, script: &str, width: u32, height: u32) -> Val
     let browser = std::env::var("CHROMIUM").unwrap_or_else(|_| "chromium".into());
     let output = Command::new(&browser)
         .args(["--headless", "--no-sandbox", "--disable-gpu", "--virtual-time-budget=5000", "--dump-dom"])
+        .args(["--disable-background-networking", "--disable-component-update", "--no-first-run"])
         .arg(format!("--window-size={width},{height}"))
         .arg(format!("--user-data-dir={}", folder.join("profile").display()))
         .arg(format!("file://{}", folder.join("page.html").display()))
@@ -58,6 +59,18 @@ fn a_reader_finds_the_way_on_wide_and_narrow_screens() {
         let calls = found["frame_calls"].as_u64().unwrap();
         assert!((1_000..MOST_CALLS).contains(&calls), "{width} pixels wide: {found}");
     }
+}
+
+#[test]
+fn a_timeline_offers_only_what_was_recorded() {
+    let seeds = sample::bare::scenario().simulation.unwrap().seeds;
+    let seed = seeds.iter().find(|seed| seed.seed == sample::bare::FAILING_SEED).unwrap();
+    let page = html::recording::page(seed, &sample::bare::recording());
+    let found = outcome("bare", &page, include_str!("bare.js"), 1400, 900);
+    assert_eq!(
+        found,
+        serde_json::json!({ "layers": ["messages", "disks", "processes"], "faults_in_view": 2 })
+    );
 }
 
 #[test]

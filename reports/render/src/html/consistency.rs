@@ -7,13 +7,16 @@ use crate::verdict::consistency_held;
 use maud::{Markup, html};
 
 pub(super) fn panel(load: &LoadReport) -> Markup {
+    if load.consistency.is_none() && load.unchecked.is_none() {
+        return html! {};
+    }
     html! {
         div.panel {
             h3 { "Consistency after the load" }
-            p.remark { "Acknowledged ≤ stored ≤ acknowledged + unknown. A write without an answer may be stored or not." }
+            p.remark { "Acknowledged ≤ stored ≤ acknowledged + unknown. A write that got no response may or may not be stored." }
             @match &load.consistency {
                 Some(found) => (figures(found)),
-                None => p { (load.unchecked.as_deref().unwrap_or("This run could not check it.")) },
+                None => p { "Could not be verified: " (load.unchecked.as_deref().unwrap_or_default()) },
             }
         }
     }
@@ -22,7 +25,7 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
 fn figures(found: &LoadConsistency) -> Markup {
     let most = found.acknowledged.saturating_add(found.unknown);
     let held = consistency_held(found);
-    let (tone, word) = if held { (Tone::Good, "HELD") } else { (Tone::Bad, "VIOLATED") };
+    let (tone, word) = if held { (Tone::Good, "PASS") } else { (Tone::Bad, "FAIL") };
     html! {
         div.chain {
             (link("acknowledged", found.acknowledged))
@@ -33,10 +36,10 @@ fn figures(found: &LoadConsistency) -> Markup {
         }
         p {
             (badge(tone, word)) " "
-            (count(found.unknown)) " writes got no answer"
+            (count(found.unknown)) " writes got no response"
             @if held { "; " (count(found.stored - found.acknowledged)) " of them are stored" }
             @if found.stored < found.acknowledged {
-                "; " (count(found.acknowledged - found.stored)) " acknowledged writes are lost"
+                "; " (count(found.acknowledged - found.stored)) " acknowledged writes were lost"
             }
             @if found.stored > most { "; " (count(found.stored - most)) " stored writes were never attempted" }
             "."

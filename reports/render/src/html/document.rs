@@ -12,8 +12,17 @@ pub(super) fn document(title: &str, content: &Markup) -> String {
     drawn_by(&[SCRIPT], "", title, content)
 }
 
-/// The same with these scripts, which are one when they are put together, and more style.
+/// The same for a page that shows its neighbours in frames. Opened from disk, it has no origin for `'self'` to match.
+pub(super) fn with_frames(title: &str, content: &Markup) -> String {
+    render(&format!("{POLICY}; frame-src 'self' file:"), &[SCRIPT], "", title, content)
+}
+
+/// A page with these scripts, which are one when they are put together, and more style.
 pub(super) fn drawn_by(scripts: &[&str], style: &str, title: &str, content: &Markup) -> String {
+    render(POLICY, scripts, style, title, content)
+}
+
+fn render(policy: &str, scripts: &[&str], style: &str, title: &str, content: &Markup) -> String {
     let markup = html! {
         (DOCTYPE)
         html lang="en" {
@@ -21,7 +30,7 @@ pub(super) fn drawn_by(scripts: &[&str], style: &str, title: &str, content: &Mar
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta name="color-scheme" content="light dark";
-                meta http-equiv="Content-Security-Policy" content=(POLICY);
+                meta http-equiv="Content-Security-Policy" content=(policy);
                 title { (title) }
                 // All are part of this crate and free of `</style>` and `</script>`.
                 style { (PreEscaped(STYLE)) (PreEscaped(style)) }

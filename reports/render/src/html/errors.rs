@@ -11,24 +11,23 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
     for error in load.steps.iter().flat_map(|step| &step.errors) {
         *sums.entry([&error.stage, &error.cause, &error.class]).or_default() += error.count;
     }
+    if sums.is_empty() {
+        return html! {};
+    }
     let offered: u64 = load.steps.iter().map(|step| step.offered).sum();
     html! {
         div.panel {
             h3 { "Errors by stage and cause" }
-            p.remark { "Of the measured part of all steps. An ambiguous write may have taken effect." }
-            @if sums.is_empty() {
-                p { "No error was counted." }
-            } @else {
-                (table(&["Stage", "Cause", "Class", "#Requests", "#Of all"], &html! {
-                    @for (words, sum) in &sums {
-                        tr {
-                            @for word in words { td { (word) } }
-                            td.number { (count(*sum)) }
-                            td.number { (percent(*sum, offered)) }
-                        }
+            p.remark { "Counted over the measured part of every step. An ambiguous write may have taken effect." }
+            (table(&["Stage", "Cause", "Class", "#Requests", "#Share"], &html! {
+                @for (words, sum) in &sums {
+                    tr {
+                        @for word in words { td { (word) } }
+                        td.number { (count(*sum)) }
+                        td.number { (percent(*sum, offered)) }
                     }
-                }))
-            }
+                }
+            }))
         }
     }
 }

@@ -9,46 +9,50 @@ use maud::{Markup, html};
 pub(super) fn panel(campaign: &Campaign, worst: &Extremes) -> Markup {
     let toothless = campaign.toothless();
     let missing = &campaign.missing;
+    let has_outages = !worst.by_fault.is_empty();
+    let mut titles =
+        vec!["Kind", "#Seeds", "#Planned", "#Injected", "#Took effect", "Share that took effect"];
+    if has_outages {
+        titles.push("#Longest write outage");
+    }
+    let rows = html! {
+        @for fault in &campaign.faults { (row(fault, has_outages.then(|| worst.by_fault.get(&fault.kind)))) }
+    };
     html! {
-        div.panel {
-            h3 { "Faults over all seeds" }
-            p.remark { "Armed: planned. Fired: begun. Bit: a node could observe it." }
-            @if !missing.is_empty() {
-                p.notice.warn {
-                    (sign(Tone::Warn)) span {
-                        (capital(&missing.text(20)))
-                        (if !missing.is_fine() { ": the campaign is vacuous there." } else { " (too few seeds to be judged on it)." })
-                    }
-                }
-            }
-            @if missing.is_empty() && !toothless.is_empty() {
-                p.notice.warn {
-                    (sign(Tone::Warn)) span {
-                        strong { (list(&toothless, 12)) } " fired but never bit: this campaign shows nothing about "
-                        (if toothless.len() == 1 { "this kind" } else { "these kinds" }) "."
-                    }
-                }
-            }
-            @if campaign.faults.is_empty() {
-                p { "No fault was injected: this campaign shows only how the cluster behaves in fair weather." }
-            } @else {
-                (table(
-                    &["Kind", "#Seeds", "#Armed", "#Fired", "#Bit", "Share that bit", "#Longest time without a write"],
-                    &html! { @for fault in &campaign.faults { (row(fault, worst.by_fault.get(&fault.kind))) } },
-                ))
+        @if !missing.is_empty() {
+            @let meaning = if missing.is_fine() {
+                "Too few seeds ran for this to affect the verdict."
+            } else {
+                "The campaign is inconclusive about these."
+            };
+            (notice(&format!("{}. {meaning}", capital(&missing.text(20)))))
+        } @else if !toothless.is_empty() {
+            (notice(&format!("Injected but never took effect, so untested: {}.", list(&toothless, 12))))
+        }
+        @if campaign.faults.is_empty() {
+            p.lead { "No faults were injected, so these seeds show only how the system behaves when nothing goes wrong." }
+        } @else {
+            div.panel {
+                h3 { "Faults across all seeds" }
+                p.remark { "A fault took effect if a machine could observe it." }
+                (table(&titles, &rows))
             }
         }
         @if !campaign.states.is_empty() { (states(&campaign.states)) }
     }
 }
 
-/// The states that the code names, and in how many seeds each was reached.
+fn notice(text: &str) -> Markup {
+    html! { p.notice.warn { (sign(Tone::Warn)) span { (text) } } }
+}
+
+/// The coverage points, and in how many seeds each was reached.
 fn states(states: &[StateTotal]) -> Markup {
     html! {
         div.panel {
-            h3 { "States that the code names" }
-            p.remark { "A campaign must meet each of them at least once." }
-            (table(&["State", "#Seeds", "#Times"], &html! {
+            h3 { "Coverage points" }
+            p.remark { "A campaign must reach each of them at least once." }
+            (table(&["Coverage point", "#Seeds", "#Hits"], &html! {
                 @for state in states {
                     tr.warn[state.reached == 0] {
                         th scope="row" { (state.name) }
@@ -61,7 +65,8 @@ fn states(states: &[StateTotal]) -> Markup {
     }
 }
 
-fn row(fault: &FaultTotal, outage: Option<&(u64, f64)>) -> Markup {
+/// `outage` is `None` if the table has no such column.
+fn row(fault: &FaultTotal, outage: Option<Option<&(u64, f64)>>) -> Markup {
     let share = if fault.fired == 0 { 0.0 } else { (fault.bit as f64 / fault.fired as f64).clamp(0.0, 1.0) };
     html! {
         tr.warn[fault.toothless()] {
@@ -73,11 +78,11 @@ fn row(fault: &FaultTotal, outage: Option<&(u64, f64)>) -> Markup {
             td {
                 div.share {
                     span.bar aria-hidden="true" { span style={ "width:" (format!("{:.0}", share * 100.0)) "%" } {} }
-                    span { (if fault.fired == 0 { "never fired".to_owned() } else { percent(fault.bit, fault.fired) }) }
+                    span { (if fault.fired == 0 { "never injected".to_owned() } else { percent(fault.bit, fault.fired) }) }
                 }
             }
-            td.number {
-                @if let Some((seed, seconds)) = outage { (duration(*seconds)) " (seed " (seed) ")" }
+            @if let Some(outage) = outage {
+                td.number { @if let Some((seed, seconds)) = outage { (duration(*seconds)) " (seed " (seed) ")" } }
             }
         }
     }

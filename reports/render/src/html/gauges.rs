@@ -4,9 +4,7 @@ use super::chart::legend::{Mark, legend};
 use super::chart::line;
 use super::chart::plot::{Axis, axes, columns, svg};
 use super::chart::scale::Scale;
-use super::over_time::{
-    FRAME, UNOBSERVED, colour, faults, micros_tick, nodes, thinned, time_axis, time_scale, without_chart,
-};
+use super::over_time::{FRAME, colour, faults, micros_tick, nodes, thinned, time_axis, time_scale};
 use super::parts::figure;
 use crate::format::{instant, rate};
 use crate::model::{Gauge, LoadReport, LoadSlice};
@@ -16,16 +14,17 @@ use std::collections::BTreeSet;
 /// Title and remark.
 fn words(gauge: Gauge) -> (&'static str, &'static str) {
     match gauge {
-        Gauge::Requests => {
-            ("In flight and queued", "Queued requests are due while every user waits for an answer.")
-        }
-        Gauge::Errors => ("Errors over time", "Failures a second, by cause."),
-        Gauge::CpuPercent => ("CPU", "100 % is one processor. Nodes in one process are measured together."),
+        Gauge::Requests => (
+            "In flight and queued",
+            "A request is queued when it is due while every virtual user awaits a response.",
+        ),
+        Gauge::Errors => ("Errors over time", "Failures per second, by cause."),
+        Gauge::CpuPercent => ("CPU", "100 % is one core. Everything in one process is measured together."),
         Gauge::PacerLagUs => {
-            ("Pacer lag", "How late the generator woke, at worst: not the fault of the service.")
+            ("Pacer lag", "The longest the load generator overslept. The service does not cause this.")
         }
-        Gauge::CommitUs => ("Commit latency", "From proposing an entry to its commit; the mean of a second."),
-        Gauge::FsyncUs => ("Fsync latency", "Writing and syncing the log; the mean of a second."),
+        Gauge::CommitUs => ("Commit latency", "From proposing an entry to its commit; mean per second."),
+        Gauge::FsyncUs => ("Fsync latency", "Writing and syncing the log; mean per second."),
     }
 }
 
@@ -35,12 +34,7 @@ pub(super) fn panel(load: &LoadReport, gauge: Gauge) -> Markup {
     let readings = || slices.iter().filter_map(|slice| slice.gauges.get(&gauge)).flatten();
     let names: BTreeSet<&str> = readings().map(|(name, _)| name.as_str()).collect();
     if names.is_empty() {
-        let reason = match gauge {
-            Gauge::Errors if !slices.is_empty() => "No request failed.",
-            Gauge::CommitUs | Gauge::FsyncUs if nodes(load).is_empty() => UNOBSERVED,
-            _ => "Not measured.",
-        };
-        return without_chart(title, reason);
+        return html! {};
     }
     let series = coloured(names, nodes(load));
     let (x, y) = (time_scale(load), value_axis(gauge, readings().map(|(_, value)| *value as f64)));
@@ -94,7 +88,7 @@ fn value_axis(gauge: Gauge, values: impl Iterator<Item = f64>) -> Axis<'static> 
         Gauge::Requests | Gauge::Errors => {
             axis(Scale::linear_to(values.chain([5.0]), upward), rate, "requests")
         }
-        Gauge::CpuPercent => axis(Scale::linear_to(values, upward), percent_tick, "of one processor"),
+        Gauge::CpuPercent => axis(Scale::linear_to(values, upward), percent_tick, "of one core"),
         Gauge::PacerLagUs | Gauge::CommitUs | Gauge::FsyncUs => {
             axis(Scale::log_over(values, upward), micros_tick, "time (log)")
         }
@@ -114,7 +108,7 @@ mod tests {
         let nothing = LoadSlice::default();
         assert_eq!(reading(&nothing, Gauge::CpuPercent, "control"), None);
         assert_eq!(reading(&nothing, Gauge::Errors, "shed"), Some(0.0));
-        assert!(panel(&LoadReport::default(), Gauge::Errors).into_string().contains("Not measured"));
+        assert_eq!(panel(&LoadReport::default(), Gauge::Errors).into_string(), "");
     }
 
     #[test]

@@ -1,59 +1,82 @@
-//! What the words on the page mean.
+//! What the terms on the page mean. Terms that the page does not use are left out.
 
+use crate::model::Report;
+use crate::totals::Campaign;
 use maud::{Markup, html};
 
-const WORDS: [(&str, &str); 16] = [
+type Terms = &'static [(&'static str, &'static str)];
+
+const VERDICTS: Terms = &[
+    ("PASS, FAIL", "Every check passed; or a checker found a violated invariant."),
+    ("harness fault", "Seedstorm itself failed, so the run says nothing about the system under test."),
+];
+
+const SIMULATION: Terms = &[
     (
         "seed",
-        "A number that decides every delay, fault and choice of one simulated run. The same seed and the same commit give the same event hash.",
+        "A number that determines every delay, fault and choice in one simulated run. The same seed on the same code gives the same event hash.",
     ),
-    ("held, violated", "Every judge was content; or a judge found a broken law."),
-    ("harness fault", "The harness itself failed, so the run says nothing about the cluster."),
-    ("armed, fired", "A fault was planned; a fault began on at least one machine."),
+    ("planned, injected", "A fault was in the seed's plan; it started on at least one machine."),
     (
-        "state",
-        "A place or condition that the code itself names (sometimes!, reachable!) and that a campaign must meet.",
+        "took effect",
+        "The fault changed something that a machine could observe: it delayed a packet, killed a running process, lost a write. A fault that never takes effect tests nothing.",
     ),
-    (
-        "vacuous",
-        "Everything held, but a fault never bit or a state was never reached: the campaign shows nothing about that.",
-    ),
-    (
-        "bit",
-        "The fault changed something that a node could observe: it held a segment, killed a running node, lost a write. A fault that never bites tests nothing.",
-    ),
-    (
-        "ok, rejected, unknown",
-        "Answered with success; refused without effect; no answer, so that the operation may or may not have taken effect.",
-    ),
+];
+
+const INCONCLUSIVE: Terms = &[(
+    "INCONCLUSIVE",
+    "Every seed passed, but an expected fault never took effect or a coverage point was never reached, so that part is untested.",
+)];
+
+const COVERAGE: Terms = &[(
+    "coverage point",
+    "A location or condition marked in the code (sometimes!, reachable!) that a campaign must reach.",
+)];
+
+const OPERATIONS: Terms = &[(
+    "ok, rejected, unknown",
+    "The operation succeeded; it was refused and had no effect; it got no response, so it may or may not have taken effect.",
+)];
+
+const LOAD: Terms = &[
     (
         "offered",
-        "Requests that were due. The schedule does not wait for the cluster, so a slow cluster does not lower the rate.",
+        "Requests that were due. The schedule never waits for responses, so a slow service does not lower the rate.",
     ),
-    ("intended latency", "End of the answer minus the time at which the request was due: what a user waits."),
+    ("intended latency", "From the moment a request was due to the end of its response: what a user waits."),
     (
         "service latency",
-        "End of the answer minus the time of sending: what the cluster took. It hides the wait of requests that could not be sent in time.",
+        "From sending a request to the end of its response. It omits the time that a late request waited to be sent.",
     ),
     (
         "queue",
-        "Time of sending minus the time at which the request was due: what the generator owes. Intended is queue plus service.",
+        "From the moment a request was due until it was sent. Intended latency is queue time plus service latency.",
     ),
     ("pacer lag", "How late the thread that starts requests woke up."),
     (
         "VALID, INVALID",
-        "The generator kept its schedule; or it did not, and the step's figures say nothing about the cluster.",
+        "The load generator kept to its schedule; or it did not, and the step's results say nothing about the service.",
     ),
-    ("carried, missed", "The cluster kept every limit at this rate; or it broke the one that is named."),
-    ("p50, p99, p99.9", "The value that 50, 99 or 99.9 % of requests stayed at or below."),
+    ("sustained, missed", "The service met every limit at this rate; or it breached the one that is named."),
+    ("p50, p99, p99.9", "The latency that 50, 99 or 99.9 % of requests did not exceed."),
 ];
 
-pub(super) fn section() -> Markup {
+pub(super) fn section(report: &Report) -> Markup {
+    let campaign = report.simulation.as_ref().map(Campaign::of).unwrap_or_default();
+    let groups = [
+        (true, VERDICTS),
+        (report.simulation.is_some(), SIMULATION),
+        (!campaign.missing.is_empty(), INCONCLUSIVE),
+        (!campaign.states.is_empty(), COVERAGE),
+        (campaign.all_operations() > 0, OPERATIONS),
+        (report.load.is_some(), LOAD),
+    ];
+    let terms = groups.into_iter().filter(|(is_used, _)| *is_used).flat_map(|(_, terms)| terms);
     html! {
         section id="glossary" {
             h2 { "Glossary" }
             dl.glossary {
-                @for (word, meaning) in WORDS { div { dt { (word) } dd { (meaning) } } }
+                @for (term, meaning) in terms { div { dt { (term) } dd { (meaning) } } }
             }
         }
     }

@@ -1,40 +1,48 @@
-//! The top of the page: what was asked, both answers, and where they come from.
+//! The top of the page: what was tested, the verdicts, and the build that they come from.
 
-use super::parts::{Tone, answer, due, sign};
-use crate::format::{duration, plural};
+use super::parts::{Tone, answer, sign};
+use crate::format::duration;
 use crate::model::{BuildInfo, Report};
+use crate::totals::failing;
 use crate::verdict::{Half, HalfVerdict, Verdict, correctness};
 use maud::{Markup, html};
 
-pub(super) fn panel(report: &Report, verdict: &Verdict) -> Markup {
+pub(super) fn panel(report: &Report, verdict: &Verdict, has_timeline: bool) -> Markup {
+    let kind = match (&report.simulation, &report.load) {
+        (Some(_), None) => "Seedstorm simulation report",
+        (None, Some(_)) => "Seedstorm load test report",
+        (Some(_), Some(_)) => "Seedstorm simulation and load test report",
+        (None, None) => "Seedstorm report",
+    };
     html! {
         header {
-            @if report.load.is_some() { (due()) }
             div.title {
-                h1 { "Seedstorm" }
-                p { "Does the cluster stay correct when everything goes wrong, and how much load does it carry?" }
+                @match report.subject() {
+                    Some(subject) => { h1 { (subject) } p { (kind) } }
+                    None => { h1 { (kind) } }
+                }
             }
             @if report.interrupted {
                 p.banner role="status" {
                     (sign(Tone::Warn)) strong { "INTERRUPTED" }
-                    " The run was stopped before its end. Both halves are judged on what ran."
+                    " The run was stopped early. The results cover only what ran."
                 }
             }
             div.verdicts {
                 (correct(report, verdict))
-                (half("How much load does it carry?", "load", &verdict.load))
+                @if report.load.is_some() { (half("How much load does it sustain?", "load test", &verdict.load)) }
             }
             (facts(report, verdict))
             @for remark in remarks(&report.build, report.load.is_some()) { p.remark { (remark) } }
-            nav aria-label="Parts of the page" {
-                @if report.simulation.is_some() {
+            nav aria-label="Sections" {
+                @if let Some(simulation) = &report.simulation {
                     a href="#simulation" { "Simulation" }
-                    a href="#violations" { "Violations" }
-                    a href="#timeline" { "Timeline" }
+                    @if !failing(simulation).is_empty() { a href="#violations" { "Failures" } }
+                    @if has_timeline { a href="#timeline" { "Timeline" } }
                 }
-                @if report.load.is_some() {
+                @if let Some(load) = &report.load {
                     a href="#load" { "Load" }
-                    a href="#steps" { "Steps" }
+                    @if !load.steps.is_empty() { a href="#steps" { "Steps" } }
                 }
                 a href="#glossary" { "Glossary" }
             }
@@ -49,18 +57,18 @@ fn correct(report: &Report, verdict: &Verdict) -> Markup {
         return half(question, "simulation", &verdict.simulation);
     };
     let Some(Half { verdict, sentence }) = correctness(load) else { return html! {} };
-    answer(question, "Verdict of the load's judges", Tone::of(verdict), verdict.label(), &sentence)
+    answer(question, "Verdict of the checkers under load", Tone::of(verdict), verdict.label(), &sentence)
 }
 
 fn half(question: &str, name: &str, half: &Half) -> Markup {
-    let label = format!("Verdict of the {name} half");
+    let label = format!("Verdict of the {name}");
     answer(question, &label, Tone::of(half.verdict), half.verdict.label(), &half.sentence)
 }
 
 fn facts(report: &Report, verdict: &Verdict) -> Markup {
     let run = [
         ("Started", report.started_at.clone()),
-        ("Took", duration(report.elapsed_seconds)),
+        ("Duration", duration(report.elapsed_seconds)),
         ("Exit code", verdict.exit_code().to_string()),
     ];
     build_and(&report.build, &run)
@@ -68,13 +76,11 @@ fn facts(report: &Report, verdict: &Verdict) -> Markup {
 
 /// Where figures come from, and what else is to be known beside it.
 pub(super) fn build_and(build: &BuildInfo, more: &[(&str, String)]) -> Markup {
-    let commit = if build.dirty { format!("{} with changes", build.commit) } else { build.commit.clone() };
-    let features = if build.features.is_empty() { "none".to_owned() } else { build.features.join(", ") };
     let facts = [
-        ("Commit", commit),
+        ("Commit", build.commit_text()),
         ("Build", build.profile.clone()),
-        ("Features", features),
-        ("Machine", machine(build)),
+        ("Features", build.features.join(", ")),
+        ("Machine", build.machine_text()),
     ];
     let facts = facts.iter().chain(more).filter(|fact| !fact.1.is_empty());
     html! {
@@ -82,19 +88,14 @@ pub(super) fn build_and(build: &BuildInfo, more: &[(&str, String)]) -> Markup {
     }
 }
 
-fn machine(build: &BuildInfo) -> String {
-    let cpus = plural(build.cpus as u64, "processor");
-    if build.platform.is_empty() { cpus } else { format!("{}, {cpus}", build.platform) }
-}
-
-/// What a reader should know before trusting the figures.
+/// What a reader should know before trusting the results.
 fn remarks(build: &BuildInfo, load: bool) -> Vec<&'static str> {
     let mut remarks = Vec::new();
     if load && build.profile == "debug" {
-        remarks.push("Load figures of a debug build say little about a release build.");
+        remarks.push("Load results from a debug build say little about a release build.");
     }
     if build.dirty {
-        remarks.push("The work tree had changes that are in no commit: this run may not be repeatable.");
+        remarks.push("The working tree had uncommitted changes, so this run may not be reproducible.");
     }
     remarks
 }

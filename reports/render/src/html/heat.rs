@@ -4,7 +4,7 @@ use super::chart::legend::{Mark, legend};
 use super::chart::num;
 use super::chart::plot::{Axis, axes, svg};
 use super::chart::scale::Scale;
-use super::over_time::{FRAME, faults, micros_tick, time_axis, time_scale, without_chart};
+use super::over_time::{FRAME, faults, micros_tick, time_axis, time_scale};
 use super::parts::figure;
 use crate::model::{LoadDetail, LoadReport};
 use maud::{Markup, html};
@@ -13,15 +13,15 @@ const TITLE: &str = "Latency heat map";
 /// From which share of its column a cell has a shade, its class, and its key.
 const SHADES: [(f64, &str, &str); 4] = [
     (0.0, "heat-1", "below 1 %"),
-    (0.01, "heat-2", "from 1 %"),
-    (0.1, "heat-3", "from 10 %"),
-    (0.4, "heat-4", "from 40 %"),
+    (0.01, "heat-2", "1 to 10 %"),
+    (0.1, "heat-3", "10 to 40 %"),
+    (0.4, "heat-4", "40 % or more"),
 ];
 
 pub(super) fn panel(load: &LoadReport) -> Markup {
     let ranges = || load.detail.slices.iter().flat_map(|slice| slice.latencies.keys().copied());
     if ranges().next().is_none() {
-        return without_chart(TITLE, "No success was recorded.");
+        return html! {};
     }
     let (x, y) = (time_scale(load), Scale::log_over(ranges().flat_map(bounds_us), FRAME.upward()));
     let latency = Axis { scale: y, ticks: y.ticks(6), text: micros_tick, name: "intended latency (log)" };
@@ -32,7 +32,8 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
             path class={ "box " (class) } d=(data) {}
         }
     };
-    let remark = format!("Shares of the successes in each column of {} s.", load.detail.slice_seconds());
+    let remark =
+        format!("Share of the successful requests in each {} s column.", load.detail.slice_seconds());
     let key = legend(&SHADES.map(|(_, class, text)| (Mark::Box(class), text)));
     figure(TITLE, &remark, key, svg(FRAME, TITLE, drawing))
 }

@@ -1,4 +1,4 @@
-//! The page of a journey: what each stage of an architecture carries.
+//! The page of a journey: the rate that each stage of an architecture sustains.
 
 use super::document::document;
 use super::parts::{due, table};
@@ -11,16 +11,16 @@ use maud::{Markup, html};
 pub fn page(title: &str, stages: &[Stage]) -> String {
     let content = html! {
         header {
-            (due())
             div.title {
                 h1 { (title) }
-                p { "The highest rate that each stage carries" }
+                p { "The highest rate that each stage sustains" }
             }
         }
         main {
             div.panel {
-                (table(&["Stage", "Carried", "#Against the one before", "#p99 there", "#Searched for"],
+                (table(&["Stage", "Sustained", "#vs. previous stage", "#p99 at that rate", "#Search time"],
                     &html! { @for reach in reached(stages) { (row(&reach)) } }))
+                (due())
                 @for stage in stages {
                     @if let Some(found) = correctness(&stage.load) {
                         p { strong { (stage.name) } ": " (found.sentence) }

@@ -1,4 +1,4 @@
-//! Each judge's verdict with its evidence, for one run or for several side by side.
+//! Each checker's verdict with its evidence, for one run or for several side by side.
 
 use super::parts::{Tone, badge, table};
 use crate::format::count;
@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 /// A column for each run, under its title.
 pub(super) fn panel(runs: &[(&str, &Judged)]) -> Markup {
-    let titles: Vec<&str> = ["Judge"].into_iter().chain(runs.iter().map(|run| run.0)).collect();
+    let titles: Vec<&str> = ["Checker"].into_iter().chain(runs.iter().map(|run| run.0)).collect();
     let judges: BTreeSet<&str> = runs.iter().flat_map(|run| run.1.names()).collect();
     let rows = html! {
         @for judge in &judges {
@@ -18,14 +18,14 @@ pub(super) fn panel(runs: &[(&str, &Judged)]) -> Markup {
             }
         }
         tr {
-            th scope="row" { "answered operations" }
+            th scope="row" { "completed operations" }
             @for run in runs { td { (count(run.1.operations)) } }
         }
     };
     html! {
         div.panel {
-            h3 { "Judges" }
-            @if judges.is_empty() { p { "No history was judged." } } @else { (table(&titles, &rows)) }
+            h3 { "Checkers" }
+            @if judges.is_empty() { p { "No history was checked." } } @else { (table(&titles, &rows)) }
             @for run in runs {
                 @for found in &run.1.violations {
                     p.judge { (run.0) ": " strong { (found.judge) } }
@@ -38,9 +38,9 @@ pub(super) fn panel(runs: &[(&str, &Judged)]) -> Markup {
 
 fn verdict(judged: &Judged, judge: &str) -> Markup {
     if !judged.found_by(judge).is_empty() {
-        badge(Tone::Bad, "violated")
+        badge(Tone::Bad, "FAIL")
     } else if judged.names().contains(judge) {
-        badge(Tone::Good, "held")
+        badge(Tone::Good, "PASS")
     } else {
         badge(Tone::Quiet, "no verdict")
     }

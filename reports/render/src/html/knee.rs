@@ -1,7 +1,7 @@
-//! Where the cluster bends: latency and good answers against the offered rate.
+//! Where the service saturates: latency and success rate against the offered rate.
 //!
 //! Two drawings over one axis, because a second y axis would make the crossing of two lines look like a
-//! fact. The knee is stated by rule (the highest rate that is valid and carried), not found by eye.
+//! fact. The knee is stated by rule (the highest rate that is valid and sustained), not found by eye.
 
 use super::chart::legend::{Mark, legend};
 use super::chart::plot::{Axis, Frame, axes, columns, svg};
@@ -21,6 +21,10 @@ const LOWER: Frame = Frame { top: 212.0, ..Frame::HALF };
 
 pub(super) fn panel(load: &LoadReport) -> Markup {
     let mut steps: Vec<&LoadStep> = load.steps.iter().filter(|step| step.target_rps > 0.0).collect();
+    // One rate has no knee.
+    if steps.len() < 2 {
+        return html! {};
+    }
     steps.sort_by(|left, right| left.target_rps.total_cmp(&right.target_rps));
     let x = Scale::log_over(steps.iter().map(|step| step.target_rps), UPPER.across());
     let drawing = html! {
@@ -30,7 +34,7 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
         @if let Some(at) = highest_carried(load).and_then(|step| x.at(step.target_rps)) {
             g.knee {
                 line x1=(num(at)) x2=(num(at)) y1=(num(UPPER.top)) y2=(num(LOWER.upward().0)) {}
-                text x=(num(at - 5.0)) y=(num(UPPER.top + 11.0)) text-anchor="end" { "highest carried" }
+                text x=(num(at - 5.0)) y=(num(UPPER.top + 11.0)) text-anchor="end" { "highest sustained" }
             }
         }
         (columns(Frame { top: UPPER.top, ..LOWER }, &hints(&steps, &x)))
@@ -39,17 +43,14 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
         (Mark::Line("c-p999"), "intended p99.9"),
         (Mark::Line("c-p99"), "p99"),
         (Mark::Line("c-p50"), "p50"),
-        (Mark::Line("c-good"), "answered well"),
+        (Mark::Line("c-good"), "successful"),
     ]);
-    let remark = "Hollow: the step is INVALID, its figures are left out of the lines.";
-    let title = "Latency and share of good answers against the offered rate";
-    let drawn = if steps.is_empty() {
-        html! { p { "No step was measured." } }
-    } else {
-        html! {
-            (svg(UPPER, title, drawing))
-            @if !load.knees.is_empty() { (rules(load)) }
-        }
+    let has_invalid = steps.iter().any(|step| !is_valid(step));
+    let remark = if has_invalid { "A hollow point is an INVALID step, which the lines skip." } else { "" };
+    let title = "Latency and success rate against the offered rate";
+    let drawn = html! {
+        (svg(UPPER, title, drawing))
+        @if !load.knees.is_empty() { (rules(load)) }
     };
     figure("Knee", remark, key, drawn)
 }
@@ -102,8 +103,8 @@ fn lower(steps: &[&LoadStep], x: &Scale) -> Markup {
     let y = Scale::linear(low, 100.0, LOWER.upward());
     html! {
         (axes(LOWER,
-            &Axis { scale: *x, ticks: rates(steps, x), text: rate, name: "offered requests a second (log)" },
-            &Axis { scale: y, ticks: y.ticks(2), text: |tick| format!("{tick} %"), name: "good" }))
+            &Axis { scale: *x, ticks: rates(steps, x), text: rate, name: "offered requests per second (log)" },
+            &Axis { scale: y, ticks: y.ticks(2), text: |tick| format!("{tick} %"), name: "ok" }))
         (series(steps, "c-good", |step| place(x, &y, step, good_share(step))))
     }
 }
@@ -144,12 +145,12 @@ fn hints(steps: &[&LoadStep], x: &Scale) -> Vec<(f64, String)> {
         let at = x.at(step.target_rps)?;
         let state = match (is_valid(step), step.carried) {
             (false, _) => "INVALID",
-            (true, true) => "carried",
+            (true, true) => "sustained",
             (true, false) => "missed",
         };
         let [p50, p99, p999] = percentiles(&step.intended);
         let text = format!(
-            "{}/s, {state}\nintended p99.9 {p999}\nintended p99 {p99}\nintended p50 {p50}\nanswered well {}",
+            "{}/s, {state}\nintended p99.9 {p999}\nintended p99 {p99}\nintended p50 {p50}\nsuccessful {}",
             rate(step.target_rps),
             percent(step.ok, step.offered)
         );

@@ -1,11 +1,11 @@
-//! The load run: its verdict, key figures and rules, then the charts and tables.
+//! The load run: its verdict, key results and criteria, then the charts and tables.
 
 use super::header::section_title;
-use super::parts::{Tone, badge, table, tile};
+use super::parts::{Tone, badge, due, table, tile};
 use super::{consistency, gauges, heat, knee, over_time, percentiles, steps, terms, under_load};
-use crate::format::{count, duration, micros, percent, plural, rate};
+use crate::format::{count, duration, percent, plural, rate};
 use crate::model::{Gauge, LoadReport, LoadStep, Report};
-use crate::totals::{errors, highest_carried, is_valid};
+use crate::totals::{self, errors, highest_carried, is_valid};
 use crate::verdict::{Half, consistency_held, reaches};
 use maud::{Markup, html};
 
@@ -14,8 +14,10 @@ pub(super) fn section(load: &LoadReport, half: &Half, report: &Report) -> Markup
         section id="load" {
             (section_title("Load", half.verdict))
             p.lead {
-                strong { (load.target) } ". " (plural(load.steps.len() as u64, "step")) ", "
-                (duration(load.elapsed_seconds)) ", " (report.build.profile) " build."
+                strong { (load.target) } ": " (plural(load.steps.len() as u64, "step")) " in "
+                (duration(load.elapsed_seconds))
+                @if !report.build.profile.is_empty() { ", " (report.build.profile) " build" }
+                "."
             }
             (figures(load))
             div.pair {
@@ -23,14 +25,13 @@ pub(super) fn section(load: &LoadReport, half: &Half, report: &Report) -> Markup
                 (consistency::panel(load))
             }
             @if !load.slo.is_empty() { (super::slo::panel(load)) }
-            (charts_over_time(load))
-            div.pair {
+            div.pair.charts {
+                (charts_over_time(load))
                 (percentiles::panel(load))
-                // One rate has no knee.
-                @if load.steps.len() != 1 { (knee::panel(load)) }
+                (knee::panel(load))
             }
             @if !load.faults.is_empty() { (under_load::panel(load)) }
-            (super::judges::panel(&[("Under load", &load.judged)]))
+            @if !load.judged.names().is_empty() { (super::judges::panel(&[("Under load", &load.judged)])) }
             (steps::panel(load))
             (super::errors::panel(load))
         }
@@ -40,9 +41,9 @@ pub(super) fn section(load: &LoadReport, half: &Half, report: &Report) -> Markup
 /// All on the same time axis.
 fn charts_over_time(load: &LoadReport) -> Markup {
     html! {
-        div.pair id="over-time" {
-            (over_time::rates(load))
-            (over_time::latencies(load))
+        div id="over-time" {
+            @if !load.seconds.is_empty() { (over_time::rates(load)) }
+            @if load.seconds.iter().any(|second| second.ok > 0) { (over_time::latencies(load)) }
             (gauges::panel(load, Gauge::Requests))
             (heat::panel(load))
             (gauges::panel(load, Gauge::Errors))
@@ -56,31 +57,34 @@ fn charts_over_time(load: &LoadReport) -> Markup {
 
 fn figures(load: &LoadReport) -> Markup {
     let best = highest_carried(load);
-    let dash = || crate::format::NONE.to_owned();
-    let figure = |of: fn(&LoadStep) -> String| best.map_or_else(dash, of);
-    let tone = match best {
-        Some(step) if reaches(step, load) => Tone::Good,
-        _ => Tone::Bad,
-    };
+    // If no rate was sustained, the lowest one shows by how much it was missed.
+    let lowest = || load.steps.iter().min_by(|left, right| left.target_rps.total_cmp(&right.target_rps));
+    let Some(step) = best.or_else(lowest) else { return html! {} };
+    let tone = if best.is_some_and(|step| reaches(step, load)) { Tone::Good } else { Tone::Bad };
+    let sustained = best.map_or_else(|| "none".to_owned(), |step| format!("{}/s", rate(step.target_rps)));
+    let at = format!("at {}/s{}", rate(step.target_rps), if is_valid(step) { "" } else { ", INVALID" });
+    let ([p50, p99, _], [_, service, _]) =
+        (totals::percentiles(&step.intended), totals::percentiles(&step.service));
     let offered: u64 = load.steps.iter().map(|step| step.offered).sum();
     let ok: u64 = load.steps.iter().map(|step| step.ok).sum();
-    let target = format!("a second; target {}", rate(load.target_rps));
     html! {
         div.tiles {
-            (tile("Highest rate carried", &figure(|step| rate(step.target_rps)), &target, tone))
-            (tile("Intended p50 there", &figure(|step| micros(step.intended.p50_us)), "what a user waits", Tone::Quiet))
-            (tile("Intended p99 there", &figure(|step| micros(step.intended.p99_us)), "what a user waits", Tone::Quiet))
-            (tile("Service p99 there", &figure(|step| micros(step.service.p99_us)), "what the cluster took", Tone::Quiet))
-            (tile("Errors there", &figure(|step| percent(errors(step), step.offered)),
-                &figure(|step| format!("of {}", count(step.offered))), Tone::Quiet))
-            (tile("Requests in all", &count(offered), &format!("{} ok", percent(ok, offered)), Tone::Quiet))
+            (tile("Highest sustained rate", &sustained, &format!("target {}/s", rate(load.target_rps)), tone))
+            @if step.intended.count > 0 {
+                (tile("Intended p50", &p50, &at, Tone::Quiet))
+                (tile("Intended p99", &p99, &at, Tone::Quiet))
+                (tile("Service p99", &service, &at, Tone::Quiet))
+            }
+            (tile("Errors", &percent(errors(step), step.offered), &at, Tone::Quiet))
+            (tile("Total requests", &count(offered), &format!("{} ok", percent(ok, offered)), Tone::Quiet))
         }
+        div.note { (due()) }
     }
 }
 
-/// One line of the table of rules.
+/// One line of the table of criteria.
 struct Rule {
-    law: &'static str,
+    name: &'static str,
     asked: String,
     seen: String,
     tone: Tone,
@@ -90,12 +94,14 @@ struct Rule {
 fn rules(load: &LoadReport) -> Markup {
     html! {
         div.panel {
-            h3 { "Rules" }
-            p.remark { "The limits of a single step are named in the step table where it broke one." }
-            (table(&["Rule", "Asked", "Seen", ""], &html! {
-                @for rule in [target_rule(load), lower_rule(load), schedule_rule(load), storage_rule(load)] {
+            h3 { "Criteria" }
+            @if load.steps.iter().any(|step| !step.carried) {
+                p.remark { "The table of steps names the limits that each step breached." }
+            }
+            (table(&["Criterion", "Required", "Observed", ""], &html! {
+                @for rule in [Some(target_rule(load)), lower_rule(load), schedule_rule(load), storage_rule(load)].iter().flatten() {
                     tr {
-                        th scope="row" { (rule.law) }
+                        th scope="row" { (rule.name) }
                         td { (rule.asked) }
                         td { (rule.seen) }
                         td { (badge(rule.tone, rule.word)) }
@@ -110,49 +116,38 @@ fn target_rule(load: &LoadReport) -> Rule {
     let best = highest_carried(load);
     let held = best.is_some_and(|step| reaches(step, load));
     Rule {
-        law: "The target rate is carried in every valid repeat",
+        name: "The target rate is sustained in every valid repeat",
         asked: format!("{}/s", rate(load.target_rps)),
-        seen: best.map_or_else(|| "none carried".to_owned(), |step| format!("{}/s", rate(step.target_rps))),
+        seen: best.map_or_else(|| "none".to_owned(), |step| format!("{}/s", rate(step.target_rps))),
         tone: if held { Tone::Good } else { Tone::Bad },
-        word: if held { "held" } else { "missed" },
+        word: if held { "PASS" } else { "missed" },
     }
 }
 
-fn lower_rule(load: &LoadReport) -> Rule {
+fn lower_rule(load: &LoadReport) -> Option<Rule> {
     let below = |step: &&LoadStep| is_valid(step) && !reaches(step, load);
     let all = load.steps.iter().filter(below).count() as u64;
-    let carried = load.steps.iter().filter(below).filter(|step| step.carried).count() as u64;
-    let (tone, word) = match (all, carried == all) {
-        (0, _) => (Tone::Quiet, "no such step"),
-        (_, true) => (Tone::Good, "held"),
-        (_, false) => (Tone::Warn, "note"),
-    };
-    Rule { law: "So are the valid steps below it", asked: count(all), seen: count(carried), tone, word }
+    let sustained = load.steps.iter().filter(below).filter(|step| step.carried).count() as u64;
+    advisory("Every valid step below the target is sustained", all, sustained)
 }
 
-fn schedule_rule(load: &LoadReport) -> Rule {
+fn schedule_rule(load: &LoadReport) -> Option<Rule> {
     let valid = load.steps.iter().filter(|step| is_valid(step)).count() as u64;
-    let all = load.steps.len() as u64;
-    let (tone, word) = match (all, valid == all) {
-        (0, _) => (Tone::Quiet, "no step"),
-        (_, true) => (Tone::Good, "held"),
-        (_, false) => (Tone::Warn, "note"),
-    };
-    Rule {
-        law: "The generator kept its schedule",
-        asked: plural(all, "step"),
-        seen: format!("{} valid", count(valid)),
-        tone,
-        word,
-    }
+    advisory("The load generator kept to its schedule", load.steps.len() as u64, valid)
 }
 
-fn storage_rule(load: &LoadReport) -> Rule {
+/// A criterion that `met` of `all` steps meet, and that does not decide the verdict; `None` without such steps.
+fn advisory(name: &'static str, all: u64, met: u64) -> Option<Rule> {
+    let (tone, word) = if met == all { (Tone::Good, "PASS") } else { (Tone::Warn, "note") };
+    (all > 0).then(|| Rule { name, asked: plural(all, "step"), seen: plural(met, "step"), tone, word })
+}
+
+fn storage_rule(load: &LoadReport) -> Option<Rule> {
     let (seen, tone, word) = match &load.consistency {
         None if load.unchecked.is_some() => ("could not be read".to_owned(), Tone::Warn, "unknown"),
-        None => ("not checked".to_owned(), Tone::Quiet, "not checked"),
-        Some(found) if consistency_held(found) => (count(found.stored), Tone::Good, "held"),
-        Some(found) => (count(found.stored), Tone::Bad, "violated"),
+        None => return None,
+        Some(found) if consistency_held(found) => (count(found.stored), Tone::Good, "PASS"),
+        Some(found) => (count(found.stored), Tone::Bad, "FAIL"),
     };
     let asked = load.consistency.as_ref().map_or_else(
         || crate::format::NONE.to_owned(),
@@ -161,5 +156,5 @@ fn storage_rule(load: &LoadReport) -> Rule {
             format!("{} to {}", count(found.acknowledged), count(most))
         },
     );
-    Rule { law: "Every acknowledged write is stored", asked, seen, tone, word }
+    Some(Rule { name: "Every acknowledged write is stored", asked, seen, tone, word })
 }

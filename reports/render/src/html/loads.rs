@@ -1,4 +1,4 @@
-//! The page of loads over time: the highest rate that each run carried, and how long users waited there.
+//! The page of loads over time: the highest rate that each run sustained, and the latency at that rate.
 
 use super::document::document;
 use super::parts::{due, table};
@@ -19,22 +19,22 @@ pub fn page(reports: &[Report]) -> String {
         loads.iter().map(point).collect()
     };
     let titles =
-        ["#No.", "Commit", "Started", "Target", "#Asked/s", "#Carried/s", "#p50 there", "#p99", "#p99.9"];
+        ["#No.", "Commit", "Started", "Target", "#Target/s", "#Sustained/s", "#p50", "#p99", "#p99.9"];
     let content = html! {
         header {
-            (due())
             div.title {
                 h1 { "Seedstorm" }
-                p { "What load was carried, run by run" }
+                p { "Sustained load, run by run" }
             }
         }
         main {
             div.pair {
-                (chart(&points(|step| step.target_rps), "Highest rate carried", "requests a second", "c-ok"))
-                (chart(&points(|step| step.intended.p99_us as f64 / 1e3), "Intended p99 there", "ms", "c-p99"))
+                (chart(&points(|step| step.target_rps), "Highest sustained rate", "requests per second", "c-ok"))
+                (chart(&points(|step| step.intended.p99_us as f64 / 1e3), "Intended p99 at that rate", "ms", "c-p99"))
             }
             div.panel {
                 h3 { "Runs" }
+                (due())
                 (table(&titles, &html! {
                     @for (number, (report, load)) in (1..).zip(&loads).collect::<Vec<(u64, _)>>().into_iter().rev() {
                         (row(number, report, load))
@@ -55,7 +55,7 @@ fn row(number: u64, report: &Report, load: &LoadReport) -> Markup {
             td { (report.started_at) }
             td { (load.target) }
             td.number { (rate(load.target_rps)) }
-            td.number { (best.map_or_else(|| "nothing".to_owned(), |step| rate(step.target_rps))) }
+            td.number { (best.map_or_else(|| "none".to_owned(), |step| rate(step.target_rps))) }
             @for latency in best.map(|step| percentiles(&step.intended)).unwrap_or_default() {
                 td.number { (latency) }
             }
@@ -75,7 +75,7 @@ mod tests {
         runs.push(Report::default());
         let page = page(&runs);
         assert_eq!(page.matches("<tr><td class=\"number\">").count(), 3, "one has no load");
-        assert!(page.contains("<td class=\"number\">nothing</td>"));
+        assert!(page.contains("<td class=\"number\">none</td>"));
         // Two charts, each with a point for two runs.
         assert_eq!(page.matches("<circle class=\"mark ").count(), 4);
     }

@@ -1,23 +1,23 @@
 //! The page: one file that holds everything, to be opened from a disk or from the artifacts of a build.
 //!
-//! Nothing is loaded from anywhere, and the page forbids it to itself. It reads completely without script;
-//! the script adds only quicker hints and a button to copy a command. Light or dark, as the reader's
-//! system asks.
+//! It loads nothing but the timeline of its first failure, if that file is beside it, and is complete without it. It
+//! needs no script; the script adds only quicker hints and a button to copy a command. Light or dark, as the reader's
+//! system asks. A panel appears only if the report has data for it.
 //!
 //! | module | panel |
 //! |---|---|
 //! | `header` | both verdicts, build, interruption |
 //! | `simulation`, `seeds`, `faults`, `violations`, `window` | the campaign |
-//! | `timeline` | what happened when, for single seeds |
+//! | `timeline` | a failing seed's timeline: link, frame, table of faults |
 //! | `load`, `over_time`, `percentiles`, `knee`, `steps`, `consistency`, `under_load` | the load run |
 //! | `heat`, `gauges`, `terms`, `errors` | what explains its latencies and failures |
-//! | `judges` | each judge's verdict on a load run |
+//! | `judges` | each checker's verdict on a load run |
 //! | `slo` | its limits, step by step |
 //! | `glossary` | what the words mean |
 //! | [`trend`] | a page of its own: campaigns over time |
 //! | [`loads`] | a page of its own: loads over time |
 //! | [`recording`] | a page of its own for a single seed: every event |
-//! | [`journey`] | a page of its own: what each stage of an architecture carries |
+//! | [`journey`] | a page of its own: the rate that each stage of an architecture sustains |
 //! | [`side_by_side`] | a page of its own: one plan, simulated and in real processes |
 //! | [`score`] | a page of its own: the detection score |
 //! | `document` | what all pages have in common |
@@ -57,7 +57,7 @@ mod parts;
 
 use crate::model::Report;
 use crate::verdict::Verdict;
-use document::document;
+use document::{document, with_frames};
 use maud::html;
 
 /// The page as one HTML file that links to no other.
@@ -65,24 +65,26 @@ pub fn page(report: &Report) -> String {
     page_with_links(report, &|_| false)
 }
 
-/// The same, with links to the timelines of failing seeds. `exists` is asked with paths relative to the page.
+/// The same, with links to the timelines of failing seeds and the first of them in a frame. `exists` is called with
+/// paths relative to the page.
 pub fn page_with_links(report: &Report, exists: &dyn Fn(&str) -> bool) -> String {
     let verdict = Verdict::of(report);
-    let title = format!("Seedstorm: {}", verdict.overall().label().to_lowercase());
+    let subject = report.subject().map(|subject| format!("{subject} · ")).unwrap_or_default();
+    let title = format!("{} · {subject}Seedstorm", verdict.overall().label());
+    let embedded = report.simulation.as_ref().and_then(|simulation| violations::embedded(simulation, exists));
     let content = html! {
-        (header::panel(report, &verdict))
+        (header::panel(report, &verdict, embedded.is_some()))
         main {
             @if let Some(simulation) = &report.simulation {
-                (simulation::section(simulation, &verdict.simulation, exists))
-                (timeline::section(simulation))
+                (simulation::section(simulation, &verdict.simulation, embedded, exists))
             }
             @if let Some(load) = &report.load {
                 (load::section(load, &verdict.load, report))
             }
-            (glossary::section())
+            (glossary::section(report))
         }
     };
-    document(&title, &content)
+    if embedded.is_some() { with_frames(&title, &content) } else { document(&title, &content) }
 }
 
 #[cfg(test)]

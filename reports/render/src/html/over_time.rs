@@ -7,6 +7,7 @@ use super::chart::{area, line, num, thin};
 use super::parts::figure;
 use crate::format::{NONE, count, instant, micros, micros_f64, rate};
 use crate::model::{Gauge, LoadReport, LoadSecond};
+use crate::terminal::DUE;
 use maud::{Markup, html};
 use std::collections::BTreeSet;
 
@@ -15,9 +16,6 @@ const MOST: usize = 600;
 pub(super) const FRAME: Frame = Frame::HALF;
 /// A fault that is over at once is drawn this wide.
 const LEAST: f64 = 2.5;
-
-/// Why nothing is known of the nodes.
-pub(super) const UNOBSERVED: &str = "Not measured: only a cluster that the generator starts is observed.";
 
 /// Offered, sent, answered, failed.
 pub(super) fn rates(load: &LoadReport) -> Markup {
@@ -41,7 +39,7 @@ pub(super) fn rates(load: &LoadReport) -> Markup {
     let drawing = html! {
         (faults(load, &x))
         path.offered d=(area(&offered, FRAME.upward().0)) {}
-        (axes(FRAME, &time_axis(&x), &Axis { scale: y, ticks: y.ticks(6), text: rate, name: "requests a second" }))
+        (axes(FRAME, &time_axis(&x), &Axis { scale: y, ticks: y.ticks(6), text: rate, name: "requests per second" }))
         path.line.dashed.c-sent d=(line(place(|second| second.sent))) {}
         path.line.c-ok d=(line(place(|second| second.ok))) {}
         path.line.c-failed d=(line(place(|second| second.failed))) {}
@@ -54,11 +52,11 @@ pub(super) fn rates(load: &LoadReport) -> Markup {
         (Mark::Line("c-failed"), "failed"),
     ]);
     let remark = format!(
-        "Grey shows what was due: where ok stays below it, work piles up.{}",
-        thinned(width, "mean (of failures the worst)")
+        "Grey is the offered rate. Where ok stays below it, requests fail or pile up.{}",
+        thinned(width, "mean (for failures, the worst)")
     );
-    let title = "Rates over time: offered, sent, answered well and failed requests a second";
-    figure("Rates over time", &remark, key, drawn(title, &seconds, drawing))
+    let title = "Rates over time: offered, sent, successful and failed requests per second";
+    figure("Rates over time", &remark, key, svg(FRAME, title, drawing))
 }
 
 /// Median and 99th percentile from the due time and from sending.
@@ -98,11 +96,11 @@ pub(super) fn latencies(load: &LoadReport) -> Markup {
         (Mark::Dashed("c-service"), "service p50"),
     ]);
     let remark = format!(
-        "Where intended leaves service behind, requests waited to be sent.{}",
+        "{DUE} Where intended latency exceeds service latency, requests waited to be sent.{}",
         thinned(width, "worst")
     );
     let title = "Latency over time: intended and service, median and 99th percentile";
-    figure("Latency over time", &remark, key, drawn(title, &seconds, drawing))
+    figure("Latency over time", &remark, key, svg(FRAME, title, drawing))
 }
 
 /// What went wrong on purpose, shaded over the whole height.
@@ -130,18 +128,6 @@ pub(super) fn nodes(load: &LoadReport) -> Vec<&str> {
     let leaders = load.detail.leaderships.iter().map(|led| &led.node);
     let names: BTreeSet<&String> = synced.flat_map(|readings| readings.keys()).chain(leaders).collect();
     names.into_iter().map(String::as_str).collect()
-}
-
-/// In place of a chart that would be empty.
-pub(super) fn without_chart(title: &str, reason: &str) -> Markup {
-    figure(title, reason, html! {}, html! {})
-}
-
-fn drawn(title: &str, seconds: &[LoadSecond], drawing: Markup) -> Markup {
-    if seconds.is_empty() {
-        return html! { p { "No second was recorded." } };
-    }
-    svg(FRAME, title, drawing)
 }
 
 /// The same for every chart over time: up to the end of the last second.

@@ -1,5 +1,6 @@
 //! Small parts that several panels use: verdict marks, figures, chart frames, commands.
 
+use crate::model::SeedVerdict;
 use crate::verdict::HalfVerdict;
 use maud::{Markup, html};
 
@@ -50,9 +51,19 @@ pub(super) fn sign(tone: Tone) -> Markup {
     }
 }
 
-/// The first line of every page with a load on it.
+/// The note that belongs beside latencies.
 pub(super) fn due() -> Markup {
     html! { p.remark { (crate::terminal::DUE) } }
+}
+
+/// How a seed ended, as a badge.
+pub(super) fn seed_badge(verdict: SeedVerdict) -> Markup {
+    let verdict = match verdict {
+        SeedVerdict::Held => HalfVerdict::Held,
+        SeedVerdict::Violated => HalfVerdict::Violated,
+        SeedVerdict::HarnessFault => HalfVerdict::HarnessFault,
+    };
+    badge(Tone::of(verdict), verdict.label())
 }
 
 /// A word in a tone.
@@ -86,7 +97,7 @@ pub(super) fn tile(name: &str, value: &str, remark: &str, tone: Tone) -> Markup 
 pub(super) fn figure(title: &str, remark: &str, key: Markup, drawing: Markup) -> Markup {
     html! {
         figure.panel {
-            figcaption { h3 { (title) } p.remark { (remark) } }
+            figcaption { h3 { (title) } @if !remark.is_empty() { p.remark { (remark) } } }
             (key)
             (drawing)
         }
@@ -111,7 +122,7 @@ pub(super) fn table(titles: &[&str], rows: &Markup) -> Markup {
     }
 }
 
-/// A command to copy. One click selects it whole; the script adds a button.
-pub(super) fn command(text: &str) -> Markup {
-    html! { div.command { code { (text) } } }
+/// A command to copy, below its label; nothing if there is none. One click selects it; the script adds a button.
+pub(super) fn command(label: &str, text: &str) -> Markup {
+    html! { @if !text.is_empty() { p.label { (label) } div.command { code { (text) } } } }
 }

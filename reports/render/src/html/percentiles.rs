@@ -23,6 +23,9 @@ type Curve<'a> = (&'a LoadStep, Vec<(f64, f64)>);
 pub(super) fn panel(load: &LoadReport) -> Markup {
     let curves = load.steps.iter().map(|step| (step, places(&step.intended)));
     let curves: Vec<Curve> = curves.filter(|(_, curve)| !curve.is_empty()).collect();
+    if curves.is_empty() {
+        return html! {};
+    }
     let farthest = curves.iter().flat_map(|(_, curve)| curve).map(|point| point.0).fold(0.0, f64::max);
     let end = if farthest > ENDS[0] * 3.0 { ENDS[1] } else { ENDS[0] };
     let curves: Vec<Curve> = curves.into_iter().map(|(step, curve)| (step, cut(&curve, end))).collect();
@@ -51,19 +54,17 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
             text.step-label x=(num(FRAME.across().1 + 6.0)) y=(num(at + 4.0)) { (rate(step.target_rps)) "/s" }
         }
     };
-    let mut keys =
-        vec![(Mark::Line("step"), "a step, paler the earlier"), (Mark::Dashed("step"), "INVALID step")];
+    let one = if curves.len() == 1 { "intended latency" } else { "one step; earlier steps are paler" };
+    let mut keys = vec![(Mark::Line("step"), one)];
+    if curves.iter().any(|(step, _)| !is_valid(step)) {
+        keys.push((Mark::Dashed("step"), "INVALID step"));
+    }
     if !earlier.is_empty() {
         keys.push((Mark::Line("c-baseline"), name.as_str()));
     }
-    let remark = "How long the slowest requests waited. Each nine of the percentile has the same room.";
-    let title = "Percentile curves of the intended latency, one a step";
-    let drawn = if curves.is_empty() {
-        html! { p { "No request succeeded." } }
-    } else {
-        svg(FRAME, title, drawing)
-    };
-    figure("Latency by percentile", remark, legend(&keys), drawn)
+    let remark = "How long the slowest requests waited. The axis gives each additional nine the same width.";
+    let title = "Percentile curves of intended latency, one per step";
+    figure("Latency by percentile", remark, legend(&keys), svg(FRAME, title, drawing))
 }
 
 /// Name and curve of the baseline, at the highest rate that was compared.

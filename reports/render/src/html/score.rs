@@ -19,7 +19,7 @@ pub fn page(report: &MutantReport) -> String {
         main {
             section id="missed" {
                 h2 { "Not found" }
-                @if missed.is_empty() { p { "None: every known bug was found." } }
+                @if missed.is_empty() { p { "Every known bug was found." } }
                 div.cards { @for mutant in &missed { (card(mutant)) } }
             }
             @if !comparisons.is_empty() {
@@ -44,19 +44,19 @@ fn head(report: &MutantReport, found: usize, missed: usize) -> Markup {
         header {
             div.title {
                 h1 { "Seedstorm" }
-                p { "Known bugs are put back, one at a time. Does the simulation find them?" }
+                p { "Known bugs are reintroduced one at a time. Does the simulation find them?" }
             }
             div.verdicts {
-                (answer("How many are found?", "Bugs that are found", tone, &word, &format!("{}.", report.sentence())))
+                (answer("How many are found?", "Bugs found", tone, &word, &format!("{}.", report.sentence())))
                 (control(report.control.as_ref()))
                 @if let Some((median, sentence)) = report.shrinking() {
                     @let word = format!("{} of {} faults", median.faults, median.faults_before);
-                    (answer("What does a failure need?", "Shrunk cases", Tone::Quiet, &word, &format!("{sentence}.")))
+                    (answer("How far do failures shrink?", "Minimized cases", Tone::Quiet, &word, &format!("{sentence}.")))
                 }
             }
             @for sentence in report.split().into_iter().chain(report.explaining()) { p.remark { (sentence) "." } }
             (build_and(&report.build, &[]))
-            nav aria-label="Parts of the page" {
+            nav aria-label="Sections" {
                 a href="#missed" { "Not found" }
                 a href="#found" { "Found" }
             }
@@ -67,14 +67,14 @@ fn head(report: &MutantReport, found: usize, missed: usize) -> Markup {
 /// What was found where no bug had been put in.
 fn control(control: Option<&MutantCampaign>) -> Markup {
     let ask = |tone, word, sentence: &str| {
-        answer("Is anything found without a bug?", "Control without a bug", tone, word, sentence)
+        answer("Are there false alarms without a bug?", "Control without a bug", tone, word, sentence)
     };
     let Some(control) = control else {
-        return ask(Tone::Quiet, "NOT TRIED", "No program without a bug was swept.");
+        return ask(Tone::Quiet, "NOT RUN", "The unmodified program was not run.");
     };
     let seeds = plural(control.seeds, "seed");
     match &control.found_by {
-        None => ask(Tone::Good, "NOTHING", &format!("{seeds} held, as they should.")),
+        None => ask(Tone::Good, "NONE", &format!("{seeds} passed, as expected.")),
         Some(judge) => {
             ask(Tone::Bad, "FALSE ALARM", &format!("{judge}, after {seeds}: {}", control.evidence))
         }
@@ -88,9 +88,9 @@ fn card(mutant: &MutantScore) -> Markup {
             h4 { (mutant.name) " " (badge(Tone::Warn, "not found")) }
             p { (mutant.bug) }
             p.label { "What is missing" }
-            p { (mutant.missing.as_deref().unwrap_or("Not known.")) }
+            p { (mutant.missing.as_deref().unwrap_or("Unknown.")) }
             p.remark {
-                (plural(tried, "seed")) " of " code { (mutant.scenario) } " tried · ought to be found by " (mutant.judge)
+                (plural(tried, "seed")) " of " code { (mutant.scenario) } " tried · expected checker: " (mutant.judge)
                 " · seen: " (mutant.seen)
                 @for remark in mutant.remarks() { " · " (remark) }
             }
@@ -111,9 +111,9 @@ fn table(found: &[&MutantScore], strategies: &[&str]) -> Markup {
     html! {
         div.panel {
             p.remark {
-                "Seeds, and seconds on a core, to the first find: the median of a bug's campaigns, and "
-                "their range. They share its time, so a slow bug has fewer; the table says how many found "
-                "it, of those that were begun. The bars are logarithmic."
+                "Seeds and CPU seconds until a bug is first found: the median and range over its campaigns. The "
+                "campaigns share one time budget, so a hard bug has fewer; the table shows how many of those started "
+                "found it. The bars are logarithmic."
             }
             table.score.sortable {
                 thead {
@@ -152,7 +152,7 @@ fn row(mutant: &MutantScore, strategies: &[&str], most: f64, is_shrunk: bool) ->
                 p { (mutant.bug) }
                 p.remark { "seen: " (mutant.seen) }
                 @if let Some(scenario) = mutant.hunted_with() {
-                    p.remark { "hunted with " code { (scenario) } }
+                    p.remark { "run with " code { (scenario) } }
                 }
                 @if let Some(evidence) = evidence {
                     details.remark { summary { "Evidence" } (evidence) }

@@ -62,7 +62,7 @@
         await navigator.clipboard.writeText(box.querySelector("code").textContent);
         button.textContent = "Copied";
       } catch {
-        button.textContent = "Not allowed";
+        button.textContent = "Copy failed";
       }
       setTimeout(() => { button.textContent = "Copy"; }, 1500);
     });

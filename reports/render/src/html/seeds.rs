@@ -1,9 +1,10 @@
-//! The seed grid: one mark a seed, in seed order.
+//! The seed grid: one square per seed, in seed order.
 //!
 //! Colour and shape both tell the verdict. Seeds that failed lead to their violation below.
 
 use super::chart::legend::{Mark, legend};
 use super::parts::Tone;
+use super::timeline;
 use super::violations::linked;
 use crate::format::count;
 use crate::model::{SeedResult, SeedVerdict, SimulationReport};
@@ -17,27 +18,34 @@ pub(super) fn panel(simulation: &SimulationReport, campaign: &Campaign) -> Marku
     let linked = linked(simulation);
     let detailed = simulation.seeds.len() <= MOST_DETAILED;
     let summary = format!(
-        "{} seeds: {} held, {} violated, {} harness faults",
+        "{} seeds: {} passed, {} failed, {} harness faults",
         count(simulation.ran()),
         count(campaign.held),
         count(campaign.violated.len() as u64),
         count(campaign.harness_faults.len() as u64)
     );
+    if simulation.seeds.is_empty() {
+        return html! {};
+    }
+    let mut key = vec![(Mark::Box("good"), "passed"), (Mark::Box("bad"), "failed")];
+    if !campaign.harness_faults.is_empty() {
+        key.push((Mark::Box("warn"), "harness fault"));
+    }
+    // What a passing seed went through, to compare failures with.
+    let passing =
+        simulation.seeds.iter().find(|seed| seed.verdict == SeedVerdict::Held && seed.timeline.is_some());
     html! {
         div.panel {
             h3 { "Seeds" }
-            p.remark { "One mark a seed, in order. Point at one for its hash and replay command." }
+            p.remark { "One square per seed, in order. Hover over one for its hash and replay command." }
             @if campaign.folded > 0 {
-                p.remark { (count(campaign.folded)) " more seeds held; they are summed up and have no mark." }
+                p.remark { (count(campaign.folded)) " more seeds passed; they count in the totals but have no square." }
             }
-            (legend(&[(Mark::Box("good"), "held"), (Mark::Box("bad"), "violated"), (Mark::Box("warn"), "harness fault")]))
-            @if simulation.seeds.is_empty() {
-                p { "No seed ran." }
-            } @else {
-                div class={ "seeds " (size(simulation.seeds.len())) } role="group" aria-label=(summary) {
-                    @for seed in &simulation.seeds { (cell(seed, detailed, &linked)) }
-                }
+            (legend(&key))
+            div class={ "seeds " (size(simulation.seeds.len())) } role="group" aria-label=(summary) {
+                @for seed in &simulation.seeds { (cell(seed, detailed, &linked)) }
             }
+            @if let Some(seed) = passing { (timeline::faults(seed)) }
         }
     }
 }
@@ -53,8 +61,8 @@ fn size(seeds: usize) -> &'static str {
 
 fn cell(seed: &SeedResult, detailed: bool, linked: &[u64]) -> Markup {
     let (tone, word) = match seed.verdict {
-        SeedVerdict::Held => (Tone::Good, "held"),
-        SeedVerdict::Violated => (Tone::Bad, "violated"),
+        SeedVerdict::Held => (Tone::Good, "passed"),
+        SeedVerdict::Violated => (Tone::Bad, "failed"),
         SeedVerdict::HarnessFault => (Tone::Warn, "harness fault"),
     };
     let hint = if detailed || tone != Tone::Good {

@@ -1,7 +1,6 @@
-//! The page of one plan in the simulation and in real processes: each judge's verdict, and each fault's cost.
+//! The page of one plan in the simulation and in real processes: each checker's verdict, and each fault's cost.
 
 use super::document::document;
-use super::parts::due;
 use super::{judges, load, under_load};
 use crate::model::{Judged, LoadFault, LoadReport, Report};
 use crate::verdict::Verdict;
@@ -15,7 +14,6 @@ pub fn page(title: &str, judged: &Judged, faults: &[LoadFault], real: &Report) -
     let half = Verdict::of(real).load;
     let content = html! {
         header {
-            (due())
             div.title {
                 h1 { (title) }
                 p { "The same faults in the simulation and in real processes, under different clients and rates" }
@@ -24,7 +22,7 @@ pub fn page(title: &str, judged: &Judged, faults: &[LoadFault], real: &Report) -
         main {
             section {
                 (judges::panel(&[("Simulated", judged), ("Real", &loaded.judged)]))
-                (under_load::panel(&both))
+                @if !both.faults.is_empty() { (under_load::panel(&both)) }
                 p { "Real processes: " (half.sentence) }
             }
             (load::section(loaded, &half, real))
@@ -66,8 +64,8 @@ mod tests {
         loaded.faults = faults[..1].to_vec();
         let page = page("Plan", &judged, &faults, &real);
         let (before, mut rest) = page.split_once("<h1>").unwrap();
-        assert!(before.contains(crate::terminal::DUE));
-        let verdicts = [">durability<", ">held<", ">violated<", ">monotonic<", ">held<", ">no verdict<"];
+        assert!(!before.contains(crate::terminal::DUE) && rest.contains(crate::terminal::DUE));
+        let verdicts = [">durability<", ">PASS<", ">FAIL<", ">monotonic<", ">PASS<", ">no verdict<"];
         for text in
             verdicts.into_iter().chain(["7.1 is lost", "simulated crash", "real crash", "simulated pause"])
         {

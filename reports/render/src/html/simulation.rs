@@ -1,7 +1,8 @@
-//! The campaign: its figures, then the panels on violations, seeds and faults.
+//! The campaign: its totals, then the panels on failures, seeds and faults.
 
 use super::header::section_title;
 use super::parts::{Tone, tile};
+use super::timeline::{Embedded, Exists};
 use super::{faults, seeds, violations};
 use crate::extremes::Extremes;
 use crate::format::{count, duration, list, percent, plural, rate};
@@ -10,22 +11,27 @@ use crate::totals::Campaign;
 use crate::verdict::Half;
 use maud::{Markup, html};
 
-pub(super) fn section(simulation: &SimulationReport, half: &Half, exists: &dyn Fn(&str) -> bool) -> Markup {
+pub(super) fn section(
+    simulation: &SimulationReport,
+    half: &Half,
+    embedded: Option<Embedded<'_>>,
+    exists: Exists<'_>,
+) -> Markup {
     let campaign = Campaign::of(simulation);
     html! {
         section id="simulation" {
             (section_title("Simulation", half.verdict))
             p.lead {
-                "Scenario " strong { (simulation.scenario) } ", "
-                @if !simulation.profile.is_empty() { "faults " strong { (simulation.profile) } ", " }
-                (plural(simulation.ran(), "seed")) " from " (simulation.first_seed) " on, "
-                (plural(simulation.jobs as u64, "worker")) ", " (duration(simulation.elapsed_seconds)) "."
+                "Scenario " strong { (simulation.scenario) }
+                @if !simulation.profile.is_empty() { " with fault profile " strong { (simulation.profile) } }
+                ": " (plural(simulation.ran(), "seed")) " starting at " (simulation.first_seed) ", run by "
+                (plural(simulation.jobs as u64, "worker")) " in " (duration(simulation.elapsed_seconds)) "."
                 @if simulation.ran() < simulation.seeds_requested {
-                    " " (count(simulation.seeds_requested)) " seeds were asked for."
+                    " " (count(simulation.seeds_requested)) " seeds were requested."
                 }
             }
             (figures(simulation, &campaign))
-            (violations::panel(simulation, exists))
+            (violations::panel(simulation, embedded, exists))
             (seeds::panel(simulation, &campaign))
             (faults::panel(&campaign, &Extremes::of(simulation)))
         }
@@ -37,21 +43,34 @@ fn figures(simulation: &SimulationReport, campaign: &Campaign) -> Markup {
     let tone = |number: usize, tone: Tone| if number == 0 { Tone::Quiet } else { tone };
     let held = campaign.held;
     let operations = &campaign.operations;
-    let all = operations.ok + operations.rejected + operations.unknown;
+    let all = campaign.all_operations();
+    let speed = Some(campaign.speed(simulation)).filter(|speed| speed.is_finite());
+    let speed = speed.map(|speed| format!("{}x real time", rate(speed))).unwrap_or_default();
+    let (injected, effective) =
+        (campaign.fault_sum(|fault| fault.fired), campaign.fault_sum(|fault| fault.bit));
     html! {
         div.tiles {
-            (tile("Seeds held", &count(held), &format!("of {}", count(ran)), tone(held as usize, Tone::Good)))
-            (tile("Violated", &count(campaign.violated.len() as u64), &named(&campaign.violated),
+            (tile("Seeds passed", &count(held), &format!("of {}", count(ran)), tone(held as usize, Tone::Good)))
+            (tile("Failed", &count(campaign.violated.len() as u64), &named(&campaign.violated),
                 tone(campaign.violated.len(), Tone::Bad)))
-            (tile("Harness faults", &count(campaign.harness_faults.len() as u64),
-                &named(&campaign.harness_faults), tone(campaign.harness_faults.len(), Tone::Warn)))
-            (tile("Simulated time", &duration(campaign.simulated_seconds),
-                &format!("{} s a second", rate(campaign.speed(simulation).round())), Tone::Quiet))
-            (tile("Operations ok", &count(operations.ok), &percent(operations.ok, all), Tone::Quiet))
-            (tile("Rejected", &count(operations.rejected), &percent(operations.rejected, all), Tone::Quiet))
-            (tile("Unknown", &count(operations.unknown), &percent(operations.unknown, all), Tone::Quiet))
-            (tile("Elections", &count(campaign.elections), &format!("{} a seed", per(campaign.elections, ran)),
-                Tone::Quiet))
+            @if !campaign.harness_faults.is_empty() {
+                (tile("Harness faults", &count(campaign.harness_faults.len() as u64),
+                    &named(&campaign.harness_faults), Tone::Warn))
+            }
+            @if campaign.simulated_seconds > 0.0 {
+                (tile("Simulated time", &duration(campaign.simulated_seconds), &speed, Tone::Quiet))
+            }
+            @if injected > 0 {
+                (tile("Faults injected", &count(injected), &format!("{} took effect", count(effective)), Tone::Quiet))
+            }
+            @if all > 0 {
+                (tile("Operations ok", &count(operations.ok), &percent(operations.ok, all), Tone::Quiet))
+                (tile("Rejected", &count(operations.rejected), &percent(operations.rejected, all), Tone::Quiet))
+                (tile("Unknown", &count(operations.unknown), &percent(operations.unknown, all), Tone::Quiet))
+            }
+            @for (name, total) in [("Events", campaign.events), ("Elections", campaign.elections)] {
+                @if total > 0 { (tile(name, &count(total), &format!("{} per seed", per(total, ran)), Tone::Quiet)) }
+            }
         }
     }
 }

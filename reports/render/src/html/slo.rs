@@ -20,7 +20,7 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
     html! {
         div.panel {
             h3 { "SLO" }
-            p.remark { "Latencies are those of successful requests, from the moment they were due." }
+            p.remark { "Latency is that of successful requests, counted from the moment they were due." }
             (table(&titles, &rows))
         }
     }
@@ -34,7 +34,7 @@ fn cell(limit: &SloLimit, step: &LoadStep) -> Markup {
         _ if step.ok == 0 => return badge(Tone::Quiet, "not measured"),
         _ => micros_f64(seen),
     };
-    let (tone, word) = if seen < limit.below { (Tone::Good, "held") } else { (Tone::Bad, "breached") };
+    let (tone, word) = if seen < limit.below { (Tone::Good, "PASS") } else { (Tone::Bad, "breached") };
     html! { (badge(tone, word)) " " (text) }
 }
 
@@ -52,7 +52,7 @@ mod tests {
         };
         let late = LoadStep { validity: Validity::Invalid("late".to_owned()), ..step(9, 1) };
         let cases = [
-            (step(9, 4_999), "held"),
+            (step(9, 4_999), "PASS"),
             (step(9, 5_000), "breached"),
             (step(0, 0), "not measured"),
             (late, "INVALID"),

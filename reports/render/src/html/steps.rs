@@ -6,23 +6,26 @@ use crate::model::{LoadReport, LoadStep, Validity};
 use crate::totals::{error_classes, errors, goodput, is_valid, percentiles};
 use maud::{Markup, html};
 
-/// Columns of the table.
-const COLUMNS: usize = 19;
+/// Columns that every table has.
+const COLUMNS: usize = 18;
 
 pub(super) fn panel(load: &LoadReport) -> Markup {
+    if load.steps.is_empty() {
+        return html! {};
+    }
+    // Only a service in the generator's process has its CPU use measured.
+    let has_cpus = load.steps.iter().any(|step| step.cluster_cpus.is_some());
     html! {
         div.panel id="steps" {
             h3 { "Steps" }
-            p.remark { "Each step holds one rate" (held_for(load)) "; of a schedule it is the mean. On time: sent within 10 ms of the due time." }
-            p.remark { "TTFB: from sending a request to the first byte of its answer." }
-            @if load.steps.is_empty() {
-                p { "No step was measured." }
-            } @else {
-                div.scroll {
-                    table.steps {
-                        (head())
-                        tbody { @for step in &load.steps { (row(step)) } }
-                    }
+            p.remark {
+                "Each step runs at one rate" (held_for(load)) "; for a schedule, its mean rate is shown. On time: sent "
+                "within 10 ms of being due. TTFB: from sending a request to the first byte of its response."
+            }
+            div.scroll {
+                table.steps {
+                    (head(has_cpus))
+                    tbody { @for step in &load.steps { (row(step, has_cpus)) } }
                 }
             }
         }
@@ -38,15 +41,15 @@ fn held_for(load: &LoadReport) -> String {
     }
 }
 
-fn head() -> Markup {
+fn head(has_cpus: bool) -> Markup {
     let groups = [
         ("Rate", 2),
         ("Sent", 1),
-        ("Answers", 3),
+        ("Responses", 3),
         ("Intended", 3),
         ("Service", 4),
         ("Generator", 2),
-        ("CPUs", 2),
+        ("CPUs", 1 + usize::from(has_cpus)),
     ];
     let names = [
         "target/s",
@@ -65,35 +68,36 @@ fn head() -> Markup {
         "queue p99",
         "lag p99",
         "client",
-        "cluster",
     ];
     html! {
         thead {
             tr.groups {
                 @for (group, width) in groups { th scope="colgroup" colspan=(width) { (group) } }
-                th scope="colgroup" colspan="2" { "Judgement" }
+                th scope="colgroup" colspan="2" { "Verdict" }
             }
             tr {
                 @for name in names { th.number scope="col" { (name) } }
+                @if has_cpus { th.number scope="col" { "service" } }
                 th scope="col" { "generator" }
-                th scope="col" { "cluster" }
+                th scope="col" { "service" }
             }
         }
     }
 }
 
-fn row(step: &LoadStep) -> Markup {
+fn row(step: &LoadStep, has_cpus: bool) -> Markup {
     let remarks = remarks(step);
     html! {
         tr.has-remark[!remarks.is_empty()] {
             th.number scope="row" { (rate(step.target_rps)) }
             @for value in figures(step) { td.number { (value) } }
+            @if has_cpus { td.number { (step.cluster_cpus.map_or_else(|| NONE.to_owned(), cpus)) } }
             td { (generator(step)) }
-            td { (cluster(step)) }
+            td { (service(step)) }
         }
         @if !remarks.is_empty() {
             tr.remark {
-                td colspan=(COLUMNS) {
+                td colspan=(COLUMNS + usize::from(has_cpus)) {
                     // Held to the width of the window, however wide the table is.
                     div.remarks { @for remark in remarks { div { (remark) } } }
                 }
@@ -102,7 +106,7 @@ fn row(step: &LoadStep) -> Markup {
     }
 }
 
-fn figures(step: &LoadStep) -> [String; 16] {
+fn figures(step: &LoadStep) -> [String; 15] {
     let [intended, service, queue, lag] =
         [&step.intended, &step.service, &step.queue, &step.pacer_lag].map(percentiles);
     let ([p50, p99, p999], [service_p50, service_p99, service_p999]) = (intended, service);
@@ -124,7 +128,6 @@ fn figures(step: &LoadStep) -> [String; 16] {
         queue,
         lag,
         cpus(step.client_cpus),
-        step.cluster_cpus.map_or_else(|| NONE.to_owned(), cpus),
     ]
 }
 
@@ -132,10 +135,10 @@ fn generator(step: &LoadStep) -> Markup {
     if is_valid(step) { badge(Tone::Good, "VALID") } else { badge(Tone::Warn, "INVALID") }
 }
 
-fn cluster(step: &LoadStep) -> Markup {
+fn service(step: &LoadStep) -> Markup {
     match (is_valid(step), step.carried) {
         (false, _) => badge(Tone::Quiet, "no verdict"),
-        (true, true) => badge(Tone::Good, "carried"),
+        (true, true) => badge(Tone::Good, "sustained"),
         (true, false) => badge(Tone::Bad, "missed"),
     }
 }

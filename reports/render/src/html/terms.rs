@@ -1,10 +1,10 @@
-//! Who led under load: a lane for each raft group, a bar for each term. Those of a seed are in `timeline`.
+//! Who led under load: a lane for each raft group, a bar for each term. A seed's are in `recording`.
 
 use super::chart::legend::{Mark, legend};
 use super::chart::num;
 use super::chart::plot::{Axis, axes, svg};
 use super::chart::scale::Scale;
-use super::over_time::{FRAME, UNOBSERVED, colour, faults, nodes, time_axis, time_scale, without_chart};
+use super::over_time::{FRAME, colour, faults, nodes, time_axis, time_scale};
 use super::parts::figure;
 use crate::format::instant;
 use crate::model::{Leadership, LoadReport};
@@ -21,10 +21,10 @@ const DIGIT: f64 = 11.0;
 pub(super) fn panel(load: &LoadReport) -> Markup {
     let all = &load.detail.leaderships;
     let groups: BTreeSet<u64> = all.iter().map(|led| led.group).collect();
-    let Some(last) = groups.last() else { return without_chart(TITLE, UNOBSERVED) };
+    let Some(last) = groups.last() else { return html! {} };
     let (x, y) = (time_scale(load), Scale::linear(-0.5, *last as f64 + 0.8, FRAME.upward()));
     let ticks = groups.iter().map(|group| *group as f64).collect();
-    let lanes = Axis { scale: y, ticks, text: |group| format!("g{group}"), name: "raft group" };
+    let lanes = Axis { scale: y, ticks, text: |group| format!("g{group}"), name: "Raft group" };
     let nodes = nodes(load);
     let class = |name: &str| colour(nodes.iter().position(|node| *node == name).unwrap_or(0));
     let drawing = html! {
@@ -33,8 +33,13 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
         @for led in all { (bar(led, class(&led.node), &x, &y).unwrap_or_default()) }
     };
     let key: Vec<(Mark, &str)> = nodes.iter().map(|&node| (Mark::Box(class(node)), node)).collect();
-    let cut = if all.len() < MOST_LEADERSHIPS { "" } else { " Later terms were too many to be kept." };
-    let remark = format!("A lane for each group; numbers are terms. In a gap no leader was seen.{cut}");
+    let cut = if all.len() < MOST_LEADERSHIPS {
+        ""
+    } else {
+        " Later terms were dropped to bound the report's size."
+    };
+    let remark =
+        format!("One lane per group; the numbers are terms. A gap means that no leader was seen.{cut}");
     figure(TITLE, &remark, legend(&key), svg(FRAME, TITLE, drawing))
 }
 

@@ -9,7 +9,7 @@ use crate::model::{
 };
 use crate::mutants::{MutantCampaign, MutantReport, MutantScore, ShrunkCase};
 use crate::sample;
-use crate::terminal::{Options, screen};
+use crate::terminal::{DUE, Options, screen};
 
 /// Attributes that hold coordinates or sizes.
 const GEOMETRY: [&str; 14] =
@@ -113,15 +113,16 @@ fn text_of_the_run_is_escaped() {
 fn shows_what_matters() {
     let page = page(&sample::report());
     for text in [
-        "VIOLATED",
+        ">FAIL<",
+        "<title>FAIL · cluster · Seedstorm</title>",
         "TARGET MISSED",
         "cargo storm replay --scenario cluster --seed 18",
-        "Never bit: clock_jump; never reached: a snapshot was installed while entries were appended",
-        "violation: durability at 31.407 s",
+        "Never took effect: clock_jump; never reached: a snapshot was installed while entries were appended",
+        "<strong>durability</strong> at 31.407 s",
         "INVALID: 97.30 %",
-        "highest carried",
+        "highest sustained",
         "worker-2 leads group 1 in term 2",
-        "3,000 of 6,400 operations are drawn",
+        "faults in seed 18",
     ] {
         assert!(page.contains(text), "{text}");
     }
@@ -144,6 +145,60 @@ fn the_timeline_of_a_failing_seed_can_be_opened() {
 }
 
 #[test]
+fn the_first_timeline_that_exists_is_shown_in_a_frame() {
+    let report = sample::bare::scenario();
+    let frame = |seed: u64| {
+        format!(r#"<iframe class="timeline" name="embedded" src="failures/seed-{seed}/timeline.html""#)
+    };
+    let all = page_with_links(&report, &|_| true);
+    assert!(all.contains(&frame(7)) && all.contains("frame-src 'self' file:"));
+    assert!(all.contains(r#"href="failures/seed-7/timeline.html">Open timeline"#));
+    assert_eq!(all.matches("<iframe").count(), 1);
+    check_links(&all);
+    assert!(page_with_links(&report, &|path| path.contains("seed-13")).contains(&frame(13)));
+    let alone = page(&report);
+    assert!(!alone.contains("<iframe") && !alone.contains("frame-src") && !alone.contains("Open timeline"));
+    assert!(alone.contains(r#"<code>power_loss</code></th><td>server</td><td class="number">3.400 s<"#));
+    check_links(&alone);
+}
+
+#[test]
+fn only_what_was_measured_is_shown() {
+    let never = [
+        "cluster",
+        "cargo storm",
+        "loadgen",
+        "election",
+        "leader",
+        "raft",
+        "operation",
+        "coverage",
+        "commit",
+    ];
+    let cases = [
+        (sample::bare::scenario(), "counter", ["load", "latency", "outage", "harness faults<"]),
+        (
+            sample::bare::load(),
+            "http://127.0.0.1:8080/orders",
+            ["simulat", "consistency", "checkers", "not measured"],
+        ),
+    ];
+    for (report, subject, unused) in cases {
+        let page = page(&report);
+        assert!(
+            page.contains(&format!("<h1>{subject}</h1>"))
+                && page.contains(&format!("{subject} · Seedstorm<"))
+        );
+        let body = page.split_once("<body>").unwrap().1.split_once("<script>").unwrap().0;
+        for text in [body, &crate::markdown::summary(&report, None), &screen(&report, &Options::default())] {
+            for word in never.iter().chain(&unused) {
+                assert!(!text.to_lowercase().contains(word), "{word}: {text}");
+            }
+        }
+    }
+}
+
+#[test]
 fn faults_under_load_are_shaded_and_listed() {
     let mut report = sample::report();
     assert!(!page(&report).contains("Faults under load"));
@@ -155,7 +210,7 @@ fn faults_under_load_are_shaded_and_listed() {
     let with = page(&report);
     let bands = |page: &str| page.matches("class=\"fault-band\"").count();
     assert_eq!(bands(&with), bands(&page(&sample::report())) + 10, "one in each chart over time");
-    assert!(with.contains("&lt;b&gt;crash&lt;/b&gt; nobody") && !with.contains("<b>crash"));
+    assert!(with.contains("&lt;b&gt;crash&lt;/b&gt; (no machine)") && !with.contains("<b>crash"));
     check_coordinates(&with);
 }
 
@@ -170,11 +225,12 @@ fn where_nothing_succeeds_there_is_no_latency() {
 }
 
 #[test]
-fn pages_of_loads_begin_with_where_latency_counts_from() {
-    let first = format!(r#"<body><header><p class="remark">{}"#, crate::terminal::DUE);
-    let pages = [page(&sample::report()), loads::page(&[]), journey::page("", &[])];
-    assert!(pages.iter().all(|page| page.contains(&first)));
-    assert!(!page(&Report::default()).contains(&first));
+fn pages_of_loads_say_where_latency_counts_from_below_their_titles() {
+    for page in [page(&sample::report()), loads::page(&[]), journey::page("", &[])] {
+        let (header, main) = page.split_once("<main>").unwrap();
+        assert!(!header.contains(DUE) && main.contains(DUE));
+    }
+    assert!(!page(&Report::default()).contains(DUE));
 }
 
 #[test]
@@ -327,7 +383,7 @@ fn the_score_begins_with_what_is_not_found() {
     let place = |text: &str| page.find(text).unwrap_or_else(|| panic!("no {text}: {page}"));
     let order = [
         "2 of 3",
-        "NOT TRIED",
+        "NOT RUN",
         "<p>a slow disk</p>",
         "<strong>slow</strong>",
         "what slow lost",
@@ -339,7 +395,7 @@ fn the_score_begins_with_what_is_not_found() {
     check_links(&page);
 
     report.control = Some(MutantCampaign { seeds: 43, ..MutantCampaign::default() });
-    assert!(score::page(&report).contains("43 seeds held, as they should."));
+    assert!(score::page(&report).contains("43 seeds passed, as expected."));
     report.control = hunted("control", &[("", 5, true)]).campaigns.pop();
     assert!(score::page(&report).contains("FALSE ALARM"));
     check_links(&score::page(&MutantReport::default()));
@@ -356,13 +412,13 @@ fn strategies_have_their_figures_side_by_side() {
     ];
     let page = score::page(&MutantReport { mutants, ..MutantReport::default() });
     for text in [
-        "Found by guided alone: rarest.",
+        "Found only by guided: rarest.",
         r#"<th scope="col">swarm: seeds</th>"#,
         r#"data-label="swarm: seeds" data-value="Infinity""#,
         r#"data-label="guided: seeds" data-value="500""#,
         r#"data-label="guided: seconds" data-value="20""#,
         r#"data-label="swarm: campaigns" data-value="0">0 <span class="remark">of 1<"#,
-        "hunted with <code>storm --faults disk</code>",
+        "run with <code>storm --faults disk</code>",
     ] {
         assert!(page.contains(text), "{text}\n{page}");
     }
@@ -404,9 +460,9 @@ fn a_load_alone_is_as_correct_as_its_judges_say() {
     };
     let mut load = sample::report().load.unwrap();
     let held = card(load.clone()).unwrap();
-    assert!(held.contains(">HELD<") && held.contains("Every acknowledged write is stored"), "{held}");
+    assert!(held.contains(">PASS<") && held.contains("Every acknowledged write is stored"), "{held}");
     load.consistency = None;
     assert_eq!(card(load.clone()), None);
     load.judged.violations.push(ViolationReport::default());
-    assert!(card(load).unwrap().contains(">VIOLATED<"));
+    assert!(card(load).unwrap().contains(">FAIL<"));
 }

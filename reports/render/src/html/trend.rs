@@ -30,8 +30,8 @@ pub fn page(trend: &Trend) -> String {
                 p { "No campaign has run yet." }
             } @else {
                 div.pair {
-                    (chart(&points(CommitTotal::failed_in_1000), "Failures", "failed seeds of 1,000", "c-failed"))
-                    (chart(&points(CommitTotal::seeds_per_second), "Speed", "seeds a second", "c-ok"))
+                    (chart(&points(CommitTotal::failed_in_1000), "Failures", "failed seeds per 1,000", "c-failed"))
+                    (chart(&points(CommitTotal::seeds_per_second), "Speed", "seeds per second", "c-ok"))
                 }
                 @if totals.iter().any(|total| total.score.is_some()) {
                     div.pair {
@@ -51,12 +51,12 @@ fn tiles(trend: &Trend) -> Markup {
     let seeds: u64 = trend.campaigns.iter().map(|campaign| campaign.seeds).sum();
     let cases = |state| trend.cases.iter().filter(|case| case.state == state).count() as u64;
     let fail = cases(CaseState::Fails);
-    let scenario = if trend.scenario.is_empty() { "the usual scenario" } else { &trend.scenario };
+    let scenario = if trend.scenario.is_empty() { "default scenario" } else { &trend.scenario };
     let campaigns = plural(trend.campaigns.len() as u64, "campaign");
     html! {
         div.tiles {
             (tile("Seeds", &count(seeds), &format!("{campaigns}, {scenario}"), Tone::Quiet))
-            (tile("Cases that fail", &count(fail), "", if fail == 0 { Tone::Good } else { Tone::Bad }))
+            (tile("Failing cases", &count(fail), "", if fail == 0 { Tone::Good } else { Tone::Bad }))
             (tile("Fixed cases", &count(cases(CaseState::Fixed)), "", Tone::Quiet))
         }
     }
@@ -77,7 +77,7 @@ pub(super) fn chart(points: &[(String, f64)], title: &str, unit: &str, class: &'
     let ticks = numbered().map(|(number, _)| number).step_by(points.len().div_ceil(7).max(1)).collect();
     let drawing = html! {
         (axes(frame,
-            &Axis { scale: x, ticks, text: rate, name: "as numbered below" },
+            &Axis { scale: x, ticks, text: rate, name: "No. in the table below" },
             &Axis { scale: y, ticks: y.ticks(5), text: rate, name: unit }))
         path class={ "line " (class) } d=(line(places.iter().copied())) {}
         @for (x, y) in places.iter().flatten() {
@@ -103,7 +103,7 @@ fn scores(totals: &[CommitTotal]) -> Markup {
     scores.dedup_by(|later, earlier| later.bugs == earlier.bugs);
     html! {
         div.panel {
-            h3 { "Changes of the score" }
+            h3 { "Score changes" }
             (table(&["Known bugs found", "What changed"], &html! {
                 @for (place, score) in scores.iter().enumerate().rev() {
                     tr {
@@ -118,7 +118,7 @@ fn scores(totals: &[CommitTotal]) -> Markup {
 
 fn commits(totals: &[CommitTotal]) -> Markup {
     let titles =
-        ["#No.", "Commit", "First campaign", "#Seeds", "#Violated", "#Harness faults", "#Took", "#Seeds/s"];
+        ["#No.", "Commit", "First campaign", "#Seeds", "#Failed", "#Harness faults", "#Duration", "#Seeds/s"];
     html! {
         div.panel {
             h3 { "Commits" }
@@ -144,8 +144,8 @@ fn cases(cases: &[KnownCase]) -> Markup {
     html! {
         div.panel {
             h3 { "Cases" }
-            p.remark { "Each campaign runs them first. Their files are in the folder cases beside this page." }
-            (table(&["State", "Since", "File", "What it broke", "Bisection"], &html! {
+            p.remark { "Every campaign replays these first. Their files are in the cases directory beside this page." }
+            (table(&["State", "Since", "File", "Failure", "Bisection"], &html! {
                 @for case in cases.iter().rev() {
                     tr {
                         td { (state(case.state)) }
@@ -164,6 +164,6 @@ fn state(state: CaseState) -> Markup {
     match state {
         CaseState::Fails => badge(Tone::Bad, "fails"),
         CaseState::Fixed => badge(Tone::Good, "fixed"),
-        CaseState::Outdated => badge(Tone::Quiet, "cannot be run any more"),
+        CaseState::Outdated => badge(Tone::Quiet, "can no longer be run"),
     }
 }

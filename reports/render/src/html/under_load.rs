@@ -7,35 +7,30 @@ use crate::totals::{fault_figures, fault_name, new_leader};
 use maud::{Markup, html};
 
 pub(super) fn panel(load: &LoadReport) -> Markup {
-    let titles = [
-        "Fault",
-        "#began",
-        "#lasted",
-        "#silence",
-        "#next success",
-        "#p99",
-        "#failed",
-        "#carried again",
-        "#new leader",
-    ];
+    let mut titles =
+        vec!["Fault", "#began", "#lasted", "#outage", "#next success", "#p99", "#failed", "#recovered"];
+    let has_leaders = load.faults.iter().any(|fault| fault.new_leader.is_some());
+    if has_leaders {
+        titles.push("#new leader");
+    }
     html! {
         div.panel {
             h3 { "Faults under load" }
             p.remark {
-                "Silence is the longest time without a successful write to one partition. It, the next success, and when "
-                "the load was carried again count from the beginning of the fault, up to the next one."
+                "The outage is the longest time without a successful write. Recovered is when the rate was sustained "
+                "again. Both, and the next success, are measured from the start of the fault until the next fault."
             }
-            (table(&titles, &html! { @for fault in &load.faults { (row(fault)) } }))
+            (table(&titles, &html! { @for fault in &load.faults { (row(fault, has_leaders)) } }))
         }
     }
 }
 
-fn row(fault: &LoadFault) -> Markup {
+fn row(fault: &LoadFault, has_leaders: bool) -> Markup {
     html! {
         tr {
             th scope="row" { (fault_name(fault)) }
             @for figure in fault_figures(fault) { td.number { (figure) } }
-            td.number { (new_leader(fault).unwrap_or_else(|| NONE.to_owned())) }
+            @if has_leaders { td.number { (new_leader(fault).unwrap_or_else(|| NONE.to_owned())) } }
         }
     }
 }

@@ -1,10 +1,11 @@
-//! What did not hold, an entry for each cause: what was seen, the commands that show it again, and, folded, the other
-//! seeds that fail alike.
+//! Failures, a card for each cause: the evidence, the timeline, the commands that replay it, and, collapsed, the other
+//! seeds that fail the same way.
 
-use super::parts::{Tone, badge, command};
+use super::parts::{Tone, command, seed_badge};
+use super::timeline::{self, Embedded, Exists};
 use super::window;
 use crate::causes::{Cause, causes};
-use crate::format::{count, instant, list, plural};
+use crate::format::{capital, instant, list, plural};
 use crate::model::{SeedResult, SeedVerdict, SimulationReport, ViolationReport};
 use maud::{Markup, html};
 use std::collections::BTreeSet;
@@ -20,36 +21,50 @@ pub(super) fn linked(simulation: &SimulationReport) -> Vec<u64> {
     causes.iter().take(MOST_CARDS).flat_map(|cause| cause.seeds().into_iter().take(1 + MOST_OTHERS)).collect()
 }
 
-pub(super) fn panel(simulation: &SimulationReport, exists: &dyn Fn(&str) -> bool) -> Markup {
+/// The failure whose timeline is shown in its card.
+pub(super) fn embedded<'a>(simulation: &'a SimulationReport, exists: Exists<'_>) -> Option<Embedded<'a>> {
+    Embedded::find(simulation, MOST_CARDS, exists)
+}
+
+pub(super) fn panel(
+    simulation: &SimulationReport,
+    embedded: Option<Embedded<'_>>,
+    exists: Exists<'_>,
+) -> Markup {
     let causes = causes(simulation);
+    if causes.is_empty() {
+        return html! {};
+    }
     let rest: Vec<u64> = causes.iter().skip(MOST_CARDS).flat_map(Cause::seeds).collect();
     html! {
         div id="violations" {
-            h3 { "Seeds that did not hold" }
-            @if causes.is_empty() { p { "None." } }
+            h3 { "Failures" }
             div.cards {
-                @for cause in causes.iter().take(MOST_CARDS) { (card(cause, exists)) }
+                @for (index, cause) in causes.iter().take(MOST_CARDS).enumerate() {
+                    (card(cause, embedded.filter(|embedded| embedded.cause == index), exists))
+                }
             }
             @if !rest.is_empty() {
-                p { "Not spelled out here, but in " code { "report.json" } ": seeds " (list(&rest, 200)) "." }
+                p { "More failures are in " code { "report.json" } ": seeds " (list(&rest, 200)) "." }
             }
         }
     }
 }
 
-fn card(cause: &Cause<'_>, exists: &dyn Fn(&str) -> bool) -> Markup {
+fn card(cause: &Cause<'_>, embedded: Option<Embedded<'_>>, exists: Exists<'_>) -> Markup {
     let seed = cause.shown;
-    // One bug may break a law a hundred times.
+    let timeline = timeline::path(seed, exists);
+    // One bug may violate an invariant a hundred times.
     let mut judges = BTreeSet::new();
     let (firsts, others): (Vec<&ViolationReport>, Vec<&ViolationReport>) =
         seed.violations.iter().partition(|violation| judges.insert(violation.judge.as_str()));
-    let (tone, word) = match seed.verdict {
-        SeedVerdict::HarnessFault => (Tone::Warn, "HARNESS FAULT"),
-        _ => (Tone::Bad, "VIOLATED"),
-    };
+    let tone = if seed.verdict == SeedVerdict::HarnessFault { Tone::Warn } else { Tone::Bad };
     html! {
         article class={ "panel card " (tone.class()) } id={ "seed-" (seed.seed) } {
-            h4 { "Seed " (seed.seed) " " (badge(tone, word)) }
+            h4 {
+                "Seed " (seed.seed) " " (seed_badge(seed.verdict))
+                @if let Some(path) = timeline { a.open href=(path) { "Open timeline" } }
+            }
             @for violation in &firsts { (evidence(violation)) }
             @if !others.is_empty() {
                 details {
@@ -60,49 +75,49 @@ fn card(cause: &Cause<'_>, exists: &dyn Fn(&str) -> bool) -> Markup {
             @if let Some(reason) = &seed.harness_fault {
                 p.evidence { (reason) }
                 @if seed.verdict == SeedVerdict::HarnessFault {
-                    p.remark { "The harness failed. This says nothing about the cluster." }
+                    p.remark { "Seedstorm itself failed. This says nothing about the system under test." }
                 }
             }
             @if seed.violations.is_empty() && seed.harness_fault.is_none() { p { "No reason was given." } }
+            @if let Some(embedded) = embedded { (embedded.frame()) }
+            (timeline::faults(seed))
             @if let Some(case) = &seed.smallest {
-                p.label { "Smallest case: " (case.text()) }
-                (command(&case.replay))
-                p.label { "Why it fails" }
-                (command(&case.explain))
+                (command(&capital(&case.text()), &case.replay))
+                (command("Explain the failure", &case.explain))
             }
-            p.label { "Replay" }
-            (command(&seed.replay))
+            (command("Replay", &seed.replay))
             @if !seed.artifacts.is_empty() {
-                p.label { "Saved" }
-                ul.files { @for path in &seed.artifacts { li { (artifact(path, exists)) } } }
+                p.label { "Saved files" }
+                ul.files { @for path in &seed.artifacts { li { (artifact(path, timeline)) } } }
             }
-            p.remark {
-                (count(seed.events)) " events, hash " code { (seed.event_hash) }
-                @if seed.timeline.is_some() { " · " a href={ "#timeline-" (seed.seed) } { "timeline" } }
+            @if !seed.event_hash.is_empty() {
+                p.remark { (plural(seed.events, "event")) ", hash " code { (seed.event_hash) } }
             }
-            @if let Some(text) = cause.others_text(5) { (alike(&text, &cause.others)) }
+            @if let Some(text) = cause.others_text(5) { (alike(&text, &cause.others, exists)) }
         }
     }
 }
 
-fn alike(text: &str, seeds: &[&SeedResult]) -> Markup {
+fn alike(text: &str, seeds: &[&SeedResult], exists: Exists<'_>) -> Markup {
     html! {
         details {
             summary { (text) }
             ul.files {
                 @for seed in seeds.iter().take(MOST_OTHERS) {
-                    li id={ "seed-" (seed.seed) } { code { (seed.replay) } }
+                    li id={ "seed-" (seed.seed) } {
+                        code { (seed.replay) }
+                        @if let Some(path) = timeline::path(seed, exists) { " " a href=(path) { "timeline" } }
+                    }
                 }
             }
         }
     }
 }
 
-/// A file's path. The timeline is a link if it is in `failures` beside this page, and not on another machine.
-fn artifact(path: &str, exists: &dyn Fn(&str) -> bool) -> Markup {
-    let beside = path.rfind("failures/").filter(|_| path.ends_with("/timeline.html")).map(|at| &path[at..]);
+/// A file's path; a link if it is the timeline beside this page.
+fn artifact(path: &str, timeline: Option<&str>) -> Markup {
     html! {
-        @if let Some(beside) = beside.filter(|&beside| exists(beside)) { a href=(beside) { code { (path) } } }
+        @if let Some(beside) = timeline.filter(|&beside| path.ends_with(beside)) { a href=(beside) { code { (path) } } }
         @else { code { (path) } }
     }
 }

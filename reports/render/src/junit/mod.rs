@@ -62,7 +62,7 @@ fn seed_case(scenario: &str, seed: &SeedResult) -> TestCase {
         SeedVerdict::Held => TestCaseStatus::success(),
         SeedVerdict::Violated => {
             let first = seed.violations.first();
-            let message = first.map_or("violated", |violation| violation.evidence.as_str());
+            let message = first.map_or("failed", |violation| violation.evidence.as_str());
             let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
             status.set_type(first.map_or("violated", |violation| violation.judge.as_str()));
             status.set_message(message).set_description(failure_text(seed));

@@ -1,7 +1,7 @@
 //! The detection score as tables in Markdown.
 
 use super::{MutantReport, MutantScore};
-use crate::format::{NONE, count, rate};
+use crate::format::{NONE, count, plural, rate};
 use crate::markdown::cell;
 
 impl MutantReport {
@@ -13,11 +13,14 @@ impl MutantReport {
             out += &format!("{sentence}.\n");
         }
         if let Some(control) = &self.control {
-            let found = control.found_by.as_deref().unwrap_or("nothing, as it should be");
-            out += &format!("Without any bug, {} seeds found {}.\n", count(control.seeds), cell(found));
+            let alarm =
+                control.found_by.as_deref().map(|checker| format!("a false alarm ({})", cell(checker)));
+            let (seeds, found) =
+                (plural(control.seeds, "seed"), alarm.as_deref().unwrap_or("no false alarm"));
+            out += &format!("Without any bug, {seeds} raised {found}.\n");
         }
         let build = &self.build;
-        let dirty = if build.dirty { " with changes" } else { "" };
+        let dirty = if build.dirty { " (dirty)" } else { "" };
         out += &format!("Commit {}{dirty}, {} build.\n", cell(&build.commit), cell(&build.profile));
         let (strategies, comparisons) = (self.strategies(), self.comparisons());
         if !comparisons.is_empty() {
@@ -26,20 +29,20 @@ impl MutantReport {
         }
         let (found, missed): (Vec<_>, Vec<_>) = self.mutants.iter().partition(|mutant| mutant.is_found());
         if !missed.is_empty() {
-            out += "\n## Not found\n\n| bug | seen | scenario and faults | ought to be found by |";
+            out += "\n## Not found\n\n| bug | seen | scenario and faults | expected checker |";
             out += " seeds tried | what is missing |\n|---|---|---|---|---:|---|\n";
             out += &missed.iter().map(|mutant| missed_row(mutant)).collect::<String>();
         }
         out += "\n## Found\n\n| bug | seen | scenario and faults | found by |";
         for strategy in &strategies {
             let of = if strategies.len() > 1 { format!("{strategy}: ") } else { String::new() };
-            out += &format!(" {of}seeds (median, range) | {of}seconds on a core |");
+            out += &format!(" {of}seeds (median, range) | {of}CPU seconds |");
             out += &format!(" {of}campaigns that found it |");
         }
         out += &format!("\n|---|---|---|---|{}\n", "---:|---:|---:|".repeat(strategies.len()));
         out.extend(found.iter().map(|mutant| found_row(mutant, &strategies) + "\n"));
         if shrinking.is_some() {
-            out += "\n## Smallest cases\n\n| bug | faults left | lines left | what decides | too late | signs |\n";
+            out += "\n## Minimized cases\n\n| bug | faults left | lines left | deciding fault | point of no return | signals |\n";
             out += "|---|---:|---:|---|---:|---:|\n";
             out.extend(found.into_iter().filter_map(case_row));
         }
@@ -79,7 +82,7 @@ fn missed_row(mutant: &MutantScore) -> String {
         cell(mutant.hunted_with().unwrap_or(NONE)),
         with_remarks(mutant.judge.clone(), mutant),
         count(seeds),
-        cell(mutant.missing.as_deref().unwrap_or("not known")),
+        cell(mutant.missing.as_deref().unwrap_or("unknown")),
     )
 }
 

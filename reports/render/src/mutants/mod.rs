@@ -218,12 +218,12 @@ impl MutantReport {
             )
         };
         format!(
-            "{} of {} known bugs found; the median one after {} seeds and {} s on a core{}",
+            "{} of {} known bugs found; the median bug takes {} seeds and {} CPU seconds{}",
             found.len(),
             self.mutants.len(),
             count(median(MutantScore::seeds) as u64),
             rate(median(MutantScore::core_seconds)),
-            if strategies.len() > 1 { format!(" by {}", strategies[0]) } else { String::new() },
+            if strategies.len() > 1 { format!(" with {}", strategies[0]) } else { String::new() },
         )
     }
 
@@ -234,7 +234,7 @@ impl MutantReport {
             format!("{} of {}", all.iter().filter(|it| it.is_found()).count(), all.len())
         };
         (!tests.is_empty()).then(|| {
-            format!("Seeds find {}; tests find {}, which the medians leave out", found(&seeds), found(&tests))
+            format!("Seeds find {}; tests find {}, which the medians exclude", found(&seeds), found(&tests))
         })
     }
 
@@ -247,7 +247,7 @@ impl MutantReport {
         let (all, seconds) = (cases.len(), rate(median(cases.iter().map(|(_, case)| case.wall_seconds))));
         (all > 0).then(|| {
             format!(
-                "Explained: what decides for {parted} of {with_faults} with faults, the point of no return \
+                "Explained: the deciding fault for {parted} of {with_faults} with faults, the point of no return \
              for {timed} of {all}, in a median of {seconds} s"
             )
         })
@@ -260,7 +260,7 @@ impl MutantReport {
         let (faults_before, faults) = (median(|case| case.faults_before), median(|case| case.faults));
         let lines = median(|case| case.lines);
         let sentence = format!(
-            "Of {} failing cases the median has {faults_before} faults; when it is shrunk, {faults} in {lines} lines",
+            "The median of {} failing cases shrinks from {faults_before} faults to {faults}, in {lines} lines",
             cases.len()
         );
         (!cases.is_empty()).then_some((ShrunkCase { faults_before, faults, lines }, sentence))
@@ -297,15 +297,15 @@ impl MutantReport {
         if !slow.is_empty() {
             let one = rate(median(slow.iter().map(|(one, _)| *one)));
             let two = rate(median(slow.iter().map(|(_, two)| *two)));
-            let text = format!("Median of what takes {first} over {MANY_SEEDS} seeds ({})", slow.len());
-            out.push(format!("{text}: {first} {one} s on a core, {other} {two} s."));
+            let text = format!("Median for bugs that take {first} over {MANY_SEEDS} seeds ({})", slow.len());
+            out.push(format!("{text}: {first} {one} CPU seconds, {other} {two}."));
         }
         if worst.0 > 0.0 {
             let (times, name) = worst;
             out.push(format!("At worst {other} takes {times:.1} times as long as {first}: {name}."));
         }
         for (strategy, names) in [first, other].into_iter().zip(only).filter(|(_, names)| !names.is_empty()) {
-            out.push(format!("Found by {strategy} alone: {}.", names.join(", ")));
+            out.push(format!("Found only by {strategy}: {}.", names.join(", ")));
         }
         out
     }

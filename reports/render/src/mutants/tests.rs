@@ -28,7 +28,7 @@ fn what_was_not_found_comes_first_and_is_noticed_later() {
     assert_eq!(now.lost_since(&before), ["x"]);
     assert!(before.lost_since(&now).is_empty());
     let text = now.to_markdown();
-    assert!(text.contains("1 of 2 known bugs found; the median one after 7 seeds"), "{text}");
+    assert!(text.contains("1 of 2 known bugs found; the median bug takes 7 seeds"), "{text}");
     assert!(text.find("**x**: a \\| b").unwrap() < text.find("**y**").unwrap(), "{text}");
     assert!(text.contains("| durability, panic | 7"), "{text}");
 }
@@ -48,7 +48,7 @@ fn shrunk_cases_have_their_medians_on_top() {
     let report = MutantReport { mutants, ..MutantReport::default() };
     let text = report.to_markdown();
     for part in [
-        "\nOf 3 failing cases the median has 14 faults; when it is shrunk, 2 in 3 lines.\n",
+        "\nThe median of 3 failing cases shrinks from 14 faults to 2, in 3 lines.\n",
         "\n| a | 1 of 12 | 3 | – | – | – |\n",
     ] {
         assert!(text.contains(part), "{part}\n{text}");
@@ -74,11 +74,11 @@ fn strategies_stand_beside_each_other() {
     let report = MutantReport { mutants, ..MutantReport::default() };
     let text = report.to_markdown();
     for part in [
-        "4 of 4 known bugs found; the median one after 10 seeds and 1 s on a core by swarm.",
-        "- Median of what takes swarm over 50 seeds (1): swarm 40 s on a core, guided 8 s.",
+        "4 of 4 known bugs found; the median bug takes 10 seeds and 1 CPU seconds with swarm.",
+        "- Median for bugs that take swarm over 50 seeds (1): swarm 40 CPU seconds, guided 8.",
         "- At worst guided takes 1.2 times as long as swarm: common.",
-        "- Found by guided alone: rarest.",
-        "| swarm: seconds on a core | swarm: campaigns that found it | guided: seeds (median, range) |",
+        "- Found only by guided: rarest.",
+        "| swarm: CPU seconds | swarm: campaigns that found it | guided: seeds (median, range) |",
         "| – | – | 0 of 1 | 500 (500 to 500) | 50 (50 to 50) | 1 of 1 |",
         "| 1 (1 to 1) | 0.1 (0.1 to 0.1) | 1 of 1 | 1 (1 to 1) | 0.1 (0.1 to 0.1) | 1 of 1 |",
     ] {
@@ -124,7 +124,7 @@ fn bugs_that_tests_find_are_counted_apart() {
     let mutants = vec![tested(), tested(), score("x", vec![campaign(40, Some("durability"))])];
     let text = MutantReport { mutants, ..MutantReport::default() }.to_markdown();
     assert!(
-        text.contains("after 40 seeds") && text.contains("Seeds find 1 of 1; tests find 2 of 2"),
+        text.contains("takes 40 seeds") && text.contains("Seeds find 1 of 1; tests find 2 of 2"),
         "{text}"
     );
 }

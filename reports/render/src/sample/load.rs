@@ -71,18 +71,14 @@ fn step(rate: f64) -> LoadStep {
         cluster_cpus: Some(0.2 + rate * 0.000_31),
         validity: if late_generator {
             Validity::Invalid(
-                "97.30 % of arrivals sent within 10 ms of their due time, 99.5 % asked".to_owned(),
+                "97.30 % of arrivals sent within 10 ms of their due time, 99.5 % required".to_owned(),
             )
         } else {
             Validity::Valid
         },
         carried: !overloaded && !late_generator,
-        missed: overloaded.then(|| {
-            format!(
-                "intended p99 is {} ms, at most 250 ms asked; 3.23 % errors, at most 0.1 % asked",
-                p99 / 1_000
-            )
-        }),
+        missed: overloaded
+            .then(|| format!("intended p99 is {} ms, limit 250 ms; 3.23 % errors, limit 0.1 %", p99 / 1_000)),
     }
 }
 

@@ -4,6 +4,7 @@
 //! For tests and for looking at the page; no figure in it was measured. Not part of the crate's
 //! interface, hence hidden from the documentation.
 
+pub mod bare;
 mod load;
 mod load_detail;
 #[cfg(test)]

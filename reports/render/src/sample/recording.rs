@@ -14,7 +14,7 @@ pub fn of(seed: u64, count: u64) -> Recording {
     let machines = NODES.iter().chain(&CLIENTS).map(|name| (*name).to_owned()).collect();
     let length_ns = (END * 1e9) as u64;
     let events = (0..count).map(|index| event(&mut rng, index, length_ns / count * index)).collect();
-    let turning_points = [(0.4, "what decides: crash"), (0.5, "too late")];
+    let turning_points = [(0.4, "deciding fault: crash"), (0.5, "point of no return")];
     let turning_points =
         turning_points.map(|(share, what)| ((END * share * 1e9) as u64, what.to_owned())).into();
     Recording { machines, events, turning_points }

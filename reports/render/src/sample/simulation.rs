@@ -108,7 +108,7 @@ fn seed(seed: u64) -> SeedResult {
         law: String::new(),
         smallest: None,
         harness_fault: (seed == 74).then(|| {
-            "the judge of linearizability gave up after 60 s on key printer/7: 41 concurrent unknown writes"
+            "the linearizability checker gave up after 60 s on key printer/7: 41 concurrent unknown writes"
                 .to_owned()
         }),
         replay: format!("cargo storm replay --scenario cluster --seed {seed}"),
@@ -124,7 +124,7 @@ fn violations(seed: u64) -> Vec<ViolationReport> {
                 judge: "durability".to_owned(),
                 at_seconds: Some(31.407),
                 evidence: "Append of 4711 to series temps/3 was acknowledged at 22.118 s (group 2, index \
-                           1,904, term 7) and is not in the state of any replica after heal. The law: every \
+                           1,904, term 7) and is not in the state of any replica after heal. Invariant: every \
                            acknowledged write is there at the end."
                     .to_owned(),
                 place: Some(CodePlace { file: "sim/check/src/client/durability.rs".to_owned(), line: 1 }),

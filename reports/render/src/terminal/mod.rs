@@ -17,7 +17,7 @@ mod steps;
 use paint::{Colour, Paint, plain};
 pub use steps::faults_beside;
 
-/// What has to be known before any latency is read.
+/// The note that belongs beside every table or chart of latencies.
 pub const DUE: &str = "Latency counts from the moment a request was due.";
 
 const WIDTH: usize = 100;
@@ -39,8 +39,7 @@ pub struct Options {
 pub fn screen(report: &Report, options: &Options) -> String {
     let verdict = Verdict::of(report);
     let paint = Paint { on: options.colour };
-    let mut lines: Vec<String> = report.load.iter().map(|_| paint.dim(DUE)).collect();
-    lines.extend(heading(report, &verdict, paint));
+    let mut lines = heading(report, &verdict, paint);
     if let Some(simulation) = &report.simulation {
         lines.extend(simulation_lines(simulation, paint));
     }
@@ -53,24 +52,10 @@ pub fn screen(report: &Report, options: &Options) -> String {
 }
 
 fn heading(report: &Report, verdict: &Verdict, paint: Paint) -> Vec<String> {
-    let build = &report.build;
-    let features = if build.features.is_empty() {
-        String::new()
-    } else {
-        format!(", features {}", build.features.join(" "))
-    };
-    let dirty = if build.dirty { " (dirty)" } else { "" };
-    let line = format!(
-        "commit {}{dirty}, {} build{features}, {}, {}, took {}",
-        build.commit,
-        build.profile,
-        plural(build.cpus as u64, "cpu"),
-        build.platform,
-        duration(report.elapsed_seconds),
-    );
+    let line = report.build_line();
     let mut lines = vec![format!("{}  {}", paint.bold("Seedstorm"), paint.dim(&clip(&line, WIDTH - 11)))];
     if report.interrupted {
-        let text = "INTERRUPTED: both halves are judged on what ran.";
+        let text = "INTERRUPTED: the results cover only what ran.";
         lines.push(paint.colour(Colour::Yellow, text));
     }
     lines.push(String::new());
@@ -108,7 +93,6 @@ fn colour_of(verdict: HalfVerdict) -> Colour {
 
 fn simulation_lines(simulation: &SimulationReport, paint: Paint) -> Vec<String> {
     let campaign = Campaign::of(simulation);
-    let operations = &campaign.operations;
     let mut lines = vec![String::new()];
     let title = format!(
         "{}, from seed {}, {}, {}",
@@ -118,28 +102,18 @@ fn simulation_lines(simulation: &SimulationReport, paint: Paint) -> Vec<String> 
         duration(simulation.elapsed_seconds)
     );
     lines.push(format!("{}  {}", paint.bold("Simulation"), clip(&plain(&title), WIDTH - 12)));
-    lines.push(format!(
-        "  {} simulated, {} simulated s per wall s, {}",
-        duration(campaign.simulated_seconds),
-        rate(campaign.speed(simulation)),
-        plural(campaign.elections, "election"),
-    ));
-    lines.push(format!(
-        "  operations: {} ok, {} rejected, {} unknown",
-        count(operations.ok),
-        count(operations.rejected),
-        count(operations.unknown)
-    ));
+    lines.extend(time_line(&campaign, simulation));
+    lines.extend(operation_line(&campaign));
     lines.push(fault_line(&campaign));
     lines.extend(memory_line(simulation));
     lines.extend(state_line(&campaign));
     let toothless = campaign.toothless();
     let missing = &campaign.missing;
     if !missing.is_empty() && missing.is_fine() {
-        let text = format!("too few seeds to be judged on it, yet {}", missing.text(4));
+        let text = format!("too few seeds to affect the verdict: {}", missing.text(4));
         lines.push(format!("  {}", paint.dim(&clip(&text, WIDTH - 2))));
     } else if missing.is_empty() && !toothless.is_empty() {
-        let text = format!("fired but never bit, so nothing is shown about: {}", list(&toothless, 6));
+        let text = format!("injected but never took effect, so untested: {}", list(&toothless, 6));
         lines.push(format!("  {}", paint.colour(Colour::Yellow, &clip(&text, WIDTH - 2))));
     }
     let causes = causes(simulation);
@@ -148,9 +122,31 @@ fn simulation_lines(simulation: &SimulationReport, paint: Paint) -> Vec<String> 
     }
     let rest: Vec<u64> = causes.iter().skip(MOST_CAUSES).flat_map(Cause::seeds).collect();
     if !rest.is_empty() {
-        lines.push(clip(&format!("  did not hold either: seeds {}", list(&rest, 8)), WIDTH));
+        lines.push(clip(&format!("  more failures: seeds {}", list(&rest, 8)), WIDTH));
     }
     lines
+}
+
+/// Simulated time and what happened in it, as far as it was measured.
+fn time_line(campaign: &Campaign, simulation: &SimulationReport) -> Option<String> {
+    let mut parts = Vec::new();
+    if campaign.simulated_seconds > 0.0 {
+        let speed = Some(campaign.speed(simulation)).filter(|speed| speed.is_finite());
+        let speed = speed.map(|speed| format!(" ({}x real time)", rate(speed))).unwrap_or_default();
+        parts.push(format!("{} simulated{speed}", duration(campaign.simulated_seconds)));
+    }
+    let counts = [(campaign.events, "event"), (campaign.elections, "election")];
+    parts.extend(
+        counts.into_iter().filter(|(number, _)| *number > 0).map(|(number, noun)| plural(number, noun)),
+    );
+    (!parts.is_empty()).then(|| format!("  {}", parts.join(", ")))
+}
+
+fn operation_line(campaign: &Campaign) -> Option<String> {
+    let operations = &campaign.operations;
+    let [ok, rejected, unknown] = [operations.ok, operations.rejected, operations.unknown].map(count);
+    (campaign.all_operations() > 0)
+        .then(|| format!("  operations: {ok} ok, {rejected} rejected, {unknown} unknown"))
 }
 
 /// Memory of the processes of a campaign, at most and at the end.
@@ -162,7 +158,7 @@ fn memory_line(simulation: &SimulationReport) -> Option<String> {
         deaths => format!("; {} died", plural(deaths, "worker")),
     };
     Some(format!(
-        "  memory: a worker {} MiB at most, {} at the end; this process {}, {}{deaths}",
+        "  memory: worker {} MiB peak, {} final; main process {} MiB peak, {} final{deaths}",
         mib(memory.worker_peak_bytes),
         mib(memory.worker_last_bytes),
         mib(memory.own_peak_bytes),
@@ -174,16 +170,22 @@ fn memory_line(simulation: &SimulationReport) -> Option<String> {
 fn state_line(campaign: &Campaign) -> Option<String> {
     let all = campaign.states.len() as u64;
     let reached = campaign.states.iter().filter(|state| state.reached > 0).count() as u64;
-    (all > 0).then(|| format!("  states: {} of {} reached", count(reached), count(all)))
+    (all > 0).then(|| format!("  coverage points: {} of {} reached", count(reached), count(all)))
 }
 
 fn fault_line(campaign: &Campaign) -> String {
     let kinds = campaign.faults.iter().filter(|fault| fault.fired > 0).count() as u64;
-    let armed: u64 = campaign.faults.iter().map(|fault| fault.armed).sum();
-    let fired: u64 = campaign.faults.iter().map(|fault| fault.fired).sum();
-    let bit: u64 = campaign.faults.iter().map(|fault| fault.bit).sum();
-    let kinds = plural(kinds, "kind");
-    format!("  faults: {} armed, {} fired of {kinds}, {} bit", count(armed), count(fired), count(bit))
+    let planned = campaign.fault_sum(|fault| fault.armed);
+    if planned == 0 {
+        return "  faults: none injected".to_owned();
+    }
+    format!(
+        "  faults: {} planned, {} injected ({}), {} took effect",
+        count(planned),
+        count(campaign.fault_sum(|fault| fault.fired)),
+        plural(kinds, "kind"),
+        count(campaign.fault_sum(|fault| fault.bit))
+    )
 }
 
 /// A seed, the commands that show it again, and how many fail alike.
@@ -191,9 +193,10 @@ fn one_cause(cause: &Cause<'_>, paint: Paint) -> Vec<String> {
     let mut lines = failing_seed(cause.shown, paint);
     if let Some(case) = &cause.shown.smallest {
         lines.push(clip(&format!("    {}", plain(&case.text())), WIDTH));
-        lines.push(format!("    {}", paint.bold(&case.replay)));
     }
-    lines.push(format!("    {}", paint.bold(&cause.shown.replay)));
+    let commands = cause.shown.smallest.iter().map(|case| &case.replay).chain([&cause.shown.replay]);
+    let commands = commands.filter(|command| !command.is_empty());
+    lines.extend(commands.map(|command| format!("    {}", paint.bold(command))));
     lines.extend(cause.others_text(8).map(|text| clip(&format!("    {text}"), WIDTH)));
     lines
 }
@@ -206,12 +209,12 @@ fn failing_seed(seed: &SeedResult, paint: Paint) -> Vec<String> {
                 1 => String::new(),
                 number => format!(" (and {} more)", number - 1),
             };
-            (Colour::Red, format!("violated: {}{at}{more}", first.judge), first.evidence.as_str())
+            (Colour::Red, format!("failed: {}{at}{more}", first.judge), first.evidence.as_str())
         }
         _ => {
             let (colour, word) = match seed.verdict {
                 SeedVerdict::HarnessFault => (Colour::Yellow, "harness fault"),
-                _ => (Colour::Red, "violated"),
+                _ => (Colour::Red, "failed"),
             };
             (colour, word.to_owned(), seed.harness_fault.as_deref().unwrap_or("no reason given"))
         }
@@ -228,7 +231,7 @@ fn last_line(report: &Report, verdict: &Verdict, options: &Options, paint: Paint
     parts.extend(options.page.as_ref().map(|page| format!("page: {}", plain(page))));
     let next =
         report.simulation.as_ref().and_then(|simulation| causes(simulation).first().map(Cause::next_command));
-    if let Some(command) = next {
+    if let Some(command) = next.filter(|command| !command.is_empty()) {
         parts.push(format!("next: {}", paint.bold(command)));
     }
     let text = parts.join("   ");

@@ -1,15 +1,15 @@
 //! The tables of load steps, and of faults under load.
 
-use super::WIDTH;
 use super::paint::{Colour, Paint, plain};
-use crate::format::{clip, count, duration, percent, rate};
+use super::{DUE, WIDTH};
+use crate::format::{clip, count, duration, percent, plural, rate};
 use crate::model::{LoadConsistency, LoadFault, LoadReport, LoadStep, Validity};
 use crate::totals::{errors, fault_figures, fault_name, goodput, new_leader, percentiles};
 use crate::verdict::consistency_held;
 
 /// Steps that are shown; of more, the highest rates.
 const MOST_STEPS: usize = 10;
-const FAULT_TITLES: [&str; 7] = ["at", "lasted", "silence", "next ok", "p99", "failed", "carried"];
+const FAULT_TITLES: [&str; 7] = ["at", "lasted", "outage", "next ok", "p99", "failed", "recovered"];
 /// Faults that are shown; of more, the first.
 const MOST_FAULTS: usize = 10;
 /// Columns of the figures before the result.
@@ -20,6 +20,7 @@ pub(super) fn lines(load: &LoadReport, paint: Paint) -> Vec<String> {
     let mut lines =
         vec![String::new(), format!("{}  {}", paint.bold("Load"), clip(&plain(&title), WIDTH - 6))];
     if !load.steps.is_empty() {
+        lines.push(paint.dim(&format!("  {DUE}")));
         lines.push(paint.dim(&format!("{:>33}{:>27}{:>15}", "", "intended latency", "service")));
         lines.push(paint.dim(&row(["target/s", "on time", "ok/s", "errors", "p50", "p99", "p99.9", "p99"])));
     }
@@ -28,7 +29,7 @@ pub(super) fn lines(load: &LoadReport, paint: Paint) -> Vec<String> {
         lines.push(step_line(step, paint));
     }
     if left_out > 0 {
-        lines.push(format!("  {left_out} earlier steps are on the page"));
+        lines.push(format!("  {left_out} earlier steps are in the HTML report"));
     }
     for knee in &load.knees {
         lines.push(clip(&format!("  knee by {:<16}{}", knee.rule.name(), knee.text()), WIDTH));
@@ -41,7 +42,7 @@ pub(super) fn lines(load: &LoadReport, paint: Paint) -> Vec<String> {
         }
     }
     if load.faults.len() > MOST_FAULTS {
-        lines.push(format!("  {} later faults are on the page", load.faults.len() - MOST_FAULTS));
+        lines.push(format!("  {} later faults are in the HTML report", load.faults.len() - MOST_FAULTS));
     }
     if let Some(comparison) = &load.comparison {
         let compared = comparison.lines();
@@ -51,7 +52,7 @@ pub(super) fn lines(load: &LoadReport, paint: Paint) -> Vec<String> {
     lines.extend(judge_lines(load, paint));
     lines.extend(load.unchecked.as_ref().map(|reason| {
         let reason = clip(&plain(reason), WIDTH - 24);
-        format!("  writes: {} {reason}", paint.colour(Colour::Yellow, "NOT COMPARED:"))
+        format!("  writes: {} {reason}", paint.colour(Colour::Yellow, "NOT VERIFIED:"))
     }));
     lines
 }
@@ -76,7 +77,7 @@ fn step_line(step: &LoadStep, paint: Paint) -> String {
     let figures = row(cells.each_ref().map(String::as_str));
     let (colour, result) = match &step.validity {
         Validity::Invalid(_) => (Colour::Yellow, "INVALID (generator)"),
-        Validity::Valid if step.carried => (Colour::Green, "carried"),
+        Validity::Valid if step.carried => (Colour::Green, "sustained"),
         Validity::Valid => (Colour::Red, "missed"),
     };
     // Absurdly large figures push the result to the right; the line still ends where it should.
@@ -111,15 +112,16 @@ fn judge_lines(load: &LoadReport, paint: Paint) -> Vec<String> {
     let (judged, mut lines) = (&load.judged, Vec::new());
     for judge in judged.names() {
         if let Some(evidence) = judged.found_by(judge).first() {
-            lines.push(format!("  {}: {}", plain(judge), paint.colour(Colour::Red, "VIOLATED")));
+            lines.push(format!("  {}: {}", plain(judge), paint.colour(Colour::Red, "FAIL")));
             lines
                 .extend(super::wrap(&plain(evidence), WIDTH - 4, 4).iter().map(|line| format!("    {line}")));
         }
     }
     if lines.is_empty() && !judged.judges.is_empty() {
-        let held = paint.colour(Colour::Green, "held:");
-        let (judges, operations) = (judged.judges.len(), count(judged.operations));
-        lines.push(format!("  history: {held} {operations} sampled operations, {judges} judges"));
+        let held = paint.colour(Colour::Green, "PASS:");
+        let (checkers, operations) =
+            (plural(judged.judges.len() as u64, "checker"), count(judged.operations));
+        lines.push(format!("  history: {held} {operations} sampled operations, {checkers}"));
     }
     lines
 }
@@ -132,8 +134,8 @@ fn consistency_line(found: &LoadConsistency, paint: Paint) -> String {
         count(found.unknown)
     );
     if consistency_held(found) {
-        format!("  writes: {} {figures}", paint.colour(Colour::Green, "all acknowledged ones are stored:"))
+        format!("  writes: {} {figures}", paint.colour(Colour::Green, "all acknowledged writes are stored:"))
     } else {
-        format!("  writes: {} {figures}", paint.colour(Colour::Red, "VIOLATED:"))
+        format!("  writes: {} {figures}", paint.colour(Colour::Red, "FAIL:"))
     }
 }

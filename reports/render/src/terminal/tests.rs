@@ -20,7 +20,13 @@ fn fits_on_one_screen() {
 
 #[test]
 fn latencies_are_explained_before_any_is_shown() {
-    assert_eq!(plain_screen(&sample::report()).lines().next(), Some(DUE));
+    let text = plain_screen(&sample::report());
+    let lines: Vec<&str> = text.lines().map(str::trim).collect();
+    let note = lines.iter().position(|line| *line == DUE).expect("the note");
+    assert!(
+        lines[note - 1].starts_with("Load ") && lines[note + 1].starts_with("intended latency"),
+        "{text}"
+    );
     assert!(!plain_screen(&Report::default()).contains(DUE));
 }
 
@@ -74,8 +80,8 @@ fn many_seeds_and_steps_are_cut_and_say_so() {
     let load = report.load.as_mut().unwrap();
     load.steps = std::iter::repeat_n(load.steps.clone(), 5).flatten().collect();
     let text = plain_screen(&report);
-    assert!(text.contains("did not hold either: seeds 4, 5, 6, 7, 8, 9, 10, 11 and 89 more"), "{text}");
-    assert!(text.contains("20 earlier steps are on the page"));
+    assert!(text.contains("more failures: seeds 4, 5, 6, 7, 8, 9, 10, 11 and 89 more"), "{text}");
+    assert!(text.contains("20 earlier steps are in the HTML report"));
     assert!(text.lines().count() <= 46, "{} lines", text.lines().count());
 }
 
@@ -97,14 +103,14 @@ fn the_smallest_case_goes_before_the_seed_that_it_comes_from() {
     seeds[29].faults = vec![FaultCount { kind: "crash".into(), ..FaultCount::default() }];
     let text = plain_screen(&report);
     let lines = [
-        "1 of 12 faults is enough: crash",
+        "minimized to 1 of 12 faults: crash",
         "cargo storm replay out/seed-18/smallest.toml",
         "cargo storm replay --scenario cluster --seed 18",
-        "1 more seed fails alike: 30",
+        "1 more seed fails the same way: 30",
     ];
     assert!(text.contains(&lines.join("\n    ")), "{text}");
     assert!(text.contains("next: cargo storm explain out/seed-18/smallest.toml"), "{text}");
-    assert!(!text.contains("seed 30 violated"), "{text}");
+    assert!(!text.contains("seed 30 failed"), "{text}");
 }
 
 #[test]

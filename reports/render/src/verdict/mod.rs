@@ -36,10 +36,10 @@ impl HalfVerdict {
     pub fn label(self) -> &'static str {
         match self {
             Self::NotRun => "NO VERDICT",
-            Self::Held => "HELD",
-            Self::Violated => "VIOLATED",
+            Self::Held => "PASS",
+            Self::Violated => "FAIL",
             Self::HarnessFault => "HARNESS FAULT",
-            Self::Vacuous => "VACUOUS",
+            Self::Vacuous => "INCONCLUSIVE",
             Self::LoadMissed => "TARGET MISSED",
             Self::LoadInvalid => "LOAD INVALID",
             Self::LoadWorse => "WORSE",
@@ -82,7 +82,7 @@ pub struct Verdict {
 impl Verdict {
     /// Judges `report`.
     pub fn of(report: &Report) -> Self {
-        let none = || half(HalfVerdict::NotRun, "Not asked for.".to_owned());
+        let none = || half(HalfVerdict::NotRun, "Not run.".to_owned());
         Self {
             simulation: report
                 .simulation
@@ -138,7 +138,7 @@ pub fn correctness(load: &LoadReport) -> Option<Half> {
         parts.push(format!("every acknowledged write is stored ({})", count(found.acknowledged)));
     }
     if !load.judged.judges.is_empty() {
-        parts.push(format!("no judge objects to {} sampled operations", count(load.judged.operations)));
+        parts.push(format!("{} sampled operations passed every checker", count(load.judged.operations)));
     }
     (!parts.is_empty()).then(|| half(HalfVerdict::Held, sentence(&parts)))
 }
@@ -158,19 +158,19 @@ fn judge_simulation(simulation: &SimulationReport, interrupted: bool) -> Half {
         parts.push(format!("{} of {} seeds ran", count(ran), count(simulation.seeds_requested)));
     }
     if ran == 0 {
-        parts.push("no seed was judged".to_owned());
+        parts.push("no seed was checked".to_owned());
         let verdict = if interrupted { HalfVerdict::NotRun } else { HalfVerdict::HarnessFault };
         return half(verdict, sentence(&parts));
     }
     let held = campaign.held;
     parts.push(match (held == ran, ran) {
-        (true, 1) => "the seed held".to_owned(),
-        (true, _) => format!("all {} seeds held", count(ran)),
-        (false, _) => format!("{} of {} seeds held", count(held), count(ran)),
+        (true, 1) => "the seed passed".to_owned(),
+        (true, _) => format!("all {} seeds passed", count(ran)),
+        (false, _) => format!("{} of {} seeds passed", count(held), count(ran)),
     });
     if !campaign.violated.is_empty() {
         let number = count(campaign.violated.len() as u64);
-        parts.push(format!("{number} violated ({})", list(&campaign.violated, 5)));
+        parts.push(format!("{number} failed ({})", list(&campaign.violated, 5)));
     }
     if !campaign.harness_faults.is_empty() {
         let number = campaign.harness_faults.len() as u64;
@@ -180,7 +180,7 @@ fn judge_simulation(simulation: &SimulationReport, interrupted: bool) -> Half {
     let missing = &simulation.missing_shards;
     if !missing.is_empty() {
         let shards = if missing.len() == 1 { "shard" } else { "shards" };
-        parts.push(format!("nothing whole came from {shards} {}", list(missing, 8)));
+        parts.push(format!("no complete report from {shards} {}", list(missing, 8)));
     }
     let verdict = if !campaign.violated.is_empty() {
         HalfVerdict::Violated
@@ -198,20 +198,20 @@ fn judge_simulation(simulation: &SimulationReport, interrupted: bool) -> Half {
 fn judge_load(load: &LoadReport, interrupted: bool) -> Half {
     let lead = match (interrupted, load.aborted) {
         (true, _) => "Interrupted. ",
-        (false, true) => "Aborted on breach. ",
+        (false, true) => "Aborted on an SLO breach. ",
         (false, false) => "",
     };
     if let Some(broken) = load.consistency.as_ref().filter(|found| !consistency_held(found)) {
         let best = highest_carried(load)
-            .map(|step| format!(" Highest rate carried: {}/s.", rate(step.target_rps)))
+            .map(|step| format!(" Highest sustained rate: {}/s.", rate(step.target_rps)))
             .unwrap_or_default();
         return half(HalfVerdict::Violated, format!("{lead}{}{best}", broken_consistency(broken)));
     }
     if let Some(found) = load.judged.violations.first() {
-        return half(HalfVerdict::Violated, format!("{lead}Judge {}: {}.", found.judge, found.evidence));
+        return half(HalfVerdict::Violated, format!("{lead}Checker {}: {}.", found.judge, found.evidence));
     }
     if let Some(reason) = &load.unchecked {
-        let text = format!("{lead}Nobody knows whether all acknowledged writes are stored: {reason}.");
+        let text = format!("{lead}Could not verify that all acknowledged writes are stored: {reason}.");
         return half(HalfVerdict::HarnessFault, text);
     }
     if load.steps.is_empty() {
@@ -221,9 +221,9 @@ fn judge_load(load: &LoadReport, interrupted: bool) -> Half {
     let (verdict, reason) = judge_steps(load, interrupted);
     let best = match highest_carried(load) {
         Some(_) if verdict == HalfVerdict::Held => String::new(),
-        Some(step) => format!(" Highest rate carried: {}/s.", rate(step.target_rps)),
+        Some(step) => format!(" Highest sustained rate: {}/s.", rate(step.target_rps)),
         None if load.steps.iter().any(|step| is_valid(step) && step.carried) => String::new(),
-        None => " No step was carried.".to_owned(),
+        None => " No rate was sustained.".to_owned(),
     };
     let Some(comparison) = &load.comparison else { return half(verdict, format!("{lead}{reason}{best}")) };
     let is_worse = verdict == HalfVerdict::Held && comparison.change == LoadChange::Worse;
@@ -236,12 +236,12 @@ fn judge_steps(load: &LoadReport, interrupted: bool) -> (HalfVerdict, String) {
     let highest = highest_carried(load);
     if let Some(best) = highest.filter(|step| reaches(step, load)) {
         let above = if best.target_rps > load.target_rps {
-            format!(", target {target}")
+            format!(", above the target of {target}")
         } else {
-            ", the target".to_owned()
+            ", meeting the target".to_owned()
         };
         let times = times(load, best);
-        return (HalfVerdict::Held, format!("{}/s carried{times}{above}.", rate(best.target_rps)));
+        return (HalfVerdict::Held, format!("{}/s sustained{times}{above}.", rate(best.target_rps)));
     }
     let at_target: Vec<&LoadStep> = load.steps.iter().filter(|step| reaches(step, load)).collect();
     // A run may have ended below the target, at the cluster's limit or at the generator's.
@@ -258,19 +258,20 @@ fn judge_steps(load: &LoadReport, interrupted: bool) -> (HalfVerdict, String) {
         let fastest = load.steps.iter().max_by(|left, right| left.target_rps.total_cmp(&right.target_rps));
         let nearest = at_target.first().copied().or(fastest);
         let Some(Validity::Invalid(reason)) = nearest.map(|step| &step.validity) else {
-            let text = format!("Target {target} missed: no step of that rate was measured.");
+            let text = format!("Target {target} missed: no step ran at that rate.");
             return (HalfVerdict::LoadMissed, text);
         };
         let reason = reason.trim_end_matches('.');
-        let text = format!("No figure for the target {target}, the generator fell short: {reason}.");
+        let text =
+            format!("No valid result at the target of {target}; the load generator fell behind: {reason}.");
         return (HalfVerdict::LoadInvalid, text);
     }
     match load.steps.iter().find(|step| is_valid(step) && !step.carried) {
         Some(step) => {
-            let text = format!("Target {target} missed: {}/s was not carried.", rate(step.target_rps));
+            let text = format!("Target {target} missed: {}/s was not sustained.", rate(step.target_rps));
             (HalfVerdict::LoadMissed, text)
         }
-        None => (HalfVerdict::NotRun, format!("The target {target} was not reached.")),
+        None => (HalfVerdict::NotRun, format!("The target of {target} was not reached.")),
     }
 }
 
@@ -302,7 +303,7 @@ fn broken_consistency(found: &LoadConsistency) -> String {
         count(found.stored)
     );
     if found.stored < found.acknowledged {
-        format!("Acknowledged writes are lost: {figures}.")
+        format!("Acknowledged writes were lost: {figures}.")
     } else if found.stored > found.acknowledged.saturating_add(found.unknown) {
         format!("More writes are stored than were attempted: {figures}.")
     } else {

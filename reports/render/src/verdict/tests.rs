@@ -170,12 +170,12 @@ fn the_worst_repeat_counts() {
     assert_eq!(verdict(None, Some(repeated.clone()), false).exit_code(), 3);
     assert!(said(repeated).starts_with("Target 1,000/s missed in 2 of 3 repeats: too slow."));
     let late = load([true, false, true].map(|valid| step(1_000.0, valid, valid)).to_vec());
-    assert_eq!(said(late), "1,000/s carried in 2 of 3 repeats (1 INVALID), the target.");
+    assert_eq!(said(late), "1,000/s sustained in 2 of 3 repeats (1 INVALID), meeting the target.");
     // The second search for the knee never came as far as the first.
     let steps = [(200.0, true), (1_100.0, true), (200.0, true), (500.0, false)];
     let steps = steps.map(|(rps, carried)| step(rps, true, carried)).to_vec();
     let searches = LoadReport { repeats_from: vec![2], ..load(steps) };
-    assert_eq!(said(searches), "Target 1,000/s missed at 500/s: too slow. Highest rate carried: 200/s.");
+    assert_eq!(said(searches), "Target 1,000/s missed at 500/s: too slow. Highest sustained rate: 200/s.");
 }
 
 #[test]
@@ -188,8 +188,8 @@ fn a_generator_that_gives_up_below_the_target_does_not_blame_the_cluster() {
 fn missed_and_invalid_are_told_apart_in_the_text() {
     let missed = verdict(None, Some(load(vec![step(1_000.0, true, false)])), false).load.sentence;
     let invalid = verdict(None, Some(load(vec![step(1_000.0, false, true)])), false).load.sentence;
-    assert_eq!(missed, "Target 1,000/s missed: too slow. No step was carried.");
-    assert!(invalid.contains("the generator fell short: late."), "{invalid}");
+    assert_eq!(missed, "Target 1,000/s missed: too slow. No rate was sustained.");
+    assert!(invalid.contains("the load generator fell behind: late."), "{invalid}");
 }
 
 #[test]
@@ -198,11 +198,11 @@ fn an_interrupted_run_is_judged_on_what_ran() {
     partly.seeds_requested = 100;
     let cut = verdict(Some(partly), Some(load(vec![step(500.0, true, true)])), true);
     assert_eq!(cut.simulation.verdict, HalfVerdict::Held);
-    assert_eq!(cut.simulation.sentence, "Interrupted; 1 of 100 seeds ran; the seed held.");
+    assert_eq!(cut.simulation.sentence, "Interrupted; 1 of 100 seeds ran; the seed passed.");
     assert_eq!(cut.load.verdict, HalfVerdict::NotRun);
     assert_eq!(
         cut.load.sentence,
-        "Interrupted. The target 1,000/s was not reached. Highest rate carried: 500/s."
+        "Interrupted. The target of 1,000/s was not reached. Highest sustained rate: 500/s."
     );
     assert_eq!(cut.exit_code(), 0);
 
@@ -230,10 +230,10 @@ fn the_sample_says_both() {
     let verdict = Verdict::of(&crate::sample::report());
     assert_eq!(
         verdict.simulation.sentence,
-        "97 of 100 seeds held; 2 violated (18, 61); 1 harness fault (74)."
+        "97 of 100 seeds passed; 2 failed (18, 61); 1 harness fault (74)."
     );
     assert_eq!(verdict.load.verdict, HalfVerdict::LoadMissed);
-    assert!(verdict.load.sentence.ends_with("Highest rate carried: 5,000/s."));
+    assert!(verdict.load.sentence.ends_with("Highest sustained rate: 5,000/s."));
 }
 
 #[test]
@@ -251,10 +251,10 @@ fn a_campaign_in_which_a_fault_never_bit_shows_nothing_about_it() {
     assert_eq!(judged(campaign(300, 1, 1)).verdict, HalfVerdict::Held);
     let toothless = judged(campaign(300, 0, 0));
     assert_eq!(toothless.verdict, HalfVerdict::Vacuous);
-    assert_eq!(toothless.sentence, "All 300 seeds held; never bit: bit_rot.");
+    assert_eq!(toothless.sentence, "All 300 seeds passed; never took effect: bit_rot.");
     let unreached = judged(campaign(2_000, 1, 0));
     assert_eq!(unreached.verdict, HalfVerdict::Vacuous);
-    assert_eq!(unreached.sentence, "All 2,000 seeds held; never reached: a log was cut.");
+    assert_eq!(unreached.sentence, "All 2,000 seeds passed; never reached: a log was cut.");
     assert_eq!(judged(campaign(1_999, 1, 0)).verdict, HalfVerdict::Held, "some states are rare");
     assert_eq!(verdict(Some(campaign(300, 0, 0)), None, false).exit_code(), 2);
     assert_eq!(judged(campaign(299, 0, 0)).verdict, HalfVerdict::Held, "too few seeds to be judged on it");

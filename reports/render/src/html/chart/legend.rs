@@ -11,10 +11,6 @@ pub(in crate::html) enum Mark {
     Dashed(&'static str),
     /// A filled box.
     Box(&'static str),
-    /// A dot.
-    Dot(&'static str),
-    /// A diagonal cross.
-    Cross(&'static str),
 }
 
 /// A row of keys.
@@ -33,8 +29,6 @@ fn swatch(mark: Mark) -> Markup {
                 Mark::Line(class) => path class={ "line " (class) } d="M1 6h20" {},
                 Mark::Dashed(class) => path class={ "line dashed " (class) } d="M1 6h20" {},
                 Mark::Box(class) => rect class={ "box " (class) } x="3" y="1" width="16" height="10" rx="2" {},
-                Mark::Dot(class) => circle class={ "dot " (class) } cx="11" cy="6" r="3.5" {},
-                Mark::Cross(class) => path class={ "line " (class) } d="M7 2l8 8m0-8l-8 8" {},
             }
         }
     }

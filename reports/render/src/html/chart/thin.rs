@@ -1,25 +1,6 @@
 //! Fewer points where there are more than a drawing can show.
 
-use crate::model::{LoadSecond, OperationDot};
-
-/// `dots` down to `most`. Every one that is not `ok` stays as long as they fit; of the others every n-th.
-pub(in crate::html) fn dots(dots: &[OperationDot], most: usize) -> Vec<&OperationDot> {
-    if dots.len() <= most {
-        return dots.iter().collect();
-    }
-    let (fine, rare): (Vec<_>, Vec<_>) = dots.iter().partition(|dot| dot.outcome == "ok");
-    let rare = every(&rare, most);
-    let fine = every(&fine, most - rare.len());
-    rare.into_iter().chain(fine).collect()
-}
-
-/// At most `most` of `items`, evenly spread.
-fn every<T: Copy>(items: &[T], most: usize) -> Vec<T> {
-    if items.len() <= most {
-        return items.to_vec();
-    }
-    (0..most).map(|index| items[index * items.len() / most]).collect()
-}
+use crate::model::LoadSecond;
 
 /// `seconds` down to `most` points, each of the same number of seconds: the mean of the rates, the worst
 /// of failures and latencies. Returns that number too.
@@ -52,22 +33,6 @@ fn merge(chunk: &[LoadSecond]) -> LoadSecond {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn dot(outcome: &str) -> OperationDot {
-        OperationDot { outcome: outcome.to_owned(), ..OperationDot::default() }
-    }
-
-    #[test]
-    fn what_failed_stays() {
-        let mut all: Vec<OperationDot> = (0..9_000).map(|_| dot("ok")).collect();
-        all.extend((0..40).map(|_| dot("unknown")));
-        let kept = dots(&all, 3_000);
-        assert_eq!(kept.len(), 3_000);
-        assert_eq!(kept.iter().filter(|dot| dot.outcome == "unknown").count(), 40);
-        let failed: Vec<OperationDot> = (0..9_000).map(|_| dot("rejected")).collect();
-        assert_eq!(dots(&failed, 3_000).len(), 3_000);
-        assert_eq!(dots(&all[..5], 3_000).len(), 5);
-    }
 
     #[test]
     fn a_spike_survives_and_a_rate_is_a_mean() {

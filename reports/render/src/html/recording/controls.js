@@ -5,6 +5,9 @@ const overview = document.getElementById("overview");
 const search = document.getElementById("search");
 const found = document.getElementById("found");
 const LEAST = 1e4;
+/** In the frame of a report, which already names the seed and its failure. */
+const isEmbedded = window.name === "embedded";
+document.body.classList.toggle("embedded", isEmbedded);
 
 let waiting = false;
 function redraw() {
@@ -175,6 +178,8 @@ canvas.addEventListener("pointerup", lift);
 canvas.addEventListener("pointercancel", lift);
 canvas.addEventListener("pointerleave", () => { hint.hidden = true; });
 canvas.addEventListener("wheel", (event) => {
+  // Until the reader clicks into the frame, the wheel scrolls the report.
+  if (isEmbedded && !document.hasFocus() && !event.ctrlKey) return;
   event.preventDefault();
   hint.hidden = true;
   const sideways = event.shiftKey ? event.deltaY : event.deltaX;
@@ -224,15 +229,16 @@ function toggle(list, number, button) {
   choose();
   redraw();
 }
-function buttons(id, names, list) {
+function buttons(id, names, list, isUsed = () => true) {
   names.forEach((name, number) => {
+    if (!isUsed(number)) return;
     const button = document.createElement("button");
     [button.type, button.textContent, button.ariaPressed] = ["button", name, true];
     button.addEventListener("click", () => toggle(list, number, button));
     document.getElementById(id).append(button);
   });
 }
-buttons("layers", layerNames, layerOn);
+buttons("layers", layerNames, layerOn, (number) => layer.includes(number));
 buttons("machines", data.machines, machineOn);
 
 search.addEventListener("input", () => {

@@ -206,9 +206,9 @@ pub(super) fn name(what: &What) -> &'static str {
         What::Moment { kind: MomentKind::Write, .. } => "write",
         What::Moment { kind: MomentKind::Sync, .. } => "sync",
         What::Moment { kind: MomentKind::DiskError, .. } => "disk error",
-        What::Moment { kind: MomentKind::Mark, .. } => "mark",
+        What::Moment { kind: MomentKind::Mark, .. } => "coverage point",
         What::Moment { kind: MomentKind::Buggify, .. } => "buggify",
-        What::Moment { kind: MomentKind::BrokenLaw, .. } => "broken law",
+        What::Moment { kind: MomentKind::BrokenLaw, .. } => "invariant violated",
         What::Moment { kind: MomentKind::Process, .. } => "process",
         What::Moment { kind: MomentKind::Connection, .. } => "connection",
     }

@@ -12,7 +12,7 @@ const LAYERS = {
   replicas: ["replica"],
   disks: ["write", "sync", "disk error"],
   operations: ["write ok", "read ok", "rejected", "unknown"],
-  marks: ["mark", "buggify", "broken law"],
+  assertions: ["coverage point", "buggify", "invariant violated"],
   processes: ["process", "connection"],
 };
 const layerNames = Object.keys(LAYERS);
@@ -65,13 +65,13 @@ function describe(event) {
   const [name, here, note] = [data.kinds[data.kind[event]], data.machines[machine[event]], data.note[event]];
   switch (layer[event]) {
     case MESSAGES: {
-      const what = { data: `${note} bytes`, connect: "connection request or its answer", close: "end of a connection",
+      const what = { data: `${note} bytes`, connect: "connection request or its reply", close: "connection closed",
         datagram: `datagram of ${note} bytes` }[name];
-      return `${here} → ${data.machines[other[event]]}: ${what}${isLost(event) ? ", lost or held back" : ""}`;
+      return `${here} → ${data.machines[other[event]]}: ${what}${isLost(event) ? ", dropped or never delivered" : ""}`;
     }
     case REPLICAS: {
       const [term, last, commit, applied] = data.states[note];
-      return `${here}, group ${other[event]}: term ${term}, log to ${last}, committed ${commit}, applied ${applied}`;
+      return `${here}, group ${other[event]}: term ${term}, last index ${last}, committed ${commit}, applied ${applied}`;
     }
     case OPERATIONS: return `${here}: ${name}: ${data.texts[note]}`;
     case DISKS: return `${here}: ${name === "disk error" ? "disk error, " : `${name} `}${data.texts[note]}`;
@@ -84,7 +84,7 @@ function timing(event) {
   const length = until[event] - at[event];
   if (!length) return seconds(at[event]);
   if (isLost(event)) return seconds(at[event]);
-  const verb = layer[event] === MESSAGES ? "arrives" : data.span[event] < 0 ? "no answer until the end," : "answered";
+  const verb = layer[event] === MESSAGES ? "arrives" : data.span[event] < 0 ? "still pending when the run ends" : "completes";
   return `${seconds(at[event])}, ${verb} ${duration(length)} later`;
 }
 

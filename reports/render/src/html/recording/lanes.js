@@ -10,13 +10,15 @@ const MOST_ARROWS = 2500;
 const MOST_HEADS = 800;
 /** Disk operations in view up to which each is a line. */
 const MOST_TICKS = 2000;
-/** Marks in view up to which each is large. */
+/** Events of a kind in view up to which each is drawn large. */
 const MOST_LARGE = 150;
 /** Width of what is drawn as amounts. */
 const COLUMN = 2;
 const NARROW = 640;
 /** Room for what is said of a replica. */
 const WORDS = 190;
+/** The most that a lane grows when there are too few machines to fill the canvas. */
+const MOST_SPARE = 120;
 const HUES = ["blue", "teal", "purple", "orange", "pink", "olive"];
 
 const view = { from: 0, to: data.end, top: 0 };
@@ -45,11 +47,18 @@ function readColours() {
   ink = Object.fromEntries(names.map((name) => [name, style.getPropertyValue(`--${name}`).trim()]));
 }
 
-/** Where each machine's rows are. One that is hidden keeps its line, for messages from and to it. */
+/** Lays out the lanes, and spreads them over the canvas if they leave room. */
 function place() {
+  stack(0);
+  const spare = Math.min(MOST_SPARE, (size.height - bottom) / lanes.length);
+  if (spare >= 2) stack(Math.floor(spare / 2));
+}
+
+/** Where each machine's rows are. One that is hidden keeps its line, for messages from and to it. */
+function stack(padding) {
   let y = AXIS - view.top;
   lanes = data.machines.map((_, number) => {
-    const lane = { top: y, line: y + ROW + 6, rows: new Map(), disk: 0, operations: 0 };
+    const lane = { top: y, line: y + ROW + 6 + padding, rows: new Map(), disk: 0, operations: 0 };
     y = lane.line + 9;
     if (machineOn[number]) {
       if (busy[DISKS].has(number)) y = (lane.disk = y) + 12;
@@ -59,7 +68,7 @@ function place() {
         y += ROW;
       }
     }
-    y += 7;
+    y += 7 + padding;
     lane.bottom = y;
     return lane;
   });
@@ -108,7 +117,7 @@ function drawGround() {
   for (const [from, to] of [[0, data.shown[0]], [data.shown[1], data.end]]) {
     if (to <= view.from || from >= view.to || !data.is_part) continue;
     box(Math.max(from, view.from), Math.min(to, view.to), AXIS, size.height, ink.offered);
-    text("no events on this page", Math.max(size.left, x(from)) + 8, size.height - 8, ink.muted);
+    text("events not included in this page", Math.max(size.left, x(from)) + 8, size.height - 8, ink.muted);
   }
   const step = tick();
   stroke(ink.border, 1, 0.7, () => {
@@ -205,8 +214,9 @@ function drawDisks() {
       continue;
     }
     pen.fillStyle = colour;
+    const wide = inView([name]) > MOST_LARGE ? width : Math.max(width, 3);
     between(name, view.from, view.to, (event) => {
-      pen.fillRect(x(at[event]), lanes[machine[event]].disk + 11 - height, width, height);
+      pen.fillRect(x(at[event]), lanes[machine[event]].disk + 11 - height, wide, height);
     });
   }
 }
@@ -273,7 +283,8 @@ function drawMessages() {
 /** Marks and what happened to machines, with its name where there is room. */
 function drawMoments() {
   const colours = {
-    process: ink.fault, connection: ink.orange, buggify: ink.orange, mark: ink.purple, "broken law": ink.bad,
+    process: ink.fault, connection: ink.orange, buggify: ink.orange, "coverage point": ink.purple,
+    "invariant violated": ink.bad,
   };
   const [free, labels] = [lanes.map(() => -9), []];
   for (const [name, colour] of Object.entries(colours)) {
@@ -351,7 +362,7 @@ function drawFrame() {
       else text(`g${group}`, 3, y + 11, ink.muted);
     }
     const y = size.left ? lane.line + 4 : lane.top + 11;
-    if (lane.line > AXIS) text(data.machines[number], 6, y, colour, "left", "600 12px system-ui, sans-serif");
+    if (lane.line > AXIS) label(data.machines[number], 6, y, colour, "left", "600 12px system-ui, sans-serif");
   });
 }
 

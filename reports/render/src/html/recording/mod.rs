@@ -1,6 +1,6 @@
 //! The timeline of a single run: one file, in which one can look at every event.
 //!
-//! A lane a machine with its messages, disk, replicas, marks and operations, over the bands of faults. Unlike the page
+//! A lane a machine with its messages, disk, replicas, coverage points and operations, over the bands of faults. Unlike the page
 //! of a report it is drawn by its script, on a canvas: a run has tens of thousands of events.
 //!
 //! | file | what it does |
@@ -13,10 +13,10 @@
 mod data;
 
 use super::document::drawn_by;
-use super::parts::{Tone, badge, command};
+use super::parts::{command, seed_badge};
 use super::window;
 use crate::format::{clip, count, instant};
-use crate::model::{SeedResult, SeedVerdict};
+use crate::model::SeedResult;
 use crate::recording::Recording;
 use data::{Chosen, Data, MOST, violation_ns};
 use maud::{Markup, PreEscaped, html};
@@ -25,18 +25,20 @@ const STYLE: &str = include_str!("style.css");
 /// One after the other they are one script.
 const SCRIPTS: [&str; 3] = [include_str!("events.js"), include_str!("lanes.js"), include_str!("controls.js")];
 
+/// The button that only a violation with a time has.
+const VIOLATION: &str = "v";
 /// The button that only an explained run has.
 const CAUSE: &str = "c";
 
 /// Buttons: the key that does the same, what is written on them, what they do.
 const BUTTONS: [(&str, &str, &str); 7] = [
-    ("v", "Violation", "Go to the violation, then to the next one (v)"),
-    (CAUSE, "Cause", "Go to the fault that decides, then to the moment from which on it is too late (c)"),
-    ("ArrowLeft", "‹", "Event before (left arrow; with shift: on the same machine)"),
+    (VIOLATION, "Violation", "Go to the violation, then to the next one (v)"),
+    (CAUSE, "Cause", "Go to the deciding fault, then to the point of no return (c)"),
+    ("ArrowLeft", "‹", "Previous event (left arrow; with shift: on the same machine)"),
     ("ArrowRight", "›", "Next event (right arrow; with shift: on the same machine)"),
     ("+", "+", "Zoom in (+, wheel)"),
     ("-", "−", "Zoom out (-, wheel)"),
-    ("0", "All", "The whole run (0)"),
+    ("0", "All", "Show the whole run (0)"),
 ];
 
 /// The timeline of a seed as one HTML file.
@@ -45,12 +47,12 @@ pub fn page(seed: &SeedResult, recording: &Recording) -> String {
     let data = Data::new(seed, recording, &chosen).to_json();
     let content = html! {
         (header(seed, &chosen, violation_ns(seed).is_some()))
-        (controls(!recording.turning_points.is_empty()))
+        (controls(violation_ns(seed).is_some(), !recording.turning_points.is_empty()))
         canvas id="overview" aria-hidden="true" {}
         div id="stage" { canvas id="lanes" tabindex="0" aria-label="Events by machine and time" {} }
         p id="event" aria-live="polite" {}
         div id="hint" hidden {}
-        noscript { p.notice { "The timeline is drawn by a script, which this browser does not run." } }
+        noscript { p.notice { "The timeline needs JavaScript, which is disabled in this browser." } }
         script id="data" type="application/json" { (PreEscaped(data)) }
     };
     drawn_by(&SCRIPTS, STYLE, &format!("Seed {}: timeline", seed.seed), &content)
@@ -58,15 +60,10 @@ pub fn page(seed: &SeedResult, recording: &Recording) -> String {
 
 /// What failed, how to replay it, and what is missing here.
 fn header(seed: &SeedResult, chosen: &Chosen, is_dated: bool) -> Markup {
-    let (tone, word) = match seed.verdict {
-        SeedVerdict::Held => (Tone::Good, "HELD"),
-        SeedVerdict::Violated => (Tone::Bad, "VIOLATED"),
-        SeedVerdict::HarnessFault => (Tone::Warn, "HARNESS FAULT"),
-    };
     html! {
         details.run {
             summary {
-                "Seed " (seed.seed) " " (badge(tone, word))
+                "Seed " (seed.seed) " " (seed_badge(seed.verdict))
                 @if let Some(first) = seed.violations.first() {
                     span.remark { (first.judge) ": " (clip(&first.evidence, 260)) }
                 }
@@ -79,32 +76,37 @@ fn header(seed: &SeedResult, chosen: &Chosen, is_dated: bool) -> Markup {
                 }
             }
             @if let Some(fault) = &seed.harness_fault { p.evidence { (fault) } }
-            @if !seed.replay.is_empty() { (command(&seed.replay)) }
+            (command("Replay", &seed.replay))
         }
         @if let Some(found) = seed.violations.iter().find(|found| !found.window.is_empty()) {
             (window::drawing(&found.window))
         }
         @if chosen.is_part() {
             p.notice {
-                "This page holds " (count(chosen.range.len() as u64)) " of " (count(chosen.all as u64)) " events: "
+                "This page shows " (count(chosen.range.len() as u64)) " of " (count(chosen.all as u64)) " events: "
                 @if is_dated { "those before the violation, and some after it." }
-                @else { "the last ones, as no violation names a moment." }
-                " All are in events.log."
+                @else { "the last ones, because the violation has no timestamp." }
+                " All of them are in events.log."
             }
         }
     }
 }
 
-fn controls(is_explained: bool) -> Markup {
+fn controls(is_dated: bool, is_explained: bool) -> Markup {
+    let applies = |key: &str| match key {
+        VIOLATION => is_dated,
+        CAUSE => is_explained,
+        _ => true,
+    };
     html! {
         div.tools {
-            @for (key, name, title) in BUTTONS.into_iter().filter(|(key, ..)| is_explained || *key != CAUSE) {
+            @for (key, name, title) in BUTTONS.into_iter().filter(|(key, ..)| applies(key)) {
                 button type="button" data-key=(key) title=(title) aria-label=(title) { (name) }
             }
-            input id="search" type="search" placeholder="Search (/)" aria-label="Show only events with these words";
+            input id="search" type="search" placeholder="Search (/)" aria-label="Show only events that contain this text";
             output id="found" {}
         }
-        div.tools.filters id="layers" role="group" aria-label="Kinds of events" {}
+        div.tools.filters id="layers" role="group" aria-label="Event types" {}
         details.filters { summary { "Machines" } div.tools id="machines" role="group" aria-label="Machines" {} }
     }
 }

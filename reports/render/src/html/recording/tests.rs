@@ -27,7 +27,7 @@ fn is_one_file_that_loads_nothing_and_is_bounded() {
     assert!(page.contains("default-src 'none'"));
     assert!(SCRIPTS.iter().chain([&STYLE]).all(|part| !part.contains("</")));
     assert!(page.len() < 3_000_000, "{} bytes", page.len());
-    assert!(page.contains("This page holds 50,000 of 60,000 events: those before the violation"));
+    assert!(page.contains("This page shows 50,000 of 60,000 events: those before the violation"));
 }
 
 #[test]
@@ -140,6 +140,14 @@ fn only_an_explained_run_has_a_way_to_its_cause() {
     assert!(page(&failing(), &recording).contains(r#"data-key="c""#));
     recording.turning_points.clear();
     assert!(!page(&failing(), &recording).contains(r#"data-key="c""#));
+}
+
+#[test]
+fn only_a_violation_with_a_time_can_be_jumped_to() {
+    let (mut seed, recording) = (failing(), sample::recording::of(18, 100));
+    assert!(page(&seed, &recording).contains(r#"data-key="v""#));
+    seed.violations.iter_mut().for_each(|violation| violation.at_seconds = None);
+    assert!(!page(&seed, &recording).contains(r#"data-key="v""#));
 }
 
 #[test]
