@@ -168,7 +168,7 @@ mod tests {
         let text = text(&rows);
         assert!(text.lines().all(|line| line.chars().count() <= 100), "{text}");
         assert!(text.contains("951.2 ms FAIL") || text.contains("951.2 ms PASS"), "{text}");
-        assert!(text.contains("123457 (0.53 x) FAIL        234568     34568"), "{text}");
+        assert!(text.contains("123457 (0.53 x) FAIL       234568     34568"), "{text}");
     }
 
     #[test]

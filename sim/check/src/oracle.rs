@@ -26,7 +26,7 @@ pub struct Compared {
 /// use check::oracle::{Compared, judge_answers};
 /// let compared = |answer: &str| Compared { question: "GET /sum".into(), answer: answer.into(), expected: "3".into() };
 /// assert!(judge_answers(&[compared("3")]).is_empty());
-/// assert_eq!(judge_answers(&[compared("3"), compared("4")])[0].evidence, "GET /sum was answered 4, and not 3");
+/// assert_eq!(judge_answers(&[compared("3"), compared("4")])[0].evidence, "GET /sum returned 4, expected 3");
 /// ```
 pub fn judge_answers(compared: &[Compared]) -> Vec<Violation> {
     let mut findings = Findings::new(Judge::Oracle);

@@ -93,9 +93,9 @@ pub struct Fault {
 
 /// The names of the fields that a text gives its faults.
 #[derive(Deserialize)]
-struct Written {
-    #[serde(default)]
-    fault: Vec<BTreeMap<String, IgnoredAny>>,
+struct Written<T = BTreeMap<String, IgnoredAny>> {
+    #[serde(default = "Vec::new")]
+    fault: Vec<T>,
 }
 
 impl Plan {
@@ -124,7 +124,7 @@ impl Plan {
     /// # Ok::<(), seedstorm_plan::PlanError>(())
     /// ```
     pub fn from_toml(text: &str) -> Result<Self, PlanError> {
-        let plan: Plan = toml::from_str(text).map_err(|error| PlanError::Syntax(error.to_string()))?;
+        let plan: Plan = toml::from_str(text).map_err(|error| syntax(&error, text))?;
         refuse_unknown_fields(&plan.faults, text)?;
         Ok(plan)
     }
@@ -187,7 +187,7 @@ impl Fault {
             #[serde(default)]
             fault: Vec<Fault>,
         }
-        let file: Faults = toml::from_str(text).map_err(|error| PlanError::Syntax(error.to_string()))?;
+        let file: Faults = toml::from_str(text).map_err(|error| syntax(&error, text))?;
         refuse_unknown_fields(&file.fault, text)?;
         Ok(file.fault)
     }
@@ -210,6 +210,27 @@ impl Fault {
             }
         }
     }
+}
+
+/// Why `text` did not parse. serde reports a fault's misspelt field only as the one that is missing.
+fn syntax(error: &toml::de::Error, text: &str) -> PlanError {
+    let misspelt = |(number, fault): (usize, toml::Table)| {
+        let kind = FaultKind::ALL
+            .iter()
+            .find(|kind| Some(kind.name) == fault.get("kind").and_then(|it| it.as_str()))?;
+        let mut allowed = [&["at_ms", "for_ms", "kind"], kind.fields].concat();
+        allowed.sort_unstable();
+        let unknown = fault.keys().find(|field| !allowed.contains(&field.as_str()))?;
+        Some(PlanError::UnknownField {
+            key: Key::of_fault(number, unknown),
+            kind: kind.name,
+            allowed: allowed.join(", "),
+        })
+    };
+    let faults =
+        toml::from_str::<Written<toml::Table>>(text).map(|written| written.fault).unwrap_or_default();
+    let found = error.message().contains("missing field").then(|| (1..).zip(faults).find_map(misspelt));
+    found.flatten().unwrap_or_else(|| PlanError::Syntax(error.to_string()))
 }
 
 /// serde cannot see unknown fields beside a flattened kind: what does not come back is unknown.

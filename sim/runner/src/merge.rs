@@ -16,10 +16,10 @@ pub(crate) const EXAMPLES: &str = "\
   storm sweep --seeds 10000 --shard 2/2 --out two      on another one
   storm merge one/report.json two/report.json          where both files are
 
-All shards run the same program with the same arguments, except for --shard and --out. The files of failing seeds
-are copied from the directory `failures` beside each report.
+All shards run the same program with the same arguments, except for --shard and --out. The files of
+failing seeds are copied from the directory `failures` beside each report.
 
-Exit codes: those of one sweep over all seeds; 2 if a shard is missing or does not belong with the others.";
+Exit codes: those of one sweep over all seeds; 2 if a shard is missing or does not belong.";
 
 /// The flags of `merge`.
 #[derive(Args, Debug)]

@@ -1,6 +1,6 @@
 //! Client operations as they happen. What has no answer at the end counts as unknown.
 
-use crate::timeline;
+use crate::timeline::{Operation as Drawn, operation_text};
 use check::history::{Answer, Call, Operation, Outcome};
 use parking_lot::Mutex;
 use reports::recording::OperationKind;
@@ -84,7 +84,7 @@ struct Kept<C, A> {
 /// A history of any type.
 trait History: Send {
     fn lines(&self) -> Vec<String>;
-    fn operations(&self, machines: &[String], in_words: bool) -> Vec<timeline::Operation>;
+    fn operations(&self, machines: &[String], in_words: bool) -> Vec<Drawn>;
 }
 
 impl<C: Serialize + Send, A: Serialize + Send> History for Kept<C, A> {
@@ -96,7 +96,7 @@ impl<C: Serialize + Send, A: Serialize + Send> History for Kept<C, A> {
         self.book.lock().iter().map(line).collect()
     }
 
-    fn operations(&self, machines: &[String], in_words: bool) -> Vec<timeline::Operation> {
+    fn operations(&self, machines: &[String], in_words: bool) -> Vec<Drawn> {
         let drawn = |(operation, caller): (&Operation<C, A>, &u16)| {
             let machine = usize::from(*caller).checked_sub(1).and_then(|index| machines.get(index));
             let line = if in_words { serde_json::to_value(operation).ok() } else { None };
@@ -106,12 +106,12 @@ impl<C: Serialize + Send, A: Serialize + Send> History for Kept<C, A> {
                 Outcome::Rejected(_) => OperationKind::Rejected,
                 Outcome::Unknown(_) => OperationKind::Unknown,
             };
-            timeline::Operation {
+            Drawn {
                 machine: machine.cloned().unwrap_or_default(),
                 begin_ns: operation.begin_ns,
                 end_ns: operation.end_ns,
                 kind,
-                text: line.as_ref().map(timeline::operation_text).unwrap_or_default(),
+                text: line.as_ref().map(operation_text).unwrap_or_default(),
             }
         };
         self.book.lock().iter().zip(self.callers.lock().iter()).map(drawn).collect()
@@ -143,7 +143,7 @@ impl Histories {
     }
 
     /// The same operations for the timeline; they have a text only `in_words`.
-    pub(crate) fn operations(&self, machines: &[String], in_words: bool) -> Vec<timeline::Operation> {
+    pub(crate) fn operations(&self, machines: &[String], in_words: bool) -> Vec<Drawn> {
         self.0.lock().iter().flat_map(|history| history.operations(machines, in_words)).collect()
     }
 }

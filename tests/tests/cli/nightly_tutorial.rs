@@ -43,6 +43,7 @@ const PACKAGES: [(&str, &str); 9] = [
 fn cargo(target: &Path) -> Command {
     let mut cargo = Command::new(std::env::var("CARGO").unwrap_or_else(|_| "cargo".into()));
     cargo.env("CARGO_TARGET_DIR", target).env_remove("RUSTFLAGS").env_remove("CARGO_ENCODED_RUSTFLAGS");
+    cargo.env_remove("SEEDSTORM_OUT");
     cargo
 }
 

@@ -79,6 +79,7 @@ fn without_the_simulation_it_says_how_to_get_it() {
 mod simulated {
     use super::*;
 
+    #[cfg(feature = "nightly")]
     fn every_fault_bites(stdout: &str) {
         let bites: Vec<&str> = stdout.lines().filter(|line| line.contains(": injected ")).collect();
         assert_eq!(bites.len(), 7, "{stdout}");
@@ -113,8 +114,9 @@ mod simulated {
     }
 
     /// Those that simulate, each with the end of the output that it shows.
+    #[cfg(feature = "nightly")]
     #[test]
-    fn the_commands_in_the_tutorial_do_what_it_says() {
+    fn nightly_the_commands_in_the_tutorial_do_what_it_says() {
         let tutorial = include_str!("../../../docs/tutorial.md");
         let mut commands = 0;
         for block in tutorial.split("```sh\ncargo run -p seedstorm --features sim --example register").skip(1)

@@ -164,7 +164,11 @@ fn a_data_folder_belongs_to_one_node_and_one_process() {
     let peers = "1=127.0.0.1:9090,2=127.0.0.1:9091,3=127.0.0.1:0";
     let foreign = run_with(&[("--data", Some(&data)), ("--id", Some("3")), ("--peers", Some(peers))]);
     assert_eq!(foreign.code, Some(2), "{foreign:?}");
-    assert!(foreign.stderr.contains("node of the data directory is 2, this node's is 3"), "{}", foreign.stderr);
+    assert!(
+        foreign.stderr.contains("node of the data directory is 2, this node's is 3"),
+        "{}",
+        foreign.stderr
+    );
     fleet.start();
 }
 

@@ -110,7 +110,7 @@ fn what_is_wrong_is_told_with_its_line_and_what_is_allowed() {
     let with = |line: &str| format!("[[request]]\npath = \"/\"\n{line}\n");
     let alone = str::to_owned;
     let table = [
-        (alone(""), "x.toml:1: no request; the least there can be is `[[request]]`"),
+        (alone(""), "x.toml:1: no request; a scenario needs at least `[[request]]`"),
         (alone("[[request]]\npath = \"/"), "x.toml:2: "),
         (alone("[[request]]\nmethod = \"GET\"\n"), "missing field `path`"),
         (with("wieght = 3"), "x.toml:3: unknown field `wieght`, expected one of `path`, `method`"),

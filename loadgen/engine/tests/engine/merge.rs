@@ -37,5 +37,5 @@ fn a_missing_shard_is_refused_before_anything_is_written() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let out = directory.path().join("merged");
     let error = merge_reports(&[shard(directory.path(), 1, true)], &out).expect_err("one of two");
-    assert!(error.to_string().ends_with("these are 1/2") && !out.exists(), "{error}");
+    assert!(error.to_string().ends_with("found 1/2") && !out.exists(), "{error}");
 }

@@ -80,7 +80,7 @@ impl Probe {
         stop: Arc<AtomicBool>,
     ) {
         self.answers.lock().entry(node.clone()).or_default();
-        let began = time::Instant::now();
+        let began = rt::time::Instant::now();
         while !stop.load(Ordering::Relaxed) {
             let (client, asked) = (Client::new(ClientOptions::default()), began.elapsed());
             let is_served = tell(&client, &endpoint, "/livez", TOKEN).await.is_some_and(|(agrees, _)| agrees);

@@ -1,7 +1,7 @@
 //! The examples and exit codes at the end of each `--help`. `storm` stands for the command that runs the program.
 
 const VERDICTS: &str = "\
-Exit codes: 0 pass; 1 fail: an invariant was violated; 2 wrong usage, a harness fault, or inconclusive.";
+Exit codes: 0 pass; 1 an invariant was violated; 2 wrong usage, a harness fault, or inconclusive.";
 
 const MAIN: &str = "\
   storm                                      100 seeds, with a report in reports/out
@@ -32,7 +32,8 @@ const CAMPAIGN: &str = "\
 
 A queue needs a NATS server with JetStream, and a build with the feature `nats`.
 
-Exit codes: 0 pass; 1 an invariant was violated, or a known case still fails; 2 wrong usage or a harness fault.";
+Exit codes: 0 pass; 1 an invariant was violated, or a known case still fails; 2 wrong usage or a
+harness fault.";
 
 const RUN: &str = "\
   storm run --seed 17                        one seed
@@ -59,8 +60,8 @@ const EXPLAIN: &str = "\
   storm explain my-case.toml --no-shrink                     with all of its faults
   storm explain my-case.toml --json > why.json               for programs
 
-It runs the case a few hundred times, with other latencies and without one of its faults. Ctrl-C ends that with what
-is known so far.
+It runs the case a few hundred times, with other latencies and without one of its faults. Ctrl-C
+ends that with what is known so far.
 
 Exit codes: 0 it is explained; 2 wrong usage, or the case does not fail.";
 
@@ -71,7 +72,7 @@ const DEBUG: &str = "\
 
 At each stop it reads commands from standard input: `h` lists them.
 
-Exit codes: 0 you quit, or the run passed; 1 an invariant was violated; 2 wrong usage or a harness fault.";
+Exit codes: 0 pass, or you quit; 1 an invariant was violated; 2 wrong usage or a harness fault.";
 
 const DETERMINISM: &str = "\
   storm check-determinism --seeds 20
@@ -86,8 +87,9 @@ const MUTANTS: &str = "\
   storm mutants --strategy swarm,guided      both side by side
   storm mutants --shrink 20s --explain 60s   also shrinks and explains the first failure of each
 
-Exit codes: 0 as many were found as before; 1 a bug of the baseline is no longer found, or a seed failed without any
-bug; 2 wrong usage, a patch is gone or does not apply or compile, or Ctrl-C before all were hunted.";
+Exit codes: 0 as many were found as before; 1 a bug of the baseline is no longer found, or a seed
+failed without any bug; 2 wrong usage, a patch is gone or does not apply or compile, or Ctrl-C
+before all were hunted.";
 
 const LIST: &str = "\
   storm list                                 the scenarios
@@ -95,6 +97,7 @@ const LIST: &str = "\
 
 /// The end of the help of a subcommand, or of the program itself. `command` is what runs the program.
 pub(super) fn epilogue(subcommand: Option<&str>, command: &str) -> String {
+    let heading = format!("Examples (`storm` is short for `{command}`)");
     let (examples, has_verdict) = match subcommand {
         Some("sweep") => (SWEEP, true),
         Some("campaign") => (CAMPAIGN, false),
@@ -107,9 +110,9 @@ pub(super) fn epilogue(subcommand: Option<&str>, command: &str) -> String {
         Some("check-determinism") => (DETERMINISM, false),
         Some("mutants") => (MUTANTS, false),
         Some("list") => (LIST, false),
-        Some("check") => return crate::check::examples(&format!("{command} check")),
+        Some("check") => return crate::check::examples("storm check").replacen("Examples", &heading, 1),
         _ => (MAIN, true),
     };
     let verdicts = if has_verdict { format!("\n\n{VERDICTS}") } else { String::new() };
-    format!("Examples (`storm` is short for `{command}`):\n  {examples}{verdicts}")
+    format!("{heading}:\n  {examples}{verdicts}")
 }

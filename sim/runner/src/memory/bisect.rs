@@ -144,7 +144,7 @@ mod tests {
     #[test]
     fn no_commit_is_blamed_without_proof() {
         for (history, said) in
-            [("ff", "already fails"), ("hh", "holds in a clean"), ("sf", "unknown"), ("h!f", "interrupted")]
+            [("ff", "already fails"), ("hh", "passes in a clean"), ("sf", "unknown"), ("h!f", "interrupted")]
         {
             let (text, _) = bisected(history);
             assert!(text.starts_with(said), "{history}: {text}");

@@ -18,7 +18,10 @@ fn a_campaign_that_passes_writes_every_form() {
     let screen = user.run("--scenario sound_ledger --seeds 20", 0);
     assert!(screen.contains("PASS") && screen.contains("reports/out/index.html"), "{screen}");
     for name in ["index.html", "junit.xml", "summary.md"] {
-        assert!(user.read(&format!("reports/out/{name}")).contains("sound_ledger"), "{name}");
+        assert!(
+            user.read(&format!("reports/out/{name}")).replace('\\', "").contains("sound_ledger"),
+            "{name}"
+        );
     }
     assert!(user.read("reports/out/findings.sarif").contains("\"results\": []"));
     assert_eq!(user.seeds("reports/out/report.json").len(), 20);

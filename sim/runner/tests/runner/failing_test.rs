@@ -34,8 +34,9 @@ fn it_names_its_page_and_its_timeline() {
     assert!(read_to_string(after("timeline: ")).unwrap().contains("came after entry"));
     assert!(read_to_string(page.with_file_name("junit.xml")).unwrap().contains("<failure"));
 
-    let plan =
-        |label| read_to_string(&shlex::split(after(label)).unwrap()[0]).unwrap().matches("[[fault]]").count();
+    let plan = |label| {
+        read_to_string(shlex::Shlex::new(after(label)).next().unwrap()).unwrap().matches("[[fault]]").count()
+    };
     assert!(plan("faults: SEEDSTORM_PLAN=") > 1 && plan("minimized: SEEDSTORM_PLAN=") == 1, "{message}");
     let events = read_to_string(after("events: ")).unwrap().lines().count();
     assert!(message.contains(&format!(", {events} events, ")), "{message}");

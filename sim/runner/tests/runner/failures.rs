@@ -1,6 +1,7 @@
 //! One failure of a user's scenario, looked into: replay, shrink, explain, debug.
 
-use super::User;
+use super::{User, example};
+use std::process::Command;
 
 /// A user with `case.toml`, in which a power loss comes between two faults that do not matter.
 fn user_with_a_case() -> User {
@@ -11,8 +12,14 @@ fn user_with_a_case() -> User {
         fault(2000, "kind = \"power_loss\"\nnodes = [\"ledger\"]"),
         fault(4000, "kind = \"crash\"\nnodes = [\"ledger\"]"),
     ];
-    let head = "\u{feff}scenario = \"hasty_ledger\"\r\nseed = 1\r\nduration_ms = 5000\r\n";
-    std::fs::write(user.path("case.toml"), head.to_owned() + &faults.concat()).unwrap();
+    // Whether a power loss takes an unsynced write is up to the seed.
+    let fails = |seed: &u64| {
+        let head = format!("\u{feff}scenario = \"hasty_ledger\"\r\nseed = {seed}\r\nduration_ms = 5000\r\n");
+        std::fs::write(user.path("case.toml"), head + &faults.concat()).unwrap();
+        let replay = Command::new(example()).arg("replay").arg(user.path("case.toml")).output();
+        replay.unwrap().status.code() == Some(1)
+    };
+    (0..50).find(fails).expect("a seed that loses the write");
     user
 }
 

@@ -29,8 +29,9 @@ Examples (`cargo storm` is short for `cargo run --release -p storm --features si
   cargo storm abuse --target URL             whether it survives hostile clients
   cargo storm list                           the scenarios; `list faults`, `list knobs`
 
-Exit codes: 0 pass; 1 fail: an invariant was violated (outranks all others); 2 wrong usage, a harness fault, or
-inconclusive; 3 the load target was missed, the generator fell short, or `bench` missed a target.";
+Exit codes: 0 pass; 1 an invariant was violated (outranks all others); 2 wrong usage, a harness
+fault, or inconclusive; 3 the load target was missed, the generator fell behind, or `bench` missed
+a target.";
 
 #[derive(Subcommand)]
 enum Command {

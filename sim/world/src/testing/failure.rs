@@ -1,6 +1,7 @@
 //! What a failing test leaves behind, and the lines that name it.
 
 use super::Test;
+use crate::Plan;
 use crate::campaign::failure_files::{CASE, EVENTS, HISTORY, SMALLEST, TIMELINE, among};
 use crate::campaign::shrink::smallest;
 use crate::campaign::{SweepOptions, Task, run_all};
@@ -91,7 +92,9 @@ impl Failure<'_> {
 
     /// Names the faults of a seed, if it has any, and looks for the fewest that are enough.
     fn keep_plans(&self, seed: &mut SeedResult) -> Vec<String> {
-        let has_faults = seed.faults.iter().any(|fault| fault.armed > 0);
+        let case = among(&seed.artifacts, CASE).and_then(|case| fs::read_to_string(case).ok());
+        let has_faults =
+            case.is_some_and(|case| Plan::from_toml(&case).is_ok_and(|plan| !plan.faults.is_empty()));
         // A plan that was given is its owner's, who may have edited it.
         if self.given.is_some() || !has_faults {
             return Vec::new();
@@ -143,9 +146,15 @@ fn write_report(report: &Report, directory: &Path) -> io::Result<PathBuf> {
     Ok(directory.join(bundle::PAGE))
 }
 
-/// `seedstorm` in the target directory that holds the test's binary; else in the system's temporary directory.
+/// What `SEEDSTORM_OUT` names; else `seedstorm` in the target directory that holds the test's binary, or in the system's
+/// temporary directory.
 fn directory() -> PathBuf {
+    if let Some(chosen) = std::env::var_os("SEEDSTORM_OUT").filter(|chosen| !chosen.is_empty()) {
+        return chosen.into();
+    }
     let binary = std::env::current_exe().ok();
     let profile = binary.as_deref().and_then(Path::parent).and_then(Path::parent);
-    profile.map_or_else(std::env::temp_dir, Path::to_path_buf).join("seedstorm")
+    let usual = profile.map_or_else(std::env::temp_dir, Path::to_path_buf).join("seedstorm");
+    // The command of that name, if it was built into the same target directory.
+    if usual.is_file() { usual.with_file_name("seedstorm-failures") } else { usual }
 }

@@ -19,6 +19,7 @@
 //! | `SEEDSTORM_EXPLAIN=1` | with such a file, and if it fails: some hundred variations that say why, for a minute |
 //! | `SEEDSTORM_CHECK_DETERMINISM=1` | each seed again in a fresh process, where it must be the same |
 //! | `SEEDSTORM_JOBS=4` | four seeds at a time |
+//! | `SEEDSTORM_OUT=DIR` | the same as without, but a failure leaves its files there |
 //!
 //! In a test as in a program, logs are seen where a subscriber is set: call
 //! `tracing_subscriber::fmt().with_env_filter("info").try_init()` in the scenario. A seed that fails runs twice.

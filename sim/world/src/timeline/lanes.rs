@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 /// Adds to the timeline of a run; see [`crate::Stage::timeline`]. Clones share it, so hand one to each machine.
 ///
-/// An entry goes into the lane of the machine that calls. It takes no simulated time and draws no randomness: a run is
+/// An entry goes into the lane of the machine whose task calls. It takes no simulated time and draws no randomness: a run is
 /// the same with it and without.
 #[derive(Clone, Default)]
 pub struct Lanes(Arc<Mutex<Added>>);

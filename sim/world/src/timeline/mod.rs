@@ -6,52 +6,24 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `lanes` | what a scenario adds while it runs |
+//! | `operation` | a client's operation |
+//! | `order` | which machine has which lane, and the time axis |
 //! | `raft` | replicas and leaders, from their steps |
 //! | `recording` | every event, as the timeline page draws it |
 
 mod lanes;
+mod operation;
+mod order;
 mod raft;
 mod recording;
 
 use crate::observe::Observed;
 pub use lanes::Lanes;
+pub use operation::{Operation, operation_text};
+use order::seconds;
 pub use recording::record;
 use reports::model::{FaultBand, OperationDot, Timeline};
 use reports::recording::OperationKind;
-use serde_json::Value;
-
-/// A client's operation on the timeline.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Operation {
-    /// The machine in whose lane it is drawn.
-    pub machine: String,
-    /// When it was called.
-    pub begin_ns: u64,
-    /// When it was answered, if it was.
-    pub end_ns: Option<u64>,
-    /// How it ended.
-    pub kind: OperationKind,
-    /// Call and answer in words.
-    pub text: String,
-}
-
-/// An operation in words, from its line in a history.
-///
-/// ```
-/// let line = serde_json::json!({"client": 1, "id": 69, "call": {"add": "x"}, "outcome": {"ok": "done"}});
-/// assert_eq!(seedstorm::timeline::operation_text(&line), "operation 69 of client 1: {add:x} → {ok:done}");
-/// ```
-pub fn operation_text(line: &Value) -> String {
-    // Histories of HTTP models have a request and a status.
-    let plain = |keys: [&str; 2]| {
-        let value = keys.iter().find_map(|key| line.get(key)).filter(|value| !value.is_null());
-        value.map_or_else(|| "call".to_owned(), |value| value.to_string().replace('"', ""))
-    };
-    // As a checker's evidence names it.
-    let name = line.get("id").zip(line.get("client"));
-    let name = name.map_or_else(String::new, |(id, client)| format!("operation {id} of client {client}: "));
-    format!("{name}{} → {}", plain(["call", "request"]), plain(["outcome", "status"]))
-}
 
 /// The faults that the nemesis injected, as bands.
 pub fn fault_bands<T>(observed: &Observed<T>) -> Vec<FaultBand> {
@@ -94,10 +66,6 @@ pub(crate) fn summary<T>(observed: &Observed<T>, lanes: &Lanes, operations: &[Op
     }
 }
 
-fn seconds(ns: u64) -> f64 {
-    ns as f64 / 1e9
-}
-
 #[cfg(test)]
 mod tests {
     use crate::campaign::fixture::{idle, staged};
@@ -112,9 +80,12 @@ mod tests {
         idle(&stage, &["b"]);
         let lanes = stage.timeline();
         stage.machine("a", move || {
-            lanes.raft(7, Step::BecameLeader { term: 2 });
-            lanes.note("opens its log");
-            async { Ok::<(), String>(()) }
+            let lanes = lanes.clone();
+            async move {
+                lanes.raft(7, Step::BecameLeader { term: 2 });
+                lanes.note("opens its log");
+                Ok::<(), String>(())
+            }
         });
         let history: Recorder<&str, u64> = stage.recorder();
         stage.keep_history(&history);

@@ -1,8 +1,7 @@
 //! Raft's lanes: replicas and leaders, from the steps that a scenario reported.
 
 use super::lanes::ReplicaStep;
-use super::recording::Order;
-use super::seconds;
+use super::order::{Order, seconds};
 use check::observation::Step;
 use reports::model::Leadership;
 use reports::recording::{Event, MomentKind, ReplicaState, What};

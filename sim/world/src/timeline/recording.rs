@@ -1,5 +1,6 @@
 //! Every event of a run, as its timeline page draws it: messages, disks, coverage points, replicas and operations.
 
+use super::order::Order;
 use super::{Lanes, Operation, raft};
 use crate::observe::Observed;
 use reports::recording::{Event, MessageKind, MomentKind, Recording, What};
@@ -39,39 +40,6 @@ pub fn record<T>(
     }
     found.sort_by_key(|event| event.at_ns);
     Recording { machines: order.names, events: found, turning_points: Vec::new() }
-}
-
-/// Machines in the order in which they are drawn.
-pub(super) struct Order {
-    names: Vec<String>,
-    /// The lanes of machine number 1, 2, …
-    lanes: Vec<usize>,
-}
-
-impl Order {
-    pub(super) fn new(machines: &[String], first: &[String]) -> Self {
-        let mut names = machines.to_vec();
-        names.sort_by_key(|name| !first.contains(name));
-        let lanes = machines.iter().filter_map(|name| names.iter().position(|known| known == name)).collect();
-        Order { names, lanes }
-    }
-
-    /// `None` for number 0: the scenario itself is no machine.
-    pub(super) fn lane(&self, number: u16) -> Option<usize> {
-        self.lanes.get(usize::from(number).checked_sub(1)?).copied()
-    }
-
-    /// The lane of this name, which is added if it is new.
-    fn named(&mut self, name: &str) -> usize {
-        self.names.iter().position(|known| known == name).unwrap_or_else(|| {
-            self.names.push(name.to_owned());
-            self.names.len() - 1
-        })
-    }
-
-    pub(super) fn moment(&self, at_ns: u64, number: u16, kind: MomentKind, text: String) -> Option<Event> {
-        Some(Event { at_ns, machine: self.lane(number)?, what: What::Moment { kind, text } })
-    }
 }
 
 fn message(order: &Order, sent: &taken::Message) -> Option<Event> {
@@ -115,17 +83,4 @@ fn moment(order: &Order, recording: &taken::Recording, event: &trace::Event) -> 
         _ => return None,
     };
     order.moment(at_ns, node, moment, text)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn chosen_machines_come_first_and_the_scenario_is_no_machine() {
-        let machines = ["client-0", "control", "worker-1"].map(str::to_owned);
-        let order = Order::new(&machines, &machines[1..]);
-        assert_eq!(order.names, ["control", "worker-1", "client-0"]);
-        assert_eq!([0, 1, 2, 3, 4].map(|number| order.lane(number)), [None, Some(2), Some(0), Some(1), None]);
-    }
 }

@@ -311,6 +311,7 @@ fn a_new_store_survives_a_death_at_every_operation() {
 }
 
 /// A worker's file as version 0.1 wrote it.
+#[cfg_attr(not(feature = "nightly"), allow(dead_code, reason = "its sweep runs nightly"))]
 fn format_1() -> Result<()> {
     static BYTES: LazyLock<Vec<u8>> = LazyLock::new(|| {
         let packed = include_bytes!("../../../golden/format-1/worker-1.replica.redb.gz");
@@ -325,8 +326,9 @@ fn format_1() -> Result<()> {
     disk::sync_dir(Path::new(DATA))
 }
 
+#[cfg(feature = "nightly")]
 #[test]
-fn a_store_of_format_1_survives_a_death_at_every_operation() {
+fn nightly_a_store_of_format_1_survives_a_death_at_every_operation() {
     // As far as the second opening: from then on it is a store like the others.
     exhaust(format_1, Some(6), 2);
 }
