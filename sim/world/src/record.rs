@@ -1,6 +1,7 @@
 //! Client operations as they happen. What has no answer at the end counts as unknown.
 
-use crate::timeline::{Operation as Drawn, operation_text};
+use crate::timeline::Operation as Drawn;
+use crate::timeline::operation_text;
 use check::history::{Answer, Call, Operation, Outcome};
 use parking_lot::Mutex;
 use reports::recording::OperationKind;
