@@ -58,10 +58,10 @@ impl Trend {
     }
 }
 
-/// Since when a case fails, and its judge; `None` if it breaks no law.
-fn group(case: &KnownCase) -> Option<(&str, &str)> {
-    let judge = case.judge();
-    (case.state == CaseState::Fails && judge != "harness fault").then_some((case.since.as_str(), judge))
+/// Since when a case fails, and how; `None` if it violates nothing.
+fn group(case: &KnownCase) -> Option<(&str, String)> {
+    let kind = crate::trend::kind_of_failure(&case.reason);
+    (case.state == CaseState::Fails && kind != "harness fault").then_some((case.since.as_str(), kind))
 }
 
 #[cfg(test)]

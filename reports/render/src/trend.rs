@@ -8,7 +8,9 @@ use crate::model::{BuildInfo, DetectionScore, Report, SeedResult, SeedVerdict};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// New cases that a campaign adds for each judge: one bug fails many seeds.
+/// The checker of a finding that names none: an invariant of the scenario's own.
+pub const INVARIANT: &str = "invariant";
+/// New cases that a campaign adds for each kind of failure: one bug fails many seeds.
 const MOST_CASES: usize = 10;
 
 /// Campaigns over time, and the cases that they have found.
@@ -171,7 +173,8 @@ impl Trend {
             let run = runs.entry(result.seed).or_default();
             *run += 1;
             let case = case(result, *run, &report.build.commit);
-            let alike = found.iter().filter(|(_, other)| judge(other) == judge(result)).count();
+            let kind = kind_of_failure(&case.reason);
+            let alike = found.iter().filter(|(other, _)| kind_of_failure(&other.reason) == kind).count();
             let is_known = self.cases.iter().any(|known| known.file == case.file);
             if alike < MOST_CASES && !is_known {
                 self.cases.push(case.clone());
@@ -206,11 +209,20 @@ impl Trend {
 }
 
 /// Who found a failure; nobody where the harness failed.
-fn judge(result: &SeedResult) -> &str {
-    result.violations.first().map_or("", |violation| violation.judge.as_str())
+/// What failures with one cause have in common, from a reason such as `durability: …`: the checker. All invariants of a
+/// scenario's own share one, so they are told apart by the first words of their evidence that hold no number.
+pub fn kind_of_failure(reason: &str) -> String {
+    match reason.split_once(':') {
+        Some((INVARIANT, evidence)) => {
+            let words = evidence.lines().next().unwrap_or_default().split_whitespace();
+            let words = words.filter(|word| !word.contains(|letter: char| letter.is_ascii_digit()));
+            format!("{INVARIANT}: {}", words.take(8).collect::<Vec<_>>().join(" "))
+        }
+        Some((checker, _)) => checker.to_owned(),
+        None => reason.to_owned(),
+    }
 }
 
-/// Why a run did not hold.
 fn reason(result: &SeedResult) -> String {
     let reason = match (result.violations.first(), &result.harness_fault) {
         (Some(violation), _) => format!("{}: {}", violation.judge, violation.evidence),
@@ -305,6 +317,17 @@ mod tests {
         assert_eq!(case.since, "four");
         assert_eq!(case.became(CaseState::Outdated, "five").unwrap(), "can no longer be run");
         assert_eq!(case.became(CaseState::Fixed, "six").unwrap(), "passes", "nobody has seen it fail since");
+    }
+
+    #[test]
+    fn a_frequent_invariant_takes_no_room_from_a_rare_one() {
+        let mut report = campaign("one", 0, &[INVARIANT; 31]);
+        for seed in &mut report.simulation.as_mut().unwrap().seeds {
+            let what = if seed.seed < 30 { "counted twice" } else { "lost" };
+            seed.violations[0].evidence = format!("visit {} was {what}", seed.seed);
+        }
+        let kept: Vec<u64> = Trend::default().add(&report).iter().map(|(case, _)| case.seed).collect();
+        assert_eq!((kept.len(), kept.last()), (MOST_CASES + 1, Some(&30)));
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! `campaign`: campaigns that remember, and campaigns on any number of machines.
 
 use super::seeds::Seeds;
-use super::worst;
+use super::{any_scenario, worst};
 use crate::job;
 use crate::memory::{CampaignState, Replayed};
 use crate::queue::{self, Queued};
@@ -10,7 +10,7 @@ use clap::Args;
 use reports::model::SeedVerdict;
 use reports::verdict::Verdict;
 use seedstorm::campaign::SweepOptions;
-use seedstorm::scenario::{Choice, Program};
+use seedstorm::scenario::Program;
 use seedstorm_console::{CancelToken, eprintln, println};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -59,11 +59,7 @@ impl Campaign {
         let before = self.baseline.as_deref().map(read).transpose()?;
         let score = self.score.as_deref().map(read_score).transpose()?;
         let cancel = CancelToken::on_ctrl_c();
-        let scenario = match program.scenarios.first().filter(|_| self.work) {
-            // A worker learns its scenario from the queue.
-            Some(any) => program.select(Some(any.name()), Choice::default())?,
-            None => self.seeds.which.select(program)?,
-        };
+        let scenario = if self.work { any_scenario(program) } else { self.seeds.which.select(program) }?;
         let mut options = SweepOptions {
             lasts: self.lasts,
             cancel: cancel.clone().flag(),

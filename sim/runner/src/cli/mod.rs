@@ -26,7 +26,7 @@ pub use list::{Table, table};
 pub use one::{RunSeed, print_outcome};
 use reports::model::BuildInfo;
 use seeds::Which;
-use seedstorm::scenario::{Choice, Program, Target};
+use seedstorm::scenario::{Choice, Program, Selection, Target, UnknownScenario};
 use seedstorm_console::{eprintln, error_line, print};
 use std::ffi::OsString;
 use std::io::{BufReader, stdin, stdout};
@@ -63,7 +63,7 @@ enum Command {
     List(list::List),
     /// Runs the seeds that a campaign hands over.
     #[command(hide = true)]
-    Worker(Which),
+    Worker,
     /// Prints what must be equal in every run of a seed.
     #[command(hide = true)]
     Fingerprint(determinism::Fingerprint),
@@ -152,12 +152,17 @@ pub fn dispatch(program: &Program, matches: &ArgMatches) -> anyhow::Result<u8> {
             print!("{}", list.text(program));
             Ok(0)
         }
-        Command::Worker(which) => {
-            seedstorm::campaign::serve_tasks(&which.select(program)?, BufReader::new(stdin()), stdout())?;
+        Command::Worker => {
+            seedstorm::campaign::serve_tasks(&any_scenario(program)?, BufReader::new(stdin()), stdout())?;
             Ok(0)
         }
         Command::Fingerprint(fingerprint) => fingerprint.run(program),
     }
+}
+
+/// For a worker: a plan names its own scenario, so any will do to run it.
+fn any_scenario(program: &Program) -> Result<Selection, UnknownScenario> {
+    program.select(program.scenarios.first().map(|scenario| scenario.name()), Choice::default())
 }
 
 /// The exit code of a command; an error is printed, and is 2.

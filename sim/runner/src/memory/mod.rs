@@ -185,7 +185,7 @@ impl CampaignState {
             let found = bisect(source, &tree, (good.as_str(), case.since.as_str()), |commit| {
                 told(&format!("  building {commit}"));
                 writeln!(log, "== {commit}")?;
-                probe(options, cargo, (source, &tree), (file.as_path(), case.judge()), &log)
+                probe(options, cargo, (source, &tree), (file.as_path(), &case.reason), &log)
             });
             match &found {
                 Ok(found) => told(&format!("  {}", found.text())),

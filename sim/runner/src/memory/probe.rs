@@ -2,6 +2,7 @@
 
 use super::bisect::{Probed, git};
 use anyhow::{Context, bail};
+use reports::trend::kind_of_failure;
 use seedstorm::campaign::SweepOptions;
 use seedstorm::mutants::anchored;
 use std::ffi::OsStr;
@@ -12,13 +13,13 @@ use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-/// Whether `checker` finds `case` violated in `tree`, a worktree of the repository that has the workspace at `source`.
+/// Whether `case` fails as `reason` says in `tree`, a worktree of the repository that has the workspace at `source`.
 /// Build and replay print to `log`.
 pub(super) fn probe(
     options: &SweepOptions,
     cargo: &OsStr,
     (source, tree): (&Path, &Path),
-    (case, checker): (&Path, &str),
+    (case, reason): (&Path, &str),
     mut log: &File,
 ) -> anyhow::Result<Probed> {
     // It outlives the worktree, as a cache. In a shared one, cargo would replace the program that runs this.
@@ -42,8 +43,9 @@ pub(super) fn probe(
     output.rewind()?;
     output.read_to_end(&mut said)?;
     log.write_all(&said)?;
-    let wanted = format!("  violated {checker}: ");
-    let is_same = String::from_utf8_lossy(&said).lines().any(|line| line.starts_with(&wanted));
+    let said = String::from_utf8_lossy(&said);
+    let mut reasons = said.lines().filter_map(|line| line.strip_prefix("  violated "));
+    let is_same = reasons.any(|found| kind_of_failure(found) == kind_of_failure(reason));
     Ok(match code {
         Some(0) => Probed::Passes,
         Some(1) if is_same => Probed::Fails,

@@ -166,7 +166,11 @@ impl Hunt<'_> {
     fn control(&self) -> MutantCampaign {
         let mut all = MutantCampaign::default();
         let program = self.build.program;
-        for name in program.scenarios.iter().map(|scenario| scenario.name()) {
+        // A catalogue has a default, and all of it must pass. Tests have none, and one of them may be meant to fail.
+        let is_hunted =
+            |name: &&str| self.options.mutants.iter().any(|it| it.scenario.split(' ').next() == Some(name));
+        let names = program.scenarios.iter().map(|scenario| scenario.name());
+        for name in names.filter(|name| program.default.is_some() || is_hunted(name)) {
             let Ok(scenario) = program.select(Some(name), Choice::default()) else { continue };
             let sweep = SweepOptions { seeds: self.options.control_seeds, ..self.sweep(None, &scenario) };
             let (one, _) = until_found(&sweep, &self.options.cancel);

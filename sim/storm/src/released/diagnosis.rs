@@ -2,16 +2,56 @@
 
 /// Does a seed have one history?
 pub mod determinism {
-    use crate::released::selected;
-    use crate::sweep::SweepOptions;
+    use crate::sweep::{SweepOptions, sweep};
+    use scenarios::run::{Keep, run};
     use scenarios::scenario::Scenario;
+    use seedstorm::artifacts::event_lines;
     pub use seedstorm::campaign::determinism::fingerprint;
+    use seedstorm::campaign::determinism::swept;
     pub use seedstorm::determinism::Checked;
+    use seedstorm::determinism::{Rerun, check_in_fresh_processes};
     use std::path::Path;
+    use std::process::Command;
 
-    /// Runs every seed twice.
+    /// Runs every seed twice. The second run is `fingerprint --seed N` of this program, not a worker: a caller's binary
+    /// may answer only that.
     pub fn check(options: &SweepOptions, done: impl Fn() + Sync) -> Checked {
-        seedstorm::campaign::determinism::check(&selected(options), done)
+        let mut first = Vec::new();
+        sweep(options, |result| first.push((result.seed, swept(result).1.map(|_| fingerprint(result)))));
+        check_in_fresh_processes(&first, options.jobs, &Again(options.scenario), done)
+    }
+
+    struct Again(Scenario);
+
+    impl Again {
+        fn ask(&self, seed: u64, events: Option<&Path>) -> anyhow::Result<String> {
+            let mut command = Command::new(std::env::current_exe()?);
+            command.args(["fingerprint", "--seed", &seed.to_string()]).args(self.0.arguments());
+            let output =
+                command.args(events.into_iter().flat_map(|file| ["--events".as_ref(), file])).output()?;
+            anyhow::ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+            Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned())
+        }
+    }
+
+    impl Rerun for Again {
+        fn fingerprint_in_fresh_process(&self, seed: u64) -> Result<String, String> {
+            self.ask(seed, None).map_err(|error| format!("{error:#}"))
+        }
+
+        fn events_in_fresh_process(&self, seed: u64) -> Result<Vec<String>, String> {
+            let events = || {
+                let file = tempfile::NamedTempFile::new()?;
+                self.ask(seed, Some(file.path()))?;
+                anyhow::Ok(std::fs::read_to_string(file)?.lines().map(str::to_owned).collect())
+            };
+            events().map_err(|error| format!("{error:#}"))
+        }
+
+        fn events_in_used_process(&self, seed: u64) -> Result<Vec<String>, String> {
+            let outcomes = run(self.0.plan(seed), Keep { events: true, ..Keep::default() }, String::new());
+            Ok(event_lines(&outcomes.map_err(|error| error.to_string())?.events).collect())
+        }
     }
 
     /// Runs a seed, and prints what must be equal in all of its runs.

@@ -229,7 +229,8 @@ async fn ctrl_c_waits_until_the_process_is_to_end(place: Place) {
 
 async fn files_have_a_position(place: Place) {
     let path = place.folder.join("notes");
-    let mut file = OpenOptions::new().read(true).write(true).create(true).open(&path).await.unwrap();
+    let mut file =
+        OpenOptions::new().read(true).write(true).create(true).truncate(false).open(&path).await.unwrap();
     file.write_all(b"one two three").await.unwrap();
     file.flush().await.unwrap();
     file.seek(SeekFrom::Start(4)).await.unwrap();

@@ -5,7 +5,6 @@ use super::task::{run_next, slot};
 use super::{SweepOptions, Task, WorkerSlot, Workers};
 use crate::Plan;
 use crate::explain::{Continued, deciding_fault};
-use crate::scenario::is_open;
 use crate::scenario::results::laws;
 use crate::shrink::{Shrink, Shrunk};
 use parking_lot::Mutex;
@@ -118,8 +117,8 @@ pub fn smallest(
     tried: impl Fn() + Sync,
 ) -> Option<(PathBuf, SmallestCase)> {
     let case = failure_files::among(&seed.artifacts, CASE)?;
-    // An open plan is that of a scenario whose faults are all scripted.
-    let plan = Plan::from_toml(&fs::read_to_string(case).ok()?).ok().filter(|plan| !is_open(plan))?;
+    // A scenario whose faults are all scripted leaves a plan without a length.
+    let plan = Plan::from_toml(&fs::read_to_string(case).ok()?).ok().filter(|plan| plan.duration_ms > 0)?;
     let (shrunk, result) = shrink(options, &plan, lasts, tried)?;
     let file = case.with_file_name(SMALLEST);
     let (program, build) = (&options.scenario.program, &options.build);

@@ -5,7 +5,7 @@ use super::{Limits, SweepOptions, WorkerSlot, failure_files, serve};
 use crate::Plan;
 use crate::explain::Continued;
 use crate::mutants::MUTANT;
-use crate::scenario::{Keep, Selection, Target, is_open};
+use crate::scenario::{Keep, Selection, Target};
 use reports::model::{BuildInfo, SeedResult, SeedVerdict};
 use serde::{Deserialize, Serialize};
 use std::io::{self, BufRead, Write};
@@ -111,14 +111,14 @@ pub fn serve_tasks(
 /// Where the tasks of one job run; `None`: on its own thread.
 pub(super) fn slot(options: &SweepOptions) -> Option<WorkerSlot> {
     let Workers::Processes { program, limits, mutant } = options.workers.clone() else { return None };
-    let (target, arguments) = (options.scenario.program.target, options.scenario.arguments());
+    let target = options.scenario.program.target;
     let start = move || {
         let mut command = Command::new(&program);
         match target {
             Target::Test(name) => command
                 .args(["--exact", name, "--include-ignored", "--nocapture", "--test-threads=1"])
                 .env(WORKER, "1"),
-            Target::Bin(_) | Target::Example(_) => command.arg("worker").args(&arguments),
+            Target::Bin(_) | Target::Example(_) => command.arg("worker"),
         };
         command.envs(mutant.as_ref().map(|name| (MUTANT, name)));
         command
@@ -172,9 +172,9 @@ pub(super) fn attempt(
     }
 }
 
-/// The result with the plan as its only file, where nothing else can be had. An open plan says no more than its seed.
+/// The result with the plan as its only file, where nothing else can be had.
 fn with_plan(options: &SweepOptions, task: &Task, result: SeedResult) -> SeedResult {
-    let Some(directory) = task.artifacts.as_ref().filter(|_| !is_open(&task.plan)) else { return result };
+    let Some(directory) = task.artifacts.as_ref() else { return result };
     let file =
         failure_files::keep_plan(directory, &task.plan, &result, &options.scenario.program, &task.build);
     SeedResult { artifacts: saved(file.map(|file| vec![file])), ..result }

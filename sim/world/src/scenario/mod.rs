@@ -9,6 +9,7 @@
 //! | `selection` | one of them, with the faults and the strategy of a campaign |
 //! | `trial` | one run of a plan, and what it leaves |
 //! | `staged` | an `async fn(Stage)` as a scenario |
+//! | `open` | its plans, whose faults are drawn while they run |
 //! | [`results`] | what was observed, in the terms of a report |
 //! | [`location`] | the line of source that a finding points at |
 //!
@@ -54,6 +55,7 @@
 //! ```
 
 pub mod location;
+mod open;
 mod program;
 pub mod results;
 mod selection;
@@ -63,11 +65,12 @@ mod trial;
 use crate::guided::Source;
 use crate::plan::Knob;
 use crate::{FaultProfile, Plan, PlanError, Strategy};
+pub use open::is_open;
 pub use program::{Program, Target, UnknownScenario};
 use reports::model::Expected;
 use rt::sim::trace::Event;
 pub use selection::Selection;
-pub use staged::{Staged, is_open};
+pub use staged::Staged;
 pub use trial::{Keep, Outcome, Trial};
 
 /// A system, its clients, and what must hold. Campaigns, shrinking, explanations and the debugger work on any of them.

@@ -7,11 +7,9 @@ use crate::timeline::Operation;
 use crate::{FaultKind, Finding, Run, Verdict};
 use reports::model::{FaultCount, OperationCounts, SeedResult, SeedVerdict, ViolationReport};
 use reports::recording::OperationKind;
+pub use reports::trend::INVARIANT;
 use rt::sim::sites::Kind;
 use std::time::Duration;
-
-/// The checker of a finding that names none: an invariant of the scenario's own.
-pub const INVARIANT: &str = "invariant";
 
 /// Begins the harness fault of a run whose checkers could not decide.
 const UNDECIDED: &str = "undecided: ";

@@ -1,6 +1,6 @@
 //! An `async fn(Stage)` as a scenario.
 
-use super::{Choice, Outcome, Scenario, Trial};
+use super::{Choice, Outcome, Scenario, Trial, open};
 use crate::draw::DrawInput;
 use crate::guided::Source;
 use crate::plan::{Fault, Plan, PlanError, WorldKnobs};
@@ -12,12 +12,6 @@ use std::sync::Arc;
 
 type Running = Pin<Box<dyn Future<Output = Verdict>>>;
 type Body = Arc<dyn Fn(Stage) -> Running + Send + Sync>;
-
-/// True for a plan without a length and without faults. Only a run shows which machines an `async fn(Stage)` places and
-/// for how long it injects faults, so its seeds have open plans, whose faults are drawn while they run.
-pub fn is_open(plan: &Plan) -> bool {
-    plan.duration_ms == 0 && plan.faults.is_empty()
-}
 
 /// A scenario that places its machines and clients itself, and calls [`Stage::inject_faults`]. Every
 /// `#[seedstorm::test]` is one.
@@ -61,19 +55,14 @@ impl Scenario for Staged {
         self.about
     }
 
-    fn plan(&self, seed: u64, _: Choice) -> Plan {
-        let (knobs, faults) = Default::default();
-        Plan {
-            scenario: self.name.into(),
-            seed,
-            duration_ms: 0,
-            world: WorldKnobs::of_seed(seed),
-            knobs,
-            faults,
-        }
+    fn plan(&self, seed: u64, choice: Choice) -> Plan {
+        open::plan(self.name, seed, choice)
     }
 
     fn check(&self, plan: &Plan) -> Result<(), PlanError> {
+        if open::is_open(plan) {
+            return plan.check_knobs(&open::KNOBS);
+        }
         let mut plan = plan.clone();
         plan.knobs.remove(ROUNDS);
         plan.check_knobs(&[])
@@ -131,8 +120,8 @@ mod tests {
     use crate::scenario::Keep;
     use std::time::Duration;
 
-    fn run(scenario: &Staged, plan: Plan, choice: Choice) -> Outcome {
-        scenario.run(Trial::new(plan, Keep::default()).chosen_by(choice)).unwrap()
+    fn run(scenario: &Staged, plan: Plan) -> Outcome {
+        scenario.run(Trial::new(plan, Keep::default())).unwrap()
     }
 
     #[test]
@@ -145,10 +134,10 @@ mod tests {
                 }
             });
             for seed in 0..5 {
-                let drawn = run(&scenario, scenario.plan(seed, Choice::default()), Choice::default());
+                let drawn = run(&scenario, scenario.plan(seed, Choice::default()));
                 let written = Plan::from_toml(&drawn.plan.to_toml()).unwrap();
                 assert!(written.faults.len() as u64 >= 2 * rounds, "{written:?}");
-                let again = run(&scenario, written, Choice::default()).result;
+                let again = run(&scenario, written).result;
                 assert_eq!((again.event_hash, again.faults), (drawn.result.event_hash, drawn.result.faults));
             }
         }
@@ -162,11 +151,13 @@ mod tests {
         });
         let kinds = |faults| {
             let choice = Choice { faults, ..Choice::default() };
-            let plan = run(&scenario, scenario.plan(1, choice), choice).plan;
+            let plan = run(&scenario, Plan::from_toml(&scenario.plan(1, choice).to_toml()).unwrap()).plan;
             plan.faults.iter().map(|fault| fault.kind.name()).collect::<Vec<_>>()
         };
         assert!(kinds(None).iter().all(|kind| ["crash", "pause"].contains(kind)) && !kinds(None).is_empty());
         assert!(kinds(Some(FaultProfile::Calm)).is_empty());
+        let written = Plan::from_toml("scenario = 'any'\nseed = 1\nduration_ms = 0").unwrap();
+        assert!(run(&scenario, written).result.faults.is_empty(), "a plan without faults has none");
         let network = kinds(Some(FaultProfile::Network));
         assert!(
             network.iter().all(|kind| FaultProfile::Network.kinds().contains(kind)) && !network.is_empty()

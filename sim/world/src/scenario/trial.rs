@@ -1,7 +1,7 @@
 //! One run of a plan: what is asked of it, and what it leaves.
 
+use super::open::take_choice;
 use super::results::{laws, of_run};
-use super::{Choice, is_open};
 use crate::campaign::Limits;
 use crate::explain::{Continued, LogLines};
 use crate::observe::{Observed, Unfinished, observe};
@@ -53,7 +53,6 @@ pub struct Outcome {
 pub struct Trial {
     plan: Plan,
     keep: Keep,
-    choice: Choice,
     replay: String,
     began: Instant,
     lanes: Lanes,
@@ -65,8 +64,8 @@ impl Trial {
     /// A run of `plan` that keeps this much.
     #[allow(clippy::disallowed_methods, reason = "wall time, taken outside the simulation")]
     pub fn new(plan: Plan, keep: Keep) -> Self {
-        let (choice, replay, lanes, log_lines) = Default::default();
-        Trial { plan, keep, choice, replay, began: Instant::now(), lanes, log_lines, begin: None }
+        let (replay, lanes, log_lines) = Default::default();
+        Trial { plan, keep, replay, began: Instant::now(), lanes, log_lines, begin: None }
     }
 
     /// Names the command that runs it again.
@@ -81,10 +80,6 @@ impl Trial {
         Trial { begin: Some(Box::new(begin)), ..self }
     }
 
-    pub(super) fn chosen_by(self, choice: Choice) -> Self {
-        Trial { choice, ..self }
-    }
-
     /// What is run.
     pub fn plan(&self) -> &Plan {
         &self.plan
@@ -93,11 +88,6 @@ impl Trial {
     /// What is kept.
     pub fn keep(&self) -> Keep {
         self.keep
-    }
-
-    /// How an [open](is_open) plan draws its faults.
-    pub fn choice(&self) -> Choice {
-        self.choice
     }
 
     /// What the scenario adds to the timeline; the same as [`Stage::timeline`] inside the run.
@@ -123,11 +113,8 @@ impl Trial {
         Fut: Future<Output = V>,
         V: Into<Verdict>,
     {
-        let source = if is_open(&self.plan) {
-            usual.chosen_by(self.choice)
-        } else {
-            FaultSource::replaying(&self.plan)
-        };
+        let drawn = take_choice(&mut self.plan).map(|choice| usual.chosen_by(choice));
+        let source = drawn.clone().unwrap_or_else(|| FaultSource::replaying(&self.plan));
         let (faults, histories) = (source.clone(), Histories::default());
         let kept = histories.clone();
         let ended = self.observe(None, async move |stage: Stage| {
@@ -144,7 +131,7 @@ impl Trial {
             true => (histories.lines(), timeline::record(&observed, &self.lanes, &operations, &[])),
             false => Default::default(),
         };
-        let plan = if is_open(&self.plan) { source.written_into(self.plan) } else { self.plan };
+        let plan = if drawn.is_some() { source.written_into(self.plan) } else { self.plan };
         let Observed { events, machines: names, .. } = observed;
         Outcome { result, plan, history, events, names, recording, remarks: Vec::new() }
     }

@@ -68,7 +68,7 @@ impl Failure<'_> {
     /// Runs a seed again for its files, in this process so that its logs are the test's. Warns if it went another way.
     fn record(&self, seed: &mut SeedResult, directory: &Path) -> Option<String> {
         let (task, scenario) = (self.task(seed.seed, directory), &self.options.scenario);
-        let again = task.clone().run(scenario, None);
+        let again = task.clone().run(scenario, Some(rt::sim::Options::default().wall_limit));
         seed.artifacts = again.artifacts;
         if (&again.event_hash, again.verdict, &again.violations)
             == (&seed.event_hash, seed.verdict, &seed.violations)

@@ -51,7 +51,7 @@ use failure::Failure;
 pub use linkme as __linkme;
 pub use registry::{REGISTERED, Registered};
 use reports::model::{BuildInfo, SeedResult, SimulationReport};
-use rt::sim::processors;
+use rt::sim::{Options, processors};
 use std::io::{BufReader, stdin, stdout};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -233,7 +233,7 @@ fn sweep(options: &SweepOptions, given: Option<Task>, mut done: impl FnMut(&Seed
     }
     let task =
         given.unwrap_or_else(|| Task::of_seed(options, options.scenario.plan(options.first_seed), true));
-    let result = task.run(&options.scenario, None);
+    let result = task.run(&options.scenario, Some(Options::default().wall_limit));
     done(&result);
     SimulationReport {
         scenario: options.scenario.name().into(),
