@@ -161,6 +161,8 @@ fn the_command_line_is_theirs(newcomer: &Newcomer, seed: &str, hash: &str) {
     let storm = |line: &str| {
         let mut cargo = cargo(&newcomer.target);
         cargo.args(["run", "--offline", "--example", "storm", "--"]).args(line.split(' '));
+        // Shards name their commit, and this crate has none.
+        cargo.env("SEEDSTORM_COMMIT", "tutorial");
         let output = cargo.current_dir(newcomer.folder.path()).output().unwrap();
         (output.status.code(), String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned())
     };
