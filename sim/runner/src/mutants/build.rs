@@ -67,6 +67,7 @@ impl Build<'_> {
     fn build(&self, cargo: &mut Command) -> anyhow::Result<()> {
         let Ended { has_passed, output } = self.workshop.run(cargo, None)?;
         let errors: Vec<&str> = output.lines().filter(|line| !line.trim().is_empty()).take(60).collect();
+        ensure!(has_passed || !errors.is_empty(), "the build of the mutants was killed or interrupted");
         ensure!(has_passed, "the mutants do not compile:\n{}", errors.join("\n"));
         Ok(())
     }

@@ -67,7 +67,7 @@ impl fmt::Display for Explanation {
         match &self.divergence {
             Some(divergence) => write!(f, "\n{divergence}")?,
             None if self.faults.is_empty() => {}
-            None => writeln!(f, "\nNo single fault was found without which it holds.")?,
+            None => writeln!(f, "\nNo single fault was found without which it passes.")?,
         }
         match &self.point_of_no_return {
             Some(point) => write!(f, "\n{point}")?,
@@ -103,7 +103,7 @@ impl fmt::Display for Divergence {
         if let Some(kind) = FaultKind::ALL.iter().find(|kind| kind.name == fault.kind.name()) {
             writeln!(f, "  {}", kind.about())?;
         }
-        writeln!(f, "The same run without it holds. Both are the same until event {number}:")?;
+        writeln!(f, "The same run without it passes. Both are the same until event {number}:")?;
         list(f, before)?;
         let is_unseen = self.is_unseen();
         writeln!(f, "With the fault, it goes on with")?;
