@@ -142,7 +142,7 @@ impl Sweep {
 /// Failing runs first, then a line for all.
 impl fmt::Display for Sweep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        /// Failing runs shown; the first ones tell the story.
+        /// Failing runs that are shown; the first ones tell the story.
         const SHOWN: usize = 5;
         for run in self.failures().take(SHOWN) {
             writeln!(f, "{run}")?;
@@ -153,7 +153,7 @@ impl fmt::Display for Sweep {
         let (all, failed) = (self.runs.len(), self.failures().count());
         let simulated: f64 = self.runs.iter().map(|run| run.simulated.as_secs_f64()).sum();
         if failed > SHOWN {
-            writeln!(f, "(only the first {SHOWN} failures are shown)")?;
+            writeln!(f, "only the first {SHOWN} failures are shown")?;
         }
         match failed {
             0 => write!(f, "all {all} seeds passed")?,
