@@ -84,16 +84,18 @@ impl CheckCommand {
         if history.answers() == 0 {
             judgement.undecided.push(Undecided { object: String::new(), reason: NO_ANSWER.to_owned() });
         }
-        let (word, code) = match (judgement.evidence.is_empty(), judgement.undecided.is_empty()) {
-            (false, _) => ("violated", 1),
-            (true, false) => ("undecided", 2),
-            (true, true) => ("linearizable", 0),
+        // The JSON verdict is part of the stable format; the headline is for people.
+        let (verdict, headline, code) = match (judgement.evidence.is_empty(), judgement.undecided.is_empty())
+        {
+            (false, _) => ("violated", "FAIL: not linearizable", 1),
+            (true, false) => ("undecided", "INCONCLUSIVE: undecided", 2),
+            (true, true) => ("linearizable", "PASS: linearizable", 0),
         };
         if self.json {
-            let report = json(word, history.operations(), &judgement);
+            let report = json(verdict, history.operations(), &judgement);
             print!("{}\n", serde_json::to_string_pretty(&report)?);
         } else {
-            print!("{name} {}, {} operations\n", word.to_uppercase(), history.operations());
+            print!("{name} {headline}, {} operations\n", history.operations());
             print!("{}", self.details(&judgement));
         }
         Ok(code)

@@ -28,7 +28,7 @@ fn a_stale_read_is_shown_with_its_lines() {
     let Finished { code, stdout, .. } = judge(STALE, &[]);
     assert_eq!(code, Some(1), "{stdout}");
     for words in [
-        "history.txt VIOLATED, 3 operations",
+        "history.txt FAIL: not linearizable, 3 operations",
         "operation 3 of client 1 (write 2, line 3 to line 4)",
         "operation 5 of client 2 (read saw 1, line 5 to line 6)",
         "next: ",
@@ -48,10 +48,10 @@ fn a_stale_read_is_shown_with_its_lines() {
 fn exit_codes_tell_the_verdict() {
     let legal = STALE.replace(":ok :read 1", ":ok :read 2");
     let Finished { code, stdout, .. } = judge(&legal, &["--model", "register"]);
-    assert!(code == Some(0) && stdout.contains("history.txt LINEARIZABLE, 3 operations"), "{stdout}");
+    assert!(code == Some(0) && stdout.contains("history.txt PASS: linearizable, 3 operations"), "{stdout}");
     let Finished { code, stdout, .. } = judge(&legal, &["--max-configurations", "1"]);
     assert!(
-        code == Some(2) && stdout.contains("UNDECIDED") && stdout.contains("configurations 10"),
+        code == Some(2) && stdout.contains("INCONCLUSIVE") && stdout.contains("configurations 10"),
         "{stdout}"
     );
 }
@@ -62,14 +62,17 @@ fn a_history_may_come_from_windows() {
     let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
     for bytes in [text.into_bytes(), utf16] {
         let Finished { code, stdout, stderr } = judge(bytes, &[]);
-        assert!(code == Some(1) && stdout.contains("VIOLATED, 3 operations"), "{stdout}{stderr}");
+        assert!(
+            code == Some(1) && stdout.contains("FAIL: not linearizable, 3 operations"),
+            "{stdout}{stderr}"
+        );
     }
 }
 
 #[test]
 fn a_history_without_answers_shows_nothing() {
     let Finished { code, stdout, .. } = judge("0 :invoke :read nil\n0 :info :read nil\n", &[]);
-    assert!(code == Some(2) && stdout.contains("UNDECIDED, 1 operations"), "{stdout}");
+    assert!(code == Some(2) && stdout.contains("INCONCLUSIVE: undecided, 1 operations"), "{stdout}");
     assert!(stdout.contains("no operation was answered") && !stdout.contains("next: "), "{stdout}");
 }
 
