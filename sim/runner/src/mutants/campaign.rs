@@ -80,7 +80,7 @@ mod tests {
     fn a_find_counts_only_if_its_plan_passes_without_the_bug() {
         let without_bug = crate::fixture::options(Choice::default());
         let mut campaign = MutantCampaign { found_by: Some("monotonic".into()), ..MutantCampaign::default() };
-        let mut plan = without_bug.scenario.plan(1000);
+        let mut plan = without_bug.scenario.written_plan(1000).unwrap();
         confirm(&mut campaign, &plan, &without_bug);
         assert!(campaign.found_by.is_some() && campaign.mistaken_for.is_empty(), "{campaign:?}");
         let kind = FaultKind::Crash { nodes: vec!["nobody".into()] };

@@ -2,7 +2,7 @@
 //! seeds have plans whose faults are drawn while they run. Their knobs say how, so that such a plan replays by itself.
 
 use super::Choice;
-use crate::plan::{Knob, Plan, WorldKnobs};
+use crate::plan::{Key, Knob, Plan, PlanError, WorldKnobs};
 use crate::{FaultProfile, Strategy};
 
 const PROFILE: Knob = Knob {
@@ -14,11 +14,26 @@ const PROFILE: Knob = Knob {
 const RANDOM: Knob = Knob { name: "draw_random", low: 0, high: 1, about: "1: the strategy `random`" };
 
 /// The knobs of an open plan.
-pub(super) const KNOBS: [Knob; 2] = [PROFILE, RANDOM];
+const KNOBS: [Knob; 2] = [PROFILE, RANDOM];
 
 /// True for a plan whose faults are drawn while it runs. Its [outcome](super::Outcome) has them written out.
 pub fn is_open(plan: &Plan) -> bool {
     plan.knobs.contains_key(PROFILE.name)
+}
+
+/// Refuses an open plan that lists faults: it draws its own, so they would be ignored.
+pub(super) fn check(plan: &Plan) -> Result<(), PlanError> {
+    if !plan.faults.is_empty() {
+        return Err(PlanError::Range {
+            key: Key { fault: None, path: "the number of faults".into() },
+            found: plan.faults.len() as u64,
+            allowed: format!(
+                "0 in a plan that draws its faults. To inject those listed, remove the knobs {} and {}",
+                PROFILE.name, RANDOM.name
+            ),
+        });
+    }
+    plan.check_knobs(&KNOBS)
 }
 
 /// The open plan of a seed.

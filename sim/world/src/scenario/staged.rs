@@ -61,7 +61,7 @@ impl Scenario for Staged {
 
     fn check(&self, plan: &Plan) -> Result<(), PlanError> {
         if open::is_open(plan) {
-            return plan.check_knobs(&open::KNOBS);
+            return open::check(plan);
         }
         let mut plan = plan.clone();
         plan.knobs.remove(ROUNDS);
@@ -141,6 +141,16 @@ mod tests {
                 assert_eq!((again.event_hash, again.faults), (drawn.result.event_hash, drawn.result.faults));
             }
         }
+    }
+
+    #[test]
+    fn an_open_plan_that_lists_faults_is_refused() {
+        let scenario = staged("any", async |stage: Stage| idle(&stage, &["a"]));
+        let mut plan = scenario.plan(1, Choice::default());
+        let kind = crate::FaultKind::Crash { nodes: vec!["a".into()] };
+        plan.faults.push(Fault { at_ms: 0, for_ms: 100, kind });
+        let error = scenario.check(&plan).unwrap_err().to_string();
+        assert!(error.contains("remove the knobs draw_profile and draw_random"), "{error}");
     }
 
     #[test]
