@@ -18,8 +18,9 @@ pub(crate) const EXAMPLES: &str = "Examples:
   loadgen journey --duration 10s --page journey.html
   loadgen journey --slo 'p99<20ms'           what each mode sustains under a tighter limit
 
-Exit codes: 0 each mode's highest rate was found; 1 lost or duplicated writes; 2 usage error, harness
-error, writes that could not be read back, or interrupted; 3 a mode did not sustain the first rate.";
+Exit codes: 0 each mode's highest rate was found; 1 lost or duplicated writes; 2 usage error,
+harness error, writes that could not be read back, or interrupted; 3 a mode did not sustain the
+first rate.";
 
 /// The modes in the order in which servers grew up.
 const MODES: [(Mode, &str, &str); 4] = [
