@@ -19,6 +19,13 @@ pub struct Answer {
     pub(crate) reusable: bool,
 }
 
+impl Answer {
+    /// A response that came from elsewhere than a connection.
+    pub fn new(status: u16, body: impl Into<Vec<u8>>) -> Self {
+        Self { status, body: body.into(), reusable: true }
+    }
+}
+
 /// These bytes are no answer.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Garbage;

@@ -33,6 +33,12 @@ pub enum Failure {
     NeverSent,
     /// Sent, but not answered when the step was closed.
     Unanswered,
+    /// The generator had no file descriptor or local port left, so it was never sent.
+    OutOfSockets,
+    /// The service answered that it did not do it, in a protocol that has no status.
+    Declined,
+    /// Something went wrong, and nothing says whether it took effect.
+    Unknown,
 }
 
 impl Failure {
@@ -55,7 +61,9 @@ impl Failure {
     /// How far the request got.
     fn stage(self) -> &'static str {
         match self {
-            Self::Shed | Self::NeverSent => "queue",
+            Self::Shed | Self::NeverSent | Self::OutOfSockets => "queue",
+            Self::Declined => "answer",
+            Self::Unknown => "exchange",
             Self::Connect | Self::Handshake => "connect",
             Self::Timeout | Self::Transport | Self::Unanswered => "exchange",
             Self::Status(_) | Self::NotLeader(_) | Self::TooLong | Self::Body | Self::Unexpected => "answer",
@@ -65,7 +73,9 @@ impl Failure {
     /// What it means to a client. It is `ambiguous` if nothing says whether a write took effect.
     pub(crate) fn cause(self) -> &'static str {
         match self {
-            Self::Shed | Self::NeverSent => "generator",
+            Self::Shed | Self::NeverSent | Self::OutOfSockets => "generator",
+            Self::Declined => "rejected",
+            Self::Unknown => "ambiguous",
             Self::Connect | Self::Handshake => "unreachable",
             Self::Status(429 | 503) => "shed",
             Self::NotLeader(_) => "not leader",
@@ -79,7 +89,8 @@ impl Failure {
     pub(crate) fn may_have_taken_effect(self) -> bool {
         match self {
             Self::Connect | Self::Handshake | Self::Shed | Self::NeverSent => false,
-            Self::Timeout | Self::Transport | Self::TooLong => true,
+            Self::OutOfSockets | Self::Declined => false,
+            Self::Timeout | Self::Transport | Self::TooLong | Self::Unknown => true,
             Self::Body | Self::Unexpected | Self::Unanswered => true,
             // A server that answers 5xx may have failed after its write.
             Self::Status(status) | Self::NotLeader(status) => !(400..500).contains(&status),
@@ -102,6 +113,9 @@ impl fmt::Display for Failure {
             Self::Shed => f.write_str("shed by generator"),
             Self::NeverSent => f.write_str("never sent"),
             Self::Unanswered => f.write_str("unanswered"),
+            Self::OutOfSockets => f.write_str("generator out of sockets"),
+            Self::Declined => f.write_str("declined"),
+            Self::Unknown => f.write_str("outcome unknown"),
         }
     }
 }

@@ -36,7 +36,7 @@ fn session(text: &str, seed: u64) -> Session {
 }
 
 fn answer(status: u16, body: &str) -> Answer {
-    Answer { status, body: body.as_bytes().to_vec(), reusable: true }
+    Answer::new(status, body)
 }
 
 fn text(request: (usize, Vec<u8>)) -> String {

@@ -1,12 +1,14 @@
 //! What a report is made of: plain data, no behaviour. Writers fill it, renderers read it.
 //! The JSON form of [`Report`] is `report.json`. [`SCHEMA_VERSION`] rises if a reader of an older file would notice.
 
+mod breakdown;
 mod judged;
 mod knee;
 mod load;
 mod load_detail;
 mod slo;
 
+pub use breakdown::{LimitResult, LoadResults, RequestFigures, StepBreakdown};
 pub use judged::Judged;
 pub use knee::{Knee, KneeRule};
 pub use load::*;

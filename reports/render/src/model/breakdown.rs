@@ -1,0 +1,79 @@
+//! What a load run measured for each of its requests, and how each limit fared.
+//!
+//! It stands beside [`LoadReport`] and not in it: programs build that type field by field, so it cannot grow.
+
+use super::{ErrorCount, LatencySummary, LoadReport};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// Everything that a load run found.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct LoadResults {
+    /// The run as a whole.
+    pub load: LoadReport,
+    /// One for each of `load.steps`; empty if the report is older than they are.
+    pub breakdowns: Vec<StepBreakdown>,
+}
+
+impl From<LoadReport> for LoadResults {
+    fn from(load: LoadReport) -> Self {
+        Self { load, breakdowns: Vec::new() }
+    }
+}
+
+/// A step, by request and by limit.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct StepBreakdown {
+    /// In the order of the workload.
+    pub requests: Vec<RequestFigures>,
+    /// Every limit, those of `LoadReport::slo` among them.
+    pub limits: Vec<LimitResult>,
+    /// The number of users, if each sent its next request as soon as it had an answer. The step then had no schedule,
+    /// and its rate is the one that it reached.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub concurrency: Option<u64>,
+}
+
+/// The requests of one name in the measured part of a step.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct RequestFigures {
+    /// Its name in the scenario, or its method and path.
+    pub name: String,
+    /// How many were sent.
+    pub sent: u64,
+    /// Of these: answered as expected.
+    pub ok: u64,
+    /// The others, by class.
+    pub errors: Vec<ErrorCount>,
+    /// By class, why the first of them failed, where more is known than the class says.
+    pub reasons: BTreeMap<String, String>,
+    /// End of the answer minus due time. A later step of a flow is due when the one before is over.
+    pub intended: LatencySummary,
+    /// The same as a whole histogram; only in reports that are to be merged.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub exact: Option<String>,
+}
+
+/// How a limit fared in a step.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct LimitResult {
+    /// As `--slo` takes it: `p95<200ms`, or `checkout:p95<200ms`.
+    pub text: String,
+    /// The request that it is about; `None` for all arrivals.
+    pub request: Option<String>,
+    /// It limits the share of errors, from 0 to 1; otherwise a latency, in microseconds.
+    pub is_share: bool,
+    /// The figure must stay below this.
+    pub below: f64,
+    /// What was measured; `None` if there was nothing to measure.
+    pub found: Option<f64>,
+    /// It was kept. A limit with nothing to measure is not.
+    pub held: bool,
+}
