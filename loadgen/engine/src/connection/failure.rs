@@ -17,7 +17,7 @@ pub enum Failure {
     Timeout,
     /// The connection broke before the response was complete.
     Transport,
-    /// The answer is longer than what is read.
+    /// A check needs a body that is longer than what is kept.
     TooLong,
     /// A response with another status than was expected, as a rule 200.
     Status(u16),
@@ -39,6 +39,38 @@ pub enum Failure {
     Declined,
     /// Something went wrong, and nothing says whether it took effect.
     Unknown,
+    /// A check needs a body that is not compressed or encoded as its headers say.
+    Undecodable,
+    /// The request cannot be said in the target's protocol, so it was never sent.
+    Invalid,
+    /// A gRPC status other than OK, by its number.
+    Grpc(u8),
+}
+
+/// The gRPC statuses by their numbers, each with its cause.
+const GRPC: [(&str, &str); 17] = [
+    ("OK", "wrong answer"),
+    ("CANCELLED", "ambiguous"),
+    ("UNKNOWN", "ambiguous"),
+    ("INVALID_ARGUMENT", "rejected"),
+    ("DEADLINE_EXCEEDED", "ambiguous"),
+    ("NOT_FOUND", "rejected"),
+    ("ALREADY_EXISTS", "rejected"),
+    ("PERMISSION_DENIED", "rejected"),
+    // Not "rejected": it is also the status for a reply that turned out too large.
+    ("RESOURCE_EXHAUSTED", "shed"),
+    ("FAILED_PRECONDITION", "rejected"),
+    ("ABORTED", "rejected"),
+    ("OUT_OF_RANGE", "rejected"),
+    ("UNIMPLEMENTED", "rejected"),
+    ("INTERNAL", "ambiguous"),
+    ("UNAVAILABLE", "ambiguous"),
+    ("DATA_LOSS", "ambiguous"),
+    ("UNAUTHENTICATED", "rejected"),
+];
+
+fn grpc(code: u8) -> (&'static str, &'static str) {
+    GRPC.get(usize::from(code)).copied().unwrap_or(("UNKNOWN", "ambiguous"))
 }
 
 impl Failure {
@@ -61,8 +93,8 @@ impl Failure {
     /// How far the request got.
     fn stage(self) -> &'static str {
         match self {
-            Self::Shed | Self::NeverSent | Self::OutOfSockets => "queue",
-            Self::Declined => "answer",
+            Self::Shed | Self::NeverSent | Self::OutOfSockets | Self::Invalid => "queue",
+            Self::Declined | Self::Undecodable | Self::Grpc(_) => "answer",
             Self::Unknown => "exchange",
             Self::Connect | Self::Handshake => "connect",
             Self::Timeout | Self::Transport | Self::Unanswered => "exchange",
@@ -73,7 +105,9 @@ impl Failure {
     /// What it means to a client. It is `ambiguous` if nothing says whether a write took effect.
     pub(crate) fn cause(self) -> &'static str {
         match self {
-            Self::Shed | Self::NeverSent | Self::OutOfSockets => "generator",
+            Self::Shed | Self::NeverSent | Self::OutOfSockets | Self::Invalid => "generator",
+            Self::Grpc(code) => grpc(code).1,
+            Self::Undecodable => "wrong answer",
             Self::Declined => "rejected",
             Self::Unknown => "ambiguous",
             Self::Connect | Self::Handshake => "unreachable",
@@ -89,9 +123,10 @@ impl Failure {
     pub(crate) fn may_have_taken_effect(self) -> bool {
         match self {
             Self::Connect | Self::Handshake | Self::Shed | Self::NeverSent => false,
-            Self::OutOfSockets | Self::Declined => false,
+            Self::OutOfSockets | Self::Declined | Self::Invalid => false,
+            Self::Grpc(code) => grpc(code).1 != "rejected",
             Self::Timeout | Self::Transport | Self::TooLong | Self::Unknown => true,
-            Self::Body | Self::Unexpected | Self::Unanswered => true,
+            Self::Body | Self::Unexpected | Self::Unanswered | Self::Undecodable => true,
             // A server that answers 5xx may have failed after its write.
             Self::Status(status) | Self::NotLeader(status) => !(400..500).contains(&status),
         }
@@ -116,6 +151,9 @@ impl fmt::Display for Failure {
             Self::OutOfSockets => f.write_str("generator out of sockets"),
             Self::Declined => f.write_str("declined"),
             Self::Unknown => f.write_str("outcome unknown"),
+            Self::Undecodable => f.write_str("undecodable body"),
+            Self::Invalid => f.write_str("invalid request"),
+            Self::Grpc(code) => write!(f, "gRPC status {}", grpc(*code).0),
         }
     }
 }
@@ -136,7 +174,7 @@ mod tests {
             (404, "", "rejected"),
             (302, "", "wrong answer"),
         ] {
-            let failure = Failure::of_status(&Answer { status, body: body.into(), reusable: true });
+            let failure = Failure::of_status(&Answer::new(status, body));
             assert_eq!((failure.stage(), failure.cause()), ("answer", cause), "{status} {body}");
         }
         assert_eq!((Failure::Timeout.stage(), Failure::Timeout.cause()), ("exchange", "ambiguous"));

@@ -1,154 +1,204 @@
-//! A user's own kept-alive connections, one to each target it spoke to: one system call sends a request,
-//! one reads its response.
+//! The generator's client: a user's kept connections, and the protocols that are spoken on them.
+//!
+//! A request is always the bytes of an HTTP/1.1 request, and its result an [`Answer`], whichever protocol the
+//! [`Target`] speaks. So scenarios and checks know nothing of HTTP/2, gRPC or WebSocket.
 //!
 //! The generator shares its machine with the target, so it matters what a request costs it. At 10,000/s
 //! against a cluster in this process (release build, two virtual processors) that was 46 us with reqwest,
-//! 27 us with hyper's connections polled by the user itself, and 18 us with these; two thirds of it are the
-//! kernel's. Whatever else HTTP can do is left out. HTTP/2, where it is asked for, is hyper's (see `http2`).
+//! 27 us with hyper's connections polled by the user itself, and 18 us with one write and one read of our own; two
+//! thirds of it are the kernel's. That is why HTTP/1.1 is ours. The other protocols are libraries'.
 //!
-//! A request is never sent twice where it may have arrived. Only one of which not a byte left goes to a fresh
-//! connection, when the server has closed the idle one.
+//! A write is never sent twice where it may have arrived; see `Kept::ask`.
 //!
 //! | file | holds |
 //! |---|---|
-//! | `address` | where requests go to |
-//! | `stream`, `tls` | the bytes beneath a connection |
-//! | `answer` | the bytes of an HTTP/1.1 answer: pure |
-//! | `failure` | why a request counts as failed |
-//! | `http2` | connections that speak HTTP/2 |
+//! | `client`, `address` | the options of a run, where requests go, and what all users share of an origin |
+//! | `dial`, `stream`, `tls` | names, sockets, and the bytes beneath a connection |
+//! | `fields`, `request`, `answer`, `coding` | the parts of messages: pure |
+//! | `failure`, `problem` | why a request counts as failed: its class, and the words |
+//! | `http1`, `http2`, `grpc`, `websocket` | one attempt at a request, in each protocol |
 
 use std::future::poll_fn;
 use std::pin::{Pin, pin};
 use std::task::Poll;
 use std::time::{Duration, Instant};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::task::coop::unconstrained;
 use tokio::time::Sleep;
 
 mod address;
 mod answer;
+mod client;
+mod coding;
+mod dial;
 mod failure;
+mod fields;
+mod grpc;
+mod http1;
 mod http2;
+mod problem;
+mod request;
 mod stream;
 mod tls;
+mod websocket;
 
-pub use address::Address;
+pub use address::{Address, Origin, Protocol, SCHEMES, Target, Wire};
 pub use answer::Answer;
+pub use client::{Client, ClientOptions};
 pub use failure::Failure;
+pub use http1::read_answer;
 
-use answer::parse;
-use http2::Http2;
+use problem::{Problem, Retry};
 use stream::Stream;
 
-/// Largest answer that is read. Tests send more than that, and have half a second.
-const ANSWER_BYTES_MAX: usize = if cfg!(test) { 1 << 20 } else { 16 << 20 };
-/// Longest wait for a connection.
-const CONNECT: Duration = Duration::from_secs(2);
-/// Room for a response, to begin with.
-const BUFFER_BYTES: usize = 1 << 10;
-/// Room that a connection keeps after a larger answer.
-const BUFFER_BYTES_KEPT: usize = 1 << 18;
-
-/// How a service is spoken to.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Wire {
-    /// Under TLS.
-    pub tls: bool,
-    /// HTTP/2 in place of HTTP/1.1.
-    pub http2: bool,
-    /// Any certificate will do.
-    pub insecure: bool,
-}
-
-/// Where requests go.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Target {
-    /// From zero, without gaps.
-    pub number: usize,
-    /// Name or IP address.
-    pub host: String,
-    /// TCP port.
-    pub port: u16,
-    /// The protocol.
-    pub wire: Wire,
-}
+/// How much of a body is kept. Tests send more than that.
+const BODY_BYTES_MAX: usize = if cfg!(test) { 1 << 20 } else { 16 << 20 };
+/// Longest head of an answer; curl stops at 300 kB.
+const HEAD_BYTES_MAX: usize = 1 << 20;
+/// How long [`reach`] waits.
+const REACH: Duration = Duration::from_secs(5);
+/// Targets to which one user keeps a connection.
+const KEPT_MAX: usize = 64;
+/// How often a request is offered to a server that says it did not process it.
+const ATTEMPTS_MAX: usize = 6;
 
 /// Opens a connection and closes it again.
 ///
 /// # Errors
 /// Why there is none, in words.
 pub async fn reach(target: &Target) -> Result<(), String> {
-    match tokio::time::timeout(CONNECT, Stream::open(target)).await {
-        Ok(Ok(_)) => Ok(()),
-        Ok(Err((Failure::Handshake, error))) => {
-            Err(format!("{}: {error}; --insecure accepts any certificate", Failure::Handshake))
-        }
-        Ok(Err((_, error))) => Err(error.to_string()),
-        Err(_) => Err(format!("no connection within {} s", CONNECT.as_secs())),
+    match tokio::time::timeout(REACH, Stream::open(target)).await {
+        Ok(opened) => opened.map(drop).map_err(Problem::into_sentence),
+        Err(_) => Err(format!("no connection within {} s", REACH.as_secs())),
     }
 }
 
-/// The connections of one user, by the number of their target.
+/// Finds out before the load whether the request with the bytes `head` can be sent, without sending it. Only gRPC
+/// has anything to find out: it fetches the descriptors, and holds the method and the body against them.
+///
+/// # Errors
+/// What does not fit, in words.
+pub async fn prepare(target: &Target, head: &[u8], timeout: Duration) -> Result<(), String> {
+    if target.protocol != Protocol::Grpc {
+        return Ok(());
+    }
+    match tokio::time::timeout(timeout, grpc::encode(&mut None, target, head)).await {
+        Ok(call) => call.map(drop).map_err(Problem::into_sentence),
+        Err(_) => Err(format!("server reflection gave no answer within {timeout:?}")),
+    }
+}
+
+/// How far a request got. It outlives the attempt that a timeout ends.
+#[derive(Default)]
+struct Progress {
+    /// The target may have seen it.
+    sent: bool,
+    first_byte: Option<Instant>,
+}
+
+/// The connections of one user.
 pub struct Connections {
-    kept: Vec<Option<Connection>>,
+    /// The oldest first.
+    kept: Vec<Kept>,
     request_timeout: Duration,
     /// One for all requests.
     timer: Pin<Box<Sleep>>,
-    first_byte: Option<Instant>,
+    progress: Progress,
+    reason: Option<String>,
 }
 
 impl Connections {
     /// None yet. Needs a runtime around it.
     pub fn new(request_timeout: Duration) -> Self {
         let timer = Box::pin(tokio::time::sleep(request_timeout));
-        Self { kept: Vec::new(), request_timeout, timer, first_byte: None }
+        Self { kept: Vec::new(), request_timeout, timer, progress: Progress::default(), reason: None }
     }
 
     /// When the latest response began to arrive. `None` if it came in one piece, which saves a clock read.
     pub(crate) fn first_byte(&self) -> Option<Instant> {
-        self.first_byte
+        self.progress.first_byte
+    }
+
+    /// Why the latest [`ask`](Self::ask) failed, in one line that quotes no header of the request.
+    pub fn reason(&self) -> Option<&str> {
+        self.reason.as_deref()
     }
 
     /// Sends `request`, head and body, to `target` and waits for the whole response, from `now` on for as long
     /// as a request may take.
     ///
     /// # Errors
-    /// Why no complete response arrived. Any status is a response.
+    /// Why no complete response arrived. Any HTTP status is a response; a gRPC status other than OK is not.
     pub async fn ask(&mut self, target: &Target, request: &[u8], now: Instant) -> Result<Answer, Failure> {
-        self.first_byte = None;
-        let kept = self.kept.get_mut(target.number).and_then(Option::take);
-        let mut idle = kept.and_then(|mut connection| connection.is_idle().then_some(connection));
+        (self.progress, self.reason) = (Progress::default(), None);
+        let place = self.place(target);
+        let timeout = self.request_timeout;
+        let result = {
+            let work = pin!(self.kept[place].ask(request, &mut self.progress));
+            until(&mut self.timer, now + timeout, work).await
+        };
+        let problem = match result {
+            Some(Ok(answer)) => return Ok(answer),
+            Some(Err(problem)) => problem,
+            None if !self.progress.sent => {
+                Problem::new(Failure::Connect, format!("no connection within {timeout:?}"))
+            }
+            None if self.progress.first_byte.is_some() => Problem::new(
+                Failure::Timeout,
+                format!("the answer began, but did not end within {timeout:?}"),
+            ),
+            None => Problem::new(Failure::Timeout, format!("no answer within {timeout:?}")),
+        };
+        self.reason = Some(problem.reason);
+        Err(problem.failure)
+    }
+
+    fn place(&mut self, target: &Target) -> usize {
+        self.kept.iter().position(|kept| kept.target == *target).unwrap_or_else(|| {
+            if self.kept.len() == KEPT_MAX {
+                self.kept.remove(0);
+            }
+            self.kept.push(Kept { target: target.clone(), http1: None, seat: None, socket: None });
+            self.kept.len() - 1
+        })
+    }
+}
+
+/// What a user keeps of one target: one connection at most.
+///
+/// An attempt takes the connection out, and puts it back when it is fit for the next. So one that is abandoned
+/// leaves nothing half done behind.
+struct Kept {
+    target: Target,
+    http1: Option<Box<http1::Connection>>,
+    seat: Option<http2::Seat>,
+    socket: Option<websocket::Socket>,
+}
+
+impl Kept {
+    /// Tries again if the server certainly did not process the request; and once if a kept connection ended without
+    /// a byte of the answer, provided that the request does no harm twice.
+    async fn ask(&mut self, request: &[u8], progress: &mut Progress) -> Result<Answer, Problem> {
+        let Self { target, http1, seat, socket } = self;
+        let (mut attempts, mut lost) = (0, None);
         loop {
-            let is_fresh = idle.is_none();
-            let mut connection = match idle.take() {
-                Some(connection) => connection,
-                None => self.open(target, now).await?,
+            // The boxes keep the future of a plain request small.
+            let result = match (target.protocol, target.wire.http2) {
+                (Protocol::Http, false) => http1::ask(http1, target, request, progress).await,
+                (Protocol::Http, true) => Box::pin(http2::ask(seat, target, request, progress)).await,
+                (Protocol::Grpc, _) => Box::pin(grpc::ask(seat, target, request, progress)).await,
+                (Protocol::WebSocket, _) => Box::pin(websocket::ask(socket, target, request, progress)).await,
             };
-            let exchange = connection.exchange(request, &mut self.first_byte);
-            let answer = until(&mut self.timer, now + self.request_timeout, exchange).await;
-            match answer.unwrap_or(Err(Failure::Timeout)) {
-                // The server had closed it.
-                Err(Failure::Connect) if !is_fresh => {}
-                Ok(answer) if answer.reusable => {
-                    self.keep(target, connection);
-                    return Ok(answer);
-                }
-                result => return result,
+            let Err(problem) = result else { return result };
+            attempts += 1;
+            let is_repeatable = || target.protocol == Protocol::Http && request::is_repeatable(request);
+            match problem.retry {
+                Retry::Unprocessed if attempts < ATTEMPTS_MAX => progress.sent = lost.is_some(),
+                Retry::Stale if lost.is_none() && is_repeatable() => lost = Some(problem),
+                _ if problem.failure.may_have_taken_effect() => return Err(problem),
+                // That the second attempt did not arrive says nothing about the first.
+                _ => return Err(lost.unwrap_or(problem)),
             }
         }
-    }
-
-    async fn open(&mut self, target: &Target, now: Instant) -> Result<Connection, Failure> {
-        let patience = CONNECT.min(self.request_timeout);
-        // In a box: it has room for a handshake of TLS, 2 kB that would be copied with the future of every request.
-        let open = Box::pin(Connection::open(target));
-        until(&mut self.timer, now + patience, open).await.unwrap_or(Err(Failure::Connect))
-    }
-
-    fn keep(&mut self, target: &Target, connection: Connection) {
-        if self.kept.len() <= target.number {
-            self.kept.resize_with(target.number + 1, || None);
-        }
-        self.kept[target.number] = Some(connection);
     }
 }
 
@@ -156,21 +206,21 @@ impl Connections {
 ///
 /// A timer that ends sooner, as that of the request before does, is put off only when it has ended: that is once a
 /// timeout, and not once a request.
-async fn until<T>(
+fn until<T>(
     timer: &mut Pin<Box<Sleep>>,
     deadline: Instant,
-    work: impl Future<Output = T>,
-) -> Option<T> {
+    mut work: Pin<&mut impl Future<Output = T>>,
+) -> impl Future<Output = Option<T>> {
     let deadline = tokio::time::Instant::from_std(deadline);
     if timer.deadline() > deadline {
         timer.as_mut().reset(deadline);
     }
-    let mut work = pin!(work);
-    poll_fn(|context| {
+    poll_fn(move |context| {
         if let Poll::Ready(done) = work.as_mut().poll(context) {
             return Poll::Ready(Some(done));
         }
-        while timer.as_mut().poll(context).is_ready() {
+        // An answer without end uses up the task's budget in every poll, and would keep the timer from ringing.
+        while pin!(unconstrained(timer.as_mut())).poll(context).is_ready() {
             if timer.deadline() >= deadline {
                 return Poll::Ready(None);
             }
@@ -178,75 +228,4 @@ async fn until<T>(
         }
         Poll::Pending
     })
-    .await
 }
-
-enum Connection {
-    Http1(Http1),
-    Http2(Http2),
-}
-
-impl Connection {
-    async fn open(target: &Target) -> Result<Self, Failure> {
-        let stream = Stream::open(target).await.map_err(|(failure, _)| failure)?;
-        if target.wire.http2 {
-            return Http2::open(stream).await.map(Self::Http2);
-        }
-        Ok(Self::Http1(Http1 { stream, buffer: Vec::with_capacity(BUFFER_BYTES) }))
-    }
-
-    /// False if the server closed it.
-    fn is_idle(&mut self) -> bool {
-        match self {
-            Self::Http1(connection) => connection.stream.is_idle(),
-            Self::Http2(connection) => connection.is_idle(),
-        }
-    }
-
-    /// [`Failure::Connect`] if the connection was closed before a byte of the request left.
-    async fn exchange(
-        &mut self,
-        request: &[u8],
-        first_byte: &mut Option<Instant>,
-    ) -> Result<Answer, Failure> {
-        match self {
-            Self::Http1(connection) => connection.exchange(request, first_byte).await,
-            // In a box, since it would make the future of every request larger.
-            Self::Http2(connection) => Box::pin(connection.exchange(request, first_byte)).await,
-        }
-    }
-}
-
-struct Http1 {
-    stream: Stream,
-    /// Kept for its memory.
-    buffer: Vec<u8>,
-}
-
-impl Http1 {
-    async fn exchange(
-        &mut self,
-        request: &[u8],
-        first_byte: &mut Option<Instant>,
-    ) -> Result<Answer, Failure> {
-        let sent = self.stream.write(request).await.map_err(|_| Failure::Connect)?;
-        self.stream.write_all(&request[sent..]).await.map_err(|_| Failure::Transport)?;
-        self.stream.flush().await.map_err(|_| Failure::Transport)?;
-        self.buffer.clear();
-        self.buffer.shrink_to(BUFFER_BYTES_KEPT);
-        while self.buffer.len() < ANSWER_BYTES_MAX {
-            let read = self.stream.read_buf(&mut self.buffer).await.map_err(|_| Failure::Transport)?;
-            match parse(&self.buffer, read == 0, request.starts_with(b"HEAD ")) {
-                Ok(Some(answer)) => return Ok(answer),
-                Ok(None) if read > 0 => {
-                    first_byte.get_or_insert_with(Instant::now);
-                }
-                _ => return Err(Failure::Transport),
-            }
-        }
-        Err(Failure::TooLong)
-    }
-}
-
-#[cfg(test)]
-mod tests;

@@ -1,8 +1,10 @@
 //! The bytes of a connection: as they are, or under TLS.
 
-use super::Target;
+use super::address::Target;
+use super::dial::dial;
 use super::failure::Failure;
-use super::tls::{HTTP2, connector};
+use super::problem::Problem;
+use super::tls::{self, HTTP2, Tls};
 use rustls::pki_types::ServerName;
 use std::io;
 use std::pin::Pin;
@@ -18,21 +20,18 @@ pub(super) enum Stream {
 }
 
 impl Stream {
-    /// The error comes with its class.
-    pub(super) async fn open(target: &Target) -> Result<Self, (Failure, io::Error)> {
-        let unreachable = |error| (Failure::Connect, error);
-        let address = (target.host.as_str(), target.port);
-        let stream = TcpStream::connect(address).await.map_err(unreachable)?;
-        stream.set_nodelay(true).map_err(unreachable)?;
+    pub(super) async fn open(target: &Target) -> Result<Self, Problem> {
         if !target.wire.tls {
-            return Ok(Self::Plain(stream));
+            return dial(target).await.map(Self::Plain);
         }
-        let refused = |error| (Failure::Handshake, error);
+        let refused = |reason: &str| Problem::new(Failure::Handshake, reason);
+        let stream = dial(target).await?;
+        let connector = Tls::of(target).connector(target.wire).map_err(refused)?;
         let name = ServerName::try_from(target.host.clone());
-        let name = name.map_err(|error| refused(io::Error::other(error)))?;
-        let stream = connector(target.wire).connect(name, stream).await.map_err(refused)?;
+        let name = name.map_err(|_| refused("no certificate can have this host name"))?;
+        let stream = connector.connect(name, stream).await.map_err(|error| tls::problem(&error))?;
         if target.wire.http2 && stream.get_ref().1.alpn_protocol() != Some(HTTP2) {
-            return Err(refused(io::Error::other("the service does not offer HTTP/2")));
+            return Err(refused("the service does not offer HTTP/2"));
         }
         Ok(Self::Encrypted(Box::new(stream)))
     }
@@ -62,7 +61,14 @@ impl AsyncRead for Stream {
     ) -> Poll<io::Result<()>> {
         match self.get_mut() {
             Self::Plain(stream) => Pin::new(stream).poll_read(context, buffer),
-            Self::Encrypted(stream) => Pin::new(stream).poll_read(context, buffer),
+            // Many servers close without close_notify. Like curl, take it for the end: an answer that says how long
+            // it is still shows when it was cut short.
+            Self::Encrypted(stream) => match Pin::new(stream).poll_read(context, buffer) {
+                Poll::Ready(Err(error)) if error.kind() == io::ErrorKind::UnexpectedEof => {
+                    Poll::Ready(Ok(()))
+                }
+                other => other,
+            },
         }
     }
 }

@@ -1,58 +1,188 @@
-//! Whom a connection under TLS trusts, and which protocol it asks for.
+//! Whom a connection under TLS trusts, who it says it is, and which protocol it asks for.
 
-use super::Wire;
+use super::address::{Target, Wire};
+use super::failure::Failure;
+use super::problem::Problem;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::client::{WebPkiServerVerifier, verify_server_name};
 use rustls::crypto::{self, CryptoProvider, ring};
-use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::{ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
-use std::sync::{Arc, OnceLock};
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
+use rustls::server::ParsedCertificate;
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
+use rustls::{AlertDescription, CertificateError, ClientConfig, DigitallySignedStruct, Error};
+use rustls::{RootCertStore, SignatureScheme};
+use std::io;
+use std::sync::{Arc, LazyLock, OnceLock};
 use tokio_rustls::TlsConnector;
 
 /// The name of HTTP/2 in ALPN.
 pub(super) const HTTP2: &[u8] = b"h2";
 
-/// Made once for each way: the system's authorities take milliseconds to read.
-pub(super) fn connector(wire: Wire) -> &'static TlsConnector {
-    static ALL: [OnceLock<TlsConnector>; 4] = [const { OnceLock::new() }; 4];
-    let place = usize::from(wire.http2) + 2 * usize::from(wire.insecure);
-    ALL[place].get_or_init(|| TlsConnector::from(Arc::new(config(wire))))
+const NO_AUTHORITIES: &str = "this host has no CA certificates; install the package ca-certificates, name a file \
+                              with --cacert, or accept any certificate with --insecure";
+
+/// Those that this system trusts, or those in the file that `SSL_CERT_FILE` names. They take milliseconds to read.
+static SYSTEM: LazyLock<Option<Arc<Trusted>>> =
+    LazyLock::new(|| Trusted::new(rustls_native_certs::load_native_certs().certs));
+
+/// The certificates of a run.
+#[derive(Default)]
+pub(super) struct Tls {
+    /// In place of the system's.
+    trusted: Option<Arc<Trusted>>,
+    identity: Option<Arc<SingleCertAndKey>>,
+    /// One for each way. `None` if nobody can be trusted.
+    connectors: [OnceLock<Option<TlsConnector>>; 4],
 }
 
-/// Trusts the authorities that this system does, or those in the file that `SSL_CERT_FILE` names; or anybody.
-fn config(wire: Wire) -> ClientConfig {
-    let provider = Arc::new(ring::default_provider());
-    let builder = ClientConfig::builder_with_provider(provider.clone())
-        .with_safe_default_protocol_versions()
-        .expect("ring's provider knows the default versions");
-    let builder = if wire.insecure {
-        builder.dangerous().with_custom_certificate_verifier(Arc::new(Anybody(provider)))
-    } else {
-        let mut authorities = RootCertStore::empty();
-        // What cannot be read is not trusted; then handshakes fail, and are counted as that.
-        let _counts = authorities.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-        builder.with_root_certificates(authorities)
-    };
-    let mut config = builder.with_no_client_auth();
-    if wire.http2 {
-        config.alpn_protocols = vec![HTTP2.to_vec()];
+impl Tls {
+    pub(super) fn of(target: &Target) -> &Self {
+        static PLAIN: LazyLock<Tls> = LazyLock::new(Tls::default);
+        target.origin.0.tls.as_deref().unwrap_or(&PLAIN)
     }
-    config
+
+    /// Trusts the certificates of a PEM file, and no others.
+    pub(super) fn trust(&mut self, pem: &[u8]) -> Result<(), String> {
+        self.trusted = Some(Trusted::new(certificates(pem)?).ok_or("holds no valid certificate")?);
+        Ok(())
+    }
+
+    /// Shows `chain` to servers that ask, with the key in a PEM file.
+    pub(super) fn identify(&mut self, chain: Vec<CertificateDer<'static>>, pem: &[u8]) -> Result<(), String> {
+        if memchr::memmem::find(pem, b"ENCRYPTED").is_some() {
+            return Err("holds an encrypted key; decrypt it with `openssl pkey -in FILE -out NEW`".to_owned());
+        }
+        // The parser's error would quote the file.
+        let key = PrivateKeyDer::from_pem_slice(pem)
+            .map_err(|_| "holds no private key in PEM format; name the key's file with --key")?;
+        let certified = CertifiedKey::from_der(chain, key, &ring::default_provider());
+        let certified = certified.map_err(|error| match error {
+            Error::InconsistentKeys(_) => "holds the key of another certificate".to_owned(),
+            Error::InvalidCertificate(_) => format!("needs a valid X.509 version 3 certificate: {error}"),
+            _ => format!("holds a key that cannot be used: {error}"),
+        })?;
+        self.identity = Some(Arc::new(certified.into()));
+        Ok(())
+    }
+
+    pub(super) fn connector(&self, wire: Wire) -> Result<&TlsConnector, &'static str> {
+        let place = usize::from(wire.http2) + 2 * usize::from(wire.insecure);
+        let make = || self.config(wire).map(|config| Arc::new(config).into());
+        self.connectors[place].get_or_init(make).as_ref().ok_or(NO_AUTHORITIES)
+    }
+
+    fn config(&self, wire: Wire) -> Option<ClientConfig> {
+        let provider = Arc::new(ring::default_provider());
+        let trusted =
+            if wire.insecure { None } else { Some(self.trusted.clone().or_else(|| SYSTEM.clone())?) };
+        let builder = ClientConfig::builder_with_provider(provider.clone())
+            .with_safe_default_protocol_versions()
+            .expect("ring's provider knows the default versions")
+            .dangerous()
+            .with_custom_certificate_verifier(Arc::new(Verifier { provider, trusted }));
+        let mut config = match &self.identity {
+            Some(identity) => builder.with_client_cert_resolver(identity.clone()),
+            None => builder.with_no_client_auth(),
+        };
+        config.alpn_protocols = vec![if wire.http2 { HTTP2 } else { b"http/1.1" }.to_vec()];
+        Some(config)
+    }
 }
 
-/// Accepts every certificate. Whoever shows it must still have its key.
-#[derive(Debug)]
-struct Anybody(Arc<CryptoProvider>);
+/// The certificates of a PEM file: one at least.
+pub(super) fn certificates(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
+    let found: Option<Vec<_>> = CertificateDer::pem_slice_iter(pem).map(Result::ok).collect();
+    let found = found.filter(|found| !found.is_empty());
+    found.ok_or_else(|| "holds no certificate in PEM format (-----BEGIN CERTIFICATE-----)".to_owned())
+}
 
-impl ServerCertVerifier for Anybody {
+/// Whether the server has said that it wants another certificate of the client.
+pub(super) fn refuses_client(error: &io::Error) -> bool {
+    use AlertDescription as Alert;
+    matches!(
+        cause(error),
+        Some(Error::AlertReceived(
+            Alert::CertificateRequired
+                | Alert::BadCertificate
+                | Alert::UnsupportedCertificate
+                | Alert::CertificateExpired
+                | Alert::CertificateRevoked
+                | Alert::CertificateUnknown
+                | Alert::UnknownCA
+        ))
+    )
+}
+
+/// A failed handshake, with what to do about it.
+pub(super) fn problem(error: &io::Error) -> Problem {
+    let advice = match cause(error) {
+        _ if refuses_client(error) => {
+            "; the service wants a client certificate that it trusts (--cert, --key)"
+        }
+        Some(Error::InvalidCertificate(_)) => {
+            "; --cacert names whom to trust, --insecure accepts any certificate"
+        }
+        Some(Error::InvalidMessage(_)) => "; the service may not speak TLS on this port",
+        Some(Error::AlertReceived(AlertDescription::NoApplicationProtocol)) => {
+            "; the service does not offer this version of HTTP (--http2)"
+        }
+        _ => "",
+    };
+    Problem::new(Failure::Handshake, format!("{error}{advice}"))
+}
+
+fn cause(error: &io::Error) -> Option<&Error> {
+    error.get_ref()?.downcast_ref()
+}
+
+/// Certificates that are trusted, as authorities and as themselves.
+#[derive(Debug)]
+struct Trusted {
+    authorities: Arc<WebPkiServerVerifier>,
+    certificates: Vec<CertificateDer<'static>>,
+}
+
+impl Trusted {
+    /// `None` if none of them can be read.
+    fn new(certificates: Vec<CertificateDer<'static>>) -> Option<Arc<Self>> {
+        let mut roots = RootCertStore::empty();
+        roots.add_parsable_certificates(certificates.iter().cloned());
+        let builder =
+            WebPkiServerVerifier::builder_with_provider(roots.into(), ring::default_provider().into());
+        Some(Arc::new(Self { authorities: builder.build().ok()?, certificates }))
+    }
+}
+
+/// Judges a server's certificate. Whoever shows one must have its key, even if any will do.
+#[derive(Debug)]
+struct Verifier {
+    provider: Arc<CryptoProvider>,
+    /// `None` accepts every certificate.
+    trusted: Option<Arc<Trusted>>,
+}
+
+impl ServerCertVerifier for Verifier {
     fn verify_server_cert(
         &self,
-        _end_entity: &CertificateDer<'_>,
-        _intermediates: &[CertificateDer<'_>],
-        _server_name: &ServerName<'_>,
-        _ocsp_response: &[u8],
-        _now: UnixTime,
+        shown: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        name: &ServerName<'_>,
+        ocsp_response: &[u8],
+        now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        Ok(ServerCertVerified::assertion())
+        let Some(trusted) = &self.trusted else { return Ok(ServerCertVerified::assertion()) };
+        match trusted.authorities.verify_server_cert(shown, intermediates, name, ocsp_response, now) {
+            // `openssl req -x509` marks a self-signed certificate as an authority, which webpki does not let a server
+            // be. curl accepts it if it is trusted itself. Its dates have been checked before this error.
+            Err(Error::InvalidCertificate(CertificateError::Other(_)))
+                if trusted.certificates.iter().any(|certificate| certificate == shown) =>
+            {
+                verify_server_name(&ParsedCertificate::try_from(shown)?, name)?;
+                Ok(ServerCertVerified::assertion())
+            }
+            verdict => verdict,
+        }
     }
 
     fn verify_tls12_signature(
@@ -61,7 +191,7 @@ impl ServerCertVerifier for Anybody {
         cert: &CertificateDer<'_>,
         dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        crypto::verify_tls12_signature(message, cert, dss, &self.0.signature_verification_algorithms)
+        crypto::verify_tls12_signature(message, cert, dss, &self.provider.signature_verification_algorithms)
     }
 
     fn verify_tls13_signature(
@@ -70,10 +200,10 @@ impl ServerCertVerifier for Anybody {
         cert: &CertificateDer<'_>,
         dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        crypto::verify_tls13_signature(message, cert, dss, &self.0.signature_verification_algorithms)
+        crypto::verify_tls13_signature(message, cert, dss, &self.provider.signature_verification_algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.0.signature_verification_algorithms.supported_schemes()
+        self.provider.signature_verification_algorithms.supported_schemes()
     }
 }

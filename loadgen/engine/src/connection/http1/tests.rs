@@ -1,9 +1,11 @@
 //! Connections against a server that says exactly what it is told to.
 
-use super::*;
+use crate::connection::{Answer, BODY_BYTES_MAX, Connections, Failure, Target, reach};
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
 const REQUEST: &[u8] = b"GET / HTTP/1.1\r\nhost: a\r\n\r\n";
@@ -18,6 +20,10 @@ enum First {
     SayAndClose(&'static [&'static str]),
     /// Says a head, and then body for as long as somebody listens.
     Flood,
+    /// Answers with twice as much as is kept.
+    Long,
+    /// Answers well, and closes the connection when the next request has come.
+    CloseAtNext,
 }
 
 struct Server {
@@ -63,8 +69,18 @@ async fn serve(mut stream: TcpStream, first: First, requests: Arc<AtomicUsize>) 
         match first {
             First::Say(words) => say(&mut stream, words).await?,
             First::SayAndClose(words) => return say(&mut stream, words).await,
+            First::Long => {
+                let length = 2 * BODY_BYTES_MAX;
+                let answer =
+                    format!("HTTP/1.1 200 OK\r\ncontent-length: {length}\r\n\r\n{}", "a".repeat(length));
+                say(&mut stream, &[&answer]).await?;
+            }
+            First::CloseAtNext => {
+                say(&mut stream, &[GOOD]).await?;
+                return stream.read_buf(&mut heard).await.map(drop);
+            }
             First::Flood => {
-                say(&mut stream, &["HTTP/1.1 200 OK\r\ncontent-length: 999999999\r\n\r\n"]).await?;
+                say(&mut stream, &["HTTP/1.1 200 OK\r\ncontent-length: 999999999999\r\n\r\n"]).await?;
                 loop {
                     stream.write_all(&[b'a'; 4096]).await?;
                 }
@@ -76,7 +92,7 @@ async fn serve(mut stream: TcpStream, first: First, requests: Arc<AtomicUsize>) 
 async fn say(stream: &mut TcpStream, words: &[&str]) -> io::Result<()> {
     for word in words {
         stream.write_all(word.as_bytes()).await?;
-        // Usually enough for the client to read this much alone; `answer` tests every cut for sure.
+        // Usually enough for the client to read this much alone; the property tests make sure of every cut.
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
     Ok(())
@@ -127,10 +143,17 @@ async fn an_answer_decides_whether_its_connection_is_used_again() {
             good(),
             2,
         ),
+        ("HTTP/1.0", First::Say(&["HTTP/1.0 200 OK\r\ncontent-length: 4\r\n\r\ngood"]), good(), 2),
+        (
+            "HTTP/1.0 that stays",
+            First::Say(&["HTTP/1.0 200 OK\r\nConnection: Keep-Alive\r\ncontent-length: 4\r\n\r\ngood"]),
+            good(),
+            1,
+        ),
         ("no HTTP", First::Say(&["220 mail.example.org ESMTP\r\n"]), Err(Failure::Transport), 2),
         ("an answer cut short", First::SayAndClose(&["HTTP/1.1 200 OK\r\n"]), Err(Failure::Transport), 2),
         ("no answer, and closed", First::SayAndClose(&[]), Err(Failure::Transport), 2),
-        ("no end", First::Flood, Err(Failure::TooLong), 2),
+        ("no end", First::Flood, Err(Failure::Timeout), 2),
         ("silence", First::Say(&[]), Err(Failure::Timeout), 2),
         ("half an answer", First::Say(&["HTTP/1.1 200 OK\r\n"]), Err(Failure::Timeout), 2),
     ];
@@ -151,7 +174,7 @@ async fn what_happens_to_an_idle_connection_sends_the_next_request_to_a_fresh_on
         let server = Server::start(first).await;
         let mut connections = Connections::new(Duration::from_secs(5));
         assert_eq!(ask(&mut connections, &server).await, good());
-        while connections.kept[0].as_mut().is_some_and(Connection::is_idle) {
+        while connections.kept[0].http1.as_mut().is_some_and(|kept| kept.stream.is_idle()) {
             tokio::time::sleep(Duration::from_millis(1)).await;
         }
         assert_eq!(ask(&mut connections, &server).await, good());
@@ -200,6 +223,55 @@ async fn no_body_is_waited_for_after_head() {
     let server = Server::start(First::Say(&["HTTP/1.1 200 OK\r\ncontent-length: 4\r\n\r\n"])).await;
     let mut connections = Connections::new(Duration::from_secs(30));
     let answer = connections.ask(&server.target, b"HEAD / HTTP/1.1\r\nhost: a\r\n\r\n", Instant::now()).await;
-    assert_eq!(answer, Ok(Answer { status: 200, body: Vec::new(), reusable: true }));
+    assert_eq!(answer.map(|Answer { status, body, .. }| (status, body)), Ok((200, Vec::new())));
     assert_eq!((ask(&mut connections, &server).await, server.seen()), (good(), (1, 2)));
+}
+
+#[tokio::test]
+async fn a_long_body_is_read_to_its_end_and_its_beginning_is_kept() {
+    let server = Server::start(First::Long).await;
+    let mut connections = Connections::new(Duration::from_secs(30));
+    let answer = connections.ask(&server.target, REQUEST, Instant::now()).await.expect("an answer");
+    assert_eq!((answer.body.len(), answer.decoded().err()), (BODY_BYTES_MAX, Some(Failure::TooLong)));
+    assert_eq!((ask(&mut connections, &server).await, server.seen()), (good(), (1, 2)));
+}
+
+#[tokio::test]
+async fn a_request_that_meets_a_closing_connection_is_sent_again_only_if_that_does_no_harm() {
+    for (request, expected) in [
+        ("GET / HTTP/1.1\r\n\r\n", Ok(200)),
+        ("POST / HTTP/1.1\r\nIdempotency-Key: 7\r\n\r\n", Ok(200)),
+        ("POST / HTTP/1.1\r\n\r\n", Err(Failure::Transport)),
+        ("PUT / HTTP/1.1\r\n\r\n", Err(Failure::Transport)),
+    ] {
+        let server = Server::start(First::CloseAtNext).await;
+        let mut connections = Connections::new(Duration::from_secs(30));
+        assert_eq!(ask(&mut connections, &server).await, good());
+        let answer = connections.ask(&server.target, request.as_bytes(), Instant::now()).await;
+        assert_eq!(answer.map(|answer| answer.status), expected, "{request}");
+        let reason = expected.is_err().then_some("the server closed the connection without an answer");
+        assert_eq!((connections.reason(), server.seen().0), (reason, 1 + usize::from(expected.is_ok())));
+    }
+}
+
+#[tokio::test]
+async fn a_request_that_says_close_gets_a_connection_each_time() {
+    let server = Server::start(First::Say(&[GOOD])).await;
+    let mut connections = Connections::new(Duration::from_secs(30));
+    for _ in 0..3 {
+        let request = b"GET / HTTP/1.1\r\nConnection: Close\r\n\r\n";
+        connections.ask(&server.target, request, Instant::now()).await.expect("an answer");
+    }
+    assert_eq!(server.seen(), (3, 3));
+}
+
+#[tokio::test]
+async fn a_user_keeps_only_so_many_connections() {
+    let server = Server::start(First::Say(&[GOOD])).await;
+    let mut connections = Connections::new(Duration::from_secs(30));
+    for number in 0..70 {
+        let target = Target { number, ..server.target.clone() };
+        connections.ask(&target, REQUEST, Instant::now()).await.expect("an answer");
+    }
+    assert_eq!(connections.kept.len(), crate::connection::KEPT_MAX);
 }

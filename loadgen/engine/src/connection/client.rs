@@ -1,0 +1,149 @@
+//! What all connections of a run have in common: certificates, descriptors, and one target for each origin.
+
+use super::address::{Address, Origin, Shared, Target, Wire};
+use super::grpc;
+use super::http2::Pool;
+use super::tls::Tls;
+use crate::LoadError;
+use parking_lot::RwLock;
+use prost_reflect::DescriptorPool;
+use reqwest::Url;
+use std::fmt;
+use std::io::Read;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tokio::sync::OnceCell;
+
+/// Origins of a run. Answers can name new ones without end.
+const ORIGINS_MAX: usize = 1_024;
+/// Largest file of certificates or descriptors.
+const FILE_BYTES_MAX: u64 = 64 << 20;
+
+/// Certificates, HTTP/2 streams and gRPC descriptors.
+#[derive(Clone, Debug, Default, clap::Args)]
+#[non_exhaustive]
+pub struct ClientOptions {
+    /// Trust the certificates in this PEM file instead of the system's
+    #[arg(long, value_name = "FILE")]
+    pub cacert: Option<PathBuf>,
+
+    /// Client certificate (PEM); the file may hold the key too
+    #[arg(short = 'E', long, value_name = "FILE")]
+    pub cert: Option<PathBuf>,
+
+    /// Private key of the client certificate (PEM, not encrypted)
+    #[arg(long, value_name = "FILE", requires = "cert")]
+    pub key: Option<PathBuf>,
+
+    /// Streams on one HTTP/2 connection, if the server allows as many [default: 100]
+    #[arg(long, value_name = "COUNT")]
+    pub streams: Option<usize>,
+
+    /// gRPC descriptors, from `protoc --include_imports -o FILE` [default: server reflection]
+    #[arg(long, value_name = "FILE")]
+    pub protoset: Option<PathBuf>,
+}
+
+/// The client of one run.
+pub struct Client {
+    wire: Wire,
+    tls: Arc<Tls>,
+    streams: Option<usize>,
+    descriptors: Option<DescriptorPool>,
+    /// By their numbers.
+    targets: RwLock<Vec<Target>>,
+}
+
+impl Client {
+    /// Reads the files that the options name. The system's authorities are read only when TLS is first used.
+    ///
+    /// # Errors
+    /// If a file cannot be read, or does not hold what its option needs.
+    pub fn new(wire: Wire, options: &ClientOptions) -> Result<Self, LoadError> {
+        let refuse = |option, reason: &str| Err(LoadError::Option { option, reason: reason.to_owned() });
+        if options.streams == Some(0) {
+            return refuse("--streams", "must be at least 1");
+        }
+        let mut tls = Tls::default();
+        if let Some(path) = &options.cacert {
+            with_file("--cacert", path, |pem| tls.trust(pem))?;
+        }
+        match (&options.cert, &options.key) {
+            (Some(cert), key) => {
+                let chain = with_file("--cert", cert, super::tls::certificates)?;
+                let (option, path) = key.as_ref().map_or(("--cert", cert), |key| ("--key", key));
+                with_file(option, path, |pem| tls.identify(chain, pem))?;
+            }
+            (None, Some(_)) => return refuse("--key", "needs its certificate; add --cert FILE"),
+            (None, None) => {}
+        }
+        let protoset = options.protoset.as_ref();
+        let descriptors = protoset.map(|path| with_file("--protoset", path, grpc::protoset)).transpose()?;
+        Ok(Self {
+            wire,
+            tls: Arc::new(tls),
+            streams: options.streams,
+            descriptors,
+            targets: RwLock::default(),
+        })
+    }
+
+    /// The parts of a URL. URLs with the same scheme, host and port get the same target, and so share connections.
+    ///
+    /// # Errors
+    /// If it has no host, if its scheme is not among [`SCHEMES`](super::SCHEMES), or if there are too many origins.
+    pub fn address(&self, url: &Url) -> Result<Address, LoadError> {
+        let address = Address::new(0, url, self.wire)?;
+        let new = &address.target;
+        let find = |targets: &[Target]| {
+            let is_same = |old: &&Target| {
+                (old.port, old.wire, old.protocol, &old.host) == (new.port, new.wire, new.protocol, &new.host)
+            };
+            targets.iter().find(is_same).cloned()
+        };
+        if let Some(target) = find(&self.targets.read()) {
+            return Ok(Address { target, ..address });
+        }
+        let mut targets = self.targets.write();
+        // Another user may have come between the two locks.
+        if let Some(target) = find(&targets) {
+            return Ok(Address { target, ..address });
+        }
+        if targets.len() == ORIGINS_MAX {
+            let reason = format!("a run can reach {ORIGINS_MAX} origins, and {} is one more", address.host);
+            return Err(LoadError::Option { option: "URL", reason });
+        }
+        let origin = Origin(Arc::new(Shared {
+            tls: Some(self.tls.clone()),
+            pool: self.streams.map(Pool::new).unwrap_or_default(),
+            descriptors: OnceCell::new_with(self.descriptors.clone()),
+            ..Shared::default()
+        }));
+        let target = Target { number: targets.len(), origin, ..address.target };
+        targets.push(target.clone());
+        Ok(Address { target, ..address })
+    }
+}
+
+impl fmt::Debug for Client {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Client").field("wire", &self.wire).finish_non_exhaustive()
+    }
+}
+
+/// What `parse` makes of the file of an option. Its error continues a sentence that begins with the file's name.
+fn with_file<T>(
+    option: &'static str,
+    path: &Path,
+    parse: impl FnOnce(&[u8]) -> Result<T, String>,
+) -> Result<T, LoadError> {
+    let mut bytes = Vec::new();
+    let read =
+        std::fs::File::open(path).and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes));
+    let parsed = match read {
+        Err(error) => Err(format!("cannot be read: {error}")),
+        Ok(length) if length as u64 > FILE_BYTES_MAX => Err(format!("is over {} MiB", FILE_BYTES_MAX >> 20)),
+        Ok(_) => parse(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes)),
+    };
+    parsed.map_err(|reason| LoadError::Option { option, reason: format!("{} {reason}", path.display()) })
+}

@@ -1,0 +1,83 @@
+//! The descriptors of a service's methods and messages, from whichever files there are. Pure.
+
+use prost::Message;
+use prost_reflect::prost_types::{FileDescriptorProto, FileDescriptorSet};
+use prost_reflect::{DescriptorPool, MethodDescriptor, ServiceDescriptor};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Methods that an error lists.
+const LISTED_MAX: usize = 40;
+
+/// Files by their names.
+pub(super) type Files = BTreeMap<String, FileDescriptorProto>;
+
+/// Reads what `protoc -o` wrote. The error continues a sentence that begins with the file's name.
+pub(in crate::connection) fn protoset(bytes: &[u8]) -> Result<DescriptorPool, String> {
+    let advice = "make one with `protoc --include_imports -o FILE service.proto`";
+    let set = FileDescriptorSet::decode(bytes).map_err(|_| format!("is not a descriptor set; {advice}"))?;
+    match pool(set.file.into_iter().map(|file| (file.name().to_owned(), file)).collect()) {
+        (_, Some(error)) => Err(format!("is not a complete descriptor set ({error}); {advice}")),
+        (pool, None) if pool.services().len() == 0 => Err(format!("describes no service; {advice}")),
+        (pool, None) => Ok(pool),
+    }
+}
+
+/// The imports that are not among the `files`.
+pub(super) fn missing(files: &Files) -> BTreeSet<String> {
+    let imports = files.values().flat_map(|file| &file.dependency);
+    imports.filter(|name| !files.contains_key(*name)).cloned().collect()
+}
+
+/// All `files` that make sense, and what is wrong with the first that does not.
+///
+/// A missing import is one of Google's well-known files, or is taken to be empty: servers often lack those that
+/// only define options.
+pub(super) fn pool(mut files: Files) -> (DescriptorPool, Option<String>) {
+    let well_known = DescriptorPool::global();
+    let mut absent = missing(&files);
+    while let Some(name) = absent.pop_first() {
+        let file = well_known.get_file_by_name(&name).map(|file| file.file_descriptor_proto().clone());
+        let file =
+            file.unwrap_or_else(|| FileDescriptorProto { name: Some(name.clone()), ..Default::default() });
+        absent.extend(file.dependency.iter().filter(|name| !files.contains_key(*name)).cloned());
+        files.insert(name, file);
+    }
+    let (mut pool, mut first_error) = (DescriptorPool::new(), None);
+    while !files.is_empty() {
+        let is_ready =
+            |file: &&FileDescriptorProto| file.dependency.iter().all(|name| !files.contains_key(name));
+        let ready: Vec<_> = files.values().filter(is_ready).map(|file| file.name().to_owned()).collect();
+        if ready.is_empty() {
+            return (pool, Some("its files import each other".to_owned()));
+        }
+        for file in ready.iter().filter_map(|name| files.remove(name)) {
+            if let Err(error) = pool.add_file_descriptor_proto(file) {
+                first_error.get_or_insert(error.to_string());
+            }
+        }
+    }
+    (pool, first_error)
+}
+
+/// The method at `path`, which ends in `/package.Service/Method`; or which methods there are.
+pub(super) fn method(pool: &DescriptorPool, path: &str) -> Result<MethodDescriptor, String> {
+    // A query may hold a secret, and is no part of the name.
+    let path = path.split('?').next().unwrap_or_default();
+    let mut segments = path.rsplit('/');
+    let (name, service) = (segments.next().unwrap_or_default(), segments.next().unwrap_or_default());
+    let service = pool.get_service_by_name(service);
+    if let Some(method) =
+        service.iter().flat_map(ServiceDescriptor::methods).find(|method| method.name() == name)
+    {
+        return Ok(method);
+    }
+    let services: Vec<_> = service.map_or_else(|| pool.services().collect(), |service| vec![service]);
+    let path_of =
+        |method: MethodDescriptor| format!("/{}/{}", method.parent_service().full_name(), method.name());
+    let mut paths: Vec<_> = services.iter().flat_map(ServiceDescriptor::methods).map(path_of).collect();
+    if paths.len() > LISTED_MAX {
+        let more = paths.split_off(LISTED_MAX).len();
+        paths.push(format!("and {more} more"));
+    }
+    Err(format!("there is no gRPC method {path}; there are {}", paths.join(", ")))
+}

@@ -1,0 +1,121 @@
+//! A request as a stream of an HTTP/2 connection, which users share (see `pool`).
+
+mod pool;
+
+pub(super) use pool::{Pool, Seat};
+
+use super::Progress;
+use super::address::Target;
+use super::answer::Answer;
+use super::failure::Failure;
+use super::fields;
+use super::problem::{Problem, Retry};
+use super::request::{Parts, wants_close};
+use bytes::Bytes;
+use h2::Reason;
+use http::{HeaderMap, Request};
+use std::future::poll_fn;
+use std::time::Instant;
+
+/// One attempt at an HTTP request.
+pub(super) async fn ask(
+    kept: &mut Option<Seat>,
+    target: &Target,
+    request: &[u8],
+    progress: &mut Progress,
+) -> Result<Answer, Problem> {
+    let parts = Parts::of(request);
+    let head = parts.head(scheme(target), |_| true)?;
+    // HTTP/2 has no such header; what it asks for is a connection that serves nobody else.
+    let mut own = None;
+    let kept = if wants_close(request) {
+        own.replace(Seat::alone(target).await?);
+        &mut own
+    } else {
+        kept
+    };
+    let (answer, _) = exchange(kept, target, head, Bytes::copy_from_slice(parts.body), progress).await?;
+    Ok(answer)
+}
+
+pub(super) fn scheme(target: &Target) -> &'static str {
+    if target.wire.tls { "https" } else { "http" }
+}
+
+/// Sends a request. With the answer come its trailers, or its headers again if it has none.
+pub(super) async fn exchange(
+    kept: &mut Option<Seat>,
+    target: &Target,
+    head: Request<()>,
+    body: Bytes,
+    progress: &mut Progress,
+) -> Result<(Answer, HeaderMap), Problem> {
+    let mut seat = match kept.take().and_then(Seat::if_usable) {
+        Some(seat) => seat,
+        None => Seat::shared(target).await?,
+    };
+    let was_used = seat.begin();
+    let result = stream(&mut seat, head, body, progress).await;
+    let error = match result {
+        Ok(reply) => {
+            seat.end();
+            *kept = Some(seat);
+            return Ok(reply);
+        }
+        Err(error) => error,
+    };
+    let problem = problem(&error);
+    // h2 gives the error of a GOAWAY only to the streams beyond the last that the server takes.
+    let is_refused =
+        error.is_remote() && (error.is_go_away() || error.reason() == Some(Reason::REFUSED_STREAM));
+    if error.is_reset() && !is_refused {
+        seat.end();
+        *kept = Some(seat);
+        return Err(problem);
+    }
+    seat.retire();
+    Err(match progress.first_byte {
+        None if is_refused => {
+            Problem { failure: Failure::Declined, ..problem }.with_retry(Retry::Unprocessed)
+        }
+        None if !progress.sent => problem.before_sending().with_retry(Retry::Unprocessed),
+        None if was_used && error.is_io() => problem.with_retry(Retry::Stale),
+        _ => problem,
+    })
+}
+
+async fn stream(
+    seat: &mut Seat,
+    head: Request<()>,
+    body: Bytes,
+    progress: &mut Progress,
+) -> Result<(Answer, HeaderMap), h2::Error> {
+    poll_fn(|context| seat.sender.poll_ready(context)).await?;
+    let (response, mut upload) = seat.sender.send_request(head, body.is_empty())?;
+    progress.sent = true;
+    if !body.is_empty() {
+        // h2 sends it as the windows allow. If the server has ended the stream already, the response says how.
+        let _queued = upload.send_data(body, true);
+    }
+    let (head, mut body) = response.await?.into_parts();
+    let mut answer = Answer::new(head.status.as_u16(), Vec::new());
+    if !body.is_end_stream() {
+        progress.first_byte = Some(Instant::now());
+    }
+    while let Some(piece) = body.data().await {
+        let piece = piece?;
+        answer.append(&piece);
+        body.flow_control().release_capacity(piece.len())?;
+    }
+    let mut lines = fields::written(&head.headers);
+    let trailers = body.trailers().await?;
+    lines.extend(trailers.iter().flat_map(fields::written));
+    answer.lines = lines.into();
+    Ok((answer, trailers.unwrap_or(head.headers)))
+}
+
+fn problem(error: &h2::Error) -> Problem {
+    error
+        .get_io()
+        .map_or_else(|| Problem::new(Failure::Transport, format!("HTTP/2: {error}")), Problem::broken)
+}
