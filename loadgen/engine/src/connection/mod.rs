@@ -93,6 +93,8 @@ struct Progress {
     /// The target may have seen it.
     sent: bool,
     first_byte: Option<Instant>,
+    /// Attempts that have failed.
+    attempts: usize,
 }
 
 /// The connections of one user.
@@ -179,7 +181,7 @@ impl Kept {
     /// a byte of the answer, provided that the request does no harm twice.
     async fn ask(&mut self, request: &[u8], progress: &mut Progress) -> Result<Answer, Problem> {
         let Self { target, http1, seat, socket } = self;
-        let (mut attempts, mut lost) = (0, None);
+        let mut lost = None;
         loop {
             // The boxes keep the future of a plain request small.
             let result = match (target.protocol, target.wire.http2) {
@@ -189,10 +191,10 @@ impl Kept {
                 (Protocol::WebSocket, _) => Box::pin(websocket::ask(socket, target, request, progress)).await,
             };
             let Err(problem) = result else { return result };
-            attempts += 1;
+            progress.attempts += 1;
             let is_repeatable = || target.protocol == Protocol::Http && request::is_repeatable(request);
             match problem.retry {
-                Retry::Unprocessed if attempts < ATTEMPTS_MAX => progress.sent = lost.is_some(),
+                Retry::Unprocessed if progress.attempts < ATTEMPTS_MAX => progress.sent = lost.is_some(),
                 Retry::Stale if lost.is_none() && is_repeatable() => lost = Some(problem),
                 _ if problem.failure.may_have_taken_effect() => return Err(problem),
                 // That the second attempt did not arrive says nothing about the first.

@@ -3,6 +3,7 @@
 use super::address::{Target, Wire};
 use super::failure::Failure;
 use super::problem::Problem;
+use memchr::memmem;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{WebPkiServerVerifier, verify_server_name};
 use rustls::crypto::{self, CryptoProvider, ring};
@@ -50,18 +51,22 @@ impl Tls {
 
     /// Shows `chain` to servers that ask, with the key in a PEM file.
     pub(super) fn identify(&mut self, chain: Vec<CertificateDer<'static>>, pem: &[u8]) -> Result<(), String> {
-        if memchr::memmem::find(pem, b"ENCRYPTED").is_some() {
+        if memmem::find(pem, b"ENCRYPTED").is_some() {
             return Err("holds an encrypted key; decrypt it with `openssl pkey -in FILE -out NEW`".to_owned());
         }
         // The parser's error would quote the file.
         let key = PrivateKeyDer::from_pem_slice(pem)
             .map_err(|_| "holds no private key in PEM format; name the key's file with --key")?;
-        let certified = CertifiedKey::from_der(chain, key, &ring::default_provider());
-        let certified = certified.map_err(|error| match error {
-            Error::InconsistentKeys(_) => "holds the key of another certificate".to_owned(),
-            Error::InvalidCertificate(_) => format!("needs a valid X.509 version 3 certificate: {error}"),
-            _ => format!("holds a key that cannot be used: {error}"),
-        })?;
+        let key = ring::default_provider().key_provider.load_private_key(key);
+        let key = key.map_err(|error| format!("holds a key that cannot be used: {error}"))?;
+        // Not rustls's own comparison: it reads no certificate of X.509 version 1, which `openssl x509 -req` makes
+        // and servers accept.
+        let is_in_chain =
+            |public: &[u8]| chain.first().is_some_and(|own| memmem::find(own, public).is_some());
+        if key.public_key().is_some_and(|public| !is_in_chain(&public)) {
+            return Err("holds the key of another certificate".to_owned());
+        }
+        let certified = CertifiedKey::new(chain, key);
         self.identity = Some(Arc::new(certified.into()));
         Ok(())
     }
@@ -154,7 +159,10 @@ impl Trusted {
     }
 }
 
-/// Judges a server's certificate. Whoever shows one must have its key, even if any will do.
+/// Judges a server's certificate.
+///
+/// Where any will do, its signature proves nothing and is not checked: webpki would refuse the old formats and short
+/// keys that `--insecure` is there for.
 #[derive(Debug)]
 struct Verifier {
     provider: Arc<CryptoProvider>,
@@ -191,6 +199,9 @@ impl ServerCertVerifier for Verifier {
         cert: &CertificateDer<'_>,
         dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
+        if self.trusted.is_none() {
+            return Ok(HandshakeSignatureValid::assertion());
+        }
         crypto::verify_tls12_signature(message, cert, dss, &self.provider.signature_verification_algorithms)
     }
 
@@ -200,6 +211,9 @@ impl ServerCertVerifier for Verifier {
         cert: &CertificateDer<'_>,
         dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
+        if self.trusted.is_none() {
+            return Ok(HandshakeSignatureValid::assertion());
+        }
         crypto::verify_tls13_signature(message, cert, dss, &self.provider.signature_verification_algorithms)
     }
 

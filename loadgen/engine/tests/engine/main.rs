@@ -3,7 +3,9 @@
 //! Runs in one process go one after the other, so each is short. No test depends on a run being on time.
 #![allow(clippy::disallowed_methods, reason = "runs outside the simulation")]
 
+mod client;
 mod merge;
+mod protocols;
 mod requests;
 mod server;
 mod usage;

@@ -259,3 +259,44 @@ impl Framing {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const CHUNKED: &str = "HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n";
+
+    #[test]
+    fn no_chunk_stays_in_the_buffer_to_be_read_again() {
+        let (mut reader, mut buffer) = (Reader::new(false), BytesMut::from(CHUNKED));
+        for _ in 0..100 {
+            for piece in ["a\r\n01234", "56789\r\n"] {
+                buffer.extend_from_slice(piece.as_bytes());
+                assert_eq!((reader.read(&mut buffer), buffer.len()), (Ok(false), 0));
+            }
+        }
+        assert_eq!(reader.read(&mut BytesMut::from("0\r\n\r\n")), Ok(true));
+        assert_eq!(reader.finish().0.body, b"0123456789".repeat(100));
+    }
+
+    #[test]
+    fn what_is_no_answer_is_refused_with_its_reason() {
+        let long = "a".repeat(HEAD_BYTES_MAX + 1);
+        for (text, reason) in [
+            ("SSH-2.0-OpenSSH\r\n", "not HTTP/1.1"),
+            ("HTTP/1.1 OK\r\n\r\n", "not HTTP/1.1"),
+            ("HTTP/1.1 200 OK\r\ncontent-length: 1\r\ncontent-length: 2\r\n\r\nab", "not one number"),
+            ("HTTP/1.1 200 OK\r\ncontent-length: -1\r\n\r\n", "not one number"),
+            ("HTTP/1.1 200 OK\r\nserver: a\r\n", "within the head"),
+            (&format!("HTTP/1.1 200 OK\r\na: {long}"), "head of the answer is longer"),
+            (&format!("{CHUNKED}x\r\n"), "no valid size"),
+            (&format!("{CHUNKED}10000000000000000\r\n"), "no valid size"),
+            (&format!("{CHUNKED}ffffffffffffffff\r\na"), "before the end of the body"),
+            (&format!("{CHUNKED}1\r\nabc\r\n"), "longer than its size"),
+            (&format!("{CHUNKED}1;{long}"), "between the chunks"),
+        ] {
+            let refusal = read_answer(text.as_bytes().chunks(7)).expect_err(reason);
+            assert!(refusal.contains(reason), "{refusal}, not {reason}");
+        }
+    }
+}

@@ -15,7 +15,12 @@ use bytes::Bytes;
 use h2::Reason;
 use http::{HeaderMap, Request};
 use std::future::poll_fn;
+use std::io;
 use std::time::Instant;
+
+/// After so many, a request gets a connection of its own. A server that takes only a few requests on each connection
+/// would refuse most users again and again.
+const SHARED_ATTEMPTS: usize = 2;
 
 /// One attempt at an HTTP request.
 pub(super) async fn ask(
@@ -27,9 +32,9 @@ pub(super) async fn ask(
     let parts = Parts::of(request);
     let head = parts.head(scheme(target), |_| true)?;
     // HTTP/2 has no such header; what it asks for is a connection that serves nobody else.
-    let mut own = None;
+    let mut own;
     let kept = if wants_close(request) {
-        own.replace(Seat::alone(target).await?);
+        own = Some(Seat::alone(target).await?);
         &mut own
     } else {
         kept
@@ -52,6 +57,7 @@ pub(super) async fn exchange(
 ) -> Result<(Answer, HeaderMap), Problem> {
     let mut seat = match kept.take().and_then(Seat::if_usable) {
         Some(seat) => seat,
+        None if progress.attempts >= SHARED_ATTEMPTS => Seat::alone(target).await?,
         None => Seat::shared(target).await?,
     };
     let was_used = seat.begin();
@@ -115,7 +121,12 @@ async fn stream(
 }
 
 fn problem(error: &h2::Error) -> Problem {
-    error
-        .get_io()
-        .map_or_else(|| Problem::new(Failure::Transport, format!("HTTP/2: {error}")), Problem::broken)
+    match error.get_io() {
+        // h2's name for any end of the connection under an open stream.
+        Some(error) if error.kind() == io::ErrorKind::BrokenPipe => {
+            Problem::new(Failure::Transport, "the server closed the connection before the end of its answer")
+        }
+        Some(error) => Problem::broken(error),
+        None => Problem::new(Failure::Transport, format!("HTTP/2: {error}")),
+    }
 }

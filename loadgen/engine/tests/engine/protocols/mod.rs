@@ -1,0 +1,5 @@
+//! Requests as gRPC calls and as WebSocket messages, against servers made of tonic and tungstenite.
+
+mod grpc;
+mod shop;
+mod websocket;
