@@ -8,6 +8,7 @@
 //! | `options`, `workload`, `error` | what a caller may choose, and what is refused |
 //! | [`schedule`] | when each arrival is due, and which rates are driven: pure |
 //! | [`connection`] | a user's own connections, and the responses that arrive on them |
+//! | [`data`] | the CSV and JSON Lines files that a scenario takes values from |
 //! | `scenario` | requests as a file describes them |
 //! | `measurement` | what happened, how the generator itself was doing, and whether a step is valid |
 //! | `generator` | from the schedule to requests: pacer, queue, and users on goose |
@@ -25,6 +26,7 @@
 
 pub mod cli;
 pub mod connection;
+pub mod data;
 pub mod os;
 pub mod schedule;
 

@@ -4,7 +4,7 @@ use super::output::Output;
 use super::repeat::{Baseline, repeat};
 use crate::live::{Live, LiveArguments};
 use crate::{CancelToken, LoadError, Progress, Slo, os};
-use reports::model::{BuildInfo, LoadReport, Report, SCHEMA_VERSION};
+use reports::model::{BuildInfo, LoadResults, Report, SCHEMA_VERSION};
 use seedstorm_console::{eprintln, error_line};
 use std::path::PathBuf;
 use std::time::{Instant, SystemTime};
@@ -44,11 +44,11 @@ impl Reporting {
     ///
     /// # Errors
     /// Those of `drive`; and, before it is called, a baseline that cannot be used or a file that cannot be written.
-    pub fn run(
+    pub fn run<R: Into<LoadResults>>(
         &self,
         cancel: &CancelToken,
         features: &[&str],
-        drive: impl Fn(&dyn Progress) -> Result<LoadReport, LoadError>,
+        drive: impl Fn(&dyn Progress) -> Result<R, LoadError>,
     ) -> anyhow::Result<u8> {
         let times = usize::from(self.repeat);
         let baseline = self.baseline.as_deref().map(|path| Baseline::read(path, times)).transpose()?;
@@ -56,7 +56,7 @@ impl Reporting {
         let live = Live::open(&self.live, self.output.quiet)?;
         let started_at = humantime::format_rfc3339_seconds(SystemTime::now()).to_string();
         let begin = Instant::now();
-        let mut load = repeat(times, cancel, || drive(&live))?;
+        let mut load = repeat(times, cancel, || drive(&live).map(|results| results.into().load))?;
         let logged = live.end();
         let baseline = baseline.filter(|_| !cancel.is_cancelled() && !load.aborted);
         let compared = baseline.map_or(Ok(()), |baseline| baseline.compare(&mut load));
