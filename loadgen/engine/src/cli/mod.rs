@@ -10,6 +10,7 @@
 //! | `output` | where a report goes |
 //! | `repeat` | the same load several times, and against an earlier report |
 //! | `shards` | one report from those of several generators |
+//! | `simulated` | a simulated case beside its real run |
 
 use reports::shards::Shard;
 
@@ -19,11 +20,13 @@ mod repeat;
 mod reporting;
 mod request;
 mod shards;
+mod simulated;
 
 pub use load::{LOAD_EXAMPLES, LoadCommand};
 pub use output::{read_report, write_file};
 pub use reporting::Reporting;
 pub use shards::{MergeCommand, merge_reports};
+pub use simulated::Simulated;
 
 /// Parses a duration such as `1m` into seconds.
 ///
