@@ -8,27 +8,38 @@ pub(super) fn line(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
     Some(bytes.split_at(memchr(b'\n', bytes)? + 1))
 }
 
-/// Whether a line has nothing but its end.
+/// Whether a line has nothing but its end. CRLF that was written in text mode has two CRs.
 pub(super) fn is_blank(line: &[u8]) -> bool {
-    matches!(line, b"\n" | b"\r\n")
+    matches!(line, b"\n" | b"\r\n" | b"\r\r\n")
 }
 
-/// Names and values up to the first blank line. Lines without a colon are passed over.
-pub(super) fn fields(mut lines: &[u8]) -> impl Iterator<Item = (&[u8], &[u8])> {
+/// The lines up to the first blank one.
+pub(super) fn each_line(mut lines: &[u8]) -> impl Iterator<Item = &[u8]> {
     std::iter::from_fn(move || {
-        loop {
-            let (line, rest) = line(lines).filter(|(line, _)| !is_blank(line))?;
-            lines = rest;
-            if let Some(colon) = memchr(b':', line) {
-                return Some((line[..colon].trim_ascii_end(), line[colon + 1..].trim_ascii()));
-            }
-        }
+        let (line, rest) = line(lines).filter(|(line, _)| !is_blank(line))?;
+        lines = rest;
+        Some(line)
     })
+}
+
+/// Names and values. Lines without a colon are passed over.
+pub(super) fn fields(lines: &[u8]) -> impl Iterator<Item = (&[u8], &[u8])> {
+    each_line(lines).filter_map(|line| {
+        let colon = memchr(b':', line)?;
+        Some((line[..colon].trim_ascii_end(), line[colon + 1..].trim_ascii()))
+    })
+}
+
+/// The value, if the line is the header `name` in any case. Most other lines cost two comparisons.
+pub(super) fn value<'a>(line: &'a [u8], name: &str) -> Option<&'a [u8]> {
+    let (start, rest) = line.split_at_checked(name.len())?;
+    let value = rest.trim_ascii_start().strip_prefix(b":")?;
+    is(start, name).then(|| value.trim_ascii())
 }
 
 /// The values of the header `name`, in any case.
 pub(super) fn values<'a>(lines: &'a [u8], name: &'a str) -> impl Iterator<Item = &'a [u8]> {
-    fields(lines).filter(move |(found, _)| is(found, name)).map(|(_, value)| value)
+    each_line(lines).filter_map(move |line| value(line, name))
 }
 
 /// The items of a value that is a list.

@@ -189,6 +189,12 @@ impl ServerCertVerifier for Verifier {
                 verify_server_name(&ParsedCertificate::try_from(shown)?, name)?;
                 Ok(ServerCertVerified::assertion())
             }
+            // webpki's name for it, `CaUsedAsEndEntity`, would send people the wrong way.
+            Err(Error::InvalidCertificate(CertificateError::Other(error)))
+                if error.to_string() == "CaUsedAsEndEntity" =>
+            {
+                Err(CertificateError::UnknownIssuer.into())
+            }
             verdict => verdict,
         }
     }

@@ -49,9 +49,7 @@ pub(super) async fn call(
             Err(Problem::new(Failure::Grpc(status.code() as u8), without_secrets(words, parts.lines)))
         }
         None if answer.status >= 300 => Ok(answer),
-        None => {
-            Err(Problem::new(Failure::Undecodable, "the answer has no grpc-status; is this a gRPC service?"))
-        }
+        None => Err(Problem::new(Failure::Undecodable, "the answer has no grpc-status, so it is not gRPC")),
     }
 }
 

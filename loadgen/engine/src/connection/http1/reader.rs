@@ -4,9 +4,9 @@
 
 use crate::connection::HEAD_BYTES_MAX;
 use crate::connection::answer::Answer;
-use crate::connection::fields::{fields, is, is_blank, items, line};
+use crate::connection::fields::{each_line, is, is_blank, items, line, value};
 use bytes::{Buf, BytesMut};
-use memchr::memchr;
+use memchr::{memchr, memrchr};
 
 /// Most memory that is set aside on the word of a `content-length`.
 const RESERVED_BYTES_MAX: u64 = 1 << 20;
@@ -125,13 +125,12 @@ impl Reader {
             (Next::ChunkEnd, false) => return Err("a chunk of the answer is longer than its size says"),
             (Next::Trailer, true) => Next::Nothing,
             (Next::Trailer, false) => Next::Trailer,
-            _ => {
-                let digits = line.iter().take_while(|byte| byte.is_ascii_hexdigit()).count();
-                match number(&line[..digits], 16).ok_or("a chunk of the answer has no valid size")? {
-                    0 => Next::Trailer,
-                    size => Next::Chunk(size),
-                }
-            }
+            _ => match number(line, 16) {
+                // `0x10` must not pass for the last chunk.
+                (Some(0), [after, ..]) if !after.is_ascii_alphabetic() => Next::Trailer,
+                (Some(size @ 1..), _) => Next::Chunk(size),
+                _ => return Err("a chunk of the answer has no valid size"),
+            },
         };
         buffer.advance(end);
         self.searched = 0;
@@ -167,11 +166,12 @@ impl Reader {
         }
         self.stays_open = !said.close && (said.keep_alive || !is_old) && next != Next::Rest && status != 101;
         self.answer.status = status;
+        // Without the blank line, so that more lines can be added.
+        let kept = memrchr(b'\n', &lines[..lines.len() - 1]).map_or(0, |at| at + 1);
         let (start, length) = (first.len(), lines.len());
         buffer.advance(start);
-        self.answer.lines = buffer.split_to(length).freeze();
-        // Without the blank line, so that more lines can be added.
-        self.answer.lines.truncate(length - if self.answer.lines.ends_with(b"\r\n") { 2 } else { 1 });
+        self.answer.lines = buffer.split_to(kept).freeze();
+        buffer.advance(length - kept);
         Ok(Some(next))
     }
 
@@ -180,12 +180,13 @@ impl Reader {
         while let Some(found) = memchr(b'\n', &buffer[self.searched..]) {
             let at = self.searched + found;
             match buffer[at + 1..] {
-                [] | [b'\r'] => {
+                [] | [b'\r'] | [b'\r', b'\r'] => {
                     self.searched = at;
                     return None;
                 }
                 [b'\n', ..] => return Some(at + 2),
                 [b'\r', b'\n', ..] => return Some(at + 3),
+                [b'\r', b'\r', b'\n', ..] => return Some(at + 4),
                 // The head begins with `HTTP/`, so there is a byte before this one.
                 [b' ' | b'\t', ..] => {
                     let from = if buffer[at - 1] == b'\r' { at - 1 } else { at };
@@ -203,16 +204,16 @@ impl Reader {
 /// Whether the version is 1.0, and the status.
 fn status_line(line: &[u8]) -> Option<(bool, u16)> {
     let mut words = line.split(u8::is_ascii_whitespace).filter(|word| !word.is_empty());
-    let (version, status) = (words.next()?, number(words.next()?, 10)?);
+    let (version, status) = (words.next()?, number(words.next()?, 10).0?);
     (100..1000).contains(&status).then_some((version.ends_with(b"/1.0"), status as u16))
 }
 
-/// Digits and nothing else.
-fn number(digits: &[u8], radix: u32) -> Option<u64> {
-    let push = |sum: u64, digit: &u8| {
-        sum.checked_mul(radix.into())?.checked_add(char::from(*digit).to_digit(radix)?.into())
-    };
-    digits.iter().try_fold(0, push).filter(|_| !digits.is_empty())
+/// The number that `bytes` begin with, if they do and it fits; and what follows its digits.
+fn number(bytes: &[u8], radix: u32) -> (Option<u64>, &[u8]) {
+    let digit = |byte: &u8| char::from(*byte).to_digit(radix);
+    let (digits, rest) = bytes.split_at(bytes.iter().map_while(digit).count());
+    let push = |sum: u64, digit: u32| sum.checked_mul(radix.into())?.checked_add(digit.into());
+    (digits.iter().filter_map(digit).try_fold(0, push).filter(|_| !digits.is_empty()), rest)
 }
 
 /// What a head says about the end of the body and of the connection.
@@ -229,16 +230,18 @@ struct Framing {
 impl Framing {
     fn of(lines: &[u8]) -> Self {
         let mut said = Self::default();
-        for (name, value) in fields(lines) {
-            if is(name, "content-length") {
-                for length in items(value).map(|item| number(item, 10)) {
-                    said.length_is_invalid |= length.is_none() || said.length.or(length) != length;
-                    said.length = length;
-                }
-            } else if is(name, "transfer-encoding") {
+        for line in each_line(lines) {
+            if let Some(value) = value(line, "content-length").filter(|value| !value.is_empty()) {
+                let digits = value.strip_prefix(b"+").unwrap_or(value);
+                let (length, rest) = number(digits, 10);
+                said.length_is_invalid |= rest.len() == digits.len();
+                // The last one counts, but where the next answer begins is then in doubt.
+                said.close |= !rest.is_empty() || said.length.or(length) != length;
+                said.length = length;
+            } else if let Some(value) = value(line, "transfer-encoding") {
                 let last = items(value).filter(|item| !is(item, "identity")).last();
                 said.chunked = last.map(|item| is(item, "chunked")).or(said.chunked);
-            } else if is(name, "connection") {
+            } else if let Some(value) = value(line, "connection") {
                 for item in items(value) {
                     said.close |= is(item, "close");
                     said.keep_alive |= is(item, "keep-alive");
@@ -252,7 +255,7 @@ impl Framing {
     fn body(&self) -> Result<Next, Garbage> {
         match (self.chunked, self.length) {
             (Some(true), _) => Ok(Next::ChunkSize),
-            (None, _) if self.length_is_invalid => Err("the content-length of the answer is not one number"),
+            (None, _) if self.length_is_invalid => Err("the content-length of the answer is not a number"),
             (None, Some(0)) => Ok(Next::Nothing),
             (None, Some(length)) => Ok(Next::Bytes(length)),
             (Some(false), _) | (None, None) => Ok(Next::Rest),
@@ -285,11 +288,11 @@ mod tests {
         for (text, reason) in [
             ("SSH-2.0-OpenSSH\r\n", "not HTTP/1.1"),
             ("HTTP/1.1 OK\r\n\r\n", "not HTTP/1.1"),
-            ("HTTP/1.1 200 OK\r\ncontent-length: 1\r\ncontent-length: 2\r\n\r\nab", "not one number"),
-            ("HTTP/1.1 200 OK\r\ncontent-length: -1\r\n\r\n", "not one number"),
+            ("HTTP/1.1 200 OK\r\ncontent-length: -1\r\n\r\n", "not a number"),
             ("HTTP/1.1 200 OK\r\nserver: a\r\n", "within the head"),
             (&format!("HTTP/1.1 200 OK\r\na: {long}"), "head of the answer is longer"),
             (&format!("{CHUNKED}x\r\n"), "no valid size"),
+            (&format!("{CHUNKED}0x2\r\nab\r\n0\r\n\r\n"), "no valid size"),
             (&format!("{CHUNKED}10000000000000000\r\n"), "no valid size"),
             (&format!("{CHUNKED}ffffffffffffffff\r\na"), "before the end of the body"),
             (&format!("{CHUNKED}1\r\nabc\r\n"), "longer than its size"),

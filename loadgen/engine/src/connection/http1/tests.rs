@@ -143,6 +143,12 @@ async fn an_answer_decides_whether_its_connection_is_used_again() {
             good(),
             2,
         ),
+        (
+            "two lengths",
+            First::Say(&["HTTP/1.1 200 OK\r\ncontent-length: 9\r\ncontent-length: 4\r\n\r\ngood"]),
+            good(),
+            2,
+        ),
         ("HTTP/1.0", First::Say(&["HTTP/1.0 200 OK\r\ncontent-length: 4\r\n\r\ngood"]), good(), 2),
         (
             "HTTP/1.0 that stays",

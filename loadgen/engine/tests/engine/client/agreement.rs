@@ -18,7 +18,7 @@ use tokio::io::AsyncWriteExt;
 
 const CASES: u32 = 300;
 const INTERIM: &[&str] = &["HTTP/1.1 100 Continue\n\n", "HTTP/1.1 103 Early Hints\nLink: </a.css>\n\n"];
-const REASONS: &[&str] = &[" OK", "", " ", " Tr\u{e8}s bien", " 404 in two words"];
+const REASONS: &[&str] = &[" OK", "OK", "", " ", " Tr\u{e8}s bien", " 404 in two words"];
 /// None of them says anything about the body, though some look as if.
 const HEADERS: &[&str] = &[
     "Server: a\n",
@@ -44,6 +44,9 @@ const LENGTHS: &[&str] = &[
     "CONTENT-LENGTH: \t00#  \n",
     "Content-Length: #\nContent-Length: #\n",
     "Content-Length: #, #\n",
+    "Content-Length: +#\n",
+    "Content-Length: #; bytes\n",
+    "Content-Length: 1\nContent-Length: #\n",
 ];
 const CHUNKED: &[&str] = &[
     "Transfer-Encoding: chunked\n",
@@ -93,7 +96,7 @@ prop_compose! {
         status in select(&[200, 200, 201, 204, 302, 304, 404, 500, 599, 999][..]),
         reason in select(REASONS),
         headers in vec(select(HEADERS), 0..4),
-        line_end in select(&["\r\n", "\r\n", "\r\n", "\n"][..]),
+        line_end in select(&["\r\n", "\r\n", "\r\n", "\r\n", "\r\n", "\n", "\r\r\n"][..]),
         framing in framings(),
         body in prop_oneof![vec(select(&b"\r\n0a"[..]), 0..20), vec(any::<u8>(), 0..5_000)],
         is_compressed in prop::bool::weighted(0.2),

@@ -87,7 +87,7 @@ async fn a_certificate_is_verified_unless_any_will_do() {
     for (cert, key, cacert, refusal) in [
         ("node.pem", "node-key.pem", "authority.pem", None),
         ("itself.pem", "itself-key.pem", "itself.pem", None),
-        ("itself.pem", "itself-key.pem", "authority.pem", Some("--cacert")),
+        ("itself.pem", "itself-key.pem", "authority.pem", Some("UnknownIssuer; --cacert")),
         ("foreign.pem", "foreign-key.pem", "authority.pem", Some("UnknownIssuer")),
         ("expired.pem", "expired-key.pem", "authority.pem", Some("expired")),
         ("elsewhere.pem", "elsewhere-key.pem", "authority.pem", Some("not valid for name")),
