@@ -3,7 +3,8 @@
 use crate::ACCEPT;
 use crate::schema::{BadSchema, Schema};
 use http::Method;
-use serde_json::{Map, Value, json};
+use seedstorm_openapi::{self as openapi, Location, fields};
+use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -91,76 +92,59 @@ pub struct Document {
     pub operations: Vec<Arc<Operation>>,
 }
 
-/// What is an operation under a path. The rest there holds for all of them.
-const METHODS: [&str; 8] = ["delete", "get", "head", "options", "patch", "post", "put", "trace"];
-
 impl Document {
     /// Reads a document of OpenAPI 3.1.
     ///
     /// # Errors
     /// [`BadDocument`] if a reference leads nowhere, or something is not as OpenAPI has it.
     pub fn new(document: &Value) -> Result<Self, BadDocument> {
+        let document = openapi::Document::new(document.clone());
         let mut operations = Vec::new();
-        for (path, item) in object(&document["paths"]) {
-            for (method, operation) in object(item).filter(|(name, _)| METHODS.contains(&name.as_str())) {
-                let place = format!("{} {path}", method.to_uppercase());
-                let read =
-                    operation_of(document, (method.as_str(), path.as_str()), operation, &item["parameters"]);
-                operations.push(Arc::new(read.map_err(|reason| BadDocument { place, reason })?));
-            }
+        for operation in document.operations() {
+            let operation =
+                operation.map_err(|bad| BadDocument { place: bad.place, reason: bad.reason.to_string() })?;
+            let place = format!("{} {}", operation.method, operation.path);
+            let read = operation_of(&document, &operation);
+            operations.push(Arc::new(read.map_err(|reason| BadDocument { place, reason })?));
         }
         Ok(Document { operations })
     }
 }
 
-fn object(value: &Value) -> impl Iterator<Item = (&String, &Value)> {
-    value.as_object().into_iter().flatten()
-}
-
-/// `shared` are the parameters of all operations of the path.
 fn operation_of(
-    document: &Value,
-    (method, path): (&str, &str),
-    operation: &Value,
-    shared: &Value,
+    document: &openapi::Document,
+    operation: &openapi::Operation<'_>,
 ) -> Result<Operation, String> {
-    let (operation, shared) = (inlined(document, operation, 0)?, inlined(document, shared, 0)?);
-    let method = Method::from_bytes(method.to_uppercase().as_bytes()).map_err(|error| error.to_string())?;
-    let mut parameters: Vec<Parameter> = Vec::new();
-    for parameter in [&operation["parameters"], &shared].into_iter().filter_map(Value::as_array).flatten() {
-        let found = parameter_of(parameter)?;
-        // What an operation says itself goes first.
-        if !parameters.iter().any(|own| (&own.name, own.place) == (&found.name, found.place)) {
-            parameters.push(found);
-        }
+    // A schema is validated and drawn from on its own, so nothing in it may be a reference.
+    let inlined = |value: &Value| document.inlined(value).map_err(|error| error.to_string());
+    let whole = inlined(operation.object)?;
+    let method = Method::from_bytes(operation.method.as_bytes()).map_err(|error| error.to_string())?;
+    let mut parameters = Vec::new();
+    for &openapi::Parameter { name, location, required, object, .. } in &operation.parameters {
+        let place = match location {
+            Location::Path => Place::Path,
+            Location::Query => Place::Query,
+            Location::Header => Place::Header,
+            Location::Cookie => return Err(format!("{name} is a cookie; expected path, query or header")),
+        };
+        let schema = schema_of(&inlined(&object["schema"])?)?;
+        parameters.push(Parameter { name: name.to_owned(), place, required, schema });
     }
     parameters.sort_by_key(|parameter| parameter.place != Place::Path);
     let mut answers = BTreeMap::new();
-    for (status, answer) in object(&operation["responses"]) {
-        answers.insert(status.clone(), media_of(&answer["content"])?);
+    for (status, answer) in fields(&whole["responses"]) {
+        answers.insert(status.to_owned(), media_of(&answer["content"])?);
     }
     parameters.extend(accept(&answers)?);
     Ok(Operation {
         method,
-        path: path.to_owned(),
-        system: operation["tags"][0].as_str().unwrap_or_default().to_owned(),
+        path: operation.path.to_owned(),
+        system: whole["tags"][0].as_str().unwrap_or_default().to_owned(),
         parameters,
-        bodies: media_of(&operation["requestBody"]["content"])?,
-        needs_body: operation["requestBody"]["required"] == Value::Bool(true),
+        bodies: media_of(&whole["requestBody"]["content"])?,
+        needs_body: operation.needs_body,
         answers,
     })
-}
-
-fn parameter_of(parameter: &Value) -> Result<Parameter, String> {
-    let name = parameter["name"].as_str().ok_or("a parameter has no name")?.to_owned();
-    let place = match parameter["in"].as_str() {
-        Some("path") => Place::Path,
-        Some("query") => Place::Query,
-        Some("header") => Place::Header,
-        other => return Err(format!("{name} is in {other:?}; expected path, query or header")),
-    };
-    let schema = schema_of(&parameter["schema"])?;
-    Ok(Parameter { name, place, required: parameter["required"] == Value::Bool(true), schema })
 }
 
 /// `Accept`, where there is a choice. OpenAPI does not list it among the parameters: the answers say what it may name.
@@ -175,39 +159,11 @@ fn accept(answers: &BTreeMap<String, BTreeMap<String, Schema>>) -> Result<Option
 }
 
 fn media_of(content: &Value) -> Result<BTreeMap<String, Schema>, String> {
-    object(content).map(|(media, body)| Ok((media.clone(), schema_of(&body["schema"])?))).collect()
+    fields(content).map(|(media, body)| Ok((media.to_owned(), schema_of(&body["schema"])?))).collect()
 }
 
 fn schema_of(schema: &Value) -> Result<Schema, String> {
     Schema::new(schema.clone()).map_err(|BadSchema(reason)| reason)
-}
-
-/// How deep references may lead into each other.
-const DEEPEST: usize = 32;
-
-/// The same value with what it refers to in place of each `$ref`.
-fn inlined(document: &Value, value: &Value, depth: usize) -> Result<Value, String> {
-    if depth > DEEPEST {
-        return Err("circular reference".into());
-    }
-    match value {
-        Value::Object(fields) => match fields.get("$ref").and_then(Value::as_str) {
-            Some(path) => {
-                let found = path.strip_prefix('#').and_then(|path| document.pointer(path));
-                inlined(document, found.ok_or_else(|| format!("{path} does not exist"))?, depth + 1)
-            }
-            None => {
-                let inline = |(name, field): (&String, &Value)| {
-                    Ok((name.clone(), inlined(document, field, depth + 1)?))
-                };
-                fields.iter().map(inline).collect::<Result<Map<_, _>, String>>().map(Value::Object)
-            }
-        },
-        Value::Array(items) => {
-            items.iter().map(|item| inlined(document, item, depth + 1)).collect::<Result<_, _>>()
-        }
-        plain => Ok(plain.clone()),
-    }
 }
 
 #[cfg(test)]

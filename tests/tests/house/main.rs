@@ -17,10 +17,11 @@ use std::path::Path;
 use std::process::Command;
 
 /// Package, its directory, and which of our packages it may import, by their keys in the workspace's dependencies.
-const EDGES: [(&str, &str, &[&str]); 32] = [
+const EDGES: [(&str, &str, &[&str]); 33] = [
     ("check", "sim/check", &[]),
     ("seedstorm-console", "sim/console", &[]),
     ("seedstorm-template", "sim/template", &[]),
+    ("seedstorm-openapi", "sim/openapi", &[]),
     ("reports", "reports/render", &[]),
     ("reports", "reports", &[]),
     ("kernel", "sim/kernel", &[]),
@@ -44,12 +45,19 @@ const EDGES: [(&str, &str, &[&str]); 32] = [
             "seedstorm-workloads",
         ],
     ),
-    ("conform", "sim/conform", &["rt", "check"]),
+    ("conform", "sim/conform", &["rt", "check", "seedstorm-openapi"]),
     ("sim-tests", "sim/tests", &["rt"]),
     (
         "seedstorm-load",
         "loadgen/engine",
-        &["check", "reports", "seedstorm-console", "seedstorm-plan", "seedstorm-template"],
+        &[
+            "check",
+            "reports",
+            "seedstorm-console",
+            "seedstorm-openapi",
+            "seedstorm-plan",
+            "seedstorm-template",
+        ],
     ),
     (
         "seedstorm-cli",
