@@ -15,6 +15,7 @@
 //! | `run` | a load from its first step to its last, and the [`Hooks`] of a caller that runs the target itself |
 //! | `faults` | what each injected fault cost |
 //! | `live` | what operators and their tools get during a run |
+//! | [`import`] | drafts of scenarios, from OpenAPI, curl and HAR |
 //! | [`cli`] | `seedstorm load`, and the parts that other command lines share with it |
 //! | [`os`] | what the standard library does not offer |
 #![allow(clippy::disallowed_methods, reason = "runs outside the simulation")]
@@ -27,6 +28,7 @@
 pub mod cli;
 pub mod connection;
 pub mod data;
+pub mod import;
 pub mod os;
 pub mod schedule;
 
