@@ -1,5 +1,6 @@
 //! Text with words like `${counter}` in it, which stand for something else in each request.
 
+use super::letters::{self, LETTERS_MAX};
 use super::zipf::{KEYS_MAX, Zipf};
 use crate::random::Random;
 use std::fmt::Write;
@@ -7,10 +8,7 @@ use std::str::FromStr;
 
 /// Every word, as errors list them.
 const WORDS: &str = "${counter}, ${run}, ${token}, ${int:1..100}, ${float:0..1}, ${string:12}, ${choice:a|b|c}, \
-    ${uniform:1000}, ${zipf:1000}";
-/// Longest random text.
-const LETTERS_MAX: u64 = 1 << 20;
-const LETTERS: &[u8; 36] = b"abcdefghijklmnopqrstuvwxyz0123456789";
+    ${uniform:1000}, ${zipf:1000}, ${$} for a dollar sign";
 
 /// Text with words in it.
 #[derive(Debug)]
@@ -66,8 +64,15 @@ pub enum Place {
     Json,
     /// Between the single quotes of a string in SQL, or as a number.
     Sql,
+    /// In an element or an attribute of XML.
+    Xml,
     /// As it is.
     Plain,
+}
+
+/// A template that stands for exactly this text: `${$}` is a dollar sign.
+pub fn escape(text: &str) -> String {
+    text.replace("${", "${$}{")
 }
 
 impl Template {
@@ -78,7 +83,10 @@ impl Template {
         while let Some((before, after)) = rest.split_once("${") {
             let (word, after) = after.split_once('}').ok_or("`${` is not closed by a `}`")?;
             parts.push(Part::Text(before.to_owned()));
-            parts.push(Part::Word(Word::parse(word, names)?));
+            parts.push(match word {
+                "$" => Part::Text(word.to_owned()),
+                _ => Part::Word(Word::parse(word, names)?),
+            });
             rest = after;
         }
         parts.push(Part::Text(rest.to_owned()));
@@ -124,6 +132,11 @@ impl Template {
         for part in &self.0 {
             match part {
                 Part::Text(text) => out.push_str(text),
+                // Neither needs a copy in between, and both can be long.
+                Part::Word(Word::Letters(least, most)) => {
+                    letters::write(out, *least, *most, &mut context.random)
+                }
+                Part::Word(Word::Value(name)) => place.write(out, &context.values[*name]),
                 Part::Word(word) => place.write(out, &word.text(context)),
             }
         }
@@ -158,9 +171,9 @@ impl Word {
                 let lengths = range::<u64>(rest).filter(|(_, most)| *most <= LETTERS_MAX);
                 let example = || allowed(&format!("for example ${{string:100..10000}}, up to {LETTERS_MAX}"));
                 let (least, most) = lengths.ok_or_else(example)?;
-                Self::Letters(least, most)
+                Self::letters(least, most)
             }
-            "string" => up_to(LETTERS_MAX).map(|length| Self::Letters(length, length))?,
+            "string" => up_to(LETTERS_MAX).map(|length| Self::letters(length, length))?,
             "choice" if !rest.is_empty() => Self::Choice(rest.split('|').map(str::to_owned).collect()),
             "uniform" => Self::Int(0, up_to(i64::MAX as u64)? as i64 - 1),
             "zipf" => Self::Zipf(Zipf::new(up_to(KEYS_MAX)?)),
@@ -168,6 +181,11 @@ impl Word {
             _ if names.is_empty() => return Err(allowed(&format!("allowed are {WORDS}"))),
             _ => return Err(allowed(&format!("allowed are {WORDS}, and this file's {}", names.join(", ")))),
         })
+    }
+
+    fn letters(least: u64, most: u64) -> Self {
+        letters::prepare(most);
+        Self::Letters(least, most)
     }
 
     fn text(&self, context: &mut Context<'_>) -> String {
@@ -182,9 +200,9 @@ impl Word {
             }
             Self::Float(low, high) => (low + (high - low) * random.share()).to_string(),
             Self::Letters(least, most) => {
-                let more = if least < most { random.below(most - least + 1) } else { 0 };
-                let letter = |_| char::from(LETTERS[random.below(LETTERS.len() as u64) as usize]);
-                (0..least + more).map(letter).collect()
+                let mut text = String::new();
+                letters::write(&mut text, *least, *most, random);
+                text
             }
             Self::Choice(texts) => texts[random.below(texts.len() as u64) as usize].clone(),
             Self::Zipf(zipf) => zipf.key(random).to_string(),
@@ -232,6 +250,15 @@ impl Place {
                 out.push_str(&quoted[1..quoted.len() - 1]);
             }
             Self::Sql => out.push_str(&text.replace('\'', "''")),
+            Self::Xml => {
+                for letter in text.chars() {
+                    if "<>&\"'".contains(letter) {
+                        let _written = write!(out, "&#{};", u32::from(letter));
+                    } else {
+                        out.push(letter);
+                    }
+                }
+            }
             Self::Plain => {}
         }
     }
@@ -280,8 +307,17 @@ mod tests {
         assert_eq!(written("\"${id}\"", Place::Json, 0), "\"a b/\\\"ü\\\"\\n\"");
         assert_eq!(written("${id}", Place::Header, 0), "a b/\"ü\"");
         assert_eq!(written("'${choice:it's}'", Place::Sql, 0), "'it''s'");
+        assert_eq!(written("<a>${choice:<&'}</a>", Place::Xml, 0), "<a>&#60;&#38;&#39;</a>");
         assert_eq!(written("/${base64:counter}", Place::Path, 0), "/MTc%3D");
         assert_eq!(written("${id}", Place::Plain, 0), "a b/\"ü\"\n");
+    }
+
+    #[test]
+    fn any_text_can_be_escaped() {
+        for text in ["${counter}", "$${id}", "${", "${$}", "a $ {b} $", "${${}}"] {
+            assert_eq!(written(&escape(text), Place::Path, 0), text);
+        }
+        assert_eq!(written("$${counter}", Place::Plain, 0), "$17");
     }
 
     #[test]
