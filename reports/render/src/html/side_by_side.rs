@@ -2,26 +2,15 @@
 
 use super::document::document;
 use super::{judges, load, under_load};
-use crate::model::{Judged, LoadFault, LoadReport, Report, StepBreakdown};
+use crate::model::{Judged, LoadFault, LoadReport, Report};
 use crate::verdict::Verdict;
 use maud::html;
 
 /// The page as one HTML file. `judged` and `faults` are the simulation's, `real` holds the load on real processes.
 pub fn page(title: &str, judged: &Judged, faults: &[LoadFault], real: &Report) -> String {
-    page_by_request(title, judged, faults, real, &[])
-}
-
-/// The same with the figures of each request and limit of the real run.
-pub fn page_by_request(
-    title: &str,
-    judged: &Judged,
-    faults: &[LoadFault],
-    real: &Report,
-    breakdowns: &[StepBreakdown],
-) -> String {
     let none = LoadReport::default();
     let loaded = real.load.as_ref().unwrap_or(&none);
-    let both = interleaved(faults, &loaded.faults);
+    let both = LoadReport { faults: interleaved(faults, &loaded.faults), ..LoadReport::default() };
     let half = Verdict::of(real).load;
     let content = html! {
         header {
@@ -33,10 +22,10 @@ pub fn page_by_request(
         main {
             section {
                 (judges::panel(&[("Simulated", judged), ("Real", &loaded.judged)]))
-                @if !both.is_empty() { div.panel { (under_load::costs(&both)) } }
-                p.lead { "Real processes: " (half.sentence) }
+                @if !both.faults.is_empty() { (under_load::panel(&both)) }
+                p { "Real processes: " (half.sentence) }
             }
-            (load::section(loaded, breakdowns, &half, real))
+            (load::section(loaded, &half, real))
         }
     };
     document(title, &content)

@@ -11,7 +11,6 @@ mod load_detail;
 pub(crate) mod pull_request;
 pub mod recording;
 mod rng;
-pub mod shop;
 mod simulation;
 mod timeline;
 
