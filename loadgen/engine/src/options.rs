@@ -1,6 +1,6 @@
 //! What a caller may choose about a run, and what is refused before anything starts.
 
-use crate::connection::{Address, Wire};
+use crate::connection::{Address, Client, ClientOptions, SCHEMES, Wire};
 use crate::scenario::Scenario;
 use crate::schedule::{Climb, Pattern, RPS_MAX, Schedule, Shape, ladder};
 use crate::{CancelToken, LoadError, ScenarioSource, Slo, Workload};
@@ -25,13 +25,13 @@ const SERIES_MAX: usize = 10_000;
 /// The knee is looked for up to this multiple of the rate that must be sustained.
 const KNEE_REACH: f64 = 4.0;
 /// Headers that follow from the body and the protocol.
-const AUTOMATIC_HEADERS: [&str; 4] = ["content-length", "transfer-encoding", "connection", "expect"];
+const AUTOMATIC_HEADERS: [&str; 3] = ["content-length", "transfer-encoding", "expect"];
 
 /// Every choice about a load run. Start from [`Options::default`]: 50 requests a second for ten seconds.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Options {
-    /// Base URLs, http or https; several take turns. Credentials in them are neither sent nor shown: use `headers`.
+    /// Base URLs; several take turns. Credentials in them are neither sent nor shown: use `headers`.
     pub targets: Vec<String>,
     /// What the report calls the targets; by default their URLs.
     pub name: Option<String>,
@@ -39,6 +39,8 @@ pub struct Options {
     pub http2: bool,
     /// Accept any certificate.
     pub insecure: bool,
+    /// Certificates, HTTP/2 streams and gRPC descriptors.
+    pub client: ClientOptions,
     /// What is sent.
     pub workload: Workload,
     /// Added to a single request, and to every request of a scenario in place of its own headers of the same name.
@@ -88,6 +90,7 @@ impl Default for Options {
             name: None,
             http2: false,
             insecure: false,
+            client: ClientOptions::default(),
             workload: Workload::default(),
             headers: HeaderMap::new(),
             token: None,
@@ -116,7 +119,7 @@ impl Default for Options {
 pub(crate) struct Plan {
     pub(crate) options: Options,
     pub(crate) targets: Vec<Url>,
-    pub(crate) wire: Wire,
+    client: Client,
     /// The rate that must be sustained; of a pattern, its mean.
     pub(crate) target_rps: f64,
     /// The highest rate that may come.
@@ -237,7 +240,10 @@ impl Options {
             climb,
             scenarios: self.scenarios()?,
             targets,
-            wire: Wire { http2: self.http2, insecure: self.insecure, tls: false },
+            client: Client::new(
+                Wire { http2: self.http2, insecure: self.insecure, tls: false },
+                &self.client,
+            )?,
             request_timeout: Duration::from_secs_f64(self.request_timeout_seconds),
             users: self.users.unwrap_or(((ANSWER_SECONDS * peak_rps) as usize).clamp(USERS.0, USERS.1)),
             options: self.clone(),
@@ -248,7 +254,8 @@ impl Options {
 impl Plan {
     /// Where requests go. A `host` header changes what they say, not where they go.
     pub(crate) fn addresses(&self) -> Result<Vec<Address>, LoadError> {
-        let mut addresses = Address::all(&self.targets, self.wire)?;
+        let addresses = self.targets.iter().map(|url| self.client.address(url));
+        let mut addresses = addresses.collect::<Result<Vec<_>, _>>()?;
         if let Some(host) = self.options.headers.get(HOST) {
             for address in &mut addresses {
                 address.host = String::from_utf8_lossy(host.as_bytes()).into_owned();
@@ -294,7 +301,7 @@ pub(crate) fn without_credentials(text: &str) -> String {
 /// An address that requests can go to, ending in a slash so that paths can be joined to it.
 fn parse_target(text: &str) -> Result<Url, LoadError> {
     let (text, example) = (without_credentials(text), "for example http://127.0.0.1:8080");
-    let url = Url::parse(&text).ok().filter(|url| ["http", "https"].contains(&url.scheme()));
+    let url = Url::parse(&text).ok().filter(|url| SCHEMES.contains(&url.scheme()));
     let Some(mut url) = url.filter(|url| url.host().is_some()) else {
         return Err(refuse("--target", format!("`{text}` is not an http:// or https:// URL; {example}")));
     };

@@ -2,6 +2,7 @@
 //!
 //! The arguments stay plain strings until here, because clap quotes a value that it refuses, and these hold secrets.
 
+use crate::connection::{ClientOptions, SCHEMES};
 use crate::options::without_credentials;
 use crate::{Options, ScenarioSource, SingleRequest, Workload};
 use anyhow::{Context, bail, ensure};
@@ -50,6 +51,9 @@ pub(super) struct RequestArguments {
     /// Accept any TLS certificate
     #[arg(short = 'k', long)]
     insecure: bool,
+
+    #[command(flatten)]
+    client: ClientOptions,
 }
 
 impl fmt::Debug for RequestArguments {
@@ -64,7 +68,9 @@ impl RequestArguments {
     /// Default options with this target and workload.
     pub(super) fn options(&self) -> anyhow::Result<Options> {
         let (url, path) = parse_url(&self.url)?;
-        let origin = url.origin().ascii_serialization();
+        // `Url::origin` knows no gRPC.
+        let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
+        let origin = format!("{}://{}{port}", url.scheme(), url.host_str().unwrap_or_default());
         let mut headers = HeaderMap::new();
         for (number, text) in (1..).zip(&self.headers) {
             let (name, value) = parse_header(text).with_context(|| format!("--header number {number}"))?;
@@ -74,7 +80,8 @@ impl RequestArguments {
             headers.entry(AUTHORIZATION).or_insert(credentials);
         }
         let (http2, insecure, token) = (self.http2, self.insecure, self.token.clone());
-        let options = Options { headers, http2, insecure, token, ..Options::default() };
+        let client = self.client.clone();
+        let options = Options { headers, http2, insecure, client, token, ..Options::default() };
         if !self.scenarios.is_empty() {
             ensure!(
                 url.query().is_none(),
@@ -109,10 +116,7 @@ fn parse_url(text: &str) -> anyhow::Result<(Url, &str)> {
     ensure!(!text.contains(char::is_control), "the URL contains a control character; percent-encode it");
     let url = Url::parse(text)
         .map_err(|error| anyhow::anyhow!("`{shown}` is not a valid URL ({error}); {EXAMPLE}"))?;
-    ensure!(
-        ["http", "https"].contains(&url.scheme()),
-        "`{shown}` is not an http:// or https:// URL; {EXAMPLE}"
-    );
+    ensure!(SCHEMES.contains(&url.scheme()), "`{shown}` is not an http:// or https:// URL; {EXAMPLE}");
     let rest = rest.split_once('#').map_or(rest, |(before, _fragment)| before);
     let (authority, path) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
     // The parser is more lenient here, and would find another host and path than this split.

@@ -142,10 +142,14 @@ fn affordable_users(plan: &Plan) -> usize {
 
 fn attack(plan: &Plan, users: usize, shared: &Arc<Shared>) -> Result<GooseAttack, LoadError> {
     let mut configuration = GooseConfiguration::default();
-    configuration.host = Some(plan.targets[0].to_string());
+    // Goose insists on a web address, and sends nothing to it.
+    let web = plan.targets.iter().find(|target| target.scheme().starts_with("http"));
+    configuration.host = Some(web.map_or("http://127.0.0.1/", |target| target.as_str()).to_owned());
     configuration.users = Some(users);
     configuration.increase_rate = Some("100000".to_owned());
     configuration.no_telnet = true;
+    // Goose's own client sends nothing. With verification on, building it fails on a host without CA certificates.
+    configuration.accept_invalid_certs = true;
     // Goose's own client sends nothing. With verification on, building it fails on a host without CA certificates.
     configuration.accept_invalid_certs = true;
     configuration.no_metrics = plan.options.goose_report.is_none();

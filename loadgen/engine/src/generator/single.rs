@@ -34,7 +34,7 @@ impl Single {
     }
 
     /// The request of arrival `seq`, and where it goes.
-    pub(super) fn request(&self, seq: u64) -> (&Target, &[u8]) {
+    pub(crate) fn request(&self, seq: u64) -> (&Target, &[u8]) {
         let (target, bytes) = &self.wire[(seq % self.wire.len() as u64) as usize];
         (target, bytes)
     }

@@ -7,7 +7,7 @@
 //! | `limits` | what a run does about its limits, and reports of them |
 //! | `observer` | how the generator is doing meanwhile |
 
-use crate::connection::{Failure, reach};
+use crate::connection::{Failure, prepare, reach};
 use crate::faults::impacts;
 use crate::generator::{Emission, Executor, Order, Paced, Pacer, Queue, Traffic, Work};
 use crate::live::progress::{Interval, Progress};
@@ -167,6 +167,10 @@ fn open<'a>(
         if let Err(reason) = executor.block_on(reach(&address.target)) {
             progress.note(&format!("{url} cannot be reached: {reason}"));
         }
+    }
+    if let Traffic::Single(single) = traffic {
+        let (target, request) = single.request(0);
+        executor.block_on(prepare(target, request, plan.request_timeout)).map_err(LoadError::Scenario)?;
     }
     let Traffic::Scenario(session) = traffic else { return Ok(Vec::new()) };
     let set_up = executor.block_on(session.set_up(plan.request_timeout));

@@ -43,8 +43,12 @@ impl Expected {
         if !fits {
             return Err(Failure::of_status(answer));
         }
+        if self.contains.is_none() && self.json.is_empty() && self.extract.is_empty() {
+            return Ok(Vec::new());
+        }
+        let bytes = answer.decoded()?;
         if let Some(text) = &self.contains
-            && !String::from_utf8_lossy(&answer.body).contains(text)
+            && !String::from_utf8_lossy(&bytes).contains(text)
         {
             return Err(Failure::Unexpected);
         }
@@ -52,8 +56,8 @@ impl Expected {
             return Ok(Vec::new());
         }
         // A body that is no JSON is one text.
-        let text = || Value::String(String::from_utf8_lossy(&answer.body).trim().to_owned());
-        let body: Value = serde_json::from_slice(&answer.body).unwrap_or_else(|_| text());
+        let text = || Value::String(String::from_utf8_lossy(&bytes).trim().to_owned());
+        let body: Value = serde_json::from_slice(&bytes).unwrap_or_else(|_| text());
         if self.json.iter().any(|(pointer, value)| body.pointer(pointer) != Some(value)) {
             return Err(Failure::Unexpected);
         }

@@ -106,6 +106,17 @@ fn an_answer_is_judged_by_status_and_body() {
 }
 
 #[test]
+fn checks_see_the_unpacked_body() {
+    let mut packer = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+    std::io::Write::write_all(&mut packer, b"{\"id\": 7}").expect("memory");
+    let packed = Answer::new(200, packer.finish().expect("memory")).with_header("content-encoding", "gzip");
+    let session = session("[[request]]\npath = '/'\ncontains = 'id'\njson.'/id' = 7\n", 1);
+    assert_eq!(session.check(0, &packed), Ok(()));
+    let damaged = answer(200, "{\"id\": 7}").with_header("content-encoding", "gzip");
+    assert_eq!(session.check(0, &damaged), Err(Failure::Undecodable));
+}
+
+#[test]
 fn what_is_wrong_is_told_with_its_line_and_what_is_allowed() {
     let with = |line: &str| format!("[[request]]\npath = \"/\"\n{line}\n");
     let alone = str::to_owned;

@@ -124,7 +124,7 @@ impl Counter<'_> {
         loop {
             let failure = match connections.ask(target, request, Instant::now()).await {
                 Ok(answer) => match call.expected.check(&answer) {
-                    Ok(_) => return Ok(answer.body),
+                    Ok(_) => return answer.decoded().map(Vec::from),
                     Err(failure) => failure,
                 },
                 Err(failure) => failure,

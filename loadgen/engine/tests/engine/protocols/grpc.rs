@@ -46,6 +46,21 @@ async fn json_goes_in_and_comes_out_by_either_version_of_reflection() {
 }
 
 #[tokio::test]
+async fn the_command_loads_a_method_and_lists_them_for_one_that_is_not_there() {
+    const HEADERS: [&str; 2] = ["-Hauthorization: Bearer sesame", "-Hhost: shop.test"];
+    let server = Listener::start(move |stream, _| shop::serve(stream, "v1")).await;
+    let url = format!("grpc://127.0.0.1:{}/shop.Shop", server.target("grpc").port);
+    let commands = move || {
+        let finished =
+            crate::load(&[&format!("{url}/Double"), "-d", r#"{"count": 2}"#, HEADERS[0], HEADERS[1]]);
+        (finished.load.steps[0].ok, crate::refusal(&[&format!("{url}/Treble"), HEADERS[0], HEADERS[1]]))
+    };
+    let (answered, refusal) = tokio::task::spawn_blocking(commands).await.expect("no panic");
+    assert_eq!(answered, 5);
+    assert!(refusal.contains("DoubleAll"), "{refusal}");
+}
+
+#[tokio::test]
 async fn a_service_without_reflection_needs_a_protoset() {
     let acceptor = tls::acceptor("h2");
     let server = Listener::start(move |stream, _| {
