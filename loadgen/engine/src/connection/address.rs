@@ -1,7 +1,7 @@
 //! An address that requests go to, in the parts that a request needs.
 
 use super::dial::Resolver;
-use super::http2::Pool;
+use super::pool::Pool;
 use super::tls::Tls;
 use crate::LoadError;
 use prost_reflect::DescriptorPool;

@@ -2,7 +2,7 @@
 
 use super::address::{Address, Origin, Shared, Target, Wire};
 use super::grpc;
-use super::http2::Pool;
+use super::pool::Pool;
 use super::tls::Tls;
 use crate::LoadError;
 use parking_lot::RwLock;

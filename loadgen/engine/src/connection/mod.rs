@@ -13,7 +13,7 @@
 //! | file | holds |
 //! |---|---|
 //! | `client`, `address` | the options of a run, where requests go, and what all users share of an origin |
-//! | `dial`, `stream`, `tls` | names, sockets, and the bytes beneath a connection |
+//! | `dial`, `stream`, `tls`, `pool` | names, sockets, the bytes beneath a connection, and shared HTTP/2 connections |
 //! | `fields`, `request`, `answer`, `coding` | the parts of messages: pure |
 //! | `failure`, `problem` | why a request counts as failed: its class, and the words |
 //! | `http1`, `http2`, `grpc`, `websocket` | one attempt at a request, in each protocol |
@@ -35,6 +35,7 @@ mod fields;
 mod grpc;
 mod http1;
 mod http2;
+mod pool;
 mod problem;
 mod request;
 mod stream;
@@ -172,7 +173,7 @@ impl Connections {
 struct Kept {
     target: Target,
     http1: Option<Box<http1::Connection>>,
-    seat: Option<http2::Seat>,
+    seat: Option<pool::Seat>,
     socket: Option<websocket::Socket>,
 }
 

@@ -13,7 +13,7 @@ use super::Progress;
 use super::address::Target;
 use super::answer::Answer;
 use super::failure::Failure;
-use super::http2::Seat;
+use super::pool::Seat;
 use super::problem::Problem;
 use super::request::Parts;
 use call::{call, frame, messages};

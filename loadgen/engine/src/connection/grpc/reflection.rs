@@ -5,7 +5,7 @@ use super::descriptors::{self, Files};
 use crate::connection::Progress;
 use crate::connection::address::Target;
 use crate::connection::failure::Failure;
-use crate::connection::http2::Seat;
+use crate::connection::pool::Seat;
 use crate::connection::problem::Problem;
 use crate::connection::request::Parts;
 use prost::Message;

@@ -1,14 +1,11 @@
 //! A request as a stream of an HTTP/2 connection, which users share (see `pool`).
 
-mod pool;
-
-pub(super) use pool::{Pool, Seat};
-
 use super::Progress;
 use super::address::Target;
 use super::answer::Answer;
 use super::failure::Failure;
 use super::fields;
+use super::pool::Seat;
 use super::problem::{Problem, Retry};
 use super::request::{Parts, wants_close};
 use bytes::Bytes;

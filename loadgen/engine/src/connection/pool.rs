@@ -3,11 +3,11 @@
 //! A user has one request under way at a time, so a connection with so many seats has no more streams. It closes
 //! when its last user leaves.
 
-use crate::connection::HEAD_BYTES_MAX;
-use crate::connection::address::Target;
-use crate::connection::failure::Failure;
-use crate::connection::problem::Problem;
-use crate::connection::stream::Stream;
+use super::HEAD_BYTES_MAX;
+use super::address::Target;
+use super::failure::Failure;
+use super::problem::Problem;
+use super::stream::Stream;
 use bytes::Bytes;
 use h2::client::{Builder, SendRequest};
 use parking_lot::Mutex;
@@ -25,7 +25,7 @@ const STREAMS: usize = 100;
 const STREAM_WINDOW_BYTES: u32 = 8 << 20;
 const CONNECTION_WINDOW_BYTES: u32 = 64 << 20;
 
-pub(in crate::connection) struct Pool {
+pub(super) struct Pool {
     streams: usize,
     /// What the server allowed on the latest connection.
     allowed: AtomicUsize,
@@ -59,7 +59,7 @@ impl Default for Pool {
 }
 
 impl Pool {
-    pub(in crate::connection) fn new(streams: usize) -> Self {
+    pub(super) fn new(streams: usize) -> Self {
         Self { streams, allowed: AtomicUsize::new(usize::MAX), links: Mutex::default() }
     }
 
@@ -80,7 +80,7 @@ impl Pool {
 }
 
 /// A user's right to one stream at a time.
-pub(in crate::connection) struct Seat {
+pub(super) struct Seat {
     pub(super) sender: SendRequest<Bytes>,
     claim: Claim,
     /// How many had a seat before this one.
