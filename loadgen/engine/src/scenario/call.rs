@@ -11,7 +11,7 @@ use toml::Spanned;
 
 const METHODS: [&str; 7] = ["GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"];
 /// Headers that follow from the target and the body.
-const OWN_HEADERS: [&str; 5] = ["host", "content-length", "transfer-encoding", "connection", "expect"];
+const OWN_HEADERS: [&str; 4] = ["host", "content-length", "transfer-encoding", "expect"];
 /// Most that a weight or a repetition may be.
 const COUNT_MAX: u64 = 1_000_000;
 

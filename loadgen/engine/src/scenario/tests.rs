@@ -227,6 +227,12 @@ fn scenarios_are_mixed_by_weight() {
 }
 
 #[test]
+fn a_request_may_ask_for_a_connection_of_its_own() {
+    let session = session("request = [{ path = '/a', headers.connection = 'close' }]", 1);
+    assert_eq!(text(session.request(0)), "GET /v1/a HTTP/1.1\r\nhost: shop:81\r\nconnection: close\r\n\r\n");
+}
+
+#[test]
 fn head_is_sent_without_a_length() {
     let session = session("request = [{ path = '/a', method = 'HEAD' }]", 1);
     assert_eq!(text(session.request(0)), "HEAD /v1/a HTTP/1.1\r\nhost: shop:81\r\n\r\n");

@@ -113,11 +113,11 @@ impl Answered {
 /// A latency on its way into the histograms.
 enum Gathered {
     Queue(Duration),
-    /// That of a success, and whether it counts for the step.
+    /// That of a success or a timeout, and whether it counts for the step.
     Answer {
         intended: Duration,
         service: Duration,
-        first_byte: Duration,
+        first_byte: Option<Duration>,
         counts: bool,
     },
 }
@@ -142,7 +142,9 @@ impl Shard {
                     if counts {
                         record(&mut self.step.intended, intended);
                         record(&mut self.step.service, service);
-                        record(&mut self.step.first_byte, first_byte);
+                        if let Some(first_byte) = first_byte {
+                            record(&mut self.step.first_byte, first_byte);
+                        }
                     }
                 }
             }
@@ -211,7 +213,7 @@ impl Recorder {
         };
         let intended = end.saturating_duration_since(ticket.due);
         let service = end.saturating_duration_since(sent);
-        let first_byte = first_byte.saturating_duration_since(sent);
+        let first_byte = result.is_ok().then(|| first_byte.saturating_duration_since(sent));
         {
             let mut shard = self.shard();
             if self.keeps_answers {
@@ -227,6 +229,9 @@ impl Recorder {
             } else {
                 shard.second.ok += 1;
                 shard.step.ok += u64::from(counts);
+            }
+            // Without its timeouts a slow service would look fast, and with its quick refusals a broken one would.
+            if matches!(result, Ok(()) | Err(Failure::Timeout)) {
                 shard.gathered.push(Gathered::Answer { intended, service, first_byte, counts });
             }
             // Not where a request is about to be sent: it would be late.

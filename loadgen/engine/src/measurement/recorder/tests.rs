@@ -51,6 +51,19 @@ fn shards_of_several_threads_become_one() {
 }
 
 #[test]
+fn a_timeout_counts_with_the_time_waited_and_a_refusal_does_not() {
+    let (recorder, due) = (Recorder::new(1, 1), Instant::now());
+    for (ms, result) in [(3, Ok(())), (1_000, Err(Failure::Timeout)), (1, Err(Failure::Status(503)))] {
+        let end = due + Duration::from_millis(ms);
+        recorder.answered(&ticket(0, true, due), 0, (due, end, end), result);
+    }
+    let step = recorder.close_step();
+    assert_eq!((step.ok, step.intended.len(), step.first_byte.len()), (1, 2, 1));
+    let limit: crate::Slo = "max<500ms".parse().expect("a limit");
+    assert_eq!(limit.breaches(3, 1, &summary(&step.intended)).len(), 1);
+}
+
+#[test]
 fn the_settle_window_and_closed_steps_stay_out_of_a_step() {
     let recorder = Recorder::new(1, 1);
     let now = Instant::now();
