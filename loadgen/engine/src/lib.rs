@@ -8,12 +8,14 @@
 //! | `options`, `workload`, `error` | what a caller may choose, and what is refused |
 //! | [`schedule`] | when each arrival is due, and which rates are driven: pure |
 //! | [`connection`] | a user's own connections, and the responses that arrive on them |
+//! | [`data`] | the CSV and JSON Lines files that a scenario takes values from |
 //! | `scenario` | requests as a file describes them |
 //! | `measurement` | what happened, how the generator itself was doing, and whether a step is valid |
 //! | `generator` | from the schedule to requests: pacer, queue, and users on goose |
 //! | `run` | a load from its first step to its last, and the [`Hooks`] of a caller that runs the target itself |
 //! | `faults` | what each injected fault cost |
 //! | `live` | what operators and their tools get during a run |
+//! | [`import`] | drafts of scenarios, from OpenAPI, curl and HAR |
 //! | [`cli`] | `seedstorm load`, and the parts that other command lines share with it |
 //! | [`os`] | what the standard library does not offer |
 #![allow(clippy::disallowed_methods, reason = "runs outside the simulation")]
@@ -25,6 +27,8 @@
 
 pub mod cli;
 pub mod connection;
+pub mod data;
+pub mod import;
 pub mod os;
 pub mod schedule;
 

@@ -1,7 +1,8 @@
 //! Writes the invented report as a page, to look at: `cargo run -p seedstorm-reports --example sample_page --
 //! /tmp/sample.html`. A second argument (`json`, `junit`, `sarif`, `markdown`, `terminal`) prints that format as well.
 //! With `timeline` the page is the timeline of one seed, with 60,000 events. With `all` the path is a directory, which
-//! gets a report directory for each sample: the full report, a user's scenario, and a load test alone.
+//! gets a report directory for each sample: the full report, a user's scenario, and a load test alone; and three
+//! pages of loads with figures for each request.
 #![allow(clippy::disallowed_methods, reason = "an example writes its own files")]
 
 use seedstorm_reports::model::Report;
@@ -28,6 +29,13 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
             write(&out.join("full"), report.clone(), Some((18, sample::recording::of(18, 60_000))))?;
             write(&out.join("scenario"), sample::bare::scenario(), Some(scenario))?;
             write(&out.join("load"), sample::bare::load(), None)?;
+            let (missed, closed, faults) =
+                (sample::shop::missed(), sample::shop::closed_loop(), sample::shop::with_faults());
+            for (name, (report, breakdowns)) in
+                [("requests", missed), ("closed-loop", closed), ("faults", faults)]
+            {
+                fs::write(out.join(format!("{name}.html")), html::page_by_request(&report, &breakdowns))?;
+            }
         }
         "timeline" => {
             let mut seeds = report.simulation.iter().flat_map(|campaign| &campaign.seeds);

@@ -5,7 +5,7 @@
 
 use crate::extremes::Extremes;
 use crate::format::{count, duration, list, plural};
-use crate::markdown::cell;
+use crate::markdown::text::cell;
 use crate::model::{Report, SeedVerdict, SimulationReport};
 use crate::totals::{Campaign, StateTotal};
 use std::collections::{BTreeMap, BTreeSet};

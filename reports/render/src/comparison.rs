@@ -5,9 +5,9 @@
 //! way to choose as many out of all runs: a permutation test of rank sums (O'Brien, 1984). It is one test, however many
 //! figures there are, so that an unchanged cluster is called worse in one of twenty comparisons at most.
 
-use crate::format::{clip, list, plural, rate};
+use crate::format::{NONE, clip, list, plural, rate};
 use crate::model::{LatencySummary, LoadReport, LoadStep};
-use crate::totals::is_valid;
+use crate::totals::{is_closed_loop, is_valid};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -135,7 +135,10 @@ pub fn compare(now: &LoadReport, before: &LoadReport, baseline: &str) -> Result<
         figures.extend(of_rate.into_iter().flatten());
     }
     if figures.is_empty() {
-        let rates: Vec<String> = there.keys().map(|rate| format!("{}/s", *rate as f64 / 1e3)).collect();
+        let name = |rate: &u64| {
+            if *rate == 0 { "a closed loop".to_owned() } else { format!("{}/s", *rate as f64 / 1e3) }
+        };
+        let rates: Vec<String> = there.keys().map(name).collect();
         return Err(format!(
             "no rate is valid in every run of both reports; the baseline has {}",
             list(&rates, 8)
@@ -244,7 +247,9 @@ impl LoadComparison {
             format!("{}  against {}", line(["target/s", "p50", "p99", "CPU/request"]), self.baseline);
         let lines = self.rates.iter().map(|change| {
             let [p50, p99, cpu] = [change.p50, change.p99, change.cpu].map(percent);
-            line([&rate(change.target_rps), &p50, &p99, &cpu])
+            let target =
+                if is_closed_loop(change.target_rps) { NONE.to_owned() } else { rate(change.target_rps) };
+            line([&target, &p50, &p99, &cpu])
         });
         [clip(&heading, 100)].into_iter().chain(lines).collect()
     }

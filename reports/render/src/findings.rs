@@ -3,14 +3,16 @@
 //! A violation points at the mark, the panic or the judge that speaks, and else at the case file that replays it. A
 //! state that a large campaign never reached points at its mark.
 
+use crate::by_request::{decisive, found_text};
 use crate::causes::causes;
 use crate::format::clip;
-use crate::model::{CodePlace, SeedResult, SeedVerdict, SimulationReport};
+use crate::model::{CodePlace, LoadReport, SeedResult, SeedVerdict, SimulationReport, StepBreakdown};
 use crate::totals::{Campaign, failing};
+use crate::verdict::{Half, HalfVerdict};
 
 /// What is found by no judge has these names.
 const HARNESS_FAULT: &str = "harness-fault";
-const NEVER_REACHED: &str = "never-reached";
+pub(crate) const NEVER_REACHED: &str = "never-reached";
 
 /// Letters of an evidence where others bound the size of a file; `report.json` has all of it.
 pub(crate) const MOST_LETTERS: usize = 2_000;
@@ -42,6 +44,33 @@ pub(crate) fn by_cause(simulation: &SimulationReport) -> Vec<Located<'_>> {
         Some(first)
     });
     firsts.chain(never_reached(simulation)).collect()
+}
+
+/// What a load that has failed says about the service: its verdict, and the limits and requests behind a miss.
+pub(crate) fn of_load(load: &LoadReport, breakdowns: &[StepBreakdown], half: &Half) -> Vec<Located<'static>> {
+    let rule = match half.verdict {
+        HalfVerdict::Violated => "load-consistency",
+        HalfVerdict::LoadMissed => "load-target",
+        HalfVerdict::LoadWorse => "load-baseline",
+        _ => return Vec::new(),
+    };
+    let mut found = vec![(rule, half.sentence.clone())];
+    if let Some(view) = decisive(load, breakdowns).filter(|_| half.verdict == HalfVerdict::LoadMissed) {
+        let at = view.pace();
+        for limit in view.limits().iter().filter(|limit| !limit.held) {
+            found.push(("load-limit", format!("{} is breached at {at}: {}.", limit.text, found_text(limit))));
+        }
+        for failed in view.failures() {
+            found.push(("load-errors", format!("At {at}: {}.", view.failure_text(&failed))));
+        }
+    }
+    let located = |(rule, text): (&'static str, String)| Located {
+        rule,
+        text: clip(&text, MOST_LETTERS),
+        place: None,
+        seed: None,
+    };
+    found.into_iter().map(located).collect()
 }
 
 fn never_reached(simulation: &SimulationReport) -> Vec<Located<'_>> {

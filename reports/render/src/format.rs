@@ -18,13 +18,16 @@ pub(crate) fn count(value: u64) -> String {
     out
 }
 
-/// A rate or another positive figure: grouped above 100, with one decimal below.
+/// A rate or another positive figure: grouped above 100, with one decimal below, and up to three below 1.
 pub(crate) fn rate(value: f64) -> String {
     if !value.is_finite() {
         NONE.to_owned()
     } else if value.abs() >= 99.95 || value.fract() == 0.0 {
         let sign = if value < 0.0 { "-" } else { "" };
         format!("{sign}{}", count(value.abs().round() as u64))
+    } else if value.abs() < 1.0 {
+        // One request a minute is not 0.0/s.
+        ((value * 1e3).round() / 1e3).to_string()
     } else {
         format!("{value:.1}")
     }
@@ -145,6 +148,7 @@ mod tests {
         assert_eq!(count(1_234_567), "1,234,567");
         assert_eq!(rate(10_000.4), "10,000");
         assert_eq!(rate(12.34), "12.3");
+        assert_eq!([0.5, 1.0 / 60.0].map(rate), ["0.5", "0.017"]);
         assert_eq!(rate(f64::NAN), NONE);
     }
 

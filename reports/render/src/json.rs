@@ -3,7 +3,8 @@
 //! Leaves out older schemas: a file from another version is refused with both versions named. A figure
 //! that is not a finite number is written as `null`, which cannot be read back.
 
-use crate::model::{Report, SCHEMA_VERSION};
+use crate::model::{Report, SCHEMA_VERSION, StepBreakdown};
+use serde_json::Value;
 use thiserror::Error;
 
 /// Why a report could not be written as JSON or read back.
@@ -25,6 +26,39 @@ pub fn to_bytes(report: &Report) -> Result<Vec<u8>, JsonError> {
     let mut bytes = serde_json::to_vec_pretty(report)?;
     bytes.push(b'\n');
     Ok(bytes)
+}
+
+/// The same with the keys of each breakdown in its step. Readers that do not know them pass them by.
+pub fn to_bytes_by_request(report: &Report, breakdowns: &[StepBreakdown]) -> Result<Vec<u8>, JsonError> {
+    if breakdowns.is_empty() {
+        return to_bytes(report);
+    }
+    let mut all = serde_json::to_value(report)?;
+    let steps = all.pointer_mut("/load/steps").and_then(Value::as_array_mut);
+    for (step, breakdown) in steps.into_iter().flatten().zip(breakdowns) {
+        if let (Value::Object(step), Value::Object(more)) = (step, serde_json::to_value(breakdown)?) {
+            step.extend(more);
+        }
+    }
+    let mut bytes = serde_json::to_vec_pretty(&all)?;
+    bytes.push(b'\n');
+    Ok(bytes)
+}
+
+/// Reads back what [`to_bytes_by_request`] wrote. A report without figures by request has no breakdowns.
+pub fn from_bytes_by_request(bytes: &[u8]) -> Result<(Report, Vec<StepBreakdown>), JsonError> {
+    #[derive(serde::Deserialize)]
+    struct Whole {
+        load: Option<Load>,
+    }
+    #[derive(serde::Deserialize)]
+    struct Load {
+        steps: Vec<StepBreakdown>,
+    }
+    let report = from_bytes(bytes)?;
+    let breakdowns = serde_json::from_slice::<Whole>(bytes)?.load.map(|load| load.steps);
+    let is_told = |all: &Vec<StepBreakdown>| all.iter().any(|one| *one != StepBreakdown::default());
+    Ok((report, breakdowns.filter(is_told).unwrap_or_default()))
 }
 
 /// Reads back what [`to_bytes`] wrote.

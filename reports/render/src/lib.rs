@@ -9,6 +9,7 @@
 //! | [`model`] | the data; its JSON form is `report.json` |
 //! | [`verdict`] | what the data amounts to, and the exit code |
 //! | [`causes`] | failures that seem to have one cause |
+//! | `by_request` | what all formats say of a step's requests, limits and errors |
 //! | `repeats` | what counts of a rate that was driven several times |
 //! | [`knee`] | where a load bends, by three rules |
 //! | [`window`] | the operations that show a history not to be linearizable |
@@ -54,6 +55,7 @@ pub mod recording;
 pub mod sarif;
 pub mod terminal;
 
+mod by_request;
 mod changes;
 pub mod cycle;
 pub mod extremes;

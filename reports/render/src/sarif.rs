@@ -1,10 +1,11 @@
 //! SARIF 2.1.0, for code scanning: one result per cause, at the code that it is about.
 //!
-//! Leaves out the load run, which no line of code stands for, and everything that held.
+//! GitHub refuses a file in which a result has no location, so what no line stands for points at the scenario's file,
+//! or else at the report. Leaves out everything that held.
 
-use crate::findings::{Located, by_cause};
+use crate::findings::{Located, NEVER_REACHED, by_cause, of_load};
 use crate::json::JsonError;
-use crate::model::Report;
+use crate::model::{Report, StepBreakdown};
 use crate::verdict::Verdict;
 use serde_json::{Value, json};
 
@@ -15,15 +16,28 @@ const MOST_RESULTS: usize = 5_000;
 
 /// The findings of `report` as a SARIF log.
 pub fn to_bytes(report: &Report) -> Result<Vec<u8>, JsonError> {
-    let simulation = report.simulation.as_ref();
+    to_bytes_by_request(report, &[], None)
+}
+
+/// The same with the limits and requests that a load has failed by. `source` is the path of the file that describes it.
+pub fn to_bytes_by_request(
+    report: &Report,
+    breakdowns: &[StepBreakdown],
+    source: Option<&str>,
+) -> Result<Vec<u8>, JsonError> {
+    let (simulation, verdict) = (report.simulation.as_ref(), Verdict::of(report));
     let mut found = simulation.map(by_cause).unwrap_or_default();
+    if let Some(load) = &report.load {
+        found.extend(of_load(load, breakdowns, &verdict.load));
+    }
+    let source = source.unwrap_or(crate::bundle::DATA);
     found.truncate(MOST_RESULTS);
     let mut names: Vec<&str> = found.iter().map(|finding| finding.rule).collect();
     names.sort_unstable();
     names.dedup();
-    let results: Vec<Value> = found.iter().map(|finding| result(finding, &names)).collect();
+    let results: Vec<Value> = found.iter().map(|finding| result(finding, &names, source)).collect();
     let rules: Vec<Value> = names.iter().map(|name| rule(name)).collect();
-    let exit_code = Verdict::of(report).exit_code();
+    let exit_code = verdict.exit_code();
     let scenario = simulation.map_or("load", |simulation| simulation.scenario.as_str());
     let log = json!({
         "$schema": SCHEMA,
@@ -43,23 +57,26 @@ pub fn to_bytes(report: &Report) -> Result<Vec<u8>, JsonError> {
 }
 
 fn rule(name: &str) -> Value {
-    let help = "A failure names its seed and the command that replays it. The HTML report has its timeline.";
+    let help = if name.starts_with("load-") {
+        "A load test failed. Its HTML report has the figures of each request."
+    } else {
+        "A failure names its seed and the command that replays it. The HTML report has its timeline."
+    };
     json!({ "id": name, "shortDescription": { "text": name }, "help": { "text": help } })
 }
 
-fn result(finding: &Located<'_>, names: &[&str]) -> Value {
+fn result(finding: &Located<'_>, names: &[&str], source: &str) -> Value {
     let replay = finding.seed.map(|seed| format!("\nSeed {}: {}", seed.seed, seed.replay));
     let mut result = json!({
         "ruleId": finding.rule,
         "ruleIndex": names.iter().position(|name| *name == finding.rule),
-        "level": if finding.seed.is_some() { "error" } else { "warning" },
+        "level": if finding.rule == NEVER_REACHED { "warning" } else { "error" },
         "message": { "text": finding.text.clone() + &replay.unwrap_or_default() },
     });
-    if let Some(place) = &finding.place {
-        let (file, region) = (uri(&place.file), json!({ "startLine": place.line.max(1) }));
-        let place = json!({ "artifactLocation": { "uri": file }, "region": region });
-        result["locations"] = json!([{ "physicalLocation": place }]);
-    }
+    let place = finding.place.as_ref().filter(|place| !place.file.is_empty());
+    let (file, line) = place.map_or((source, 1), |place| (place.file.as_str(), place.line.max(1)));
+    let place = json!({ "artifactLocation": { "uri": uri(file) }, "region": { "startLine": line } });
+    result["locations"] = json!([{ "physicalLocation": place }]);
     if let Some(seed) = finding.seed {
         result["properties"] = json!({ "seed": seed.seed, "replay": seed.replay });
     }
@@ -87,7 +104,7 @@ mod tests {
 
     #[test]
     fn each_cause_has_a_result_at_its_code_or_case() {
-        let run = run(&crate::sample::report());
+        let run = run(&Report { load: None, ..crate::sample::report() });
         let results = run["results"].as_array().unwrap();
         let place = |result: &Value| {
             let place = &result["locations"][0]["physicalLocation"];
@@ -119,6 +136,21 @@ mod tests {
         assert_eq!(held["invocations"][0]["exitCode"], 0);
         let nothing = run(&Report::default());
         assert_eq!(nothing["invocations"][0]["executionSuccessful"], false);
+    }
+
+    #[test]
+    fn every_result_has_a_location() {
+        let mut report = crate::sample::report();
+        for seed in &mut report.simulation.as_mut().unwrap().seeds {
+            seed.artifacts.clear();
+            seed.violations.iter_mut().for_each(|violation| violation.place = None);
+        }
+        let run = run(&report);
+        let results = run["results"].as_array().unwrap();
+        assert!(results.iter().any(|result| result["ruleId"] == "load-target"));
+        for result in results {
+            assert_eq!(result["locations"][0]["physicalLocation"]["artifactLocation"]["uri"], "report.json");
+        }
     }
 
     #[test]

@@ -30,6 +30,16 @@ fn a_users_scenario() {
 }
 
 #[test]
+fn a_load_test_by_request() {
+    let (report, breakdowns) = sample::shop::missed();
+    let screen = terminal::screen_by_request(&report, &breakdowns, &terminal::Options::default());
+    insta::with_settings!({ prepend_module_to_snapshot => false, omit_expression => true }, {
+        insta::assert_snapshot!("requests_summary", markdown::summary_by_request(&report, &breakdowns, None));
+        insta::assert_snapshot!("requests_screen", screen);
+    });
+}
+
+#[test]
 fn a_load_test_against_a_url() {
     assert_snapshots("load", &sample::bare::load(), None);
 }

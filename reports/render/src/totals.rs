@@ -209,6 +209,11 @@ pub(crate) fn is_valid(step: &LoadStep) -> bool {
     step.validity == Validity::Valid
 }
 
+/// Is this the target rate of a fixed number of users, who have none?
+pub(crate) fn is_closed_loop(target_rps: f64) -> bool {
+    target_rps == 0.0
+}
+
 /// The worst step of the highest rate that was carried in every valid repeat.
 pub(crate) fn highest_carried(load: &LoadReport) -> Option<&LoadStep> {
     crate::repeats::highest_passing(load, |step| step.carried)
@@ -224,7 +229,7 @@ pub(crate) fn goodput(step: &LoadStep) -> f64 {
     step.ok as f64 / step.duration_seconds
 }
 
-/// p50, p99 and p99.9; dashes where no request succeeded.
+/// p50, p99 and p99.9; dashes where nothing was measured.
 pub(crate) fn percentiles(latencies: &LatencySummary) -> [String; 3] {
     let LatencySummary { count, p50_us, p99_us, p999_us, .. } = *latencies;
     [p50_us, p99_us, p999_us].map(|us| if count == 0 { NONE.to_owned() } else { micros(us) })

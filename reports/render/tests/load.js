@@ -3,7 +3,7 @@ const check = (what, holds) => { if (!holds) failed.push(what); };
 
 check("nothing overflows sideways", document.body.scrollWidth <= document.body.clientWidth);
 check("the script of the page ran", document.querySelector("#over-time [data-hint]"));
-check("errors have their table", document.body.innerText.includes("Errors by stage and cause"));
+check("errors have their table", document.querySelector("#errors table"));
 
 const charts = [...document.querySelectorAll("#over-time .plot")];
 const faultAt = (chart) => chart.querySelector(".fault-band")?.getAttribute("x");

@@ -9,7 +9,9 @@
 //! | `reporting` | from a run to its report and exit code |
 //! | `output` | where a report goes |
 //! | `repeat` | the same load several times, and against an earlier report |
+//! | `scenario` | `seedstorm scenario`: a preview, or a draft |
 //! | `shards` | one report from those of several generators |
+//! | `simulated` | a simulated case beside its real run |
 
 use reports::shards::Shard;
 
@@ -18,12 +20,16 @@ mod output;
 mod repeat;
 mod reporting;
 mod request;
+mod scenario;
 mod shards;
+mod simulated;
 
 pub use load::{LOAD_EXAMPLES, LoadCommand};
 pub use output::{read_report, write_file};
 pub use reporting::Reporting;
+pub use scenario::ScenarioCommand;
 pub use shards::{MergeCommand, merge_reports};
+pub use simulated::Simulated;
 
 /// Parses a duration such as `1m` into seconds.
 ///

@@ -1,8 +1,9 @@
 //! Where a report goes: into files of several forms, and onto the screen.
 
+use super::simulated::Simulated;
 use anyhow::Context;
 use reports::bundle::{DATA, PAGE};
-use reports::model::Report;
+use reports::model::{Report, StepBreakdown};
 use reports::terminal::{self, Options as Screen};
 use reports::verdict::Verdict;
 use seedstorm_console::{check_writable, eprintln, error_line, print};
@@ -29,6 +30,18 @@ pub(crate) struct Output {
     #[arg(long, value_name = "FILE")]
     csv: Option<PathBuf>,
 
+    /// Write one CSV row per request and step
+    #[arg(long, value_name = "FILE")]
+    requests_csv: Option<PathBuf>,
+
+    /// Write a Markdown summary, for a pull request
+    #[arg(long, value_name = "FILE")]
+    markdown: Option<PathBuf>,
+
+    /// Write what failed as SARIF, for code scanning
+    #[arg(long, value_name = "FILE")]
+    sarif: Option<PathBuf>,
+
     /// Write the percentiles at the target rate, for HdrHistogram
     #[arg(long, value_name = "FILE")]
     hgrm: Option<PathBuf>,
@@ -36,47 +49,74 @@ pub(crate) struct Output {
     /// Print nothing but errors
     #[arg(long, short)]
     pub(crate) quiet: bool,
+
+    /// The file that describes the load.
+    #[arg(skip)]
+    pub(crate) source: Option<PathBuf>,
+
+    /// What is shown beside the load.
+    #[arg(skip)]
+    pub(crate) simulated: Option<Simulated>,
 }
 
 impl Output {
-    /// The JSON report, the page and the JUnit file of a report directory.
+    /// The files of a report directory.
     pub(crate) fn in_directory(directory: &Path) -> Self {
-        let [json, page, junit] = [DATA, PAGE, "junit.xml"].map(|name| Some(directory.join(name)));
-        Self { json, page, junit, ..Self::default() }
+        let names = [DATA, PAGE, "junit.xml", "summary.md", "findings.sarif", "requests.csv"];
+        let [json, page, junit, markdown, sarif, requests_csv] = names.map(|name| Some(directory.join(name)));
+        Self { json, page, junit, markdown, sarif, requests_csv, ..Self::default() }
     }
 
     /// Makes sure that all of its files can be written, as [`check_writable`] does.
     pub(crate) fn check(&self) -> anyhow::Result<()> {
-        let files = [&self.json, &self.junit, &self.page, &self.csv, &self.hgrm];
+        let Self { json, junit, page, csv, requests_csv, markdown, sarif, hgrm, .. } = self;
+        let files = [json, junit, page, csv, requests_csv, markdown, sarif, hgrm];
         files.into_iter().flatten().try_for_each(|path| check_writable(path))
     }
 
     /// Writes and prints the report, and returns its exit code. `is_lost` says that a part of the results is missing
     /// already; so is what cannot be written, but the screen shows it.
-    pub(crate) fn show(&self, report: &Report, is_lost: bool) -> u8 {
-        let written = self.write(report);
+    pub(crate) fn show(&self, report: &Report, breakdowns: &[StepBreakdown], is_lost: bool) -> u8 {
+        let written = self.write(report, breakdowns);
         if let Err(error) = &written {
             eprintln!("error: {}", error_line(error));
         }
         if !self.quiet {
             let page = self.page.as_ref().filter(|_| written.is_ok()).map(|path| path.display().to_string());
             let screen = Screen { colour: std::io::stdout().is_terminal(), page };
-            print!("{}", terminal::screen(report, &screen));
+            print!("{}", terminal::screen_by_request(report, breakdowns, &screen));
+            if let Some(simulated) = &self.simulated {
+                print!("{}", simulated.screen(report));
+            }
         }
         Verdict::of(report).exit_code_after(is_lost || written.is_err())
     }
 
-    fn write(&self, report: &Report) -> anyhow::Result<()> {
+    fn write(&self, report: &Report, breakdowns: &[StepBreakdown]) -> anyhow::Result<()> {
         if let Some(path) = &self.json {
-            write_file(path, &reports::json::to_bytes(report)?)?;
+            write_file(path, &reports::json::to_bytes_by_request(report, breakdowns)?)?;
         }
         if let Some(path) = &self.junit {
-            write_file(path, &reports::junit::to_bytes(report)?)?;
+            write_file(path, &reports::junit::to_bytes_by_request(report, breakdowns)?)?;
         }
         if let Some(path) = &self.page {
-            write_file(path, reports::html::page(report).as_bytes())?;
+            let page = match &self.simulated {
+                Some(simulated) => simulated.page(report, breakdowns),
+                None => reports::html::page_by_request(report, breakdowns),
+            };
+            write_file(path, page.as_bytes())?;
+        }
+        if let Some(path) = &self.markdown {
+            write_file(path, reports::markdown::summary_by_request(report, breakdowns, None).as_bytes())?;
+        }
+        if let Some(path) = &self.sarif {
+            let source = relative(self.source.as_ref().or(self.json.as_ref()).unwrap_or(path));
+            write_file(path, &reports::sarif::to_bytes_by_request(report, breakdowns, Some(&source))?)?;
         }
         let Some(load) = &report.load else { return Ok(()) };
+        if let Some(path) = &self.requests_csv {
+            write_file(path, reports::csv::requests(load, breakdowns).as_bytes())?;
+        }
         if let Some(path) = &self.csv {
             write_file(path, reports::csv::seconds(&load.seconds).as_bytes())?;
         }
@@ -87,14 +127,25 @@ impl Output {
     }
 }
 
+/// Code scanning finds a file by its path from the repository's root, which is where CI runs its commands.
+fn relative(path: &Path) -> String {
+    let here = std::env::current_dir().unwrap_or_default();
+    path.strip_prefix(here).or_else(|_| path.strip_prefix(".")).unwrap_or(path).display().to_string()
+}
+
 /// Reads a JSON report.
 ///
 /// # Errors
 /// If it cannot be read or is not a report; the error names the file.
 pub fn read_report(path: &Path) -> anyhow::Result<Report> {
+    read_by_request(path).map(|(report, _)| report)
+}
+
+/// The same with the breakdown of each step, if it has them.
+pub(crate) fn read_by_request(path: &Path) -> anyhow::Result<(Report, Vec<StepBreakdown>)> {
     let name = path.display().to_string();
     let bytes = fs::read(path).with_context(|| format!("cannot read {name}"))?;
-    reports::json::from_bytes(&bytes).context(name)
+    reports::json::from_bytes_by_request(&bytes).context(name)
 }
 
 /// Writes a file.

@@ -1,14 +1,14 @@
 //! One load from several generators, which need to know nothing of each other but when to begin: each sends every n-th
 //! arrival, and their reports become one.
 
-use super::output::{Output, read_report};
+use super::output::{Output, read_by_request};
 use crate::measurement::latency::{Latencies, add, from_text, latencies, summary};
 use crate::run::consistency::{reasons, together};
 use anyhow::Context;
 use reports::histograms::ExactLatencies;
 use reports::model::{
     ErrorCount, LatencySummary, LoadConsistency, LoadDetail, LoadReport, LoadSecond, LoadStep, Report,
-    Validity,
+    StepBreakdown, Validity,
 };
 use reports::shards::Shard;
 use seedstorm_console::eprintln;
@@ -35,23 +35,24 @@ impl MergeCommand {
     /// # Errors
     /// If a file cannot be read, or the files are not exactly the shards of one load.
     pub fn run(&self) -> anyhow::Result<u8> {
-        Ok(self.output.show(&merge_files(&self.reports)?, false))
+        let (report, breakdowns) = merge_files(&self.reports)?;
+        Ok(self.output.show(&report, &breakdowns, false))
     }
 }
 
-/// Merges the JSON reports of all shards of a load: writes `report.json`, `index.html` and `junit.xml` into the
-/// directory `out`, prints the summary, and returns the exit code of the whole load.
+/// Merges the JSON reports of all shards of a load: writes `report.json`, `index.html` and the other
+/// formats into the directory `out`, prints the summary, and returns the exit code of the whole load.
 ///
 /// # Errors
 /// If a file cannot be read, the files are not exactly the shards of one load, or `out` cannot be created.
 pub fn merge_reports(files: &[PathBuf], out: &Path) -> anyhow::Result<u8> {
-    let report = merge_files(files)?;
+    let (report, breakdowns) = merge_files(files)?;
     std::fs::create_dir_all(out).with_context(|| format!("cannot create {}", out.display()))?;
-    Ok(Output::in_directory(out).show(&report, false))
+    Ok(Output::in_directory(out).show(&report, &breakdowns, false))
 }
 
-fn merge_files(files: &[PathBuf]) -> anyhow::Result<Report> {
-    let part = |path: &PathBuf| anyhow::Ok((path.display().to_string(), read_report(path)?));
+fn merge_files(files: &[PathBuf]) -> anyhow::Result<(Report, Vec<StepBreakdown>)> {
+    let part = |path: &PathBuf| anyhow::Ok((path.display().to_string(), read_by_request(path)?.0));
     let reports = files.iter().map(part).collect::<anyhow::Result<Vec<_>>>()?;
     let report = merge(reports).map_err(anyhow::Error::msg)?;
     if let Some(targets) = report.load.as_ref().map(|load| &load.target).filter(|all| all.contains(OTHER)) {
@@ -59,7 +60,7 @@ fn merge_files(files: &[PathBuf]) -> anyhow::Result<Report> {
             "warning: the shards name different targets; merge them only if these are one service: {targets}"
         );
     }
-    Ok(report)
+    Ok((report, Vec::new()))
 }
 
 /// One report out of those of all shards, each with its name for messages.

@@ -1,7 +1,7 @@
 //! The whole terminal for a run. It is drawn once a second, with the second's figures.
 
 use super::heat::Heat;
-use super::progress::{Interval, ms, step_line};
+use super::progress::{Interval, ms, pace, step_line};
 use super::screen;
 use crate::Progress;
 use crate::measurement::cpu::Meter;
@@ -59,7 +59,7 @@ impl Drop for Dashboard {
 impl Progress for Dashboard {
     fn step_started(&self, number: usize, of: usize, rps: f64, length: Duration) {
         let view = &mut self.0.lock().view;
-        view.step = format!("step {} of {of}, {rps:.0} requests/s", number + 1);
+        view.step = format!("step {} of {of}, {}", number + 1, pace(rps).replace("/s", " requests/s"));
         view.seconds = (0, length.as_secs_f64().ceil() as u64);
     }
 

@@ -1,14 +1,17 @@
 //! A histogram of each second in the interval log of `HdrHistogram`, written while the load goes on.
 //!
 //! Its tools leave out what has a tag, unless they are told otherwise: seconds that are not measured have `warm-up`.
+//! They take values for nanoseconds, and the column of maxima for milliseconds.
 
 use super::progress::Interval;
+use hdrhistogram::Histogram;
 use hdrhistogram::serialization::V2DeflateSerializer;
 use hdrhistogram::serialization::interval_log::{IntervalLogWriterBuilder, Tag};
 use std::io::{self, Write};
 use std::time::{Duration, Instant, SystemTime};
 
 const SECOND: Duration = Duration::from_secs(1);
+const NANOS_PER_MILLI: f64 = 1e6;
 
 /// A log that has begun. It ends with the first second that cannot be written.
 pub(super) struct IntervalLog<W> {
@@ -23,9 +26,10 @@ impl<W: Write> IntervalLog<W> {
     pub(super) fn begin(mut file: W) -> io::Result<Self> {
         let (now, mut serializer) = (SystemTime::now(), V2DeflateSerializer::new());
         IntervalLogWriterBuilder::new()
-            .add_comment("Microseconds from the moment a request was due to the end of its response")
+            .add_comment("Nanoseconds from the moment a request was due to the end of its response")
             .with_start_time(now)
             .with_base_time(now)
+            .with_max_value_divisor(NANOS_PER_MILLI)
             .begin_log_with(&mut file, &mut serializer)?;
         Ok(Self { file, serializer, begin: Instant::now(), written: Ok(()) })
     }
@@ -45,10 +49,19 @@ impl<W: Write> IntervalLog<W> {
     fn write(&mut self, interval: &Interval<'_>) -> anyhow::Result<()> {
         let tag = if interval.second.warm_up { Tag::new("warm-up") } else { None };
         let start = self.begin.elapsed().saturating_sub(SECOND);
-        // Without a beginning of its own this writes the line alone.
+        let mut nanoseconds = Histogram::<u64>::new(3)?;
+        for point in interval.intended.iter_recorded() {
+            nanoseconds.record_n(point.value_iterated_to() * 1_000, point.count_at_value())?;
+        }
+        // A writer borrows its file, so each second has a new one, whose opening comment is dropped.
+        let mut lines = Vec::new();
         IntervalLogWriterBuilder::new()
-            .begin_log_with(&mut self.file, &mut self.serializer)?
-            .write_histogram(interval.intended, start, SECOND, tag)?;
+            .with_max_value_divisor(NANOS_PER_MILLI)
+            .begin_log_with(&mut lines, &mut self.serializer)?
+            .write_histogram(&nanoseconds, start, SECOND, tag)?;
+        for line in lines.split_inclusive(|byte| *byte == b'\n').filter(|line| !line.starts_with(b"#")) {
+            self.file.write_all(line)?;
+        }
         Ok(self.file.flush()?)
     }
 }
@@ -56,7 +69,7 @@ impl<W: Write> IntervalLog<W> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use hdrhistogram::Histogram;
+    use hdrhistogram::serialization::Deserializer;
     use hdrhistogram::serialization::interval_log::{IntervalLogIterator, LogEntry};
     use reports::model::LoadSecond;
 
@@ -81,6 +94,9 @@ mod tests {
             panic!("{entries:?}")
         };
         assert_eq!((first.tag().map(|tag| tag.as_str()), last.tag()), (Some("warm-up"), None));
-        assert_eq!((last.duration(), last.max()), (SECOND, 1_234.0));
+        assert_eq!((last.duration(), last.max()), (SECOND, 1.235));
+        let bytes = data_encoding::BASE64.decode(last.encoded_histogram().as_bytes()).expect("base64");
+        let read: Histogram<u64> = Deserializer::new().deserialize(&mut &bytes[..]).expect("a histogram");
+        assert!(read.len() == 1 && read.equivalent(read.max(), 1_234_000), "{}", read.max());
     }
 }

@@ -10,7 +10,7 @@ use std::time::Duration;
 /// Hears how a run goes, as far as it cares. Called from the thread that runs it; a slow listener delays nothing but
 /// itself.
 pub trait Progress {
-    /// Step `number` of `of`, from zero, begins; it takes about `length`.
+    /// Step `number` of `of`, from zero, begins; it takes about `length`. `rps` is 0 for a closed loop.
     fn step_started(&self, _number: usize, _of: usize, _rps: f64, _length: Duration) {}
     /// A second of the run is over.
     fn second(&self, _interval: &Interval<'_>) {}
@@ -91,7 +91,7 @@ impl Progress for Bars {
             let target = ProgressDrawTarget::stderr_with_hz(4);
             *bar = ProgressBar::with_draw_target(Some(length.as_secs_f64().ceil() as u64), target);
             bar.set_style(style);
-            bar.set_prefix(format!("load {}/{of} {rps:>6.0}/s", number + 1));
+            bar.set_prefix(format!("load {}/{of} {:>8}", number + 1, pace(rps)));
         });
     }
 
@@ -132,7 +132,16 @@ pub(crate) fn step_line(step: &LoadStep) -> String {
         0 => String::new(),
         _ => format!("p50 {}, p99 {}, ", ms(step.intended.p50_us), ms(step.intended.p99_us)),
     };
-    format!("load {:>6.0}/s: {} of {} ok, {latencies}{verdict}", step.target_rps, step.ok, step.offered)
+    format!("load {:>8}: {} of {} ok, {latencies}{verdict}", pace(step.target_rps), step.ok, step.offered)
+}
+
+/// `500/s`, `0.5/s`, or `closed loop`, which has no target rate.
+pub(super) fn pace(rps: f64) -> String {
+    match rps {
+        0.0 => "closed loop".to_owned(),
+        ..10.0 => format!("{}/s", (rps * 1e3).round() / 1e3),
+        _ => format!("{rps:.0}/s"),
+    }
 }
 
 /// Microseconds, for people.
@@ -143,6 +152,11 @@ pub(crate) fn ms(us: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn no_load_is_shown_as_a_rate_of_zero() {
+        assert_eq!([0.0, 0.25, 500.4].map(pace), ["closed loop", "0.25/s", "500/s"]);
+    }
 
     #[test]
     fn a_step_is_one_line_with_its_verdict() {

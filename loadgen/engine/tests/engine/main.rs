@@ -4,6 +4,7 @@
 #![allow(clippy::disallowed_methods, reason = "runs outside the simulation")]
 
 mod client;
+mod import;
 mod merge;
 mod protocols;
 mod requests;

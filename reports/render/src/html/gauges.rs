@@ -6,6 +6,7 @@ use super::chart::plot::{Axis, axes, columns, svg};
 use super::chart::scale::Scale;
 use super::over_time::{FRAME, colour, faults, micros_tick, nodes, thinned, time_axis, time_scale};
 use super::parts::figure;
+use crate::by_request::cause_text;
 use crate::format::{instant, rate};
 use crate::model::{Gauge, LoadReport, LoadSlice};
 use maud::{Markup, html};
@@ -45,7 +46,7 @@ pub(super) fn panel(load: &LoadReport, gauge: Gauge) -> Markup {
     let hint = |(at, slice): (f64, &LoadSlice)| {
         let mut text = format!("at {}", instant(at));
         for (name, value) in slice.gauges.get(&gauge).into_iter().flatten() {
-            text += &format!("\n{name} {}", (y.text)(*value as f64));
+            text += &format!("\n{} {}", label(gauge, name), (y.text)(*value as f64));
         }
         Some((x.at(at)?, text))
     };
@@ -56,9 +57,15 @@ pub(super) fn panel(load: &LoadReport, gauge: Gauge) -> Markup {
         @for (class, name) in &series { path class={ "line " (class) } d=(path(name)) {} }
         (columns(FRAME, &hints))
     };
-    let key: Vec<(Mark, &str)> = series.iter().map(|&(class, name)| (Mark::Line(class), name)).collect();
+    let labels: Vec<String> = series.iter().map(|(_, name)| label(gauge, name)).collect();
+    let marks = series.iter().map(|&(class, _)| Mark::Line(class));
+    let key: Vec<(Mark, &str)> = marks.zip(labels.iter().map(String::as_str)).collect();
     let remark = format!("{remark}{}", thinned(width as usize, "worst"));
     figure(title, &remark, legend(&key), svg(FRAME, title, drawing))
+}
+
+fn label(gauge: Gauge, name: &str) -> String {
+    if gauge == Gauge::Errors { cause_text(name, "") } else { name.to_owned() }
 }
 
 /// A node has the same colour in every chart; other series get those that follow.

@@ -1,7 +1,7 @@
 //! What the terms on the page mean. Terms that the page does not use are left out.
 
 use crate::model::Report;
-use crate::totals::Campaign;
+use crate::totals::{Campaign, is_closed_loop};
 use maud::{Markup, html};
 
 type Terms = &'static [(&'static str, &'static str)];
@@ -57,19 +57,33 @@ const LOAD: Terms = &[
         "VALID, INVALID",
         "The load generator kept to its schedule; or it did not, and the step's results say nothing about the service.",
     ),
-    ("sustained, missed", "The service met every limit at this rate; or it breached the one that is named."),
+];
+
+const CLOSED_LOOP: Terms = &[(
+    "closed loop",
+    "Each of a fixed number of users sends its next request once it has a response. A slow service lowers the rate, so latency is lower than users who arrive on their own would see.",
+)];
+
+const LIMITS: Terms = &[
+    (
+        "sustained, missed",
+        "The service met every limit under this load; or it breached the one that is named.",
+    ),
     ("p50, p99, p99.9", "The latency that 50, 99 or 99.9 % of requests did not exceed."),
 ];
 
 pub(super) fn section(report: &Report) -> Markup {
     let campaign = report.simulation.as_ref().map(Campaign::of).unwrap_or_default();
+    let is_closed = report.load.as_ref().map(|load| is_closed_loop(load.target_rps));
     let groups = [
         (true, VERDICTS),
         (report.simulation.is_some(), SIMULATION),
         (!campaign.missing.is_empty(), INCONCLUSIVE),
         (!campaign.states.is_empty(), COVERAGE),
         (campaign.all_operations() > 0, OPERATIONS),
-        (report.load.is_some(), LOAD),
+        (is_closed == Some(false), LOAD),
+        (is_closed == Some(true), CLOSED_LOOP),
+        (report.load.is_some(), LIMITS),
     ];
     let terms = groups.into_iter().filter(|(is_used, _)| *is_used).flat_map(|(_, terms)| terms);
     html! {

@@ -7,7 +7,7 @@ use crate::totals::failing;
 use crate::verdict::{Half, HalfVerdict, Verdict, correctness};
 use maud::{Markup, html};
 
-pub(super) fn panel(report: &Report, verdict: &Verdict, has_timeline: bool) -> Markup {
+pub(super) fn panel(report: &Report, verdict: &Verdict, has_timeline: bool, has_requests: bool) -> Markup {
     let kind = match (&report.simulation, &report.load) {
         (Some(_), None) => "Seedstorm simulation report",
         (None, Some(_)) => "Seedstorm load test report",
@@ -42,6 +42,8 @@ pub(super) fn panel(report: &Report, verdict: &Verdict, has_timeline: bool) -> M
                 }
                 @if let Some(load) = &report.load {
                     a href="#load" { "Load" }
+                    @if !load.faults.is_empty() { a href="#faults" { "Faults" } }
+                    @if has_requests && !load.steps.is_empty() { a href="#requests" { "Requests" } }
                     @if !load.steps.is_empty() { a href="#steps" { "Steps" } }
                 }
                 a href="#glossary" { "Glossary" }

@@ -32,8 +32,7 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
             path class={ "box " (class) } d=(data) {}
         }
     };
-    let remark =
-        format!("Share of the successful requests in each {} s column.", load.detail.slice_seconds());
+    let remark = format!("Share of the requests in each {} s column.", load.detail.slice_seconds());
     let key = legend(&SHADES.map(|(_, class, text)| (Mark::Box(class), text)));
     figure(TITLE, &remark, key, svg(FRAME, TITLE, drawing))
 }

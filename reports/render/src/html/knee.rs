@@ -22,7 +22,7 @@ const LOWER: Frame = Frame { top: 212.0, ..Frame::HALF };
 pub(super) fn panel(load: &LoadReport) -> Markup {
     let mut steps: Vec<&LoadStep> = load.steps.iter().filter(|step| step.target_rps > 0.0).collect();
     // One rate has no knee.
-    if steps.len() < 2 {
+    if steps.iter().all(|step| step.target_rps == steps[0].target_rps) {
         return html! {};
     }
     steps.sort_by(|left, right| left.target_rps.total_cmp(&right.target_rps));

@@ -2,14 +2,20 @@
 
 use super::header::section_title;
 use super::parts::{Tone, badge, due, table, tile};
-use super::{consistency, gauges, heat, knee, over_time, percentiles, steps, terms, under_load};
-use crate::format::{count, duration, percent, plural, rate};
-use crate::model::{Gauge, LoadReport, LoadStep, Report};
-use crate::totals::{self, errors, highest_carried, is_valid};
+use super::{consistency, gauges, heat, knee, over_time, percentiles, requests, steps, terms, under_load};
+use crate::by_request::decisive;
+use crate::format::{count, duration, micros_f64, percent, plural, rate};
+use crate::model::{Gauge, LoadReport, LoadStep, Report, StepBreakdown};
+use crate::totals::{self, errors, goodput, highest_carried, is_closed_loop, is_valid};
 use crate::verdict::{Half, consistency_held, reaches};
 use maud::{Markup, html};
 
-pub(super) fn section(load: &LoadReport, half: &Half, report: &Report) -> Markup {
+pub(super) fn section(
+    load: &LoadReport,
+    breakdowns: &[StepBreakdown],
+    half: &Half,
+    report: &Report,
+) -> Markup {
     html! {
         section id="load" {
             (section_title("Load", half.verdict))
@@ -19,21 +25,22 @@ pub(super) fn section(load: &LoadReport, half: &Half, report: &Report) -> Markup
                 @if !report.build.profile.is_empty() { ", " (report.build.profile) " build" }
                 "."
             }
-            (figures(load))
+            (figures(load, breakdowns))
+            @if !load.faults.is_empty() { (under_load::panel(load)) }
+            (requests::panel(load, breakdowns))
+            (super::errors::panel(load, breakdowns))
             div.pair {
-                (rules(load))
+                (super::slo::panel(load, breakdowns))
+                @if !is_closed_loop(load.target_rps) { (rules(load)) }
                 (consistency::panel(load))
             }
-            @if !load.slo.is_empty() { (super::slo::panel(load)) }
             div.pair.charts {
                 (charts_over_time(load))
                 (percentiles::panel(load))
                 (knee::panel(load))
             }
-            @if !load.faults.is_empty() { (under_load::panel(load)) }
             @if !load.judged.names().is_empty() { (super::judges::panel(&[("Under load", &load.judged)])) }
-            (steps::panel(load))
-            (super::errors::panel(load))
+            (steps::panel(load, breakdowns))
         }
     }
 }
@@ -49,36 +56,52 @@ fn charts_over_time(load: &LoadReport) -> Markup {
             (gauges::panel(load, Gauge::Errors))
             (terms::panel(load))
             @for gauge in [Gauge::CpuPercent, Gauge::PacerLagUs, Gauge::CommitUs, Gauge::FsyncUs] {
-                (gauges::panel(load, gauge))
+                @if gauge != Gauge::PacerLagUs || !is_closed_loop(load.target_rps) { (gauges::panel(load, gauge)) }
             }
         }
     }
 }
 
-fn figures(load: &LoadReport) -> Markup {
-    let best = highest_carried(load);
-    // If no rate was sustained, the lowest one shows by how much it was missed.
-    let lowest = || load.steps.iter().min_by(|left, right| left.target_rps.total_cmp(&right.target_rps));
-    let Some(step) = best.or_else(lowest) else { return html! {} };
-    let tone = if best.is_some_and(|step| reaches(step, load)) { Tone::Good } else { Tone::Bad };
-    let sustained = best.map_or_else(|| "none".to_owned(), |step| format!("{}/s", rate(step.target_rps)));
-    let at = format!("at {}/s{}", rate(step.target_rps), if is_valid(step) { "" } else { ", INVALID" });
+fn figures(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
+    let Some(view) = decisive(load, breakdowns) else { return html! {} };
+    let (step, is_closed) = (view.step, is_closed_loop(load.target_rps));
+    let best = highest_carried(load).filter(|_| !is_closed);
+    let tone = match (is_valid(step), step.carried && reaches(step, load)) {
+        (false, _) => Tone::Warn,
+        (true, true) => Tone::Good,
+        (true, false) => Tone::Bad,
+    };
+    let at = format!("at {}{}", view.pace(), if is_valid(step) { "" } else { ", INVALID" });
     let ([p50, p99, _], [_, service, _]) =
         (totals::percentiles(&step.intended), totals::percentiles(&step.service));
     let offered: u64 = load.steps.iter().map(|step| step.offered).sum();
     let ok: u64 = load.steps.iter().map(|step| step.ok).sum();
+    let outage = load.faults.iter().map(|fault| fault.silence_seconds).reduce(f64::max);
     html! {
         div.tiles {
-            (tile("Highest sustained rate", &sustained, &format!("target {}/s", rate(load.target_rps)), tone))
-            @if step.intended.count > 0 {
-                (tile("Intended p50", &p50, &at, Tone::Quiet))
-                (tile("Intended p99", &p99, &at, Tone::Quiet))
-                (tile("Service p99", &service, &at, Tone::Quiet))
+            @if let Some(best) = best {
+                @let target = format!("target {}/s", rate(load.target_rps));
+                (tile("Highest sustained rate", &format!("{}/s", rate(best.target_rps)), &target, tone))
+            } @else if goodput(step).is_finite() {
+                // A limit on latency may be breached while every request succeeds.
+                @let tone = if tone == Tone::Bad && errors(step) == 0 { Tone::Quiet } else { tone };
+                (tile("Successful requests", &format!("{}/s", rate(goodput(step))), &at, tone))
             }
-            (tile("Errors", &percent(errors(step), step.offered), &at, Tone::Quiet))
-            (tile("Total requests", &count(offered), &format!("{} ok", percent(ok, offered)), Tone::Quiet))
+            @if step.intended.count > 0 {
+                (tile(if is_closed { "Latency p50" } else { "Intended p50" }, &p50, &at, Tone::Quiet))
+                (tile(if is_closed { "Latency p99" } else { "Intended p99" }, &p99, &at, Tone::Quiet))
+            }
+            @if step.service.count > 0 && !is_closed { (tile("Service p99", &service, &at, Tone::Quiet)) }
+            @if step.offered > 0 {
+                (tile("Errors", &percent(errors(step), step.offered), &at, Tone::Quiet))
+                (tile("Total requests", &count(offered), &format!("{} ok", percent(ok, offered)), Tone::Quiet))
+            }
+            @if let Some(seconds) = outage {
+                @let of = format!("of {}", plural(load.faults.len() as u64, "fault"));
+                (tile("Longest outage", &micros_f64(seconds * 1e6), &of, Tone::Quiet))
+            }
         }
-        div.note { (due()) }
+        @if !is_closed { div.note { (due()) } }
     }
 }
 
@@ -114,13 +137,17 @@ fn rules(load: &LoadReport) -> Markup {
 
 fn target_rule(load: &LoadReport) -> Rule {
     let best = highest_carried(load);
-    let held = best.is_some_and(|step| reaches(step, load));
+    let (tone, word) = match (best.is_some_and(|step| reaches(step, load)), load.steps.iter().any(is_valid)) {
+        (true, _) => (Tone::Good, "PASS"),
+        (false, true) => (Tone::Bad, "missed"),
+        (false, false) => (Tone::Quiet, "no verdict"),
+    };
     Rule {
         name: "The target rate is sustained in every valid repeat",
         asked: format!("{}/s", rate(load.target_rps)),
-        seen: best.map_or_else(|| "none".to_owned(), |step| format!("{}/s", rate(step.target_rps))),
-        tone: if held { Tone::Good } else { Tone::Bad },
-        word: if held { "PASS" } else { "missed" },
+        seen: best.map_or_else(|| "not sustained".to_owned(), |step| format!("{}/s", rate(step.target_rps))),
+        tone,
+        word,
     }
 }
 
@@ -150,7 +177,7 @@ fn storage_rule(load: &LoadReport) -> Option<Rule> {
         Some(found) => (count(found.stored), Tone::Bad, "FAIL"),
     };
     let asked = load.consistency.as_ref().map_or_else(
-        || crate::format::NONE.to_owned(),
+        || "all".to_owned(),
         |found| {
             let most = found.acknowledged.saturating_add(found.unknown);
             format!("{} to {}", count(found.acknowledged), count(most))

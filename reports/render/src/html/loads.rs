@@ -5,7 +5,7 @@ use super::parts::{due, table};
 use super::trend::chart;
 use crate::format::{count, rate};
 use crate::model::{LoadReport, LoadStep, Report};
-use crate::totals::{highest_carried, percentiles};
+use crate::totals::{goodput, highest_carried, is_closed_loop, percentiles};
 use maud::{Markup, html};
 
 /// The page as one HTML file. The oldest report comes first; those without a load are left out.
@@ -29,7 +29,7 @@ pub fn page(reports: &[Report]) -> String {
         }
         main {
             div.pair {
-                (chart(&points(|step| step.target_rps), "Highest sustained rate", "requests per second", "c-ok"))
+                (chart(&points(sustained), "Highest sustained rate", "requests per second", "c-ok"))
                 (chart(&points(|step| step.intended.p99_us as f64 / 1e3), "Intended p99 at that rate", "ms", "c-p99"))
             }
             div.panel {
@@ -46,6 +46,11 @@ pub fn page(reports: &[Report]) -> String {
     document("Seedstorm: load over time", &content)
 }
 
+/// A closed loop sustains the rate that it reached.
+fn sustained(step: &LoadStep) -> f64 {
+    if is_closed_loop(step.target_rps) { goodput(step) } else { step.target_rps }
+}
+
 fn row(number: u64, report: &Report, load: &LoadReport) -> Markup {
     let best = highest_carried(load);
     html! {
@@ -54,8 +59,8 @@ fn row(number: u64, report: &Report, load: &LoadReport) -> Markup {
             th scope="row" { code { (report.build.commit) } }
             td { (report.started_at) }
             td { (load.target) }
-            td.number { (rate(load.target_rps)) }
-            td.number { (best.map_or_else(|| "none".to_owned(), |step| rate(step.target_rps))) }
+            td.number { @if is_closed_loop(load.target_rps) { "closed loop" } @else { (rate(load.target_rps)) } }
+            td.number { (best.map_or_else(|| "none".to_owned(), |step| rate(sustained(step)))) }
             @for latency in best.map(|step| percentiles(&step.intended)).unwrap_or_default() {
                 td.number { (latency) }
             }

@@ -12,7 +12,7 @@
 //! | `load`, `over_time`, `percentiles`, `knee`, `steps`, `consistency`, `under_load` | the load run |
 //! | `heat`, `gauges`, `terms`, `errors` | what explains its latencies and failures |
 //! | `judges` | each checker's verdict on a load run |
-//! | `slo` | its limits, step by step |
+//! | `requests`, `slo` | the figures of each request, and the limits, step by step |
 //! | `glossary` | what the words mean |
 //! | [`trend`] | a page of its own: campaigns over time |
 //! | [`loads`] | a page of its own: loads over time |
@@ -40,6 +40,7 @@ pub mod loads;
 mod over_time;
 mod percentiles;
 pub mod recording;
+mod requests;
 pub mod score;
 mod seeds;
 pub mod side_by_side;
@@ -57,7 +58,7 @@ mod chart;
 mod document;
 mod parts;
 
-use crate::model::Report;
+use crate::model::{Report, StepBreakdown};
 use crate::verdict::Verdict;
 use document::{document, with_frames};
 use maud::html;
@@ -67,21 +68,30 @@ pub fn page(report: &Report) -> String {
     page_with_links(report, &|_| false)
 }
 
-/// The same, with links to the timelines of failing seeds and the first of them in a frame. `exists` is called with
+/// The same with the figures of each request and limit.
+pub fn page_by_request(report: &Report, breakdowns: &[StepBreakdown]) -> String {
+    render(report, breakdowns, &|_| false)
+}
+
+/// As [`page`], with links to the timelines of failing seeds and the first of them in a frame. `exists` is called with
 /// paths relative to the page.
 pub fn page_with_links(report: &Report, exists: &dyn Fn(&str) -> bool) -> String {
+    render(report, &[], exists)
+}
+
+fn render(report: &Report, breakdowns: &[StepBreakdown], exists: &dyn Fn(&str) -> bool) -> String {
     let verdict = Verdict::of(report);
     let subject = report.subject().map(|subject| format!("{subject} · ")).unwrap_or_default();
     let title = format!("{} · {subject}Seedstorm", verdict.overall().label());
     let embedded = report.simulation.as_ref().and_then(|simulation| violations::embedded(simulation, exists));
     let content = html! {
-        (header::panel(report, &verdict, embedded.is_some()))
+        (header::panel(report, &verdict, embedded.is_some(), requests::has_panel(breakdowns)))
         main {
             @if let Some(simulation) = &report.simulation {
                 (simulation::section(simulation, &verdict.simulation, embedded, exists))
             }
             @if let Some(load) = &report.load {
-                (load::section(load, &verdict.load, report))
+                (load::section(load, breakdowns, &verdict.load, report))
             }
             (glossary::section(report))
         }

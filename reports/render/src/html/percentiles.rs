@@ -6,9 +6,10 @@ use super::chart::scale::Scale;
 use super::chart::{line, num};
 use super::over_time::micros_tick;
 use super::parts::figure;
+use crate::by_request::pace;
 use crate::format::{micros, rate};
 use crate::model::{LatencySummary, LoadReport, LoadStep};
-use crate::totals::is_valid;
+use crate::totals::{is_closed_loop, is_valid};
 use maud::{Markup, html};
 
 const FRAME: Frame = Frame { right: 74.0, ..Frame::HALF };
@@ -37,6 +38,7 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
     // Labels have room for a few; every curve says its rate under the pointer.
     let labelled: Vec<Curve> =
         curves.iter().rev().step_by(curves.len().div_ceil(6).max(1)).cloned().collect();
+    let labelled = if is_closed_loop(load.target_rps) { Vec::new() } else { labelled };
     let drawing = html! {
         (axes(FRAME,
             &Axis { scale: x, ticks: NINES.to_vec(), text: percentile, name: "percentile of requests" },
@@ -51,7 +53,7 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
             path class="line c-baseline" d=(line(earlier.iter().map(place))) { title { (name) } }
         }
         @for ((step, _), at) in labelled.iter().zip(labels(&labelled, &y)) {
-            text.step-label x=(num(FRAME.across().1 + 6.0)) y=(num(at + 4.0)) { (rate(step.target_rps)) "/s" }
+            text.step-label x=(num(FRAME.across().1 + 6.0)) y=(num(at + 4.0)) { (pace(step)) }
         }
     };
     let one = if curves.len() == 1 { "intended latency" } else { "one step; earlier steps are paler" };
@@ -70,7 +72,9 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
 /// Name and curve of the baseline, at the highest rate that was compared.
 fn baseline(load: &LoadReport, end: f64) -> Option<(String, Vec<(f64, f64)>)> {
     let comparison = load.comparison.as_ref()?;
-    let name = format!("baseline {} at {}/s", comparison.baseline, rate(comparison.rates.last()?.target_rps));
+    let rps = comparison.rates.last()?.target_rps;
+    let at = if is_closed_loop(rps) { String::new() } else { format!(" at {}/s", rate(rps)) };
+    let name = format!("baseline {}{at}", comparison.baseline);
     Some((name, cut(&places(&comparison.baseline_latency), end)))
 }
 
@@ -134,8 +138,8 @@ fn shade(index: usize, steps: usize) -> String {
 
 fn hint(step: &LoadStep) -> String {
     format!(
-        "{}/s{}\np50 {}\np90 {}\np99 {}\np99.9 {}\nmax {}",
-        rate(step.target_rps),
+        "{}{}\np50 {}\np90 {}\np99 {}\np99.9 {}\nmax {}",
+        pace(step),
         if is_valid(step) { "" } else { ", INVALID" },
         micros(step.intended.p50_us),
         micros(step.intended.p90_us),

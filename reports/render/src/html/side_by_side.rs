@@ -2,15 +2,26 @@
 
 use super::document::document;
 use super::{judges, load, under_load};
-use crate::model::{Judged, LoadFault, LoadReport, Report};
+use crate::model::{Judged, LoadFault, LoadReport, Report, StepBreakdown};
 use crate::verdict::Verdict;
 use maud::html;
 
 /// The page as one HTML file. `judged` and `faults` are the simulation's, `real` holds the load on real processes.
 pub fn page(title: &str, judged: &Judged, faults: &[LoadFault], real: &Report) -> String {
+    page_by_request(title, judged, faults, real, &[])
+}
+
+/// The same with the figures of each request and limit of the real run.
+pub fn page_by_request(
+    title: &str,
+    judged: &Judged,
+    faults: &[LoadFault],
+    real: &Report,
+    breakdowns: &[StepBreakdown],
+) -> String {
     let none = LoadReport::default();
     let loaded = real.load.as_ref().unwrap_or(&none);
-    let both = LoadReport { faults: interleaved(faults, &loaded.faults), ..LoadReport::default() };
+    let both = interleaved(faults, &loaded.faults);
     let half = Verdict::of(real).load;
     let content = html! {
         header {
@@ -22,10 +33,10 @@ pub fn page(title: &str, judged: &Judged, faults: &[LoadFault], real: &Report) -
         main {
             section {
                 (judges::panel(&[("Simulated", judged), ("Real", &loaded.judged)]))
-                @if !both.faults.is_empty() { (under_load::panel(&both)) }
-                p { "Real processes: " (half.sentence) }
+                @if !both.is_empty() { div.panel { (under_load::costs(&both)) } }
+                p.lead { "Real processes: " (half.sentence) }
             }
-            (load::section(loaded, &half, real))
+            (load::section(loaded, breakdowns, &half, real))
         }
     };
     document(title, &content)

@@ -1,47 +1,49 @@
-//! The SLO table: each limit at each step.
+//! The table of limits: each limit at each step.
 
 use super::parts::{Tone, badge, table};
-use crate::format::{micros_f64, rate};
-use crate::model::{LoadReport, LoadStep, SloFigure, SloLimit};
+use crate::by_request::{found_text, steps};
+use crate::model::{LimitResult, LoadReport, StepBreakdown};
 use crate::totals::is_valid;
 use maud::{Markup, html};
 
-pub(super) fn panel(load: &LoadReport) -> Markup {
-    let limits = load.slo.iter().map(|limit| limit.text.as_str());
-    let titles: Vec<&str> = ["Rate"].into_iter().chain(limits).collect();
+pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
+    let steps = steps(load, breakdowns);
+    let results: Vec<Vec<LimitResult>> = steps.iter().map(|view| view.limits()).collect();
+    let Some(limits) = results.first().filter(|limits| !limits.is_empty()) else { return html! {} };
+    let paces: Vec<String> = steps.iter().map(|view| view.title(load)).collect();
+    let titles: Vec<&str> = ["Limit"].into_iter().chain(paces.iter().map(String::as_str)).collect();
     let rows = html! {
-        @for step in &load.steps {
+        @for (place, limit) in limits.iter().enumerate() {
             tr {
-                th scope="row" { (rate(step.target_rps)) "/s" }
-                @for limit in &load.slo { td { (cell(limit, step)) } }
+                th.text scope="row" { (limit.text) }
+                @for (view, results) in steps.iter().zip(&results) {
+                    td.whole { @if let Some(result) = results.get(place) { (cell(result, is_valid(view.step))) } }
+                }
             }
         }
     };
     html! {
         div.panel {
-            h3 { "SLO" }
-            p.remark { "Latency is that of successful requests, counted from the moment they were due." }
+            h3 { "Limits" }
+            p.remark { "Latency counts from when a request was due, and includes timeouts." }
             (table(&titles, &rows))
         }
     }
 }
 
-fn cell(limit: &SloLimit, step: &LoadStep) -> Markup {
-    let seen = limit.figure.of(step.offered, step.ok, &step.intended);
-    let text = match limit.figure {
-        _ if !is_valid(step) => return badge(Tone::Warn, "INVALID"),
-        SloFigure::Errors => format!("{:.3} %", seen * 100.0),
-        _ if step.ok == 0 => return badge(Tone::Quiet, "not measured"),
-        _ => micros_f64(seen),
+fn cell(limit: &LimitResult, is_valid: bool) -> Markup {
+    let (tone, word) = match (is_valid, limit.held) {
+        (false, _) => (Tone::Warn, "INVALID"),
+        (true, true) => (Tone::Good, "PASS"),
+        (true, false) => (Tone::Bad, "breached"),
     };
-    let (tone, word) = if seen < limit.below { (Tone::Good, "PASS") } else { (Tone::Bad, "breached") };
-    html! { (badge(tone, word)) " " (text) }
+    html! { (badge(tone, word)) " " (found_text(limit)) }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{LatencySummary, Validity};
+    use crate::model::{LatencySummary, LoadStep, SloFigure, SloLimit, Validity};
 
     #[test]
     fn only_what_was_measured_below_its_limit_has_held() {
@@ -59,7 +61,7 @@ mod tests {
         ];
         for (step, word) in cases {
             let load = LoadReport { slo: vec![limit.clone()], steps: vec![step], ..LoadReport::default() };
-            let text = panel(&load).into_string();
+            let text = panel(&load, &[]).into_string();
             assert!(text.contains(word) && text.contains("p99&lt;5ms"), "{word}: {text}");
         }
     }

@@ -1,17 +1,21 @@
 //! The step table: every figure of every step, and why a step is invalid or was missed.
 
-use super::parts::{Tone, badge};
+use super::parts::{Tone, badge, table};
+use crate::by_request::{StepView, steps};
 use crate::format::{NONE, count, cpus, duration, percent, rate};
-use crate::model::{LoadReport, LoadStep, Validity};
-use crate::totals::{error_classes, errors, goodput, is_valid, percentiles};
+use crate::model::{LoadReport, LoadStep, StepBreakdown, Validity};
+use crate::totals::{error_classes, errors, goodput, is_closed_loop, is_valid, percentiles};
 use maud::{Markup, html};
 
 /// Columns that every table has.
 const COLUMNS: usize = 18;
 
-pub(super) fn panel(load: &LoadReport) -> Markup {
+pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
     if load.steps.is_empty() {
         return html! {};
+    }
+    if is_closed_loop(load.target_rps) {
+        return closed_loop(load, &steps(load, breakdowns));
     }
     // Only a service in the generator's process has its CPU use measured.
     let has_cpus = load.steps.iter().any(|step| step.cluster_cpus.is_some());
@@ -28,6 +32,32 @@ pub(super) fn panel(load: &LoadReport) -> Markup {
                     tbody { @for step in &load.steps { (row(step, has_cpus)) } }
                 }
             }
+        }
+    }
+}
+
+/// Without a schedule nothing is late or queued.
+fn closed_loop(load: &LoadReport, steps: &[StepView<'_>]) -> Markup {
+    let titles =
+        ["Load", "#requests", "#ok/s", "#errors", "#p50", "#p99", "#p99.9", "#generator CPUs", "Verdict"];
+    let rows = html! {
+        @for view in steps {
+            @let step = view.step;
+            tr {
+                th.whole scope="row" { (view.pace()) }
+                @for value in [count(step.offered), rate(goodput(step)), count(errors(step))] { td.number { (value) } }
+                @for value in percentiles(&step.intended) { td.number { (value) } }
+                td.number { (cpus(step.client_cpus)) }
+                td { (service(step)) }
+            }
+            @for remark in remarks(step) { tr.remark { td colspan=(titles.len()) { div.remarks { (remark) } } } }
+        }
+    };
+    html! {
+        div.panel id="steps" {
+            h3 { "Steps" }
+            p.remark { "Each step runs with a fixed number of users" (held_for(load)) "." }
+            (table(&titles, &rows))
         }
     }
 }

@@ -1,27 +1,38 @@
-//! Faults that were brought about while the load went on, and what each cost.
+//! Faults that were brought about while the load went on, what each cost, and whether the writes survived.
 
-use super::parts::table;
+use super::parts::{Tone, sign, table};
 use crate::format::NONE;
 use crate::model::{LoadFault, LoadReport};
 use crate::totals::{fault_figures, fault_name, new_leader};
+use crate::verdict::writes;
 use maud::{Markup, html};
 
 pub(super) fn panel(load: &LoadReport) -> Markup {
+    let writes = writes(load);
+    html! {
+        div.panel id="faults" {
+            (costs(&load.faults))
+            p.finding { (sign(Tone::of(writes.verdict))) span { (writes.sentence) } }
+        }
+    }
+}
+
+/// The table, with its heading.
+pub(super) fn costs(faults: &[LoadFault]) -> Markup {
     let mut titles =
         vec!["Fault", "#began", "#lasted", "#outage", "#next success", "#p99", "#failed", "#recovered"];
-    let has_leaders = load.faults.iter().any(|fault| fault.new_leader.is_some());
+    let has_leaders = faults.iter().any(|fault| fault.new_leader.is_some());
     if has_leaders {
         titles.push("#new leader");
     }
     html! {
-        div.panel {
-            h3 { "Faults under load" }
-            p.remark {
-                "The outage is the longest time without a successful write. Recovered is when the rate was sustained "
-                "again. Both, and the next success, are measured from the start of the fault until the next fault."
-            }
-            (table(&titles, &html! { @for fault in &load.faults { (row(fault, has_leaders)) } }))
+        h3 { "Faults under load" }
+        p.remark {
+            "The outage is the longest time without a successful request. Recovered is when the rate was "
+            "sustained again. Both, and the next success, are measured from the "
+            "start of the fault until the next fault."
         }
+        (table(&titles, &html! { @for fault in faults { (row(fault, has_leaders)) } }))
     }
 }
 

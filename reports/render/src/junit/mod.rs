@@ -1,15 +1,17 @@
-//! JUnit XML for continuous integration: one suite a half, one case a seed or a load step.
+//! JUnit XML for continuous integration: one suite a half, one case a seed, a load step, a request or a limit.
 //!
 //! The file agrees with the exit code: it holds a failure or an error exactly when the code is not 0.
 //! So a step that was missed or invalid while the target was carried elsewhere is *skipped* with its
 //! reason, and the target itself is a case of its own. Leaves out the time of the run, which JUnit
 //! wants as a calendar type; it is a property instead.
 
-use crate::format::{instant, percent, rate};
-use crate::model::{LoadReport, LoadStep, Report, SeedResult, SeedVerdict, SimulationReport, Validity};
-use crate::totals::{error_classes, is_valid};
-use crate::verdict::{Half, HalfVerdict, Verdict, consistency_held};
+mod load;
+
+use crate::format::instant;
+use crate::model::{Report, SeedResult, SeedVerdict, SimulationReport, StepBreakdown};
+use crate::verdict::{Half, HalfVerdict, Verdict};
 use quick_junit::{NonSuccessKind, Property, Report as Document, TestCase, TestCaseStatus, TestSuite};
+use std::collections::HashSet;
 use std::time::Duration;
 use thiserror::Error;
 
@@ -20,6 +22,11 @@ pub struct JunitError(#[from] quick_junit::SerializeError);
 
 /// The report as JUnit XML.
 pub fn to_bytes(report: &Report) -> Result<Vec<u8>, JunitError> {
+    to_bytes_by_request(report, &[])
+}
+
+/// The same with a case for each request and limit.
+pub fn to_bytes_by_request(report: &Report, breakdowns: &[StepBreakdown]) -> Result<Vec<u8>, JunitError> {
     let verdict = Verdict::of(report);
     let mut document = Document::new("seedstorm");
     document.set_time(wall(report.elapsed_seconds));
@@ -27,16 +34,31 @@ pub fn to_bytes(report: &Report) -> Result<Vec<u8>, JunitError> {
         document.add_test_suite(simulation_suite(report, simulation, &verdict.simulation));
     }
     if let Some(load) = &report.load {
-        document.add_test_suite(load_suite(report, load, &verdict.load));
+        document.add_test_suite(load::load_suite(report, load, breakdowns, &verdict.load));
     }
     if verdict.overall() == HalfVerdict::NotRun {
         let mut suite = TestSuite::new("run");
         suite.add_test_case(TestCase::new("a half was judged", error("nothing ran", "NotRun")));
         document.add_test_suite(suite);
     }
+    document.test_suites.iter_mut().for_each(number_repeated_names);
     let mut bytes = Vec::new();
     document.serialize(&mut bytes)?;
     Ok(bytes)
+}
+
+/// GitLab keeps one case of each class and name, so that a repeat that passed would hide one that failed.
+fn number_repeated_names(suite: &mut TestSuite) {
+    let mut taken = HashSet::new();
+    for case in &mut suite.test_cases {
+        let class = case.classname.as_ref().map(|class| class.as_str().to_owned());
+        let (mut name, mut number) = (case.name.as_str().to_owned(), 1);
+        while !taken.insert((class.clone(), name.clone())) {
+            number += 1;
+            name = format!("{} ({number})", case.name.as_str());
+        }
+        case.name = name.into();
+    }
 }
 
 fn simulation_suite(report: &Report, simulation: &SimulationReport, half: &Half) -> TestSuite {
@@ -96,84 +118,6 @@ fn failure_text(seed: &SeedResult) -> String {
     lines.extend(seed.smallest.iter().map(|case| format!("{}: {}", case.text(), case.replay)));
     lines.push(format!("replay: {}", seed.replay));
     lines.join("\n")
-}
-
-fn load_suite(report: &Report, load: &LoadReport, half: &Half) -> TestSuite {
-    let mut suite = suite("load", report, load.elapsed_seconds);
-    suite.add_property(Property::new("target", load.target.as_str()));
-    let binding = matches!(half.verdict, HalfVerdict::LoadMissed | HalfVerdict::LoadInvalid);
-    for step in &load.steps {
-        suite.add_test_case(step_case(step, binding));
-    }
-    let mut target =
-        TestCase::new(format!("target {} requests/s", rate(load.target_rps)), target_status(half));
-    target.set_classname("load.target");
-    suite.add_test_case(target);
-    let status = match (&load.consistency, &load.unchecked) {
-        (Some(found), _) if !consistency_held(found) => {
-            Some(non_success(NonSuccessKind::Failure, &half.sentence, "consistency"))
-        }
-        (_, Some(reason)) => Some(non_success(NonSuccessKind::Error, reason, "consistency")),
-        (Some(_), None) => Some(TestCaseStatus::success()),
-        (None, None) => None,
-    };
-    if let Some(status) = status {
-        let mut case = TestCase::new("acknowledged writes are stored", status);
-        case.set_classname("load.consistency");
-        suite.add_test_case(case);
-    }
-    for judge in load.judged.names() {
-        let status = match load.judged.found_by(judge).as_slice() {
-            [] => TestCaseStatus::success(),
-            evidence => non_success(NonSuccessKind::Failure, &evidence.join("; "), judge),
-        };
-        let mut case = TestCase::new(judge, status);
-        case.set_classname("load.judge");
-        suite.add_test_case(case);
-    }
-    suite
-}
-
-/// `binding`: the half failed by its rate, so that the steps are its causes.
-fn step_case(step: &LoadStep, binding: bool) -> TestCase {
-    let (kind, reason, label) = match &step.validity {
-        Validity::Invalid(reason) => (Some(NonSuccessKind::Error), reason.as_str(), "INVALID"),
-        Validity::Valid if step.carried => (None, "", ""),
-        Validity::Valid => {
-            let reason = step.missed.as_deref().unwrap_or("no reason given");
-            (Some(NonSuccessKind::Failure), reason, "missed")
-        }
-    };
-    let status = match kind {
-        None => TestCaseStatus::success(),
-        Some(kind) if binding => non_success(kind, reason, label),
-        Some(_) => skipped(&format!("{label}: {reason}")),
-    };
-    let mut case = TestCase::new(format!("step {} requests/s", rate(step.target_rps)), status);
-    case.set_classname("load.step").set_time(wall(step.duration_seconds));
-    let figures = [
-        ("intended_p99_us", step.intended.p99_us.to_string()),
-        ("service_p99_us", step.service.p99_us.to_string()),
-        ("sent_on_time", percent(step.sent_on_time, step.offered)),
-        ("errors", error_classes(step)),
-        ("valid", is_valid(step).to_string()),
-    ];
-    case.add_properties(figures.map(|(name, value)| Property::new(name, value)));
-    case
-}
-
-fn target_status(half: &Half) -> TestCaseStatus {
-    let text = half.sentence.as_str();
-    match half.verdict {
-        HalfVerdict::Held => TestCaseStatus::success(),
-        HalfVerdict::NotRun => skipped(text),
-        HalfVerdict::LoadInvalid => error(text, "LoadInvalid"),
-        HalfVerdict::HarnessFault => error(text, "HarnessFault"),
-        HalfVerdict::Vacuous => error(text, "Vacuous"),
-        HalfVerdict::Violated => non_success(NonSuccessKind::Failure, text, "Violated"),
-        HalfVerdict::LoadMissed => non_success(NonSuccessKind::Failure, text, "LoadMissed"),
-        HalfVerdict::LoadWorse => non_success(NonSuccessKind::Failure, text, "LoadWorse"),
-    }
 }
 
 fn suite(name: &str, report: &Report, seconds: f64) -> TestSuite {

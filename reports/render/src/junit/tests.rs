@@ -76,6 +76,31 @@ fn agrees_with_the_exit_code() {
 }
 
 #[test]
+fn names_are_unique() {
+    let mut report = sample::report();
+    let (load, simulation) = (report.load.as_mut().unwrap(), report.simulation.as_mut().unwrap());
+    load.steps = [load.steps.clone(), load.steps.clone(), load.steps.clone()].concat();
+    simulation.seeds.push(simulation.seeds[17].clone());
+    for suite in read(&report).test_suites {
+        let names: HashSet<&str> = suite.test_cases.iter().map(|case| case.name.as_str()).collect();
+        assert_eq!(names.len(), suite.test_cases.len(), "{names:?}");
+        assert!(names.contains("seed 18 (2)") || names.contains("step 200 requests/s (3)"));
+    }
+}
+
+#[test]
+fn only_the_request_and_the_limit_at_fault_fail() {
+    let (report, breakdowns) = sample::shop::missed();
+    let text = String::from_utf8(to_bytes_by_request(&report, &breakdowns).unwrap()).unwrap();
+    let document = Document::deserialize_from_str(&text).unwrap();
+    let cases = document.test_suites[0].test_cases.iter();
+    let failed = cases.filter(|case| matches!(case.status, TestCaseStatus::NonSuccess { .. }));
+    let expected = ["step", "checkout at", "checkout:p95<200ms at", "target"];
+    let expected = expected.map(|name| format!("{name} 200 requests/s"));
+    assert_eq!(failed.map(|case| case.name.as_str()).collect::<Vec<_>>(), expected);
+}
+
+#[test]
 fn a_time_that_is_none_does_no_harm() {
     let mut report = sample::report();
     report.elapsed_seconds = f64::NAN;

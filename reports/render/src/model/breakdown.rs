@@ -32,7 +32,7 @@ pub struct StepBreakdown {
     /// Every limit, those of `LoadReport::slo` among them.
     pub limits: Vec<LimitResult>,
     /// The number of users, if each sent its next request as soon as it had an answer. The step then had no schedule,
-    /// and its rate is the one that it reached.
+    /// and its `target_rps` is 0.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub concurrency: Option<u64>,
 }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 pub struct LoadReport {
     /// What was driven: `embedded cluster: 1 control + 3 workers, ...` or the target addresses.
     pub target: String,
-    /// Highest rate that had to hold.
+    /// Highest rate that had to hold; 0 for a closed loop, which has none.
     pub target_rps: f64,
     /// The limits that each step had to keep.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -98,7 +98,7 @@ pub struct LoadFault {
 /// One constant rate held for some seconds.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct LoadStep {
-    /// Rate asked for.
+    /// Rate asked for; 0 for a closed loop.
     pub target_rps: f64,
     /// Length of the measured part.
     pub duration_seconds: f64,
@@ -114,7 +114,7 @@ pub struct LoadStep {
     pub errors: Vec<ErrorCount>,
     /// End of answer minus due time: what a user waits.
     pub intended: LatencySummary,
-    /// End of answer minus time of sending: what the cluster took.
+    /// End of answer minus time of sending: what the service took.
     pub service: LatencySummary,
     /// Time of sending minus due time: what the generator owes.
     pub queue: LatencySummary,

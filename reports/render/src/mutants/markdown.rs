@@ -2,7 +2,7 @@
 
 use super::{MutantReport, MutantScore};
 use crate::format::{NONE, count, plural, rate};
-use crate::markdown::cell;
+use crate::markdown::text::cell;
 
 impl MutantReport {
     /// The table in GitHub's Markdown, what was not found first.

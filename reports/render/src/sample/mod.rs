@@ -11,6 +11,7 @@ mod load_detail;
 pub(crate) mod pull_request;
 pub mod recording;
 mod rng;
+pub mod shop;
 mod simulation;
 mod timeline;
 

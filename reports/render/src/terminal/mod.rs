@@ -7,11 +7,12 @@
 
 use crate::causes::{Cause, causes};
 use crate::format::{clip, count, duration, instant, list, plural, rate};
-use crate::model::{Report, SeedResult, SeedVerdict, SimulationReport};
+use crate::model::{Report, SeedResult, SeedVerdict, SimulationReport, StepBreakdown};
 use crate::totals::Campaign;
 use crate::verdict::{Half, HalfVerdict, Verdict};
 
 mod paint;
+mod requests;
 mod steps;
 
 use paint::{Colour, Paint, plain};
@@ -39,6 +40,11 @@ pub struct Options {
 
 /// The screen, with a line break at its end.
 pub fn screen(report: &Report, options: &Options) -> String {
+    screen_by_request(report, &[], options)
+}
+
+/// The same with the figures of each request and limit.
+pub fn screen_by_request(report: &Report, breakdowns: &[StepBreakdown], options: &Options) -> String {
     let verdict = Verdict::of(report);
     let paint = Paint { on: options.colour };
     let mut lines = heading(report, &verdict, paint);
@@ -46,7 +52,7 @@ pub fn screen(report: &Report, options: &Options) -> String {
         lines.extend(simulation_lines(simulation, paint));
     }
     if let Some(load) = &report.load {
-        lines.extend(steps::lines(load, paint));
+        lines.extend(steps::lines(load, breakdowns, paint));
     }
     lines.push(String::new());
     lines.push(last_line(report, &verdict, options, paint));

@@ -1,11 +1,12 @@
 //! The tables of load steps, and of faults under load.
 
 use super::paint::{Colour, Paint, plain};
-use super::{DUE, WIDTH};
-use crate::format::{clip, count, duration, percent, plural, rate};
-use crate::model::{LoadConsistency, LoadFault, LoadReport, LoadStep, Validity};
-use crate::totals::{errors, fault_figures, fault_name, goodput, new_leader, percentiles};
-use crate::verdict::consistency_held;
+use super::{DUE, WIDTH, requests};
+use crate::by_request::{StepView, decisive, steps};
+use crate::format::{clip, count, duration, micros, percent, plural, rate};
+use crate::model::{LoadConsistency, LoadFault, LoadReport, StepBreakdown, Validity};
+use crate::totals::{errors, fault_figures, fault_name, goodput, is_closed_loop, new_leader, percentiles};
+use crate::verdict::{Half, HalfVerdict, consistency_held, writes};
 
 /// Steps that are shown; of more, the highest rates.
 const MOST_STEPS: usize = 10;
@@ -15,18 +16,21 @@ const MOST_FAULTS: usize = 10;
 /// Columns of the figures before the result.
 const FIGURES: usize = 75;
 
-pub(super) fn lines(load: &LoadReport, paint: Paint) -> Vec<String> {
+pub(super) fn lines(load: &LoadReport, breakdowns: &[StepBreakdown], paint: Paint) -> Vec<String> {
     let title = format!("{}, {}", load.target, duration(load.elapsed_seconds));
     let mut lines =
         vec![String::new(), format!("{}  {}", paint.bold("Load"), clip(&plain(&title), WIDTH - 6))];
-    if !load.steps.is_empty() {
+    let is_closed = is_closed_loop(load.target_rps);
+    if is_closed && !load.steps.is_empty() {
+        lines.push(paint.dim(&row(["load", "requests", "ok/s", "errors", "p50", "p99", "p99.9", "max"])));
+    } else if !load.steps.is_empty() {
         lines.push(paint.dim(&format!("  {DUE}")));
         lines.push(paint.dim(&format!("{:>33}{:>27}{:>15}", "", "intended latency", "service")));
         lines.push(paint.dim(&row(["target/s", "on time", "ok/s", "errors", "p50", "p99", "p99.9", "p99"])));
     }
     let left_out = load.steps.len().saturating_sub(MOST_STEPS);
-    for step in load.steps.iter().skip(left_out) {
-        lines.push(step_line(step, paint));
+    for view in steps(load, breakdowns).iter().skip(left_out) {
+        lines.push(step_line(view, is_closed, paint));
     }
     if left_out > 0 {
         lines.push(format!("  {left_out} earlier steps are in the HTML report"));
@@ -34,6 +38,21 @@ pub(super) fn lines(load: &LoadReport, paint: Paint) -> Vec<String> {
     for knee in &load.knees {
         lines.push(clip(&format!("  knee by {:<16}{}", knee.rule.name(), knee.text()), WIDTH));
     }
+    let by_request = decisive(load, breakdowns)
+        .filter(|_| !breakdowns.is_empty())
+        .map(|view| requests::lines(load, &view, paint))
+        .unwrap_or_default();
+    let is_apart = !by_request.is_empty();
+    lines.extend(by_request);
+    let rest = faults_and_checks(load, paint);
+    if is_apart && !rest.is_empty() {
+        lines.push(String::new());
+    }
+    [lines, rest].concat()
+}
+
+fn faults_and_checks(load: &LoadReport, paint: Paint) -> Vec<String> {
+    let mut lines = Vec::new();
     if !load.faults.is_empty() {
         lines.push(paint.dim(&fault_row("fault", FAULT_TITLES)));
         for fault in load.faults.iter().take(MOST_FAULTS) {
@@ -43,6 +62,14 @@ pub(super) fn lines(load: &LoadReport, paint: Paint) -> Vec<String> {
     }
     if load.faults.len() > MOST_FAULTS {
         lines.push(format!("  {} later faults are in the HTML report", load.faults.len() - MOST_FAULTS));
+    }
+    // The lines below say it where writes were counted, or something is wrong.
+    let Half { verdict, sentence } = writes(load);
+    if !load.faults.is_empty()
+        && load.consistency.is_none()
+        && matches!(verdict, HalfVerdict::Held | HalfVerdict::NotRun)
+    {
+        lines.push(format!("  {sentence}"));
     }
     if let Some(comparison) = &load.comparison {
         let compared = comparison.lines();
@@ -62,17 +89,18 @@ fn row(cells: [&str; 8]) -> String {
     format!("{target:>9}{on_time:>10}{ok:>9}{errors:>9}{p50:>10}{p99:>9}{p999:>9}{service:>10}")
 }
 
-fn step_line(step: &LoadStep, paint: Paint) -> String {
+fn step_line(view: &StepView<'_>, is_closed_loop: bool, paint: Paint) -> String {
+    let step = view.step;
     let ([p50, p99, p999], [_, service, _]) = (percentiles(&step.intended), percentiles(&step.service));
     let cells = [
-        rate(step.target_rps),
-        percent(step.sent_on_time, step.offered),
+        view.pace_cell(),
+        if is_closed_loop { count(step.offered) } else { percent(step.sent_on_time, step.offered) },
         rate(goodput(step)),
         count(errors(step)),
         p50,
         p99,
         p999,
-        service,
+        if is_closed_loop && step.intended.count > 0 { micros(step.intended.max_us) } else { service },
     ];
     let figures = row(cells.each_ref().map(String::as_str));
     let (colour, result) = match &step.validity {
@@ -121,7 +149,7 @@ fn judge_lines(load: &LoadReport, paint: Paint) -> Vec<String> {
         let held = paint.colour(Colour::Green, "PASS:");
         let (checkers, operations) =
             (plural(judged.judges.len() as u64, "checker"), count(judged.operations));
-        lines.push(format!("  history: {held} {operations} sampled operations, {checkers}"));
+        lines.push(format!("  history: {held} {operations} recorded operations, {checkers}"));
     }
     lines
 }

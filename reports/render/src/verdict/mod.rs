@@ -5,10 +5,10 @@
 //! target has no verdict. Leaves out how a verdict looks; that is each form's own business.
 
 use crate::comparison::LoadChange;
-use crate::format::{capital, count, list, rate};
+use crate::format::{capital, clip, count, list, plural, rate};
 use crate::model::{LoadConsistency, LoadReport, LoadStep, Report, SimulationReport, Validity};
 use crate::repeats::{at_rate, lowest_failing};
-use crate::totals::{Campaign, highest_carried, is_valid};
+use crate::totals::{Campaign, goodput, highest_carried, is_closed_loop, is_valid};
 
 /// How one half ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -138,9 +138,35 @@ pub fn correctness(load: &LoadReport) -> Option<Half> {
         parts.push(format!("every acknowledged write is stored ({})", count(found.acknowledged)));
     }
     if !load.judged.judges.is_empty() {
-        parts.push(format!("{} sampled operations passed every checker", count(load.judged.operations)));
+        parts.push(format!("{} recorded operations passed every checker", count(load.judged.operations)));
     }
     (!parts.is_empty()).then(|| half(HalfVerdict::Held, sentence(&parts)))
+}
+
+/// What is known of acknowledged writes after a load.
+pub(crate) fn writes(load: &LoadReport) -> Half {
+    let (verdict, sentence) = match (&load.consistency, load.judged.violations.first(), &load.unchecked) {
+        (Some(found), ..) if !consistency_held(found) => (HalfVerdict::Violated, broken_consistency(found)),
+        (_, Some(found), _) => {
+            let evidence = clip(found.evidence.trim_end_matches('.'), 300);
+            (HalfVerdict::Violated, format!("Checker {} failed: {evidence}.", found.judge))
+        }
+        (.., Some(reason)) => {
+            (HalfVerdict::HarnessFault, format!("Acknowledged writes could not be verified: {reason}."))
+        }
+        (Some(found), ..) => {
+            let all = count(found.acknowledged);
+            (HalfVerdict::Held, format!("No acknowledged write was lost: all {all} are stored."))
+        }
+        _ if load.judged.judges.is_empty() => {
+            (HalfVerdict::NotRun, "Whether acknowledged writes survived was not checked.".to_owned())
+        }
+        _ => {
+            let operations = plural(load.judged.operations, "recorded operation");
+            (HalfVerdict::Held, format!("No checker found a lost write in {operations}."))
+        }
+    };
+    half(verdict, sentence)
 }
 
 fn half(verdict: HalfVerdict, sentence: String) -> Half {
@@ -176,8 +202,7 @@ fn judge_simulation(simulation: &SimulationReport, interrupted: bool) -> Half {
         simulation.seeds.iter().filter(|seed| seed.is_undecided()).count() == campaign.harness_faults.len();
     if !campaign.harness_faults.is_empty() {
         let number = campaign.harness_faults.len() as u64;
-        let faults =
-            crate::format::plural(number, if is_undecided { "inconclusive seed" } else { "harness fault" });
+        let faults = plural(number, if is_undecided { "inconclusive seed" } else { "harness fault" });
         parts.push(format!("{faults} ({})", list(&campaign.harness_faults, 5)));
     }
     let missing = &simulation.missing_shards;
@@ -206,12 +231,14 @@ fn judge_load(load: &LoadReport, interrupted: bool) -> Half {
     };
     if let Some(broken) = load.consistency.as_ref().filter(|found| !consistency_held(found)) {
         let best = highest_carried(load)
+            .filter(|step| !is_closed_loop(step.target_rps))
             .map(|step| format!(" Highest sustained rate: {}/s.", rate(step.target_rps)))
             .unwrap_or_default();
         return half(HalfVerdict::Violated, format!("{lead}{}{best}", broken_consistency(broken)));
     }
     if let Some(found) = load.judged.violations.first() {
-        return half(HalfVerdict::Violated, format!("{lead}Checker {}: {}.", found.judge, found.evidence));
+        let evidence = found.evidence.trim_end_matches('.');
+        return half(HalfVerdict::Violated, format!("{lead}Checker {}: {evidence}.", found.judge));
     }
     if let Some(reason) = &load.unchecked {
         let text = format!("{lead}Could not verify that all acknowledged writes are stored: {reason}.");
@@ -221,8 +248,11 @@ fn judge_load(load: &LoadReport, interrupted: bool) -> Half {
         let verdict = if interrupted { HalfVerdict::NotRun } else { HalfVerdict::HarnessFault };
         return half(verdict, format!("{lead}No step was measured."));
     }
-    let (verdict, reason) = judge_steps(load, interrupted);
+    let is_closed = is_closed_loop(load.target_rps);
+    let (verdict, reason) =
+        if is_closed { judge_closed_loop(load, interrupted) } else { judge_steps(load, interrupted) };
     let best = match highest_carried(load) {
+        _ if is_closed => String::new(),
         Some(_) if verdict == HalfVerdict::Held => String::new(),
         Some(step) => format!(" Highest sustained rate: {}/s.", rate(step.target_rps)),
         None if load.steps.iter().any(|step| is_valid(step) && step.carried) => String::new(),
@@ -232,6 +262,29 @@ fn judge_load(load: &LoadReport, interrupted: bool) -> Half {
     let is_worse = verdict == HalfVerdict::Held && comparison.change == LoadChange::Worse;
     let verdict = if is_worse { HalfVerdict::LoadWorse } else { verdict };
     half(verdict, format!("{lead}{reason}{best} {}", comparison.sentence()))
+}
+
+/// A fixed number of users has no rate to reach, only limits to keep.
+fn judge_closed_loop(load: &LoadReport, interrupted: bool) -> (HalfVerdict, String) {
+    let valid = || load.steps.iter().filter(|step| is_valid(step));
+    if let Some(missed) = valid().find(|step| !step.carried) {
+        let reason = missed.missed.as_deref().unwrap_or("no reason given").trim_end_matches('.');
+        return (HalfVerdict::LoadMissed, format!("Limits missed{}: {reason}.", times(load, missed)));
+    }
+    if let Some(slowest) = valid().min_by(|left, right| goodput(left).total_cmp(&goodput(right))) {
+        let (reached, times) = (rate(goodput(slowest)), times(load, slowest));
+        let least = if times.is_empty() { "" } else { "At least " };
+        return (
+            HalfVerdict::Held,
+            format!("{least}{reached}/s in a closed loop, within all limits{times}."),
+        );
+    }
+    match load.steps.first().map(|step| &step.validity) {
+        Some(Validity::Invalid(reason)) if !interrupted => {
+            (HalfVerdict::LoadInvalid, format!("No valid result: {}.", reason.trim_end_matches('.')))
+        }
+        _ => (HalfVerdict::NotRun, "No step ran to its end.".to_owned()),
+    }
 }
 
 fn judge_steps(load: &LoadReport, interrupted: bool) -> (HalfVerdict, String) {

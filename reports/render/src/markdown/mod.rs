@@ -4,15 +4,18 @@
 //! replay what failed. Short when all is well: everything else is on the page. Text from the run is put where Markdown
 //! and HTML cannot act on it.
 
+mod load;
+pub(crate) mod text;
+
 use crate::causes::{Cause, causes};
 use crate::changes::{changes, clean_seeds, is_comparable};
 use crate::extremes::Extremes;
 use crate::findings::MOST_LETTERS;
-use crate::format::{capital, clip, count, duration, instant, list, percent, plural, rate};
-use crate::model::{LoadReport, LoadStep, Report, SeedResult, SimulationReport, Validity, ViolationReport};
-use crate::terminal::DUE;
-use crate::totals::{Campaign, error_classes, goodput, highest_carried, percentiles};
-use crate::verdict::{HalfVerdict, Verdict, consistency_held};
+use crate::format::{capital, clip, count, duration, instant, list, plural, rate};
+use crate::model::{Report, SeedResult, SimulationReport, StepBreakdown, ViolationReport};
+use crate::totals::{Campaign, highest_carried, is_closed_loop};
+use crate::verdict::{HalfVerdict, Verdict};
+use text::{cell, fenced};
 
 /// Causes of failures that are spelled out.
 const MOST_SEEDS: usize = 20;
@@ -27,6 +30,23 @@ const MOST_UNFOLDED: usize = 5;
 
 /// The summary, in GitHub's Markdown; `before` is the run to compare with.
 pub fn summary(report: &Report, before: Option<&Report>) -> String {
+    summary_by_request(report, &[], before)
+}
+
+/// The same with the figures of each request and limit.
+pub fn summary_by_request(report: &Report, breakdowns: &[StepBreakdown], before: Option<&Report>) -> String {
+    let mut out = verdicts(report, before);
+    // Beside a simulation, a passing load test is one line; on its own, its steps are the result.
+    let verdict = Verdict::of(report);
+    let shows_steps = verdict.load.verdict != HalfVerdict::Held || report.simulation.is_none();
+    if let Some(load) = report.load.as_ref().filter(|_| shows_steps) {
+        out += &load::section(load, breakdowns);
+    }
+    out + &format!("\n{}, exit code {}.\n", capital(&cell(&report.build_line())), verdict.exit_code())
+}
+
+/// The verdicts, the key figures and the simulation's findings.
+fn verdicts(report: &Report, before: Option<&Report>) -> String {
     let verdict = Verdict::of(report);
     let mut out = format!("# Seedstorm: {}\n\n", verdict.overall().label());
     if report.interrupted {
@@ -59,12 +79,7 @@ pub fn summary(report: &Report, before: Option<&Report>) -> String {
         out += &not_shown(&Campaign::of(simulation));
         out += &failing_seeds(simulation);
     }
-    // Beside a simulation, a passing load test is one line; on its own, its steps are the result.
-    let shows_steps = verdict.load.verdict != HalfVerdict::Held || report.simulation.is_none();
-    if let Some(load) = report.load.as_ref().filter(|_| shows_steps) {
-        out += &load_section(load);
-    }
-    out + &format!("\n{}, exit code {}.\n", capital(&cell(&report.build_line())), verdict.exit_code())
+    out
 }
 
 /// What seeds that all held say about bugs that nobody knows.
@@ -125,7 +140,8 @@ fn column(report: &Report) -> [Figure; 9] {
     };
     let timed = worst.slowest.iter().filter(|(_, seconds)| *seconds > 0.0);
     let slow = timed.map(|(seed, seconds)| format!("{} (seed {seed})", duration(*seconds)));
-    let carried = report.load.as_ref().and_then(highest_carried);
+    let carried =
+        report.load.as_ref().and_then(highest_carried).filter(|step| !is_closed_loop(step.target_rps));
     [
         ("verdict", Verdict::of(report).overall().label().to_owned()),
         ("known bugs found", simulation.score.as_ref().map(|score| cell(&score.text())).unwrap_or_default()),
@@ -266,73 +282,6 @@ fn failing_seed(seed: &SeedResult) -> String {
         out += &format!("\n{}", fenced("sh", &commands.join("\n")));
     }
     out
-}
-
-fn load_section(load: &LoadReport) -> String {
-    let mut out = format!("\n## Load: {}\n\n", cell(&load.target));
-    out +=
-        "| target/s | sent on time | ok/s | errors | intended p50 | p99 | p99.9 | service p99 | result |\n";
-    out += "|---:|---:|---:|---|---:|---:|---:|---:|---|\n";
-    for step in &load.steps {
-        out += &step_row(step);
-    }
-    out += &format!("\n{DUE}\n");
-    if let Some(reason) = &load.unchecked {
-        out += &format!("\nConsistency **unknown**: {}.\n", cell(reason));
-    }
-    if let Some(found) = &load.consistency {
-        let word = if consistency_held(found) { "PASS" } else { "**FAIL**" };
-        out += &format!(
-            "\nConsistency {word}: {} acknowledged, {} stored, {} unknown.\n",
-            count(found.acknowledged),
-            count(found.stored),
-            count(found.unknown)
-        );
-    }
-    out
-}
-
-fn step_row(step: &LoadStep) -> String {
-    let result = match &step.validity {
-        Validity::Invalid(reason) => format!("INVALID: {reason}"),
-        Validity::Valid if step.carried => "sustained".to_owned(),
-        Validity::Valid => format!("missed: {}", step.missed.as_deref().unwrap_or("no reason given")),
-    };
-    let ([p50, p99, p999], [_, service, _]) = (percentiles(&step.intended), percentiles(&step.service));
-    format!(
-        "| {} | {} | {} | {} | {p50} | {p99} | {p999} | {service} | {} |\n",
-        rate(step.target_rps),
-        percent(step.sent_on_time, step.offered),
-        rate(goodput(step)),
-        cell(&error_classes(step)),
-        cell(&result),
-    )
-}
-
-/// `text` as plain text in one line of running text or of a table.
-pub(crate) fn cell(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for letter in text.chars() {
-        match letter {
-            '\n' | '\r' => out.push(' '),
-            '&' => out += "&amp;",
-            '<' => out += "&lt;",
-            '>' => out += "&gt;",
-            '|' | '`' | '*' | '_' | '[' | ']' | '\\' | '#' | '~' => {
-                out.push('\\');
-                out.push(letter);
-            }
-            _ => out.push(letter),
-        }
-    }
-    out
-}
-
-/// `text` in a code block whose fence is longer than any row of backticks in it.
-fn fenced(language: &str, text: &str) -> String {
-    let longest = text.split(|letter| letter != '`').map(str::len).max().unwrap_or(0);
-    let fence = "`".repeat(longest.max(2) + 1);
-    format!("{fence}{language}\n{text}\n{fence}\n")
 }
 
 #[cfg(test)]

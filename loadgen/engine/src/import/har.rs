@@ -1,0 +1,176 @@
+//! The requests of a HAR file, as browsers and proxies save one.
+
+use super::draft::{FORM, Part};
+use super::recording::{Exchange, Payload, Recording, Response, header};
+use super::text::component;
+use super::{Draft, ImportError, Selection};
+use chrono::{DateTime, FixedOffset};
+use data_encoding::BASE64;
+use seedstorm_openapi::items;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Headers that belong to the recorded browser, its cache, its cookies or the recorded site's address.
+const DROPPED: [&str; 17] = [
+    ":",
+    "sec-",
+    "proxy-",
+    "cookie",
+    "origin",
+    "referer",
+    "if-none-match",
+    "if-modified-since",
+    "cache-control",
+    "pragma",
+    "priority",
+    "dnt",
+    "keep-alive",
+    "upgrade-insecure-requests",
+    "traceparent",
+    "tracestate",
+    "alt-used",
+];
+const ASSET_KINDS: [&str; 6] = ["image", "script", "stylesheet", "font", "media", "manifest"];
+const ASSET_TYPES: [&str; 7] = ["image/", "font", "audio/", "video/", "text/css", "javascript", "/wasm"];
+const ASSET_ENDINGS: [&str; 15] = [
+    "js", "mjs", "css", "map", "png", "jpg", "jpeg", "gif", "webp", "avif", "svg", "ico", "woff", "woff2",
+    "ttf",
+];
+
+/// Drafts a flow from the text of a HAR file.
+///
+/// # Errors
+/// If it is not a HAR file, or has no request that is kept, or too many.
+pub fn from_har(text: &str, selection: &Selection) -> Result<Draft, ImportError> {
+    let invalid = |reason: String| ImportError::Invalid(format!("not a HAR file: {reason}"));
+    let har: Value =
+        serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(|it| invalid(it.to_string()))?;
+    let entries =
+        har["log"]["entries"].as_array().ok_or_else(|| invalid("it has no `log.entries`".to_owned()))?;
+    let mut entries: Vec<&Value> = entries.iter().collect();
+    // The format only recommends this order.
+    if entries.iter().all(|entry| start_ms(entry).is_some()) {
+        entries.sort_by_cached_key(|entry| start_ms(entry));
+    }
+    let mut recording = Recording::default();
+    let mut skipped: BTreeMap<&str, usize> = BTreeMap::new();
+    for entry in &entries {
+        match exchange(entry, selection) {
+            Ok(exchange) => recording.exchanges.push(exchange),
+            Err(reason) => *skipped.entry(reason).or_default() += 1,
+        }
+    }
+    recording.left_out.extend(skipped.into_iter().map(|(reason, count)| format!("{reason} ({count})")));
+    recording.left_out.extend(earlier_cookies(&entries));
+    let mut draft = recording.draft("a HAR file", selection)?;
+    // One request needs a flow too, for its cookie jar.
+    draft.is_flow = true;
+    Ok(draft)
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+/// Some converters write numbers as strings.
+fn number(value: &Value) -> f64 {
+    value.as_f64().or_else(|| text(value).parse().ok()).unwrap_or(0.0)
+}
+
+fn headers(message: &Value) -> Vec<(String, String)> {
+    let pair = |it: &Value| (text(&it["name"]).to_ascii_lowercase(), text(&it["value"]).to_owned());
+    items(&message["headers"]).iter().map(pair).collect()
+}
+
+fn start_ms(entry: &Value) -> Option<i64> {
+    Some(text(&entry["startedDateTime"]).parse::<DateTime<FixedOffset>>().ok()?.timestamp_millis())
+}
+
+/// The error names the kind of request that is left out.
+fn exchange(entry: &Value, selection: &Selection) -> Result<Exchange, &'static str> {
+    let (request, response) = (&entry["request"], &entry["response"]);
+    let mut exchange = Exchange::new(text(&request["url"])).ok_or("URLs that are not http:// or https://")?;
+    exchange.method = text(&request["method"]).to_ascii_uppercase();
+    exchange.headers = headers(request);
+    exchange.method.parse::<http::Method>().map_err(|_| "requests without a valid method")?;
+    let status = number(&response["status"]) as u16;
+    if !selection.assets && exchange.method == "GET" && is_asset(entry, exchange.url.path()) {
+        return Err("static assets, which --assets keeps");
+    } else if header(&exchange.headers, "access-control-request-method").is_some() {
+        return Err("CORS preflights");
+    } else if status == 101
+        || exchange.method == "CONNECT"
+        || text(&response["content"]["mimeType"]).contains("event-stream")
+    {
+        return Err("WebSockets, tunnels and event streams");
+    } else if status < 200 {
+        return Err("requests that got no response");
+    }
+    exchange.headers.retain(|(name, _)| name != "te" && !DROPPED.iter().any(|start| name.starts_with(start)));
+    let data = &request["postData"];
+    if header(&exchange.headers, "content-type").is_none() && !text(&data["mimeType"]).is_empty() {
+        exchange.headers.push(("content-type".to_owned(), text(&data["mimeType"]).to_owned()));
+    }
+    exchange.body = payload(data, header(&exchange.headers, "content-type").unwrap_or(FORM));
+    if exchange.body.is_none() && request["bodySize"].as_i64().is_some_and(|size| size > 0) {
+        exchange.comments.push("Its body was not recorded; add it with `body_file`.".to_owned());
+    }
+    let took_ms = number(&entry["time"]).max(0.0) as i64;
+    exchange.span_ms = start_ms(entry).map(|start| start..start.saturating_add(took_ms));
+    let content = &response["content"];
+    let body = match text(&content["encoding"]) {
+        "base64" => {
+            BASE64.decode(text(&content["text"]).as_bytes()).ok().and_then(|it| String::from_utf8(it).ok())
+        }
+        _ => Some(text(&content["text"]).to_owned()),
+    };
+    exchange.response = Some(Response { status, headers: headers(response), body: body.unwrap_or_default() });
+    Ok(exchange)
+}
+
+fn is_asset(entry: &Value, path: &str) -> bool {
+    let media_type = text(&entry["response"]["content"]["mimeType"]).to_ascii_lowercase();
+    let ending = path.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase()).unwrap_or_default();
+    ASSET_KINDS.contains(&text(&entry["_resourceType"]))
+        || ASSET_TYPES.iter().any(|part| media_type.contains(part))
+        || ASSET_ENDINGS.contains(&ending.as_str()) && !media_type.contains("json")
+}
+
+fn payload(data: &Value, content_type: &str) -> Option<Payload> {
+    let parameters = items(&data["params"]);
+    if !text(&data["text"]).is_empty() {
+        Some(Payload::Text(text(&data["text"]).to_owned()))
+    } else if parameters.is_empty() {
+        None
+    } else if content_type.starts_with("multipart/") {
+        let part = |it: &Value| {
+            Part::recorded(
+                text(&it["name"]),
+                text(&it["value"]),
+                it["fileName"].as_str(),
+                it["contentType"].as_str(),
+            )
+        };
+        Some(Payload::Multipart(parameters.iter().map(part).collect()))
+    } else {
+        let pair = |it: &Value| format!("{}={}", component(text(&it["name"])), component(text(&it["value"])));
+        Some(Payload::Text(parameters.iter().map(pair).collect::<Vec<_>>().join("&")))
+    }
+}
+
+/// A flow starts with an empty jar, so it lacks the cookies that the browser had before the recording.
+fn earlier_cookies(entries: &[&Value]) -> Option<String> {
+    let name = |cookie: &str| cookie.split_once('=').map(|(name, _)| name.trim().to_owned());
+    let (mut set, mut earlier) = (BTreeSet::new(), BTreeSet::new());
+    for entry in entries {
+        for (_, cookies) in headers(&entry["request"]).iter().filter(|(name, _)| name == "cookie") {
+            earlier.extend(cookies.split(';').filter_map(name).filter(|name| !set.contains(name)));
+        }
+        for (_, cookies) in headers(&entry["response"]).iter().filter(|(name, _)| name == "set-cookie") {
+            set.extend(cookies.lines().filter_map(name));
+        }
+    }
+    let advice = "if one holds the session, record from the login on";
+    (!earlier.is_empty())
+        .then(|| format!("cookies that no recorded response set ({}); {advice}", earlier.len()))
+}

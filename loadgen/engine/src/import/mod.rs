@@ -1,0 +1,31 @@
+//! Drafts of scenario files, from an OpenAPI document, a curl command line or a HAR file.
+//!
+//! A draft names what it leaves out, and holds `${env:NAME}` where its source had a secret. Only `source` does I/O.
+//!
+//! | file | holds |
+//! |---|---|
+//! | `text` | text with placeholders, in which the source's own text stays text |
+//! | `draft` | the requests of a draft, and the TOML that they are written as |
+//! | `secrets` | which values are secrets, and the variables that stand for them |
+//! | `openapi` | a request for each operation of a document |
+//! | `recording` | from requests that were really sent to those of a draft |
+//! | `curl`, `har` | such requests, from command lines and from a browser's archive |
+//! | `source` | reads files and URLs, within limits |
+
+mod curl;
+mod draft;
+mod error;
+mod har;
+mod openapi;
+mod recording;
+mod secrets;
+mod source;
+mod text;
+
+pub use curl::from_curl;
+pub use draft::Draft;
+pub use error::ImportError;
+pub use har::from_har;
+pub use openapi::from_openapi;
+pub use recording::Selection;
+pub(crate) use source::{draft_openapi, read_input};

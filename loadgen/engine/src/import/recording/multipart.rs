@@ -1,0 +1,54 @@
+//! The parts of a recorded multipart body. Browsers record a file's name, but not its contents.
+
+use crate::import::draft::Part;
+use regex::Regex;
+use std::sync::LazyLock;
+
+static PARAMETER: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r#";\s*([A-Za-z]+)=(?:"([^"]*)"|([^;\s]*))"#).expect("a valid pattern"));
+
+/// A parameter of a header's value, such as `boundary`.
+fn parameter<'a>(header: &'a str, name: &str) -> Option<&'a str> {
+    let found = PARAMETER.captures_iter(header).find(|found| found[1].eq_ignore_ascii_case(name))?;
+    found.get(2).or(found.get(3)).map(|value| value.as_str())
+}
+
+/// `None` unless the body is well-formed `multipart/form-data`.
+pub(super) fn parts(content_type: &str, body: &str) -> Option<Vec<Part<String>>> {
+    let boundary = parameter(content_type, "boundary").filter(|boundary| !boundary.is_empty())?;
+    // Pasting a command may have dropped the carriage returns.
+    let newline = if body.contains("\r\n") { "\r\n" } else { "\n" };
+    let (delimiter, body) = (format!("{newline}--{boundary}"), format!("{newline}{body}"));
+    let sections = body.split(&delimiter).skip(1).take_while(|section| !section.starts_with("--"));
+    let part = |section: &str| {
+        let (head, value) = section.split_once(&newline.repeat(2))?;
+        let field = |name: &str| {
+            let mut fields = head.lines().filter_map(|line| line.split_once(':'));
+            fields.find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, value)| value.trim())
+        };
+        let disposition = field("content-disposition")?;
+        let name = parameter(disposition, "name")?;
+        Some(Part::recorded(name, value, parameter(disposition, "filename"), field("content-type")))
+    };
+    sections.map(part).collect::<Option<Vec<_>>>().filter(|parts| !parts.is_empty())
+}
+
+impl Part<String> {
+    /// A file whose contents were not recorded is read from beside the scenario, whatever path its name has.
+    pub(in crate::import) fn recorded(
+        name: &str,
+        value: &str,
+        filename: Option<&str>,
+        content_type: Option<&str>,
+    ) -> Self {
+        let filename = filename.and_then(|path| path.rsplit(['/', '\\']).next()).map(str::to_owned);
+        let file = filename.clone().filter(|name| !name.is_empty() && value.is_empty());
+        Self {
+            name: name.to_owned(),
+            value: file.is_none().then(|| value.to_owned()),
+            filename: filename.filter(|_| file.is_none()),
+            file,
+            content_type: content_type.map(str::to_owned),
+        }
+    }
+}

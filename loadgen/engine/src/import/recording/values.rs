@@ -1,0 +1,243 @@
+//! A recorded request as a step: each of its values becomes an extraction, a secret's variable, or plain text.
+
+use super::origins::Origins;
+use super::{Exchange, Payload, header, hosts, multipart};
+use crate::import::draft::{Body, FORM, Part, Step};
+use crate::import::secrets::{Secrets, is_secret};
+use crate::import::text::Text;
+use percent_encoding::percent_decode_str;
+use regex::Regex;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::sync::LazyLock;
+
+/// How much of a key is looked at: it is looked at again for each item of its array.
+const KEY_MAX: usize = 256;
+
+/// The tokens of JSON. A body keeps its layout, the order of its keys and the digits of its numbers.
+static JSON_TOKEN: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r#"(?s)("(?:[^"\\]|\\.)*")(\s*:)?|[^\s",:\[\]{}]+|[\[\]{}]"#).expect("a valid pattern")
+});
+/// A named value in any other text: `<a>1<`, `a="1"`, `"a": "1"`, `a: '1'` or `a=1`.
+static NAMED: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = concat!(
+        r"<([\w:.-]+)(?:\s[^<>=]+=[^<>]*)?>([^<]+)",
+        r#"|([\w.\[\]-]+)"?(?:\s*[:=]\s*(?:"([^"]*)"|'([^']*)')|=([^\s&;"'?<]+))"#
+    );
+    Regex::new(pattern).expect("a valid pattern")
+});
+
+pub(super) fn decoded(text: &str) -> String {
+    percent_decode_str(text).decode_utf8_lossy().into_owned()
+}
+
+/// As a query or a form encodes it.
+fn form_decoded(text: &str) -> String {
+    decoded(&text.replace('+', " "))
+}
+
+pub(super) struct Values<'a> {
+    pub(super) secrets: &'a mut Secrets,
+    pub(super) origins: &'a mut Origins,
+    pub(super) earlier: &'a mut [Step],
+}
+
+impl Values<'_> {
+    /// `target` is the origin that needs no whole URL.
+    pub(super) fn step(&mut self, exchange: &Exchange, target: &str) -> Step {
+        let status = exchange.response.as_ref().map(|response| response.status);
+        let mut step = Step {
+            comments: exchange.comments.clone(),
+            method: exchange.method.clone(),
+            path: self.path(exchange, target),
+            // Conditional headers are not kept, so what was 304 will be 200.
+            statuses: status
+                .filter(|status| (300..600).contains(status) && *status != 304)
+                .into_iter()
+                .collect(),
+            follows_redirects: exchange.follows_redirects,
+            ..Step::default()
+        };
+        for (name, value) in &exchange.headers {
+            let value = self.header(name, value.trim());
+            if !step.add_header(name, value) {
+                step.comments.push("A header that HTTP does not allow is left out.".to_owned());
+            }
+        }
+        if let Some((user, password)) = &exchange.credentials
+            && !step.headers.contains_key("authorization")
+        {
+            // Without a password, the user is an API key.
+            let user = match password.is_empty() {
+                true => self.secrets.hide("username", "the user of Basic authentication", user),
+                false => user.as_str().into(),
+            };
+            step.basic_auth =
+                Some((user, self.secrets.hide("password", "the password of Basic authentication", password)));
+        }
+        let content_type = header(&exchange.headers, "content-type").unwrap_or_default();
+        step.body = exchange.body.as_ref().map(|payload| self.body(payload, content_type));
+        match &step.body {
+            Some(Body::Multipart(parts)) => {
+                let files = parts.iter().filter_map(|part| part.file.as_ref());
+                step.comments
+                    .extend(files.map(|file| format!("It uploads the file {file}, which has to exist.")));
+                step.headers.remove("content-type");
+            }
+            Some(Body::Form(_)) => drop(step.headers.remove("content-type")),
+            _ => {}
+        }
+        step
+    }
+
+    /// What stands for the value of a field; `None` if it stays as it is.
+    fn field(&mut self, name: &str, value: &str) -> Option<Text> {
+        self.origins.find(name, value, self.earlier).or_else(|| {
+            (is_secret(name) && !value.is_empty())
+                .then(|| self.secrets.hide(name, &format!("the value of {name}"), value))
+        })
+    }
+
+    /// The same, looking inside a value that is JSON, a URL or other text with named values.
+    fn nested(&mut self, name: &str, value: &str) -> Text {
+        self.field(name, value).unwrap_or_else(|| self.other(value))
+    }
+
+    fn path(&mut self, Exchange { url, .. }: &Exchange, target: &str) -> Text {
+        let origin = hosts::origin(url);
+        let mut path = Text::from(if origin == target { "" } else { &origin });
+        let mut before = "";
+        for segment in url.path().split('/').skip(1) {
+            let id = self.origins.find(&format!("{before}_id"), &decoded(segment), self.earlier);
+            path = path.then("/").then(id.unwrap_or_else(|| self.other(segment)));
+            before = segment;
+        }
+        if let Some(query) = url.query() {
+            path = path.then("?").then(self.pairs(query));
+        }
+        path.in_target()
+    }
+
+    /// `a=1&b=2`, encoded as it was.
+    fn pairs(&mut self, text: &str) -> Text {
+        let pair = |pair: &str| {
+            let Some((name, raw)) = pair.split_once('=') else { return pair.into() };
+            let value = form_decoded(raw);
+            let text = self.nested(&form_decoded(name), &value);
+            if text == value.into() {
+                pair.into()
+            } else {
+                Text::from(name).then("=").then(text.in_component())
+            }
+        };
+        Text::join(text.split('&').map(pair), "&")
+    }
+
+    fn header(&mut self, name: &str, value: &str) -> Text {
+        let lower = name.to_ascii_lowercase();
+        let scheme = value.split_once(' ').filter(|(scheme, _)| {
+            ["bearer", "basic", "token", "apikey", "digest"].iter().any(|it| it.eq_ignore_ascii_case(scheme))
+        });
+        match scheme {
+            Some((scheme, secret)) => {
+                let variable = if scheme.eq_ignore_ascii_case("bearer") { "token" } else { &lower };
+                let found = self.origins.find(variable, secret.trim(), self.earlier);
+                let place = format!("the header {lower}, after {scheme}");
+                let secret = found.unwrap_or_else(|| self.secrets.hide(variable, &place, secret.trim()));
+                Text::from(scheme).then(" ").then(secret)
+            }
+            None => self.nested(&lower, value),
+        }
+    }
+
+    fn body(&mut self, payload: &Payload, content_type: &str) -> Body {
+        let text = match payload {
+            Payload::File(file) => return Body::File(file.clone()),
+            Payload::Multipart(parts) => return self.multipart(parts),
+            Payload::Text(text) => text,
+        };
+        let media_type = content_type.to_ascii_lowercase();
+        if media_type.starts_with("multipart/form-data")
+            && let Some(parts) = multipart::parts(content_type, text)
+        {
+            return self.multipart(&parts);
+        }
+        // curl calls every body a form unless it is told otherwise.
+        if text.trim_start().starts_with(['{', '[']) {
+            return Body::Text(self.json(text));
+        }
+        if !media_type.starts_with(FORM) || text.trim_start().starts_with('<') {
+            return Body::Text(self.other(text));
+        }
+        let pair =
+            |pair: &str| pair.split_once('=').map(|(name, value)| (form_decoded(name), form_decoded(value)));
+        let fields: Option<BTreeMap<_, _>> = text.split('&').map(pair).collect();
+        // A table holds neither a name twice nor bytes that are not UTF-8.
+        match fields.filter(|all| all.len() == text.split('&').count() && !decoded(text).contains('\u{fffd}'))
+        {
+            Some(all) => Body::Form(
+                all.into_iter().map(|(name, it)| (name.clone(), self.nested(&name, &it))).collect(),
+            ),
+            None => Body::Text(self.pairs(text)),
+        }
+    }
+
+    fn multipart(&mut self, parts: &[Part<String>]) -> Body {
+        let part = |Part { name, value, file, filename, content_type }: Part<String>| {
+            let value = value.map(|value| self.nested(&name, &value));
+            Part { name, value, file, filename, content_type }
+        };
+        Body::Multipart(parts.iter().cloned().map(part).collect())
+    }
+
+    fn json(&mut self, text: &str) -> Text {
+        let (mut out, mut end) = (Text::default(), 0);
+        // The key of the next value, and the keys of the arrays and objects around it.
+        let (mut key, mut around) = (Rc::<str>::from(""), Vec::new());
+        for found in JSON_TOKEN.captures_iter(text) {
+            let Some(token) = found.get(0) else { continue };
+            let string: Option<String> = found
+                .get(1)
+                .map(|it| serde_json::from_str(it.as_str()).unwrap_or_else(|_| it.as_str().to_owned()));
+            let replacement = match (string, token.as_str()) {
+                (Some(name), _) if found.get(2).is_some() => {
+                    key = name.chars().take(KEY_MAX).collect::<String>().into();
+                    None
+                }
+                (Some(value), _) => Some(self.nested(&key, &value))
+                    .filter(|new| *new != value.into())
+                    .map(|new| new.in_json()),
+                (_, "[" | "{") => {
+                    around.push(key.clone());
+                    None
+                }
+                (_, "]" | "}") => {
+                    key = around.pop().unwrap_or_default();
+                    None
+                }
+                (_, "true" | "false" | "null") => None,
+                (_, bare) => self.field(&key, bare),
+            };
+            if let Some(replacement) = replacement {
+                out = out.then(&text[end..token.start()]).then(replacement);
+                end = token.end();
+            }
+        }
+        out.then(&text[end..])
+    }
+
+    /// Text of no known format, with the values that have the names of secrets hidden.
+    fn other(&mut self, text: &str) -> Text {
+        let (mut out, mut end) = (Text::default(), 0);
+        for found in NAMED.captures_iter(text) {
+            let mut groups = found.iter().skip(1).flatten();
+            let (Some(name), Some(value)) = (groups.next(), groups.next()) else { continue };
+            if is_secret(name.as_str()) && !value.as_str().trim().is_empty() {
+                let replacement = self.field(name.as_str(), value.as_str()).unwrap_or_default();
+                out = out.then(&text[end..value.start()]).then(replacement);
+                end = value.end();
+            }
+        }
+        out.then(&text[end..])
+    }
+}

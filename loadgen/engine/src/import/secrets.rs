@@ -1,0 +1,168 @@
+//! Which values are secrets, and the environment variables that stand for them.
+
+use super::draft::{Names, identifier};
+use super::text::{Text, component, json_escaped};
+use regex::Regex;
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+/// A name that contains one of these holds a secret.
+const PARTS: [&str; 15] = [
+    "password",
+    "passwd",
+    "passphrase",
+    "passcode",
+    "secret",
+    "credential",
+    "apikey",
+    "accesskey",
+    "privatekey",
+    "authorization",
+    "signature",
+    "csrf",
+    "xsrf",
+    "sessid",
+    "cardnumber",
+];
+/// So does a name that ends in one of these: `access_token`, but not `token_type` or `max_tokens`.
+const ENDINGS: [&str; 6] = ["token", "sessionid", "cookie", "assertion", "verifier", "samlresponse"];
+/// And one whose last word is one of these: `X-Auth`, but not `author`.
+const LAST_WORDS: [&str; 14] = [
+    "auth",
+    "authentication",
+    "key",
+    "pass",
+    "pwd",
+    "pw",
+    "pin",
+    "otp",
+    "totp",
+    "jwt",
+    "sig",
+    "sid",
+    "session",
+    "cvv",
+];
+/// Names that the rules above would take for those of secrets.
+const HARMLESS: [&str; 7] =
+    ["idempotencykey", "sortkey", "partitionkey", "primarykey", "cachekey", "pagetoken", "nexttoken"];
+/// A shorter secret would be found in text that has nothing to do with it.
+const DISTINCT_LENGTH: usize = 8;
+
+/// A JSON Web Token is a secret under any name.
+static JWT: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"(?-u)eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*").expect("a valid pattern"));
+
+/// Whether a header, field or parameter of this name holds a secret.
+pub(super) fn is_secret(name: &str) -> bool {
+    let words = identifier(name).to_ascii_lowercase();
+    let joined = words.replace('_', "");
+    let last = words.rsplit('_').next().unwrap_or_default();
+    !HARMLESS.iter().any(|harmless| joined.ends_with(harmless))
+        && (PARTS.iter().any(|part| joined.contains(part))
+            || ENDINGS.iter().any(|ending| joined.ends_with(ending))
+            || LAST_WORDS.contains(&last))
+}
+
+/// Whether finding this value in two places means that they are related.
+pub(super) fn is_distinct(value: &str) -> bool {
+    value.len() >= DISTINCT_LENGTH && !value.bytes().all(|byte| byte.is_ascii_lowercase())
+}
+
+/// The secrets of one draft.
+#[derive(Debug, Default)]
+pub(super) struct Secrets {
+    names: Names,
+    /// The variable for each value.
+    by_value: BTreeMap<String, String>,
+    /// Where each variable's value was found.
+    places: BTreeMap<String, String>,
+    /// The variable for each text that stands in for one of the shell's.
+    markers: BTreeMap<String, String>,
+}
+
+impl Secrets {
+    /// A variable of the shell, for which `marker` stands in the requests.
+    pub(super) fn inherit(&mut self, marker: String, variable: &str) {
+        self.names.unique(variable, "_");
+        self.places.insert(variable.to_owned(), "as in the command".to_owned());
+        self.markers.insert(marker, variable.to_owned());
+    }
+
+    /// Whether a variable of the shell is part of the text.
+    pub(super) fn has_variable(&self, text: &str) -> bool {
+        self.markers.keys().any(|marker| text.contains(marker))
+    }
+
+    /// The placeholder for a secret. Equal values share a variable, which is named after the first.
+    pub(super) fn hide(&mut self, name: &str, place: &str, value: &str) -> Text {
+        if value.is_empty() || self.markers.contains_key(value) {
+            return value.into();
+        }
+        let variable = self.by_value.entry(value.to_owned()).or_insert_with(|| {
+            let name = identifier(name).to_ascii_uppercase();
+            let name = name.strip_prefix("X_").unwrap_or(&name);
+            // The shell sets `PWD` itself, and a variable cannot begin with a digit.
+            let is_usable = name.starts_with(|letter: char| letter.is_ascii_alphabetic())
+                && !["PWD", "PATH", "HOME", "USER"].contains(&name);
+            let variable =
+                self.names.unique(&format!("{}{name}", if is_usable { "" } else { "SECRET_" }), "_");
+            self.places.insert(variable.clone(), place.to_owned());
+            variable
+        });
+        Text::placeholder(format!("env:{variable}"))
+    }
+
+    /// Hides tokens, the shell's variables, and known secrets wherever else they occur.
+    pub(super) fn scrub(&mut self, texts: &mut [&mut Text]) {
+        for text in texts.iter_mut() {
+            **text = text
+                .map(|literal| replace(literal, &JWT, |token| self.hide("jwt", "a JSON Web Token", token)));
+        }
+        let mut spellings = self.markers.clone();
+        for (value, variable) in self.by_value.iter().filter(|(value, _)| is_distinct(value)) {
+            spellings.extend(
+                [component(value), json_escaped(value), value.clone()].map(|it| (it, variable.clone())),
+            );
+        }
+        // A secret may contain a shorter one.
+        let mut spellings: Vec<_> = spellings.into_iter().collect();
+        spellings.sort_by_key(|(spelling, _)| std::cmp::Reverse(spelling.len()));
+        for text in texts {
+            for (spelling, variable) in &spellings {
+                text.replace(spelling, || Text::placeholder(format!("env:{variable}")));
+            }
+        }
+    }
+
+    /// The variables that these texts read, with where each was found.
+    pub(super) fn used_in(&self, texts: &[&mut Text]) -> BTreeMap<String, String> {
+        let read = texts.iter().flat_map(|text| text.placeholders()).filter_map(|it| it.strip_prefix("env:"));
+        read.filter_map(|name| Some((name.to_owned(), self.places.get(name)?.clone()))).collect()
+    }
+}
+
+/// The text with each match replaced.
+fn replace(text: &str, pattern: &Regex, mut by: impl FnMut(&str) -> Text) -> Text {
+    let (mut out, mut end) = (Text::default(), 0);
+    for found in pattern.find_iter(text) {
+        out.push(&text[end..found.start()]);
+        out.push(by(found.as_str()));
+        end = found.end();
+    }
+    out.then(&text[end..])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_tells_whether_its_value_is_a_secret() {
+        let secret = "Authorization X-API-Key apiKey user[password] newPassword client_secret access_token \
+                      authToken csrfmiddlewaretoken X-Auth key pwd JSESSIONID Cookie X-Amz-Signature";
+        let plain = "author keyword token_type max_tokens Idempotency-Key pageToken passenger user monkey id";
+        assert_eq!(secret.split_whitespace().find(|name| !is_secret(name)), None);
+        assert_eq!(plain.split_whitespace().find(|name| is_secret(name)), None);
+    }
+}
