@@ -9,6 +9,8 @@ use seedstorm_load::{Options, Workload};
 use std::path::PathBuf;
 use std::time::SystemTime;
 
+/// The token of a cluster that was started without one.
+const DEVELOPMENT_TOKEN: &str = "local-dev-token-123";
 /// Most workers of a cluster that is started here.
 const WORKERS_MAX: usize = 64;
 
@@ -80,8 +82,8 @@ pub struct LoadOptions {
     #[arg(long = "timeout", value_name = "TIME", default_value = "5s", value_parser = parse_seconds)]
     pub request_timeout_seconds: f64,
 
-    /// Sent as `Authorization: Bearer <TOKEN>`
-    #[arg(long, env = "LOADGEN_TOKEN", default_value = "local-dev-token-123", hide_env_values = true)]
+    /// The bearer token of the cluster, and the value of `${token}` in a scenario
+    #[arg(long, env = "LOADGEN_TOKEN", default_value = DEVELOPMENT_TOKEN, hide_env_values = true)]
     pub token: String,
 
     /// Most requests in flight [default: twice the rate, 64 to 2000]
@@ -133,7 +135,7 @@ impl Default for LoadOptions {
             targets: Vec::new(),
             http2: false,
             insecure: false,
-            token: "local-dev-token-123".to_owned(),
+            token: DEVELOPMENT_TOKEN.to_owned(),
             rps: 10_000.0,
             step_seconds: 10.0,
             settle_seconds: 1.5,
@@ -181,7 +183,8 @@ impl LoadOptions {
             [] => Workload::Metrics { series: self.series },
             scenarios => Workload::Scenarios(scenarios.to_vec()),
         };
-        options.token = Some(self.token.clone());
+        options.token = Some(self.token.clone()).filter(|token| token != DEVELOPMENT_TOKEN);
+        options.default_token = Some(DEVELOPMENT_TOKEN.to_owned());
         options.rps = self.rps;
         options.ladder = self.ladder;
         options.first_rps = self.first_rps;

@@ -8,6 +8,7 @@
 //! | `options`, `workload`, `error` | what a caller may choose, and what is refused |
 //! | [`schedule`] | when each arrival is due, and which rates are driven: pure |
 //! | [`connection`] | a user's own connections, and the responses that arrive on them |
+//! | `browsing` | above a connection: URLs, cookies, redirects, forms and credentials |
 //! | [`data`] | the CSV and JSON Lines files that a scenario takes values from |
 //! | `scenario` | requests as a file describes them |
 //! | `measurement` | what happened, how the generator itself was doing, and whether a step is valid |
@@ -32,6 +33,7 @@ pub mod import;
 pub mod os;
 pub mod schedule;
 
+mod browsing;
 mod error;
 mod faults;
 mod generator;
@@ -43,11 +45,11 @@ mod scenario;
 mod workload;
 
 pub use error::LoadError;
-pub use faults::{InjectedFault, free_address, simulated_impacts};
+pub use faults::{ActiveFault, FaultLog, free_address, simulated_impacts, time_elections};
 pub use live::progress::{self, Bars, Progress, Silent};
-pub use measurement::{Slo, latency, step};
+pub use measurement::{Arrival, Driver, Slo, User, latency, step};
 pub use options::Options;
-pub use run::{Hooks, Started, run, run_with_hooks};
+pub use run::{Hooks, Started, run, run_by_request, run_with_hooks};
 pub use scenario::{Request, ScenarioBuilder, ScenarioSource};
 pub use seedstorm_console::CancelToken;
-pub use workload::{SingleRequest, Workload};
+pub use workload::{GooseScenarios, SingleRequest, Workload};

@@ -168,7 +168,7 @@ fn drive(
         equals: is_alone,
         ..EmbeddedOptions::default()
     };
-    let load = run_on(options, settings, format!("MetricStream, mode {name}"), progress)?;
+    let load = run_on(options, settings, format!("MetricStream, mode {name}"), progress)?.load;
     Ok(Stage { name: name.to_owned(), what: what.to_owned(), load })
 }
 

@@ -5,17 +5,18 @@
 //! | file | holds |
 //! |---|---|
 //! | `trend` | `loadgen trend`: many runs on one page |
+//! | `url` | `loadgen URL`: load on anybody's service |
 //! | `journey` | `loadgen journey`: what each serving mode of MetricStream sustains |
 
 use crate::bench::{self, BenchArguments};
 use crate::faults::AS_NODE;
 use crate::scenario::{self, ScenarioArguments};
-use crate::{CancelToken, Fault, FaultPlan, LoadError, LoadOptions, Progress};
-use crate::{check_writable, end_with_parent, run, run_embedded, run_with_faults};
+use crate::{CancelToken, Fault, FaultPlan, LoadError, LoadOptions, Progress, ScenarioSource};
+use crate::{check_writable, end_with_parent, run};
 use anyhow::Context;
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory, Parser, Subcommand};
 use journey::JourneyArguments;
-use reports::model::LoadReport;
+use reports::model::LoadResults;
 use seedstorm_console::{eprintln, error_line};
 use seedstorm_load::cli::{MergeCommand, Reporting};
 use std::ffi::OsString;
@@ -25,6 +26,7 @@ use trend::{TrendArguments, trend};
 
 mod journey;
 mod trend;
+mod url;
 
 /// Usage is wrong, or the harness failed.
 const FAULT: u8 = 2;
@@ -32,6 +34,7 @@ const FAULT: u8 = 2;
 const EXAMPLES: &str = "Examples:
   loadgen                                    climb from 200 to 10,000 requests/s against a cluster
                                              in this process: 1 control node and 3 workers
+  loadgen http://127.0.0.1:8080/health       50 requests/s to any URL; `loadgen URL --help` has more
   loadgen --rps 2000 --once                  only 2,000 requests/s
   loadgen --target http://10.0.0.1:8080 --token \"$TOKEN\" --duration 30s
                                              an existing cluster, 30 seconds per step
@@ -92,6 +95,10 @@ struct Arguments {
     #[arg(long, value_name = "FILE", conflicts_with = "targets")]
     node: Option<PathBuf>,
 
+    /// Streams on one HTTP/2 connection, if the server allows as many [default: 100]
+    #[arg(long, value_name = "COUNT", requires = "http2")]
+    streams: Option<usize>,
+
     #[command(flatten)]
     reporting: Reporting,
 }
@@ -108,7 +115,7 @@ enum Command {
     /// Merge the reports of several generators; see --shard
     #[command(after_help = MERGE_EXAMPLES)]
     Merge(MergeCommand),
-    /// Show what a scenario would send, or draft one from an OpenAPI document
+    /// Show what a scenario would send, or draft one from OpenAPI, curl or HAR
     #[command(after_help = scenario::EXAMPLES)]
     Scenario(ScenarioArguments),
     /// Chart what earlier runs sustained, as an HTML page
@@ -162,17 +169,20 @@ where
     if arguments.get(1).is_some_and(|first| first == AS_NODE) {
         return server::cli::run(arguments.into_iter().skip(1));
     }
-    let arguments = match Arguments::try_parse_from(arguments) {
-        Ok(arguments) => arguments,
+    let ended = if url::is_among(&arguments, &Arguments::command()) {
+        url::parse(arguments).map(|command| command.run())
+    } else {
+        let parsed = Arguments::try_parse_from(arguments);
+        parsed.map(|arguments| arguments.command.as_ref().map_or_else(|| load(&arguments), Command::run))
+    };
+    match ended {
         Err(message) => {
             // Nothing is left to do about a closed terminal.
             let _printed = message.print();
-            return ExitCode::from(if message.use_stderr() { FAULT } else { 0 });
+            ExitCode::from(if message.use_stderr() { FAULT } else { 0 })
         }
-    };
-    match arguments.command.as_ref().map_or_else(|| load(&arguments), Command::run) {
-        Ok(code) => ExitCode::from(code),
-        Err(error) => {
+        Ok(Ok(code)) => ExitCode::from(code),
+        Ok(Err(error)) => {
             eprintln!("loadgen: {}", error_line(&error));
             ExitCode::from(FAULT)
         }
@@ -187,29 +197,32 @@ fn load(arguments: &Arguments) -> anyhow::Result<u8> {
         options.check()?;
     }
     let features: &[&str] = if cfg!(feature = "sim") { &["sim"] } else { &[] };
-    arguments.reporting.run(&options.cancel, features, |progress| drive(options.clone(), arguments, progress))
+    let reporting = arguments.reporting.with_source(options.scenarios.first().and_then(ScenarioSource::path));
+    reporting.run(&options.cancel, features, |progress| drive(options.clone(), arguments, progress))
 }
 
 fn drive(
     options: LoadOptions,
     arguments: &Arguments,
     progress: &dyn Progress,
-) -> Result<LoadReport, LoadError> {
+) -> Result<LoadResults, LoadError> {
     let faults = arguments.faults();
     if !faults.is_empty() {
-        return run_with_faults(options, faults, arguments.node.clone(), progress);
+        return run::with_faults_by_request(options, faults, arguments.node.clone(), progress);
     }
     if arguments.node.is_some() {
         let reason = "requires --fault or --plan".to_owned();
         return Err(LoadError::Option { option: "--node", reason });
     }
-    if options.targets.is_empty() { run_embedded(options, progress) } else { run(options, progress) }
+    if options.targets.is_empty() {
+        run::embedded_by_request(options, progress)
+    } else {
+        run::by_request(options, arguments.streams, progress)
+    }
 }
 
 #[cfg(test)]
 mod tests {
-    use clap::CommandFactory;
-
     use super::*;
 
     #[test]
@@ -235,6 +248,24 @@ mod tests {
     }
 
     #[test]
+    fn a_url_of_its_own_chooses_the_other_command_line() {
+        let has_url = |line: &str| {
+            url::is_among(&line.split(' ').map(OsString::from).collect::<Vec<_>>(), &Arguments::command())
+        };
+        for line in ["loadgen http://a", "loadgen -k --rps 5 https://a/b", "loadgen --quiet ws://a --help"] {
+            assert!(has_url(line), "{line}");
+        }
+        for line in [
+            "loadgen --target http://a http://b",
+            "loadgen --target=http://a http://b",
+            "loadgen --otlp http://a",
+            "loadgen scenario --openapi http://a",
+        ] {
+            assert!(!has_url(line), "{line}");
+        }
+    }
+
+    #[test]
     fn wrong_usage_is_exit_code_two() {
         let two = format!("{:?}", ExitCode::from(FAULT));
         for wrong in [
@@ -243,7 +274,7 @@ mod tests {
             ["--duration", "0s"],
             ["--duration", "10"],
             ["--target", "ftp://node"],
-            ["--slo", "p98<5ms"],
+            ["--slo", "q98<5ms"],
             ["--schedule", "tide"],
             ["--schedule", "spike:1..5,at=11s,for=1s"],
             ["--scenario", "/no/such/file"],

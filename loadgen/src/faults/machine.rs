@@ -3,6 +3,7 @@
 use super::nodes::Nodes;
 use super::plan::{Fault, FaultKind};
 use super::shim::Row;
+use seedstorm_load::FaultLog;
 use std::io;
 use std::time::{Duration, Instant};
 use tokio::time::sleep;
@@ -11,19 +12,20 @@ use tokio::time::sleep;
 const ENDING: Duration = Duration::from_secs(10);
 const LOOK: Duration = Duration::from_millis(20);
 
-/// Brings a fault about and ends it. Gives when it began, whom it hit, and when it was over.
-pub(super) async fn carry_out(nodes: &Nodes, fault: &Fault) -> io::Result<(Instant, Vec<usize>, Instant)> {
+/// Brings a fault about and ends it.
+pub(super) async fn carry_out(nodes: &Nodes, fault: &Fault, log: &FaultLog) -> io::Result<()> {
     let names: Vec<String> = fault.kind.nodes().into_iter().map(str::to_owned).collect();
     let hit = nodes.find(&names).await;
     if hit.is_empty() {
         return Err(io::Error::other(format!("no node is {}", names.join(", "))));
     }
-    let from = Instant::now();
+    let (active, from) = (log.begin(fault.kind.name(), nodes.names(&hit)), Instant::now());
     let to = match fault.kind.disk() {
         Some(setting) => disk(nodes, &hit, setting, from + fault.lasts).await?,
         None => clock(nodes, hit[0], fault).await?,
     };
-    Ok((from, hit, to))
+    active.ended_at(to);
+    Ok(())
 }
 
 async fn clock(nodes: &Nodes, place: usize, fault: &Fault) -> io::Result<Instant> {

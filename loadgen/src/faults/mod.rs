@@ -9,9 +9,7 @@
 //! | `links` | connections between nodes, which can be cut and slowed down |
 //! | `shim`, `machine` | a preloaded library, and the faults of disks and clocks that it brings about |
 //! | `nemesis` | carries the faults out |
-//! | `elections` | how long it took until there was a new leader: pure |
 
-mod elections;
 mod links;
 mod machine;
 mod nemesis;
@@ -21,7 +19,6 @@ mod plan;
 mod process;
 mod shim;
 
-pub(crate) use elections::time_elections;
 pub(crate) use nemesis::Nemesis;
 pub(crate) use nodes::{AS_NODE, NodeSettings, PARTITIONS};
 pub use plan::{Fault, FaultKind, FaultPlan, LinkShape};

@@ -3,7 +3,7 @@
 use super::nodes::{NodeSettings, Nodes};
 use super::plan::{Fault, FaultKind};
 use crate::LoadError;
-use seedstorm_load::InjectedFault;
+use seedstorm_load::FaultLog;
 use std::io;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -11,7 +11,7 @@ use tokio::runtime::Runtime;
 use tokio::task::JoinHandle;
 
 /// What became of a fault.
-type Outcome = Result<InjectedFault, String>;
+type Outcome = Result<(), String>;
 
 /// The nodes, and what is going to happen to them. Both end when this is dropped.
 pub(crate) struct Nemesis {
@@ -50,13 +50,15 @@ impl Nemesis {
     }
 
     /// The load has begun: from now on the faults' times count.
-    pub(crate) fn begin(&mut self, begin: Instant) {
+    pub(crate) fn begin(&mut self, begin: Instant, log: &FaultLog) {
         self.begin = begin;
         for fault in std::mem::take(&mut self.faults) {
-            let (nodes, planned) = (self.nodes.clone(), fault.clone());
+            let (nodes, planned, log) = (self.nodes.clone(), fault.clone(), log.clone());
             let task = self.runtime.spawn(async move {
                 tokio::time::sleep_until((begin + fault.at).into()).await;
-                carry_out(&nodes, &fault).await.map_err(|error| format!("{}: {error}", fault.kind.name()))
+                carry_out(&nodes, &fault, &log)
+                    .await
+                    .map_err(|error| format!("{}: {error}", fault.kind.name()))
             });
             self.under_way.push((planned, task));
         }
@@ -64,15 +66,14 @@ impl Nemesis {
 
     /// The load is over. Waits for the faults that have begun, unless the run was `cancelled`, and until all nodes
     /// are ready again.
-    pub(crate) fn end(&mut self, cancelled: bool) -> Result<Vec<InjectedFault>, LoadError> {
+    pub(crate) fn end(&mut self, cancelled: bool) -> Result<(), LoadError> {
         let over = self.begin.elapsed();
-        let mut happened = Vec::new();
         for (fault, task) in self.under_way.drain(..) {
             if cancelled || fault.at >= over {
                 task.abort();
             }
             match self.runtime.block_on(task) {
-                Ok(outcome) => happened.push(outcome.map_err(LoadError::Nodes)?),
+                Ok(outcome) => outcome.map_err(LoadError::Nodes)?,
                 Err(error) if error.is_cancelled() => {}
                 Err(error) => return Err(LoadError::Nodes(error.to_string())),
             }
@@ -84,71 +85,58 @@ impl Nemesis {
             // All run again by now, and healing would hide it if one did not.
             self.nodes.check_alive().map_err(LoadError::Nodes)?;
         }
-        self.runtime.block_on(self.nodes.heal()).map_err(LoadError::Nodes)?;
-        happened.sort_by_key(|fault| fault.from);
-        Ok(happened)
+        self.runtime.block_on(self.nodes.heal()).map_err(LoadError::Nodes)
     }
 }
 
 /// Brings a fault about, waits, and ends it.
-async fn carry_out(nodes: &Nodes, fault: &Fault) -> io::Result<InjectedFault> {
+async fn carry_out(nodes: &Nodes, fault: &Fault, log: &FaultLog) -> io::Result<()> {
     let (kind, lasts) = (&fault.kind, fault.lasts);
-    let mut over = None;
-    let (from, hit) = match kind {
+    let begin = |hit: &[usize]| log.begin(kind.name(), nodes.names(hit));
+    match kind {
         FaultKind::Crash { nodes: names } => {
             let hit = nodes.find(names).await;
-            let from = Instant::now();
+            let _active = begin(&hit);
             for place in &hit {
                 nodes.kill(*place).await;
             }
             revive_after(nodes, &hit, lasts).await?;
-            (from, hit)
         }
         FaultKind::Terminate { nodes: names } => {
             let hit = nodes.find(names).await;
-            let from = Instant::now();
+            let _active = begin(&hit);
             nodes.terminate(&hit).await?;
             revive_after(nodes, &hit, lasts).await?;
-            (from, hit)
         }
         FaultKind::Pause { node } => {
             let hit = nodes.find(std::slice::from_ref(node)).await;
-            let from = Instant::now();
-            for place in &hit {
-                nodes.pause(*place)?;
-            }
+            let _active = begin(&hit);
+            hit.iter().try_for_each(|place| nodes.pause(*place))?;
             tokio::time::sleep(lasts).await;
-            for place in &hit {
-                nodes.resume(*place)?;
-            }
-            (from, hit)
+            hit.iter().try_for_each(|place| nodes.resume(*place))?;
         }
         FaultKind::Isolate { node } => {
             let hit = nodes.find(std::slice::from_ref(node)).await;
             let others = hit.first().map_or_else(Vec::new, |place| nodes.others(*place));
-            (cut(nodes, &hit, &others, lasts).await, hit)
+            let _active = begin(&hit);
+            cut(nodes, &hit, &others, lasts).await;
         }
         FaultKind::CutSymmetric { left, right } => {
             let (left, right) = (nodes.find(left).await, nodes.find(right).await);
-            (cut(nodes, &left, &right, lasts).await, [left, right].concat())
+            let _active = begin(&[&left[..], &right].concat());
+            cut(nodes, &left, &right, lasts).await;
         }
         FaultKind::SlowLink { from, to, typical_ms, .. } => {
             let (left, right) = (nodes.find(from).await, nodes.find(to).await);
             let (ways, delay) = (ways(&left, &right), Duration::from_millis(*typical_ms));
-            let from = Instant::now();
+            let _active = begin(&[left, right].concat());
             nodes.change(&ways, |condition| condition.delay += delay);
             tokio::time::sleep(lasts).await;
             nodes.change(&ways, |condition| condition.delay = condition.delay.saturating_sub(delay));
-            (from, [left, right].concat())
         }
-        _ => {
-            let (from, hit, to) = super::machine::carry_out(nodes, fault).await?;
-            over = Some(to);
-            (from, hit)
-        }
-    };
-    let (kind, nodes) = (kind.name().to_owned(), nodes.names(&hit));
-    Ok(InjectedFault { kind, nodes, from, to: over.unwrap_or_else(Instant::now) })
+        _ => super::machine::carry_out(nodes, fault, log).await?,
+    }
+    Ok(())
 }
 
 async fn revive_after(nodes: &Nodes, hit: &[usize], pause: Duration) -> io::Result<()> {
@@ -159,14 +147,12 @@ async fn revive_after(nodes: &Nodes, hit: &[usize], pause: Duration) -> io::Resu
     Ok(())
 }
 
-/// Cuts both ways between two sides for a while, and says when that began.
-async fn cut(nodes: &Nodes, left: &[usize], right: &[usize], lasts: Duration) -> Instant {
+/// Cuts both ways between two sides for a while.
+async fn cut(nodes: &Nodes, left: &[usize], right: &[usize], lasts: Duration) {
     let ways = [ways(left, right), ways(right, left)].concat();
-    let from = Instant::now();
     nodes.change(&ways, |condition| condition.cuts += 1);
     tokio::time::sleep(lasts).await;
     nodes.change(&ways, |condition| condition.cuts = condition.cuts.saturating_sub(1));
-    from
 }
 
 fn ways(from: &[usize], to: &[usize]) -> Vec<(usize, usize)> {

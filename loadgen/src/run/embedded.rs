@@ -3,7 +3,7 @@
 use super::drive;
 use super::polling::Observed;
 use crate::{LoadError, LoadOptions, Progress};
-use reports::model::LoadReport;
+use reports::model::{LoadReport, LoadResults};
 use server::embedded::{Cluster, EmbeddedOptions};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -19,6 +19,14 @@ const REPLICAS: usize = 3;
 ///
 /// `options.targets` and `options.token` are those of the cluster, whatever was set.
 pub fn run_embedded(options: LoadOptions, progress: &dyn Progress) -> Result<LoadReport, LoadError> {
+    embedded_by_request(options, progress).map(|results| results.load)
+}
+
+/// The same, with the figures of each request.
+pub(crate) fn embedded_by_request(
+    options: LoadOptions,
+    progress: &dyn Progress,
+) -> Result<LoadResults, LoadError> {
     let settings = EmbeddedOptions { workers: options.workers as u64, ..EmbeddedOptions::default() };
     let target = format!(
         "embedded cluster: 1 control + {} workers, {} partitions, {} replicas, fsync on",
@@ -35,7 +43,7 @@ pub(crate) fn run_on(
     settings: EmbeddedOptions,
     target: String,
     progress: &dyn Progress,
-) -> Result<LoadReport, LoadError> {
+) -> Result<LoadResults, LoadError> {
     // Before anything is started: a wrong option should cost nothing.
     options.check()?;
     let data = Data::new(options.data.as_deref())?;
@@ -60,7 +68,7 @@ fn load(
     cluster: &Cluster,
     observed: &Observed,
     progress: &dyn Progress,
-) -> Result<LoadReport, LoadError> {
+) -> Result<LoadResults, LoadError> {
     if !cluster.wait_ready(READY) {
         return Err(LoadError::Cluster("its nodes were not ready in time".to_owned()));
     }
@@ -69,7 +77,7 @@ fn load(
         options.targets.truncate(1);
     }
     options.token = cluster.token().to_owned();
-    drive(&options, Some(target), progress, observed, None)
+    drive(&options, |load| load.name = Some(target), progress, observed, None)
 }
 
 /// Where the cluster keeps its data.

@@ -10,8 +10,8 @@ use crate::faults::{Nemesis, PARTITIONS};
 use crate::sampling::Sampler;
 use crate::{LoadError, LoadOptions, Progress};
 use polling::Observed;
-use reports::model::{Judged, LoadReport};
-use seedstorm_load::{Hooks, InjectedFault, Started, run_with_hooks};
+use reports::model::{Judged, LoadReport, LoadResults};
+use seedstorm_load::{Hooks, Options, Started, run_with_hooks};
 use tokio::runtime::Runtime;
 
 mod embedded;
@@ -19,30 +19,40 @@ mod polling;
 mod processes;
 
 pub use embedded::run_embedded;
-pub(crate) use embedded::run_on;
+pub(crate) use embedded::{embedded_by_request, run_on};
 pub use processes::run_with_faults;
+pub(crate) use processes::with_faults_by_request;
 
 /// Drives the targets of `options` and reports what they sustained.
 ///
 /// Blocks until the load is over, and makes its own runtime: call it from a thread outside any. Runs in
 /// one process go one after the other. A cancelled run returns what it has.
-pub fn run(mut options: LoadOptions, progress: &dyn Progress) -> Result<LoadReport, LoadError> {
+pub fn run(options: LoadOptions, progress: &dyn Progress) -> Result<LoadReport, LoadError> {
+    by_request(options, None, progress).map(|results| results.load)
+}
+
+/// [`run`], with the figures of each request. `streams` are those of an HTTP/2 connection.
+pub(crate) fn by_request(
+    mut options: LoadOptions,
+    streams: Option<usize>,
+    progress: &dyn Progress,
+) -> Result<LoadResults, LoadError> {
     // Somebody else's service gets no request that its scenario does not name.
     options.sampling &= options.scenarios.is_empty();
     options.check()?;
-    drive(&options, None, progress, &Observed::default(), None)
+    drive(&options, |load| load.client.streams = streams, progress, &Observed::default(), None)
 }
 
-/// Drives the load while the nemesis, if there is one, injects its faults. `name` is what the report calls the target.
+/// Drives the load while the nemesis, if there is one, injects its faults. `adjust` sets what `options` cannot say.
 fn drive(
     options: &LoadOptions,
-    name: Option<String>,
+    adjust: impl FnOnce(&mut Options),
     progress: &dyn Progress,
     observed: &Observed,
     nemesis: Option<&mut Nemesis>,
-) -> Result<LoadReport, LoadError> {
+) -> Result<LoadResults, LoadError> {
     let mut load = options.for_engine();
-    load.name = name;
+    adjust(&mut load);
     let mut hooks = ClusterHooks { options, observed, nemesis, sampler: None, polling: None };
     run_with_hooks(&load, progress, &mut hooks)
 }
@@ -66,7 +76,7 @@ impl Hooks for ClusterHooks<'_> {
             self.sampler = Some(Sampler::start(self.options, run, self.nemesis.as_deref())?);
         }
         if let Some(nemesis) = &mut self.nemesis {
-            nemesis.begin(run.begin);
+            nemesis.begin(run.begin, &run.faults);
         }
         self.polling = Some(self.observed.start(run)?);
         Ok(())
@@ -76,9 +86,9 @@ impl Hooks for ClusterHooks<'_> {
         self.observed.cpus()
     }
 
-    fn end(&mut self, cancelled: bool) -> Result<Vec<InjectedFault>, LoadError> {
+    fn end(&mut self, cancelled: bool) -> Result<(), LoadError> {
         drop(self.polling.take());
-        self.nemesis.as_mut().map_or(Ok(Vec::new()), |nemesis| nemesis.end(cancelled))
+        self.nemesis.as_mut().map_or(Ok(()), |nemesis| nemesis.end(cancelled))
     }
 
     fn partition(&self, series: &str) -> u64 {

@@ -3,17 +3,16 @@
 use super::drive;
 use super::embedded::Data;
 use super::polling::Observed;
-use crate::faults::{Fault, Nemesis, NodeSettings, PARTITIONS, time_elections};
+use crate::faults::{Fault, Nemesis, NodeSettings, PARTITIONS};
 use crate::schedule::Shape;
 use crate::{LoadError, LoadOptions, Progress};
-use reports::model::LoadReport;
+use reports::model::{LoadReport, LoadResults};
+use seedstorm_load::time_elections;
 use std::path::PathBuf;
 use std::time::Duration;
 
 /// Load after the end of the last fault, which shows how the cluster comes back.
 const RECOVERY: Duration = Duration::from_secs(5);
-/// Arrivals that are kept, to tell what each fault cost: 40 bytes each.
-const ARRIVALS_MAX: f64 = 2e7;
 
 /// Starts a cluster of processes, drives it while `faults` happen, stops it. Blocks like [`run`](crate::run()).
 ///
@@ -24,22 +23,27 @@ const ARRIVALS_MAX: f64 = 2e7;
 /// # Errors
 /// [`LoadError`]; also if a node does not come back, or if nobody can tell whether writes were lost.
 pub fn run_with_faults(
-    mut options: LoadOptions,
+    options: LoadOptions,
     faults: Vec<Fault>,
     program: Option<PathBuf>,
     progress: &dyn Progress,
 ) -> Result<LoadReport, LoadError> {
+    with_faults_by_request(options, faults, program, progress).map(|results| results.load)
+}
+
+/// The same, with the figures of each request.
+pub(crate) fn with_faults_by_request(
+    mut options: LoadOptions,
+    faults: Vec<Fault>,
+    program: Option<PathBuf>,
+    progress: &dyn Progress,
+) -> Result<LoadResults, LoadError> {
     let over = faults.iter().map(Fault::end).max().unwrap_or_default().saturating_add(RECOVERY);
     options.step_seconds = options.step_seconds.max(over.as_secs_f64());
     options.ladder = false;
     options.knee = false;
-    let peak = options.schedule.as_ref().map_or(options.rps, |pattern| pattern.shape.peak());
     // Before anything is started: a wrong option should cost nothing.
     options.check()?;
-    if peak * (options.settle_seconds + options.step_seconds) > ARRIVALS_MAX {
-        let reason = format!("more than {ARRIVALS_MAX} requests; with faults, each is kept in memory");
-        return Err(LoadError::Option { option: "--duration", reason });
-    }
     if let Some(Shape::Recorded(times)) = options.schedule.as_ref().map(|pattern| &pattern.shape)
         && let Some(end) = times.last().filter(|end| **end < over)
     {
@@ -76,12 +80,12 @@ pub fn run_with_faults(
     }
     let target =
         format!("cluster of processes: 1 control + {} workers, {PARTITIONS} partitions", options.workers);
-    let report = drive(&options, Some(target), progress, &observed, Some(&mut nemesis));
+    let report = drive(&options, |load| load.name = Some(target), progress, &observed, Some(&mut nemesis));
     drop(nemesis);
     // Only now: the nodes write to it until they end.
     drop(data);
     let mut report = report?;
-    time_elections(&mut report.faults, &report.detail.leaderships);
+    time_elections(&mut report.load.faults, &report.load.detail.leaderships);
     Ok(report)
 }
 

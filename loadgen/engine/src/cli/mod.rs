@@ -10,7 +10,7 @@
 //! | `output` | where a report goes |
 //! | `repeat` | the same load several times, and against an earlier report |
 //! | `scenario` | `seedstorm scenario`: a preview, or a draft |
-//! | `shards` | one report from those of several generators |
+//! | `shards`, `shard_rows` | one report from those of several generators |
 //! | `simulated` | a simulated case beside its real run |
 
 use reports::shards::Shard;
@@ -21,10 +21,11 @@ mod repeat;
 mod reporting;
 mod request;
 mod scenario;
+mod shard_rows;
 mod shards;
 mod simulated;
 
-pub use load::{LOAD_EXAMPLES, LoadCommand};
+pub use load::{LOAD_EXAMPLES, LoadCommand, goose_main};
 pub use output::{read_report, write_file};
 pub use reporting::Reporting;
 pub use scenario::ScenarioCommand;

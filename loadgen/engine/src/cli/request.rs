@@ -2,17 +2,17 @@
 //!
 //! The arguments stay plain strings until here, because clap quotes a value that it refuses, and these hold secrets.
 
+use crate::browsing::{
+    Multipart, PartHead, basic_auth, read_body, shown_path, url_credentials, without_credentials,
+};
 use crate::connection::{ClientOptions, SCHEMES};
-use crate::options::without_credentials;
 use crate::{Options, ScenarioSource, SingleRequest, Workload};
 use anyhow::{Context, bail, ensure};
-use data_encoding::BASE64;
 use http::Method;
-use http::header::{AUTHORIZATION, HeaderMap, HeaderName, HeaderValue};
-use percent_encoding::percent_decode_str;
+use http::header::{self, HeaderMap, HeaderName, HeaderValue};
 use reqwest::Url;
 use std::fmt;
-use std::io::Read;
+use std::fs::File;
 use std::path::Path;
 
 const EXAMPLE: &str = "for example http://127.0.0.1:8080/health";
@@ -22,10 +22,10 @@ const EXAMPLE: &str = "for example http://127.0.0.1:8080/health";
 pub(super) struct RequestArguments {
     /// The URL to request; with --scenario, the base URL. `user:password@` is sent as Basic auth
     #[arg(value_name = "URL")]
-    url: String,
+    pub(super) url: Option<String>,
 
-    /// HTTP method [default: GET, or POST with --data]
-    #[arg(short = 'X', long, alias = "request", value_name = "METHOD")]
+    /// HTTP method [default: GET, or POST with a body]
+    #[arg(short = 'X', long, alias = "request", short_alias = 'm', value_name = "METHOD")]
     method: Option<String>,
 
     /// A header for every request, as 'name: value'; repeatable
@@ -33,19 +33,43 @@ pub(super) struct RequestArguments {
     headers: Vec<String>,
 
     /// Request body, or @FILE (@- for stdin); sent as JSON if it is JSON, otherwise as a form
-    #[arg(short, long, value_name = "BODY")]
-    data: Option<String>,
+    #[arg(short, long, aliases = ["data-binary"], value_name = "BODY")]
+    data: Vec<String>,
+
+    /// A part of a multipart body, as NAME=VALUE or NAME=@FILE[;type=TYPE]; repeatable
+    #[arg(short = 'F', long, value_name = "PART", conflicts_with = "data")]
+    form: Vec<String>,
+
+    /// Basic authentication
+    #[arg(short, long, short_alias = 'a', value_name = "USER:PASSWORD")]
+    user: Option<String>,
+
+    /// Cookies, as 'name=value; name=value'
+    #[arg(short = 'b', long, value_name = "COOKIES")]
+    cookie: Vec<String>,
+
+    /// The user-agent header
+    #[arg(short = 'A', long, value_name = "NAME")]
+    user_agent: Option<String>,
+
+    /// Ask for compressed responses
+    #[arg(long)]
+    compressed: bool,
+
+    /// Follow redirects
+    #[arg(short = 'L', long)]
+    location: bool,
 
     /// Send the requests of a scenario file; repeat it to mix files: `FILE=WEIGHT`
-    #[arg(long = "scenario", value_name = "FILE", conflicts_with_all = ["method", "data"])]
-    scenarios: Vec<ScenarioSource>,
+    #[arg(long = "scenario", value_name = "FILE", conflicts_with_all = ["method", "data", "form", "location"])]
+    pub(super) scenarios: Vec<ScenarioSource>,
 
     /// The value of `${token}` in a scenario
     #[arg(long, env = "SEEDSTORM_LOAD_TOKEN", hide_env_values = true)]
     token: Option<String>,
 
     /// Use HTTP/2: by ALPN for https://, with prior knowledge for http://
-    #[arg(long)]
+    #[arg(long, alias = "http2-prior-knowledge")]
     http2: bool,
 
     /// Accept any TLS certificate
@@ -58,30 +82,51 @@ pub(super) struct RequestArguments {
 
 impl fmt::Debug for RequestArguments {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("RequestArguments")
-            .field("url", &without_credentials(&self.url))
-            .finish_non_exhaustive()
+        f.debug_struct("RequestArguments").finish_non_exhaustive()
     }
 }
 
 impl RequestArguments {
-    /// Default options with this target and workload.
-    pub(super) fn options(&self) -> anyhow::Result<Options> {
-        let (url, path) = parse_url(&self.url)?;
+    /// The first flag that says what a request to a URL is like.
+    pub(super) fn first_flag(&self) -> Option<&'static str> {
+        let client = &self.client;
+        let flags = [
+            ("--method", self.method.is_some()),
+            ("--header", !self.headers.is_empty()),
+            ("--data", !self.data.is_empty()),
+            ("--form", !self.form.is_empty()),
+            ("--user", self.user.is_some()),
+            ("--cookie", !self.cookie.is_empty()),
+            ("--user-agent", self.user_agent.is_some()),
+            ("--compressed", self.compressed),
+            ("--location", self.location),
+            ("--scenario", !self.scenarios.is_empty()),
+            ("--http2", self.http2),
+            ("--cacert", client.cacert.is_some()),
+            ("--cert", client.cert.is_some()),
+            ("--streams", client.streams.is_some()),
+            ("--protoset", client.protoset.is_some()),
+            ("--insecure", self.insecure),
+        ];
+        flags.into_iter().find_map(|(flag, is_given)| is_given.then_some(flag))
+    }
+
+    /// `options` with this target and workload.
+    pub(super) fn add_to(&self, options: Options) -> anyhow::Result<Options> {
+        let (url, path) =
+            parse_url(self.url.as_deref().with_context(|| format!("no URL given; {EXAMPLE}"))?)?;
         // `Url::origin` knows no gRPC.
         let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
         let origin = format!("{}://{}{port}", url.scheme(), url.host_str().unwrap_or_default());
-        let mut headers = HeaderMap::new();
-        for (number, text) in (1..).zip(&self.headers) {
-            let (name, value) = parse_header(text).with_context(|| format!("--header number {number}"))?;
-            headers.append(name, value);
-        }
-        if let Some(credentials) = basic_auth(&url)? {
-            headers.entry(AUTHORIZATION).or_insert(credentials);
-        }
-        let (http2, insecure, token) = (self.http2, self.insecure, self.token.clone());
-        let client = self.client.clone();
-        let options = Options { headers, http2, insecure, client, token, ..Options::default() };
+        let mut options = Options {
+            headers: self.headers(&url)?,
+            http2: self.http2,
+            insecure: self.insecure,
+            client: self.client.clone(),
+            token: self.token.clone(),
+            follow_redirects: self.location,
+            ..options
+        };
         if !self.scenarios.is_empty() {
             ensure!(
                 url.query().is_none(),
@@ -90,7 +135,10 @@ impl RequestArguments {
             let workload = Workload::Scenarios(self.scenarios.clone());
             return Ok(Options { targets: vec![origin + url.path()], workload, ..options });
         }
-        let body = self.data.as_deref().map(read_body).transpose()?;
+        let body = self.body()?;
+        if !self.form.is_empty() {
+            options.headers.insert(header::CONTENT_TYPE, Multipart::content_type().try_into()?);
+        }
         let method = match &self.method {
             Some(text) => text.to_ascii_uppercase().parse::<Method>().ok().with_context(|| {
                 format!("--method: {text:?} is not an HTTP method; for example GET, POST or DELETE")
@@ -98,9 +146,53 @@ impl RequestArguments {
             None if body.is_some() => Method::POST,
             None => Method::GET,
         };
-        let name = Some(format!("{method} {origin}{path}"));
+        let name = Some(format!("{method} {origin}{}", shown_path(path)));
         let workload = Workload::Request(SingleRequest { method, path: path.to_owned(), body });
         Ok(Options { targets: vec![origin], name, workload, ..options })
+    }
+
+    /// Those of `--header`, and those that other flags and the URL stand for.
+    fn headers(&self, url: &Url) -> anyhow::Result<HeaderMap> {
+        let mut headers = HeaderMap::new();
+        for (number, text) in (1..).zip(&self.headers) {
+            let (name, value) = parse_header(text).with_context(|| format!("--header number {number}"))?;
+            headers.append(name, value);
+        }
+        for cookie in &self.cookie {
+            ensure!(cookie.contains('='), "--cookie: expected 'name=value'; files of cookies are not read");
+            headers.append(header::COOKIE, secret(cookie).context("--cookie contains a control character")?);
+        }
+        ensure!(self.user.as_ref().is_none_or(|user| user.contains(':')), "--user: expected USER:PASSWORD");
+        let credentials = self.user.as_ref().map(|user| basic_auth(user.as_bytes()));
+        let implied = [
+            (header::AUTHORIZATION, credentials.or_else(|| url_credentials(url))),
+            (header::USER_AGENT, self.user_agent.clone()),
+            (header::ACCEPT_ENCODING, self.compressed.then(|| "gzip, deflate, br, zstd".to_owned())),
+        ];
+        for (name, text) in implied.into_iter().filter_map(|(name, text)| Some((name, text?))) {
+            let value = secret(&text)
+                .with_context(|| format!("the value of `{name}` contains a control character"))?;
+            headers.entry(name).or_insert(value);
+        }
+        Ok(headers)
+    }
+
+    /// Several of `--data` are joined as curl joins them.
+    fn body(&self) -> anyhow::Result<Option<Vec<u8>>> {
+        if self.form.is_empty() {
+            let pieces = self.data.iter().map(|data| contents(data).context("--data"));
+            let pieces = pieces.collect::<anyhow::Result<Vec<_>>>()?;
+            return Ok((!pieces.is_empty()).then(|| pieces.join(&b'&')));
+        }
+        let mut body = Multipart::default();
+        for part in &self.form {
+            let (name, value) = part.split_once('=').context("--form: expected NAME=VALUE or NAME=@FILE")?;
+            let typed = value.rsplit_once(";type=").map(|(value, media_type)| (value, Some(media_type)));
+            let (value, media_type) = typed.unwrap_or((value, None));
+            let filename = value.strip_prefix('@').and_then(|file| Path::new(file).file_name()?.to_str());
+            body.add(&PartHead::new(name, filename, media_type), &contents(value).context("--form")?);
+        }
+        Ok(Some(body.finish()))
     }
 }
 
@@ -133,16 +225,6 @@ fn parse_header(text: &str) -> anyhow::Result<(HeaderName, HeaderValue)> {
     Ok((name, value))
 }
 
-/// The header for the URL's credentials, if it has any.
-fn basic_auth(url: &Url) -> anyhow::Result<Option<HeaderValue>> {
-    if url.username().is_empty() && url.password().is_none() {
-        return Ok(None);
-    }
-    let credentials = format!("{}:{}", url.username(), url.password().unwrap_or_default());
-    let credentials: Vec<u8> = percent_decode_str(&credentials).collect();
-    secret(&format!("Basic {}", BASE64.encode(&credentials))).map(Some).context("invalid credentials")
-}
-
 /// A header value that `Debug` does not show.
 fn secret(text: &str) -> Option<HeaderValue> {
     let mut value = HeaderValue::from_str(text).ok()?;
@@ -150,14 +232,11 @@ fn secret(text: &str) -> Option<HeaderValue> {
     Some(value)
 }
 
-fn read_body(data: &str) -> anyhow::Result<Vec<u8>> {
-    match data.strip_prefix('@') {
-        None => Ok(data.into()),
-        Some("-") => {
-            let mut body = Vec::new();
-            std::io::stdin().read_to_end(&mut body).context("--data: cannot read standard input")?;
-            Ok(body)
-        }
-        Some(file) => std::fs::read(file).with_context(|| format!("--data: cannot read {file}")),
+/// The text itself, or what `@FILE` or `@-` holds.
+fn contents(text: &str) -> anyhow::Result<Vec<u8>> {
+    match text.strip_prefix('@') {
+        None => Ok(text.into()),
+        Some("-") => read_body(Ok(std::io::stdin())).context("cannot read standard input"),
+        Some(file) => read_body(File::open(file)).with_context(|| format!("cannot read {file}")),
     }
 }

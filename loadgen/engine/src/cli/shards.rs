@@ -2,17 +2,18 @@
 //! arrival, and their reports become one.
 
 use super::output::{Output, read_by_request};
+use super::shard_rows::sum_errors;
 use crate::measurement::latency::{Latencies, add, from_text, latencies, summary};
 use crate::run::consistency::{reasons, together};
 use anyhow::Context;
 use reports::histograms::ExactLatencies;
 use reports::model::{
-    ErrorCount, LatencySummary, LoadConsistency, LoadDetail, LoadReport, LoadSecond, LoadStep, Report,
-    StepBreakdown, Validity,
+    LatencySummary, LoadConsistency, LoadDetail, LoadReport, LoadSecond, LoadStep, Report, StepBreakdown,
+    Validity,
 };
 use reports::shards::Shard;
 use seedstorm_console::eprintln;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// Between targets that are not the same.
@@ -52,15 +53,19 @@ pub fn merge_reports(files: &[PathBuf], out: &Path) -> anyhow::Result<u8> {
 }
 
 fn merge_files(files: &[PathBuf]) -> anyhow::Result<(Report, Vec<StepBreakdown>)> {
-    let part = |path: &PathBuf| anyhow::Ok((path.display().to_string(), read_by_request(path)?.0));
-    let reports = files.iter().map(part).collect::<anyhow::Result<Vec<_>>>()?;
+    let (mut reports, mut breakdowns) = (Vec::new(), Vec::new());
+    for path in files {
+        let (report, by_request) = read_by_request(path)?;
+        reports.push((path.display().to_string(), report));
+        breakdowns.push(by_request);
+    }
     let report = merge(reports).map_err(anyhow::Error::msg)?;
     if let Some(targets) = report.load.as_ref().map(|load| &load.target).filter(|all| all.contains(OTHER)) {
         eprintln!(
             "warning: the shards name different targets; merge them only if these are one service: {targets}"
         );
     }
-    Ok((report, Vec::new()))
+    Ok((report, super::shard_rows::merge(&breakdowns).unwrap_or_default()))
 }
 
 /// One report out of those of all shards, each with its name for messages.
@@ -146,11 +151,6 @@ fn step(parts: &[&LoadStep]) -> Option<LoadStep> {
         }
         Some(summary(&all))
     };
-    let mut errors: BTreeMap<&str, ErrorCount> = BTreeMap::new();
-    for error in parts.iter().flat_map(|part| &part.errors) {
-        errors.entry(&error.class).or_insert_with(|| ErrorCount { count: 0, ..error.clone() }).count +=
-            error.count;
-    }
     let of_shard = |(number, reason): (usize, &String)| format!("shard {number}: {reason}");
     let invalid = (1..).zip(parts).find_map(|(number, part)| match &part.validity {
         Validity::Invalid(reason) => Some(of_shard((number, reason))),
@@ -165,7 +165,7 @@ fn step(parts: &[&LoadStep]) -> Option<LoadStep> {
         sent: sum(|part| part.sent),
         sent_on_time: sum(|part| part.sent_on_time),
         ok: sum(|part| part.ok),
-        errors: errors.into_values().collect(),
+        errors: sum_errors(parts.iter().flat_map(|part| &part.errors)),
         intended: latency(|exact| &exact.intended)?,
         service: latency(|exact| &exact.service)?,
         queue: latency(|exact| &exact.queue)?,

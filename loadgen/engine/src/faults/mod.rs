@@ -3,11 +3,17 @@
 //! | file | holds |
 //! |---|---|
 //! | `impact` | what each fault cost: pure |
+//! | `log` | where injectors and users tell what happens |
+//! | `elections` | how long it took until there was a new leader: pure |
 //! | `ports` | addresses that stay free for a process that was killed |
 
+mod elections;
 mod impact;
+mod log;
 mod ports;
 
-pub(crate) use impact::impacts;
-pub use impact::{InjectedFault, simulated_impacts};
+pub use elections::time_elections;
+pub(crate) use impact::Answered;
+pub use impact::simulated_impacts;
+pub use log::{ActiveFault, FaultLog};
 pub use ports::free_address;

@@ -27,7 +27,7 @@ const READY: Duration = Duration::from_secs(30);
 const END: Duration = Duration::from_secs(10);
 /// Between a closed queue and goose's word to exit: goose looks twice a second.
 const EXIT_POLL: Duration = Duration::from_millis(50);
-/// Open files that are left for everything else than connections.
+/// Open files that are left for everything else than connections; of a low limit, a quarter.
 const FILES_KEPT: u64 = 256;
 
 /// Goose's kill switch is one a process, so runs go one after the other.
@@ -133,8 +133,8 @@ impl Drop for Executor {
 /// As many users as were asked for, or as there can be connections, one to each target: in an embedded run
 /// both ends are ours.
 fn affordable_users(plan: &Plan) -> usize {
-    let each = 2 * plan.targets.len();
-    let affordable = os::raise_open_files().map(|files| files.saturating_sub(FILES_KEPT) as usize / each);
+    let each = 2 * plan.targets.len().max(1);
+    let affordable = os::raise_open_files().map(|files| (files - FILES_KEPT.min(files / 4)) as usize / each);
     let users = plan.users.min(affordable.unwrap_or(usize::MAX)).max(1);
     os::reserve_open_files(users * each + FILES_KEPT as usize - 1);
     users
@@ -148,8 +148,6 @@ fn attack(plan: &Plan, users: usize, shared: &Arc<Shared>) -> Result<GooseAttack
     configuration.users = Some(users);
     configuration.increase_rate = Some("100000".to_owned());
     configuration.no_telnet = true;
-    // Goose's own client sends nothing. With verification on, building it fails on a host without CA certificates.
-    configuration.accept_invalid_certs = true;
     // Goose's own client sends nothing. With verification on, building it fails on a host without CA certificates.
     configuration.accept_invalid_certs = true;
     configuration.no_metrics = plan.options.goose_report.is_none();
@@ -174,13 +172,13 @@ fn attack(plan: &Plan, users: usize, shared: &Arc<Shared>) -> Result<GooseAttack
 
 /// Reports the user ready, serves tickets until the queue is closed, and waits for goose's word to exit.
 async fn serve(user: &mut GooseUser, shared: Arc<Shared>) -> TransactionResult {
-    shared.ready.fetch_add(1, Ordering::Release);
+    let number = shared.ready.fetch_add(1, Ordering::Release);
     if shared.work.tell_goose {
-        shared.work.serve(Some(user)).await;
+        shared.work.serve(number, Some(user)).await;
     } else {
         // In a task of its own, since whatever wakes this one goes through goose's futures first, twice a request.
         // A panic in it was printed already.
-        let _ended = tokio::spawn(async move { shared.work.serve(None).await }).await;
+        let _ended = tokio::spawn(async move { shared.work.serve(number, None).await }).await;
     }
     tokio::time::sleep(EXIT_POLL).await;
     Ok(())

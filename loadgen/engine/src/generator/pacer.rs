@@ -4,12 +4,12 @@
 //! fell due while it slept go out at once, and tickets that find the queue full are counted as shed.
 
 use super::queue::Queue;
+use crate::faults::{Answered, FaultLog};
 use crate::measurement::latency::{Latencies, latencies, record};
 use crate::measurement::step::ON_TIME;
 use crate::os::Urgency;
 use crate::schedule::{Schedule, Ticket};
 use crate::{CancelToken, LoadError, os};
-use parking_lot::Mutex;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc;
@@ -51,8 +51,8 @@ pub(crate) struct Emission {
     pub(crate) lag_us: AtomicU64,
     /// The rest of the present step is not to be sent.
     pub(crate) is_cut_short: AtomicBool,
-    /// Every ticket that was shed, where somebody asks for them.
-    pub(crate) shed: Option<Mutex<Vec<Ticket>>>,
+    /// Told of every ticket that is shed, if faults are injected.
+    pub(crate) faults: Option<FaultLog>,
 }
 
 /// The running thread. Dropping it ends the thread at the next order.
@@ -182,8 +182,10 @@ impl Pace {
         self.emission.queued.fetch_add(due, Ordering::Release);
         let accepted = self.queue.offer(&self.batch);
         let shed = due - accepted as u64;
-        if let Some(all) = &self.emission.shed {
-            all.lock().extend_from_slice(&self.batch[accepted..]);
+        if let Some(faults) = &self.emission.faults {
+            self.batch[accepted..]
+                .iter()
+                .for_each(|ticket| faults.observe(&Answered::never_sent(ticket.due)));
         }
         self.batch.clear();
         self.emission.queued.fetch_sub(shed, Ordering::Release);
@@ -229,6 +231,21 @@ mod tests {
         assert_eq!((paced.offered, paced.shed), (300, 290));
         assert_eq!(tickets.len(), 10);
         assert!(begin.elapsed() < Duration::from_secs(3));
+    }
+
+    #[test]
+    fn who_is_shed_while_a_fault_lasts_is_among_its_failures() {
+        let faults = FaultLog::default();
+        let emission = Arc::new(Emission { faults: Some(faults.clone()), ..Emission::default() });
+        // Room for ten, and nobody who takes them.
+        let pacer = Pacer::start(Arc::new(Queue::new(10)), emission, CancelToken::new()).expect("a thread");
+        let schedule = Schedule::constant(1_000.0, Duration::ZERO, Duration::from_millis(100));
+        let _pause = faults.begin("pause", Vec::new());
+        let start = Instant::now();
+        pacer.begin(Order { step: 0, schedule, start }).expect("the thread runs");
+        assert_eq!(pacer.finish().expect("the thread runs").shed, 90);
+        pacer.stop();
+        assert_eq!(faults.costs(start)[0].failed, 90);
     }
 
     #[test]

@@ -4,9 +4,10 @@
 //! a CPU. Metric names carry a prefix of the run, so that runs against one target do not mix.
 
 use crate::LoadError;
-use crate::connection::{Address, Answer, Failure, Target};
+use crate::connection::{Address, Answer, Connections, Failure, Target};
 use crate::measurement::values;
 use crate::options::Plan;
+use std::time::{Duration, Instant};
 
 /// Every request of the run, as the bytes that go over the wire.
 pub(crate) struct Requests {
@@ -15,6 +16,8 @@ pub(crate) struct Requests {
     /// By target, value and series.
     writes: Vec<Box<[u8]>>,
     reads: Vec<Box<[u8]>>,
+    /// The token and the body of a write to a series that is not read back.
+    trial: (String, String),
 }
 
 impl Requests {
@@ -33,7 +36,36 @@ impl Requests {
             bytes("GET", &addresses[0], &format!("metrics/{name}/aggregate"), plan.options.token(), "")
         };
         let reads = names.iter().map(read).collect();
-        Ok(Self { names, addresses, writes, reads })
+        let trial = serde_json::json!({ "metric_name": format!("load_{run}_trial"), "value": values[0] });
+        Ok(Self {
+            names,
+            addresses,
+            writes,
+            reads,
+            trial: (plan.options.token().to_owned(), trial.to_string()),
+        })
+    }
+
+    /// Finds a target that does not have this API, before it is sent a stream of writes with the token. Gives its
+    /// number and its answer to one write. Who does not answer may be a cluster that is down, which is a result.
+    pub(crate) async fn find_stranger(&self, timeout: Duration) -> Option<(usize, u16)> {
+        let (mut connections, (token, body)) = (Connections::new(timeout), &self.trial);
+        for (number, address) in self.addresses.iter().enumerate() {
+            // Our own nodes are known by how they refuse a read, so they need not be written to.
+            let read = bytes("GET", address, "metrics/load/aggregate", "", "");
+            match connections.ask(&address.target, &read, Instant::now()).await {
+                Ok(answer) if !is_our_refusal(&answer) => {}
+                _ => continue,
+            }
+            let write = bytes("POST", address, "metrics", token, body);
+            let Ok(answer) = connections.ask(&address.target, &write, Instant::now()).await else { continue };
+            let says_how_it_went =
+                json(&answer)["success"].is_boolean() && !matches!(answer.status, 404 | 405);
+            if !says_how_it_went && !is_our_refusal(&answer) && !matches!(answer.status, 502..=504) {
+                return Some((number, answer.status));
+            }
+        }
+        None
     }
 
     /// Names of the series.
@@ -67,11 +99,22 @@ impl Requests {
 fn bytes(method: &str, address: &Address, path: &str, token: &str, body: &str) -> Box<[u8]> {
     let Address { base, host, .. } = address;
     let length = body.len();
+    let authorization =
+        if token.is_empty() { String::new() } else { format!("authorization: Bearer {token}\r\n") };
     let head = format!(
-        "{method} {base}{path} HTTP/1.1\r\nhost: {host}\r\nauthorization: Bearer {token}\r\n\
+        "{method} {base}{path} HTTP/1.1\r\nhost: {host}\r\n{authorization}\
          content-type: application/json\r\ncontent-length: {length}\r\n\r\n"
     );
     (head + body).into_bytes().into()
+}
+
+fn json(answer: &Answer) -> serde_json::Value {
+    serde_json::from_slice(&answer.body).unwrap_or_default()
+}
+
+fn is_our_refusal(answer: &Answer) -> bool {
+    let problem = json(answer);
+    problem["code"] == "unauthorized" && problem["success"] == false
 }
 
 /// Checks the response to a write.

@@ -1,80 +1,92 @@
 //! The same request for every arrival, built once for each target.
 
-use crate::SingleRequest;
-use crate::connection::{Address, Answer, Failure, Target};
-use http::Method;
-use http::header::{CONTENT_TYPE, HOST, HeaderMap, HeaderValue, USER_AGENT};
+use crate::browsing::{Jar, Message, Refusal, Router, shown_path};
+use crate::connection::{Answer, Target};
+use crate::options::Plan;
+use crate::{LoadError, SingleRequest};
+use http::header::{CONTENT_TYPE, HOST, HeaderMap, HeaderValue};
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use serde::de::IgnoredAny;
 
 /// What would end the path in a request line. Non-ASCII text is always encoded.
 const ENCODED: &AsciiSet = &CONTROLS.add(b' ');
-/// Many gateways refuse a request without one.
-const AGENT: &str = concat!("seedstorm/", env!("CARGO_PKG_VERSION"));
 
-/// One request, as the bytes that go to each target.
+/// One request, and the bytes that go to each target.
 pub(crate) struct Single {
+    pub(super) name: String,
+    pub(super) router: Router,
+    pub(super) follows_redirects: bool,
     request: SingleRequest,
-    wire: Vec<(Target, Vec<u8>)>,
+    path_shown: String,
+    headers: HeaderMap,
+    wire: Vec<Vec<u8>>,
 }
 
 impl Single {
-    pub(super) fn new(request: &SingleRequest, headers: &HeaderMap, addresses: Vec<Address>) -> Self {
-        let mut headers = headers.clone();
+    pub(super) fn new(request: &SingleRequest, plan: &Plan) -> Result<Self, LoadError> {
+        let mut headers = plan.options.default_headers()?;
+        headers.extend(plan.options.headers.clone());
         // The addresses have it.
         headers.remove(HOST);
-        headers.entry(USER_AGENT).or_insert(HeaderValue::from_static(AGENT));
         if let Some(body) = &request.body {
             let is_json = serde_json::from_slice::<IgnoredAny>(body).is_ok();
             let media_type = if is_json { "application/json" } else { "application/x-www-form-urlencoded" };
             headers.entry(CONTENT_TYPE).or_insert(HeaderValue::from_static(media_type));
         }
-        let build = |address: Address| (address.target.clone(), bytes(request, &headers, &address));
-        Self { request: request.clone(), wire: addresses.into_iter().map(build).collect() }
+        let mut single = Self {
+            name: request.name(),
+            router: plan.router()?,
+            follows_redirects: plan.options.follow_redirects,
+            path_shown: shown_path(if request.path.is_empty() { "/" } else { &request.path }),
+            request: request.clone(),
+            headers,
+            wire: Vec::new(),
+        };
+        let targets = 0..single.router.addresses().len() as u64;
+        single.wire = targets.map(|seq| single.message(seq).bytes(&Jar::default())).collect();
+        Ok(single)
     }
 
     /// The request of arrival `seq`, and where it goes.
     pub(crate) fn request(&self, seq: u64) -> (&Target, &[u8]) {
-        let (target, bytes) = &self.wire[(seq % self.wire.len() as u64) as usize];
-        (target, bytes)
+        (&self.router.address(seq).target, &self.wire[(seq % self.wire.len() as u64) as usize])
+    }
+
+    /// The same, in a form that can follow redirects.
+    pub(super) fn message(&self, seq: u64) -> Message<'_> {
+        let SingleRequest { method, path, body } = &self.request;
+        let mut message = Message::new(method.as_str(), self.router.address(seq));
+        message.path.push('/');
+        message.path.extend(utf8_percent_encode(path.strip_prefix('/').unwrap_or(path), ENCODED));
+        for (name, value) in &self.headers {
+            message.add_header(name.as_str(), &String::from_utf8_lossy(value.as_bytes()));
+        }
+        message.body = body.as_deref().map(Into::into);
+        message
     }
 
     /// Method and path, for goose, which refuses an empty name.
     pub(super) fn label(&self) -> (&str, &str) {
-        let SingleRequest { method, path, .. } = &self.request;
-        (method.as_str(), if path.is_empty() { "/" } else { path })
+        (self.request.method.as_str(), &self.path_shown)
     }
-}
-
-fn bytes(SingleRequest { method, path, body }: &SingleRequest, headers: &HeaderMap, to: &Address) -> Vec<u8> {
-    // The base ends in a slash.
-    let path = utf8_percent_encode(path.strip_prefix('/').unwrap_or(path), ENCODED);
-    let mut out = format!("{method} {}{path} HTTP/1.1\r\nhost: {}\r\n", to.base, to.host).into_bytes();
-    for (name, value) in headers {
-        out.extend([name.as_str().as_bytes(), b": ", value.as_bytes(), b"\r\n"].concat());
-    }
-    if body.is_some() || ![Method::GET, Method::HEAD].contains(method) {
-        out.extend(format!("content-length: {}\r\n", body.as_ref().map_or(0, Vec::len)).bytes());
-    }
-    out.extend(b"\r\n".iter().chain(body.iter().flatten()));
-    out
 }
 
 /// Any 2xx is a success.
-pub(super) fn check(answer: &Answer) -> Result<(), Failure> {
-    if (200..300).contains(&answer.status) { Ok(()) } else { Err(Failure::of_status(answer)) }
+pub(super) fn check(answer: &Answer) -> Result<(), Refusal> {
+    if (200..300).contains(&answer.status) { Ok(()) } else { Err(Refusal::of_status(answer)) }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::connection::Wire;
+    use crate::Options;
+    use crate::browsing::USER_AGENT as AGENT;
+    use http::Method;
 
     fn sent(method: Method, path: &str, body: Option<&str>) -> String {
-        let url = "http://shop:81/".parse().expect("a URL");
-        let addresses = Address::all(&[url], Wire::default()).expect("a host");
+        let plan = Options { targets: vec!["http://shop:81/".to_owned()], ..Options::default() }.plan();
         let request = SingleRequest { method, path: path.to_owned(), body: body.map(Vec::from) };
-        let single = Single::new(&request, &HeaderMap::new(), addresses);
+        let single = Single::new(&request, &plan.expect("good options")).expect("a host");
         String::from_utf8_lossy(single.request(7).1).into_owned()
     }
 

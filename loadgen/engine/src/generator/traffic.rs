@@ -1,12 +1,16 @@
-//! What arrivals send: one request, writes of metrics that are read back afterwards, or scenarios.
+//! What arrivals send: one request, writes of metrics that are read back afterwards, scenarios, or a caller's own.
 
+use super::goose_scenarios::GooseDriver;
 use super::request::{self, Requests};
 use super::single::{self, Single};
-use crate::connection::{Answer, Failure, Target};
+use crate::browsing::{Exchange, Jar, Redirects, Refusal};
+use crate::connection::{Answer, Connections, Target};
+use crate::measurement::{Arrival, Driver, Kind, Outcome, User};
 use crate::options::Plan;
-use crate::scenario::{Mix, Session};
+use crate::scenario::{Logins, Mix, Session};
 use crate::{LoadError, Workload};
-use std::borrow::Cow;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 /// What a run sends.
 pub(crate) enum Traffic {
@@ -16,14 +20,33 @@ pub(crate) enum Traffic {
     Metrics(Requests),
     /// Whatever scenarios say.
     Scenario(Mix),
+    /// Whatever a driver's users do.
+    Driver(Arc<dyn Driver>),
 }
 
-/// The request of one arrival.
-pub(crate) struct Sending<'a> {
-    pub(crate) target: &'a Target,
-    pub(crate) bytes: Cow<'a, [u8]>,
-    /// Of metrics the series, of a scenario the request: counted apart.
-    pub(crate) kind: usize,
+/// What one user keeps from arrival to arrival.
+pub(super) struct Belongings {
+    number: usize,
+    connections: Connections,
+    logins: Logins,
+    driven: Option<Box<dyn User>>,
+}
+
+impl Belongings {
+    pub(super) fn new(number: usize, request_timeout: Duration) -> Self {
+        Self {
+            number,
+            connections: Connections::new(request_timeout),
+            logins: Logins::default(),
+            driven: None,
+        }
+    }
+
+    pub(super) async fn finish(self) {
+        if let Some(mut user) = self.driven {
+            user.finish().await;
+        }
+    }
 }
 
 impl Traffic {
@@ -31,72 +54,106 @@ impl Traffic {
     pub(crate) fn new(plan: &Plan, run: &str) -> Result<Self, LoadError> {
         let options = &plan.options;
         Ok(match &options.workload {
-            Workload::Request(request) => {
-                Self::Single(Single::new(request, &options.headers, plan.addresses()?))
-            }
+            Workload::Request(request) => Self::Single(Single::new(request, plan)?),
             Workload::Metrics { series } => Self::Metrics(Requests::new(plan, *series, run)?),
             Workload::Scenarios(_) => {
                 let mut sessions = Vec::new();
                 for (scenario, weight) in &plan.scenarios {
                     let session =
-                        Session::new(scenario.clone(), plan.addresses()?, run, options.token(), options.seed);
+                        Session::new(scenario.clone(), plan.router()?, run, options.token(), options.seed);
                     sessions.push((session, *weight));
                 }
                 Self::Scenario(Mix::new(sessions, options.seed))
             }
+            Workload::Goose(scenarios) => Self::Driver(Arc::new(GooseDriver::new(scenarios, plan)?)),
+            Workload::Driver(driver) => Self::Driver(driver.clone()),
         })
     }
 
-    /// How many kinds of requests are counted apart.
-    pub(crate) fn kinds(&self) -> usize {
+    /// The requests that are known beforehand. `partition` tells where a series of metrics is.
+    pub(crate) fn kinds(&self, partition: impl Fn(&str) -> u64) -> Vec<Kind> {
         match self {
-            Self::Single(_) => 1,
-            Self::Metrics(requests) => requests.names().len(),
-            Self::Scenario(mix) => mix.requests(),
-        }
-    }
-
-    /// The request of arrival `seq`.
-    pub(crate) fn sending(&self, seq: u64) -> Sending<'_> {
-        match self {
-            Self::Single(single) => {
-                let (target, bytes) = single.request(seq);
-                Sending { target, bytes: Cow::Borrowed(bytes), kind: 0 }
-            }
+            Self::Single(single) => vec![Kind { name: single.name.clone(), partition: Some(0) }],
             Self::Metrics(requests) => {
-                let (target, bytes) = requests.request(seq);
-                Sending { target, bytes: Cow::Borrowed(bytes), kind: requests.series(seq) }
+                let kind = |series: &String| Kind {
+                    name: Workload::METRICS_REQUEST.to_owned(),
+                    partition: Some(partition(series)),
+                };
+                requests.names().iter().map(kind).collect()
             }
-            Self::Scenario(mix) => {
-                let (kind, bytes) = mix.request(seq);
-                Sending { target: mix.target(seq), bytes: Cow::Owned(bytes), kind }
-            }
+            Self::Scenario(mix) => mix.kinds(),
+            Self::Driver(_) => Vec::new(),
         }
     }
 
-    /// The series that requests of this kind write to, where that is known.
-    pub(crate) fn series(&self, kind: usize) -> Option<&str> {
+    /// How long an arrival may take.
+    pub(crate) fn longest_arrival(&self, plan: &Plan) -> Duration {
         match self {
-            Self::Metrics(requests) => Some(&requests.names()[kind]),
-            Self::Single(_) | Self::Scenario(_) => None,
+            Self::Driver(driver) => driver.longest_arrival(plan.request_timeout),
+            _ => plan.request_timeout * plan.extent.requests + plan.extent.think,
         }
     }
 
-    /// Checks the response to a request of this kind.
-    pub(crate) fn check(&self, kind: usize, answer: &Answer) -> Result<(), Failure> {
+    /// Sends an arrival's requests. The boxes keep the future of a plain request small.
+    pub(super) async fn serve<'a>(&'a self, arrival: &mut Arrival<'a>, own: &mut Belongings) {
+        let (seq, connections) = (arrival.number(), &mut own.connections);
         match self {
-            Self::Single(_) => single::check(answer),
-            Self::Metrics(_) => request::check(answer),
-            Self::Scenario(mix) => mix.check(kind, answer),
+            Self::Single(single) if single.follows_redirects => {
+                let mut exchange = Exchange { router: &single.router, connections, jar: &mut Jar::default() };
+                let message = Ok(single.message(seq));
+                let served = exchange
+                    .serve((arrival, 0), message, Redirects::Anywhere, |_, answer, _| single::check(answer));
+                // The arrival has recorded it, and nothing follows.
+                let _result = Box::pin(served).await;
+            }
+            Self::Single(single) => send(arrival, 0, connections, single.request(seq), single::check).await,
+            Self::Metrics(requests) => {
+                let check = |answer: &Answer| Ok(request::check(answer)?);
+                send(arrival, requests.series(seq), connections, requests.request(seq), check).await;
+            }
+            Self::Scenario(mix) => Box::pin(mix.serve(arrival, connections, &mut own.logins)).await,
+            Self::Driver(driver) => {
+                arrival.drive(&**driver);
+                own.driven.get_or_insert_with(|| driver.user(own.number)).serve(arrival).await;
+            }
         }
     }
 
     /// Method and path of this kind, for goose's report.
-    pub(crate) fn label(&self, kind: usize) -> (&str, &str) {
+    pub(super) fn label(&self, kind: usize) -> (&str, &str) {
         match self {
             Self::Single(single) => single.label(),
-            Self::Metrics(_) => ("POST", "/metrics"),
             Self::Scenario(mix) => mix.label(kind),
+            // A driver's requests have no kinds.
+            Self::Metrics(_) | Self::Driver(_) => ("POST", "/metrics"),
         }
     }
+}
+
+/// Sends a request that was built beforehand.
+async fn send(
+    arrival: &mut Arrival<'_>,
+    kind: usize,
+    connections: &mut Connections,
+    (target, bytes): (&Target, &[u8]),
+    check: fn(&Answer) -> Result<(), Refusal>,
+) {
+    let sent = arrival.send(kind);
+    let answer = connections.ask(target, bytes, sent).await;
+    // Before the response is checked: what that takes is not the target's.
+    let time = sent..Instant::now();
+    let status = answer.as_ref().ok().map(|answer| answer.status);
+    let refusal = answer
+        .map_err(|failure| Refusal::of_connection(failure, connections))
+        .and_then(|answer| check(&answer))
+        .err();
+    let outcome = Outcome {
+        time,
+        first_byte: connections.first_byte(),
+        status,
+        result: refusal.as_ref().map_or(Ok(()), |refusal| Err(refusal.failure)),
+        reason: refusal.as_ref().and_then(|refusal| refusal.reason.as_deref()),
+        was_redirected: false,
+    };
+    arrival.answered(kind, &outcome);
 }

@@ -1,17 +1,17 @@
-//! What a user does with its tickets: sends their requests over connections of its own, and says what came of
-//! them.
+//! What a user does with its tickets: has their requests sent over connections of its own, one ticket at a time.
 
+use super::closed_loop::ClosedLoop;
 use super::queue::{Queue, Taken};
-use super::traffic::{Sending, Traffic};
-use crate::connection::{Connections, Failure};
-use crate::measurement::Recorder;
+use super::traffic::{Belongings, Traffic};
+use crate::measurement::{Arrival, Recorder, Told};
 use goose::goose::GooseUser;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// What users share.
 pub(crate) struct Work {
     pub(crate) queue: Arc<Queue>,
+    pub(crate) closed_loop: Option<Arc<ClosedLoop>>,
     pub(crate) traffic: Arc<Traffic>,
     pub(crate) recorder: Arc<Recorder>,
     pub(crate) request_timeout: Duration,
@@ -21,50 +21,45 @@ pub(crate) struct Work {
 
 impl Work {
     /// Serves tickets until the queue is closed, and tells goose's user of each request, if there is one.
-    pub(crate) async fn serve(&self, mut user: Option<&mut GooseUser>) {
-        let mut connections = Connections::new(self.request_timeout);
-        while let Some(Taken { ticket, waited }) = self.queue.take().await {
-            let Sending { target, bytes, kind } = self.traffic.sending(ticket.seq);
-            if self.recorder.is_closed(&ticket) {
-                self.recorder.never_sent(&ticket, kind);
-                continue;
+    pub(crate) async fn serve(&self, number: usize, mut user: Option<&mut GooseUser>) {
+        let mut own = Belongings::new(number, self.request_timeout);
+        let mut next = self.queue.take().await;
+        while let Some(Taken { ticket, waited }) = next {
+            let mut arrival = Arrival::new(&self.recorder, ticket, waited);
+            let is_closed = self.recorder.is_closed(&ticket);
+            if is_closed {
+                self.recorder.never_sent(&ticket);
+            } else {
+                arrival.told = user.is_some().then(Vec::new);
+                self.traffic.serve(&mut arrival, &mut own).await;
+                arrival.end();
             }
-            let sent = Instant::now();
-            self.recorder.sent(&ticket, kind, sent, waited);
-            let answer = connections.ask(target, &bytes, sent).await;
-            // Before the response is checked: what that takes is not the target's.
-            let end = Instant::now();
-            let status = answer.as_ref().ok().map(|answer| answer.status);
-            let result = answer.and_then(|answer| self.traffic.check(kind, &answer));
-            let first_byte = connections.first_byte().unwrap_or(end);
-            self.recorder.answered(&ticket, kind, (sent, first_byte, end), result);
-            if let Some(user) = &mut user {
-                let outcome = Outcome { took: end - sent, status, result };
-                tell(user, self.traffic.label(kind), &outcome).await;
+            if let Some((user, told)) = user.as_mut().zip(arrival.told) {
+                for request in told {
+                    tell(user, self.traffic.label(request.kind), &request).await;
+                }
             }
+            // A user that comes back too late for its step must not join the next: that has its own first tickets.
+            let closed_loop = self.closed_loop.as_ref().filter(|_| !self.recorder.is_closed(&ticket));
+            next = match closed_loop.and_then(|closed_loop| closed_loop.next()) {
+                Some(ticket) => {
+                    // A request that fails without waiting for anything would keep the thread from all other users.
+                    tokio::task::coop::consume_budget().await;
+                    Some(Taken { ticket, waited: true })
+                }
+                None => self.queue.take().await,
+            };
         }
+        own.finish().await;
     }
 }
 
-/// What came of a request.
-struct Outcome {
-    took: Duration,
-    /// None without a response.
-    status: Option<u16>,
-    result: Result<(), Failure>,
-}
-
 /// Enters a request into goose's metrics.
-async fn tell(user: &mut GooseUser, (method, path): (&str, &str), outcome: &Outcome) {
-    let error = outcome.result.err().map(|failure| failure.to_string());
-    let told = user.record_custom_request_duration(
-        method,
-        path,
-        outcome.took,
-        outcome.result.is_ok(),
-        outcome.status,
-        error.as_deref(),
-    );
+async fn tell(user: &mut GooseUser, (method, path): (&str, &str), request: &Told) {
+    let Told { took, status, result, .. } = *request;
+    let error = result.err().map(|failure| failure.to_string());
+    let told =
+        user.record_custom_request_duration(method, path, took, result.is_ok(), status, error.as_deref());
     // Goose refuses names that are empty, which these are not, and hears nothing more when it is ending.
     let _heard = told.await;
 }

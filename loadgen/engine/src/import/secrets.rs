@@ -2,67 +2,17 @@
 
 use super::draft::{Names, identifier};
 use super::text::{Text, component, json_escaped};
+pub(super) use crate::browsing::is_secret;
 use regex::Regex;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-/// A name that contains one of these holds a secret.
-const PARTS: [&str; 15] = [
-    "password",
-    "passwd",
-    "passphrase",
-    "passcode",
-    "secret",
-    "credential",
-    "apikey",
-    "accesskey",
-    "privatekey",
-    "authorization",
-    "signature",
-    "csrf",
-    "xsrf",
-    "sessid",
-    "cardnumber",
-];
-/// So does a name that ends in one of these: `access_token`, but not `token_type` or `max_tokens`.
-const ENDINGS: [&str; 6] = ["token", "sessionid", "cookie", "assertion", "verifier", "samlresponse"];
-/// And one whose last word is one of these: `X-Auth`, but not `author`.
-const LAST_WORDS: [&str; 14] = [
-    "auth",
-    "authentication",
-    "key",
-    "pass",
-    "pwd",
-    "pw",
-    "pin",
-    "otp",
-    "totp",
-    "jwt",
-    "sig",
-    "sid",
-    "session",
-    "cvv",
-];
-/// Names that the rules above would take for those of secrets.
-const HARMLESS: [&str; 7] =
-    ["idempotencykey", "sortkey", "partitionkey", "primarykey", "cachekey", "pagetoken", "nexttoken"];
 /// A shorter secret would be found in text that has nothing to do with it.
 const DISTINCT_LENGTH: usize = 8;
 
 /// A JSON Web Token is a secret under any name.
 static JWT: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"(?-u)eyJ[\w-]{8,}\.[\w-]{8,}\.[\w-]*").expect("a valid pattern"));
-
-/// Whether a header, field or parameter of this name holds a secret.
-pub(super) fn is_secret(name: &str) -> bool {
-    let words = identifier(name).to_ascii_lowercase();
-    let joined = words.replace('_', "");
-    let last = words.rsplit('_').next().unwrap_or_default();
-    !HARMLESS.iter().any(|harmless| joined.ends_with(harmless))
-        && (PARTS.iter().any(|part| joined.contains(part))
-            || ENDINGS.iter().any(|ending| joined.ends_with(ending))
-            || LAST_WORDS.contains(&last))
-}
 
 /// Whether finding this value in two places means that they are related.
 pub(super) fn is_distinct(value: &str) -> bool {

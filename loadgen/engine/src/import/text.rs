@@ -116,7 +116,7 @@ impl From<&str> for Text {
 impl fmt::Display for Text {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.iter().try_for_each(|part| match part {
-            Part::Literal(text) => f.write_str(&text.replace("${", "${$}{")),
+            Part::Literal(text) => f.write_str(&seedstorm_template::escape(text)),
             Part::Placeholder(inside) => write!(f, "${{{inside}}}"),
         })
     }

@@ -17,9 +17,68 @@ pub fn latencies() -> Latencies {
     Histogram::new_with_bounds(1, LONGEST_US, 3).expect("constant bounds that the crate documents as good")
 }
 
+/// An empty histogram that takes only the memory that its longest latency needs.
+fn growing() -> Latencies {
+    Histogram::new(3).expect("a precision that the crate documents as good")
+}
+
 /// Adds one latency.
 pub fn record(histogram: &mut Latencies, latency: Duration) {
-    histogram.saturating_record(latency.as_micros().min(u128::from(LONGEST_US)) as u64);
+    let us = latency.as_micros().min(u128::from(LONGEST_US)) as u64;
+    // `saturating_record` alone would not let a histogram grow.
+    if histogram.record(us).is_err() {
+        histogram.saturating_record(us);
+    }
+}
+
+/// How long requests took, of which not all count.
+///
+/// Without its slow failures a struggling service would look fast, and with its quick refusals a broken one would.
+#[derive(Clone)]
+pub(crate) struct Waits {
+    /// Successes and timeouts.
+    certain: Latencies,
+    other_failures: Option<Latencies>,
+}
+
+impl Default for Waits {
+    fn default() -> Self {
+        Self { certain: growing(), other_failures: None }
+    }
+}
+
+impl Waits {
+    /// `is_certain`: it was a success or a timeout.
+    pub(crate) fn record(&mut self, latency: Duration, is_certain: bool) {
+        let histogram =
+            if is_certain { &mut self.certain } else { self.other_failures.get_or_insert_with(growing) };
+        record(histogram, latency);
+    }
+
+    pub(crate) fn add(&mut self, other: &Self) {
+        add(&mut self.certain, &other.certain);
+        if let Some(failures) = &other.other_failures {
+            add(self.other_failures.get_or_insert_with(growing), failures);
+        }
+    }
+
+    /// Successes and timeouts that took at least so many microseconds.
+    pub(crate) fn at_least(&self, us: u64) -> u64 {
+        let slow = self.certain.iter_recorded().filter(|point| point.value_iterated_to() >= us);
+        slow.map(|point| point.count_at_value()).sum()
+    }
+
+    /// Successes, timeouts, and the other failures that took at least as long as their median.
+    pub(crate) fn counted(&self) -> Latencies {
+        let mut all = self.certain.clone();
+        let median = self.certain.value_at_quantile(0.5);
+        for point in self.other_failures.iter().flat_map(Histogram::iter_recorded) {
+            if point.value_iterated_to() >= median {
+                all.record_n(point.value_iterated_to(), point.count_at_value()).expect("it grows as needed");
+            }
+        }
+        all
+    }
 }
 
 /// The figures of a histogram.
@@ -68,9 +127,9 @@ pub(crate) fn from_text(text: &str) -> Option<Latencies> {
     Some(histogram)
 }
 
-/// Adds the latencies of `one` to `all`. Both must come from [`latencies`].
+/// Adds the latencies of `one` to `all`. Both must come from this module.
 pub fn add(all: &mut Latencies, one: &Latencies) {
-    all.add(one).expect("both have the same bounds");
+    all.add(one).expect("it has room for the longest latency, or grows");
 }
 
 #[cfg(test)]
@@ -88,6 +147,17 @@ mod tests {
         assert_eq!(summary(&back), summary(&histogram));
         assert_eq!(from_text("").expect("an empty one").len(), 0);
         assert!(from_text("412").is_none() && from_text("412:x").is_none());
+    }
+
+    #[test]
+    fn slow_failures_count_and_quick_ones_do_not() {
+        let mut waits = Waits::default();
+        for (ms, is_certain) in [(10, true), (20, true), (30, true), (1, false), (900, false)] {
+            waits.record(Duration::from_millis(ms), is_certain);
+        }
+        let counted = summary(&waits.counted());
+        assert_eq!((counted.count, counted.min_us / 1_000, counted.max_us / 1_000), (4, 10, 900));
+        assert_eq!(waits.at_least(15_000), 2);
     }
 
     #[test]

@@ -67,14 +67,33 @@ pub struct Verdict {
 
 /// Checks a step: the first rule that binds decides.
 pub fn judge(facts: &StepFacts) -> Verdict {
-    if let Some(mut reason) = generator_fault(facts) {
+    let breaches = facts.slo.breaches(facts.offered, facts.ok, &facts.intended);
+    judge_with(facts, Findings { breaches, ..Findings::default() })
+}
+
+/// What a run knows of a step beyond its [`StepFacts`].
+#[derive(Default)]
+pub(crate) struct Findings {
+    /// Each limit that was broken.
+    pub(crate) breaches: Vec<String>,
+    /// Failures of requests that have an error limit of their own.
+    pub(crate) limited_failures: u64,
+    /// Arrivals for which the generator had no socket.
+    pub(crate) out_of_sockets: u64,
+    /// The users that were asked for, if the limit of open files allowed fewer.
+    pub(crate) users_wanted: Option<usize>,
+}
+
+/// [`judge`], with the limits checked already.
+pub(crate) fn judge_with(facts: &StepFacts, findings: Findings) -> Verdict {
+    if let Some(mut reason) = generator_fault(facts).or_else(|| shortage(facts, &findings)) {
         if facts.stolen_share >= STOLEN_SHARE && !facts.interrupted {
             let stolen = percent(facts.stolen_share);
             reason += &format!("; the hypervisor took {stolen} of the CPU time (steal)");
         }
         return Verdict { validity: Validity::Invalid(reason), carried: false, missed: None };
     }
-    let missed = target_miss(facts);
+    let missed = target_miss(facts, findings);
     Verdict { validity: Validity::Valid, carried: missed.is_none(), missed }
 }
 
@@ -116,9 +135,29 @@ fn generator_fault(facts: &StepFacts) -> Option<String> {
     })
 }
 
-fn target_miss(facts: &StepFacts) -> Option<String> {
+fn is_late(facts: &StepFacts) -> bool {
+    (facts.sent_on_time as f64) < ON_TIME_SHARE * facts.offered as f64
+}
+
+/// What the generator's host did not give it, if that mattered.
+fn shortage(facts: &StepFacts, findings: &Findings) -> Option<String> {
+    if findings.out_of_sockets > 0 {
+        return Some(format!(
+            "the load generator had no file descriptor or local port for {} requests; raise `ulimit -n`, \
+             or keep connections open",
+            findings.out_of_sockets
+        ));
+    }
+    let wanted = findings.users_wanted.filter(|_| is_late(facts))?;
+    Some(format!(
+        "the limit of open files allowed only {} of {wanted} users, and all were busy; raise `ulimit -n`",
+        facts.users
+    ))
+}
+
+fn target_miss(facts: &StepFacts, findings: Findings) -> Option<String> {
     let mut reasons = Vec::new();
-    if (facts.sent_on_time as f64) < ON_TIME_SHARE * facts.offered as f64 {
+    if is_late(facts) {
         reasons.push(format!(
             "all {} users were waiting for the target, so only {} of the requests could be sent \
              on time (--users allows more)",
@@ -126,7 +165,7 @@ fn target_miss(facts: &StepFacts) -> Option<String> {
             share(facts.sent_on_time, facts.offered)
         ));
     }
-    if facts.ok < facts.offered && !facts.slo.limits_errors() {
+    if facts.ok + findings.limited_failures < facts.offered && !facts.slo.limits_errors() {
         let failed = facts.offered - facts.ok;
         let why = facts
             .worst_error
@@ -135,7 +174,7 @@ fn target_miss(facts: &StepFacts) -> Option<String> {
             .unwrap_or_default();
         reasons.push(format!("{failed} of {} requests failed{why}", facts.offered));
     }
-    reasons.extend(facts.slo.breaches(facts.offered, facts.ok, &facts.intended));
+    reasons.extend(findings.breaches);
     (!reasons.is_empty()).then(|| reasons.join("; "))
 }
 

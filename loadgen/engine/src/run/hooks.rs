@@ -1,6 +1,7 @@
 //! What a caller that runs the target itself can do alongside a load: inject faults, observe nodes, check a history.
 
-use crate::{InjectedFault, LoadError};
+use crate::LoadError;
+use crate::faults::FaultLog;
 use parking_lot::Mutex;
 use reports::model::{Judged, LoadDetail};
 use std::sync::Arc;
@@ -8,8 +9,7 @@ use std::time::Instant;
 
 /// Called at fixed points of [`run_with_hooks`](crate::run_with_hooks), on its thread. By default each does nothing.
 pub trait Hooks {
-    /// Whether faults will be injected. If so, the outcome of every arrival is kept in memory (40 bytes each) to
-    /// measure what each fault cost.
+    /// Whether faults will be injected. Only then is it measured what those of [`Started::faults`] cost.
     fn injects_faults(&self) -> bool {
         false
     }
@@ -27,12 +27,12 @@ pub trait Hooks {
         None
     }
 
-    /// The load is over: heals the target, and returns the faults that were injected.
+    /// The load is over: ends the faults, and heals the target.
     ///
     /// # Errors
     /// Any error ends the run.
-    fn end(&mut self, _cancelled: bool) -> Result<Vec<InjectedFault>, LoadError> {
-        Ok(Vec::new())
+    fn end(&mut self, _cancelled: bool) -> Result<(), LoadError> {
+        Ok(())
     }
 
     /// The partition that holds a series of [`Workload::Metrics`](crate::Workload::Metrics). The cost of a fault is
@@ -59,6 +59,8 @@ pub struct Started {
     pub begin: Instant,
     /// A short word that no other run has.
     pub id: String,
+    /// Where each fault is entered as it begins.
+    pub faults: FaultLog,
     pub(super) detail: Arc<Mutex<LoadDetail>>,
 }
 

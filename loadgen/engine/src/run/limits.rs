@@ -1,6 +1,7 @@
 //! What a run does about its limits, and says of them. Leaves out checking a step, which is `measurement::step`.
 
-use super::{Load, SECOND};
+use super::steps::{Load, SECOND};
+use crate::options::Plan;
 use crate::schedule::Schedule;
 use crate::{LoadError, Options};
 use reports::knee::knees;
@@ -9,10 +10,10 @@ use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 /// Adds to a report what follows from its steps and the options.
-pub(super) fn conclude(mut load: LoadReport, options: &Options) -> LoadReport {
-    load.slo.clone_from(&options.slo.limits);
-    load.aborted = is_aborted(&load.steps, options);
-    if options.knee {
+pub(super) fn conclude(mut load: LoadReport, plan: &Plan) -> LoadReport {
+    load.slo = plan.slo.overall();
+    load.aborted = is_aborted(&load.steps, &plan.options);
+    if plan.options.knee {
         load.knees = knees(&load);
     }
     load
@@ -34,9 +35,8 @@ impl Load<'_> {
         while !self.is_cancelled() && Instant::now() + SECOND < self.measured.end {
             self.watch_until(Instant::now() + SECOND)?;
             let failed = self.recorder.so_far(|step| step.failures.values().sum());
-            let slow =
-                |us: u64| self.recorder.so_far(|step| step.intended.count_between(us, step.intended.high()));
-            if self.plan.options.slo.is_budget_spent(planned, failed, slow) {
+            let slow = |us: u64| self.recorder.so_far(|step| step.intended.at_least(us));
+            if self.plan.slo.is_budget_spent(planned, failed, slow) {
                 self.emission.is_cut_short.store(true, Ordering::Relaxed);
                 self.measured.end = Instant::now();
             }

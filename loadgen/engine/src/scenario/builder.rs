@@ -5,7 +5,7 @@ use crate::LoadError;
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// Builds what a scenario file can say. Paths, headers and bodies take the same `${…}` placeholders.
+/// Builds a scenario without a file. Paths, headers and bodies take the same `${…}` placeholders.
 ///
 /// ```
 /// use seedstorm_load::{Options, Request, ScenarioBuilder, Silent, Workload};
@@ -62,6 +62,17 @@ impl ScenarioBuilder {
         self.push("request", request)
     }
 
+    /// Adds a flow to the load: `steps` that one user sends in order, with values and cookies of its own.
+    pub fn flow(self, weight: u32, steps: impl IntoIterator<Item = Request>) -> Self {
+        let steps: Vec<Value> = steps.into_iter().map(|step| step.0).collect();
+        self.push("flow", Request(json!({ "weight": weight, "step": steps })))
+    }
+
+    /// Makes the columns of a CSV or JSON Lines file values.
+    pub fn data(self, file: &str) -> Self {
+        self.push("data", Request(json!({ "file": file })))
+    }
+
     /// Adds a request that reads a number before and after the load; it needs a `count` and `writes`.
     pub fn verify(self, request: Request) -> Self {
         self.push("verify", request)
@@ -103,7 +114,7 @@ impl Request {
         Self(json!({ "path": path }))
     }
 
-    /// Another method, in capitals.
+    /// Another method.
     pub fn method(mut self, method: &str) -> Self {
         self.0["method"] = method.into();
         self
@@ -121,6 +132,30 @@ impl Request {
         self
     }
 
+    /// A field of its body, which is then a form.
+    pub fn form(mut self, name: &str, value: &str) -> Self {
+        self.0["form"][name] = value.into();
+        self
+    }
+
+    /// Whether it follows redirects. By default only a step of a flow does.
+    pub fn follow_redirects(mut self, follows: bool) -> Self {
+        self.0["follow_redirects"] = follows.into();
+        self
+    }
+
+    /// Makes one of a flow's first steps a login, which each user sends once.
+    pub fn once(mut self) -> Self {
+        self.0["once"] = true.into();
+        self
+    }
+
+    /// Limits for the requests of its name, such as `p95<200ms`.
+    pub fn slo(mut self, limits: &str) -> Self {
+        self.0["slo"] = limits.into();
+        self
+    }
+
     /// How often it is sent, relative to the other requests of the load.
     pub fn weight(mut self, weight: u32) -> Self {
         self.0["weight"] = weight.into();
@@ -133,7 +168,8 @@ impl Request {
         self
     }
 
-    /// How old the extracted values must be that it uses; in setup and teardown, a pause before it.
+    /// How old the extracted values must be that it uses; in setup and teardown, a pause before it; in a flow, one
+    /// after it.
     pub fn think(mut self, time: Duration) -> Self {
         self.0["think"] = humantime::format_duration(time).to_string().into();
         self
@@ -163,7 +199,19 @@ impl Request {
         self
     }
 
-    /// What [`Request::writes`] calls this request of the load.
+    /// Keeps the value of a header as `${name}`.
+    pub fn extract_header(mut self, name: &str, header: &str) -> Self {
+        self.0["extract"][name] = json!({ "header": header });
+        self
+    }
+
+    /// Keeps what the first group of a regular expression matches in the body as `${name}`.
+    pub fn extract_pattern(mut self, name: &str, pattern: &str) -> Self {
+        self.0["extract"][name] = json!({ "pattern": pattern });
+        self
+    }
+
+    /// What reports, limits and [`Request::writes`] call this request of the load.
     pub fn name(mut self, name: &str) -> Self {
         self.0["name"] = name.into();
         self

@@ -1,171 +1,295 @@
-//! One request of a scenario: read from the file, and written to the wire.
+//! One request of a scenario: read from the file, and made into a message.
 
+use super::body::Body;
 use super::expected::Expected;
 use super::file::{Entry, Fault, Texts};
-use crate::connection::Address;
-use http::header::{CONTENT_TYPE, COOKIE, HOST, HeaderMap, HeaderName, HeaderValue};
+use super::names::Names;
+use crate::browsing::{Message, Redirects, Refusal, Router, basic_auth, shown_path};
+use crate::connection::{Failure, SCHEMES};
+use http::Method;
+use http::header::{COOKIE, HOST, HeaderMap, HeaderName, HeaderValue};
 use seedstorm_template::{Context, Place, Template};
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::path::Path;
 use std::time::Duration;
 use toml::Spanned;
 
-const METHODS: [&str; 7] = ["GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"];
-/// Headers that follow from the target and the body.
-const OWN_HEADERS: [&str; 4] = ["host", "content-length", "transfer-encoding", "expect"];
+/// Headers that follow from the body and the protocol.
+const OWN_HEADERS: [&str; 3] = ["content-length", "transfer-encoding", "expect"];
 /// Most that a weight or a repetition may be.
 const COUNT_MAX: u64 = 1_000_000;
+const THINK_MAX: Duration = Duration::from_secs(86_400);
 
 /// When a request is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum When {
     /// Sent as its weight says.
     Load,
+    /// Sent after the step before it.
+    Flow,
     /// Sent once, or as often as it says, before or after the load.
     Around,
+}
+
+/// What all requests of a file have in common.
+pub(super) struct Setting<'a> {
+    pub(super) headers: &'a Texts,
+    pub(super) names: &'a Names,
+    /// Where the files are that it names.
+    pub(super) folder: &'a Path,
 }
 
 /// A request that can be sent again and again.
 #[derive(Debug)]
 pub(super) struct Call {
-    pub(super) method: &'static str,
-    /// Its path as it was typed.
-    pub(super) path_typed: String,
+    pub(super) method: String,
+    /// Its path as it was typed, without secrets.
+    pub(super) path_shown: String,
+    /// What reports call it.
+    pub(super) name: String,
+    /// A placeholder that stands for a URL, or for the beginning of one.
+    link: Option<Template>,
     path: Template,
-    headers: BTreeMap<String, Template>,
-    body: Option<Template>,
-    /// How values are written into the body.
-    body_place: Place,
+    /// The path is not below the target's, and may name another server.
+    is_url: bool,
+    headers: BTreeMap<String, Header>,
+    basic_auth: Option<[Template; 2]>,
+    body: Option<Body>,
+    pub(super) redirects: Redirects,
     /// Its weight, or how often it is repeated.
     pub(super) count: u64,
-    /// From the response that a value was extracted from to a request that uses it; around the load, a pause before it.
-    pub(super) think: Duration,
+    /// Alone in the load, from the response that a value was extracted from to a request that uses it. Around the load
+    /// a pause before it, and in a flow one after it.
+    pub(super) think: RangeInclusive<Duration>,
     pub(super) expected: Expected,
     /// The values that it needs, by the numbers of their names.
     pub(super) uses: Vec<usize>,
 }
 
+#[derive(Debug)]
+struct Header {
+    value: Template,
+    /// It was given for all requests, so it goes to the run's own targets only.
+    is_shared: bool,
+}
+
 impl Call {
-    pub(super) fn new(entry: &Entry, when: When, shared: &Texts, names: &[String]) -> Result<Self, Fault> {
-        let template = |text: &Spanned<String>| {
-            Template::parse(text.get_ref(), names).map_err(|reason| Fault::at(text, reason))
-        };
-        let path = template(&entry.path)?;
-        if !entry.path.get_ref().starts_with('/')
-            || !path.typed().all(|text| text.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'#'))
-        {
-            let reason = "a path must begin with `/`; percent-encode spaces, `#` and non-ASCII characters";
-            return Err(Fault::at(&entry.path, reason));
-        }
+    /// A shared header is left out if it needs a value that is not yet known, as a token is before the login.
+    pub(super) fn new(
+        entry: &Entry,
+        when: When,
+        setting: &Setting<'_>,
+        is_known: impl Fn(usize) -> bool,
+    ) -> Result<Self, Fault> {
+        let names = setting.names;
         let mut headers = BTreeMap::new();
-        for (name, value) in shared.iter().chain(&entry.headers) {
-            headers.insert(header_name(name, value)?, template(value)?);
+        for (all, is_shared) in [(setting.headers, true), (&entry.headers, false)] {
+            for (name, text) in all {
+                let (name, value) = (header_name(name, text)?, names.template(text)?);
+                if !is_shared || value.uses().all(&is_known) {
+                    headers.insert(name, Header { value, is_shared });
+                }
+            }
         }
-        let body = entry.body.as_ref().map(template).transpose()?;
-        let mut all_headers = entry.headers.iter().chain(shared);
-        let media_type = all_headers.find(|(name, _)| name.eq_ignore_ascii_case("content-type"));
-        let is_json = media_type.is_none_or(|(_, text)| text.get_ref().contains("json"));
-        let mut uses: Vec<usize> = path.uses().collect();
-        uses.extend(headers.values().chain(&body).flat_map(|template| template.uses()));
-        uses.sort_unstable();
-        uses.dedup();
-        Ok(Self {
-            method: method(entry)?,
-            path_typed: entry.path.get_ref().clone(),
+        let basic_auth = entry.basic_auth.as_ref().map(|auth| {
+            let password = auth.password.as_ref().map(|password| names.template(password)).transpose()?;
+            Ok([names.template(&auth.user)?, password.unwrap_or(Template::literal(String::new()))])
+        });
+        let (link, path) = path(&entry.path, names)?;
+        let (body, expected) = (Body::new(entry, setting)?, Expected::new(entry, names, when == When::Flow)?);
+        let (method, path_shown) = (method(entry, body.is_some())?, shown_path(entry.path.get_ref()));
+        let mut call = Self {
+            name: name(entry).unwrap_or_else(|| format!("{method} {path_shown}")),
+            method,
+            path_shown,
+            link,
             path,
+            is_url: !entry.path.get_ref().starts_with('/'),
             headers,
+            basic_auth: basic_auth.transpose()?,
             body,
-            body_place: if is_json { Place::Json } else { Place::Plain },
+            redirects: match entry.follow_redirects {
+                Some(true) => Redirects::Anywhere,
+                None if when == When::Flow && !expected.is_redirect() => Redirects::SameHost,
+                Some(false) | None => Redirects::Never,
+            },
             count: count(entry, when)?,
-            think: think(entry)?,
-            expected: Expected::new(entry, names)?,
-            uses,
-        })
+            think: think(entry, when)?,
+            expected,
+            uses: Vec::new(),
+        };
+        call.uses = call.templates().flat_map(Template::uses).collect();
+        call.uses.sort_unstable();
+        call.uses.dedup();
+        Ok(call)
     }
 
-    /// Replaces headers of the same names. `host` is left to the address.
-    pub(super) fn set_headers(&mut self, headers: &HeaderMap) {
-        for name in headers.keys().filter(|name| **name != HOST) {
-            let values = headers.get_all(name).iter().map(|value| String::from_utf8_lossy(value.as_bytes()));
+    /// Adds `defaults`, and `headers` in place of its own of the same names. Their `host` is left to the address.
+    pub(super) fn set_headers(&mut self, headers: &HeaderMap, defaults: &HeaderMap) {
+        let joined = |all: &HeaderMap, name: &HeaderName| {
+            let values = all.get_all(name).iter().map(|value| String::from_utf8_lossy(value.as_bytes()));
             let value = values.collect::<Vec<_>>().join(if *name == COOKIE { "; " } else { ", " });
-            if *name == CONTENT_TYPE {
-                self.body_place = if value.contains("json") { Place::Json } else { Place::Plain };
-            }
-            self.headers.insert(name.as_str().to_owned(), Template::literal(value));
+            Header { value: Template::literal(value), is_shared: true }
+        };
+        for name in defaults.keys() {
+            self.headers.entry(name.to_string()).or_insert_with(|| joined(defaults, name));
+        }
+        for name in headers.keys() {
+            self.headers.insert(name.to_string(), joined(headers, name));
+        }
+        if headers.contains_key(HOST) {
+            self.headers.remove(HOST.as_str());
         }
     }
 
-    /// Its path, headers and body.
+    /// Every text of it.
     pub(super) fn templates(&self) -> impl Iterator<Item = &Template> {
-        [&self.path].into_iter().chain(self.headers.values()).chain(&self.body)
+        let head =
+            self.link.iter().chain([&self.path]).chain(self.headers.values().map(|header| &header.value));
+        let body = self.body.iter().flat_map(Body::templates);
+        head.chain(self.basic_auth.iter().flatten()).chain(body).chain(self.expected.templates())
     }
 
-    /// The text of its headers, without placeholders.
-    pub(super) fn header_text(&self) -> impl Iterator<Item = &str> {
-        self.headers.values().flat_map(Template::typed)
+    /// What was typed into its body under the name of a secret.
+    pub(super) fn body_secrets(&self) -> impl Iterator<Item = &str> {
+        self.body.iter().flat_map(Body::secrets)
     }
 
-    /// The bytes of one request to an address.
-    pub(super) fn bytes(&self, address: &Address, context: &mut Context<'_>) -> Vec<u8> {
-        let mut out = format!("{} {}", self.method, address.base.trim_end_matches('/'));
-        self.path.write(&mut out, Place::Path, context);
-        out += " HTTP/1.1\r\nhost: ";
-        out += &address.host;
-        for (name, value) in &self.headers {
-            out += "\r\n";
-            out += name;
-            out += ": ";
-            value.write(&mut out, Place::Header, context);
+    /// One request, for the target whose turn it is.
+    pub(super) fn message<'a>(
+        &'a self,
+        router: &'a Router,
+        context: &mut Context<'_>,
+    ) -> Result<Message<'a>, Refusal> {
+        let mut message = Message::new(&self.method, router.address(context.counter));
+        let mut text = String::new();
+        if self.is_url {
+            self.link.iter().for_each(|link| link.write(&mut text, Place::Plain, context));
+            self.path.write(&mut text, Place::Path, context);
+            message.path.push('/');
+            router.aim(&mut message, &text).map_err(|reason| Refusal::new(Failure::Invalid, reason))?;
+        } else {
+            self.path.write(&mut message.path, Place::Path, context);
         }
-        let mut body = String::new();
-        if let Some(template) = &self.body {
-            template.write(&mut body, self.body_place, context);
-            if !self.headers.contains_key("content-type") {
-                out += "\r\ncontent-type: application/json";
+        let is_own = !self.is_url || router.is_own(&message.address);
+        let mut content_type = None;
+        for (name, header) in &self.headers {
+            let is_private = header.is_shared && !is_own && name != "user-agent";
+            if is_private || (name == "authorization" && self.basic_auth.is_some()) {
+                continue;
             }
+            text.clear();
+            header.value.write(&mut text, Place::Header, context);
+            if name == "content-type" {
+                content_type = Some(text.to_ascii_lowercase());
+                // A form's own type is the only one that it can be read by.
+                if self.body.as_ref().is_some_and(|body| body.overrides(header.is_shared)) {
+                    continue;
+                }
+            }
+            message.add_header(name, &text);
         }
-        if self.body.is_some() || !matches!(self.method, "GET" | "HEAD") {
-            out += &format!("\r\ncontent-length: {}", body.len());
+        if let Some([user, password]) = &self.basic_auth {
+            text.clear();
+            user.write(&mut text, Place::Plain, context);
+            text.push(':');
+            password.write(&mut text, Place::Plain, context);
+            message.add_header("authorization", &basic_auth(text.as_bytes()));
         }
-        out += "\r\n\r\n";
-        out += &body;
-        out.into_bytes()
+        if let Some(body) = &self.body {
+            body.add_to(&mut message, content_type.as_deref(), context);
+        }
+        Ok(message)
     }
 }
 
-fn method(entry: &Entry) -> Result<&'static str, Fault> {
-    let Some(written) = &entry.method else {
-        return Ok(if entry.body.is_some() { "POST" } else { "GET" });
-    };
-    let method = METHODS.into_iter().find(|method| *method == written.get_ref());
-    method.ok_or_else(|| {
-        let reason = format!("method is `{}`; allowed are {}", written.get_ref(), METHODS.join(", "));
-        Fault::at(written, reason)
-    })
+/// The placeholder that a path begins with, if any, and the rest.
+fn path(written: &Spanned<String>, names: &Names) -> Result<(Option<Template>, Template), Fault> {
+    let text = written.get_ref().as_str();
+    let link_end = text.starts_with("${").then(|| text.find('}')).flatten().map_or(0, |brace| brace + 1);
+    let (link, rest) = text.split_at(link_end);
+    let path = names.parse(rest, written)?;
+    let url = text.split_once("://").filter(|(scheme, _)| SCHEMES.contains(scheme));
+    let is_plain = |text: &str| text.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'#');
+    if !(text.starts_with('/') || url.is_some() || !link.is_empty()) || !path.typed().all(is_plain) {
+        let reason = "a path must begin with `/`, with `http://` or with a placeholder for a URL; percent-encode \
+                      spaces, `#` and non-ASCII characters";
+        return Err(Fault::at(written, reason));
+    }
+    if url.is_some_and(|(_, rest)| rest.split(['/', '?']).next().is_some_and(|host| host.contains('@'))) {
+        return Err(Fault::at(
+            written,
+            "move the URL's credentials to `basic_auth = { user = …, password = … }`",
+        ));
+    }
+    Ok(((!link.is_empty()).then(|| names.parse(link, written)).transpose()?, path))
+}
+
+fn name(entry: &Entry) -> Option<String> {
+    let text = entry.name.as_ref()?.get_ref().replace(char::is_control, " ");
+    Some(text.trim().to_owned()).filter(|text| !text.is_empty())
+}
+
+fn method(entry: &Entry, has_body: bool) -> Result<String, Fault> {
+    let Some(written) = &entry.method else { return Ok(if has_body { "POST" } else { "GET" }.to_owned()) };
+    let method = written.get_ref().to_ascii_uppercase();
+    match method.parse::<Method>() {
+        Ok(_) => Ok(method),
+        Err(_) => {
+            Err(Fault::at(written, format!("{method:?} is not an HTTP method; for example GET or POST")))
+        }
+    }
 }
 
 /// The weight of a request of the load, or how often one around it is sent.
 fn count(entry: &Entry, when: When) -> Result<u64, Fault> {
     let (count, other, reason) = match when {
-        When::Load => (&entry.weight, &entry.repeat, "`repeat` is for setup and teardown; use `weight` here"),
-        When::Around => (&entry.repeat, &entry.weight, "`weight` is for the load; use `repeat` here"),
+        When::Load => {
+            (&entry.weight, entry.repeat.as_ref(), "`repeat` is for setup and teardown; use `weight` here")
+        }
+        When::Around => (&entry.repeat, entry.weight.as_ref(), "`weight` is for the load; use `repeat` here"),
+        When::Flow => {
+            let reason = "a step is sent once in its flow; `weight` goes below `[[flow]]`";
+            (&None, entry.weight.as_ref().or(entry.repeat.as_ref()), reason)
+        }
     };
     if let Some(other) = other {
         return Err(Fault::at(other, reason));
     }
-    let Some(count) = count else { return Ok(1) };
-    let found = *count.get_ref();
-    if (1..=COUNT_MAX).contains(&found) {
-        Ok(found)
-    } else {
-        Err(Fault::at(count, format!("{found} is not within 1 to {COUNT_MAX}")))
+    if entry.once && when != When::Flow {
+        return Err(Fault::at(&entry.path, "`once` is for the first steps of a flow"));
+    }
+    bounded(count.as_ref())
+}
+
+/// A weight or a number of repetitions; 1 if there is none.
+pub(super) fn bounded(count: Option<&Spanned<u64>>) -> Result<u64, Fault> {
+    match count {
+        None => Ok(1),
+        Some(count) if (1..=COUNT_MAX).contains(count.get_ref()) => Ok(*count.get_ref()),
+        Some(count) => Err(Fault::at(count, format!("{} is not within 1 to {COUNT_MAX}", count.get_ref()))),
     }
 }
 
-fn think(entry: &Entry) -> Result<Duration, Fault> {
-    let Some(written) = &entry.think else { return Ok(Duration::ZERO) };
-    let text = written.get_ref();
-    humantime::parse_duration(text)
-        .map_err(|error| Fault::at(written, format!("`{text}` is not a duration: {error}; for example 2s")))
+/// `2s`, or in a flow `1s..3s`.
+fn think(entry: &Entry, when: When) -> Result<RangeInclusive<Duration>, Fault> {
+    let Some(written) = &entry.think else { return Ok(Duration::ZERO..=Duration::ZERO) };
+    let text = written.get_ref().as_str();
+    let time = |text: &str| {
+        humantime::parse_duration(text.trim()).map_err(|error| {
+            Fault::at(written, format!("`{text}` is not a duration: {error}; for example 2s"))
+        })
+    };
+    let (least, most) = text.split_once("..").filter(|_| when == When::Flow).unwrap_or((text, text));
+    let (least, most) = (time(least)?, time(most)?);
+    if when == When::Flow && (least > most || most > THINK_MAX) {
+        return Err(Fault::at(
+            written,
+            "expected the shorter time first, and a day at most; for example 1s..3s",
+        ));
+    }
+    Ok(least..=most)
 }
 
 /// The header's name in small letters.

@@ -1,7 +1,11 @@
 //! What counts as the success of a request, and what is kept of its response.
 
+use super::extraction::{Extraction, Response, pointer};
 use super::file::{Entry, Fault};
+use super::names::Names;
+use crate::browsing::{Jar, Refusal};
 use crate::connection::{Answer, Failure};
+use seedstorm_template::{Context, Place, Template};
 use serde_json::Value;
 use toml::Spanned;
 
@@ -10,74 +14,115 @@ use toml::Spanned;
 pub(super) struct Expected {
     /// Allowed statuses; none: any from 200 to 299.
     statuses: Vec<u16>,
-    contains: Option<String>,
+    contains: Option<Template>,
     /// By pointer.
-    json: Vec<(String, Value)>,
-    /// The number of a name, and the pointer to its value.
-    pub(super) extract: Vec<(usize, String)>,
+    json: Vec<(String, Wanted)>,
+    /// The number of a name, and where its value is.
+    pub(super) extract: Vec<(usize, Extraction)>,
+}
+
+#[derive(Debug)]
+enum Wanted {
+    Value(Value),
+    /// A string, or whatever is written like this.
+    Text(Template),
 }
 
 impl Expected {
-    pub(super) fn new(entry: &Entry, names: &[String]) -> Result<Self, Fault> {
+    /// Checks have placeholders only `in_flow`, where there are a user's own values to look for.
+    pub(super) fn new(entry: &Entry, names: &Names, in_flow: bool) -> Result<Self, Fault> {
         let mut json = Vec::new();
         for (at, value) in &entry.json {
-            json.push((pointer(at, value)?, value.get_ref().clone()));
+            let wanted = match value.get_ref().as_str().filter(|text| in_flow && text.contains("${")) {
+                Some(text) => Wanted::Text(names.parse(text, value)?),
+                None => Wanted::Value(value.get_ref().clone()),
+            };
+            json.push((pointer(at, value)?, wanted));
         }
         let mut extract = Vec::new();
-        for (name, at) in &entry.extract {
-            if let Some(number) = names.iter().position(|known| known == name) {
-                extract.push((number, pointer(at.get_ref(), at)?));
+        for (name, place) in &entry.extract {
+            if let Some(number) = names.number(name) {
+                extract.push((number, Extraction::new(place)?));
             }
         }
+        let contains = |text: &Spanned<String>| {
+            if in_flow { names.template(text) } else { Ok(Template::literal(text.get_ref().clone())) }
+        };
+        let contains = entry.contains.as_ref().map(contains).transpose()?;
         let statuses = entry.status.as_ref().map(statuses).transpose()?.unwrap_or_default();
-        Ok(Self { statuses, contains: entry.contains.clone(), json, extract })
+        Ok(Self { statuses, contains, json, extract })
+    }
+
+    pub(super) fn templates(&self) -> impl Iterator<Item = &Template> {
+        let texts = self.json.iter().filter_map(|(_, wanted)| match wanted {
+            Wanted::Text(template) => Some(template),
+            Wanted::Value(_) => None,
+        });
+        self.contains.iter().chain(texts)
+    }
+
+    pub(super) fn is_redirect(&self) -> bool {
+        self.statuses.iter().any(|status| (300..400).contains(status) && *status != 304)
+    }
+
+    /// The numbers of the names that it extracts.
+    pub(super) fn extracted(&self) -> impl Iterator<Item = usize> {
+        self.extract.iter().map(|(name, _)| *name)
     }
 
     /// Checks a response, and gives what is to be kept of it: numbers of names, and their values.
-    pub(super) fn check(&self, answer: &Answer) -> Result<Vec<(usize, String)>, Failure> {
-        let status = answer.status;
+    pub(super) fn check(
+        &self,
+        answer: &Answer,
+        jar: &Jar,
+        context: &mut Context<'_>,
+    ) -> Result<Vec<(usize, String)>, Refusal> {
         let fits = match self.statuses.as_slice() {
-            [] => (200..300).contains(&status),
-            statuses => statuses.contains(&status),
+            [] => (200..300).contains(&answer.status),
+            statuses => statuses.contains(&answer.status),
         };
         if !fits {
-            return Err(Failure::of_status(answer));
+            return Err(Refusal::of_status(answer));
         }
-        if self.contains.is_none() && self.json.is_empty() && self.extract.is_empty() {
-            return Ok(Vec::new());
-        }
-        let bytes = answer.decoded()?;
-        if let Some(text) = &self.contains
-            && !String::from_utf8_lossy(&bytes).contains(text)
-        {
-            return Err(Failure::Unexpected);
-        }
-        if self.json.is_empty() && self.extract.is_empty() {
-            return Ok(Vec::new());
-        }
-        // A body that is no JSON is one text.
-        let text = || Value::String(String::from_utf8_lossy(&bytes).trim().to_owned());
-        let body: Value = serde_json::from_slice(&bytes).unwrap_or_else(|_| text());
-        if self.json.iter().any(|(pointer, value)| body.pointer(pointer) != Some(value)) {
-            return Err(Failure::Unexpected);
-        }
-        let kept = |(name, pointer): &(usize, String)| match body.pointer(pointer) {
-            None | Some(Value::Null) => Err(Failure::Unexpected),
-            Some(Value::String(text)) => Ok((*name, text.clone())),
-            Some(value) => Ok((*name, value.to_string())),
+        let mut written = |template: &Template| {
+            let mut text = String::new();
+            template.write(&mut text, Place::Plain, context);
+            text
         };
-        self.extract.iter().map(kept).collect()
+        let response = Response::new(answer, jar);
+        if let Some(text) = &self.contains
+            && !response.text()?.contains(&written(text))
+        {
+            return Err(Refusal::new(Failure::Unexpected, "the text of `contains` is missing"));
+        }
+        for (pointer, wanted) in &self.json {
+            let problem = match (response.json()?.pointer(pointer), wanted) {
+                (None, _) => "is missing",
+                (Some(found), Wanted::Value(value)) if is_equal(found, value) => continue,
+                (Some(found), Wanted::Text(text)) if Response::spelling(found) == written(text) => continue,
+                _ => "has another value",
+            };
+            return Err(Refusal::new(Failure::Unexpected, format!("`{pointer}` {problem}")));
+        }
+        self.extract.iter().map(|(name, place)| Ok((*name, place.find(&response)?))).collect()
     }
 }
 
-/// A JSON pointer; empty for the whole body.
-pub(super) fn pointer<T>(text: &str, place: &Spanned<T>) -> Result<String, Fault> {
-    if text.is_empty() || text.starts_with('/') {
-        return Ok(text.to_owned());
+/// JSON has one kind of number: 7 is 7.0.
+fn is_equal(one: &Value, other: &Value) -> bool {
+    match (one, other) {
+        (Value::Number(one), Value::Number(other)) if one.is_f64() || other.is_f64() => {
+            one.as_f64() == other.as_f64()
+        }
+        (Value::Array(one), Value::Array(other)) => {
+            one.len() == other.len() && one.iter().zip(other).all(|(one, other)| is_equal(one, other))
+        }
+        (Value::Object(one), Value::Object(other)) => {
+            let has = |(key, one)| other.get(key).is_some_and(|other| is_equal(one, other));
+            one.len() == other.len() && one.iter().all(has)
+        }
+        _ => one == other,
     }
-    let reason =
-        format!("`{text}` is not a JSON pointer; for example `/items/0/id`, or empty for the whole body");
-    Err(Fault::at(place, reason))
 }
 
 /// `200` or `[200, 404]`

@@ -20,13 +20,70 @@ pub(super) struct File {
     #[serde(default)]
     pub(super) values: Texts,
     #[serde(default)]
+    pub(super) data: Vec<Data>,
+    /// Limits, as `--slo` takes them.
+    pub(super) slo: Option<Spanned<String>>,
+    #[serde(default)]
     pub(super) setup: Vec<Entry>,
     #[serde(default)]
     pub(super) request: Vec<Entry>,
     #[serde(default)]
+    pub(super) flow: Vec<Spanned<Flow>>,
+    #[serde(default)]
     pub(super) verify: Vec<Entry>,
     #[serde(default)]
     pub(super) teardown: Vec<Entry>,
+}
+
+/// A file whose columns are values.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Data {
+    pub(super) file: Spanned<String>,
+    /// Makes its columns `${name.column}`.
+    pub(super) name: Option<String>,
+    #[serde(default)]
+    pub(super) order: Order,
+    pub(super) delimiter: Option<char>,
+    pub(super) columns: Option<Vec<String>>,
+    pub(super) skip: Option<usize>,
+}
+
+/// Which row an arrival takes.
+#[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Order {
+    #[default]
+    Sequential,
+    Random,
+}
+
+/// Requests that one user sends in order.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Flow {
+    pub(super) name: Option<String>,
+    pub(super) weight: Option<Spanned<u64>>,
+    #[serde(default)]
+    pub(super) step: Vec<Entry>,
+}
+
+/// A part of a multipart body.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Part {
+    pub(super) name: Spanned<String>,
+    pub(super) value: Option<Spanned<String>>,
+    pub(super) file: Option<Spanned<String>>,
+    pub(super) filename: Option<String>,
+    pub(super) content_type: Option<String>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct BasicAuth {
+    pub(super) user: Spanned<String>,
+    pub(super) password: Option<Spanned<String>>,
 }
 
 /// A request.
@@ -38,23 +95,33 @@ pub(super) struct Entry {
     #[serde(default)]
     pub(super) headers: Texts,
     pub(super) body: Option<Spanned<String>>,
+    pub(super) body_file: Option<Spanned<String>>,
+    pub(super) form: Option<Texts>,
+    pub(super) multipart: Option<Vec<Part>>,
+    pub(super) basic_auth: Option<BasicAuth>,
+    pub(super) follow_redirects: Option<bool>,
+    /// Of a flow's first steps: sent once for each user.
+    #[serde(default)]
+    pub(super) once: bool,
+    /// Limits for the requests of its name.
+    pub(super) slo: Option<Spanned<String>>,
     /// How often it is sent, compared with the others.
     pub(super) weight: Option<Spanned<u64>>,
     /// How often it is sent in setup or teardown.
     pub(super) repeat: Option<Spanned<u64>>,
-    /// How old the extracted values are that it uses, or how long to wait before it.
+    /// How old the extracted values are that it uses, how long to wait before it, or in a flow after it.
     pub(super) think: Option<Spanned<String>>,
     /// A number, or several.
     pub(super) status: Option<Spanned<Value>>,
     /// What stands in the response's body.
-    pub(super) contains: Option<String>,
+    pub(super) contains: Option<Spanned<String>>,
     /// What the response's JSON has, by pointer.
     #[serde(default)]
     pub(super) json: BTreeMap<String, Spanned<Value>>,
-    /// Names of what is kept of the response, with their pointers.
+    /// Names of what is kept of the response, and where it is.
     #[serde(default)]
-    pub(super) extract: Texts,
-    /// What `writes` calls a request of the load.
+    pub(super) extract: BTreeMap<String, Spanned<Value>>,
+    /// What reports, limits and `writes` call a request of the load.
     pub(super) name: Option<Spanned<String>>,
     /// Of `[[verify]]`: the pointer to the number that writes make grow.
     pub(super) count: Option<Spanned<String>>,
@@ -91,10 +158,20 @@ impl File {
             at: error.span().map_or(0, |span| span.start),
             reason: error.message().replace('\n', ", "),
         })?;
-        if file.request.is_empty() {
+        if file.request.is_empty() && file.flow.is_empty() {
             let reason = "no request; a scenario needs at least `[[request]]`, followed by `path = \"/\"`";
             return Err(Fault { at: text.len(), reason: reason.to_owned() });
         }
         Ok(file)
+    }
+
+    /// The requests of the load: those that stand alone, then the steps of each flow.
+    pub(super) fn load(&self) -> impl Iterator<Item = &Entry> {
+        self.request.iter().chain(self.flow.iter().flat_map(|flow| &flow.get_ref().step))
+    }
+
+    /// All requests but those that verify.
+    pub(super) fn entries(&self) -> impl Iterator<Item = &Entry> {
+        self.setup.iter().chain(self.load()).chain(&self.teardown)
     }
 }

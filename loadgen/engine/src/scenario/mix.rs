@@ -1,7 +1,8 @@
 //! Scenarios under way together: each arrival goes to one of them, by weight. They share no headers and no values.
 
-use super::{Counter, Session};
-use crate::connection::{Answer, Failure, Target};
+use super::{Counter, Logins, Session};
+use crate::connection::Connections;
+use crate::measurement::{Arrival, Kind};
 use seedstorm_template::Random;
 use std::time::Duration;
 
@@ -25,7 +26,7 @@ impl Mix {
         // With the sessions' own seed, the choice of a scenario would decide that of its request.
         let mut mix = Self { parts: Vec::new(), weight: 0, requests: 0, seed: !seed };
         for (session, weight) in sessions {
-            let requests = session.requests();
+            let requests = session.kinds().count();
             mix.parts.push(Part { session, weight_before: mix.weight, requests_before: mix.requests });
             mix.weight += u64::from(weight);
             mix.requests += requests;
@@ -33,32 +34,29 @@ impl Mix {
         mix
     }
 
-    /// Different requests of the load.
-    pub(crate) fn requests(&self) -> usize {
-        self.requests
+    /// The requests of the load, as they are counted.
+    pub(crate) fn kinds(&self) -> Vec<Kind> {
+        self.parts.iter().flat_map(|part| part.session.kinds()).collect()
     }
 
-    /// The request of arrival `seq`: its number and its bytes.
-    pub(crate) fn request(&self, seq: u64) -> (usize, Vec<u8>) {
+    /// Sends what an arrival stands for.
+    pub(crate) async fn serve(
+        &self,
+        arrival: &mut Arrival<'_>,
+        connections: &mut Connections,
+        logins: &mut Logins,
+    ) {
+        let part = self.part(arrival.number());
+        part.session.serve(arrival, part.requests_before, connections, logins).await;
+    }
+
+    fn part(&self, seq: u64) -> &Part {
         let point = if self.parts.len() > 1 { Random::new(self.seed, seq).below(self.weight) } else { 0 };
-        let part = &self.parts[self.parts.partition_point(|part| part.weight_before <= point) - 1];
-        let (number, bytes) = part.session.request(seq);
-        (part.requests_before + number, bytes)
-    }
-
-    /// Where arrival `seq` goes, whatever its scenario.
-    pub(crate) fn target(&self, seq: u64) -> &Target {
-        self.parts[0].session.target(seq)
-    }
-
-    /// Has the scenario of a request check its response.
-    pub(crate) fn check(&self, number: usize, answer: &Answer) -> Result<(), Failure> {
-        let (session, number) = self.owner(number);
-        session.check(number, answer)
+        &self.parts[self.parts.partition_point(|part| part.weight_before <= point) - 1]
     }
 
     /// Method and path of a request.
-    pub(crate) fn label(&self, number: usize) -> (&'static str, &str) {
+    pub(crate) fn label(&self, number: usize) -> (&str, &str) {
         let (session, number) = self.owner(number);
         session.label(number)
     }
@@ -94,5 +92,29 @@ impl Mix {
     fn owner(&self, number: usize) -> (&Session, usize) {
         let part = &self.parts[self.parts.partition_point(|part| part.requests_before <= number) - 1];
         (&part.session, number - part.requests_before)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenario::tests::session;
+
+    #[test]
+    fn scenarios_are_mixed_by_weight() {
+        let one = session("request = [{ path = '/a' }, { path = '/b' }]", 1);
+        let other = session("request = [{ path = '/c' }, { path = '/d', status = 404 }]", 1);
+        let mix = Mix::new(vec![(one, 3), (other, 1)], 1);
+        let mut counts = [0_u32; 4];
+        for seq in 0..4_000 {
+            let part = mix.part(seq);
+            let (number, bytes) = part.session.request(seq);
+            counts[part.requests_before + number] += 1;
+            let (_, path) = mix.label(part.requests_before + number);
+            assert!(bytes.starts_with(format!("GET /v1{path} ").as_bytes()));
+        }
+        for (count, expected) in counts.into_iter().zip([1_500, 1_500, 500, 500]) {
+            assert!(count.abs_diff(expected) < 130, "{counts:?}");
+        }
     }
 }

@@ -3,7 +3,10 @@
 //! | file | holds |
 //! |---|---|
 //! | `file` | a scenario as it is written, and in which line it is wrong |
-//! | `call`, `expected` | one request, and what counts as its success |
+//! | `names`, `visit` | what placeholders may stand for, and what they do in one arrival |
+//! | `call`, `body` | one request |
+//! | `expected`, `extraction` | what counts as its success, and what is kept of its response |
+//! | `flow` | steps that one user sends in order |
 //! | `verify` | a number of the service that writes make grow |
 //! | `order` | which extracted values are there when |
 //! | `source`, `builder` | where a scenario comes from: a file, or code |
@@ -11,50 +14,61 @@
 //! | `redact` | hides secrets in a quoted response |
 
 use crate::LoadError;
+use crate::measurement::{Extent, Slo};
 use http::HeaderMap;
 use seedstorm_console::read_text;
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 use toml::Spanned;
 
+mod body;
 mod builder;
 mod call;
 mod expected;
+mod extraction;
 mod file;
+mod flow;
 mod mix;
+mod names;
 mod order;
 mod redact;
 mod session;
 mod source;
 mod verify;
+mod visit;
 
 pub use builder::{Request, ScenarioBuilder};
+pub(crate) use flow::Logins;
 pub(crate) use mix::Mix;
 pub(crate) use session::Session;
 pub use source::ScenarioSource;
 pub(crate) use verify::Counter;
 
-use call::{Call, When};
+use call::{Call, Setting, When};
 use file::{Entry, Fault, File};
-use order::Stage;
+use flow::Flow;
+use names::{Binding, Names};
 use seedstorm_template::Template;
 use verify::Verify;
 
 /// A scenario that was found good.
 #[derive(Debug)]
 pub(crate) struct Scenario {
+    names: Names,
     setup: Vec<Call>,
+    /// The requests that stand alone, then the steps of each flow.
     load: Vec<Call>,
+    flows: Vec<Flow>,
     verify: Vec<Verify>,
     teardown: Vec<Call>,
-    /// What is drawn for the first names; the others are those of extracted values.
-    drawn: Vec<Template>,
     /// By name: the request to send as long as there is no such value yet.
     sources: Vec<Option<usize>>,
     /// By name: the longest time that somebody thinks before such a value is used.
     thinks: Vec<Duration>,
-    /// Weights of the load's requests, added up.
+    /// Weights of the requests that stand alone and of the flows, added up.
     sums: Vec<u64>,
+    pub(crate) slo: Slo,
 }
 
 impl Scenario {
@@ -63,20 +77,43 @@ impl Scenario {
         let file = path.display().to_string();
         let text =
             read_text(path).map_err(|error| LoadError::Scenario(format!("cannot read {file}: {error}")))?;
-        Self::parse(&text).map_err(|fault| LoadError::Scenario(fault.in_file(&file, &text)))
+        let folder = path.parent().unwrap_or(path);
+        Self::parse(&text, folder).map_err(|fault| LoadError::Scenario(fault.in_file(&file, &text)))
     }
 
-    /// Gives every request these headers, as plain text, in place of its own of the same name.
-    pub(crate) fn set_headers(&mut self, headers: &HeaderMap) {
+    /// Gives every request these headers, as plain text: `headers` in place of its own of the same name, and `defaults`
+    /// where it has none.
+    pub(crate) fn set_headers(&mut self, headers: &HeaderMap, defaults: &HeaderMap) {
         let verify = self.verify.iter_mut().map(|verify| &mut verify.call);
         for call in self.setup.iter_mut().chain(&mut self.load).chain(verify).chain(&mut self.teardown) {
-            call.set_headers(headers);
+            call.set_headers(headers, defaults);
         }
     }
 
-    /// Whether `${token}` appears anywhere.
+    /// Whether `--token` is sent anywhere.
     pub(crate) fn uses_token(&self) -> bool {
-        self.calls().flat_map(Call::templates).chain(&self.drawn).any(Template::uses_token)
+        self.templates().any(Template::uses_token)
+    }
+
+    /// The environment variables that it uses and that are not set.
+    pub(crate) fn unset_variables(&self) -> Vec<&str> {
+        let used: BTreeSet<usize> = self.templates().flat_map(Template::uses).collect();
+        let unset =
+            used.into_iter().filter(|name| matches!(self.names.bindings[*name], Binding::Variable(None)));
+        unset.map(|name| self.names.name(name).trim_start_matches("env:")).collect()
+    }
+
+    /// What reports call the requests of the load.
+    pub(crate) fn request_names(&self) -> impl Iterator<Item = &str> {
+        self.load.iter().map(|call| call.name.as_str())
+    }
+
+    pub(crate) fn extent(&self) -> Extent {
+        self.flows.iter().map(|flow| flow.extent(&self.load)).fold(Extent::ONE_REQUEST, Extent::max)
+    }
+
+    fn templates(&self) -> impl Iterator<Item = &Template> {
+        self.calls().flat_map(Call::templates).chain(self.names.drawn())
     }
 
     /// All requests, in the order of their stages.
@@ -85,83 +122,60 @@ impl Scenario {
         self.setup.iter().chain(&self.load).chain(verify).chain(&self.teardown)
     }
 
-    fn parse(text: &str) -> Result<Self, Fault> {
+    /// The files that `text` names are in `folder`.
+    fn parse(text: &str, folder: &Path) -> Result<Self, Fault> {
         let file = File::parse(text)?;
-        let names = names(&file)?;
-        let mut drawn = Vec::new();
-        for text in file.values.values() {
-            drawn.push(Template::parse(text.get_ref(), &[]).map_err(|reason| Fault::at(text, reason))?);
+        let names = Names::new(&file, text, folder)?;
+        let setting = Setting { headers: &file.headers, names: &names, folder };
+        let mut known = (0..names.bindings.len()).map(|name| !names.is_extracted(name)).collect();
+        let setup = order::in_order(&file.setup, When::Around, &setting, &mut known)?;
+        let set_up = known.clone();
+        let (mut load, sources) = order::by_weight(&file.request, &setting, &mut known)?;
+        let teardown = order::in_order(&file.teardown, When::Around, &setting, &mut known)?;
+        let thinks = thinks(&load, &file.request, &names)?;
+        let mut sums: Vec<u64> = load.iter().map(|call| call.count).collect();
+        let flows = file.flow.iter().map(|flow| Flow::new(flow, &setting, set_up.clone(), &mut load));
+        let flows = flows.collect::<Result<Vec<Flow>, Fault>>()?;
+        sums.extend(flows.iter().map(|flow| flow.weight));
+        for place in 1..sums.len() {
+            sums[place] += sums[place - 1];
         }
-        let calls = |entries: &[Entry], when| {
-            let calls = entries.iter().map(|entry| Call::new(entry, when, &file.headers, &names));
-            calls.collect::<Result<Vec<Call>, Fault>>()
-        };
-        let setup = calls(&file.setup, When::Around)?;
-        let load = calls(&file.request, When::Load)?;
-        let teardown = calls(&file.teardown, When::Around)?;
-        let stages = [
-            Stage { calls: &setup, entries: &file.setup },
-            Stage { calls: &load, entries: &file.request },
-            Stage { calls: &teardown, entries: &file.teardown },
-        ];
-        let sources = order::sources(&names, drawn.len(), stages)?;
-        let thinks = thinks(&load, &file.request, names.len(), drawn.len())?;
-        let is_set_up =
-            |name: usize| setup.iter().flat_map(|call| &call.expected.extract).any(|kept| kept.0 == name);
-        let verify = Verify::all(&file, &names, |name| name < drawn.len() || is_set_up(name))?;
-        let add = |sum: &mut u64, call: &Call| {
-            *sum += call.count;
-            Some(*sum)
-        };
-        let sums = load.iter().scan(0, add).collect();
-        Ok(Self { setup, load, verify, teardown, drawn, sources, thinks, sums })
+        let verify = Verify::all(&file, &setting, |name| set_up[name])?;
+        let slo = slo(&file, &load)?;
+        Ok(Self { names, setup, load, flows, verify, teardown, sources, thinks, sums, slo })
     }
 }
 
-/// The longest time to think, by name; the first `drawn` names are not extracted.
-fn thinks(load: &[Call], entries: &[Entry], names: usize, drawn: usize) -> Result<Vec<Duration>, Fault> {
-    let mut thinks = vec![Duration::ZERO; names];
-    for (call, entry) in load.iter().zip(entries) {
+/// The longest time to think, by name.
+fn thinks(requests: &[Call], entries: &[Entry], names: &Names) -> Result<Vec<Duration>, Fault> {
+    let mut thinks = vec![Duration::ZERO; names.bindings.len()];
+    for (call, entry) in requests.iter().zip(entries) {
         if let Some(think) = &entry.think
-            && call.uses.iter().all(|name| *name < drawn)
+            && !call.uses.iter().any(|name| names.is_extracted(*name))
         {
             let reason = "`think` is the time since a value was extracted, and this request uses none";
             return Err(Fault::at(think, reason));
         }
         for name in &call.uses {
-            thinks[*name] = thinks[*name].max(call.think);
+            thinks[*name] = thinks[*name].max(*call.think.end());
         }
     }
     Ok(thinks)
 }
 
-/// Names of what is drawn, then of what is extracted.
-fn names(file: &File) -> Result<Vec<String>, Fault> {
-    let mut names = Vec::new();
-    for (name, text) in &file.values {
-        names.push(check_name(name, text)?);
+/// The limits of the file and of its requests.
+fn slo(file: &File, load: &[Call]) -> Result<Slo, Fault> {
+    let around = file.setup.iter().chain(&file.verify).chain(&file.teardown);
+    if let Some(limits) = around.filter_map(|entry| entry.slo.as_ref()).next() {
+        return Err(Fault::at(limits, "`slo` is for the requests of the load"));
     }
-    let entries = file.setup.iter().chain(&file.request).chain(&file.teardown);
-    for (name, text) in entries.flat_map(|entry| &entry.extract) {
-        let name = check_name(name, text)?;
-        if file.values.contains_key(&name) {
-            return Err(Fault::at(text, format!("`{name}` is already defined in `[values]`")));
-        }
-        if !names.contains(&name) {
-            names.push(name);
-        }
+    let of_requests =
+        file.load().zip(load).filter_map(|(entry, call)| Some((entry.slo.as_ref()?, Some(&*call.name))));
+    let mut all = Slo::default();
+    for (text, request) in file.slo.iter().map(|text: &Spanned<String>| (text, None)).chain(of_requests) {
+        all.extend(&text.get_ref().parse().map_err(|reason: String| Fault::at(text, reason))?, request);
     }
-    Ok(names)
-}
-
-fn check_name(name: &str, text: &Spanned<String>) -> Result<String, Fault> {
-    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || letter == '_' || letter == '-';
-    if !name.is_empty() && name.chars().all(is_plain) && !seedstorm_template::is_word(name) {
-        return Ok(name.to_owned());
-    }
-    let reason =
-        format!("`{name}` is not a valid name: use letters, digits, `-` and `_`, and no built-in name");
-    Err(Fault::at(text, reason))
+    Ok(all)
 }
 
 #[cfg(test)]

@@ -1,57 +1,64 @@
 //! Which extracted values are there when a request needs them.
 
-use super::call::Call;
+use super::call::{Call, Setting, When};
 use super::file::{Entry, Fault};
 
-/// Requests beside the lines that they come from.
-pub(super) struct Stage<'a> {
-    pub(super) calls: &'a [Call],
-    pub(super) entries: &'a [Entry],
+/// By name: whether there is such a value.
+pub(super) type Known = Vec<bool>;
+
+/// Refuses a request that needs a value which is not known.
+fn check(call: &Call, entry: &Entry, known: &Known, setting: &Setting<'_>) -> Result<(), Fault> {
+    let Some(name) = call.uses.iter().find(|name| !known[**name]) else { return Ok(()) };
+    let reason = format!("`${{{}}}` is not extracted by any earlier request", setting.names.name(*name));
+    Err(Fault::at(&entry.path, reason))
 }
 
-impl Stage<'_> {
-    /// The first request that needs a value which is not known.
-    fn check(&self, known: &[bool], names: &[String]) -> Result<(), Fault> {
-        for (call, entry) in self.calls.iter().zip(self.entries) {
-            if let Some(name) = call.uses.iter().find(|name| !known[**name]) {
-                let reason = format!("`${{{}}}` is not extracted by any earlier request", names[*name]);
-                return Err(Fault::at(&entry.path, reason));
-            }
-        }
-        Ok(())
+/// Requests that are sent one after the other. What they extract becomes `known`.
+pub(super) fn in_order(
+    entries: &[Entry],
+    when: When,
+    setting: &Setting<'_>,
+    known: &mut Known,
+) -> Result<Vec<Call>, Fault> {
+    let mut calls = Vec::new();
+    for entry in entries {
+        let call = Call::new(entry, when, setting, |name| known[name])?;
+        check(&call, entry, known, setting)?;
+        call.expected.extracted().for_each(|name| known[name] = true);
+        calls.push(call);
     }
+    Ok(calls)
 }
 
-/// By name: the request of the load that is sent as long as there is no such value yet. None for a name that is
-/// there from the beginning; the first `drawn` names are.
-pub(super) fn sources(
-    names: &[String],
-    drawn: usize,
-    [setup, load, teardown]: [Stage<'_>; 3],
-) -> Result<Vec<Option<usize>>, Fault> {
-    let mut known: Vec<bool> = (0..names.len()).map(|name| name < drawn).collect();
-    for (call, entry) in setup.calls.iter().zip(setup.entries) {
-        let one = Stage { calls: std::slice::from_ref(call), entries: std::slice::from_ref(entry) };
-        one.check(&known, names)?;
-        call.expected.extract.iter().for_each(|(name, _)| known[*name] = true);
-    }
-    let mut sources = vec![None; names.len()];
+/// Requests that are sent by weight; and by name, the one that is sent as long as there is no such value yet. What they
+/// extract becomes `known`.
+pub(super) fn by_weight(
+    entries: &[Entry],
+    setting: &Setting<'_>,
+    known: &mut Known,
+) -> Result<(Vec<Call>, Vec<Option<usize>>), Fault> {
+    let extracts = |entry: &Entry, name: usize| entry.extract.contains_key(setting.names.name(name));
+    let call = |entry| {
+        let comes = |name| !extracts(entry, name) && entries.iter().any(|other| extracts(other, name));
+        Call::new(entry, When::Load, setting, |name| known[name] || comes(name))
+    };
+    let calls = entries.iter().map(call).collect::<Result<Vec<Call>, Fault>>()?;
+    let mut sources = vec![None; known.len()];
     // Whatever can be sent may let others be sent. So no request waits, by whatever way, for itself.
     loop {
         let before = known.clone();
-        for (number, call) in load.calls.iter().enumerate() {
+        for (number, call) in calls.iter().enumerate() {
             if call.uses.iter().all(|name| known[*name]) {
-                for (name, _) in call.expected.extract.iter().filter(|(name, _)| !before[*name]) {
-                    known[*name] = true;
-                    sources[*name].get_or_insert(number);
+                for name in call.expected.extracted().filter(|name| !before[*name]) {
+                    known[name] = true;
+                    sources[name].get_or_insert(number);
                 }
             }
         }
-        if known == before {
+        if *known == before {
             break;
         }
     }
-    load.check(&known, names)?;
-    teardown.check(&known, names)?;
-    Ok(sources)
+    calls.iter().zip(entries).try_for_each(|(call, entry)| check(call, entry, known, setting))?;
+    Ok((calls, sources))
 }

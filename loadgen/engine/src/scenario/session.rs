@@ -2,12 +2,15 @@
 
 use super::Scenario;
 use super::call::Call;
+use super::flow::{Flow, Logins};
 use super::redact::redact;
 use super::verify::Counter;
-use crate::connection::{Address, Answer, Connections, Failure, Target};
+use super::visit::Visit;
+use crate::browsing::{Exchange, Jar, Message, Refusal, Router};
+use crate::connection::{Answer, Connections, prepare};
+use crate::measurement::{Arrival, Kind};
 use parking_lot::Mutex;
-use seedstorm_template::Random;
-use seedstorm_template::{Context, Place};
+use seedstorm_template::{Context, Random};
 use std::collections::VecDeque;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
@@ -20,102 +23,137 @@ const AROUND: u64 = 1 << 63;
 const SHOWN: usize = 300;
 /// Bytes that are searched for secrets first: more than is shown, so that no secret is cut in two and missed.
 const SEARCHED_BYTES: usize = 16 << 10;
+/// Shorter values would be found all over a response.
+const SECRET_BYTES_MIN: usize = 4;
 
 /// The oldest first.
 type Kept = VecDeque<(Instant, String)>;
 
+/// What an arrival sends.
+pub(super) enum Choice<'a> {
+    Request(usize),
+    Flow(&'a Flow),
+}
+
 /// One run of a scenario.
 pub(crate) struct Session {
-    scenario: Arc<Scenario>,
-    addresses: Vec<Address>,
+    pub(super) scenario: Arc<Scenario>,
+    pub(super) router: Router,
     run: String,
     token: String,
     seed: u64,
-    /// Extracted values and their times, by name.
+    /// Values that were extracted outside flows, and their times, by name.
     kept: Vec<Mutex<Kept>>,
+    /// As the setup left it.
+    jar: OnceLock<Jar>,
     first_failure: OnceLock<String>,
 }
 
 impl Session {
     /// Nothing is sent yet. `run` is a word that no other run has.
-    pub(crate) fn new(
-        scenario: Arc<Scenario>,
-        addresses: Vec<Address>,
-        run: &str,
-        token: &str,
-        seed: u64,
-    ) -> Self {
+    pub(crate) fn new(scenario: Arc<Scenario>, router: Router, run: &str, token: &str, seed: u64) -> Self {
         let kept = scenario.sources.iter().map(|_| Mutex::default()).collect();
         let (run, token) = (run.to_owned(), token.to_owned());
-        Self { scenario, addresses, run, token, seed, kept, first_failure: OnceLock::new() }
-    }
-
-    /// Different requests of the load.
-    pub(crate) fn requests(&self) -> usize {
-        self.scenario.load.len()
-    }
-
-    /// The request of arrival `seq`: which of the scenario's it is, and its bytes. They follow from the seed, but for
-    /// extracted values.
-    pub(crate) fn request(&self, seq: u64) -> (usize, Vec<u8>) {
-        let mut random = Random::new(self.seed, seq);
-        let sums = &self.scenario.sums;
-        let point = random.below(sums.last().copied().unwrap_or_default());
-        let mut number = sums.partition_point(|sum| *sum <= point);
-        // Until there is a value, the request goes instead that brings one.
-        let mut call = &self.scenario.load[number];
-        while let Some(source) = call.uses.iter().find_map(|name| self.source(*name, call.think)) {
-            number = source;
-            call = &self.scenario.load[number];
+        Self {
+            scenario,
+            router,
+            run,
+            token,
+            seed,
+            kept,
+            jar: OnceLock::new(),
+            first_failure: OnceLock::new(),
         }
-        (number, self.bytes(call, seq, random))
     }
 
-    /// Where arrival `seq` goes.
-    pub(crate) fn target(&self, seq: u64) -> &Target {
-        &self.address(seq).target
+    /// The requests of the load. If none of them writes, its reads are all that a fault can interrupt.
+    pub(super) fn kinds(&self) -> impl Iterator<Item = Kind> {
+        let writes = |call: &Call| !matches!(&*call.method, "GET" | "HEAD" | "OPTIONS");
+        let only_reads = !self.scenario.load.iter().any(writes);
+        let kind = move |call: &Call| Kind {
+            name: call.name.clone(),
+            partition: (only_reads || writes(call)).then_some(0),
+        };
+        self.scenario.load.iter().map(kind)
     }
 
-    /// Checks the response to one of the scenario's requests, and keeps what others need of it.
-    pub(crate) fn check(&self, number: usize, answer: &Answer) -> Result<(), Failure> {
+    /// Sends what an arrival stands for. That follows from the seed, but for extracted values.
+    pub(super) async fn serve(
+        &self,
+        arrival: &mut Arrival<'_>,
+        first_kind: usize,
+        connections: &mut Connections,
+        logins: &mut Logins,
+    ) {
+        let mut visit = self.visit(arrival.number(), arrival.number());
+        let number = match self.choose(&mut visit) {
+            Choice::Flow(flow) => {
+                return flow.serve((self, visit), (arrival, first_kind), connections, logins).await;
+            }
+            Choice::Request(number) => number,
+        };
         let call = &self.scenario.load[number];
-        self.keep(call, answer).inspect_err(|failure| {
-            self.first_failure.get_or_init(|| self.describe(call, *failure, answer));
-        })
+        let message = self.message(call, &mut visit);
+        let check = |message: &Message<'_>, answer: &Answer, jar: &mut Jar| {
+            if !call.expected.extract.is_empty() {
+                jar.store(message, answer);
+            }
+            self.examine(call, (message, answer), jar, &mut visit).map(|values| self.share(values))
+        };
+        let mut exchange = Exchange { router: &self.router, connections, jar: &mut self.jar() };
+        // The arrival has recorded it, and nothing follows.
+        let _result = exchange.serve((arrival, first_kind + number), message, call.redirects, check).await;
     }
 
     /// Each request once, as it is sent.
     pub(super) fn preview(&self) -> String {
-        for kept in &self.kept {
-            kept.lock().push_back((Instant::now(), "EXTRACTED".to_owned()));
+        let mut out = String::new();
+        for (stream, call) in (0..).zip(self.scenario.calls()) {
+            let starts = |flow: &&Flow| std::ptr::eq(call, &self.scenario.load[flow.steps.start]);
+            if let Some(Flow { name: Some(name), .. }) = self.scenario.flows.iter().find(starts) {
+                out += &format!("# flow: {}\n\n", name.replace(char::is_control, " "));
+            }
+            let mut visit = self.visit(0, stream);
+            visit.disguise();
+            let text = match self.message(call, &mut visit) {
+                Ok(message) => String::from_utf8_lossy(&message.bytes(&Jar::default())).replace("\r\n", "\n"),
+                Err(_) => format!("{} {}", call.method, call.path_shown),
+            };
+            // A file may hold anything.
+            let is_unprintable = |letter: char| letter.is_control() && !matches!(letter, '\n' | '\t');
+            out += &format!("{}\n\n", text.replace(is_unprintable, "\u{fffd}").trim_end());
         }
-        let calls = (0..).zip(self.scenario.calls());
-        let text = |(stream, call)| {
-            let request = self.bytes(call, 0, Random::new(self.seed, stream));
-            format!("{}\n\n", String::from_utf8_lossy(&request).replace("\r\n", "\n").trim_end())
-        };
-        calls.map(text).collect()
+        out
     }
 
     /// Method and path of one of the scenario's requests.
-    pub(crate) fn label(&self, number: usize) -> (&'static str, &str) {
+    pub(super) fn label(&self, number: usize) -> (&str, &str) {
         let call = &self.scenario.load[number];
-        (call.method, &call.path_typed)
+        (&call.method, &call.path_shown)
     }
 
-    /// What was answered to the first request of the load that was answered otherwise than expected.
-    pub(crate) fn first_failure(&self) -> Option<&str> {
+    /// What was answered to the first request that was answered otherwise than expected.
+    pub(super) fn first_failure(&self) -> Option<&str> {
         self.first_failure.get().map(String::as_str)
     }
 
-    /// Sends what comes before the load.
-    pub(crate) async fn set_up(&self, timeout: Duration) -> Result<(), String> {
-        self.send_all(&self.scenario.setup, AROUND, timeout).await
+    /// Sends what comes before the load, and finds out whether its requests can be sent.
+    pub(super) async fn set_up(&self, timeout: Duration) -> Result<(), String> {
+        let jar = self.send_all(&self.scenario.setup, AROUND, timeout).await?;
+        self.jar.get_or_init(|| jar);
+        let is_ready = |call: &&Call| call.uses.iter().all(|name| !self.scenario.names.is_extracted(*name));
+        for call in self.scenario.load.iter().filter(is_ready) {
+            let named = |reason: String| format!("{}: {reason}", call.name);
+            let message =
+                self.message(call, &mut self.visit(0, 0)).map_err(|refusal| named(refusal.to_string()))?;
+            prepare(&message.address.target, &message.bytes(&self.jar()), timeout).await.map_err(named)?;
+        }
+        Ok(())
     }
 
     /// Sends what comes after it.
-    pub(crate) async fn tear_down(&self, timeout: Duration) -> Result<(), String> {
-        self.send_all(&self.scenario.teardown, AROUND | (AROUND >> 1), timeout).await
+    pub(super) async fn tear_down(&self, timeout: Duration) -> Result<(), String> {
+        self.send_all(&self.scenario.teardown, AROUND | (AROUND >> 1), timeout).await.map(drop)
     }
 
     /// What its writes are checked by. Call it after the setup, whose values they may use.
@@ -123,83 +161,135 @@ impl Session {
         let mut counters = Vec::new();
         for verify in &self.scenario.verify {
             let request = |counter: u64| {
-                let random = Random::new(self.seed, AROUND | (AROUND >> 2) | counter);
-                (self.target(counter), self.bytes(&verify.call, counter, random))
+                self.message(&verify.call, &mut self.visit(counter, AROUND | (AROUND >> 2) | counter))
             };
             let requests = (0..verify.call.count).map(request).collect();
-            counters.push(Counter { verify, requests, requests_before });
+            counters.push(Counter {
+                verify,
+                requests,
+                router: &self.router,
+                jar: self.jar(),
+                requests_before,
+            });
         }
         counters
     }
 
-    /// One after the other; the first that fails ends it.
-    async fn send_all(&self, calls: &[Call], first_stream: u64, timeout: Duration) -> Result<(), String> {
-        let mut connections = Connections::new(timeout);
-        let repeated = calls.iter().flat_map(|call| (0..call.count).map(move |counter| (call, counter)));
-        for (stream, (call, counter)) in (first_stream..).zip(repeated) {
-            if !call.think.is_zero() {
-                tokio::time::sleep(call.think).await;
-            }
-            let request = self.bytes(call, counter, Random::new(self.seed, stream));
-            let answer = connections.ask(&self.address(counter).target, &request, Instant::now()).await;
-            let answer =
-                answer.map_err(|failure| format!("{} {}: {failure}", call.method, call.path_typed))?;
-            self.keep(call, &answer).map_err(|failure| self.describe(call, failure, &answer))?;
-        }
-        Ok(())
+    /// The cookies that every user starts with.
+    pub(super) fn jar(&self) -> Jar {
+        self.jar.get().cloned().unwrap_or_default()
     }
 
-    fn keep(&self, call: &Call, answer: &Answer) -> Result<(), Failure> {
-        for (name, value) in call.expected.check(answer)? {
+    pub(super) fn visit(&self, counter: u64, stream: u64) -> Visit<'_> {
+        let random = Random::new(self.seed, stream);
+        Visit::new(
+            &self.scenario.names,
+            Context { counter, run: &self.run, token: &self.token, values: Vec::new(), random },
+        )
+    }
+
+    pub(super) fn choose(&self, visit: &mut Visit<'_>) -> Choice<'_> {
+        let Scenario { sums, load, flows, .. } = &*self.scenario;
+        let point = visit.context.random.below(sums.last().copied().unwrap_or_default());
+        let mut number = sums.partition_point(|sum| *sum <= point);
+        if let Some(flow) = number.checked_sub(sums.len() - flows.len()) {
+            return Choice::Flow(&flows[flow]);
+        }
+        // Until there is a value, the request goes instead that brings one.
+        while let Some(source) = load[number].uses.iter().find_map(|name| self.source(*name, &load[number])) {
+            number = source;
+        }
+        Choice::Request(number)
+    }
+
+    pub(super) fn message<'a>(
+        &'a self,
+        call: &'a Call,
+        visit: &mut Visit<'_>,
+    ) -> Result<Message<'a>, Refusal> {
+        let shared = |name: usize, context: &mut Context<'_>| {
+            let kept = self.kept[name].lock();
+            // Those of the setup may all be too young; then any will do.
+            let count =
+                Some(ripe(&kept, *call.think.start())).filter(|count| *count > 0).unwrap_or(kept.len());
+            let place = context.random.below(count as u64) as usize;
+            kept.get(place).map(|(_, value)| value.clone()).unwrap_or_default()
+        };
+        call.uses.iter().for_each(|name| visit.need(*name, &shared));
+        call.message(&self.router, &mut visit.context)
+    }
+
+    /// Checks an answer, and gives the values that it has for others.
+    pub(super) fn examine(
+        &self,
+        call: &Call,
+        exchange: (&Message<'_>, &Answer),
+        jar: &Jar,
+        visit: &mut Visit<'_>,
+    ) -> Result<Vec<(usize, String)>, Refusal> {
+        call.expected.check(exchange.1, jar, &mut visit.context).inspect_err(|refusal| {
+            self.first_failure.get_or_init(|| self.describe(call, refusal, exchange, jar, visit));
+        })
+    }
+
+    /// Offers extracted values to all users.
+    pub(super) fn share(&self, values: Vec<(usize, String)>) {
+        for (name, value) in values {
             let mut kept = self.kept[name].lock();
             kept.push_back((Instant::now(), value));
             while kept.len() > KEPT && ripe(&kept, self.scenario.thinks[name]) > KEPT {
                 kept.pop_front();
             }
         }
-        Ok(())
+    }
+
+    /// One after the other; the first that fails ends it. Returns the cookies.
+    async fn send_all(&self, calls: &[Call], first_stream: u64, timeout: Duration) -> Result<Jar, String> {
+        let (mut connections, mut jar) = (Connections::new(timeout), self.jar());
+        let repeated = calls.iter().flat_map(|call| (0..call.count).map(move |counter| (call, counter)));
+        for (stream, (call, counter)) in (first_stream..).zip(repeated) {
+            if !call.think.start().is_zero() {
+                tokio::time::sleep(*call.think.start()).await;
+            }
+            let named = |refusal: Refusal| format!("{} {}: {refusal}", call.method, call.path_shown);
+            let mut visit = self.visit(counter, stream);
+            let mut message = self.message(call, &mut visit).map_err(named)?;
+            let mut exchange =
+                Exchange { router: &self.router, connections: &mut connections, jar: &mut jar };
+            let answer =
+                exchange.fetch(&mut message, call.redirects, Instant::now()).await.answer.map_err(named)?;
+            jar.store(&message, &answer);
+            match call.expected.check(&answer, &jar, &mut visit.context) {
+                Ok(values) => self.share(values),
+                Err(refusal) => return Err(self.describe(call, &refusal, (&message, &answer), &jar, &visit)),
+            }
+        }
+        Ok(jar)
     }
 
     /// An unexpected response, for the author of the scenario.
-    fn describe(&self, call: &Call, failure: Failure, answer: &Answer) -> String {
-        let body = String::from_utf8_lossy(&answer.body[..answer.body.len().min(SEARCHED_BYTES)]);
-        let body = redact(&body, call.header_text().chain([self.token.as_str()]));
+    fn describe(
+        &self,
+        call: &Call,
+        refusal: &Refusal,
+        (message, answer): (&Message<'_>, &Answer),
+        jar: &Jar,
+        visit: &Visit<'_>,
+    ) -> String {
+        let body = answer.decoded().unwrap_or_default();
+        let body = String::from_utf8_lossy(&body[..body.len().min(SEARCHED_BYTES)]);
+        let values = visit.secrets().chain(jar.cookies().map(|(_, value)| value));
+        let values = values.filter(|value| value.len() >= SECRET_BYTES_MIN);
+        let typed = message.header_values().chain(call.body_secrets()).chain([self.token.as_str()]);
+        let body = redact(&body, typed.chain(values));
         let body: String = body.chars().filter(|letter| !letter.is_control()).take(SHOWN).collect();
-        format!("{} {}: {failure}: {body}", call.method, call.path_typed)
+        format!("{} {}: {refusal}: {body}", call.method, call.path_shown)
     }
 
-    fn address(&self, seq: u64) -> &Address {
-        &self.addresses[(seq % self.addresses.len() as u64) as usize]
-    }
-
-    /// The request that brings a value of this name, if there is none yet that somebody thought about for so long.
-    fn source(&self, name: usize, think: Duration) -> Option<usize> {
+    /// The request that brings a value of this name, if there is none yet that is old enough for `call`.
+    fn source(&self, name: usize, call: &Call) -> Option<usize> {
         let source = self.scenario.sources[name]?;
-        (ripe(&self.kept[name].lock(), think) == 0).then_some(source)
-    }
-
-    fn bytes(&self, call: &Call, counter: u64, random: Random) -> Vec<u8> {
-        let values = vec![String::new(); self.kept.len()];
-        let mut context = Context { counter, run: &self.run, token: &self.token, values, random };
-        for name in &call.uses {
-            let value = self.value(*name, call.think, &mut context);
-            context.values[*name] = value;
-        }
-        call.bytes(self.address(counter), &mut context)
-    }
-
-    /// One value for the whole request, wherever its name stands.
-    fn value(&self, name: usize, think: Duration, context: &mut Context<'_>) -> String {
-        if let Some(template) = self.scenario.drawn.get(name) {
-            let mut value = String::new();
-            template.write(&mut value, Place::Plain, context);
-            return value;
-        }
-        let kept = self.kept[name].lock();
-        // Those of the setup may all be too young; then any will do.
-        let count = Some(ripe(&kept, think)).filter(|count| *count > 0).unwrap_or(kept.len());
-        let place = context.random.below(count as u64) as usize;
-        kept.get(place).map(|(_, value)| value.clone()).unwrap_or_default()
+        (ripe(&self.kept[name].lock(), *call.think.start()) == 0).then_some(source)
     }
 }
 

@@ -2,10 +2,11 @@
 
 use super::{Scenario, Session};
 use crate::LoadError;
-use crate::connection::{Address, Target};
+use crate::browsing::Router;
+use crate::connection::{Client, ClientOptions, Wire};
 use std::fmt;
 use std::num::NonZeroU32;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::sync::Arc;
 
@@ -31,21 +32,32 @@ impl ScenarioSource {
         Self { origin: Origin::Text(text), weight: NonZeroU32::MIN }
     }
 
-    /// Each of its requests once, as it would be sent to `localhost`. Sends nothing.
+    /// Each of its requests once, as it would be sent to `localhost`. Sends nothing, and shows names in place of
+    /// values that may be secret.
     ///
     /// # Errors
     /// If the scenario cannot be read or is invalid.
     pub fn preview(&self) -> Result<String, LoadError> {
-        let address =
-            Address { target: Target::default(), base: "/".to_owned(), host: "localhost".to_owned() };
-        Ok(Session::new(Arc::new(self.read()?), vec![address], "RUN", "TOKEN", 1).preview())
+        let client = Client::new(Wire::default(), &ClientOptions::default())?;
+        let url = "http://localhost/".parse().expect("a valid URL");
+        let address = client.address(&url)?;
+        let router = Router::new(Arc::new(client), vec![address]);
+        Ok(Session::new(Arc::new(self.read()?), router, "RUN", "TOKEN", 1).preview())
+    }
+
+    /// Its file, unless it was built in code.
+    pub fn path(&self) -> Option<&Path> {
+        match &self.origin {
+            Origin::File(path) => Some(path),
+            Origin::Text(_) => None,
+        }
     }
 
     /// Reads and checks it.
     pub(crate) fn read(&self) -> Result<Scenario, LoadError> {
         match &self.origin {
             Origin::File(path) => Scenario::read(path),
-            Origin::Text(text) => Scenario::parse(text)
+            Origin::Text(text) => Scenario::parse(text, Path::new(""))
                 .map_err(|fault| LoadError::Scenario(format!("{}\n{text}", fault.in_file(BUILT, text)))),
         }
     }

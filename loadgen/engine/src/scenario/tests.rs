@@ -1,7 +1,9 @@
 //! Tests of scenarios: what a file says is what is sent, and what is wrong in it is told with its line.
 
+use super::session::Choice;
 use super::*;
-use crate::connection::{Address, Answer, Failure, Wire};
+use crate::browsing::{Jar, Router};
+use crate::connection::{Answer, Client, ClientOptions, Failure, Wire};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,11 +30,32 @@ status = [200, 404]
 json."/paid" = false
 "#;
 
-fn session(text: &str, seed: u64) -> Session {
-    let scenario = Scenario::parse(text).unwrap_or_else(|fault| panic!("{}", fault.in_file("x.toml", text)));
-    let url = reqwest::Url::parse("http://shop:81/v1/").expect("a good address");
-    let addresses = Address::all(&[url], Wire::default()).expect("a host");
-    Session::new(Arc::new(scenario), addresses, "7f", "secret", seed)
+fn parse(text: &str) -> Result<Scenario, Fault> {
+    Scenario::parse(text, Path::new(""))
+}
+
+pub(super) fn session(text: &str, seed: u64) -> Session {
+    let scenario = parse(text).unwrap_or_else(|fault| panic!("{}", fault.in_file("x.toml", text)));
+    let client = Client::new(Wire::default(), &ClientOptions::default()).expect("no files to read");
+    let address = client.address(&"http://shop:81/v1/".parse().expect("a URL")).expect("a host");
+    Session::new(Arc::new(scenario), Router::new(Arc::new(client), vec![address]), "7f", "secret", seed)
+}
+
+/// The two halves of serving a request that stands alone, without a connection between them.
+impl Session {
+    pub(super) fn request(&self, seq: u64) -> (usize, Vec<u8>) {
+        let mut visit = self.visit(seq, seq);
+        let Choice::Request(number) = self.choose(&mut visit) else { panic!("a flow") };
+        let message = self.message(&self.scenario.load[number], &mut visit).expect("a valid URL");
+        (number, message.bytes(&Jar::default()))
+    }
+
+    fn check(&self, number: usize, answer: &Answer) -> Result<(), Failure> {
+        let (call, mut visit) = (&self.scenario.load[number], self.visit(0, 0));
+        let message = self.message(call, &mut visit).expect("a valid URL");
+        let found = self.examine(call, (&message, answer), &Jar::default(), &mut visit);
+        found.map(|values| self.share(values)).map_err(|refusal| refusal.failure)
+    }
 }
 
 fn answer(status: u16, body: &str) -> Answer {
@@ -125,7 +148,27 @@ fn what_is_wrong_is_told_with_its_line_and_what_is_allowed() {
         (alone("[[request]]\npath = \"/"), "x.toml:2: "),
         (alone("[[request]]\nmethod = \"GET\"\n"), "missing field `path`"),
         (with("wieght = 3"), "x.toml:3: unknown field `wieght`, expected one of `path`, `method`"),
-        (with("method = \"get\""), "x.toml:3: method is `get`; allowed are GET, POST"),
+        (with("method = 'a b'"), "x.toml:3: \"A B\" is not an HTTP method"),
+        (with("once = true"), "x.toml:2: `once` is for the first steps of a flow"),
+        (with("body = ''\nform.a = ''"), "x.toml:2: a request has one of `body`, "),
+        (with("body_file = 'no/such'"), "x.toml:3: cannot read no/such"),
+        (with("multipart = [{ name = 'a' }]"), "x.toml:3: a part has either a `value` or a `file`"),
+        (with("extract.a = { pattern = '(' }"), "x.toml:3: invalid pattern: error: unclosed group"),
+        (with("extract.a = { heder = 'etag' }"), "x.toml:3: expected a JSON pointer such as"),
+        (with("slo = 'p95<fast'"), "x.toml:3: `p95<fast`: "),
+        (with("[[data]]\nfile = 'no/such.csv'"), "x.toml:4: no/such.csv"),
+        (alone("[[request]]\npath = 'http://a:b@c/'"), "x.toml:2: move the URL's credentials"),
+        (alone("[[flow]]\nname = 'a'"), "x.toml:1: a flow needs at least one `[[flow.step]]`"),
+        (alone("[[flow]]\nstep = [{ path = '/', weight = 2 }]"), "x.toml:2: a step is sent once"),
+        (
+            alone("[[flow]]\nstep = [{ path = '/', think = '3s..1s' }]"),
+            "x.toml:2: expected the shorter time first",
+        ),
+        (alone("[[flow]]\nstep = [{ path = '/', once = true }]"), "x.toml:2: `once` is for the first steps"),
+        (
+            alone("[[flow]]\nstep = [{ path = '/${a}' }, { path = '/', extract.a = '' }]"),
+            "x.toml:2: `${a}` is not extracted",
+        ),
         (with("think = \"2\""), "x.toml:3: `2` is not a duration: "),
         (with("think = \"2s\""), "x.toml:3: `think` is the time since a value was extracted"),
         (with("status = [200, 99]"), "x.toml:3: status is [200,99]; allowed are numbers"),
@@ -135,14 +178,17 @@ fn what_is_wrong_is_told_with_its_line_and_what_is_allowed() {
         (with("body = \"${cuonter}\""), "x.toml:3: `${cuonter}`: allowed are ${counter}, "),
         (with("extract.id = \"id\""), "x.toml:3: `id` is not a JSON pointer; for example"),
         (with("extract.run = \"/id\""), "x.toml:3: `run` is not a valid name"),
-        (with("headers.host = \"a\""), "x.toml:3: `host` is set automatically"),
+        (with("headers.expect = \"a\""), "x.toml:3: `expect` is set automatically"),
         (with("headers.\"a b\" = \"a\""), "x.toml:3: `a b` is not a valid header name"),
         (format!("values.id = \"1\"\n{}", with("extract.id = \"/id\"")), "x.toml:4: `id` is already defined"),
         (alone("[[request]]\npath = \"a\"\n"), "x.toml:2: a path must begin with `/`"),
         (alone("[[request]]\npath = \"/a b\"\n"), "x.toml:2: a path must begin with `/`"),
         (with("count = '/n'"), "x.toml:2: `count`, `missing` and `writes` are for `[[verify]]`"),
         (with("[[verify]]\npath = '/'"), "x.toml:4: `[[verify]]` needs `count = "),
-        (with("[[verify]]\npath = '/'\ncount = ''\nwrites.a = 1"), "x.toml:6: no `[[request]]` has `name = "),
+        (
+            with("[[verify]]\npath = '/'\ncount = ''\nwrites.a = 1"),
+            "x.toml:6: no `[[request]]` or step has `name = ",
+        ),
         (
             with("name = 'a'\nextract.id = ''\n[[verify]]\npath = '/${id}'\ncount = ''\nwrites.a = 1"),
             "x.toml:6: `${id}` is not available before the load",
@@ -154,7 +200,7 @@ fn what_is_wrong_is_told_with_its_line_and_what_is_allowed() {
         ),
     ];
     for (text, expected) in table {
-        let fault = Scenario::parse(&text).expect_err(&text).in_file("x.toml", &text);
+        let fault = parse(&text).expect_err(&text).in_file("x.toml", &text);
         assert!(fault.contains(expected), "{text}\n{fault}\n{expected}");
     }
 }
@@ -203,27 +249,9 @@ fn code_builds_what_a_file_says() {
         .request(order.status(&[201]).extract("order", "/id"))
         .request(Request::new("/orders/${order}").weight(9).status(&[200, 404]).json("/paid", false));
     let built = built.build().and_then(|source| source.read()).expect("a good scenario");
-    assert_eq!(format!("{built:?}"), format!("{:?}", Scenario::parse(SHOP).expect("a good scenario")));
+    assert_eq!(format!("{built:?}"), format!("{:?}", parse(SHOP).expect("a good scenario")));
     let error = ScenarioBuilder::default().request(Request::new("orders")).build().expect_err("no path");
     assert!(error.to_string().contains("a path must begin with `/`"), "{error}");
-}
-
-#[test]
-fn scenarios_are_mixed_by_weight() {
-    let one = session("request = [{ path = '/a' }, { path = '/b' }]", 1);
-    let other = session("request = [{ path = '/c' }, { path = '/d', status = 404 }]", 1);
-    let mix = Mix::new(vec![(one, 3), (other, 1)], 1);
-    let mut counts = [0_u32; 4];
-    for seq in 0..4_000 {
-        let request = mix.request(seq);
-        counts[request.0] += 1;
-        let (_, path) = mix.label(request.0);
-        assert!(text(request).starts_with(&format!("GET /v1{path} ")));
-    }
-    for (count, expected) in counts.into_iter().zip([1_500, 1_500, 500, 500]) {
-        assert!(count.abs_diff(expected) < 130, "{counts:?}");
-    }
-    assert_eq!([1, 3].map(|number| mix.check(number, &answer(404, "")).is_ok()), [false, true]);
 }
 
 #[test]
@@ -236,4 +264,62 @@ fn a_request_may_ask_for_a_connection_of_its_own() {
 fn head_is_sent_without_a_length() {
     let session = session("request = [{ path = '/a', method = 'HEAD' }]", 1);
     assert_eq!(text(session.request(0)), "HEAD /v1/a HTTP/1.1\r\nhost: shop:81\r\n\r\n");
+}
+
+#[test]
+fn values_are_encoded_as_the_content_type_asks() {
+    let body = |keys: &str| {
+        let request =
+            text(session(&format!("values.v = 'a&b \"<'\n[[request]]\npath = '/'\n{keys}"), 1).request(0));
+        request.split_once("\r\n\r\n").expect("a head").1.to_owned()
+    };
+    let typed =
+        |content_type: &str| body(&format!("body = '${{v}}'\nheaders.content-type = '{content_type}'"));
+    assert_eq!(typed("application/vnd.api+json"), "a&b \\\"<");
+    assert_eq!(typed("application/x-www-form-urlencoded"), "a%26b%20%22%3C");
+    assert_eq!(typed("Text/XML"), "a&#38;b &#34;&#60;");
+    assert_eq!(typed("text/plain"), "a&b \"<");
+    assert_eq!(body("form.'x y' = '=${v}'"), "x%20y=%3Da%26b%20%22%3C");
+}
+
+#[test]
+fn answers_are_compared_as_their_content_type_asks() {
+    let session = session("[[request]]\npath = '/'\ncontains = 'ü'\njson.'/n' = [7]\n", 1);
+    let latin = Answer::new(200, *b"{\"n\": [7.0], \"s\": \"\xfc\"}");
+    assert_eq!(session.check(0, &latin), Err(Failure::Unexpected));
+    assert_eq!(
+        session.check(0, &latin.with_header("Content-Type", "text/json; Charset=\"ISO-8859-1\"")),
+        Ok(())
+    );
+    assert_eq!(session.check(0, &answer(200, "\u{feff}{\"n\": [7], \"s\": \"ü\"}")), Ok(()));
+}
+
+#[test]
+fn a_value_is_found_in_a_header_and_by_a_pattern() {
+    let session = session(
+        "[[request]]\npath = '/'\nextract.a = { header = 'link', pattern = '<(.*)>; rel=next' }\n\
+         extract.b = { pattern = 'value=\"(.*?)\"' }\n[[request]]\npath = '${a}&b=${b}'\nweight = 1000000\n",
+        1,
+    );
+    let page = answer(200, "<input value=\"x&amp;y\">").with_header("content-type", "text/html");
+    let page = page.with_header("link", "</1>; rel=prev").with_header("link", "</list?page=3>; rel=next");
+    assert_eq!(session.check(0, &page), Ok(()));
+    assert_eq!(text(session.request(0)), "GET /list?page=3&b=x%26y HTTP/1.1\r\nhost: shop:81\r\n\r\n");
+}
+
+#[test]
+fn shared_headers_wait_for_their_values_and_stay_with_the_target() {
+    let preview = session(
+        "headers.authorization = 'Bearer ${token}'\n[[flow]]\nname = 'visit'\nstep = [\n\
+         { path = '/login', extract.token = '/t' }, { path = '/a' }, { path = 'http://cdn/b' }, \n\
+         { path = 'http://shop:81/c', basic_auth = { user = '${env:NOT_SET_ANYWHERE}' } }]",
+        1,
+    );
+    assert_eq!(
+        preview.preview(),
+        "# flow: visit\n\nGET /v1/login HTTP/1.1\nhost: shop:81\n\n\
+         GET /v1/a HTTP/1.1\nhost: shop:81\nauthorization: Bearer EXTRACTED\n\nGET /b HTTP/1.1\nhost: cdn\n\n\
+         GET /c HTTP/1.1\nhost: shop:81\nauthorization: Basic Tk9UX1NFVF9BTllXSEVSRTo=\n\n"
+    );
+    assert_eq!(preview.scenario.unset_variables(), ["NOT_SET_ANYWHERE"]);
 }

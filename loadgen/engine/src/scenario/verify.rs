@@ -1,10 +1,12 @@
 //! `[[verify]]`: a number of the service that writes make grow, and how it is read.
 //! Leaves out checking it, which is `run::consistency`.
 
-use super::call::{Call, When};
-use super::expected::pointer;
+use super::call::{Call, Setting, When};
+use super::extraction::{Response, pointer};
 use super::file::{Entry, Fault, File};
-use crate::connection::{Connections, Failure, Target};
+use crate::browsing::{Exchange, Jar, Message, Refusal, Router};
+use crate::connection::Connections;
+use seedstorm_template::{Context, Random};
 use serde_json::Value;
 use std::time::{Duration, Instant};
 
@@ -26,19 +28,19 @@ impl Verify {
     /// Those of a file. `is_known` says whether the value of a name is there before the load.
     pub(super) fn all(
         file: &File,
-        names: &[String],
+        setting: &Setting<'_>,
         is_known: impl Fn(usize) -> bool,
     ) -> Result<Vec<Self>, Fault> {
         let is_misplaced =
             |entry: &&Entry| entry.count.is_some() || entry.missing.is_some() || !entry.writes.is_empty();
-        if let Some(entry) = file.setup.iter().chain(&file.request).chain(&file.teardown).find(is_misplaced) {
+        if let Some(entry) = file.entries().find(is_misplaced) {
             return Err(Fault::at(&entry.path, "`count`, `missing` and `writes` are for `[[verify]]`"));
         }
         let mut all = Vec::new();
         for entry in &file.verify {
-            let verify = Self::new(entry, file, names)?;
+            let verify = Self::new(entry, file, setting, &is_known)?;
             if let Some(name) = verify.call.uses.iter().find(|name| !is_known(**name)) {
-                let reason = format!("`${{{}}}` is not available before the load", names[*name]);
+                let reason = format!("`${{{}}}` is not available before the load", setting.names.name(*name));
                 return Err(Fault::at(&entry.path, reason));
             }
             all.push(verify);
@@ -46,7 +48,12 @@ impl Verify {
         Ok(all)
     }
 
-    fn new(entry: &Entry, file: &File, names: &[String]) -> Result<Self, Fault> {
+    fn new(
+        entry: &Entry,
+        file: &File,
+        setting: &Setting<'_>,
+        is_known: impl Fn(usize) -> bool,
+    ) -> Result<Self, Fault> {
         let is_whole = !entry.writes.is_empty() && entry.extract.is_empty();
         let Some(count) = entry.count.as_ref().filter(|_| is_whole) else {
             let reason = "`[[verify]]` needs `count = \"/pointer\"` and `writes.NAME = 1`, and no `extract`";
@@ -55,22 +62,21 @@ impl Verify {
         let mut writes = Vec::new();
         for (name, adds) in &entry.writes {
             let before = writes.len();
-            for (number, request) in file.request.iter().enumerate() {
+            for (number, request) in file.load().enumerate() {
                 if request.name.as_ref().is_some_and(|own| own.get_ref() == name) {
                     writes.push((number, u64::from(*adds.get_ref())));
                 }
             }
             if writes.len() == before {
-                return Err(Fault::at(adds, format!("no `[[request]]` has `name = \"{name}\"`")));
+                return Err(Fault::at(adds, format!("no `[[request]]` or step has `name = \"{name}\"`")));
             }
         }
-        let call = Call::new(entry, When::Around, &file.headers, names)?;
+        let call = Call::new(entry, When::Around, setting, is_known)?;
         Ok(Self { call, pointer: pointer(count.get_ref(), count)?, missing: entry.missing, writes })
     }
 
     /// The number in the body of a response that was expected.
-    fn number(&self, body: &[u8]) -> Result<u64, String> {
-        let body: Value = serde_json::from_slice(body).unwrap_or_default();
+    fn number(&self, body: &Value) -> Result<u64, String> {
         // Some services write 80 as 80.0.
         let whole = |number: f64| (number >= 0.0 && number.fract() == 0.0).then_some(number as u64);
         let number = match body.pointer(&self.pointer) {
@@ -85,15 +91,18 @@ impl Verify {
 pub(crate) struct Counter<'a> {
     pub(super) verify: &'a Verify,
     /// One for each repetition.
-    pub(super) requests: Vec<(&'a Target, Vec<u8>)>,
+    pub(super) requests: Vec<Result<Message<'a>, Refusal>>,
+    pub(super) router: &'a Router,
+    /// As the setup left it.
+    pub(super) jar: Jar,
     /// Requests of the scenarios before its own in the mix.
     pub(super) requests_before: usize,
 }
 
-impl Counter<'_> {
+impl<'a> Counter<'a> {
     /// Its method and path.
     pub(crate) fn name(&self) -> String {
-        format!("{} {}", self.verify.call.method, self.verify.call.path_typed)
+        format!("{} {}", self.verify.call.method, self.verify.call.path_shown)
     }
 
     /// The requests that make it grow, by their numbers in the mix, and what each adds.
@@ -103,35 +112,36 @@ impl Counter<'_> {
 
     /// The sum of the numbers of all repetitions.
     pub(crate) async fn read(&self, timeout: Duration) -> Result<u64, String> {
-        tokio::time::sleep(self.verify.call.think).await;
+        tokio::time::sleep(*self.verify.call.think.start()).await;
         let (mut connections, mut sum) = (Connections::new(timeout), 0_u64);
-        for (target, request) in &self.requests {
-            let body =
-                self.ask(&mut connections, target, request).await.map_err(|failure| failure.to_string())?;
+        for request in &self.requests {
+            let request = request.as_ref().map_err(Refusal::to_string)?;
+            let body = self.ask(&mut connections, request).await.map_err(|refusal| refusal.to_string())?;
             sum = sum.saturating_add(self.verify.number(&body)?);
         }
         Ok(sum)
     }
 
     /// The body of the first answer that is as expected.
-    async fn ask(
-        &self,
-        connections: &mut Connections,
-        target: &Target,
-        request: &[u8],
-    ) -> Result<Vec<u8>, Failure> {
-        let (call, give_up) = (&self.verify.call, Instant::now() + PATIENCE);
+    async fn ask(&self, connections: &mut Connections, request: &Message<'a>) -> Result<Value, Refusal> {
+        let (call, give_up, mut jar) = (&self.verify.call, Instant::now() + PATIENCE, self.jar.clone());
+        // Outside a flow, checks have no placeholders.
+        let mut unused =
+            Context { counter: 0, run: "", token: "", values: Vec::new(), random: Random::new(0, 0) };
         loop {
-            let failure = match connections.ask(target, request, Instant::now()).await {
-                Ok(answer) => match call.expected.check(&answer) {
-                    Ok(_) => return answer.decoded().map(Vec::from),
-                    Err(failure) => failure,
-                },
-                Err(failure) => failure,
+            let mut exchange = Exchange { router: self.router, connections, jar: &mut jar };
+            let fetched = exchange.fetch(&mut request.clone(), call.redirects, Instant::now()).await;
+            let checked = fetched
+                .answer
+                .and_then(|answer| call.expected.check(&answer, &jar, &mut unused).map(|_| answer));
+            let refusal = match checked {
+                Ok(answer) => return Ok(Response::new(&answer, &jar).json()?.clone()),
+                Err(refusal) => refusal,
             };
             // What is no GET may change the number that it reads.
-            if Instant::now() >= give_up || (call.method != "GET" && failure.may_have_taken_effect()) {
-                return Err(failure);
+            let may_have_changed = fetched.was_redirected || refusal.failure.may_have_taken_effect();
+            if Instant::now() >= give_up || (call.method != "GET" && may_have_changed) {
+                return Err(refusal);
             }
             tokio::time::sleep(BETWEEN_TRIES).await;
         }
@@ -149,7 +159,8 @@ mod tests {
                 "request = [{{ path = '/', name = 'a' }}]\n\
                  [[verify]]\npath = '/'\ncount = '/n'\nwrites.a = 1\n{more}"
             );
-            Scenario::parse(&text).expect("a good scenario").verify[0].number(body.as_bytes()).ok()
+            let body = serde_json::from_str(body).expect("JSON");
+            Scenario::parse(&text, "".as_ref()).expect("a good scenario").verify[0].number(&body).ok()
         };
         for (body, expected) in
             [("{\"n\":7}", Some(7)), ("{\"n\":7.0}", Some(7)), ("{\"n\":7.5}", None), ("{}", None)]

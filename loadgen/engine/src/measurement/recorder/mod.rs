@@ -1,125 +1,40 @@
 //! What happened to the tickets, in HDR histograms of microseconds.
 //!
-//! Sharded by thread, not by user: a histogram takes 238 kB. Latencies enter them many at a time, since each entry
-//! alone would find their memory out of the CPU's caches. Three clocks a request: from its due time
+//! Sharded by thread, not by user: a histogram takes up to 238 kB. Latencies enter them many at a time, since each
+//! entry alone would find their memory out of the CPU's caches. Three clocks an arrival: from its due time
 //! (what a user waits), from its sending (what the target took), and between the two (what the
-//! generator owes). Latencies are those of successful requests; a failed one is counted by its class.
+//! generator owes).
 
+use super::latency::record;
+use super::rows::{Kind, Rows};
+use super::step::ON_TIME;
+use super::tally::{SecondTally, SeriesTally, StepTally, values};
 use crate::connection::Failure;
-use crate::measurement::latency::{Latencies, add, latencies, record};
-use crate::measurement::step::ON_TIME;
+use crate::faults::{Answered, FaultLog};
 use crate::schedule::Ticket;
 use parking_lot::{Mutex, MutexGuard};
 use std::cell::Cell;
-use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
+use tokio::sync::Notify;
 
 /// Latencies that enter the histograms together. More would keep the thread from its requests for longer.
-const GATHERED: usize = 64;
+const GATHERED: usize = 128;
 
-/// What became of the measured tickets of one step.
-pub(crate) struct StepTally {
-    pub(crate) sent: u64,
-    pub(crate) sent_on_time: u64,
-    /// Sent late, and no user had been free to send it sooner.
-    pub(crate) late_all_busy: u64,
-    pub(crate) ok: u64,
-    pub(crate) failures: BTreeMap<Failure, u64>,
-    pub(crate) intended: Latencies,
-    pub(crate) service: Latencies,
-    pub(crate) queue: Latencies,
-    pub(crate) first_byte: Latencies,
-}
-
-impl Default for StepTally {
-    fn default() -> Self {
-        Self {
-            sent: 0,
-            sent_on_time: 0,
-            late_all_busy: 0,
-            ok: 0,
-            failures: BTreeMap::new(),
-            intended: latencies(),
-            service: latencies(),
-            queue: latencies(),
-            first_byte: latencies(),
-        }
-    }
-}
-
-/// What happened in one second, settle windows included.
-pub(crate) struct SecondTally {
-    pub(crate) sent: u64,
-    pub(crate) ok: u64,
-    pub(crate) failed: u64,
-    /// Of those that were sent.
-    pub(crate) failures: BTreeMap<Failure, u64>,
-    pub(crate) intended: Latencies,
-    pub(crate) service: Latencies,
-}
-
-impl Default for SecondTally {
-    fn default() -> Self {
-        Self {
-            sent: 0,
-            ok: 0,
-            failed: 0,
-            failures: BTreeMap::new(),
-            intended: latencies(),
-            service: latencies(),
-        }
-    }
-}
-
-/// The values that are written to a series in turn, ascending. They are multiples of a quarter, so sums are exact.
-/// Their number is prime, so that it does not fall in step with shards or batches.
-pub(crate) const VALUES: [f64; 31] = [
-    12.5, 12.75, 13.0, 13.25, 13.5, 13.75, 14.0, 14.25, 14.5, 14.75, 15.0, 15.25, 15.5, 15.75, 16.0, 16.25,
-    16.5, 16.75, 17.0, 17.25, 17.5, 17.75, 18.0, 18.25, 18.5, 18.75, 19.0, 19.25, 19.5, 19.75, 20.0,
-];
-
-/// Those of [`VALUES`] that a load of so many series writes. A request is kept in memory for each series and value.
-pub(crate) fn values(series: usize) -> &'static [f64] {
-    if series <= 1_000 { &VALUES[..] } else { &VALUES[..5] }
-}
-
-/// What became of the writes to one series, over the whole run.
-#[derive(Default)]
-pub(crate) struct SeriesTally {
-    pub(crate) sent: AtomicU64,
-    /// By value.
-    pub(crate) acknowledged: [AtomicU64; VALUES.len()],
-    pub(crate) without_effect: AtomicU64,
-}
-
-/// What became of one ticket.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Answered {
-    /// Series, or request of a scenario.
-    pub(crate) kind: usize,
-    pub(crate) due: Instant,
-    pub(crate) end: Instant,
-    pub(crate) ok: bool,
-}
-
-impl Answered {
-    /// From the due time to the end of the response.
-    pub(crate) fn latency(&self) -> Duration {
-        self.end.saturating_duration_since(self.due)
-    }
+/// How long all requests of an arrival took.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Took {
+    pub(super) intended: Duration,
+    pub(super) service: Duration,
+    /// Of the first request.
+    pub(super) first_byte: Option<Duration>,
 }
 
 /// A latency on its way into the histograms.
 enum Gathered {
     Queue(Duration),
-    /// That of a success or a timeout, and whether it counts for the step.
-    Answer {
-        intended: Duration,
-        service: Duration,
-        first_byte: Option<Duration>,
-        counts: bool,
-    },
+    Request { row: usize, intended: Duration, is_certain: bool },
+    Arrival { took: Took, is_certain: bool, counts: bool },
 }
 
 #[derive(Default)]
@@ -127,7 +42,6 @@ struct Shard {
     step: StepTally,
     second: SecondTally,
     gathered: Vec<Gathered>,
-    answers: Vec<Answered>,
 }
 
 impl Shard {
@@ -136,13 +50,16 @@ impl Shard {
         for latency in self.gathered.drain(..) {
             match latency {
                 Gathered::Queue(late) => record(&mut self.step.queue, late),
-                Gathered::Answer { intended, service, first_byte, counts } => {
-                    record(&mut self.second.intended, intended);
-                    record(&mut self.second.service, service);
+                Gathered::Request { row, intended, is_certain } => {
+                    self.step.request(row).intended.record(intended, is_certain);
+                }
+                Gathered::Arrival { took, is_certain, counts } => {
+                    self.second.intended.record(took.intended, is_certain);
+                    self.second.service.record(took.service, is_certain);
                     if counts {
-                        record(&mut self.step.intended, intended);
-                        record(&mut self.step.service, service);
-                        if let Some(first_byte) = first_byte {
+                        self.step.intended.record(took.intended, is_certain);
+                        self.step.service.record(took.service, is_certain);
+                        if let Some(first_byte) = took.first_byte {
                             record(&mut self.step.first_byte, first_byte);
                         }
                     }
@@ -152,36 +69,41 @@ impl Shard {
     }
 }
 
+/// Whether a request with this result counts in the latencies however quick it was.
+fn is_certain(result: Result<(), Failure>) -> bool {
+    matches!(result, Ok(()) | Err(Failure::Timeout))
+}
+
 /// All shards, and the counts that are read while the run goes on.
 pub(crate) struct Recorder {
     shards: Vec<Mutex<Shard>>,
     /// The step that `Shard::step` belongs to: what belongs to an older one comes too late to count.
     step: AtomicUsize,
+    pub(super) step_closed: Notify,
     finished: AtomicU64,
+    /// By kind.
     pub(crate) series: Vec<SeriesTally>,
-    keeps_answers: bool,
+    pub(crate) rows: Rows,
+    /// Told of every request, if faults are injected.
+    faults: Option<FaultLog>,
 }
 
 impl Recorder {
-    /// A recorder for that many threads and series.
-    pub(crate) fn new(threads: usize, series: usize) -> Self {
+    /// A recorder for that many threads and these kinds of requests.
+    pub(crate) fn new(threads: usize, kinds: Vec<Kind>, faults: Option<FaultLog>) -> Self {
         Self {
             shards: (0..threads.max(1)).map(|_| Mutex::default()).collect(),
             step: AtomicUsize::new(0),
+            step_closed: Notify::new(),
             finished: AtomicU64::new(0),
-            series: (0..series).map(|_| SeriesTally::default()).collect(),
-            keeps_answers: false,
+            series: kinds.iter().map(|_| SeriesTally::default()).collect(),
+            rows: Rows::new(kinds),
+            faults,
         }
     }
 
-    /// Keeps each answer, for [`Recorder::take_answers`], if `keeps` says so: 40 bytes a request.
-    pub(crate) fn keeping_answers(self, keeps: bool) -> Self {
-        Self { keeps_answers: keeps, ..self }
-    }
-
-    /// The ticket is being sent. `waited` is true when the user had been free before the ticket came.
-    pub(crate) fn sent(&self, ticket: &Ticket, series: usize, now: Instant, waited: bool) {
-        self.series[series].sent.fetch_add(1, Ordering::Relaxed);
+    /// A user begins with the ticket. `waited` is true when it had been free before the ticket came.
+    pub(super) fn began(&self, ticket: &Ticket, now: Instant, waited: bool) {
         let late = now.saturating_duration_since(ticket.due);
         let mut shard = self.shard();
         shard.second.sent += 1;
@@ -194,31 +116,56 @@ impl Recorder {
         }
     }
 
-    /// The ticket was answered, or there will be no answer.
-    pub(crate) fn answered(
+    /// One of the ticket's requests is being sent.
+    pub(super) fn sending(&self, ticket: &Ticket, row: usize) {
+        let mut shard = self.shard();
+        if self.counts(ticket) {
+            shard.step.request(row).sent += 1;
+        }
+    }
+
+    /// That request was answered, or there will be no answer.
+    pub(super) fn answered(
         &self,
         ticket: &Ticket,
-        series: usize,
-        (sent, first_byte, end): (Instant, Instant, Instant),
-        result: Result<(), Failure>,
+        row: usize,
+        answer: Answered,
+        (result, reason): (Result<(), Failure>, Option<&str>),
     ) {
+        if let Some(faults) = &self.faults {
+            faults.observe(&answer);
+        }
+        let mut shard = self.shard();
+        if !self.counts(ticket) {
+            return;
+        }
+        let tally = shard.step.request(row);
         match result {
-            Ok(()) => {
-                let value =
-                    (ticket.seq / self.series.len() as u64) as usize % values(self.series.len()).len();
-                self.series[series].acknowledged[value].fetch_add(1, Ordering::Relaxed)
+            Ok(()) => tally.ok += 1,
+            Err(failure) => {
+                *tally.failures.entry(failure).or_default() += 1;
+                if let Some(reason) = reason {
+                    tally.reasons.entry(failure).or_insert_with(|| reason.to_owned());
+                }
             }
-            Err(failure) if failure.may_have_taken_effect() => 0,
-            Err(_) => self.series[series].without_effect.fetch_add(1, Ordering::Relaxed),
-        };
-        let intended = end.saturating_duration_since(ticket.due);
-        let service = end.saturating_duration_since(sent);
-        let first_byte = result.is_ok().then(|| first_byte.saturating_duration_since(sent));
+        }
+        shard.gathered.push(Gathered::Request {
+            row,
+            intended: answer.latency(),
+            is_certain: is_certain(result),
+        });
+    }
+
+    /// A write of this kind was acknowledged.
+    pub(super) fn acknowledged(&self, ticket: &Ticket, kind: usize) {
+        let value = (ticket.seq / self.series.len() as u64) as usize % values(self.series.len()).len();
+        self.series[kind].acknowledged[value].fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// The ticket is through. `result` is its first failure, if it had one.
+    pub(super) fn ended(&self, ticket: &Ticket, took: Took, result: Result<(), Failure>) {
         {
             let mut shard = self.shard();
-            if self.keeps_answers {
-                shard.answers.push(Answered { kind: series, due: ticket.due, end, ok: result.is_ok() });
-            }
             let counts = self.counts(ticket);
             if let Err(failure) = result {
                 shard.second.failed += 1;
@@ -230,10 +177,8 @@ impl Recorder {
                 shard.second.ok += 1;
                 shard.step.ok += u64::from(counts);
             }
-            // Without its timeouts a slow service would look fast, and with its quick refusals a broken one would.
-            if matches!(result, Ok(()) | Err(Failure::Timeout)) {
-                shard.gathered.push(Gathered::Answer { intended, service, first_byte, counts });
-            }
+            let took = Took { first_byte: took.first_byte.filter(|_| result.is_ok()), ..took };
+            shard.gathered.push(Gathered::Arrival { took, is_certain: is_certain(result), counts });
             // Not where a request is about to be sent: it would be late.
             if shard.gathered.len() >= GATHERED {
                 shard.enter();
@@ -243,13 +188,11 @@ impl Recorder {
     }
 
     /// The ticket came out of the queue when its step was closed already.
-    pub(crate) fn never_sent(&self, ticket: &Ticket, series: usize) {
-        let mut shard = self.shard();
-        shard.second.failed += 1;
-        if self.keeps_answers {
-            shard.answers.push(Answered { kind: series, due: ticket.due, end: ticket.due, ok: false });
+    pub(crate) fn never_sent(&self, ticket: &Ticket) {
+        self.shard().second.failed += 1;
+        if let Some(faults) = &self.faults {
+            faults.observe(&Answered::never_sent(ticket.due));
         }
-        drop(shard);
         self.finished.fetch_add(1, Ordering::Release);
     }
 
@@ -268,44 +211,19 @@ impl Recorder {
         self.shards.iter().map(|shard| count(&shard.lock().step)).sum()
     }
 
-    /// Takes all answers that were kept, in no order.
-    pub(crate) fn take_answers(&self) -> Vec<Answered> {
-        self.shards.iter().flat_map(|shard| std::mem::take(&mut shard.lock().answers)).collect()
-    }
-
     /// Takes what happened since the last call.
     pub(crate) fn take_second(&self) -> SecondTally {
         let mut all = SecondTally::default();
-        for second in self.take(|shard| &mut shard.second) {
-            all.sent += second.sent;
-            all.ok += second.ok;
-            all.failed += second.failed;
-            for (failure, count) in second.failures {
-                *all.failures.entry(failure).or_default() += count;
-            }
-            add(&mut all.intended, &second.intended);
-            add(&mut all.service, &second.service);
-        }
+        self.take(|shard| &mut shard.second).for_each(|second| all.add(second));
         all
     }
 
     /// Closes the step and takes its figures. From now on the next step's tickets count.
     pub(crate) fn close_step(&self) -> StepTally {
         self.step.fetch_add(1, Ordering::AcqRel);
+        self.step_closed.notify_waiters();
         let mut all = StepTally::default();
-        for step in self.take(|shard| &mut shard.step) {
-            all.sent += step.sent;
-            all.sent_on_time += step.sent_on_time;
-            all.late_all_busy += step.late_all_busy;
-            all.ok += step.ok;
-            for (failure, count) in step.failures {
-                *all.failures.entry(failure).or_default() += count;
-            }
-            add(&mut all.intended, &step.intended);
-            add(&mut all.service, &step.service);
-            add(&mut all.queue, &step.queue);
-            add(&mut all.first_byte, &step.first_byte);
-        }
+        self.take(|shard| &mut shard.step).for_each(|step| all.add(step));
         all
     }
 

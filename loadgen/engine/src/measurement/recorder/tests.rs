@@ -1,30 +1,49 @@
 //! Tests of the recorder: shards become one, and what comes too late does not count.
 
 use super::*;
-use crate::measurement::latency::summary;
+use crate::measurement::latency::{latencies, summary};
+use crate::measurement::{Arrival, Outcome};
 use reports::model::LatencySummary;
-use std::time::Duration;
+use std::collections::BTreeMap;
+
+const MS: Duration = Duration::from_millis(1);
 
 fn ticket(step: usize, measured: bool, due: Instant) -> Ticket {
     Ticket { seq: 0, step, due, measured, late_from_pacer: false }
 }
 
+fn recorder(threads: usize, names: &[&str]) -> Recorder {
+    let kinds = names.iter().map(|name| Kind { name: (*name).to_owned(), partition: Some(0) });
+    Recorder::new(threads, kinds.collect(), None)
+}
+
+fn outcome(sent: Instant, took: Duration, result: Result<(), Failure>) -> Outcome<'static> {
+    let first_byte = Some(sent + Duration::from_micros(70));
+    Outcome { time: sent..sent + took, first_byte, status: None, result, reason: None, was_redirected: false }
+}
+
+/// An arrival of one request, which is sent a millisecond after it was due.
+fn serve(recorder: &Recorder, ticket: Ticket, kind: usize, took: Duration, result: Result<(), Failure>) {
+    let mut arrival = Arrival::new(recorder, ticket, true);
+    arrival.send(kind);
+    arrival.answered(kind, &outcome(ticket.due + MS, took, result));
+    arrival.end();
+}
+
 #[test]
 fn shards_of_several_threads_become_one() {
-    let recorder = Recorder::new(3, 2);
-    let due = Instant::now();
+    let recorder = recorder(3, &["a", "b"]);
+    let due = Instant::now() + Duration::from_secs(3_600);
     std::thread::scope(|scope| {
         for thread in 0..6_u64 {
             let recorder = &recorder;
             scope.spawn(move || {
                 for k in 0..1_000 {
-                    let ticket = ticket(0, true, due);
-                    let sent = due + Duration::from_millis(1);
-                    recorder.sent(&ticket, (k % 2) as usize, sent, true);
-                    let result = if thread == 0 { Err(Failure::Status(503)) } else { Ok(()) };
-                    let first_byte = sent + Duration::from_micros(70);
-                    let end = sent + Duration::from_micros(100 * (k + 1));
-                    recorder.answered(&ticket, (k % 2) as usize, (sent, first_byte, end), result);
+                    let (took, result) = match thread {
+                        0 => (MS, Err(Failure::Status(503))),
+                        _ => (Duration::from_micros(100 * (k + 1)), Ok(())),
+                    };
+                    serve(recorder, ticket(0, true, due), (k % 2) as usize, took, result);
                 }
             });
         }
@@ -37,13 +56,15 @@ fn shards_of_several_threads_become_one() {
     assert_eq!((step.sent, step.sent_on_time, step.ok), (6_000, 6_000, 5_000));
     assert_eq!(step.failures, BTreeMap::from([(Failure::Status(503), 1_000)]));
     assert_eq!(second.failures, step.failures);
-    let service = summary(&step.service);
+    let service = summary(&step.service.counted());
     assert_eq!(service.count, 5_000);
     assert_eq!((step.first_byte.len(), step.first_byte.max()), (5_000, 70));
     assert!(service.p50_us.abs_diff(50_000) < 100, "{}", service.p50_us);
     assert!(service.max_us.abs_diff(100_000) < 100, "{}", service.max_us);
-    assert!(summary(&step.intended).p50_us.abs_diff(51_000) < 100);
+    assert!(summary(&step.intended.counted()).p50_us.abs_diff(51_000) < 100);
     assert_eq!(service.curve.last().map(|point| point.0), Some(100.0));
+    let row = &step.requests[1];
+    assert_eq!((row.sent, row.ok, row.intended.counted().len()), (3_000, 2_500, 2_500));
     assert_eq!(recorder.series[1].sent.load(Ordering::Relaxed), 3_000);
     let by_value = recorder.series[1].acknowledged.iter().map(|count| count.load(Ordering::Relaxed));
     assert_eq!(by_value.sum::<u64>(), 2_500);
@@ -52,58 +73,72 @@ fn shards_of_several_threads_become_one() {
 
 #[test]
 fn a_timeout_counts_with_the_time_waited_and_a_refusal_does_not() {
-    let (recorder, due) = (Recorder::new(1, 1), Instant::now());
+    let (recorder, due) = (recorder(1, &["a"]), Instant::now());
     for (ms, result) in [(3, Ok(())), (1_000, Err(Failure::Timeout)), (1, Err(Failure::Status(503)))] {
-        let end = due + Duration::from_millis(ms);
-        recorder.answered(&ticket(0, true, due), 0, (due, end, end), result);
+        serve(&recorder, ticket(0, true, due), 0, ms * MS, result);
     }
     let step = recorder.close_step();
-    assert_eq!((step.ok, step.intended.len(), step.first_byte.len()), (1, 2, 1));
+    let intended = summary(&step.intended.counted());
+    assert_eq!((step.ok, intended.count, step.first_byte.len()), (1, 2, 1));
     let limit: crate::Slo = "max<500ms".parse().expect("a limit");
-    assert_eq!(limit.breaches(3, 1, &summary(&step.intended)).len(), 1);
+    assert_eq!(limit.breaches(3, 1, &intended).len(), 1);
+}
+
+#[test]
+fn an_arrival_takes_as_long_as_its_requests_without_the_pauses() {
+    let (recorder, due) = (recorder(1, &["log in", "pay"]), Instant::now());
+    let mut arrival = Arrival::new(&recorder, ticket(0, true, due), true);
+    arrival.send(0);
+    arrival.answered(0, &outcome(due + 5 * MS, 10 * MS, Ok(())));
+    arrival.send(1);
+    let refused = outcome(due + 900 * MS, 20 * MS, Err(Failure::Status(404)));
+    arrival.answered(1, &Outcome { reason: Some("why"), was_redirected: true, ..refused });
+    arrival.end();
+    let step = recorder.close_step();
+    assert_eq!((step.sent, step.ok, step.intended.counted().max() / 1_000), (1, 0, 35));
+    let longest = step.requests.iter().map(|row| row.intended.counted().max() / 1_000);
+    assert_eq!(longest.collect::<Vec<_>>(), [15, 20]);
+    assert_eq!(step.requests[1].reasons[&Failure::Status(404)], "why");
+    // The 404 was the answer to the redirect: the write before it may have happened.
+    assert_eq!(recorder.series[1].without_effect.load(Ordering::Relaxed), 0);
 }
 
 #[test]
 fn the_settle_window_and_closed_steps_stay_out_of_a_step() {
-    let recorder = Recorder::new(1, 1);
-    let now = Instant::now();
-    recorder.sent(&ticket(0, false, now), 0, now, true);
-    recorder.answered(&ticket(0, false, now), 0, (now, now, now), Ok(()));
-    recorder.sent(&ticket(0, true, now), 0, now, true);
+    let (recorder, now) = (recorder(1, &["a"]), Instant::now());
+    serve(&recorder, ticket(0, false, now), 0, MS, Ok(()));
+    let mut late = Arrival::new(&recorder, ticket(0, true, now), true);
+    late.send(0);
     let first = recorder.close_step();
-    assert_eq!((first.sent, first.ok), (1, 0));
+    assert_eq!((first.sent, first.ok, first.requests[0].sent), (1, 0, 1));
     assert!(recorder.is_closed(&ticket(0, true, now)));
     assert!(!recorder.is_closed(&ticket(1, true, now)));
-    recorder.answered(&ticket(0, true, now), 0, (now, now, now), Ok(()));
+    late.answered(0, &outcome(now, MS, Ok(())));
+    late.end();
     assert_eq!(recorder.take_second().ok, 2);
     assert_eq!(recorder.close_step().ok, 0);
 }
 
-#[test]
-fn lateness_is_the_targets_only_when_nobody_was_free() {
-    let recorder = Recorder::new(1, 1);
-    let due = Instant::now();
-    let late = due + Duration::from_millis(11);
-    recorder.sent(&ticket(0, true, due), 0, late, false);
-    recorder.sent(&ticket(0, true, due), 0, late, true);
-    recorder.sent(&Ticket { late_from_pacer: true, ..ticket(0, true, due) }, 0, late, false);
-    recorder.sent(&ticket(0, true, due), 0, due + Duration::from_millis(9), false);
-    let step = recorder.close_step();
-    assert_eq!((step.sent, step.sent_on_time, step.late_all_busy), (4, 1, 1));
+#[tokio::test]
+async fn a_pause_ends_with_its_step() {
+    let recorder = recorder(1, &["a"]);
+    let arrival = Arrival::new(&recorder, ticket(0, true, Instant::now()), true);
+    assert!(arrival.think(MS).await);
+    let (goes_on, _) =
+        tokio::join!(biased; arrival.think(Duration::from_secs(3_600)), async { recorder.close_step() });
+    assert!(!goes_on && !arrival.think(Duration::ZERO).await);
 }
 
 #[test]
-fn answers_are_kept_only_if_asked_for() {
-    for keeps in [false, true] {
-        let recorder = Recorder::new(1, 3).keeping_answers(keeps);
-        let due = Instant::now();
-        let end = due + Duration::from_millis(7);
-        recorder.answered(&ticket(0, false, due), 2, (due, end, end), Err(Failure::Timeout));
-        recorder.never_sent(&ticket(0, true, due), 1);
-        let found: Vec<_> = recorder.take_answers().iter().map(|one| (one.kind, one.ok, one.end)).collect();
-        assert_eq!(found, if keeps { vec![(2, false, end), (1, false, due)] } else { Vec::new() });
-        assert!(recorder.take_answers().is_empty());
-    }
+fn lateness_is_the_targets_only_when_nobody_was_free() {
+    let (recorder, due) = (recorder(1, &["a"]), Instant::now());
+    let late = due + 11 * MS;
+    recorder.began(&ticket(0, true, due), late, false);
+    recorder.began(&ticket(0, true, due), late, true);
+    recorder.began(&Ticket { late_from_pacer: true, ..ticket(0, true, due) }, late, false);
+    recorder.began(&ticket(0, true, due), due + 9 * MS, false);
+    let step = recorder.close_step();
+    assert_eq!((step.sent, step.sent_on_time, step.late_all_busy), (4, 1, 1));
 }
 
 #[test]

@@ -6,7 +6,7 @@ use reports::model::{Leadership, LoadFault, NewLeader};
 const OUTLASTED_SECONDS: f64 = 1.0;
 
 /// Says of each fault what became of the groups that its nodes led; of several, the worst.
-pub(crate) fn time_elections(faults: &mut [LoadFault], leaderships: &[Leadership]) {
+pub fn time_elections(faults: &mut [LoadFault], leaderships: &[Leadership]) {
     let begins: Vec<f64> = faults.iter().map(|fault| fault.from_seconds).collect();
     for fault in faults {
         let later = begins.iter().copied().filter(|from| *from > fault.to_seconds);

@@ -1,0 +1,165 @@
+//! A request with its redirects, and its entry in the results.
+
+use super::{Jar, Message, Router};
+use crate::connection::{Answer, Connections, Failure};
+use crate::measurement::{Arrival, Outcome};
+use std::fmt;
+use std::time::Instant;
+
+/// As many as browsers follow.
+const REDIRECTS_MAX: usize = 20;
+
+/// Which redirects are followed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Redirects {
+    Never,
+    /// Not to another host: nobody asked for load on it.
+    SameHost,
+    Anywhere,
+}
+
+/// Why a request counts as failed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Refusal {
+    pub(crate) failure: Failure,
+    /// What the class does not say. It goes into reports, so it quotes no body and no header.
+    pub(crate) reason: Option<String>,
+}
+
+impl Refusal {
+    pub(crate) fn new(failure: Failure, reason: impl Into<String>) -> Self {
+        Self { failure, reason: Some(reason.into()) }
+    }
+
+    /// Of an answer whose status was not expected.
+    pub(crate) fn of_status(answer: &Answer) -> Self {
+        let reason = location(answer).map(|_| "a redirect, which is not followed".to_owned());
+        Self { failure: Failure::of_status(answer), reason }
+    }
+
+    /// Of the latest request on these connections.
+    pub(crate) fn of_connection(failure: Failure, connections: &Connections) -> Self {
+        Self { failure, reason: connections.reason().map(str::to_owned) }
+    }
+}
+
+impl From<Failure> for Refusal {
+    fn from(failure: Failure) -> Self {
+        Self { failure, reason: None }
+    }
+}
+
+impl fmt::Display for Refusal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.failure)?;
+        self.reason.iter().try_for_each(|reason| write!(f, " ({reason})"))
+    }
+}
+
+/// What one user sends with.
+pub(crate) struct Exchange<'a, 'u> {
+    pub(crate) router: &'a Router,
+    pub(crate) connections: &'u mut Connections,
+    pub(crate) jar: &'u mut Jar,
+}
+
+/// The end of a chain of redirects.
+pub(crate) struct Fetched {
+    pub(crate) answer: Result<Answer, Refusal>,
+    pub(crate) was_redirected: bool,
+}
+
+impl<'a> Exchange<'a, '_> {
+    /// Sends a message from `now` on, and follows redirects, all within one timeout. The message is left as it was last
+    /// sent. The cookies of the last answer are the caller's to keep.
+    pub(crate) async fn fetch(
+        &mut self,
+        message: &mut Message<'a>,
+        redirects: Redirects,
+        now: Instant,
+    ) -> Fetched {
+        let mut followed = 0;
+        let answer = loop {
+            let bytes = message.bytes(self.jar);
+            let answer = match self.connections.ask(&message.address.target, &bytes, now).await {
+                Ok(answer) => answer,
+                Err(failure) => break Err(Refusal::of_connection(failure, self.connections)),
+            };
+            let Some(location) = location(&answer).filter(|_| redirects != Redirects::Never) else {
+                break Ok(answer);
+            };
+            followed += 1;
+            let next = match followed {
+                ..=REDIRECTS_MAX => self.redirect(message, &answer, &location, redirects),
+                _ => Err(format!("more than {REDIRECTS_MAX} redirects")),
+            };
+            if let Err(reason) = next {
+                break Err(Refusal::new(Failure::Status(answer.status), reason));
+            }
+        };
+        Fetched { answer, was_redirected: followed > 0 }
+    }
+
+    /// Sends a request of an arrival, checks its answer, and records what came of it. `message` is an error if it could
+    /// not be made.
+    pub(crate) async fn serve(
+        &mut self,
+        (arrival, kind): (&mut Arrival<'_>, usize),
+        message: Result<Message<'a>, Refusal>,
+        redirects: Redirects,
+        check: impl FnOnce(&Message<'a>, &Answer, &mut Jar) -> Result<(), Refusal>,
+    ) -> Result<(), Failure> {
+        let sent = arrival.send(kind);
+        let mut outcome = Outcome::after(sent);
+        let result = match message {
+            Ok(mut message) => {
+                let Fetched { answer, was_redirected } = self.fetch(&mut message, redirects, sent).await;
+                // Before the answer is checked: what that takes is not the target's.
+                outcome.time.end = Instant::now();
+                outcome.first_byte = self.connections.first_byte();
+                outcome.status = answer.as_ref().ok().map(|answer| answer.status);
+                outcome.was_redirected = was_redirected;
+                answer.and_then(|answer| check(&message, &answer, self.jar))
+            }
+            Err(refusal) => Err(refusal),
+        };
+        outcome.result = result.as_ref().copied().map_err(|refusal| refusal.failure);
+        outcome.reason = result.as_ref().err().and_then(|refusal| refusal.reason.as_deref());
+        arrival.answered(kind, &outcome);
+        outcome.result
+    }
+
+    /// Turns a message into the one that a redirect asks for, as a browser does.
+    fn redirect(
+        &mut self,
+        message: &mut Message<'a>,
+        answer: &Answer,
+        location: &str,
+        redirects: Redirects,
+    ) -> Result<(), String> {
+        self.jar.store(message, answer);
+        let before = message.address.target.clone();
+        self.router.aim(message, location).map_err(|reason| format!("the redirect's location: {reason}"))?;
+        let after = &message.address.target;
+        if *after != before && !self.router.is_own(&message.address) {
+            if redirects == Redirects::SameHost && after.host != before.host {
+                let host = &after.host;
+                return Err(format!("a redirect to {host}; `follow_redirects = true` sends load there too"));
+            }
+            message.become_anonymous();
+        }
+        match (answer.status, message.method) {
+            (301 | 302, "POST") => message.become_get(),
+            (303, method) if method != "HEAD" => message.become_get(),
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+/// Where a redirect leads.
+fn location(answer: &Answer) -> Option<String> {
+    let is_redirect = matches!(answer.status, 301..=303 | 307 | 308);
+    let location = is_redirect.then(|| answer.headers("location").next()).flatten()?;
+    Some(String::from_utf8_lossy(location).into_owned())
+}

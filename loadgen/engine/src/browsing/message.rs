@@ -1,0 +1,118 @@
+//! A request before it becomes bytes. Pure.
+
+use super::Jar;
+use crate::connection::{Address, Protocol};
+use reqwest::Url;
+use std::borrow::Cow;
+use std::io::Write;
+
+/// Headers that say nothing of who asks, and so may follow a redirect to another server.
+const IMPERSONAL: [&str; 5] = ["accept", "accept-encoding", "accept-language", "content-type", "user-agent"];
+
+/// One request.
+#[derive(Clone)]
+pub(crate) struct Message<'a> {
+    pub(crate) method: &'a str,
+    pub(crate) address: Cow<'a, Address>,
+    /// In place of the address's.
+    pub(super) host: Option<String>,
+    /// From the root of the server, with its query; encoded already.
+    pub(crate) path: String,
+    /// The other headers, each with its line end.
+    lines: String,
+    /// Those that were given as a header; a jar's join them.
+    cookies: String,
+    pub(crate) body: Option<Cow<'a, [u8]>>,
+}
+
+impl<'a> Message<'a> {
+    /// A request for the address's own path, without its last slash.
+    pub(crate) fn new(method: &'a str, address: &'a Address) -> Self {
+        let path = address.base.trim_end_matches('/').to_owned();
+        let (lines, cookies) = Default::default();
+        Self { method, address: Cow::Borrowed(address), host: None, path, lines, cookies, body: None }
+    }
+
+    /// `name` is in small letters, and `value` has no control characters.
+    pub(crate) fn add_header(&mut self, name: &str, value: &str) {
+        match name {
+            "host" => self.host = Some(value.to_owned()),
+            "cookie" => append_cookie(&mut self.cookies, &[value]),
+            _ => self.lines.extend([name, ": ", value, "\r\n"]),
+        }
+    }
+
+    pub(crate) fn has_header(&self, name: &str) -> bool {
+        self.headers().any(|header| header.0 == name)
+    }
+
+    /// The values of its headers, any of which may be a secret.
+    pub(crate) fn header_values(&self) -> impl Iterator<Item = &str> {
+        self.headers().map(|(_, value)| value).chain([self.cookies.as_str()])
+    }
+
+    /// As the server names it.
+    pub(super) fn url(&self) -> Option<Url> {
+        let target = &self.address.target;
+        let scheme = match target.protocol {
+            Protocol::Http => "http",
+            Protocol::WebSocket => "ws",
+            Protocol::Grpc => "grpc",
+        };
+        let secure = if target.wire.tls { "s" } else { "" };
+        Url::parse(&format!("{scheme}{secure}://{}{}", self.host(), self.path)).ok()
+    }
+
+    /// Makes it the GET that follows a 303.
+    pub(super) fn become_get(&mut self) {
+        (self.method, self.body) = ("GET", None);
+        self.retain(|name| !name.starts_with("content-"));
+    }
+
+    /// Drops whatever may be a credential.
+    pub(super) fn become_anonymous(&mut self) {
+        self.cookies.clear();
+        self.retain(|name| IMPERSONAL.contains(&name));
+    }
+
+    /// As it goes over HTTP/1.1, with the jar's cookies for its URL.
+    pub(crate) fn bytes(&self, jar: &Jar) -> Vec<u8> {
+        let body = self.body.as_deref().unwrap_or_default();
+        let mut out = Vec::with_capacity(256 + self.path.len() + self.lines.len() + body.len());
+        for part in [self.method, " ", &self.path, " HTTP/1.1\r\nhost: ", self.host(), "\r\n", &self.lines] {
+            out.extend_from_slice(part.as_bytes());
+        }
+        let mut cookies = self.cookies.clone();
+        jar.each_for(self, |name, value| append_cookie(&mut cookies, &[name, "=", value]));
+        // Writing to a vector has no way to fail.
+        if !cookies.is_empty() {
+            let _written = write!(out, "cookie: {cookies}\r\n");
+        }
+        if self.body.is_some() || !matches!(self.method, "GET" | "HEAD") {
+            let _written = write!(out, "content-length: {}\r\n", body.len());
+        }
+        out.extend_from_slice(b"\r\n");
+        out.extend_from_slice(body);
+        out
+    }
+
+    fn host(&self) -> &str {
+        self.host.as_deref().unwrap_or(&self.address.host)
+    }
+
+    fn headers(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.lines.lines().filter_map(|line| line.split_once(": "))
+    }
+
+    fn retain(&mut self, keeps: impl Fn(&str) -> bool) {
+        let kept = self.headers().filter(|(name, _)| keeps(name));
+        self.lines = kept.flat_map(|(name, value)| [name, ": ", value, "\r\n"]).collect();
+    }
+}
+
+fn append_cookie(all: &mut String, parts: &[&str]) {
+    if !all.is_empty() {
+        all.push_str("; ");
+    }
+    all.extend(parts.iter().copied());
+}

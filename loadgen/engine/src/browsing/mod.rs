@@ -1,0 +1,27 @@
+//! What a browser does above a connection: URLs, cookies, redirects, forms and credentials.
+//!
+//! | file | holds |
+//! |---|---|
+//! | `router` | the run's own targets, and the way to any other URL |
+//! | `message` | a request before it becomes bytes |
+//! | `jar` | one user's cookies |
+//! | `exchange` | a request with its redirects, and its entry in the results |
+//! | `body` | files and multipart forms as bodies |
+//! | `credentials` | how they are sent, and kept out of what is shown |
+
+mod body;
+mod credentials;
+mod exchange;
+mod jar;
+mod message;
+mod router;
+
+pub(crate) use body::{Multipart, PartHead, media_type, read_body};
+pub(crate) use credentials::{basic_auth, is_secret, shown_path, url_credentials, without_credentials};
+pub(crate) use exchange::{Exchange, Redirects, Refusal};
+pub(crate) use jar::Jar;
+pub(crate) use message::Message;
+pub(crate) use router::Router;
+
+/// Many gateways refuse a request without one.
+pub(crate) const USER_AGENT: &str = concat!("seedstorm/", env!("CARGO_PKG_VERSION"));

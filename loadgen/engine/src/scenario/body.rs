@@ -1,0 +1,148 @@
+//! The body of a request: text, a file, a form, or a multipart form.
+
+use super::call::Setting;
+use super::file::{self, Entry, Fault};
+use crate::browsing::{Message, Multipart, PartHead, is_secret, media_type, read_body};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use seedstorm_template::{Context, Place, Template};
+use std::borrow::Cow;
+use std::fs::File;
+use std::path::Path;
+use toml::Spanned;
+
+const FORM: &str = "application/x-www-form-urlencoded";
+/// What is encoded in the name and the value of a field.
+const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
+
+#[derive(Debug)]
+pub(super) enum Body {
+    Text(Template),
+    /// With the media type that its name suggests.
+    File(Vec<u8>, &'static str),
+    Form(Vec<(String, Template)>),
+    Multipart(Vec<(PartHead, Contents)>),
+}
+
+#[derive(Debug)]
+pub(super) enum Contents {
+    Text(Template),
+    File(Vec<u8>),
+}
+
+impl Body {
+    pub(super) fn new(entry: &Entry, setting: &Setting<'_>) -> Result<Option<Self>, Fault> {
+        let names = setting.names;
+        Ok(Some(match (&entry.body, &entry.body_file, &entry.form, &entry.multipart) {
+            (None, None, None, None) => return Ok(None),
+            (Some(text), None, None, None) => Self::Text(names.template(text)?),
+            (None, Some(file), None, None) => {
+                Self::File(read(file, setting)?, media_type(file.get_ref().as_ref()))
+            }
+            (None, None, Some(fields), None) => {
+                let fields = fields.iter().map(|(name, value)| Ok((name.clone(), names.template(value)?)));
+                Self::Form(fields.collect::<Result<_, Fault>>()?)
+            }
+            (None, None, None, Some(parts)) => {
+                Self::Multipart(parts.iter().map(|one| part(one, setting)).collect::<Result<_, _>>()?)
+            }
+            _ => {
+                let reason = "a request has one of `body`, `body_file`, `form` and `multipart`";
+                return Err(Fault::at(&entry.path, reason));
+            }
+        }))
+    }
+
+    pub(super) fn templates(&self) -> Vec<&Template> {
+        match self {
+            Self::Text(text) => vec![text],
+            Self::File(..) => Vec::new(),
+            Self::Form(fields) => fields.iter().map(|(_, value)| value).collect(),
+            Self::Multipart(parts) => {
+                let texts = parts.iter().filter_map(|(_, contents)| match contents {
+                    Contents::Text(text) => Some(text),
+                    Contents::File(_) => None,
+                });
+                texts.collect()
+            }
+        }
+    }
+
+    /// What was typed into fields with the name of a secret.
+    pub(super) fn secrets(&self) -> impl Iterator<Item = &str> {
+        let fields = if let Self::Form(fields) = self { &fields[..] } else { &[] };
+        fields.iter().filter(|(name, _)| is_secret(name)).flat_map(|(_, value)| value.typed())
+    }
+
+    /// Whether its own content type replaces a header, which may be one that all requests share.
+    pub(super) fn overrides(&self, is_shared: bool) -> bool {
+        matches!(self, Self::Multipart(_)) || (is_shared && matches!(self, Self::Form(_)))
+    }
+
+    /// Gives a message this body, and its type unless it has one. `content_type` is in small letters.
+    pub(super) fn add_to<'a>(
+        &'a self,
+        message: &mut Message<'a>,
+        content_type: Option<&str>,
+        context: &mut Context<'_>,
+    ) {
+        let mut written = |template: &Template, place| {
+            let mut text = String::new();
+            template.write(&mut text, place, context);
+            text
+        };
+        let (body, own_type): (Cow<'a, [u8]>, Cow<'_, str>) = match self {
+            Self::Text(text) => {
+                (written(text, place(content_type)).into_bytes().into(), "application/json".into())
+            }
+            Self::File(bytes, media_type) => (bytes.into(), (*media_type).into()),
+            Self::Form(fields) => {
+                let encoded = |text: &str| utf8_percent_encode(text, ENCODED).to_string();
+                let pairs = fields
+                    .iter()
+                    .map(|(name, value)| encoded(name) + "=" + &encoded(&written(value, Place::Plain)));
+                (pairs.collect::<Vec<_>>().join("&").into_bytes().into(), FORM.into())
+            }
+            Self::Multipart(parts) => {
+                let mut body = Multipart::default();
+                for (head, contents) in parts {
+                    match contents {
+                        Contents::Text(text) => body.add(head, written(text, Place::Plain).as_bytes()),
+                        Contents::File(bytes) => body.add(head, bytes),
+                    }
+                }
+                (body.finish().into(), Multipart::content_type().into())
+            }
+        };
+        message.body = Some(body);
+        if !message.has_header("content-type") {
+            message.add_header("content-type", &own_type);
+        }
+    }
+}
+
+/// How values are written into a text of this type.
+fn place(content_type: Option<&str>) -> Place {
+    match content_type {
+        None => Place::Json,
+        Some(text) if text.contains("json") => Place::Json,
+        Some(text) if text.starts_with(FORM) => Place::Path,
+        Some(text) if text.contains("xml") || text.starts_with("text/html") => Place::Xml,
+        Some(_) => Place::Plain,
+    }
+}
+
+fn part(part: &file::Part, setting: &Setting<'_>) -> Result<(PartHead, Contents), Fault> {
+    let (contents, own_name) = match (&part.value, &part.file) {
+        (Some(value), None) => (Contents::Text(setting.names.template(value)?), None),
+        (None, Some(file)) => (Contents::File(read(file, setting)?), Path::new(file.get_ref()).file_name()),
+        _ => return Err(Fault::at(&part.name, "a part has either a `value` or a `file`")),
+    };
+    let filename = part.filename.as_deref().or(own_name.and_then(|name| name.to_str()));
+    Ok((PartHead::new(part.name.get_ref(), filename, part.content_type.as_deref()), contents))
+}
+
+fn read(name: &Spanned<String>, setting: &Setting<'_>) -> Result<Vec<u8>, Fault> {
+    let path = setting.folder.join(name.get_ref());
+    read_body(File::open(&path))
+        .map_err(|error| Fault::at(name, format!("cannot read {}: {error}", path.display())))
+}

@@ -1,0 +1,143 @@
+//! The names that placeholders of a scenario may use, and what each stands for.
+
+use super::file::{Fault, File, Order};
+use crate::data::{Layout, Table};
+use regex::Regex;
+use seedstorm_template::Template;
+use std::fmt;
+use std::path::Path;
+use std::sync::LazyLock;
+use toml::Spanned;
+
+/// `${env:NAME}`, also within `${base64:…}`.
+static VARIABLE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"[{:](env:([A-Za-z_][A-Za-z0-9_]*))\}").expect("a valid pattern"));
+
+/// The names of a scenario, by number.
+#[derive(Debug, Default)]
+pub(super) struct Names {
+    all: Vec<String>,
+    pub(super) bindings: Vec<Binding>,
+    pub(super) tables: Vec<(Table, Order)>,
+}
+
+/// What a name stands for.
+pub(super) enum Binding {
+    /// An environment variable, if it is set.
+    Variable(Option<String>),
+    Column {
+        table: usize,
+        column: usize,
+    },
+    /// One of `[values]`. It may use variables and columns.
+    Drawn(Template),
+    Extracted,
+}
+
+/// Without the values of variables.
+impl fmt::Debug for Binding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Variable(_) => f.write_str("Variable"),
+            Self::Column { table, column } => write!(f, "Column({table}, {column})"),
+            Self::Drawn(template) => write!(f, "Drawn({template:?})"),
+            Self::Extracted => f.write_str("Extracted"),
+        }
+    }
+}
+
+impl Names {
+    /// Reads the environment and the data files, which are in `folder`. `text` is that of the `file`.
+    pub(super) fn new(file: &File, text: &str, folder: &Path) -> Result<Self, Fault> {
+        let mut names = Self::default();
+        for found in VARIABLE.captures_iter(text) {
+            if names.number(&found[1]).is_none() {
+                names.add(found[1].to_owned(), Binding::Variable(std::env::var(&found[2]).ok()));
+            }
+        }
+        for data in &file.data {
+            let layout = Layout { delimiter: data.delimiter, columns: data.columns.clone(), skip: data.skip };
+            let read = Table::read(&folder.join(data.file.get_ref()), &layout);
+            let read = read.map_err(|error| Fault::at(&data.file, error))?;
+            let prefix = data.name.as_ref().map(|name| format!("{name}.")).unwrap_or_default();
+            for (column, name) in read.columns.iter().map(|name| format!("{prefix}{name}")).enumerate() {
+                names.check_unused(&name, &data.file)?;
+                names.add(name, Binding::Column { table: names.tables.len(), column });
+            }
+            names.tables.push((read, data.order));
+        }
+        let drawn = file.values.values().map(|text| names.template(text));
+        let drawn = drawn.collect::<Result<Vec<Template>, Fault>>()?;
+        for ((name, text), template) in file.values.iter().zip(drawn) {
+            check_spelling(name, text)?;
+            names.check_unused(name, text)?;
+            names.add(name.clone(), Binding::Drawn(template));
+        }
+        for (name, place) in file.entries().flat_map(|entry| &entry.extract) {
+            // It is what a login is most likely to give, and then stands in for `--token`.
+            if name != "token" {
+                check_spelling(name, place)?;
+            }
+            if !names.number(name).is_some_and(|number| names.is_extracted(number)) {
+                names.check_unused(name, place)?;
+                names.add(name.clone(), Binding::Extracted);
+            }
+        }
+        Ok(names)
+    }
+
+    pub(super) fn name(&self, number: usize) -> &str {
+        &self.all[number]
+    }
+
+    pub(super) fn number(&self, name: &str) -> Option<usize> {
+        self.all.iter().position(|known| known == name)
+    }
+
+    pub(super) fn is_extracted(&self, number: usize) -> bool {
+        matches!(self.bindings[number], Binding::Extracted)
+    }
+
+    /// The templates of `[values]`.
+    pub(super) fn drawn(&self) -> impl Iterator<Item = &Template> {
+        self.bindings.iter().filter_map(|binding| match binding {
+            Binding::Drawn(template) => Some(template),
+            _ => None,
+        })
+    }
+
+    pub(super) fn template(&self, text: &Spanned<String>) -> Result<Template, Fault> {
+        self.parse(text.get_ref(), text)
+    }
+
+    /// `text` is a part of what stands at `place`.
+    pub(super) fn parse<T>(&self, text: &str, place: &Spanned<T>) -> Result<Template, Fault> {
+        Template::parse(text, &self.all).map_err(|reason| Fault::at(place, reason))
+    }
+
+    fn add(&mut self, name: String, binding: Binding) {
+        self.all.push(name);
+        self.bindings.push(binding);
+    }
+
+    fn check_unused<T>(&self, name: &str, place: &Spanned<T>) -> Result<(), Fault> {
+        let owner = match self.number(name).map(|number| &self.bindings[number]) {
+            None => return Ok(()),
+            Some(Binding::Column { .. }) => {
+                "by a data file; a `name` below `[[data]]` makes it `${NAME.COLUMN}`"
+            }
+            Some(_) => "in `[values]`",
+        };
+        Err(Fault::at(place, format!("`{name}` is already defined {owner}")))
+    }
+}
+
+fn check_spelling<T>(name: &str, place: &Spanned<T>) -> Result<(), Fault> {
+    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || letter == '_' || letter == '-';
+    if !name.is_empty() && name.chars().all(is_plain) && !seedstorm_template::is_word(name) {
+        return Ok(());
+    }
+    let reason =
+        format!("`{name}` is not a valid name: use letters, digits, `-` and `_`, and no built-in name");
+    Err(Fault::at(place, reason))
+}
