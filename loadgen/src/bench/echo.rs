@@ -27,6 +27,9 @@ const ANSWER: &[u8] = b"HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\nok";
 /// Asks what was seen, and is not counted itself.
 const ASK: &str = "GET /seen HTTP/1.1\r\nhost: echo\r\n\r\n";
 
+/// Is answered and not counted: a later step of a flow.
+pub(super) const UNCOUNTED: &str = "/uncounted";
+
 /// Longest wait for the server to start, and for an answer.
 const PATIENCE: Duration = Duration::from_secs(10);
 /// How long it is stopped.
@@ -99,7 +102,9 @@ async fn answer(mut stream: TcpStream, count: &Mutex<Count>) -> io::Result<()> {
             let answer = format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{body}", body.len());
             stream.write_all(answer.as_bytes()).await?;
         } else {
-            count.lock().add(Instant::now());
+            if !request[b"GET ".len()..].starts_with(UNCOUNTED.as_bytes()) {
+                count.lock().add(Instant::now());
+            }
             stream.write_all(ANSWER).await?;
         }
         request.clear();

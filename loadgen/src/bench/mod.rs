@@ -1,9 +1,11 @@
-//! `loadgen bench`: how accurate the generator is, and what a request costs it, beside `wrk`, `hey` and goose.
+//! `loadgen bench`: how accurate the generator is, and what a request costs it, beside `wrk`, `hey`, k6 and goose.
 //!
 //! | file | holds |
 //! |---|---|
 //! | `echo` | the server that all of them send to, which counts for itself |
 //! | `rivals` | `wrk`, `hey` and goose |
+//! | `k6`, `nginx` | the same requests from k6 and from us, and the server that gets them |
+//! | `memory` | whether a longer run with faults takes more of it |
 //! | `throttle` | goose with its own client and throttle |
 //! | `table` | what was to be reached, and what was |
 
@@ -25,6 +27,9 @@ use std::time::Duration;
 use table::Row;
 
 mod echo;
+mod k6;
+mod memory;
+mod nginx;
 mod rivals;
 mod table;
 mod throttle;
@@ -33,11 +38,11 @@ pub(crate) use echo::serve;
 pub(crate) use throttle::{GooseArguments, plain_goose};
 
 pub(crate) const EXAMPLES: &str = "Examples:
-  loadgen bench                 five seconds per measurement, about two minutes in total
+  loadgen bench                 five seconds per measurement, about five minutes in total
   loadgen bench --seconds 20    more accurate
 
 Exit codes: 0 every goal was met; 2 usage error, harness error, or a result could not be checked
-(one needs wrk); 3 a goal was missed.";
+(some need wrk, k6 and nginx); 3 a goal was missed.";
 
 /// Rates whose accuracy is measured, in requests a second.
 const RATES: [u64; 4] = [200, 1_000, 5_000, 10_000];
@@ -67,11 +72,26 @@ pub(crate) fn bench(arguments: &BenchArguments, cancel: CancelToken) -> anyhow::
     let folder = tempfile::tempdir().context("cannot create a directory for the echo server")?;
     let scenario = folder.path().join("echo.toml");
     std::fs::write(&scenario, SCENARIO).context("cannot write the scenario")?;
+    let flow = folder.path().join("flow.toml");
+    let steps = format!("[[flow]]\nstep = [{{ path = '/' }}, {{ path = '{}' }}]\n", echo::UNCOUNTED);
+    std::fs::write(&flow, steps).context("cannot write the scenario")?;
     let echo = Echo::start(folder.path())?;
     let installed = Rival::ALL.map(Rival::is_installed);
-    let bench =
-        Bench { echo, scenario, seconds: arguments.seconds, installed, cancel, notes: Mutex::default() };
-    let rows = bench.rows()?;
+    let bench = Bench {
+        echo,
+        scenario,
+        flow,
+        seconds: arguments.seconds,
+        installed,
+        cancel,
+        notes: Mutex::default(),
+    };
+    let mut rows = bench.rows()?;
+    eprintln!("CPU time beside k6, against nginx");
+    let missing = k6::missing();
+    rows.extend(k6::rows(folder.path(), bench.seconds, missing.is_empty())?);
+    eprintln!("memory of a short and a long run with a fault");
+    rows.push(Row::of_growth(memory::growth()?));
     println!(
         "{} s per measurement, against a server in a separate process; {} CPUs",
         bench.seconds,
@@ -81,6 +101,7 @@ pub(crate) fn bench(arguments: &BenchArguments, cancel: CancelToken) -> anyhow::
     for (rival, _) in Rival::ALL.iter().zip(installed).filter(|(_, installed)| !installed) {
         println!("{} is not installed", rival.name());
     }
+    missing.iter().for_each(|program| println!("{program} is not installed"));
     for note in bench.notes.lock().iter() {
         println!("{note}");
     }
@@ -90,6 +111,7 @@ pub(crate) fn bench(arguments: &BenchArguments, cancel: CancelToken) -> anyhow::
 struct Bench {
     echo: Echo,
     scenario: PathBuf,
+    flow: PathBuf,
     seconds: u64,
     /// As [`Rival::ALL`].
     installed: [bool; 3],
@@ -112,6 +134,15 @@ impl Bench {
                 others[place] = Some(self.seen_of(command)?.0);
             }
             rows.push(Row::of_rate(rate, ours, others));
+        }
+        for rate in [RATES[0], RATES[RATES.len() - 1]] {
+            eprintln!("accuracy at {rate} flows/s");
+            self.echo.seen()?;
+            self.load(
+                LoadOptions { scenarios: vec![self.flow.clone().into()], ..self.options(rate as f64) },
+                None,
+            )?;
+            rows.push(Row::of_flow_rate(rate, self.echo.seen()?));
         }
         rows.push(Row::of_lag(lag_us));
         eprintln!("latency at {FROZEN_RATE}/s while the server is frozen");

@@ -10,7 +10,9 @@ const LAG_US: u64 = 100;
 /// Largest error of the 99th percentile while the server stood still.
 const P99_ERROR: f64 = 0.05;
 /// Least share of what `wrk` sends with the same processor time.
-const SHARE_OF_WRK: f64 = 0.7;
+const SHARE_OF_WRK: f64 = 0.9;
+/// Most that the generator may grow for each further request of a run with faults. Keeping each took 40 bytes.
+const GROWTH_BYTES: f64 = 4.0;
 
 /// A line of the table.
 #[derive(Clone, Debug, PartialEq)]
@@ -34,6 +36,34 @@ impl Row {
             ours: percent(error(ours)),
             is_reached: Some(error(ours) <= RATE_ERROR),
             others: others.map(|seen| seen.map(|seen| percent(error(seen)))),
+        }
+    }
+
+    /// The same, of arrivals that each begin a flow.
+    pub(super) fn of_flow_rate(rate: u64, ours: Seen) -> Self {
+        Self { what: format!("rate error at {rate} flows/s"), ..Self::of_rate(rate, ours, [None; 3]) }
+    }
+
+    /// CPU seconds for each request, of which ours may be `share` of k6's.
+    pub(super) fn beside_k6(what: &str, share: f64, ours_and_k6: Option<(f64, f64)>) -> Self {
+        let figure = |(ours, k6): (f64, f64)| format!("{:.1} µs ({:.2} x)", ours * 1e6, ours / k6);
+        Self {
+            what: what.to_owned(),
+            bar: format!("<= {share} x k6"),
+            ours: ours_and_k6.map_or("unknown".to_owned(), figure),
+            is_reached: ours_and_k6.map(|(ours, k6)| ours / k6 <= share),
+            others: [None, None, None],
+        }
+    }
+
+    /// Bytes of memory for each request that a longer run has more.
+    pub(super) fn of_growth(bytes: Option<f64>) -> Self {
+        Self {
+            what: "growth per request, faults".to_owned(),
+            bar: format!("<= {GROWTH_BYTES} bytes"),
+            ours: bytes.map_or("unknown".to_owned(), |bytes| format!("{bytes:.1} bytes")),
+            is_reached: bytes.map(|bytes| bytes <= GROWTH_BYTES),
+            others: [None, None, None],
         }
     }
 
@@ -153,9 +183,15 @@ mod tests {
         let freeze = |p99| Row::of_freeze(2_000, 5.0, 1.0, p99, [None, Some(0.003), None]).is_reached;
         assert_eq!([0.90, 0.905, 0.99, 1.0].map(freeze), [Some(false), Some(true), Some(true), Some(false)]);
         let cost = |ours, wrk| Row::of_cost(ours, [wrk, None, None]).is_reached;
-        assert_eq!(cost(Some(71.0), Some(100.0)), Some(true));
-        assert_eq!(cost(Some(69.0), Some(100.0)), Some(false));
+        assert_eq!(cost(Some(91.0), Some(100.0)), Some(true));
+        assert_eq!(cost(Some(89.0), Some(100.0)), Some(false));
         assert_eq!((cost(Some(71.0), None), cost(None, Some(1.0))), (None, None));
+        let k6 = |ours| Row::beside_k6("", 0.2, Some((ours, 100.0))).is_reached;
+        assert_eq!([19.0, 21.0].map(k6), [Some(true), Some(false)]);
+        assert_eq!(
+            [Some(1.0), Some(40.0), None].map(|bytes| Row::of_growth(bytes).is_reached),
+            [Some(true), Some(false), None]
+        );
     }
 
     #[test]

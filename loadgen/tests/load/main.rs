@@ -11,6 +11,7 @@ mod files;
 #[cfg(unix)]
 mod process;
 mod scenarios;
+mod strangers;
 mod stub;
 
 use reports::model::{LoadReport, Validity};

@@ -9,6 +9,7 @@
 //! | [`clients`] | HTTP, messages of the five systems, message queues |
 //! | [`files`] | plans, histories, Prometheus text |
 //! | [`systems`] | system files, Compose files, what a user's client prints, histories of every model |
+//! | [`load`] | a service's answers, data files, curl commands and HAR files |
 //! | [`corpus`], [`mutate`] | what inputs begin with, and what becomes of it |
 //!
 //! A target panics if its decoder does, or if what was read is something else when it is written and read again.
@@ -20,6 +21,7 @@ pub mod clients;
 pub mod corpus;
 pub mod disks;
 pub mod files;
+pub mod load;
 pub mod machines;
 pub mod mutate;
 pub mod peers;
@@ -52,6 +54,7 @@ pub fn targets() -> impl Iterator<Item = &'static Target> {
         files::TARGETS,
         files::PLANS,
         systems::TARGETS,
+        load::TARGETS,
     ];
     all.into_iter().flatten()
 }

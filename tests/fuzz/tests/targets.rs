@@ -38,6 +38,7 @@ each! {
     http analytics_message distri_frame distri_proof distri_selector metric_batch queue_message
     history exposition rate_limit
     system_file compose_file client_lines workload_history
+    http_answer data_file curl_command har_file
 }
 
 #[cfg(feature = "sim")]

@@ -100,6 +100,7 @@ const EDGES: [(&str, &str, &[&str]); 33] = [
             "replica",
             "rt",
             "seedstorm",
+            "seedstorm-load",
             "seedstorm-system",
             "seedstorm-workloads",
         ],

@@ -79,14 +79,12 @@ impl GooseDriver {
 
 /// By sequence, those without one last; within a sequence, round robin until each has had its weight.
 fn in_order(scenario: &Scenario, wanted: impl Fn(&Transaction) -> bool) -> Vec<Transaction> {
-    let divisor = scenario
-        .transactions
-        .iter()
-        .fold(0, |divisor, transaction| goose::util::gcd(divisor, transaction.weight));
+    let weights = scenario.transactions.iter().map(|transaction| transaction.weight.max(1));
+    let divisor = weights.reduce(goose::util::gcd).unwrap_or(1);
     let mut turns = Vec::new();
     for (place, transaction) in scenario.transactions.iter().enumerate().filter(|(_, one)| wanted(one)) {
         let sequence = transaction.sequence.wrapping_sub(1);
-        turns.extend((0..transaction.weight / divisor.max(1)).map(|round| (sequence, round, place)));
+        turns.extend((0..transaction.weight / divisor).map(|round| (sequence, round, place)));
     }
     turns.sort_unstable();
     turns.into_iter().map(|(_, _, place)| scenario.transactions[place].clone()).collect()

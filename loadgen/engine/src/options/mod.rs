@@ -151,6 +151,7 @@ impl Options {
             }
         }
         self.check_concurrency()?;
+        self.credentials()?;
         if let Some(name) = AUTOMATIC_HEADERS.iter().find(|name| self.headers.contains_key(**name)) {
             return Err(refuse("--header", format!("`{name}` is set automatically; leave it out")));
         }

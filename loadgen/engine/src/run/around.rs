@@ -59,7 +59,7 @@ pub(super) fn open<'a>(
     let Traffic::Scenario(session) = traffic else { return Ok(Vec::new()) };
     let set_up =
         executor.block_on(unless_cancelled(session.set_up(plan.request_timeout), &plan.options.cancel));
-    let set_up = set_up.ok_or_else(|| LoadError::Scenario("interrupted during the setup".to_owned()))?;
+    let Some(set_up) = set_up else { return Ok(Vec::new()) };
     set_up.map_err(|reason| LoadError::Scenario(format!("setup failed: {reason}")))?;
     let mut counters = Vec::new();
     for counter in session.counters() {

@@ -120,7 +120,7 @@ impl Session {
                 Err(_) => format!("{} {}", call.method, call.path_shown),
             };
             // A file may hold anything.
-            let is_unprintable = |letter: char| letter.is_control() && !matches!(letter, '\n' | '\t');
+            let is_unprintable = |letter: char| letter < ' ' && !matches!(letter, '\n' | '\t');
             out += &format!("{}\n\n", text.replace(is_unprintable, "\u{fffd}").trim_end());
         }
         out
@@ -151,8 +151,11 @@ impl Session {
         Ok(())
     }
 
-    /// Sends what comes after it.
+    /// Sends what comes after it, unless the setup was interrupted: it would lack the values that say what to remove.
     pub(super) async fn tear_down(&self, timeout: Duration) -> Result<(), String> {
+        if self.jar.get().is_none() && !self.scenario.teardown.is_empty() {
+            return Err("not sent, since the setup was interrupted".to_owned());
+        }
         self.send_all(&self.scenario.teardown, AROUND | (AROUND >> 1), timeout).await.map(drop)
     }
 

@@ -1,8 +1,9 @@
 //! What reaches the server, and what stays out of the output.
 
 use crate::server::Server;
-use crate::{load, refusal};
+use crate::{finish, load, refusal};
 use reports::model::Validity;
+use seedstorm_load::cli::LoadCommand;
 use tempfile::NamedTempFile;
 
 fn file(content: &[u8]) -> (NamedTempFile, String) {
@@ -91,4 +92,56 @@ fn a_response_that_echoes_headers_is_quoted_without_them() {
     assert!(error.starts_with("setup failed: GET /deny: status 403: ") && error.contains("x-key"), "{error}");
     assert!(!error.contains("hunter") && !error.contains("YW5uOmh1bnRlcjJA"), "{error}");
     assert_eq!(server.received().len(), 1);
+}
+
+#[test]
+fn curls_flags_say_what_they_say_to_curl() {
+    let server = Server::start();
+    let (_file, name) = file(b"\x89PNG");
+    let (url, part) = (server.url("/up?api_key=hunter1"), format!("photo=@{name};type=image/png"));
+    let flags = ["-u", "ann:hunter2@", "-b", "a=1", "-b", "b=2", "-A", "me", "--compressed", "-F", "title=ü"];
+    let finished = load(&[&[url.as_str(), "-F", &part], &flags[..]].concat());
+    let request = server.only_request();
+    let headers =
+        ["authorization", "cookie", "user-agent", "accept-encoding"].map(|name| request.header(name));
+    assert_eq!(headers, ["Basic YW5uOmh1bnRlcjJA", "a=1; b=2", "me", "gzip, deflate, br, zstd"]);
+    let boundary =
+        request.header("content-type").strip_prefix("multipart/form-data; boundary=").expect("a form");
+    let filename = name.rsplit('/').next().expect("a name");
+    let expected = format!(
+        "--{boundary}\r\nContent-Disposition: form-data; name=\"photo\"; filename=\"{filename}\"\r\n\
+         Content-Type: image/png\r\n\r\n\u{fffd}PNG\r\n\
+         --{boundary}\r\nContent-Disposition: form-data; name=\"title\"\r\n\r\nü\r\n--{boundary}--\r\n"
+    );
+    assert_eq!(String::from_utf8_lossy(&request.body), expected);
+    assert!(!finished.text.contains("hunter"), "{}", finished.text);
+}
+
+#[test]
+fn a_scenario_may_name_a_virtual_host() {
+    let server = Server::start();
+    let (_file, name) = file(b"[[request]]\npath = '/'\nheaders.host = 'shop.test'\n");
+    load(&[&server.url(""), "--scenario", &name]);
+    assert_eq!(server.only_request().header("host"), "shop.test");
+}
+
+#[test]
+fn less_than_one_request_a_second_is_a_rate() {
+    let server = Server::start();
+    let step = load(&[&server.url(""), "--rps", "0.5"]).load.steps.remove(0);
+    assert_eq!((step.target_rps, step.offered, step.ok), (0.5, 1, 1));
+}
+
+#[test]
+fn a_fixed_number_of_users_has_no_rate() {
+    let server = Server::start();
+    let finished = finish(&[&server.url("/a"), "-c", "3", "-z", "300ms"], LoadCommand::run);
+    let step = &finished.load.steps[0];
+    assert_eq!(
+        (finished.load.target_rps, step.target_rps, finished.breakdown.concurrency),
+        (0.0, 0.0, Some(3))
+    );
+    let received = server.received().len() as u64;
+    assert_eq!([step.offered, step.ok, finished.row("GET /a").ok], [received; 3]);
+    assert!(received >= 3, "{step:?}");
 }

@@ -3,6 +3,7 @@
 use axum::Router;
 use axum::body::Bytes;
 use axum::http::{HeaderMap, Method, StatusCode, Uri};
+use axum::response::{IntoResponse, Response};
 use parking_lot::Mutex;
 use std::sync::Arc;
 use tokio::runtime::Runtime;
@@ -16,6 +17,17 @@ pub(crate) struct Received {
     pub(crate) body: Bytes,
 }
 
+impl Received {
+    /// Empty if there is none.
+    pub(crate) fn header(&self, name: &str) -> &str {
+        self.headers.get(name).map_or("", |value| value.to_str().expect("ASCII"))
+    }
+
+    pub(crate) fn text(&self) -> &str {
+        std::str::from_utf8(&self.body).expect("UTF-8")
+    }
+}
+
 /// Serves until it is dropped.
 pub(crate) struct Server {
     /// `127.0.0.1:port`
@@ -26,13 +38,23 @@ pub(crate) struct Server {
 
 impl Server {
     pub(crate) fn start() -> Self {
+        Self::answering(|request| {
+            let status =
+                if request.uri.starts_with("/deny") { StatusCode::FORBIDDEN } else { StatusCode::OK };
+            (status, format!("{:?}", request.headers)).into_response()
+        })
+    }
+
+    /// One that answers otherwise.
+    pub(crate) fn answering(answer: impl Fn(&Received) -> Response + Send + Sync + 'static) -> Self {
+        let answer = Arc::new(answer);
         let received = Arc::<Mutex<Vec<Received>>>::default();
         let log = received.clone();
         let record = move |method: Method, uri: Uri, headers: HeaderMap, body: Bytes| {
-            let status = if uri.path() == "/deny" { StatusCode::FORBIDDEN } else { StatusCode::OK };
-            let echo = format!("{headers:?}");
-            log.lock().push(Received { method, uri: uri.to_string(), headers, body });
-            std::future::ready((status, echo))
+            let request = Received { method, uri: uri.to_string(), headers, body };
+            let response = answer(&request);
+            log.lock().push(request);
+            std::future::ready(response)
         };
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
         let runtime = runtime.expect("a runtime");

@@ -68,6 +68,7 @@ fn a_visit_becomes_a_flow_with_extractions() {
     ]);
     assert_eq!(table(&draft)["flow"][0]["step"], expected, "{}", text(&draft));
     assert!(!text(&draft).contains("s3cret"));
+    assert!(super::preview(&draft).contains("\n\ncsrf=EXTRACTED&password=PASSWORD&user=ann\n"));
     let left_out = [
         "CORS preflights (1)",
         "static assets, which --assets keeps (1)",
