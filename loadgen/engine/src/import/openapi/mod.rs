@@ -108,8 +108,10 @@ impl<'a> Drafter<'a> {
             return Err("it would remove what other requests need".to_owned());
         }
         let id = operation.object["operationId"].as_str().filter(|id| !id.trim().is_empty());
+        // With its braces, the name would look like a parameter that was not filled in.
+        let route = operation.path.replace('{', ":").replace('}', "");
         let mut step = Step {
-            name: id.map_or_else(|| format!("{} {}", operation.method, operation.path), str::to_owned),
+            name: id.map_or_else(|| format!("{} {route}", operation.method), str::to_owned),
             method: operation.method.clone(),
             weight: (operation.method == "GET").then_some(READ_WEIGHT),
             statuses: statuses(operation),
