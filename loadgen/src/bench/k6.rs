@@ -20,7 +20,8 @@ struct Job {
     /// Of k6's CPU time, the most that we may take.
     share: f64,
     requests_each: u64,
-    scenario: &'static str,
+    /// `None`: the bare URL.
+    scenario: Option<&'static str>,
     script: &'static str,
 }
 
@@ -29,16 +30,18 @@ const JOBS: [Job; 2] = [
         what: "CPU per request at 5000/s",
         share: 0.2,
         requests_each: 1,
-        scenario: "[[request]]\npath = '/'",
+        scenario: None,
         script: "export default function () { http.get(URL + '/'); }",
     },
     Job {
         what: "the same in a login flow",
         share: 0.25,
         requests_each: 2,
-        scenario: "[[data]]\nfile = 'users.csv'\n[[flow]]\n\
+        scenario: Some(
+            "[[data]]\nfile = 'users.csv'\n[[flow]]\n\
                    [[flow.step]]\npath = '/login'\nform = { user = '${user}', password = '${password}' }\n\
                    extract.id = '/id'\n[[flow.step]]\npath = '/home/${id}'",
+        ),
         script: "const rows = new SharedArray('users', () => open('users.csv').trim().split('\\n').slice(1));\n\
                  export default function () {\n\
                    const [user, password] = rows[exec.scenario.iterationInTest % rows.length].split(',');\n\
@@ -74,11 +77,14 @@ pub(super) fn rows(folder: &Path, seconds: u64, is_possible: bool) -> anyhow::Re
 
 impl Job {
     fn ours(&self, nginx: &Nginx, folder: &Path, seconds: u64) -> anyhow::Result<Option<f64>> {
-        std::fs::write(folder.join("job.toml"), self.scenario)?;
         let mut command = Command::new(std::env::current_exe()?);
         let pace = format!("--rps {} --duration {seconds}s --settle 0s", RATE / self.requests_each);
         command.current_dir(folder).arg(nginx.url()).args(pace.split(' '));
-        command.args(["--scenario", "job.toml", "--json", "job.json", "--quiet"]);
+        command.args(["--json", "job.json", "--quiet"]);
+        if let Some(scenario) = self.scenario {
+            std::fs::write(folder.join("job.toml"), scenario)?;
+            command.args(["--scenario", "job.toml"]);
+        }
         // Its exit code also says whether it was on time, which is another row's business.
         let cost = cost(nginx, || Ok(command.output().map(drop)?))?;
         let report: Report = seedstorm_load::cli::read_report(&folder.join("job.json"))?;

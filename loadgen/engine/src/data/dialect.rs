@@ -45,7 +45,10 @@ pub(super) fn dialect(text: &str, start: usize, layout: &Layout) -> Result<Diale
         let [if_header, if_title] = [upper, lower].map(|record| line_at(text, record.offset) - 1);
         return Err(error_at(text, upper.offset, Cause::TwoHeaders { if_header, if_title }));
     }
-    let is_spaced = reading.columns > 1 && reading.table.iter().all(Record::is_spaced);
+    // A cell that holds a delimiter is quoted, and a quote opens a cell only where no space is before it.
+    let is_quoted = |cell: &str| cell.as_bytes().contains(&reading.delimiter);
+    let may_be_spaced = |record: &Record| record.is_spaced() || record.cells.iter().any(is_quoted);
+    let is_spaced = reading.columns > 1 && first.is_spaced() && reading.table.iter().all(may_be_spaced);
     Ok(Dialect { delimiter: reading.delimiter, start: first.offset, is_spaced })
 }
 

@@ -46,6 +46,7 @@ fn cells_stay_as_they_are_written() {
     assert_eq!(lines(parse("a;b\nx;1,5\n y ;2,5\n")), ["a/b", "x/1,5", " y /2,5"]);
     assert_eq!(lines(parse("a,b\n\"1\r\n\"\"2\"\",\",5\"\n#3,\n")), ["a/b", "1\r\n\"2\",/5\"", "#3/"]);
     assert_eq!(lines(parse("term\nred\nred, green\n#fff\n")), ["term", "red", "red, green", "#fff"]);
+    assert_eq!(lines(parse("a, b, c\n1, 2, 3\n4,\"5,6\", 7\n")), ["a/b/c", "1/2/3", "4/5,6/7"]);
     assert_eq!(lines(parse("#,id\n1,{0-1}\n")), ["#/id", "1/{0-1}"]);
     let json = "{\"a\":null,\"b\":[1, {}]}\n{\"c\":123456789012345678901234567890}";
     assert_eq!(lines(parse(json)), ["a/b/c", "null/[1, {}]/", "//123456789012345678901234567890"]);

@@ -1,9 +1,10 @@
 //! The names that placeholders of a scenario may use, and what each stands for.
 
-use super::file::{Fault, File, Order};
+use super::file::{Data, Fault, File, Order};
 use crate::data::{Layout, Table};
 use regex::Regex;
 use seedstorm_template::Template;
+use std::collections::BTreeSet;
 use std::fmt;
 use std::path::Path;
 use std::sync::LazyLock;
@@ -55,17 +56,7 @@ impl Names {
                 names.add(found[1].to_owned(), Binding::Variable(std::env::var(&found[2]).ok()));
             }
         }
-        for data in &file.data {
-            let layout = Layout { delimiter: data.delimiter, columns: data.columns.clone(), skip: data.skip };
-            let read = Table::read(&folder.join(data.file.get_ref()), &layout);
-            let read = read.map_err(|error| Fault::at(&data.file, error))?;
-            let prefix = data.name.as_ref().map(|name| format!("{name}.")).unwrap_or_default();
-            for (column, name) in read.columns.iter().map(|name| format!("{prefix}{name}")).enumerate() {
-                names.check_unused(&name, &data.file)?;
-                names.add(name, Binding::Column { table: names.tables.len(), column });
-            }
-            names.tables.push((read, data.order));
-        }
+        file.data.iter().try_for_each(|data| names.add_columns(data, text, folder))?;
         let drawn = file.values.values().map(|text| names.template(text));
         let drawn = drawn.collect::<Result<Vec<Template>, Fault>>()?;
         for ((name, text), template) in file.values.iter().zip(drawn) {
@@ -113,6 +104,38 @@ impl Names {
     /// `text` is a part of what stands at `place`.
     pub(super) fn parse<T>(&self, text: &str, place: &Spanned<T>) -> Result<Template, Fault> {
         Template::parse(text, &self.all).map_err(|reason| Fault::at(place, reason))
+    }
+
+    /// Adds the columns of a file, spelled as the scenario's `text` has them: spreadsheets capitalise their headers.
+    fn add_columns(&mut self, data: &Data, text: &str, folder: &Path) -> Result<(), Fault> {
+        let layout = Layout { delimiter: data.delimiter, columns: data.columns.clone(), skip: data.skip };
+        let table = Table::read(&folder.join(data.file.get_ref()), &layout);
+        let table = table.map_err(|error| Fault::at(&data.file, error))?;
+        let inside = text.split("${").skip(1).filter_map(|rest| Some(rest.split_once('}')?.0));
+        let used: BTreeSet<&str> = inside.map(|word| word.trim_start_matches("base64:")).collect();
+        let prefix = data.name.as_ref().map(|name| format!("{name}.")).unwrap_or_default();
+        let spelling = |column: &String| {
+            let name = format!("{prefix}{column}");
+            let is_alike =
+                |word: &&&str| word.eq_ignore_ascii_case(&name) && !seedstorm_template::is_word(word);
+            let is_own =
+                |word: &&&str| table.columns.iter().any(|other| word.strip_prefix(&prefix) == Some(other));
+            let alike =
+                used.iter().filter(is_alike).find(|word| !is_own(word)).filter(|_| !used.contains(&*name));
+            alike.map_or(name.clone(), |word| (*word).to_owned())
+        };
+        let columns: Vec<String> = table.columns.iter().map(spelling).collect();
+        // Errors list the names, and those of a file without a header are its cells.
+        if !columns.iter().any(|name| used.contains(&**name)) {
+            let reason = "no placeholder names a column of this file; if it has no header, add `columns = [\"user\", …]`";
+            return Err(Fault::at(&data.file, reason));
+        }
+        for (column, name) in columns.into_iter().enumerate() {
+            self.check_unused(&name, &data.file)?;
+            self.add(name, Binding::Column { table: self.tables.len(), column });
+        }
+        self.tables.push((table, data.order));
+        Ok(())
     }
 
     fn add(&mut self, name: String, binding: Binding) {

@@ -181,3 +181,15 @@ fn variables_files_and_parts_reach_the_server() {
         refusal(&[&server.url(""), "--scenario", &file]).ends_with("environment to set NOT_SET_ANYWHERE")
     );
 }
+
+#[test]
+fn a_header_may_be_capitalised_and_a_missing_one_shows_no_cell() {
+    let (server, text) =
+        (Server::start(), "data = [{ file = 'users.csv' }]\nrequest = [{ path = '/${user}' }]");
+    let (_directory, file) = scenario(text, "User,Password\nann,hunter2\n");
+    load(&[&server.url(""), "--scenario", &file]);
+    assert_eq!(server.only_request().uri, "/ann");
+    let (_directory, file) = scenario(text, "ann,hunter2\nbob,hunter3\n");
+    let error = refusal(&[&server.url(""), "--scenario", &file]);
+    assert!(error.contains("if it has no header") && !error.contains("hunter"), "{error}");
+}

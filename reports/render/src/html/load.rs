@@ -76,6 +76,9 @@ fn figures(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
         (totals::percentiles(&step.intended), totals::percentiles(&step.service));
     let offered: u64 = load.steps.iter().map(|step| step.offered).sum();
     let ok: u64 = load.steps.iter().map(|step| step.ok).sum();
+    // An arrival of a flow sends several.
+    let requests: u64 = breakdowns.iter().flat_map(|step| &step.requests).map(|row| row.sent).sum();
+    let total = if requests > offered { "Total arrivals" } else { "Total requests" };
     let outage = load.faults.iter().map(|fault| fault.silence_seconds).reduce(f64::max);
     html! {
         div.tiles {
@@ -94,7 +97,7 @@ fn figures(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
             @if step.service.count > 0 && !is_closed { (tile("Service p99", &service, &at, Tone::Quiet)) }
             @if step.offered > 0 {
                 (tile("Errors", &percent(errors(step), step.offered), &at, Tone::Quiet))
-                (tile("Total requests", &count(offered), &format!("{} ok", percent(ok, offered)), Tone::Quiet))
+                (tile(total, &count(offered), &format!("{} ok", percent(ok, offered)), Tone::Quiet))
             }
             @if let Some(seconds) = outage {
                 @let of = format!("of {}", plural(load.faults.len() as u64, "fault"));
