@@ -64,7 +64,7 @@ body = '{"state": "${choice:new|paid}"}'
 extract.orders_id = "/id"
 
 [[request]]
-name = "GET /orders/{number}"
+name = "GET /orders/:number"
 path = "/orders/${orders_id}"
 weight = 9
 
