@@ -45,7 +45,9 @@ mod scenario;
 mod workload;
 
 pub use error::LoadError;
-pub use faults::{ActiveFault, FaultLog, free_address, simulated_impacts, time_elections};
+#[cfg(unix)]
+pub use faults::shim;
+pub use faults::{ActiveFault, FaultLog, free_address, notation, simulated_impacts, time_elections};
 pub use live::progress::{self, Bars, Progress, Silent};
 pub use measurement::{Arrival, Driver, Slo, User, latency, step};
 pub use options::Options;

@@ -2,8 +2,8 @@
 
 use super::nodes::Nodes;
 use super::plan::{Fault, FaultKind};
-use super::shim::Row;
 use seedstorm_load::FaultLog;
+use seedstorm_load::shim::Row;
 use std::io;
 use std::time::{Duration, Instant};
 use tokio::time::sleep;

@@ -7,7 +7,7 @@
 //! | `process` | a node in a process of its own |
 //! | `nodes` | the cluster: starting it, and who leads |
 //! | `links` | connections between nodes, which can be cut and slowed down |
-//! | `shim`, `machine` | a preloaded library, and the faults of disks and clocks that it brings about |
+//! | `machine` | faults of disks and clocks, through the engine's preloaded library |
 //! | `nemesis` | carries the faults out |
 
 mod links;
@@ -17,7 +17,6 @@ mod nodes;
 mod notation;
 mod plan;
 mod process;
-mod shim;
 
 pub(crate) use nemesis::Nemesis;
 pub(crate) use nodes::{AS_NODE, NodeSettings, PARTITIONS};

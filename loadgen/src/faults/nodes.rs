@@ -3,11 +3,11 @@
 use super::links::{Condition, Links, Way};
 use super::plan::group_led;
 use super::process::Process;
-use super::shim::{Control, Shim};
 use crate::os::Signal;
 use parking_lot::Mutex;
 use seedstorm_load::connection::{Answer, Connections, Target};
 use seedstorm_load::free_address;
+use seedstorm_load::shim::{Control, Shim};
 use serde_json::Value;
 use std::io;
 use std::path::PathBuf;

@@ -1,7 +1,7 @@
 //! What goes wrong, and when. The format is that of the simulator's plans, of which only the faults are read.
 //! Kinds that nobody can bring about in real processes are refused by name.
 
-use super::shim::Row;
+use seedstorm_load::shim::Row;
 use seedstorm_plan::{FaultKind as Planned, Shape};
 use serde::Deserialize;
 use std::time::Duration;
@@ -88,12 +88,8 @@ impl FaultPlan {
         if written.is_empty() {
             return Err("the plan has no [[fault]]".to_owned());
         }
-        let convert = |(number, fault): (usize, seedstorm_plan::Fault)| {
-            let kind =
-                real(fault.kind).map_err(|what| format!("fault {number}: {what} can only be simulated"));
-            let [at, lasts] = [fault.at_ms, fault.for_ms].map(Duration::from_millis);
-            kind.map(|kind| Fault { at, lasts, kind })
-        };
+        let convert =
+            |(number, fault)| Fault::real(fault).map_err(|reason| format!("fault {number}: {reason}"));
         Ok(Self { faults: (1..).zip(written).map(convert).collect::<Result<_, _>>()? })
     }
 }
@@ -126,6 +122,13 @@ fn real(kind: Planned) -> Result<FaultKind, String> {
 }
 
 impl Fault {
+    /// The error says what cannot be injected.
+    pub(super) fn real(planned: seedstorm_plan::Fault) -> Result<Self, String> {
+        let kind = real(planned.kind).map_err(|what| format!("{what} can only be simulated"))?;
+        let [at, lasts] = [planned.at_ms, planned.for_ms].map(Duration::from_millis);
+        Ok(Fault { at, lasts, kind })
+    }
+
     /// When it is over.
     pub(crate) fn end(&self) -> Duration {
         self.at.saturating_add(self.lasts)

@@ -22,7 +22,7 @@ pub const LOAD_EXAMPLES: &str = "Examples:
 
 Exit codes:
   0  PASS: the rate was sustained
-  1  a scenario's [[verify]] found lost or duplicated writes
+  1  a checker or a scenario's [[verify]] found a violation, such as a lost write
   2  usage error, harness error, or interrupted before there was a result
   3  the rate or an --slo limit was missed, the result is worse than --baseline, or the generator
      could not keep its schedule (INVALID: the results then say nothing about the target)";

@@ -5,12 +5,17 @@
 //! | `impact` | what each fault cost: pure |
 //! | `log` | where injectors and users tell what happens |
 //! | `elections` | how long it took until there was a new leader: pure |
+//! | `notation` | faults on the command line |
+//! | `shim` | a preloaded library that makes disks and clocks misbehave |
 //! | `ports` | addresses that stay free for a process that was killed |
 
 mod elections;
 mod impact;
 mod log;
+pub mod notation;
 mod ports;
+#[cfg(unix)]
+pub mod shim;
 
 pub use elections::time_elections;
 pub(crate) use impact::Answered;

@@ -10,12 +10,14 @@ use tempfile::TempDir;
 
 /// What the shim can do, in the order of `shim.c`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Row {
+pub enum Row {
+    /// It is hit by each process that loads the library.
     Loaded,
     /// The wall clock is off by its value, in milliseconds.
     Clock,
     /// Writes and syncs take its value longer, and up to its spread more, in milliseconds.
     Slow,
+    /// Writes and syncs wait.
     Stall,
     /// Its value is the free bytes.
     Full,
@@ -35,20 +37,37 @@ enum Field {
 }
 
 /// The compiled library, and the control file of each node.
-pub(super) struct Shim {
+#[derive(Debug)]
+pub struct Shim {
     folder: TempDir,
-    pub(super) controls: Vec<Control>,
+    /// In the order of the nodes.
+    pub controls: Vec<Control>,
 }
 
 impl Shim {
-    /// Compiles it for so many nodes.
-    pub(super) fn build(nodes: usize) -> io::Result<Self> {
-        let folder = tempfile::Builder::new().prefix("loadgen-shim-").tempdir()?;
+    /// Compiles it for so many nodes that write their data with `pwrite64`, as those on `rt::disk` do.
+    ///
+    /// # Errors
+    /// If there is no C compiler.
+    pub fn build(nodes: usize) -> io::Result<Self> {
+        Self::compile(nodes, &std::env::temp_dir(), &[])
+    }
+
+    /// The same in a new directory of `parent`, for any call that writes to a file or reads the wall clock.
+    ///
+    /// # Errors
+    /// As [`Shim::build`].
+    pub fn for_any_program(nodes: usize, parent: &Path) -> io::Result<Self> {
+        Self::compile(nodes, parent, &["-DANY_PROGRAM"])
+    }
+
+    fn compile(nodes: usize, parent: &Path, flags: &[&str]) -> io::Result<Self> {
+        let folder = tempfile::Builder::new().prefix("loadgen-shim-").tempdir_in(parent)?;
         std::fs::write(folder.path().join("shim.c"), include_str!("shim.c"))?;
         let needs =
             |why: String| io::Error::other(format!("disk and clock faults need Linux and `cc`: {why}"));
         let arguments = ["-shared", "-fPIC", "-O1", "-o", "shim.so", "shim.c", "-ldl"];
-        let compiled = Command::new("cc").args(arguments).current_dir(folder.path()).output();
+        let compiled = Command::new("cc").args(flags).args(arguments).current_dir(folder.path()).output();
         let compiled = compiled.map_err(|error| needs(error.to_string()))?;
         if !compiled.status.success() {
             return Err(needs(String::from_utf8_lossy(&compiled.stderr).into_owned()));
@@ -58,21 +77,27 @@ impl Shim {
         Ok(Self { folder, controls })
     }
 
+    /// Nodes must be able to write to it.
+    pub fn directory(&self) -> &Path {
+        self.folder.path()
+    }
+
     /// The environment of the node at `place`.
-    pub(super) fn environment(&self, place: usize) -> [(&'static str, PathBuf); 2] {
+    pub fn environment(&self, place: usize) -> [(&'static str, PathBuf); 2] {
         let folder = self.folder.path();
-        [("LD_PRELOAD", folder.join("shim.so")), ("LOADGEN_SHIM", folder.join(place.to_string()))]
+        [("LD_PRELOAD", folder.join("shim.so")), ("SEEDSTORM_SHIM", folder.join(place.to_string()))]
     }
 
     /// Ends every fault of a disk.
-    pub(super) fn heal(&self) -> io::Result<()> {
+    pub fn heal(&self) -> io::Result<()> {
         let rows = [Row::Slow, Row::Stall, Row::Full, Row::Write, Row::Sync];
         self.controls.iter().try_for_each(|control| rows.iter().try_for_each(|row| control.disarm(*row)))
     }
 }
 
 /// Steers the shim of one node.
-pub(super) struct Control(File);
+#[derive(Debug)]
+pub struct Control(File);
 
 impl Control {
     fn new(path: &Path) -> io::Result<Self> {
@@ -81,7 +106,7 @@ impl Control {
     }
 
     /// Begins a fault of the disk.
-    pub(super) fn arm(&self, row: Row, value: u64, spread: u64) -> io::Result<()> {
+    pub fn arm(&self, row: Row, value: u64, spread: u64) -> io::Result<()> {
         if self.get(row, Field::On)? != 0 {
             return Err(io::Error::other("it overlaps another fault of its kind on the same node"));
         }
@@ -94,17 +119,18 @@ impl Control {
         Ok(())
     }
 
-    pub(super) fn disarm(&self, row: Row) -> io::Result<()> {
+    /// Ends it.
+    pub fn disarm(&self, row: Row) -> io::Result<()> {
         self.set(row, Field::On, 0)
     }
 
     /// Moves the wall clock. Shifts add up.
-    pub(super) fn shift_clock(&self, ms: i64) -> io::Result<()> {
+    pub fn shift_clock(&self, ms: i64) -> io::Result<()> {
         self.set(Row::Clock, Field::Value, self.get(Row::Clock, Field::Value)?.saturating_add(ms))
     }
 
     /// True if a call of the node has run into it.
-    pub(super) fn was_hit(&self, row: Row) -> io::Result<bool> {
+    pub fn was_hit(&self, row: Row) -> io::Result<bool> {
         Ok(self.get(row, Field::Hits)? > 0)
     }
 
