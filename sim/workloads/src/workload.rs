@@ -137,6 +137,11 @@ impl Workload {
         (!self.requests.is_empty()).then_some(self.settings.port)
     }
 
+    /// How long the built-in clients wait for a connection, and for each reply.
+    pub fn timeout(&self) -> Duration {
+        self.settings.timeout
+    }
+
     /// A watch needs somebody else to write.
     pub fn fewest_clients(&self) -> u8 {
         1 + u8::from(self.has("watch"))

@@ -23,6 +23,18 @@ pub struct Client {
     /// Owners whose acquire got no answer, and may arrive after their release.
     pub(super) doubtful: Vec<i64>,
     setup_steps_done: usize,
+    ending: Ending,
+}
+
+/// An operation as a matter of service. The history says only whether it may have had an effect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ending {
+    /// A machine has answered, if only that a condition does not hold.
+    Served,
+    /// It was turned away.
+    Refused,
+    /// No answer came, or none that could be understood.
+    Unanswered,
 }
 
 /// An operation that has been invoked.
@@ -44,6 +56,7 @@ impl Client {
             holds: None,
             doubtful: Vec::new(),
             setup_steps_done: 0,
+            ending: Ending::Served,
         }
     }
 
@@ -51,6 +64,11 @@ impl Client {
     /// costs a connection and shows nothing.
     pub fn backoff(&self) -> Duration {
         Duration::from_millis(self.session.setbacks.saturating_pow(2).min(2000).into())
+    }
+
+    /// How its last operation has ended.
+    pub fn ending(&self) -> Ending {
+        self.ending
     }
 
     /// Runs the workload's `setup`. Another call goes on with the step that has failed.
@@ -125,6 +143,11 @@ impl Client {
     ) -> Result<Value, Failure> {
         let (Pending { id, function, round }, machine) = (pending, self.session.target().name.clone());
         let result = self.session.finish(result);
+        self.ending = match &result {
+            Ok(_) | Err(Failure::Declined(_)) => Ending::Served,
+            Err(Failure::Missing(_) | Failure::Refused(_)) => Ending::Refused,
+            Err(Failure::Unknown(_)) => Ending::Unanswered,
+        };
         let outcome = match &result {
             Ok(answer) => Outcome::Ok(answer.clone()),
             Err(Failure::Unknown(reason)) if !["read", "watch"].contains(&function) => {

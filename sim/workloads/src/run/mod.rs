@@ -14,7 +14,7 @@ mod transactions;
 use crate::Workload;
 use crate::journal::Journal;
 use crate::spec::Kind;
-pub use client::Client;
+pub use client::{Client, Ending};
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
