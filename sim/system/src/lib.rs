@@ -7,13 +7,22 @@
 //! | `system`, `resolve`, `placeholders`, `kinds`, `secrets` | the same, validated and with everything filled in |
 //! | [`draft`] | a first file, for `seedstorm init` |
 //! | `simulation` | a system as a scenario; with the feature `sim` |
+//! | `real` | a system as real processes under load; with the feature `real` |
+//! | `common` | what those two do alike |
 
-#![cfg_attr(not(feature = "sim"), allow(dead_code, reason = "only a simulation reads most of a system"))]
+#![cfg_attr(
+    not(all(feature = "sim", feature = "real")),
+    allow(dead_code, reason = "only a run, simulated or real, reads most of a system")
+)]
 
+#[cfg(all(any(feature = "sim", feature = "real"), target_os = "linux"))]
+mod common;
 pub mod draft;
 mod file;
 mod kinds;
 mod placeholders;
+#[cfg(all(feature = "real", target_os = "linux"))]
+pub mod real;
 mod resolve;
 mod secrets;
 #[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]

@@ -191,6 +191,7 @@ impl Scope<'_> {
         }
         Ok(Machine {
             name: member.name.clone(),
+            group: member.group.clone(),
             host: member.host,
             setup: match &spec.setup {
                 Some(Setup::One(command)) => vec![self.words("setup", command)?],

@@ -40,6 +40,8 @@ pub(crate) struct Process {
 
 pub(crate) struct Machine {
     pub(crate) name: String,
+    /// The name of its `[[machine]]`.
+    pub(crate) group: String,
     pub(crate) host: IpAddr,
     pub(crate) process: Process,
     pub(crate) setup: Vec<Vec<String>>,

@@ -1,7 +1,8 @@
 //! The workload from its set-up to its final reads: service must resume when the faults have ended.
 
 use super::CLIENT_COUNT;
-use super::context::{Backoff, Context, Halt, Phase, until};
+use super::context::{Context, Halt, Phase};
+use crate::common::patience::{Backoff, SETTLING, until};
 use crate::system::{Load, Process};
 use futures::future::join_all;
 use rt::task::JoinHandle;
@@ -10,10 +11,6 @@ use seedstorm_workloads::spec::Kind;
 use seedstorm_workloads::{Client, Run, Target};
 use std::sync::Arc;
 use std::time::Duration;
-
-/// Percent of the time for recovery that passes before each round of final reads. A replica that is still catching up
-/// has lost nothing.
-const SETTLING: [u32; 4] = [0, 3, 17, 80];
 
 enum Driver<'a> {
     BuiltIn(Run),

@@ -1,54 +1,15 @@
 //! The commands of a file as guests.
 
-use super::context::{Context, Halt, quoted};
+use super::context::{Context, Halt};
+use crate::common::tail;
 use crate::placeholders::DATA;
-use crate::system::{Machine, Process, System};
+use crate::system::{Machine, Process};
 use rt::sim::machine::MachineId;
 use rt::time::timeout;
 use seedstorm::guest::inspect::RECORDS;
 use seedstorm::guest::{Command, Output, SpawnError};
-use std::collections::BTreeSet;
-use std::env;
-use std::ffi::OsString;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
-
-const STANDARD_PATH: [&str; 6] =
-    ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
-const LAST_LINES: usize = 10;
-
-/// What the programs of a system need of this host's environment.
-pub(super) struct Launcher {
-    env: Vec<(&'static str, OsString)>,
-}
-
-impl Launcher {
-    /// Guests get only those directories of `PATH` in which a word of the file is found. Searching takes system calls,
-    /// so with all of it a case would not replay from another shell.
-    pub(super) fn new(system: &System) -> Self {
-        let own: Vec<PathBuf> =
-            env::var_os("PATH").iter().flat_map(env::split_paths).filter(|it| it.is_absolute()).collect();
-        let commands = system.commands();
-        let words =
-            commands.iter().flat_map(|words| if words[0].ends_with("sh") { &words[..] } else { &words[..1] });
-        let words: BTreeSet<&str> = words
-            .flat_map(|text| text.split(|it: char| it.is_whitespace() || ";|&()`\"'".contains(it)))
-            .collect();
-        let home = |word: &str| {
-            own.iter().position(|directory| !word.contains('/') && directory.join(word).is_file())
-        };
-        let used = words
-            .into_iter()
-            .filter_map(home)
-            .collect::<BTreeSet<usize>>()
-            .into_iter()
-            .map(|index| own[index].as_path());
-        let standard = STANDARD_PATH.map(Path::new);
-        let path = env::join_paths(used.filter(|directory| !standard.contains(directory)).chain(standard));
-        let libraries = env::var_os("LD_LIBRARY_PATH").map(|value| ("LD_LIBRARY_PATH", value));
-        Launcher { env: path.map(|path| ("PATH", path)).into_iter().chain(libraries).collect() }
-    }
-}
 
 /// A relative path begins in the working directory, and not in that of `seedstorm`.
 fn bare(words: &[String], directory: &Path) -> Command {
@@ -118,10 +79,7 @@ impl Context {
 
     /// How a command has ended, with the last lines of both of its streams.
     pub(super) fn ending(&self, output: &Output) -> String {
-        let tail = |bytes: &[u8]| {
-            let text = self.system.secrets.hide(&String::from_utf8_lossy(bytes));
-            quoted(text.lines().skip(text.lines().count().saturating_sub(LAST_LINES)))
-        };
+        let tail = |bytes| tail(bytes, &self.system.secrets);
         format!("{}{}{}", output.exit, tail(&output.stdout), tail(&output.stderr))
     }
 }

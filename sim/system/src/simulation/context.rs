@@ -1,22 +1,18 @@
 //! What the parts of one run share.
 
 use super::SystemScenario;
-use super::commands::Launcher;
+use crate::common::launcher::Launcher;
+use crate::common::quoted;
 use crate::system::{OBSERVER, System};
 use parking_lot::{Mutex, MutexGuard};
 use reports::model::WindowOperation;
 use rt::sim::machine::MachineId;
 use rt::task::{AbortHandle, JoinHandle};
-use rt::time::{Instant, sleep};
 use seedstorm::{Finding, Plan, Recorder, Stage};
 use seedstorm_workloads::journal::{Call, Entry};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
-use std::time::Duration;
-
-/// How often a condition is looked at.
-const GLANCE: Duration = Duration::from_millis(50);
 
 #[derive(Clone)]
 pub(super) struct Context {
@@ -172,37 +168,5 @@ impl Context {
             Some(lines) => format!("\nThe last lines of {machine}:{}", quoted(lines)),
             None => format!("\n{machine} has printed nothing."),
         }
-    }
-}
-
-pub(super) fn quoted(lines: impl IntoIterator<Item: AsRef<str>>) -> String {
-    lines
-        .into_iter()
-        .map(|line| format!("\n  | {:.300}", line.as_ref().replace(char::is_control, " ")))
-        .collect()
-}
-
-pub(super) async fn until(holds: impl Fn() -> bool) {
-    while !holds() {
-        sleep(GLANCE).await;
-    }
-}
-
-/// Growing pauses between tries, within a limit of simulated time.
-pub(super) struct Backoff {
-    began: Instant,
-    limit: Duration,
-}
-
-impl Backoff {
-    pub(super) fn new(limit: Duration) -> Self {
-        Backoff { began: Instant::now(), limit }
-    }
-
-    /// Waits for the next try; false if the time is up.
-    pub(super) async fn again(&self) -> bool {
-        let spent = self.began.elapsed();
-        sleep((spent / 3).max(GLANCE).min(self.limit.saturating_sub(spent))).await;
-        spent < self.limit
     }
 }

@@ -1,6 +1,7 @@
 //! Business rules as commands.
 
-use super::context::{Backoff, Context, Halt, Phase, until};
+use super::context::{Context, Halt, Phase};
+use crate::common::patience::{Backoff, until};
 use crate::spec::When;
 use crate::system::{Invariant, Process};
 use check::history::Outcome;

@@ -1,6 +1,7 @@
 //! The system's own machines: none ends by itself, and each starts again.
 
-use super::context::{Backoff, Context, Halt, Phase};
+use super::context::{Context, Halt, Phase};
+use crate::common::patience::Backoff;
 use crate::kinds::DAMAGE;
 use crate::spec::OnExit;
 use crate::system::{Probe, Question};

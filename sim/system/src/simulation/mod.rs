@@ -22,8 +22,8 @@ mod probes;
 mod test_commands;
 
 use crate::System;
+use crate::common::launcher::Launcher;
 use crate::kinds::{DAMAGE, LASTING};
-use commands::Launcher;
 use context::{Context, Notes};
 use parking_lot::Mutex;
 use rt::sim::rng::{Purpose, Rng};
@@ -161,6 +161,7 @@ impl Scenario for SystemScenario {
         for violation in &mut result.violations {
             violation.window = notes.windows.remove(&violation.evidence).unwrap_or_default();
         }
+        result.timeline.iter_mut().for_each(|timeline| history::mark_writes(timeline, &notes.history));
         if notes.needs_control {
             let mut calm = Plan { faults: Vec::new(), ..outcome.plan.clone() };
             calm.knobs.retain(|knob, _| knob == CLIENT_COUNT);

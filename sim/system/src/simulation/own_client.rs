@@ -1,6 +1,8 @@
 //! The user's own client. It is started again whenever it ends, for as long as the load lasts.
 
-use super::context::{Backoff, Context, Halt, Phase, until};
+use super::context::{Context, Halt, Phase};
+use crate::common::own_client::{GRACE, PAUSES, REPEATS, has_unique_values, lacks_final_read, variables};
+use crate::common::patience::{Backoff, until};
 use crate::system::Process;
 use check::history::Outcome;
 use parking_lot::Mutex;
@@ -9,22 +11,13 @@ use seedstorm_workloads::journal::Entry;
 use seedstorm_workloads::lines::{LineError, Transcript};
 use seedstorm_workloads::spec::Kind;
 use std::sync::Arc;
-use std::time::Duration;
-
-/// Between two runs; it doubles while nothing succeeds.
-const PAUSES: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(3));
-/// Between SIGTERM and SIGKILL.
-const GRACE: Duration = Duration::from_secs(2);
-const VALUES_OF_A_RUN: u64 = 1_000_000;
-const REPEATS: &str = "the client was run only once, because it writes the same values each time, which would hide \
-                       their loss. Let it count up from $SEEDSTORM_FIRST_VALUE, or loop until it is stopped";
 
 /// With the error that has ended it.
 type Shared = Arc<Mutex<(Transcript, Option<LineError>)>>;
 
 impl Context {
     pub(super) async fn run_own_client(self, process: Process, number: u32, kind: Kind) {
-        let is_unique = !matches!(kind, Kind::Register | Kind::Counter | Kind::Availability);
+        let is_unique = has_unique_values(kind);
         let (transcript, mut pause) =
             (Shared::new(Mutex::new((Transcript::new(number, is_unique), None))), PAUSES.0);
         while self.phase() < Phase::Final && transcript.lock().1.is_none() {
@@ -81,23 +74,8 @@ impl Context {
         // On the first client's machine, where it may have kept notes.
         let machine = self.stage.world().machine_named(&self.first_client())?;
         let (has_ended_well, epitaph) = self.on(machine, call).await??;
-        let operations = self.operations_since(began_ns);
-        let mut answers = operations.iter().filter_map(|it| match &it.outcome {
-            Outcome::Ok(answer) => Some((it.call.f.as_str(), answer)),
-            _ => None,
-        });
-        let (has_worked, wanted) = match kind {
-            Kind::Set | Kind::Counter | Kind::Bank => (answers.any(|(f, _)| f == "read"), " for a read"),
-            Kind::Queue => {
-                let is_empty = answers.any(|(f, answer)| f == "drain" || f == "dequeue" && answer.is_null());
-                (is_empty, " for a drain, or for a dequeue of null")
-            }
-            _ => (
-                answers.next().is_some() || has_ended_well && (operations.is_empty() || kind == Kind::Mutex),
-                "",
-            ),
-        };
-        (!has_worked).then(|| format!("the client's final call printed no \"ok\"{wanted}: {epitaph}"))
+        let lack = lacks_final_read(kind, &self.operations_since(began_ns), has_ended_well)?;
+        Some(format!("{lack}: {epitaph}"))
     }
 
     /// Runs it until it ends or `stop` does. Gives whether it has exited with 0, and its last words.
@@ -109,12 +87,9 @@ impl Context {
         stop: impl Future<Output = ()>,
     ) -> Option<(bool, String)> {
         self.notes().client_runs += 1;
-        let first_value = self.notes().client_runs * VALUES_OF_A_RUN;
-        let command = self
-            .command(process, &process.words)
-            .env("SEEDSTORM_PHASE", if number == 0 { "final" } else { "load" })
-            .env("SEEDSTORM_CLIENT", number.to_string())
-            .env("SEEDSTORM_FIRST_VALUE", first_value.to_string());
+        let variables = variables(number, self.notes().client_runs);
+        let command = self.command(process, &process.words);
+        let command = variables.into_iter().fold(command, |command, (name, value)| command.env(name, value));
         let (context, shared) = (self.clone(), transcript.clone());
         let child = command.spawn_reading(move |bytes| {
             let (transcript, error) = &mut *shared.lock();

@@ -1,7 +1,8 @@
 //! One run. A system has to work before anything is done to it: until then, whatever goes wrong says that the file is
 //! wrong, and not that the system is.
 
-use super::context::{Context, Halt, Phase, until};
+use super::context::{Context, Halt, Phase};
+use crate::common::patience::until;
 use crate::spec::FileSystem;
 use check::history::Outcome;
 use futures::future::{OptionFuture, try_join3};

@@ -2,25 +2,16 @@
 
 use super::context::Context;
 use super::machines::deaths;
+use crate::common::probes::{No, PATIENCE, exchange, explain, get, leader_in};
 use crate::system::{Probe, Question};
 use futures::future::join_all;
-use rt::net::TcpStream;
 use rt::time::{sleep, timeout};
 use std::collections::BTreeSet;
 use std::io;
-use std::net::SocketAddr;
 use std::time::Duration;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-const PATIENCE: Duration = Duration::from_secs(5);
 /// Between two questions for the leader, and for the answer to one.
 const LEADER_INTERVAL: Duration = Duration::from_millis(400);
-const LONGEST_ANSWER: usize = 1 << 20;
-
-/// Why a probe says no, for people.
-#[derive(Debug, thiserror::Error)]
-#[error("{0}")]
-pub(super) struct No(String);
 
 impl Context {
     pub(super) fn has_announced(&self, machine: &str, otherwise: &str) -> Result<String, No> {
@@ -65,15 +56,7 @@ impl Context {
         talk: impl Future<Output = io::Result<String>> + Send + 'static,
     ) -> Result<String, No> {
         let answer = timeout(PATIENCE, self.on(self.observer(), talk)).await.ok().flatten();
-        match answer.unwrap_or_else(|| Err(io::Error::other("the expected answer did not come"))) {
-            Err(error) if error.kind() == io::ErrorKind::ConnectionRefused => {
-                let host = self.system.machines[index].host;
-                Err(No(format!(
-                    "nothing listens on {host}:{port}. Is that its port, and does it bind ${{host}} or 0.0.0.0?"
-                )))
-            }
-            answer => answer.map_err(|error| No(format!("port {port}: {error}"))),
-        }
+        explain((self.system.machines[index].host, port).into(), answer)
     }
 
     /// Keeps the leader's name up to date, for ever. Of two that claim to lead, the newer one does.
@@ -86,8 +69,7 @@ impl Context {
         while !asked.is_empty() {
             let claim = async |(index, probe): &(usize, &Probe)| {
                 let answer = timeout(LEADER_INTERVAL, self.ask(*index, probe)).await.ok()?.ok()?;
-                let host = answer.trim().trim_matches('"').split(':').next().unwrap_or_default();
-                machines.iter().position(|it| it.name == host || it.host.to_string() == host).or(Some(*index))
+                Some(leader_in(&answer, machines).unwrap_or(*index))
             };
             let (claims, ()) = futures::join!(join_all(asked.iter().map(claim)), sleep(LEADER_INTERVAL));
             let claims: BTreeSet<usize> = claims.into_iter().flatten().collect();
@@ -102,26 +84,5 @@ impl Context {
             before = claims;
         }
         std::future::pending().await
-    }
-}
-
-async fn exchange(address: SocketAddr, send: String, expected: String) -> io::Result<String> {
-    let (mut stream, mut answer) = (TcpStream::connect(address).await?, Vec::new());
-    stream.write_all(send.as_bytes()).await?;
-    let lacks_it =
-        |answer: &[u8]| answer.len() < LONGEST_ANSWER && !String::from_utf8_lossy(answer).contains(&expected);
-    while lacks_it(&answer) && stream.read_buf(&mut answer).await? > 0 {}
-    Ok(String::from_utf8_lossy(&answer).into_owned())
-}
-
-async fn get(address: SocketAddr, path: String) -> io::Result<String> {
-    let request = http::Request::get(&path).body(Default::default()).map_err(io::Error::other)?;
-    match rt::http::Client::new(Default::default()).send(&address.to_string(), request, PATIENCE).await {
-        Ok(response) if response.status().is_success() => {
-            Ok(String::from_utf8_lossy(response.body()).into_owned())
-        }
-        Ok(response) => Err(io::Error::other(format!("GET {path} is answered with {}", response.status()))),
-        Err(rt::http::RequestError::Connect { source, .. }) => Err(source),
-        Err(error) => Err(io::Error::other(error)),
     }
 }

@@ -11,7 +11,8 @@
 //! | `eventually_` | after the faults, when the drivers have been killed |
 //! | `finally_` | after the faults, when the drivers have ended by themselves |
 
-use super::context::{Context, Halt, Phase, until};
+use super::context::{Context, Halt, Phase};
+use crate::common::patience::until;
 use crate::system::Process;
 use futures::future::{try_join, try_join_all};
 use rt::sim::machine::MachineId;

@@ -1,0 +1,36 @@
+//! Waiting, and trying again.
+
+use rt::time::{Instant, sleep};
+use std::time::Duration;
+
+/// How often a condition is looked at.
+const GLANCE: Duration = Duration::from_millis(50);
+
+/// Percent of the time for recovery that passes before each round of final reads. A replica that is still catching up
+/// has lost nothing.
+pub(crate) const SETTLING: [u32; 4] = [0, 3, 17, 80];
+
+pub(crate) async fn until(holds: impl Fn() -> bool) {
+    while !holds() {
+        sleep(GLANCE).await;
+    }
+}
+
+/// Growing pauses between tries, within a limit of time.
+pub(crate) struct Backoff {
+    began: Instant,
+    limit: Duration,
+}
+
+impl Backoff {
+    pub(crate) fn new(limit: Duration) -> Self {
+        Backoff { began: Instant::now(), limit }
+    }
+
+    /// Waits for the next try; false if the time is up.
+    pub(crate) async fn again(&self) -> bool {
+        let spent = self.began.elapsed();
+        sleep((spent / 3).max(GLANCE).min(self.limit.saturating_sub(spent))).await;
+        spent < self.limit
+    }
+}

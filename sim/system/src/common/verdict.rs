@@ -1,0 +1,115 @@
+//! Turns what the workload's checker says of a history into findings.
+
+use check::anomaly::Anomaly;
+use check::history::Outcome;
+use check::workload::{Analysis, Checker, Malformed};
+use reports::cycle::Link;
+use reports::model::WindowOperation;
+use seedstorm_workloads::Workload;
+use seedstorm_workloads::journal::{Entry, checkable};
+use serde_json::Value;
+
+/// A history that is to be checked.
+pub(crate) struct Review<'a> {
+    pub(crate) workload: &'a Workload,
+    /// An operation's id is its index.
+    pub(crate) history: &'a [Entry],
+    /// When the last round of final reads began.
+    pub(crate) final_reads_ns: Option<u64>,
+    /// The moment from which findings count their times.
+    pub(crate) origin_ns: u64,
+}
+
+/// A violation, with the operations to draw.
+pub(crate) struct Found {
+    pub(crate) checker: String,
+    pub(crate) at_ns: u64,
+    pub(crate) evidence: String,
+    pub(crate) window: Vec<WindowOperation>,
+}
+
+impl Review<'_> {
+    fn analyse(&self) -> Result<Analysis, Malformed> {
+        let seconds = |ns: u64| format!("{:.3} s", (ns as f64 - self.origin_ns as f64) / 1e9);
+        let check = |mut checker: Checker| {
+            checker.final_reads_from = self.final_reads_ns;
+            checker.check(&checkable(self.history), &seconds)
+        };
+        self.workload.checker.clone().map(check).transpose().map(Option::unwrap_or_default)
+    }
+
+    fn depends_on_final_reads(&self, anomaly: &Anomaly) -> bool {
+        self.workload.checker.as_ref().is_some_and(|checker| checker.may_be_lag(anomaly))
+    }
+
+    pub(crate) fn may_be_lagging(&self) -> bool {
+        self.analyse().is_ok_and(|found| found.anomalies.iter().any(|it| self.depends_on_final_reads(it)))
+    }
+
+    /// With the reason why it is no pass even without any. A history that is not `complete` lacks its final reads.
+    pub(crate) fn findings(&self, is_complete: bool) -> (Vec<Found>, Option<String>) {
+        let Analysis { anomalies, ruled_out, mut undecided, remarks, search, .. } = match self.analyse() {
+            Ok(analysis) => analysis,
+            Err(error) => {
+                let doubt = format!("the client's operations do not fit the workload's kind: {error}");
+                return (Vec::new(), Some(doubt));
+            }
+        };
+        let (history, mut all) = (self.history, Vec::new());
+        let mut note = |checker: &str, at_ns: u64, evidence: String, mut window: Vec<WindowOperation>| {
+            for moment in window.iter_mut().flat_map(|it| [&mut it.begin_ns, &mut it.end_ns]) {
+                *moment = moment.saturating_sub(self.origin_ns);
+            }
+            let at_ns = at_ns.saturating_sub(self.origin_ns);
+            all.push(Found { checker: checker.to_owned(), at_ns, evidence, window });
+        };
+        for (violation, evidence) in search.violations.iter().zip(&search.evidence) {
+            let window = evidence.core.iter().map(|it| drawn(&history[it.id as usize], None)).collect();
+            note("linearizability", violation.at_ns.unwrap_or(0), violation.evidence.clone(), window);
+        }
+        let levels = ruled_out.iter().map(|level| level.name()).collect::<Vec<_>>().join(", ");
+        let levels = if levels.is_empty() { levels } else { format!(" The history rules out {levels}.") };
+        for anomaly in anomalies.iter().filter(|it| is_complete || !self.depends_on_final_reads(it)) {
+            let window = anomaly
+                .operations
+                .iter()
+                .enumerate()
+                .map(|(place, id)| drawn(&history[*id as usize], anomaly.cycle.get(place)));
+            note(&anomaly.kind, anomaly.at, format!("{}{levels}", anomaly.explanation), window.collect());
+        }
+        undecided.extend(search.undecided.iter().map(ToString::to_string).chain(remarks));
+        (all, (!undecided.is_empty()).then(|| undecided.join("; ")))
+    }
+}
+
+fn drawn(operation: &Entry, link: Option<&check::anomaly::Link>) -> WindowOperation {
+    let &Entry { client, id, begin_ns, end_ns, ref call, ref outcome } = operation;
+    let mut text = call.f.clone();
+    for (before, value) in
+        [("", &call.value), ("key ", &call.key)].into_iter().filter(|(_, value)| !value.is_null())
+    {
+        text += &format!(" {before}{:.80}", value.to_string());
+    }
+    text.extend(call.node.iter().map(|node| format!(" on {node}")));
+    match outcome {
+        Outcome::Ok(Value::Array(all)) if all.len() > 12 => text += &format!(": {} elements", all.len()),
+        Outcome::Ok(answer) if *answer != call.value || answer.is_null() => {
+            text += &format!(": {:.80}", answer.to_string())
+        }
+        Outcome::Ok(_) => {}
+        Outcome::Rejected(reason) | Outcome::Unknown(reason) => text += &format!(": {reason}"),
+    }
+    let link = link.map(|it| Link {
+        id,
+        transaction: &it.transaction,
+        dependency: it.dependency,
+        reason: &it.reason,
+    });
+    WindowOperation {
+        client,
+        id,
+        begin_ns,
+        end_ns: end_ns.unwrap_or(begin_ns),
+        text: link.map_or(text, |link| link.text()),
+    }
+}

@@ -1,0 +1,261 @@
+//! What the parts of one run share, and how they start programs.
+
+use super::RealLoad;
+use super::disks;
+use super::error::RealError;
+use super::history::History;
+use super::host::{Exit, Host, Launch, Layout, Scratch};
+use super::leaders::Leaders;
+use super::log::Log;
+use super::machines::Node;
+use super::network::Network;
+use crate::common::launcher::{Launcher, STANDARD_PATH};
+use crate::common::patience::until;
+use crate::common::tail;
+use crate::common::verdict::Found;
+use crate::placeholders::DATA;
+use crate::system::{Load, OBSERVER, Process, System};
+use parking_lot::Mutex;
+use seedstorm_load::shim::Shim;
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::fs::File;
+use std::io::{self, Read, Seek, SeekFrom};
+use std::net::{IpAddr, Ipv4Addr};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// All clients share one machine, from which the probes come, too.
+pub(super) const CLIENTS_ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 0, 1, 1);
+const OBSERVER_ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 0, 2, 1);
+pub(super) const USUAL_USER: u32 = 1000;
+const LONGEST_OUTPUT: u64 = 1 << 20;
+
+/// Fields end in this order: programs before their hosts, and those before their disks.
+pub(super) struct Cluster {
+    pub(super) system: Arc<System>,
+    pub(super) history: Arc<History>,
+    pub(super) leaders: Arc<Mutex<Leaders>>,
+    pub(super) notes: Mutex<Notes>,
+    /// In the order of the system's machines.
+    pub(super) nodes: Vec<Node>,
+    pub(super) clients: Host,
+    pub(super) clients_log: Log,
+    /// For invariants, which no fault may hit.
+    pub(super) observer: Option<Host>,
+    pub(super) network: Network,
+    pub(super) shim: Option<Shim>,
+    launcher: Launcher,
+    _scratch: Scratch,
+}
+
+/// Why a run ends before its final checks.
+pub(super) enum Halt {
+    Violation {
+        checker: String,
+        evidence: String,
+    },
+    /// The file or the client is wrong, or the system never worked.
+    Inconclusive(String),
+}
+
+impl Halt {
+    pub(super) fn violation(checker: &str, evidence: String) -> Self {
+        Halt::Violation { checker: checker.to_owned(), evidence }
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Notes {
+    pub(super) findings: Vec<Found>,
+    /// Why it is no pass even without findings.
+    pub(super) doubt: Option<String>,
+    /// The load is over: faults end now.
+    pub(super) is_healing: bool,
+    /// Clients have been told to stop.
+    pub(super) is_final: bool,
+    /// Counts the starts of the user's own clients, and the orders to start afresh.
+    pub(super) client_runs: u64,
+    pub(super) client_generation: u32,
+    pub(super) remarks: Vec<&'static str>,
+}
+
+/// A command that has ended.
+pub(super) struct Output {
+    pub(super) exit: Exit,
+    pub(super) stdout: String,
+    /// How, with the last lines of both of its streams.
+    pub(super) ending: String,
+}
+
+pub(super) fn ipv4(address: IpAddr) -> Ipv4Addr {
+    match address {
+        IpAddr::V4(address) => address,
+        IpAddr::V6(_) => unreachable!("machines are numbered from 10.0.0.1"),
+    }
+}
+
+impl Cluster {
+    /// Makes the machines and their network. No program runs yet.
+    pub(super) fn new(
+        RealLoad { system, faults, save, .. }: &RealLoad,
+        load: &Load,
+        seed: u64,
+    ) -> Result<Self, RealError> {
+        let scratch = Scratch::new().map_err(RealError::Scratch)?;
+        let (launcher, network) = (Launcher::new(system), Network::new(seed).map_err(RealError::Network)?);
+        let shim = faults.iter().any(|fault| disks::needs_shim(&fault.kind));
+        let shim = shim.then(|| Shim::for_any_program(system.machines.len(), &scratch.path));
+        let shim = shim.transpose().map_err(RealError::Shim)?;
+        let boot = |name: &str, address, layout: Layout| {
+            let host = Host::boot(name, &scratch.path, layout);
+            let host = host.map_err(|source| RealError::Machine { name: name.to_owned(), source })?;
+            network.connect(&host.network, address).map(|()| host).map_err(RealError::Network)
+        };
+        let (leaders, mut nodes) = (Arc::<Mutex<Leaders>>::default(), Vec::new());
+        for (index, machine) in system.machines.iter().enumerate() {
+            let mut layout = layout(system, &launcher, &machine.name, &machine.process, machine.user);
+            layout.files.extend(machine.files.clone());
+            layout.copies = machine.copies.clone();
+            layout.shared = shim.as_ref().map(|shim| shim.directory().to_owned());
+            let log = Log::open(system, Some((index, leaders.clone())), save.as_deref())?;
+            let is_hit = |fault: &seedstorm_plan::Fault| {
+                disks::needs_shim(&fault.kind) && disks::candidates(system, &fault.kind).any(|it| it == index)
+            };
+            nodes.push(Node::new(
+                boot(&machine.name, ipv4(machine.host), layout)?,
+                log,
+                faults.iter().any(is_hit),
+            ));
+        }
+        let plain = Process { directory: system.directory.clone(), ..Process::default() };
+        let of = |name, process| layout(system, &launcher, name, process, USUAL_USER);
+        let clients =
+            boot("client-1", CLIENTS_ADDRESS, of("client-1", load.client.as_ref().unwrap_or(&plain)))?;
+        let observer = system.invariants.iter().any(|invariant| invariant.machine.is_none());
+        let observer =
+            observer.then(|| boot(OBSERVER, OBSERVER_ADDRESS, of(OBSERVER, &plain))).transpose()?;
+        Ok(Cluster {
+            history: History::new(system.secrets.clone()).into(),
+            clients_log: Log::open(system, None, save.as_deref().filter(|_| load.client.is_some()))?,
+            system: system.clone(),
+            notes: Mutex::default(),
+            _scratch: scratch,
+            leaders,
+            nodes,
+            clients,
+            observer,
+            network,
+            shim,
+            launcher,
+        })
+    }
+
+    /// Ends the run from any task. The load itself goes on to its end.
+    pub(super) fn halt(&self, halt: Halt) {
+        let (notes, secrets) = (&mut *self.notes.lock(), &self.system.secrets);
+        match halt {
+            Halt::Inconclusive(reason) => drop(notes.doubt.get_or_insert(secrets.hide(&reason))),
+            Halt::Violation { checker, evidence } => notes.findings.push(Found {
+                at_ns: self.history.now_ns().saturating_sub(self.history.origin_ns()),
+                evidence: secrets.hide(&evidence),
+                window: Vec::new(),
+                checker,
+            }),
+        }
+    }
+
+    pub(super) fn is_halted(&self) -> bool {
+        let notes = self.notes.lock();
+        notes.doubt.is_some() || !notes.findings.is_empty()
+    }
+
+    /// `words` in the surroundings of `process`.
+    pub(super) fn launch(&self, process: &Process, words: &[String], user: u32) -> Launch {
+        let usual = [
+            ("HOME", DATA),
+            ("LANG", "C.UTF-8"),
+            ("PYTHONUNBUFFERED", "1"),
+            ("PATH", &STANDARD_PATH.join(":")),
+        ];
+        let usual = usual.map(|(name, value)| (name.to_owned(), OsString::from(value)));
+        let of_host = self.launcher.env.iter().filter(|_| process.image.is_none());
+        let of_host = of_host.map(|(name, value)| ((*name).to_owned(), value.clone()));
+        let own = process.env.iter().map(|(name, value)| (name.clone(), value.into()));
+        let env = usual.into_iter().chain(of_host).chain(own).collect();
+        Launch { words: words.to_vec(), env, directory: process.directory.clone(), user }
+    }
+
+    /// Runs a command to its end. `None` if that does not come within `limit`.
+    pub(super) async fn execute(&self, host: &Host, launch: &Launch, limit: Duration) -> Option<Output> {
+        // Files, because a pipe would stay open in whatever the command leaves running.
+        let run = async || {
+            let (stdout, stderr) = (tempfile::tempfile()?, tempfile::tempfile()?);
+            let running = host.spawn(launch, stdout.try_clone()?.into(), stderr.try_clone()?.into())?;
+            until(|| running.exit().is_some()).await;
+            let (exit, stdout, stderr) = (running.exit(), end_of(stdout)?, end_of(stderr)?);
+            let [out, err] = [&stdout, &stderr].map(|bytes| tail(bytes, &self.system.secrets));
+            let stdout = String::from_utf8_lossy(&stdout).into_owned();
+            io::Result::Ok(exit.map(|exit| Output { exit, stdout, ending: format!("{exit}{out}{err}") }))
+        };
+        let ended = tokio::time::timeout(limit, run()).await.ok()?;
+        ended.map_err(|error| self.cannot_start(launch, &error)).ok()?
+    }
+
+    pub(super) fn cannot_start(&self, launch: &Launch, error: &io::Error) {
+        self.halt(Halt::Inconclusive(format!("cannot start {}: {error}", launch.words[0])));
+    }
+}
+
+fn end_of(mut file: File) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    file.seek(SeekFrom::Start(file.metadata()?.len().saturating_sub(LONGEST_OUTPUT)))?;
+    file.take(LONGEST_OUTPUT).read_to_end(&mut bytes).map(|_| bytes)
+}
+
+/// What every host has: the names of the others, its user, and the programs that the file names.
+fn layout(system: &System, launcher: &Launcher, name: &str, process: &Process, user: u32) -> Layout {
+    let hosts: String = system.machines.iter().map(|it| format!("{} {}\n", it.host, it.name)).collect();
+    let user = if user == 0 { USUAL_USER } else { user };
+    let files = [
+        (
+            "/etc/hosts",
+            format!("127.0.0.1 localhost\n{hosts}{CLIENTS_ADDRESS} client-1\n{OBSERVER_ADDRESS} {OBSERVER}"),
+        ),
+        ("/etc/hostname", name.to_owned()),
+        ("/etc/resolv.conf", "nameserver 127.0.0.1".to_owned()),
+        (
+            "/etc/nsswitch.conf",
+            "passwd: files\ngroup: files\nhosts: files\nservices: files\nprotocols: files".into(),
+        ),
+        (
+            "/etc/passwd",
+            format!(
+                "root:x:0:0::/data:/bin/sh\nguest:x:{user}:{user}::/data:/bin/sh\nnobody:x:65534:65534::/:/bin/false"
+            ),
+        ),
+        ("/etc/group", format!("root:x:0:\nguest:x:{user}:\nnogroup:x:65534:")),
+    ];
+    let files: BTreeMap<PathBuf, String> =
+        files.into_iter().map(|(path, text)| (path.into(), text + "\n")).collect();
+    let searched = launcher.env.iter().map(|(_, value)| value.clone());
+    let own =
+        ["PATH", "LD_LIBRARY_PATH"].into_iter().filter_map(|name| process.env.get(name).map(Into::into));
+    let searched = searched.chain(own).flat_map(|list| Vec::from_iter(std::env::split_paths(&list)));
+    let words = system
+        .commands()
+        .into_iter()
+        .flatten()
+        .flat_map(|word| word.split([' ', '"', '\'']).chain([&**word]));
+    let named = words.filter(|word| word.contains('/')).map(|word| process.directory.join(word));
+    let named = named.filter(|path| path.is_file() && !path.starts_with(Path::new(DATA)));
+    let of_host = searched.filter(|path| path.is_absolute()).chain(named).filter(|_| process.image.is_none());
+    Layout {
+        shown: of_host.chain([system.directory.clone()]).collect(),
+        image: process.image.clone(),
+        directory: process.directory.clone(),
+        files,
+        ..Layout::default()
+    }
+}

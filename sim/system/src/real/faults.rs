@@ -1,0 +1,233 @@
+//! Injects faults into processes and links, each from its time to its end.
+
+use super::cluster::{CLIENTS_ADDRESS, Cluster, ipv4};
+use super::disks;
+use super::network::{Link, Trouble};
+use crate::common::patience::until;
+use crate::system::System;
+use futures::future::try_join_all;
+use seedstorm_load::FaultLog;
+use seedstorm_plan::{CLIENTS, Fault, FaultKind};
+use std::collections::BTreeSet;
+use std::io;
+use std::time::{Duration, Instant};
+
+pub(super) const LEADER: &str = "@leader";
+
+/// A machine by its index; the one after the last is that of the clients.
+type Side = BTreeSet<usize>;
+
+pub(super) fn can_inject(kind: &FaultKind) -> bool {
+    use FaultKind as F;
+    let of_processes = matches!(
+        kind,
+        F::Crash { .. }
+            | F::Terminate { .. }
+            | F::Pause { .. }
+            | F::RollingRestart { .. }
+            | F::RollingTerminate { .. }
+    );
+    of_processes || trouble(kind).is_some() || disks::needs_shim(kind)
+}
+
+/// Without the time that programs take to stop.
+pub(super) fn end_of(Fault { at_ms, for_ms, kind }: &Fault) -> Duration {
+    let down_ms = match kind {
+        FaultKind::RollingRestart { nodes, down_ms } | FaultKind::RollingTerminate { nodes, down_ms } => {
+            nodes.len() as u64 * down_ms
+        }
+        _ => 0,
+    };
+    Duration::from_millis(at_ms + for_ms + down_ms)
+}
+
+pub(super) fn is_client(name: &str) -> bool {
+    name == CLIENTS || name.strip_prefix("client-").is_some_and(|number| number.parse::<u8>().is_ok())
+}
+
+/// The machine of this name, or those of this group.
+pub(super) fn machines_named(system: &System, name: &str) -> Vec<usize> {
+    let is_meant = |index: &usize| {
+        [&system.machines[*index].name, &system.machines[*index].group].iter().any(|it| *it == name)
+    };
+    (0..system.machines.len()).filter(is_meant).collect()
+}
+
+fn trouble(kind: &FaultKind) -> Option<Trouble> {
+    use FaultKind as F;
+    Some(match *kind {
+        F::CutSymmetric { .. } | F::CutOneWay { .. } | F::Isolate { .. } => Trouble::CUT,
+        F::Bridge { .. } | F::MajoritiesRing { .. } | F::Flapping { .. } => Trouble::CUT,
+        F::Clog { .. } => Trouble::Clog,
+        F::LossyLink { loss_percent, .. } => Trouble::Loss { percent: loss_percent },
+        F::SlowLink { shape, typical_ms, worst_ms, .. } => {
+            let [typical, worst] = [typical_ms, worst_ms].map(Duration::from_millis);
+            Trouble::Delay { shape, typical, worst }
+        }
+        _ => return None,
+    })
+}
+
+fn pairs(from: &Side, to: &Side, both_ways: bool) -> BTreeSet<(usize, usize)> {
+    let there = from.iter().flat_map(|from| to.iter().map(|to| (*from, *to))).filter(|(from, to)| from != to);
+    there.flat_map(|(from, to)| [(from, to), if both_ways { (to, from) } else { (from, to) }]).collect()
+}
+
+/// Each keeps so many neighbours on both sides that with itself they are a majority.
+fn strangers_in_ring(ring: &[usize]) -> BTreeSet<(usize, usize)> {
+    let (size, places) = (ring.len(), Side::from_iter(0..ring.len()));
+    let is_far = |(one, other): &(usize, usize)| {
+        one.abs_diff(*other).min(size - one.abs_diff(*other)) > (size / 2).div_ceil(2)
+    };
+    pairs(&places, &places, false)
+        .into_iter()
+        .filter(is_far)
+        .map(|(one, other)| (ring[one], ring[other]))
+        .collect()
+}
+
+impl Cluster {
+    /// Whom a name means now.
+    fn find(&self, name: &str) -> Vec<usize> {
+        match name {
+            LEADER => Vec::from_iter(self.leaders.lock().latest()),
+            _ if is_client(name) => vec![self.nodes.len()],
+            _ => machines_named(&self.system, name),
+        }
+    }
+
+    fn side(&self, names: &[impl AsRef<str>]) -> Side {
+        names.iter().flat_map(|name| self.find(name.as_ref())).collect()
+    }
+
+    pub(super) fn names(&self, side: &Side) -> Vec<String> {
+        side.iter()
+            .map(|index| self.system.machines.get(*index).map_or("clients", |it| &it.name).to_owned())
+            .collect()
+    }
+
+    /// False, and sooner, if the load is over.
+    pub(super) async fn wait_until(&self, moment: Instant) -> bool {
+        tokio::time::timeout_at(moment.into(), until(|| self.notes.lock().is_healing)).await.is_err()
+    }
+
+    pub(super) async fn wait(&self, length: Duration) -> bool {
+        self.wait_until(Instant::now() + length).await
+    }
+
+    /// `begin` is that of the load.
+    pub(super) async fn inject(&self, fault: &Fault, begin: Instant, log: &FaultLog) -> io::Result<()> {
+        use FaultKind as F;
+        let (kind, lasts) = (&fault.kind, Duration::from_millis(fault.for_ms));
+        if !self.wait_until(begin + Duration::from_millis(fault.at_ms)).await {
+            return Ok(());
+        }
+        if let Some(trouble) = trouble(kind) {
+            return self.disturb(kind, trouble, lasts, log).await;
+        }
+        let hit = self.side(&kind.machines());
+        match kind {
+            F::Crash { .. } | F::Terminate { .. } => self.keep_down(kind, &hit, lasts, log).await,
+            F::RollingRestart { nodes, down_ms } | F::RollingTerminate { nodes, down_ms } => {
+                let order: Vec<usize> = nodes.iter().flat_map(|name| self.find(name)).collect();
+                for index in &order {
+                    self.keep_down(kind, &[*index].into(), Duration::from_millis(*down_ms), log).await?;
+                    if !self.wait(lasts / order.len() as u32).await {
+                        break;
+                    }
+                }
+                Ok(())
+            }
+            F::Pause { .. } => {
+                let _active = log.begin(kind.name(), self.names(&hit));
+                hit.iter().try_for_each(|index| self.nodes[*index].pause())?;
+                self.wait(lasts).await;
+                hit.iter().try_for_each(|index| self.nodes[*index].resume())
+            }
+            _ => {
+                let _active = log.begin(kind.name(), self.names(&hit));
+                try_join_all(hit.iter().map(|index| self.intercept(kind, *index, lasts))).await.map(drop)
+            }
+        }
+    }
+
+    async fn keep_down(
+        &self,
+        kind: &FaultKind,
+        hit: &Side,
+        lasts: Duration,
+        log: &FaultLog,
+    ) -> io::Result<()> {
+        let _active = log.begin(kind.name(), self.names(hit));
+        let politely = matches!(kind, FaultKind::Terminate { .. } | FaultKind::RollingTerminate { .. });
+        try_join_all(hit.iter().map(|index| self.stop(*index, politely))).await?;
+        self.wait(lasts).await;
+        hit.iter().for_each(|index| self.restart(*index));
+        Ok(())
+    }
+
+    /// The machines that a fault of links is about, and its links.
+    fn links(&self, kind: &FaultKind) -> (Side, BTreeSet<(usize, usize)>) {
+        use FaultKind as F;
+        let (one, other, both_ways) = match kind {
+            F::CutSymmetric { left, right }
+            | F::Flapping { left, right, .. }
+            | F::Bridge { left, right, .. } => (left, right, true),
+            F::CutOneWay { from, to } | F::Clog { from, to } => (from, to, false),
+            F::SlowLink { from, to, .. } | F::LossyLink { from, to, .. } => (from, to, false),
+            F::MajoritiesRing { nodes } => {
+                let ring: Vec<usize> = nodes.iter().flat_map(|name| self.find(name)).collect();
+                return (ring.iter().copied().collect(), strangers_in_ring(&ring));
+            }
+            _ => {
+                let hit = self.side(&kind.machines());
+                let links = pairs(&hit, &(0..self.nodes.len()).collect(), true);
+                return (hit, links);
+            }
+        };
+        let (one, other) = (self.side(one), self.side(other));
+        (&one | &other, pairs(&one, &other, both_ways))
+    }
+
+    async fn disturb(
+        &self,
+        kind: &FaultKind,
+        trouble: Trouble,
+        lasts: Duration,
+        log: &FaultLog,
+    ) -> io::Result<()> {
+        let (hit, links) = self.links(kind);
+        let address =
+            |index: usize| self.system.machines.get(index).map_or(CLIENTS_ADDRESS, |it| ipv4(it.host));
+        let links: Vec<Link> =
+            links.into_iter().map(|(from, to)| Link { from: address(from), to: address(to) }).collect();
+        // Without a link it hits nobody, and the report says so.
+        let _active = log.begin(kind.name(), if links.is_empty() { Vec::new() } else { self.names(&hit) });
+        let end = Instant::now() + lasts;
+        let spell = match kind {
+            FaultKind::Flapping { period_ms, .. } => Duration::from_millis(*period_ms) / 2,
+            _ => lasts,
+        };
+        let spend = async || self.wait_until(end.min(Instant::now() + spell)).await && Instant::now() < end;
+        loop {
+            self.network.disturb(&links, trouble)?;
+            let goes_on = spend().await;
+            self.network.mend(&links, trouble)?;
+            if !(goes_on && spend().await) {
+                return Ok(());
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn in_a_ring_everybody_keeps_a_majority() {
+        assert!(strangers_in_ring(&[0, 1, 2]).is_empty());
+        let cut = strangers_in_ring(&[4, 3, 2, 1, 0]);
+        assert!(cut.len() == 10 && cut.contains(&(4, 2)) && !cut.contains(&(4, 0)), "{cut:?}");
+    }
+}

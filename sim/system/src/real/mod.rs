@@ -1,0 +1,156 @@
+//! A system as real processes: its workload at a rate, faults, and the checkers of the simulation.
+//! `docs/load-faults.md` is its manual.
+//!
+//! | module | what it holds |
+//! |---|---|
+//! | `refusals`, `error` | what only a simulation can do |
+//! | `run`, `phases` | one run: start, warm-up, load and faults, recovery, final checks |
+//! | `cluster` | what the parts of a run share |
+//! | `host`, `network` | machines made of namespaces, and the links between them |
+//! | `machines`, `log`, `probes`, `leaders` | the programs, their output, questions to them, and who leads |
+//! | `faults`, `disks` | what is done to processes and links; to disks and clocks |
+//! | `clients`, `own_client`, `driver`, `history` | the workload, how the load engine paces it, and its record |
+//! | `invariants` | the user's own checks |
+
+#![allow(clippy::disallowed_methods, reason = "runs outside the simulation")]
+
+mod clients;
+mod cluster;
+mod disks;
+mod driver;
+mod error;
+mod faults;
+mod history;
+mod host;
+mod invariants;
+mod leaders;
+mod log;
+mod machines;
+mod network;
+mod own_client;
+mod phases;
+mod probes;
+mod refusals;
+mod run;
+
+pub use error::RealError;
+pub use host::serve_as_helper;
+
+use crate::System;
+use reports::model::LoadResults;
+use seedstorm_load::{LoadError, Options, Progress};
+use seedstorm_plan::{Fault, Plan};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Lets this process run systems. Call it before the first thread starts.
+///
+/// # Errors
+/// If this host allows no user namespaces.
+pub fn enter_namespaces() -> Result<(), RealError> {
+    host::gain_capabilities().map_err(RealError::Namespaces)
+}
+
+/// Makes a machine and a network, to see whether this host can. Needs [`enter_namespaces`].
+///
+/// # Errors
+/// What it lacks.
+pub fn try_host() -> Result<(), RealError> {
+    let scratch = host::Scratch::new().map_err(RealError::Scratch)?;
+    let network = network::Network::new(0).map_err(RealError::Network)?;
+    let host = host::Host::boot("trial", &scratch.path, host::Layout::default());
+    let host = host.map_err(|source| RealError::Machine { name: "trial".into(), source })?;
+    network.connect(&host.network, cluster::CLIENTS_ADDRESS).map_err(RealError::Network)
+}
+
+/// A system that can be run for real, and what is to happen to it.
+pub struct RealLoad {
+    system: Arc<System>,
+    faults: Vec<Fault>,
+    clients: u8,
+    save: Option<PathBuf>,
+}
+
+impl RealLoad {
+    /// The times of `faults` count from the beginning of the load's warm-up.
+    ///
+    /// # Errors
+    /// What only a simulation can do, by name; and a fault that names no machine of the system.
+    pub fn new(system: System, faults: Vec<Fault>) -> Result<Self, RealError> {
+        let clients = refusals::check_system(&system)?.workload.clients;
+        refusals::check_faults(&system, &faults)?;
+        Ok(RealLoad { system: system.into(), faults, clients, save: None })
+    }
+
+    /// With the faults and the clients of a simulated case.
+    ///
+    /// # Errors
+    /// As [`RealLoad::new`].
+    pub fn of_case(system: System, plan: &Plan) -> Result<Self, RealError> {
+        let clients = refusals::check_case(&system, plan)?;
+        let load = Self::new(system, plan.faults.clone())?;
+        Ok(RealLoad { clients: clients.unwrap_or(load.clients), ..load })
+    }
+
+    /// Lets every fault begin so much later.
+    pub fn postpone_faults(&mut self, by: Duration) {
+        self.faults.iter_mut().for_each(|fault| fault.at_ms += by.as_millis() as u64);
+    }
+
+    /// When the last fault is planned to end; `None` without faults.
+    pub fn end_of_faults(&self) -> Option<Duration> {
+        self.faults.iter().map(faults::end_of).max()
+    }
+
+    /// The names of the checkers that a run passes.
+    pub fn checkers(&self) -> Vec<String> {
+        let System { load, invariants, .. } = &*self.system;
+        let model = load.iter().flat_map(|load| &load.workload.checker).map(|checker| checker.model.name());
+        let built_in = model.chain(["no-stop", "starts-again", "recovery"]).map(str::to_owned);
+        let mut all = Vec::from_iter(built_in.chain(invariants.iter().map(|invariant| invariant.checker())));
+        all.dedup();
+        all
+    }
+
+    /// Each run leaves its history and the output of its programs in this directory.
+    pub fn save_in(&mut self, directory: PathBuf) {
+        self.save = Some(directory);
+    }
+
+    /// Fills in what the file says of the load. Unless `has_rate`, that includes its rate.
+    ///
+    /// # Errors
+    /// A rate for a client that paces itself, and a history that would be too long.
+    pub fn pace(&self, options: &mut Options, has_rate: bool) -> Result<(), RealError> {
+        let workload = refusals::check_system(&self.system)?;
+        if options.shard.is_some() {
+            return Err(RealError::Sharded);
+        }
+        match (&workload.client, has_rate) {
+            (Some(_), true) => return Err(RealError::OwnPace),
+            (Some(_), false) => options.concurrency = Some(self.clients.into()),
+            (None, false) => options.rps = workload.workload.rate.into(),
+            (None, true) => {}
+        }
+        let machines = self.system.machines.len();
+        let plural = if machines == 1 { "" } else { "s" };
+        options.name = Some(format!("{}: {machines} real machine{plural}", self.system.name));
+        let peak = options.schedule.as_ref().map_or(options.rps, |pattern| pattern.shape.peak());
+        let most = history::most_operations(workload.workload.kind);
+        if options.concurrency.is_none()
+            && peak * (options.settle_seconds + options.step_seconds) > most as f64
+        {
+            return Err(RealError::TooLong { most });
+        }
+        Ok(())
+    }
+
+    /// Starts the system afresh, drives the load, checks it, and ends every process. Needs [`enter_namespaces`].
+    ///
+    /// # Errors
+    /// If the system never worked, or a fault could not be injected. A violation is a result.
+    pub fn run(&self, options: &Options, progress: &dyn Progress) -> Result<LoadResults, LoadError> {
+        run::run(self, options, progress)
+    }
+}

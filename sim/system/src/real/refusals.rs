@@ -1,0 +1,108 @@
+//! What is refused before anything starts.
+
+use super::error::RealError;
+use super::faults::{LEADER, is_client, machines_named};
+use super::{disks, faults};
+use crate::system::{Load, Machine, Question, System};
+use seedstorm_plan::{Fault, FaultKind, Plan, WorldKnobs};
+use std::io::Read;
+use std::path::PathBuf;
+
+const DAY_MS: u64 = 86_400_000;
+const SIMULATE: &str = "`seedstorm test` runs it";
+
+fn only_simulated<T>(what: impl Into<String>, instead: &'static str) -> Result<T, RealError> {
+    Err(RealError::OnlySimulated { what: what.into(), instead })
+}
+
+pub(super) fn check_system(system: &System) -> Result<&Load, RealError> {
+    let load = system.load.as_ref().ok_or(RealError::NoWorkload)?;
+    let mut processes = system.machines.iter().map(|machine| &machine.process).chain(&load.client);
+    if let Some(archive) =
+        processes.find_map(|process| process.image.as_ref().filter(|image| !image.is_dir()))
+    {
+        let instead = "unpack it with `docker export`, and name that directory as `image`";
+        return only_simulated(format!("the image archive {}", archive.display()), instead);
+    }
+    let mut probes = system.machines.iter().flat_map(|machine| machine.ready.iter().chain(&machine.leads));
+    if probes.any(|probe| matches!(probe.question, Question::SetupComplete)) {
+        return only_simulated("the probe `setup_complete`", "use tcp, http, log or command");
+    }
+    if system.tests.is_some() {
+        return only_simulated("a test command of [antithesis]", SIMULATE);
+    }
+    Ok(load)
+}
+
+/// Gives its number of clients, if it has one.
+pub(super) fn check_case(system: &System, plan: &Plan) -> Result<Option<u8>, RealError> {
+    if plan.scenario != system.name {
+        return Err(RealError::OtherSystem { case: plan.scenario.clone(), file: system.name.clone() });
+    }
+    if system.faults.at_start {
+        return only_simulated("a fault during the first start (`at_start`)", SIMULATE);
+    }
+    if let Some(knob) = plan.knobs.keys().find(|knob| *knob != "clients") {
+        return only_simulated(format!("the knob `{knob}`"), "remove it from the case");
+    }
+    Ok(plan.knobs.get("clients").map(|count| (*count).clamp(1, 100) as u8))
+}
+
+pub(super) fn check_faults(system: &System, all: &[Fault]) -> Result<(), RealError> {
+    let names = || all.iter().flat_map(|fault| fault.kind.machines());
+    if names().any(|name| name == LEADER) && system.machines[0].leads.is_none() {
+        return Err(RealError::NoLeaderProbe);
+    }
+    let mut known: Vec<String> = system.machines.iter().map(|machine| machine.name.clone()).collect();
+    known.extend(system.machines[0].leads.iter().map(|_| LEADER.to_owned()));
+    for name in names().filter(|name| is_client(name) || !machines_named(system, name).is_empty()) {
+        known.extend((!known.iter().any(|it| it == name)).then(|| name.to_owned()));
+    }
+    let (scenario, knobs, world) = (String::new(), Default::default(), WorldKnobs::default());
+    Plan { scenario, seed: 0, duration_ms: DAY_MS, world, knobs, faults: all.to_vec() }.check(&known)?;
+
+    for Fault { kind, .. } in all {
+        if !faults::can_inject(kind) {
+            let instead = match kind {
+                FaultKind::PowerLoss { .. } => "`crash` kills the processes, and keeps what was not synced",
+                _ => "leave it out, or run it with `seedstorm replay`",
+            };
+            return only_simulated(format!("`{}`", kind.name()), instead);
+        }
+        if let Some(client) = kind.machines().into_iter().find(|name| is_client(name) && !kind.has_sides()) {
+            return only_simulated(format!("`{}` of {client}", kind.name()), "name a machine of the system");
+        }
+        if disks::needs_shim(kind) {
+            disks::candidates(system, kind)
+                .try_for_each(|index| check_linking(kind, &system.machines[index]))?;
+        }
+    }
+    Ok(())
+}
+
+/// What a script starts cannot be known. A fault that then meets no call is an error afterwards.
+fn check_linking(kind: &FaultKind, machine: &Machine) -> Result<(), RealError> {
+    let (process, mut head) = (&machine.process, Vec::new());
+    let program = &process.words[0];
+    let path =
+        process.env.get("PATH").map(Into::into).or_else(|| std::env::var_os("PATH")).unwrap_or_default();
+    let homes: Vec<PathBuf> = match program.contains('/') {
+        true => vec![process.directory.clone()],
+        false => std::env::split_paths(&path).collect(),
+    };
+    let file = homes.iter().find_map(|home| std::fs::File::open(home.join(program)).ok());
+    // The interpreter and the notes come right after an executable's headers.
+    let _ = file.filter(|_| process.image.is_none()).map(|file| file.take(8192).read_to_end(&mut head));
+    let has = |part: &[u8]| head.windows(part.len()).any(|window| window == part);
+    let reason = match head.starts_with(b"\x7fELF") {
+        true if has(b"\x04\0\0\0Go\0\0") => "is written in Go",
+        true if !has(b"/ld-linux") => "is not linked to glibc dynamically",
+        _ => return Ok(()),
+    };
+    Err(RealError::BypassesLibc {
+        kind: kind.name(),
+        machine: machine.name.clone(),
+        program: program.clone(),
+        reason,
+    })
+}
