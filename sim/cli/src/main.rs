@@ -5,7 +5,8 @@
 //! | `init` | [`init`]; its example runs `example_server` |
 //! | `test`, `replay`, `shrink` and their kin | [`system`], on `seedstorm_runner::cli` |
 //! | `exec` | [`exec`] |
-//! | `load` | `seedstorm_load::cli` |
+//! | `load` | [`load`], on `seedstorm_load::cli` and `seedstorm_system::real` |
+//! | `scenario` | `seedstorm_load::cli` |
 //! | `check` | `seedstorm_runner::check` |
 //! | `merge` | [`merge`], which chooses between the runner and the load engine |
 //! | `doctor` | [`doctor`] |
@@ -19,6 +20,7 @@ mod doctor;
 mod example_server;
 mod exec;
 mod init;
+mod load;
 mod merge;
 mod system;
 
@@ -27,7 +29,7 @@ use completions::CompletionsCommand;
 use doctor::DoctorCommand;
 use exec::ExecCommand;
 use seedstorm_console::{eprintln, error_line};
-use seedstorm_load::cli::{LOAD_EXAMPLES, LoadCommand};
+use seedstorm_load::cli::ScenarioCommand;
 use seedstorm_runner::check::{self, CheckCommand};
 use seedstorm_runner::merge::MergeCommand;
 use std::process::ExitCode;
@@ -44,6 +46,7 @@ Examples:
   seedstorm doctor                                  what this host can and cannot do
   seedstorm exec --seed 7 -- python3 race.py        any Linux program, the same run every time
   seedstorm load http://127.0.0.1:8080/ --rps 500   500 requests/s against your service
+  seedstorm load --fault 'at 5s crash db-1'         the real programs of your system, under load
   seedstorm check history.edn                       is this Jepsen history valid?
   seedstorm merge shard-*/report.json --out merged  one report from all shards
   seedstorm load --help                             a subcommand's options and examples
@@ -71,9 +74,12 @@ enum Command {
     /// Run an unmodified program on a simulated machine, deterministically
     #[command(after_help = exec::EXAMPLES)]
     Exec(Box<ExecCommand>),
-    /// Send HTTP requests at a fixed rate, and report latencies and errors
-    #[command(after_help = LOAD_EXAMPLES)]
-    Load(Box<LoadCommand>),
+    /// Put load and faults on a URL, or on the real programs of a seedstorm.toml
+    #[command(after_help = load::examples())]
+    Load(Box<load::Load>),
+    /// Preview a load scenario, or draft one from OpenAPI, curl or HAR
+    #[command(after_help = seedstorm_load::scenario_examples!("seedstorm"))]
+    Scenario(Box<ScenarioCommand>),
     /// Check a Jepsen history: registers, transactions, sets, queues and more
     #[command(after_help = check::examples("seedstorm check"))]
     Check(CheckCommand),
@@ -83,6 +89,9 @@ enum Command {
     /// Show what this host can and cannot do, and how to fix it
     #[command(after_help = doctor::EXAMPLES)]
     Doctor(DoctorCommand),
+    /// Make a machine of namespaces, for `doctor`
+    #[command(name = doctor::namespaces::TRIAL, hide = true)]
+    TryNamespaces,
     /// Print a completion script for a shell
     #[command(after_help = completions::EXAMPLES)]
     Completions(CompletionsCommand),
@@ -109,14 +118,20 @@ fn run() -> anyhow::Result<u8> {
         Command::ExampleServer(server) => server.run(),
         Command::Exec(command) => command.run(),
         Command::Load(command) => command.run(),
+        Command::Scenario(command) => command.run("seedstorm load"),
         Command::Check(command) => command.run(),
         Command::Merge(command) => merge::run(&command),
         Command::Doctor(command) => command.run(),
+        Command::TryNamespaces => Ok(doctor::namespaces::try_them()),
         Command::Completions(command) => command.run(command_line()),
     }
 }
 
 fn main() -> ExitCode {
+    #[cfg(target_os = "linux")]
+    if let Some(code) = seedstorm_system::real::serve_as_helper() {
+        return code;
+    }
     ExitCode::from(run().unwrap_or_else(|error| {
         eprintln!("error: {}", error_line(&error));
         ERROR

@@ -7,6 +7,7 @@
 //! |---|---|
 //! | `finding` | findings, and their text |
 //! | `load`, `simulation`, `debugger`, `programs` | the four areas |
+//! | `namespaces` | whether the programs of a system file can be run for real |
 //! | `cgroup` | the CPU quota of this process |
 //! | `rustflags` | whether cargo passes `--cfg madsim` |
 //! | `program` | running other programs, with a time limit |
@@ -15,6 +16,7 @@ mod cgroup;
 mod debugger;
 mod finding;
 mod load;
+pub(crate) mod namespaces;
 mod program;
 mod programs;
 mod rustflags;
@@ -48,8 +50,10 @@ pub(crate) struct DoctorCommand {
 impl DoctorCommand {
     /// Measures the host and prints the findings. A problem with the host is a finding, not an error.
     pub(crate) fn run(&self) -> anyhow::Result<u8> {
+        let mut load = load::Facts::measure().findings();
+        load.push(namespaces::measure());
         let areas = [
-            Area::new("load", "Load tests", load::Facts::measure().findings()),
+            Area::new("load", "Load tests", load),
             Area::new("simulation", "Simulation of Rust services", simulation::Facts::measure().findings()),
             Area::new("debugger", "Attaching gdb to a simulation", debugger::Facts::measure().findings()),
             Area::new("programs", "Simulation of unmodified programs", programs::Facts::measure().findings()),

@@ -1,12 +1,19 @@
 //! Which system file a command line means.
 
 use anyhow::{Context, ensure};
+#[cfg(stock_programs)]
 use seedstorm::campaign::system_file::named_in;
 use seedstorm_system::FILE_NAME;
 use std::path::{Path, PathBuf};
 
+/// Without the simulation, a case is only read to be refused.
+#[cfg(not(stock_programs))]
+fn named_in(_case: &Path, _text: &str) -> Option<PathBuf> {
+    None
+}
+
 /// The one that is `named`; else the one that `case` names, or the nearest above it; else the one here.
-pub(super) fn system_file(named: Option<&PathBuf>, case: Option<&PathBuf>) -> anyhow::Result<PathBuf> {
+pub(crate) fn system_file(named: Option<&PathBuf>, case: Option<&PathBuf>) -> anyhow::Result<PathBuf> {
     if let Some(named) = named {
         return Ok(if named.is_dir() { named.join(FILE_NAME) } else { named.clone() });
     }

@@ -1,11 +1,17 @@
 //! `seedstorm test`, and the runner's commands for what it finds, on a `seedstorm.toml`.
 
-mod help;
 #[cfg(stock_programs)]
+mod beside;
+mod help;
+#[cfg(target_os = "linux")]
 mod locate;
 #[cfg(stock_programs)]
 mod runner;
 
+#[cfg(stock_programs)]
+pub(crate) use beside::simulate;
+#[cfg(target_os = "linux")]
+pub(crate) use locate::system_file;
 #[cfg(stock_programs)]
 pub(crate) use runner::run;
 #[cfg(stock_programs)]
@@ -32,4 +38,14 @@ fn with_flags(names: &[&'static str]) -> Vec<clap::Command> {
 #[cfg(not(stock_programs))]
 pub(crate) fn run(_: &clap::ArgMatches) -> anyhow::Result<u8> {
     anyhow::bail!("this build has no simulation: {}", crate::exec::HOW_TO_INSTALL)
+}
+
+#[cfg(all(not(stock_programs), target_os = "linux"))]
+pub(crate) fn simulate(
+    _: &std::path::Path,
+    _: seedstorm_plan::Plan,
+    _: String,
+    _: Vec<String>,
+) -> anyhow::Result<seedstorm_load::cli::Simulated> {
+    anyhow::bail!("--plan needs the simulation, and this build has none: {}", crate::exec::HOW_TO_INSTALL)
 }

@@ -57,6 +57,7 @@ fn a_host_without_tools_gets_fixes_and_exit_code_zero() {
     }
     findings.assert("git", "warn", "is not on PATH");
     findings.assert("trial-run", "ok", "same trace");
+    findings.assert("namespaces", "ok", "for real");
     findings.assert("ca-certificates", "warn", "missing.pem");
     let text = Outcome::of(&mut bare(&["doctor"])).exits_with(0);
     assert!(text.contains("Simulation of Rust services: not ready\n") && text.contains("fix:"), "{text}");

@@ -2,7 +2,7 @@
 
 use crate::Sandbox;
 
-const SUBCOMMANDS: [&str; 16] = [
+const SUBCOMMANDS: [&str; 17] = [
     "init",
     "test",
     "replay",
@@ -15,6 +15,7 @@ const SUBCOMMANDS: [&str; 16] = [
     "check-determinism",
     "exec",
     "load",
+    "scenario",
     "check",
     "merge",
     "doctor",

@@ -42,6 +42,16 @@ fn bad_input_sends_nothing() {
     ] {
         sandbox.run(&["load", &server.url, "--duration", "1s", flag, value]).assert_error(words);
     }
-    sandbox.run(&["load"]).assert_error("<URL>");
+    sandbox.run(&["load"]).assert_error("there is no seedstorm.toml here");
     assert!(server.received().is_empty());
+}
+
+#[test]
+fn a_scenario_is_drafted_and_previewed() {
+    let sandbox = Sandbox::new();
+    let draft =
+        sandbox.run(&["scenario", "--curl", "curl http://127.0.0.1:8080/orders -d item=7"]).exits_with(0);
+    assert!(draft.contains("seedstorm load"), "{draft}");
+    sandbox.write("order.toml", draft);
+    assert!(sandbox.run(&["scenario", "order.toml"]).exits_with(0).contains("POST /orders"));
 }

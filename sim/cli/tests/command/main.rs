@@ -10,6 +10,7 @@ mod exec;
 mod help;
 mod load;
 mod merge;
+mod real;
 mod server;
 mod system;
 

@@ -1,0 +1,39 @@
+//! Simulates a case for `seedstorm load --plan`.
+
+use anyhow::{anyhow, bail};
+use reports::model::{Judged, SeedVerdict};
+use seedstorm::Scenario;
+use seedstorm::scenario::{Keep, Trial};
+use seedstorm_load::cli::Simulated;
+use seedstorm_load::simulated_impacts;
+use seedstorm_plan::Plan;
+use seedstorm_system::{System, SystemScenario};
+use std::path::Path;
+
+/// `checkers` are those of the system in `file`.
+pub(crate) fn simulate(
+    file: &Path,
+    case: Plan,
+    title: String,
+    checkers: Vec<String>,
+) -> anyhow::Result<Simulated> {
+    let scenario = SystemScenario::new(System::read(file)?);
+    // A simulation keeps its thread on one core, and the programs of the real run must not inherit that.
+    let thread = std::thread::spawn(move || {
+        scenario
+            .run(Trial::new(case, Keep { timeline: true, ..Keep::default() }))
+            .map(|outcome| outcome.result)
+    });
+    let result = thread.join().map_err(|_| anyhow!("the simulation panicked"))??;
+    if let Some(fault) = result.harness_fault.as_ref().filter(|_| result.violations.is_empty()) {
+        bail!("the simulation of this case has no verdict: {fault}");
+    }
+    // A run that did not pass may have ended before every checker looked.
+    let judges = if result.verdict == SeedVerdict::Held { checkers } else { Vec::new() };
+    let faults = result.timeline.as_ref().map(simulated_impacts).unwrap_or_default();
+    Ok(Simulated {
+        title,
+        judged: Judged { operations: result.operations.ok, judges, violations: result.violations },
+        faults,
+    })
+}
