@@ -38,6 +38,9 @@ jobs:
           key: ci-${{ runner.os }}-${{ hashFiles('Cargo.lock') }}
           restore-keys: ci-${{ runner.os }}-
 
+      - name: User namespaces, for load on real programs
+        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+
       - name: Checks
         run: .ci/run
 
