@@ -1,12 +1,12 @@
 //! Simulates a case for `seedstorm load --plan`.
 
 use anyhow::{anyhow, bail};
-use reports::model::{Judged, SeedVerdict};
+use reports::model::{Judged, LoadFault, SeedVerdict};
 use seedstorm::Scenario;
 use seedstorm::scenario::{Keep, Trial};
 use seedstorm_load::cli::Simulated;
 use seedstorm_load::simulated_impacts;
-use seedstorm_plan::Plan;
+use seedstorm_plan::{Fault, Plan};
 use seedstorm_system::{System, SystemScenario};
 use std::path::Path;
 
@@ -18,6 +18,7 @@ pub(crate) fn simulate(
     checkers: Vec<String>,
 ) -> anyhow::Result<Simulated> {
     let scenario = SystemScenario::new(System::read(file)?);
+    let planned = case.faults.clone();
     // A simulation keeps its thread on one core, and the programs of the real run must not inherit that.
     let thread = std::thread::spawn(move || {
         scenario
@@ -30,10 +31,19 @@ pub(crate) fn simulate(
     }
     // A run that did not pass may have ended before every checker looked.
     let judges = if result.verdict == SeedVerdict::Held { checkers } else { Vec::new() };
-    let faults = result.timeline.as_ref().map(simulated_impacts).unwrap_or_default();
+    let faults = in_order(result.timeline.as_ref().map(simulated_impacts).unwrap_or_default(), planned);
     Ok(Simulated {
         title,
         judged: Judged { operations: result.operations.ok, judges, violations: result.violations },
         faults,
     })
+}
+
+/// Rows are paired by their order. Real faults of one moment begin as they are listed, and simulated ones by the seed.
+fn in_order(mut injected: Vec<LoadFault>, mut planned: Vec<Fault>) -> Vec<LoadFault> {
+    planned.sort_by_key(|fault| fault.at_ms);
+    let take = |fault: &Fault| {
+        injected.iter().position(|it| it.kind == fault.kind.name()).map(|index| injected.remove(index))
+    };
+    planned.iter().filter_map(take).collect()
 }

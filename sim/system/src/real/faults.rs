@@ -100,7 +100,7 @@ impl Cluster {
         names.iter().flat_map(|name| self.find(name.as_ref())).collect()
     }
 
-    pub(super) fn names(&self, side: &Side) -> Vec<String> {
+    fn names(&self, side: &Side) -> Vec<String> {
         side.iter()
             .map(|index| self.system.machines.get(*index).map_or("clients", |it| &it.name).to_owned())
             .collect()
@@ -126,12 +126,13 @@ impl Cluster {
             return self.disturb(kind, trouble, lasts, log).await;
         }
         let hit = self.side(&kind.machines());
+        let _active = log.begin(kind.name(), self.names(&hit));
         match kind {
-            F::Crash { .. } | F::Terminate { .. } => self.keep_down(kind, &hit, lasts, log).await,
+            F::Crash { .. } | F::Terminate { .. } => self.keep_down(kind, &hit, lasts).await,
             F::RollingRestart { nodes, down_ms } | F::RollingTerminate { nodes, down_ms } => {
                 let order: Vec<usize> = nodes.iter().flat_map(|name| self.find(name)).collect();
                 for index in &order {
-                    self.keep_down(kind, &[*index].into(), Duration::from_millis(*down_ms), log).await?;
+                    self.keep_down(kind, &[*index].into(), Duration::from_millis(*down_ms)).await?;
                     if !self.wait(lasts / order.len() as u32).await {
                         break;
                     }
@@ -139,26 +140,15 @@ impl Cluster {
                 Ok(())
             }
             F::Pause { .. } => {
-                let _active = log.begin(kind.name(), self.names(&hit));
                 hit.iter().try_for_each(|index| self.nodes[*index].pause())?;
                 self.wait(lasts).await;
                 hit.iter().try_for_each(|index| self.nodes[*index].resume())
             }
-            _ => {
-                let _active = log.begin(kind.name(), self.names(&hit));
-                try_join_all(hit.iter().map(|index| self.intercept(kind, *index, lasts))).await.map(drop)
-            }
+            _ => try_join_all(hit.iter().map(|index| self.intercept(kind, *index, lasts))).await.map(drop),
         }
     }
 
-    async fn keep_down(
-        &self,
-        kind: &FaultKind,
-        hit: &Side,
-        lasts: Duration,
-        log: &FaultLog,
-    ) -> io::Result<()> {
-        let _active = log.begin(kind.name(), self.names(hit));
+    async fn keep_down(&self, kind: &FaultKind, hit: &Side, lasts: Duration) -> io::Result<()> {
         let politely = matches!(kind, FaultKind::Terminate { .. } | FaultKind::RollingTerminate { .. });
         try_join_all(hit.iter().map(|index| self.stop(*index, politely))).await?;
         self.wait(lasts).await;
