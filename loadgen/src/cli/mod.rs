@@ -114,7 +114,7 @@ enum Command {
     Journey(JourneyArguments),
     /// Merge the reports of several generators; see --shard
     #[command(after_help = MERGE_EXAMPLES)]
-    Merge(MergeCommand),
+    Merge(Box<MergeCommand>),
     /// Show what a scenario would send, or draft one from OpenAPI, curl or HAR
     #[command(after_help = scenario::EXAMPLES)]
     Scenario(ScenarioArguments),

@@ -201,7 +201,7 @@ impl Role {
             );
         }
         let own_name = Some(transaction.name.name_for_transaction()).filter(|name| !name.is_empty());
-        let own_name = own_name.as_deref().unwrap_or(&script.name);
+        let own_name = own_name.unwrap_or(&script.name);
         let time = if requests.is_empty() { began..ended } else { ended..ended };
         match result.as_ref().map_err(|error| &**error) {
             Err(_) if requests.iter().any(|request| !request.success) => {}
