@@ -110,7 +110,8 @@ for number in itertools.count() if sys.argv[1] == "1" else ():
 while True:
     number, sent = own.recv(99).split()
     print(int(number), "was sent", "long ago" if time.time() - float(sent) >= 1 else "just now")"#;
-    let peers = "[[machine]]\nname = 'peer'\ncount = 3\ncommand = ['python3', 'peer.py', '${index}']\nready.log = 'sent'";
+    let peers = "[[machine]]\nname = 'peer'\ncount = 3\n\
+                 command = ['python3', 'peer.py', '${index}']\nready.log = 'sent'";
     let sandbox = Sandbox::new();
     sandbox.write("peer.py", script);
     let faults =

@@ -10,8 +10,8 @@ pub(crate) const PAUSES: (Duration, Duration) = (Duration::from_millis(200), Dur
 /// Between SIGTERM and SIGKILL.
 pub(crate) const GRACE: Duration = Duration::from_secs(2);
 const VALUES_OF_A_RUN: u64 = 1_000_000;
-pub(crate) const REPEATS: &str = "the client was run only once, because it writes the same values each time, which would hide \
-                       their loss. Let it count up from $SEEDSTORM_FIRST_VALUE, or loop until it is stopped";
+pub(crate) const REPEATS: &str = "the client was run only once, because it writes the same values each time, \
+    which would hide their loss. Let it count up from $SEEDSTORM_FIRST_VALUE, or loop until it is stopped";
 
 /// True if the checker tells writes apart by their values.
 pub(crate) fn has_unique_values(kind: Kind) -> bool {
