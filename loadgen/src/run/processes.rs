@@ -97,7 +97,7 @@ mod tests {
 
     #[test]
     fn a_fault_beyond_all_time_is_refused() {
-        let fault = "at 18446744073709551615s crash worker-1".parse().expect("a fault");
+        let fault = Fault { at: Duration::MAX, .."at 1s crash worker-1".parse().expect("a fault") };
         let error =
             run_with_faults(LoadOptions::default(), vec![fault], None, &Silent).expect_err("too late");
         assert!(error.to_string().starts_with("--duration: "), "{error}");

@@ -90,7 +90,7 @@ fn what_is_unknown_is_refused() {
         &["--once", "--first-rps", "10"],
         &["--schedule", "tide:200"],
         &["--schedule", "500", "--rps", "500"],
-        &["--slo", "p98<50ms"],
+        &["--slo", "p101<50ms"],
         &["--fault", "at 1s power_loss worker-1"],
         &["--fault", "at 1s crash worker-1", "--target", "http://127.0.0.1:1"],
         &["path", "--once"],

@@ -187,17 +187,21 @@ impl Cost {
         let silence = self.partitions.values().map(|partition| partition.silence(until)).max();
         let asked = self.partitions.values().filter(|partition| partition.was_asked);
         let firsts: Option<Vec<Instant>> = asked.map(|partition| partition.first_success).collect();
+        let next_success = firsts.into_iter().flatten().max().map(|end| seconds(end, self.from));
+        // Users that wait for their answers ask nothing during an outage, and a second without requests misses none.
+        let again =
+            self.sustained_again(until).map(|time| time.as_secs_f64().max(next_success.unwrap_or(0.0)));
         LoadFault {
             kind: self.kind.clone(),
             nodes: self.nodes.clone(),
             from_seconds: seconds(self.from, begin),
             to_seconds: seconds(to, begin),
             silence_seconds: silence.unwrap_or_default().as_secs_f64(),
-            next_success_seconds: firsts.into_iter().flatten().max().map(|end| seconds(end, self.from)),
+            next_success_seconds: next_success,
             new_leader: None,
             failed: self.failed,
             p99_us: self.during.p99_us(),
-            carried_again_seconds: self.sustained_again(until).map(|time| time.as_secs_f64()),
+            carried_again_seconds: again,
         }
     }
 
@@ -296,7 +300,7 @@ mod tests {
         // Of 190 successes the second longest: 570 ms, due 230 ms after the crash.
         assert_eq!(fault.p99_us.map(|us| us / 1_000), Some(570));
         // What is due less than 100 ms before the election is answered soon enough.
-        assert!(fault.carried_again_seconds.is_some_and(|time| (0.6..=0.8).contains(&time)), "{fault:?}");
+        assert!(fault.carried_again_seconds.is_some_and(|time| (0.6..=0.801).contains(&time)), "{fault:?}");
     }
 
     #[test]
@@ -350,6 +354,7 @@ mod tests {
         let found = simulated_impacts(&run);
         let [fault] = &found[..] else { panic!("one fault: {found:?}") };
         assert!((fault.silence_seconds - 0.76).abs() < 0.001, "{fault:?}");
+        assert!(fault.carried_again_seconds >= fault.next_success_seconds, "{fault:?}");
         assert_eq!((fault.p99_us.map(|us| us / 1_000), fault.failed), (Some(750), 0));
     }
 
