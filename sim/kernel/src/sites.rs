@@ -3,11 +3,13 @@
 //! A site's luck depends on the seed and on its own name alone: a new site in the code shifts nothing for
 //! the others.
 
+use super::machine_id::MachineId;
 use super::rng::{Purpose, Rng};
 use super::{World, current, trace, with_current};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
+use tokio::sync::oneshot;
 
 /// Every site that is linked into this program, in the linker's order.
 #[linkme::distributed_slice]
@@ -145,8 +147,10 @@ impl Site {
         run.evaluated += 1;
         if holds {
             run.reached += 1;
+            let is_first = run.reached == 1;
             self.reached.fetch_add(1, Ordering::Relaxed);
             world.note_mark(self);
+            sites.announce(self, is_first);
         }
     }
 
@@ -228,6 +232,16 @@ pub(crate) struct Sites {
     places: Vec<usize>,
     runs: Vec<Run>,
     broken: Vec<Broken>,
+    /// Who has waited longest comes first.
+    waiting: Vec<Waiting>,
+}
+
+/// Somebody who wants to know when a coverage point is reached.
+struct Waiting {
+    /// `None`: any that the run has not reached before.
+    name: Option<String>,
+    among: Vec<MachineId>,
+    tell: oneshot::Sender<(MachineId, &'static Site)>,
 }
 
 struct Run {
@@ -248,7 +262,24 @@ impl Sites {
             })
         };
         let places = SITES.iter().map(place).collect();
-        Sites { stopped: false, places, runs, broken: Vec::new() }
+        Sites { stopped: false, places, runs, broken: Vec::new(), waiting: Vec::new() }
+    }
+
+    /// Tells all who wait for this point by name, and one of those who wait for a new one: the next gets the next.
+    fn announce(&mut self, site: &'static Site, mut is_new: bool) {
+        if self.waiting.is_empty() {
+            return;
+        }
+        let Some(machine) = trace::here().machine else { return };
+        self.waiting.retain(|one| !one.tell.is_closed());
+        let is_meant = |one: &mut Waiting| {
+            one.among.contains(&machine)
+                && one.name.as_ref().map_or_else(|| std::mem::take(&mut is_new), |name| name == site.name)
+        };
+        for one in self.waiting.extract_if(.., is_meant) {
+            // It was open a moment ago, and nothing else has run since.
+            let _told = one.tell.send((machine, site));
+        }
     }
 
     /// What is on stays on, and fires at other times.
@@ -284,6 +315,18 @@ impl World {
             SiteCount { site, on, evaluated: *evaluated, reached: *reached }
         };
         sites().into_iter().map(count).collect()
+    }
+
+    /// Waits until one of these machines reaches the coverage point of that name, or without a name one that this run
+    /// has not reached before. The task that reached it goes on until it next waits.
+    pub fn next_point(
+        &self,
+        name: Option<&str>,
+        among: Vec<MachineId>,
+    ) -> impl Future<Output = Option<(MachineId, &'static Site)>> + use<> {
+        let (tell, told) = oneshot::channel();
+        self.state().sites.waiting.push(Waiting { name: name.map(str::to_owned), among, tell });
+        async { told.await.ok() }
     }
 
     /// No `buggify!` fires from now on: for the time after all faults are healed.

@@ -25,6 +25,18 @@ pub const NOBODY: &str = "@nobody";
 /// A selector for one side of a fault of links: every client, also one that starts while the fault lasts.
 pub const CLIENTS: &str = "@clients";
 
+/// With the name of a coverage point behind it, a selector for the machine that reaches it next. The fault waits for
+/// that moment, from its `at_ms` on.
+pub const POINT: &str = "@point:";
+
+/// As [`POINT`], for the next coverage point that the run has not reached before: a rare one.
+pub const NEW_POINT: &str = "@new-point";
+
+/// Whether a fault that names this selector waits for a coverage point.
+pub fn is_aimed(selector: &str) -> bool {
+    selector == NEW_POINT || selector.strip_prefix(POINT).is_some_and(|name| !name.is_empty())
+}
+
 /// A run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -206,7 +218,10 @@ impl Fault {
             return Err(PlanError::NoMachine { key: Key::of_fault(number, "kind") });
         }
         let known: BTreeSet<&str> = machines.iter().map(String::as_str).collect();
-        let is_selector = |name: &str| name == NOBODY || name == CLIENTS && self.kind.has_sides();
+        // A fault has one moment, so it can wait for one point.
+        let aim = names.iter().copied().find(|name| is_aimed(name));
+        let is_selector =
+            |name: &str| name == NOBODY || Some(name) == aim || name == CLIENTS && self.kind.has_sides();
         match names.into_iter().find(|name| !known.contains(name) && !is_selector(name)) {
             None => Ok(()),
             Some(name) => {

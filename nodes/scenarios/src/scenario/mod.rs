@@ -19,7 +19,7 @@ pub use knobs::{ClusterKnobs, Knobs};
 pub use places::{TOKEN, api_of, client_ip, client_names, ip_of, machine_names, peer_of, secret};
 use regions::lost_regions;
 use rt::sim::rng::{Purpose, Rng};
-use seedstorm::draw::{DrawInput, FaultProfile, Strategy, draw, draw_together};
+use seedstorm::draw::{DrawInput, FaultProfile, Strategy, add_aimed, draw, draw_together};
 use seedstorm::guided::Source;
 use seedstorm::plan::WorldKnobs;
 use seedstorm::{Fault, Plan, PlanError};
@@ -166,6 +166,7 @@ pub(crate) fn faults_for(
         if is_measured { draw(plan.seed, &input) } else { draw_together(strategy, plan.seed, &input) };
     // A fault that comes alone stays alone.
     if !is_measured && faults.len() > 1 {
+        add_aimed(plan.seed, &input, &mut faults);
         faults.extend(deposed::leaders(plan, cluster.workers, cluster.partitions, &input.kinds));
         faults.extend(deposed::unheard(plan, &cluster, &input.kinds));
         faults.sort_by_key(|fault| fault.at_ms);

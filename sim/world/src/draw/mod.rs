@@ -4,6 +4,7 @@
 //! long and how strong. What may take synced data away is drawn like all others; the
 //! [`crate::atlas`] keeps it within what the protocol promises to survive when it is carried out.
 
+mod aimed;
 mod coincidence;
 mod kind;
 mod profile;
@@ -11,6 +12,7 @@ mod strategy;
 mod together;
 
 use crate::plan::{Family, Fault, FaultKind};
+pub use aimed::add_aimed;
 use kind::Places;
 pub use profile::FaultProfile;
 use rt::sim::rng::{Purpose, Rng};

@@ -2,10 +2,10 @@
 
 use super::{Account, Moment, Recording, Runs, Search};
 use crate::campaign::in_parallel_while;
-use crate::plan::{Fault, NOBODY, Plan};
+use crate::nemesis::{aim_of, renamed};
+use crate::plan::{Fault, FaultKind, NOBODY, Plan};
 use rt::sim::trace::Event;
 use serde::Serialize;
-use serde_json::Value;
 
 /// Events that are shown before two runs part,
 const BEFORE: usize = 4;
@@ -84,20 +84,14 @@ impl Search<'_> {
 /// The same fault, which hits nobody. To leave it out would shift everything that comes after it, and before: it has a
 /// task of its own from the beginning.
 fn harmless(fault: &Fault) -> Option<Fault> {
-    let named = fault.kind.machines();
-    let nobody = |value: &mut Value| {
-        if value.as_str().is_some_and(|text| named.contains(&text)) {
-            *value = NOBODY.into();
+    match aim_of(fault) {
+        // It has to wait for the same moment, and then cuts no link.
+        Some(aim) => {
+            let kind = FaultKind::CutSymmetric { left: vec![aim.to_owned()], right: vec![NOBODY.to_owned()] };
+            Some(Fault { kind, ..*fault })
         }
-    };
-    let mut fields = serde_json::to_value(fault).ok()?;
-    for (_, value) in fields.as_object_mut()?.iter_mut().filter(|(name, _)| *name != "kind") {
-        match value {
-            Value::Array(all) => all.iter_mut().for_each(nobody),
-            one => nobody(one),
-        }
+        None => renamed(fault, &fault.kind.machines(), NOBODY),
     }
-    serde_json::from_value(fields).ok()
 }
 
 fn part(fault: &Fault, with: &Recording, without: &Recording, runs: &dyn Runs) -> Option<Divergence> {
@@ -124,7 +118,6 @@ fn part(fault: &Fault, with: &Recording, without: &Recording, runs: &dyn Runs) -
 mod tests {
     use super::*;
     use crate::draw::one_of_each;
-    use crate::plan::FaultKind;
 
     #[test]
     fn what_looks_the_same_is_no_difference_to_a_reader() {

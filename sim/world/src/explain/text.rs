@@ -17,7 +17,8 @@ fn seconds(ns: u64) -> f64 {
 fn fault_text(fault: &Fault) -> String {
     let (at, lasts) = (fault.at_ms as f64 / 1e3, fault.for_ms as f64 / 1e3);
     let (kind, machines) = (fault.kind.name(), hit(&fault.kind));
-    format!("{kind} {machines}, {at:.3} s after the start of the load, for {lasts:.3} s")
+    let waiting = if crate::nemesis::aim_of(fault).is_some() { "waiting from " } else { "" };
+    format!("{kind} {machines}, {waiting}{at:.3} s after the start of the load, for {lasts:.3} s")
 }
 
 /// Whom a fault hits; of a link, with its sides and its direction.

@@ -1,6 +1,7 @@
 //! Carries a plan out, and counts what it did: *armed* when the plan holds a fault, *fired* when it began
 //! on a machine, *bit* when it changed something that a node could observe.
 
+mod aim;
 mod clients;
 mod clock;
 mod disk;
@@ -11,7 +12,8 @@ mod processor;
 mod stranger;
 
 use crate::atlas::Atlas;
-use crate::plan::{CLIENTS, Family, Fault, FaultKind};
+use crate::plan::{CLIENTS, Family, Fault, FaultKind, is_aimed};
+pub(crate) use aim::{aim_of, renamed};
 pub(crate) use clients::client_name;
 use clients::means_clients;
 pub use hooks::{FaultHooks, NoHooks};
@@ -275,7 +277,7 @@ impl Nemesis {
     pub async fn carry_out(&self, faults: &[Fault]) {
         let start = Instant::now();
         for fault in faults {
-            let may_come = |name: &&str| fault.kind.has_sides() && means_clients(name);
+            let may_come = |name: &&str| is_aimed(name) || fault.kind.has_sides() && means_clients(name);
             for name in fault.kind.machines().into_iter().filter(|name| !may_come(name)) {
                 self.find(name);
             }
@@ -288,7 +290,9 @@ impl Nemesis {
                 let nemesis = self.clone();
                 rt::task::spawn(async move {
                     time::sleep_until(start + Duration::from_millis(fault.at_ms)).await;
-                    nemesis.carry_out_one(&fault).await;
+                    if let Some(fault) = nemesis.take_aim(fault).await {
+                        nemesis.carry_out_one(&fault).await;
+                    }
                 })
             })
             .collect();

@@ -182,8 +182,15 @@ impl Stage {
         let source = self.state().source.clone();
         self.witness.evidence().wants_faults |= source.has_faults();
         let at_most = (duration.as_secs() * FAULTS_IN_TEN_SECONDS / 10).max(2);
-        let faults = source.next_round(self.seed(), |kinds| self.draw_input(kinds, duration, at_most));
+        let aims = self.state().aims;
+        let faults = source.next_round(self.seed(), aims, |kinds| self.draw_input(kinds, duration, at_most));
         self.nemesis().carry_out(&faults).await;
+    }
+
+    /// Lets [`Stage::inject_faults`] also draw faults that hit a machine as it reaches a rare coverage point
+    /// (`rt::sometimes!`, `rt::reachable!`).
+    pub fn aim_faults(&self) {
+        self.state().aims = true;
     }
 
     /// Takes the faults of [`Stage::inject_faults`] from elsewhere.

@@ -52,6 +52,8 @@ struct State {
     /// Faults of the scenario's own, see [`Stage::cut`] and the like.
     own: Vec<faults::Own>,
     source: FaultSource,
+    /// See [`Stage::aim_faults`].
+    aims: bool,
     histories: Histories,
     lanes: Lanes,
     /// By machine, the change of its disk at which it loses power.

@@ -2,7 +2,7 @@
 
 #[cfg(doc)]
 use super::Stage;
-use crate::draw::{DrawInput, FaultProfile, Strategy, drawn};
+use crate::draw::{DrawInput, FaultProfile, Strategy, add_aimed, drawn};
 use crate::plan::{Fault, FaultKind, Plan};
 use crate::scenario::Choice;
 use parking_lot::Mutex;
@@ -94,14 +94,24 @@ impl FaultSource {
         FaultSource { is_chosen: self.is_chosen || faults.is_some(), ..FaultSource::new(origin) }
     }
 
-    /// The faults of the next round. `input` says what would be drawn of some kinds.
-    pub(super) fn next_round(&self, seed: u64, input: impl Fn(&[&str]) -> DrawInput) -> Vec<Fault> {
+    /// The faults of the next round. `input` says what would be drawn of some kinds; with `aims`, some of them wait for
+    /// coverage points.
+    pub(super) fn next_round(
+        &self,
+        seed: u64,
+        aims: bool,
+        input: impl Fn(&[&str]) -> DrawInput,
+    ) -> Vec<Fault> {
         let mut injected = self.injected.lock();
         let (from_ms, duration_ms) = (injected.next_ms, input(&[]).duration_ms);
         let faults = match &self.origin {
             Origin::Drawn(kinds, strategy) => {
                 injected.first_input.get_or_insert_with(|| input(kinds));
-                drawn(*strategy, seed, &input(kinds), None)
+                let mut faults = drawn(*strategy, seed, &input(kinds), None);
+                if aims {
+                    add_aimed(seed, &input(kinds), &mut faults);
+                }
+                faults
             }
             Origin::Fixed(faults) => faults.clone(),
             Origin::InRounds(faults) => {
