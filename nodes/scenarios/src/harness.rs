@@ -5,13 +5,18 @@ use crate::checkers::watch::in_words;
 use crate::run::run_trial;
 use crate::scenario::{ClusterKnobs, Knobs, MAIN, Scenario};
 use reports::model::Expected;
+use rt::sim::rng::{Purpose, Rng};
 use rt::sim::sites::{Kind, Site};
 use rt::sim::trace::Event;
 use seedstorm::guided::Source;
 use seedstorm::plan::Knob;
 use seedstorm::scenario::{Choice, Outcome, Program, Selection, Target, Trial, location};
-use seedstorm::{FaultProfile, Plan, PlanError};
+use seedstorm::{FaultProfile, Plan, PlanError, Strategy};
 use std::sync::Arc;
+
+/// Share of the default campaign's seeds that go to the four other systems. The first has the strictest checkers of
+/// the log that all of them share.
+const OTHER_SYSTEMS: f64 = 0.5;
 
 /// What a plan counts, and the least that seeds draw of it: a smaller cluster may fail for reasons of its own.
 const LEAST: [(&str, u64); 6] = [
@@ -58,6 +63,15 @@ impl Cluster {
     fn chosen(&self, Choice { faults, strategy }: Choice) -> Scenario {
         self.0.with_faults(faults.unwrap_or(self.0.usual)).with_strategy(strategy)
     }
+
+    /// Whose plans its seeds draw, its own first: the default campaign mixes all systems.
+    fn systems(&self, choice: Choice) -> Vec<Scenario> {
+        let own = self.chosen(choice);
+        let mixes = own.name == MAIN && own.faults == own.usual && own.strategy == Strategy::Swarm;
+        let others =
+            scenarios().into_iter().filter(|other| mixes && other.system.name() != own.system.name());
+        std::iter::once(own).chain(others).collect()
+    }
 }
 
 impl seedstorm::Scenario for Cluster {
@@ -74,7 +88,10 @@ impl seedstorm::Scenario for Cluster {
     }
 
     fn plan(&self, seed: u64, choice: Choice) -> Plan {
-        self.chosen(choice).plan(seed)
+        let systems = self.systems(choice);
+        let mut rng = Rng::named(seed, Purpose::Plan, "system");
+        let other = rng.pick(&systems[1..]).filter(|_| rng.chance(OTHER_SYSTEMS));
+        other.unwrap_or(&systems[0]).plan(seed)
     }
 
     fn source(&self, choice: Choice) -> Option<Box<dyn Source + Send + Sync>> {
@@ -91,6 +108,7 @@ impl seedstorm::Scenario for Cluster {
 
     fn expected(&self, choice: Choice) -> Expected {
         let scenario = self.chosen(choice);
+        let systems = self.systems(choice);
         let faults = scenario.kinds().into_iter().map(str::to_owned).collect();
         // A coverage point that only one profile leads to begins with its name. The others need all faults.
         let owner = |site: &Site| {
@@ -100,7 +118,7 @@ impl seedstorm::Scenario for Cluster {
         let is_expected = |site: &&Site| {
             matches!(site.kind(), Kind::Sometimes | Kind::Reachable)
                 && owner(site) == scenario.faults
-                && !is_foreign(site.name(), scenario.system.name())
+                && systems.iter().any(|one| !is_foreign(site.name(), one.system.name()))
         };
         let sites = rt::sim::sites().into_iter().filter(is_expected);
         let places: Vec<_> = sites.map(|site| (site.name().to_owned(), location::of_site(site))).collect();
@@ -134,8 +152,21 @@ mod tests {
     use reports::model::SimulationReport;
     use seedstorm::campaign::shrink::shrink_failures;
     use seedstorm::campaign::{SweepOptions, Task, Workers};
+    use std::collections::BTreeSet;
     use std::fs;
     use std::time::Duration;
+
+    #[test]
+    fn only_the_default_campaign_mixes_the_systems() {
+        let names = |scenario: Scenario| -> BTreeSet<String> {
+            let selection = Selection::from(scenario);
+            (0..60).map(|seed| selection.plan(seed).scenario).collect()
+        };
+        let storm = Scenario::named("storm").unwrap();
+        assert_eq!(Vec::from_iter(names(storm)), ["analytics", "distri", "metricstream", "raft3d", "storm"]);
+        assert_eq!(Vec::from_iter(names(storm.with_faults(FaultProfile::Disk))), ["storm"]);
+        assert_eq!(Vec::from_iter(names(Scenario::named("distri").unwrap())), ["distri"]);
+    }
 
     #[test]
     fn a_failure_leaves_its_smallest_case() {
