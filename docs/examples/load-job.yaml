@@ -18,7 +18,9 @@ spec:
         fsGroup: 10001
       containers:
         - name: loadgen
-          image: seedstorm
+          image: seedstorm:0.1.0
+          # An image that was loaded into the cluster is used as it is. Give each build a tag of its own.
+          imagePullPolicy: IfNotPresent
           # START_AT, TARGET, and LOADGEN_TOKEN if the target needs one.
           envFrom:
             - secretRef:

@@ -17,7 +17,9 @@ spec:
         fsGroup: 10001
       containers:
         - name: storm
-          image: seedstorm-storm
+          image: seedstorm-storm:0.1.0
+          # An image that was loaded into the cluster is used as it is. Give each build a tag of its own.
+          imagePullPolicy: IfNotPresent
           command: [sh, -c]
           # A broken law is a result, and no reason to run the shard again: what counts is that there is a report.
           args:

@@ -12,11 +12,9 @@
 name: analytics
 
 x-node: &node
-  build:
-    context: ../../..
-    # Compiles DuckDB, for half an hour. Without it: the target node, and no --engine below.
-    target: duckdb
   image: seedstorm-duckdb
+  # The service `secret` builds it: no registry has it.
+  pull_policy: never
   environment:
     RUST_LOG: info
   networks: [analytics]
@@ -34,6 +32,12 @@ services:
   # Makes the secret by which the nodes know each other, once.
   secret:
     <<: *node
+    # Only here: services that build one tag at once can fail with "image already exists".
+    build:
+      context: ../../..
+      # Compiles DuckDB, for half an hour. Without it: the target node, and no --engine below.
+      target: duckdb
+    pull_policy: build
     command: secret /secret/cluster
     restart: "no"
     volumes: ["secret:/secret"]

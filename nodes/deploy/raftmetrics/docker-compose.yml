@@ -7,10 +7,9 @@
 name: raftmetrics
 
 x-node: &node
-  build:
-    context: ../../..
-    target: node
   image: seedstorm
+  # The service `secret` builds it: no registry has it.
+  pull_policy: never
   environment:
     RUST_LOG: info
   networks: [raftmetrics]
@@ -28,6 +27,11 @@ services:
   # Makes the secret by which the nodes know each other, once.
   secret:
     <<: *node
+    # Only here: services that build one tag at once can fail with "image already exists".
+    build:
+      context: ../../..
+      target: node
+    pull_policy: build
     command: secret /secret/cluster
     restart: "no"
     volumes: ["secret:/secret"]

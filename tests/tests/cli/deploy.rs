@@ -102,10 +102,6 @@ fn compose_files_start_what_node_understands() {
             let line = std::iter::once("node".to_owned()).chain(words.clone()).map(OsString::from);
             assert_eq!(server::cli::understands(line), Ok(()), "{path:?} {}: {words:?}", service.name);
             assert_eq!(service.get("environment")["RUST_LOG"].as_str(), Some("info"), "{path:?}");
-            let context = path.parent().unwrap().join(service.get("build")["context"].as_str().unwrap());
-            assert!(context.join("Dockerfile").exists(), "{path:?}: {context:?}");
-            let target = service.get("build")["target"].as_str().unwrap();
-            assert!(stages().contains(target), "{path:?}: no stage {target}");
             for network in texts(service.get("networks")) {
                 assert!(keys(&file["networks"]).contains(&network), "{path:?}: {network}");
             }
@@ -130,6 +126,39 @@ fn compose_files_start_what_node_understands() {
             volumes.extend(mounted.iter().filter_map(|v| Some(v.split_once(':')?.0.to_owned())));
         }
         assert_eq!(volumes, keys(&file["volumes"]), "{path:?}");
+    }
+}
+
+#[test]
+fn one_service_builds_the_image_that_all_run() {
+    for path in compose_files() {
+        let file = YamlLoader::load_from_str(&std::fs::read_to_string(&path).unwrap()).unwrap().remove(0);
+        // All others wait for this one.
+        let builder = Service { name: SECRET, own: &file["services"][SECRET] };
+        let context = path.parent().unwrap().join(builder.get("build")["context"].as_str().unwrap());
+        assert!(context.join("Dockerfile").exists(), "{path:?}: {context:?}");
+        let target = builder.get("build")["target"].as_str().unwrap();
+        assert!(stages().contains(target), "{path:?}: no stage {target}");
+        for name in keys(&file["services"]) {
+            let service = Service { name: &name, own: &file["services"][name.as_str()] };
+            assert_eq!(service.get("build").is_badvalue(), name != SECRET, "{path:?}: {name}");
+            assert_eq!(service.get("image"), builder.get("image"), "{path:?}: {name}");
+            let policy = if name == SECRET { "build" } else { "never" };
+            assert_eq!(service.get("pull_policy").as_str(), Some(policy), "{path:?}: {name}");
+        }
+    }
+}
+
+#[test]
+fn jobs_name_a_tag_and_a_pull_policy() {
+    for name in ["load-job.yaml", "sweep-job.yaml"] {
+        let text = std::fs::read_to_string(root().join("docs/examples").join(name)).unwrap();
+        let job = YamlLoader::load_from_str(&text).unwrap().remove(0);
+        for container in job["spec"]["template"]["spec"]["containers"].as_vec().unwrap() {
+            let image = container["image"].as_str().unwrap();
+            assert!(image.split_once(':').is_some_and(|(_, tag)| tag != "latest"), "{name}: {image}");
+            assert_eq!(container["imagePullPolicy"].as_str(), Some("IfNotPresent"), "{name}");
+        }
     }
 }
 
