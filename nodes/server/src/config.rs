@@ -195,5 +195,19 @@ pub enum ConfigError {
 pub fn read<T: DeserializeOwned>(path: &Path) -> Result<T, ConfigError> {
     let text =
         std::fs::read_to_string(path).map_err(|source| ConfigError::Read { path: path.into(), source })?;
-    toml::from_str(&text).map_err(|source| ConfigError::Parse { path: path.into(), source: Box::new(source) })
+    toml::from_str(&text).map_err(|mut source: toml::de::Error| {
+        // The error quotes its line, which may hold a password.
+        source.set_input(Some(&text.split('\n').map(masked).collect::<Vec<_>>().join("\n")));
+        ConfigError::Parse { path: path.into(), source: Box::new(source) }
+    })
+}
+
+/// A line of the same length, with stars for the credentials of its URLs.
+fn masked(line: &str) -> String {
+    match (line.find("://").map(|scheme| scheme + "://".len()), line.rfind('@')) {
+        (Some(from), Some(to)) if from < to => {
+            format!("{}{}{}", &line[..from], "*".repeat(to - from), &line[to..])
+        }
+        _ => line.to_owned(),
+    }
 }

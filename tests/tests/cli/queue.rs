@@ -57,20 +57,25 @@ impl Drop for Running {
     }
 }
 
-fn nats(folder: &Path) -> (Running, String) {
+fn nats(folder: &Path, more: &[&str]) -> (Running, String) {
     let program = std::env::var("NATS_SERVER").unwrap_or_else(|_| "/usr/sbin/nats-server".into());
     let address = ports::free_address();
     let mut command = command(&program);
     command.args(["-js", "-a", "127.0.0.1", "-p", address.rsplit(':').next().unwrap(), "-sd"]);
-    let server = Running::start(command.arg(folder.join("nats")), folder.join("nats.log"));
+    let server = Running::start(command.arg(folder.join("nats")).args(more), folder.join("nats.log"));
     wait::until("the NATS server", || server.log().contains("Server is ready"));
     (server, format!("nats://{address}"))
+}
+
+fn certificate(name: &str) -> String {
+    format!("{}/certificates/{name}.pem", env!("CARGO_MANIFEST_DIR"))
 }
 
 /// `storm campaign` with a folder of its own for what it leaves.
 fn campaign(folder: &Path, name: &str, url: &str, more: &[&str], sabotage: &str) -> Running {
     let mut command = command(STORM);
     command.args(["campaign", "--queue", url]).args(more).arg("--out").arg(folder.join(name));
+    command.env("SSL_CERT_FILE", certificate("authority"));
     command.env("SEEDSTORM_SABOTAGE", sabotage).env("SEEDSTORM_COMMIT", "0123456789");
     Running::start(&mut command, folder.join(format!("{name}.log")))
 }
@@ -79,7 +84,7 @@ fn campaign(folder: &Path, name: &str, url: &str, more: &[&str], sabotage: &str)
 fn ranges_of_dead_workers_come_back_and_each_seed_counts_once() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
-    let (_server, url) = nats(folder);
+    let (_server, url) = nats(folder, &[]);
     let seeds = SEEDS.to_string();
     let order = ["--seeds", &seeds, "--range", "2", "--faults", "calm", "--lost-after", LOST_AFTER];
     let hand_out = |name: &str| campaign(folder, name, &url, &order, "");
@@ -124,4 +129,35 @@ fn without_a_server_it_says_so() {
     let mut alone = campaign(folder.path(), "alone", &url, &["--work"], "");
     assert_eq!(alone.end(), Some(2));
     assert!(alone.log().contains("no NATS server at"), "{}", alone.log());
+}
+
+#[test]
+fn passwords_and_tokens_are_sent_over_tls_and_never_shown() {
+    let (chain, key) = (certificate("node"), certificate("node-key"));
+    let tls = ["--tls", "--tlscert", &chain, "--tlskey", &key];
+    let logins: [(&[&str], &str); 2] =
+        [(&["--user", "me", "--pass", "sesame/@1"], "me:sesame%2F@1"), (&["--auth", "sesame"], "sesame")];
+    for (asked, credentials) in logins {
+        let folder = tempfile::tempdir().unwrap();
+        let (_server, url) = nats(folder.path(), &[&tls[..], asked].concat());
+        let work = |name: &str, credentials: &str| {
+            campaign(
+                folder.path(),
+                name,
+                &url.replace("nats://", &format!("tls://{credentials}@")),
+                &["--work"],
+                "",
+            )
+        };
+        let known = work("known", credentials);
+        assert!(
+            wait::holds_within(PATIENCE, || known.log().contains("waiting for a campaign")),
+            "{}",
+            known.log()
+        );
+        let mut stranger = work("stranger", &format!("{credentials}2"));
+        assert_eq!(stranger.end(), Some(2));
+        assert!(stranger.log().contains("authorization violation"), "{}", stranger.log());
+        assert!(!(known.log() + &stranger.log()).contains("sesame"));
+    }
 }

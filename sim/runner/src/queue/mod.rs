@@ -4,6 +4,7 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `order` | what all workers of a campaign have to agree on |
+//! | `login` | passwords, tokens and TLS |
 //! | `stream` | ranges and reports in NATS |
 //! | `hand_out` | the machine that has the campaign |
 //! | `work` | the machines that work for it |
@@ -14,10 +15,13 @@
 //!
 //! Without the feature `nats` there is no queue, and both functions say so.
 
+use std::fmt;
 use std::time::Duration;
 
 #[cfg(feature = "nats")]
 mod hand_out;
+#[cfg(feature = "nats")]
+mod login;
 #[cfg(feature = "nats")]
 mod order;
 #[cfg(feature = "nats")]
@@ -33,14 +37,32 @@ pub use missing::{hand_out, work};
 pub use work::work;
 
 /// A queue, and how it is used.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct Queued {
-    /// Address of the NATS server.
+    /// Address of the NATS server, with `user:password@` or `token@` if it asks for one. Those are never shown.
     pub url: String,
     /// Seeds that a worker takes at a time.
     pub range: u64,
     /// What a worker has taken goes to another one if it was not heard for this long.
     pub lost_after: Duration,
+}
+
+impl fmt::Debug for Queued {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Queued")
+            .field("url", &without_credentials(&self.url).0)
+            .field("range", &self.range)
+            .field("lost_after", &self.lost_after)
+            .finish()
+    }
+}
+
+/// A URL without its credentials, and those. They end at the last `@`, so that no part of a password that was not
+/// percent-encoded is taken for the host and shown.
+fn without_credentials(url: &str) -> (String, Option<&str>) {
+    let Some((before, host)) = url.rsplit_once('@') else { return (url.to_owned(), None) };
+    let (scheme, credentials) = before.split_once("://").unwrap_or(("nats", before));
+    (format!("{scheme}://{host}"), Some(credentials))
 }
 
 #[cfg(not(feature = "nats"))]

@@ -4,6 +4,7 @@
 
 use super::order::Order;
 use anyhow::{Context as _, ensure};
+use async_nats::HeaderMap;
 use async_nats::header::NATS_EXPECTED_LAST_SUBJECT_SEQUENCE;
 use async_nats::jetstream::consumer::{PullConsumer, pull};
 use async_nats::jetstream::context::{
@@ -12,7 +13,6 @@ use async_nats::jetstream::context::{
 use async_nats::jetstream::message::Acker;
 use async_nats::jetstream::stream::{Config, RetentionPolicy};
 use async_nats::jetstream::{self, ErrorCode};
-use async_nats::{ConnectOptions, HeaderMap};
 use bytes::Bytes;
 use futures::StreamExt;
 use reports::model::{Report, SeedResult};
@@ -81,9 +81,10 @@ impl Streams {
             !commit.is_empty() && commit != "unknown" && commit.chars().all(is_plain),
             "a queue is named after the commit, and this program's is {commit:?}: set SEEDSTORM_COMMIT"
         );
-        let options = ConnectOptions::new().name("seedstorm").request_timeout(Some(ANSWER));
-        let client = options.connection_timeout(ANSWER).connect(url).await;
-        let client = client.with_context(|| format!("no NATS server at {url}"))?;
+        let (address, options) = super::login::options(url);
+        let options = options.name("seedstorm").request_timeout(Some(ANSWER));
+        let client = options.connection_timeout(ANSWER).connect(address.as_str()).await;
+        let client = client.with_context(|| format!("no NATS server at {address} lets this client in"))?;
         let worker = client.new_inbox();
         let mut context = jetstream::new(client);
         context.set_timeout(ANSWER);

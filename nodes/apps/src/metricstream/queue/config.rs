@@ -1,6 +1,6 @@
 //! The tables `queue_in` and `queue_out` of `[apps.metricstream]`.
 
-use super::Brokers;
+use super::{Brokers, without_credentials};
 use platform::cluster::Cluster;
 use serde::Deserialize;
 use std::fmt;
@@ -103,8 +103,9 @@ fn check_tables(queue_in: Option<&QueueIn>, queue_out: Option<&QueueOut>) -> Res
             "metricstream: queue_out: `subject` must be names with dots between them, without * or >".into(),
         );
     }
+    let address = |url: &str| without_credentials(url).0;
     match (queue_in, queue_out) {
-        (Some(one), Some(other)) if one.url == other.url && one.stream == other.stream => Err(
+        (Some(one), Some(other)) if address(&one.url) == address(&other.url) && one.stream == other.stream => Err(
             "metricstream: queue_in and queue_out are one stream: every point would come in again for ever"
                 .into(),
         ),
@@ -148,7 +149,7 @@ mod tests {
             (r#"{"queue_out":{"url":"nats://b","stream":"out","subject":"p.*"}}"#, "without *"),
             (r#"{"queue_out":{"url":"nats://b","stream":"out","subject":"p..q"}}"#, "without *"),
             (
-                r#"{"queue_in":{"url":"nats://b","stream":"s"},"queue_out":{"url":"nats://b","stream":"s","subject":"p"}}"#,
+                r#"{"queue_in":{"url":"nats://me:secret@b","stream":"s"},"queue_out":{"url":"nats://b","stream":"s","subject":"p"}}"#,
                 "one stream",
             ),
         ] {

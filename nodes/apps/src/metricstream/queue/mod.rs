@@ -11,6 +11,8 @@ mod config;
 mod feed;
 mod gauges;
 #[cfg(feature = "nats")]
+mod login;
+#[cfg(feature = "nats")]
 mod nats;
 mod publish;
 
@@ -141,6 +143,14 @@ impl Brokers {
         let built = built.or_else(|| Some(Brokers::new(|url| Arc::new(nats::Nats::new(url)))));
         cluster.options().parts.get().cloned().or(built)
     }
+}
+
+/// A URL without its credentials, and those. They end at the last `@`, so that no part of a password that was not
+/// percent-encoded is taken for the host and shown.
+fn without_credentials(url: &str) -> (String, Option<&str>) {
+    let Some((before, host)) = url.rsplit_once('@') else { return (url.to_owned(), None) };
+    let (scheme, credentials) = before.split_once("://").unwrap_or(("nats", before));
+    (format!("{scheme}://{host}"), Some(credentials))
 }
 
 /// Starts what the settings ask for.

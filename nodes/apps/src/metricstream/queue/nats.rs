@@ -4,11 +4,11 @@
 //! goes to the stream's leader. The connection is made when it is first needed, and made again by the library.
 
 use super::{Answer, Broker, BrokerError, Last, Message, Page, Published};
+use async_nats::HeaderMap;
 use async_nats::header;
 use async_nats::jetstream::context::{Context, GetStreamErrorKind, PublishErrorKind};
 use async_nats::jetstream::stream::{Config, LastRawMessageErrorKind, RawMessageErrorKind, Stream};
 use async_nats::jetstream::{self, ErrorCode};
-use async_nats::{ConnectOptions, HeaderMap};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 use std::fmt::Display;
@@ -42,9 +42,10 @@ impl Nats {
 
     async fn context(&self) -> Result<&Context, BrokerError> {
         let connect = || async {
-            let options = ConnectOptions::new().name("seedstorm").request_timeout(Some(PATIENCE));
+            let (address, options) = super::login::options(&self.url);
+            let options = options.name("seedstorm").request_timeout(Some(PATIENCE));
             let options = options.connection_timeout(PATIENCE);
-            let client = options.connect(self.url.as_str()).await.map_err(lost)?;
+            let client = options.connect(address).await.map_err(lost)?;
             let mut context = jetstream::new(client);
             context.set_timeout(PATIENCE);
             Ok(context)
