@@ -12,6 +12,7 @@
 //! | `memory` | what campaigns leave to the next one, and bisection |
 //! | `queue` | campaigns whose workers are on any number of machines |
 //! | `mutants` | known bugs, put back and hunted |
+//! | `coverage` | which code runs under a campaign |
 //! | `debug` | a run that stops at an event |
 //! | [`report_files`] | reports on the disk and on the screen |
 //! | [`merge`] | one report from the shards of a campaign |
@@ -25,6 +26,8 @@
 pub mod check;
 #[cfg(feature = "sim")]
 pub mod cli;
+#[cfg(feature = "sim")]
+mod coverage;
 #[cfg(feature = "sim")]
 pub mod debug;
 #[cfg(feature = "sim")]

@@ -99,6 +99,15 @@ Exit codes: 0 as many were found as before; 1 a bug of the baseline is no longer
 failed without any bug; 2 wrong usage, a patch is gone or does not apply or compile, or Ctrl-C
 before all were hunted.";
 
+const COVERAGE: &str = "\
+  storm coverage                             this package, under 100 seeds
+  storm coverage --package store --package api --seeds 300
+
+It needs LLVM's tools: `rustup component add llvm-tools`.
+
+Exit codes: 0 every seed was measured, even if it failed; 2 wrong usage, a tool is missing, or a
+seed was not measured.";
+
 const LIST: &str = "\
   storm list                                 the scenarios
   storm list faults --markdown               every kind of fault, as a table";
@@ -118,6 +127,7 @@ pub(super) fn epilogue(subcommand: Option<&str>, command: &str) -> String {
         Some("debug") => (DEBUG, false),
         Some("check-determinism") => (DETERMINISM, false),
         Some("mutants") => (MUTANTS, false),
+        Some("coverage") => (COVERAGE, false),
         Some("list") => (LIST, false),
         Some("check") => return crate::check::examples("storm check").replacen("Examples", &heading, 1),
         _ => (MAIN, true),

@@ -5,6 +5,7 @@
 
 mod campaign;
 mod copy_out;
+mod coverage;
 mod crash_points;
 mod debug;
 mod determinism;
@@ -62,6 +63,8 @@ enum Command {
     CheckDeterminism(determinism::Determinism),
     /// Puts known bugs back, one at a time, and says which are found, and how soon.
     Mutants(mutants::Mutants),
+    /// Measures which code the seeds run, and lists the paths that never ran.
+    Coverage(coverage::Coverage),
     /// Checks a history of Jepsen, or one like it.
     #[command(visible_alias = "judge")]
     Check(CheckCommand),
@@ -154,6 +157,7 @@ pub fn dispatch(program: &Program, matches: &ArgMatches) -> anyhow::Result<u8> {
         }
         Command::CheckDeterminism(check) => check.run(program),
         Command::Mutants(mutants) => mutants.run(program),
+        Command::Coverage(coverage) => coverage.run(program),
         Command::Check(history) => history.run(),
         Command::List(list) => {
             print!("{}", list.text(program));
