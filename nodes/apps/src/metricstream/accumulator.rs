@@ -282,6 +282,18 @@ impl Aggregate {
         }
     }
 
+    /// True if this is a quantile, and may be too high by more than the sketch's usual error.
+    pub(super) fn may_overstate(self, sum: &Accumulator) -> bool {
+        let quantile = match self {
+            Aggregate::P50 => 0.5,
+            Aggregate::P90 => 0.9,
+            Aggregate::P95 => 0.95,
+            Aggregate::P99 => 0.99,
+            _ => return false,
+        };
+        sum.sketch.as_ref().is_some_and(|sketch| sketch.may_overstate(quantile, sum.min))
+    }
+
     /// The aggregate of what was summed up within `step_ms`.
     pub fn of(self, sum: &Accumulator, step_ms: u64) -> f64 {
         match self {

@@ -10,6 +10,7 @@ use super::command::{Kind, MAX_NAME_BYTES, MAX_TAGS};
 use super::query::{
     Listed, MAX_ANSWER_BYTES, MAX_CELLS, MAX_LISTED, MAX_POINTS, Points, Query, Select, Sum, Sums, Value,
 };
+use crate::raftmetrics::routes::with_caveat;
 use axum::extract::{RawQuery, State};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
@@ -289,6 +290,9 @@ async fn query(
     };
     let (cells, applied, _) = gather(&cluster, &asked, sum, deadline).await?;
     let now_ms = if asked.lasts_until_now() { cluster.time_ms()? } else { 0 };
+    let is_inexact = asked.aggregate.is_some_and(|(_, aggregate)| {
+        cells.values().flat_map(BTreeMap::values).any(|sum| aggregate.may_overstate(sum))
+    });
     let answer = move |cells: Cells| {
         let mut found = Vec::new();
         let (aggregate_name, aggregate) = asked.aggregate.unwrap_or_else(|| usual(&cells));
@@ -306,7 +310,7 @@ async fn query(
         let (agg, step_ms) = (Some(aggregate_name.into()), asked.step_ms);
         Ok(wire::QueryAnswer { name, agg, step_ms, series: found, next_after: None })
     };
-    respond(account, applied, count(&cells), move || answer(cells)).await
+    Ok(with_caveat(respond(account, applied, count(&cells), move || answer(cells)).await?, is_inexact))
 }
 
 /// What the usual aggregates need.

@@ -1,6 +1,6 @@
 //! What can be asked of a partition.
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 /// Values in one answer at most.
 pub const MAX_PAGE: u64 = 10_000;
@@ -17,7 +17,7 @@ pub enum Query {
         /// At most this many.
         limit: u64,
     },
-    /// The answer is an `Option<Summary>`.
+    /// The answer is an `Option<Summary>`, and then `true` if its quantiles may be too high.
     Aggregate {
         /// Name of the series.
         name: String,
@@ -57,6 +57,16 @@ pub struct Summary {
     pub quantiles: [f64; 3],
     /// Time of the last write in milliseconds since the Unix epoch.
     pub last_ms: u64,
+}
+
+/// What may follow a summary: true if its quantiles may be too high. Versions that do not know of it neither send it
+/// nor read that far.
+pub(super) struct Inexact(pub bool);
+
+impl<'de> Deserialize<'de> for Inexact {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Ok(Inexact(bool::deserialize(deserializer).unwrap_or(false)))
+    }
 }
 
 /// A series for the Prometheus text.

@@ -2,7 +2,7 @@
 
 use super::APP;
 use super::command::{Command, MAX_HELD_BYTES, MAX_NAME_BYTES, MAX_SERIES, Reply};
-use super::query::{MAX_PAGE, Page, Query, Summary};
+use super::query::{Inexact, MAX_PAGE, Page, Query, Summary};
 use axum::body::Body;
 use axum::extract::{Path, Query as UrlQuery, State};
 use axum::response::Response;
@@ -120,7 +120,7 @@ async fn aggregate(State(cluster): State<Cluster>, path: Name, query: Options) -
     let (metric_name, options) = (name(path)?, options(query)?);
     let group = cluster.group_of(&metric_name)?;
     let query = Query::Aggregate { name: metric_name.clone() };
-    let (summary, applied): (Option<Summary>, u64) =
+    let ((summary, Inexact(is_inexact)), applied): ((Option<Summary>, Inexact), u64) =
         cluster.query(&APP, group, &query, options.consistency).await?;
     let summary = summary.ok_or_else(|| ApiError::UnknownMetric(metric_name.clone()))?;
     let mean = summary.sum / summary.count as f64;
@@ -138,7 +138,15 @@ async fn aggregate(State(cluster): State<Cluster>, path: Name, query: Options) -
         p99,
         timestamp: rfc3339(summary.last_ms),
     };
-    answer(&aggregate, applied)
+    answer(&aggregate, applied).map(|response| with_caveat(response, is_inexact))
+}
+
+/// Says so if quantiles of an answer may be too high.
+pub(crate) fn with_caveat(mut response: Response, is_inexact: bool) -> Response {
+    if is_inexact {
+        response.headers_mut().insert("x-quantiles", HeaderValue::from_static("upper-bounds"));
+    }
+    response
 }
 
 /// What was read at that index. With [`Json`] it would be copied as it grows, and the header's name parsed each time.

@@ -246,6 +246,11 @@ impl Series {
         }
     }
 
+    /// True if a quantile of the summary may be too high. The median is the first to be.
+    pub(super) fn may_overstate(&self) -> bool {
+        self.sketch.may_overstate(0.5, self.min)
+    }
+
     /// The series for the Prometheus text.
     pub fn export(&self, name: &str) -> Exported {
         let buckets = self.sketch.powers_of_two();

@@ -3,7 +3,7 @@
 //! A bucket is named by a float's own top bits: sign, exponent and the first five bits of the fraction,
 //! 32 buckets for each power of two (the layout of HDR histograms, on floats). That is exact integer
 //! arithmetic, the same on every machine, which a logarithm is not; so replicas stay equal. A value is
-//! told within 1.6 %.
+//! told within 1.6 %, unless its bucket was merged to save room: see [`Sketch::may_overstate`].
 
 use serde::{Deserialize, Serialize};
 
@@ -159,6 +159,14 @@ impl Sketch {
         0.0
     }
 
+    /// True if that quantile may be too high by more than 1.6 %: it lies in the lowest bucket, which has taken in those
+    /// down to `min`, the smallest value that was counted.
+    pub fn may_overstate(&self, quantile: f64, min: f64) -> bool {
+        self.buckets.first().is_some_and(|(lowest, _)| {
+            bucket_of(min) < *lowest && self.quantile(quantile) <= stands_for(*lowest)
+        })
+    }
+
     /// Counts by upper bound, at powers of two, in rising order.
     pub fn powers_of_two(&self) -> Vec<(f64, u64)> {
         let mut found: Vec<(f64, u64)> = Vec::new();
@@ -201,6 +209,29 @@ mod tests {
             values.sort_by(f64::total_cmp);
             let exact = values[values.len().div_ceil(2) - 1];
             prop_assert!((sketch.quantile(0.5) - exact).abs() <= exact.abs() * 0.016);
+        }
+
+        #[test]
+        fn over_both_signs_and_twelve_decades_a_quantile_is_close_or_said_not_to_be(
+            drawn in proptest::collection::vec((any::<bool>(), -6f64..6.0), 1..4000), cut in 0usize..4000,
+        ) {
+            let value = |(is_negative, decade): &(bool, f64)| {
+                10f64.powf(*decade) * if *is_negative { -1.0 } else { 1.0 }
+            };
+            let mut values: Vec<f64> = drawn.iter().map(value).collect();
+            let (mut sketch, mut rest) = (Sketch::default(), Sketch::default());
+            for (place, value) in values.iter().enumerate() {
+                if place < cut { sketch.add(*value) } else { rest.add(*value) }
+            }
+            sketch.merge(&rest);
+            values.sort_by(f64::total_cmp);
+            for quantile in [0.25, 0.5, 0.9, 0.95, 0.99] {
+                let exact = values[(quantile * values.len() as f64).ceil() as usize - 1];
+                let error = sketch.quantile(quantile) - exact;
+                let is_said = sketch.may_overstate(quantile, values[0]);
+                prop_assert!(error >= -exact.abs() * 0.016 && (is_said || error <= exact.abs() * 0.016), "{quantile}");
+                prop_assert!(!is_said || (sketch.len() == MAX_BUCKETS && quantile < 0.9), "{quantile}: a false alarm");
+            }
         }
 
         /// Cut anywhere, through bytes and back, the whole is the same.

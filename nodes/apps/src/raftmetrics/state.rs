@@ -99,7 +99,12 @@ impl StateMachine for State {
                 },
             },
             Ok(Query::Aggregate { name }) => {
-                Prepared::Answer(to_bytes(&self.series.get(&name).map(|series| series.summary())))
+                let series = self.series.get(&name);
+                let mut answer = to_bytes(&series.map(|series| series.summary()));
+                if series.is_some_and(|series| series.may_overstate()) {
+                    answer.extend(to_bytes(&true));
+                }
+                Prepared::Answer(answer)
             }
             Ok(Query::Export { after, limit }) => {
                 let series = self.series.clone();
