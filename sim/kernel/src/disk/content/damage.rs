@@ -29,6 +29,22 @@ impl Content {
         (0..self.ages.len()).filter(move |sector| self.is_old(self.ages[*sector]))
     }
 
+    /// Those of them that hold more than zeros, the newest first.
+    pub(in crate::disk) fn used_sectors(&self) -> Vec<usize> {
+        let mut bytes = [0; SECTOR_BYTES];
+        let mut is_used = |sector: &usize| {
+            let start = sector * SECTOR_BYTES;
+            let bytes = &mut bytes[..self.durable.len().saturating_sub(start).min(SECTOR_BYTES)];
+            !bytes.is_empty() && {
+                self.durable.read(start, bytes);
+                bytes.iter().any(|byte| *byte != 0)
+            }
+        };
+        let mut used: Vec<usize> = self.old_sectors().filter(&mut is_used).collect();
+        used.sort_by_key(|sector| std::cmp::Reverse(self.ages[*sector]));
+        used
+    }
+
     /// True for what became durable before the last sync.
     fn is_old(&self, age: u32) -> bool {
         age != HOLE && age < self.syncs

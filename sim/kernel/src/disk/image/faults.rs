@@ -10,6 +10,17 @@ use std::collections::BTreeSet;
 use std::io;
 use std::time::Duration;
 
+/// Share of damaged sectors that are aimed at bytes that are likely to be read again.
+const AIMED: f64 = 0.75;
+
+/// Most of a disk is padding, or was superseded long ago. So any file is as likely as any other, whatever its size, and
+/// within it each doubling of age is as likely as the one before.
+fn aim(files: &[(Ino, Vec<usize>)], rng: &mut Rng) -> Option<(Ino, usize)> {
+    let (ino, newest_first) = rng.pick(files).filter(|_| rng.chance(AIMED))?;
+    let among = 2 << rng.between(0, u64::from(newest_first.len().ilog2()));
+    Some((*ino, *rng.pick(&newest_first[..newest_first.len().min(among)])?))
+}
+
 impl Image {
     pub(in crate::disk) fn injure(&mut self, fault: DiskFault, injection: Injection, mut rng: Rng) {
         match fault {
@@ -31,16 +42,21 @@ impl Image {
         }
     }
 
-    /// Up to `count` different sectors that damage may hit, of files that have a name.
+    /// Up to `count` different sectors that damage may hit, of files that have a name. Most are aimed.
     fn old_sectors(&mut self, count: u64, rng: &mut Rng) -> BTreeSet<(Ino, usize)> {
         for ino in self.files_where(|content| content.live().is_shared()) {
             self.collect_stores(ino);
         }
         let named = self.inodes.iter().filter(|(_, inode)| inode.links > 0);
         let files = named.filter_map(|(ino, inode)| Some((*ino, inode.content()?)));
-        let mut old: Vec<(Ino, usize)> =
-            files.flat_map(|(ino, content)| content.old_sectors().map(move |sector| (ino, sector))).collect();
-        let mut drawn = BTreeSet::new();
+        let mut old: Vec<(Ino, usize)> = files
+            .clone()
+            .flat_map(|(ino, content)| content.old_sectors().map(move |sector| (ino, sector)))
+            .collect();
+        let used = files.map(|(ino, content)| (ino, content.used_sectors()));
+        let used: Vec<(Ino, Vec<usize>)> = used.filter(|(_, sectors)| !sectors.is_empty()).collect();
+        let mut drawn: BTreeSet<_> =
+            (0..count.min(old.len() as u64)).filter_map(|_| aim(&used, rng)).collect();
         while (drawn.len() as u64) < count && !old.is_empty() {
             drawn.insert(old.swap_remove(usize::try_from(rng.below(old.len() as u64)).unwrap_or(0)));
         }

@@ -239,6 +239,23 @@ fn rot_flips_bits_of_old_sectors_for_good() {
 }
 
 #[test]
+fn damage_mostly_hits_the_few_sectors_that_hold_something() {
+    let hits_data = |seed: &u64| {
+        run(*seed, Options::default(), |world| async move {
+            let machine = idle(&world, 1);
+            work(&world, machine, prepare).await;
+            for (letter, sectors) in [(0, 8..400), (b'b', 400..401)] {
+                work(&world, machine, move || fill(letter, sectors).and_then(|()| file()?.sync())).await;
+            }
+            world.injure_disk(machine, DiskFault::Rot { sectors: 1 });
+            work(&world, machine, letters).await[..8].contains('?')
+        })
+    };
+    // One sector in fifty holds something.
+    assert!((20..40).contains(&(0..40).filter(hits_data).count()));
+}
+
+#[test]
 fn damage_hits_no_more_than_is_old() {
     simulate(|world| async move {
         let machine = idle(&world, 1);
