@@ -109,7 +109,7 @@ impl Stage {
             let stop = Arc::new(AtomicBool::new(false));
             let clients = phases.clients(stop.clone());
             let began = Instant::now();
-            self.nemesis().carry_out(faults).await;
+            self.nemesis().carry_out_under_load(faults, Some(began + load)).await;
             time::sleep_until(began + load).await;
             stop.store(true, Ordering::Relaxed);
             course.load_to_ns = self.world().now_ns();

@@ -6,11 +6,13 @@
 //! | [`campaigns`] | the same in a report, and over shards |
 //! | [`points`] | whose coverage points are whose |
 //! | [`client_links`] | faults between a server and its clients |
+//! | [`aimed`] | faults that wait for a coverage point |
 //! | [`stuck`] | runs that do not end |
 //! | [`determinism`] | runs that differ only in time |
 
 #![allow(clippy::disallowed_methods, reason = "tests look at the harness from outside the simulation")]
 
+mod aimed;
 mod campaigns;
 mod client_links;
 mod determinism;

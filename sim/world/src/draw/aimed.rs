@@ -11,15 +11,14 @@ use rt::sim::rng::{Purpose, Rng};
 /// How likely it is that a seed has any, and how many at most.
 const CHANCE: f64 = 0.4;
 const MOST: u64 = 3;
-const KINDS: [&str; 5] = ["crash", "power_loss", "isolate", "pause", "sync_error"];
+const KINDS: [&str; 6] = ["crash", "power_loss", "power_loss_at_write", "isolate", "pause", "sync_error"];
 
 /// In some seeds, adds faults that hit a machine as it reaches a coverage point that is new to the run. A fault that
 /// comes alone stays alone.
 pub fn add_aimed(seed: u64, input: &DrawInput, faults: &mut Vec<Fault>) {
     let mut rng = Rng::named(seed, Purpose::Plan, "aimed");
-    let is_possible =
-        |kind: &&str| input.kinds.contains(kind) && (*kind != "isolate" || input.machines.len() > 1);
-    let kinds: Vec<&str> = KINDS.into_iter().filter(is_possible).collect();
+    let is_possible = |kind: &&str| *kind != "isolate" || input.machines.len() > 1;
+    let kinds: Vec<&str> = input.kinds.iter().copied().filter(is_possible).collect();
     if faults.len() < 2 || !rng.chance(CHANCE) {
         return;
     }
@@ -27,22 +26,28 @@ pub fn add_aimed(seed: u64, input: &DrawInput, faults: &mut Vec<Fault>) {
         faults.iter().flat_map(|fault| [fault.at_ms, fault.at_ms + fault.for_ms]).collect();
     let moments: Vec<u64> = moments.into_iter().filter(|at_ms| *at_ms < input.duration_ms).collect();
     for _ in 0..rng.between(1, MOST) {
-        let (Some(kind), Some(moment)) = (rng.pick(&kinds).copied(), rng.pick(&moments).copied()) else {
-            break;
-        };
-        let node = NEW_POINT.to_owned();
-        let kind = match kind {
-            "crash" => FaultKind::Crash { nodes: vec![node] },
-            "power_loss" => FaultKind::PowerLoss { nodes: vec![node] },
-            "isolate" => FaultKind::Isolate { node },
-            "pause" => FaultKind::Pause { node },
-            _ => FaultKind::SyncError { node, after: 1 },
-        };
+        let Some(moment) = rng.pick(&moments).copied() else { break };
         // From at once to two seconds later, so that it is not always the first step of a recovery that is hit.
         let at_ms = (moment + (1 << rng.below(12)) - 1).min(input.duration_ms);
-        faults.push(Fault { at_ms, for_ms: rng.between(50, 2500), kind });
+        faults.extend(aimed(&mut rng, &kinds, NEW_POINT.into(), at_ms));
     }
     faults.sort_by_key(|fault| fault.at_ms);
+}
+
+/// A fault of one of `kinds` that waits for `selector` from `at_ms` on: a crash, a power loss, a cut, a pause or a
+/// failed sync. `None` if none of these is among them.
+pub fn aimed(rng: &mut Rng, kinds: &[&str], selector: String, at_ms: u64) -> Option<Fault> {
+    let possible: Vec<&str> = KINDS.into_iter().filter(|kind| kinds.contains(kind)).collect();
+    let node = selector;
+    let kind = match *rng.pick(&possible)? {
+        "crash" => FaultKind::Crash { nodes: vec![node] },
+        "power_loss" => FaultKind::PowerLoss { nodes: vec![node] },
+        "power_loss_at_write" => FaultKind::PowerLossAtWrite { node, operations: rng.between(1, 8) },
+        "isolate" => FaultKind::Isolate { node },
+        "pause" => FaultKind::Pause { node },
+        _ => FaultKind::SyncError { node, after: 1 },
+    };
+    Some(Fault { at_ms, for_ms: rng.between(50, 2500), kind })
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ mod strategy;
 mod together;
 
 use crate::plan::{Family, Fault, FaultKind};
-pub use aimed::add_aimed;
+pub use aimed::{add_aimed, aimed};
 use kind::Places;
 pub use profile::FaultProfile;
 use rt::sim::rng::{Purpose, Rng};

@@ -2,7 +2,7 @@
 
 use super::Nemesis;
 use crate::plan::{Fault, POINT, is_aimed};
-use rt::time;
+use rt::time::{self, Instant};
 use serde_json::Value;
 use std::time::Duration;
 
@@ -13,11 +13,14 @@ const NEW: Duration = Duration::from_secs(5);
 
 impl Nemesis {
     /// The fault with a machine in place of its point, once there is one. `None` if the point is not reached.
-    pub(super) async fn take_aim(&self, fault: Fault) -> Option<Fault> {
+    /// Where the load has an end, no point is waited for much longer than that.
+    pub(super) async fn take_aim(&self, fault: Fault, load_ends: Option<Instant>) -> Option<Fault> {
         let Some(aim) = aim_of(&fault) else { return Some(fault) };
         let name = aim.strip_prefix(POINT);
         let reached = self.world.next_point(name, self.machines.values().copied().collect());
-        let (machine, _) = time::timeout(if name.is_some() { NAMED } else { NEW }, reached).await.ok()??;
+        let left =
+            load_ends.map_or(NAMED, |end| end.saturating_duration_since(Instant::now()).clamp(NEW, NAMED));
+        let (machine, _) = time::timeout(if name.is_some() { left } else { NEW }, reached).await.ok()??;
         renamed(&fault, &[aim], &self.name_of(machine)?)
     }
 }

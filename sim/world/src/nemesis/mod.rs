@@ -275,6 +275,11 @@ impl Nemesis {
     /// # Panics
     /// If a fault names a machine that is not there, whenever it would begin.
     pub async fn carry_out(&self, faults: &[Fault]) {
+        self.carry_out_under_load(faults, None).await;
+    }
+
+    /// The same, beside a load that ends at that time unless a fault lasts longer.
+    pub(crate) async fn carry_out_under_load(&self, faults: &[Fault], load_ends: Option<Instant>) {
         let start = Instant::now();
         for fault in faults {
             let may_come = |name: &&str| is_aimed(name) || fault.kind.has_sides() && means_clients(name);
@@ -290,7 +295,7 @@ impl Nemesis {
                 let nemesis = self.clone();
                 rt::task::spawn(async move {
                     time::sleep_until(start + Duration::from_millis(fault.at_ms)).await;
-                    if let Some(fault) = nemesis.take_aim(fault).await {
+                    if let Some(fault) = nemesis.take_aim(fault, load_ends).await {
                         nemesis.carry_out_one(&fault).await;
                     }
                 })
