@@ -154,6 +154,7 @@ async fn send(
     pieces: &Pieces,
 ) -> Result<(), &'static str> {
     pass(pieces, Piece::Group(group).encode().into()).await?;
+    rt::reachable!("backup: a node began to send a group");
     let (mut reading, mut looked) = (Reading { reader, sums: Sums::default() }, Instant::now());
     loop {
         let began = Instant::now();

@@ -81,6 +81,7 @@ pub(super) fn advance(group: &mut Group, node: NodeId) {
         Next::Propose(change) => {
             mark(group, node, &change);
             let result = group.raw.propose_conf_change(change.encode(), change.to_raft());
+            rt::sometimes!(result.is_ok(), "change: a leader proposed a change of members");
             // Refused while too much is uncommitted: the next tick tries again.
             tracing::debug!(group = group.id, ?change, ?result, "change of members proposed");
         }
@@ -127,6 +128,9 @@ pub(super) fn apply(group: &mut Group, entry: &Entry, node: NodeId) {
         Ok(state) => {
             let members = Members::of(change.version.max(group.members().version), &state);
             tracing::info!(group = group.id, node, ?members, "members changed");
+            rt::sometimes!(members.is_joint(), "change: two sets of voters decide together");
+            let is_promoted = members.voters.contains(&node) && !group.members().voters.contains(&node);
+            rt::sometimes!(is_promoted, "change: a replica became a voter");
             let votes = members.voters.contains(&node) || members.voters_outgoing.contains(&node);
             group.raw.mut_store().record.members = members;
             group.urgent = true;

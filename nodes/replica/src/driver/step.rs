@@ -307,6 +307,7 @@ impl Driver {
         let time = rows.iter().flatten().find(|(key, _)| *key == LogTime::ROW);
         self.rows_need = self.rows_need.max(time.map(|(_, row)| LogTime::needs(row)));
         self.disk_space.take(chunk.rows.len());
+        rt::reachable!("driver: a piece of a snapshot arrived");
         self.staged.push((id, number, chunk.rows));
         true
     }

@@ -114,8 +114,11 @@ impl Life {
     ) -> Result<Turn, LifeError> {
         let Admitted { node, meta, nodes } = admitted;
         tracing::info!(node, "this node is a new member");
+        rt::reachable!("life: a node was given an id");
         self.adopt(&store, node).await?;
-        let replica = self.start(&store, node, nodes).await?;
+        // As hearsay, not as configured addresses: those would hold even after a member has moved.
+        let replica = self.start(&store, node, BTreeMap::new()).await?;
+        replica.gateway().transport().hear(1, nodes);
         let context = self.context(node, &replica, &store);
         context.begin(meta.clone()).await;
         Ok(Turn::Run { replica, store, node, meta, claims: false })
