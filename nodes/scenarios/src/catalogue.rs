@@ -1,6 +1,6 @@
 //! The catalogue of scenarios and their knobs.
 
-use crate::scenario::{self, ClusterKnobs, Knobs, MAIN, Scenario};
+use crate::scenario::{self, Chores, ClusterKnobs, Knobs, MAIN, Records, Scenario};
 use crate::system::SYSTEMS;
 use seedstorm::plan::Knob;
 use seedstorm::{Fault, FaultProfile, Plan, PlanError, Strategy};
@@ -53,7 +53,8 @@ fn scenario_names() -> String {
 
 /// All knobs: the cluster's, and each system's.
 pub fn all_knobs() -> Vec<Knob> {
-    ClusterKnobs::ALL.iter().chain(SYSTEMS.iter().flat_map(|system| system.knobs())).copied().collect()
+    let own = SYSTEMS.iter().flat_map(|system| system.knobs());
+    ClusterKnobs::ALL.iter().chain(Chores::ALL).chain(Records::ALL).chain(own).copied().collect()
 }
 
 impl Scenario {

@@ -18,6 +18,11 @@ use std::sync::Arc;
 /// the log that all of them share.
 const OTHER_SYSTEMS: f64 = 0.5;
 
+/// Profiles with expectations of their own, and the share of the default campaign's seeds that goes to all of them.
+const VISITED: [FaultProfile; 4] =
+    [FaultProfile::Impostor, FaultProfile::Liar, FaultProfile::Rollback, FaultProfile::Ruin];
+const OTHER_PROFILES: f64 = 0.1;
+
 /// What a plan counts, and the least that seeds draw of it: a smaller cluster may fail for reasons of its own.
 const LEAST: [(&str, u64); 6] = [
     ("workers", 2),
@@ -90,6 +95,10 @@ impl seedstorm::Scenario for Cluster {
     fn plan(&self, seed: u64, choice: Choice) -> Plan {
         let systems = self.systems(choice);
         let mut rng = Rng::named(seed, Purpose::Plan, "system");
+        if let Some(profile) = rng.pick(&VISITED).filter(|_| systems.len() > 1 && rng.chance(OTHER_PROFILES))
+        {
+            return systems[0].with_faults(*profile).plan(seed);
+        }
         let other = rng.pick(&systems[1..]).filter(|_| rng.chance(OTHER_SYSTEMS));
         other.unwrap_or(&systems[0]).plan(seed)
     }

@@ -7,6 +7,7 @@
 //! | [`system`] | the five systems: their clients and their checkers |
 //! | [`models`] | clients that check every documented answer against a model |
 //! | `machines` | what the simulated machines run: nodes, clients, attackers |
+//! | `operator` | changes of members, backups and upgrades while faults last |
 //! | `recovery` | after the faults: does everything come back, and what is stored? |
 //! | `checkers` | what is observed of a run, and the checkers that know the cluster |
 //! | [`run`] | one seed, from plan to verdict |
@@ -21,6 +22,7 @@ mod checkers;
 mod harness;
 mod machines;
 pub mod models;
+mod operator;
 mod recovery;
 pub mod run;
 pub mod scenario;

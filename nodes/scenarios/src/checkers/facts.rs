@@ -1,12 +1,14 @@
 //! Cluster-specific facts collected at the end of a simulation.
 
 use super::availability::Answers;
+use super::everywhere;
 use super::latency::Latency;
 use super::watch::{Found, Observations};
 use crate::scenario::workload::{OperationSpan, Workload};
-use crate::scenario::{Knobs, machine_names};
+use crate::scenario::{Chores, Knobs, machine_names};
 use check::{LivenessFacts, RollbackFacts, RuinFacts};
 use parking_lot::Mutex;
+use seedstorm::Finding;
 use seedstorm::phases::Course;
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,7 +21,29 @@ pub(crate) struct Left {
     pub(crate) facts: Arc<Mutex<Option<Facts>>>,
 }
 
+/// What checkers found while the run went on. Clones share it.
+#[derive(Clone, Default)]
+pub(crate) struct Notes(Arc<Mutex<Vec<Finding>>>);
+
+impl Notes {
+    /// Only the first finding of each checker is kept: the others follow from it.
+    pub(crate) fn add(&self, checker: &str, evidence: String) {
+        let mut found = self.0.lock();
+        if found.iter().all(|finding| finding.judge.as_deref() != Some(checker)) {
+            found.push(Finding::of(checker, None, evidence));
+        }
+    }
+
+    pub(crate) fn all(&self) -> Vec<Finding> {
+        self.0.lock().clone()
+    }
+}
+
 pub(crate) struct Facts {
+    pub(crate) notes: Notes,
+    /// What each node answered of each partition.
+    pub(crate) everywhere: everywhere::Answers,
+    pub(crate) chores: Chores,
     pub(crate) operations: Vec<OperationSpan>,
     pub(crate) system: Arc<dyn Workload>,
     pub(crate) observations: Observations,
@@ -52,8 +76,11 @@ pub(crate) struct Facts {
 }
 
 impl Facts {
-    pub(crate) fn nothing_yet(system: Arc<dyn Workload>, knobs: &Knobs) -> Self {
+    pub(crate) fn nothing_yet(system: Arc<dyn Workload>, knobs: &Knobs, notes: Notes) -> Self {
         Facts {
+            notes,
+            everywhere: everywhere::Answers::default(),
+            chores: Chores::of(&knobs.values),
             operations: Vec::new(),
             system,
             observations: Observations::default(),

@@ -52,13 +52,34 @@ pub(super) fn healthy_times(observed: &Observed<Facts>, matters: fn(&FaultSpan) 
         return Vec::new();
     }
     let settle_ns = SETTLE_NS * u64::from(facts.pace);
-    let troubles: Vec<&FaultSpan> = faults.spans.iter().filter(|span| matters(span)).collect();
+    let chores = chores(facts);
+    let troubles: Vec<&FaultSpan> = faults.spans.iter().filter(|span| matters(span)).chain(&chores).collect();
     let mut times = while_all_were_well(&troubles, settle_ns, facts);
     // Of two machines both are needed.
     if facts.machines.len() >= 3 {
         times.extend(while_one_was_away(&troubles, settle_ns));
     }
     times
+}
+
+/// Leaders and replicas move from the operator's first restart or change of members on.
+fn chores(facts: &Facts) -> Option<FaultSpan> {
+    let at_ms = facts.chores.changes_from_ms().into_iter().chain(facts.chores.upgrade_at_ms).min()?;
+    let from_ns = facts.course.load_from_ns + at_ms * 1_000_000;
+    Some(FaultSpan { kind: "chores", machines: Vec::new(), reach: Reach::Lasting, from_ns, to_ns: from_ns })
+}
+
+/// The times in which nothing was wrong but that disks were full, and how many.
+pub(super) fn while_disks_were_full(observed: &Observed<Facts>) -> Vec<(Time, usize)> {
+    let Observed { output: facts, faults, .. } = observed;
+    let (chores, settle_ns) = (chores(facts), SETTLE_NS * u64::from(facts.pace));
+    let is_alone = |full: &&FaultSpan| {
+        let mut others = faults.spans.iter().chain(&chores).filter(|other| other != full);
+        others.all(|other| other.from_ns >= full.to_ns || until(other, settle_ns) <= full.from_ns)
+    };
+    let full = faults.spans.iter().filter(|span| matches!(span.kind, "disk_full" | "disks_full"));
+    let time = |span: &FaultSpan| Time { from_ns: span.from_ns, to_ns: span.to_ns, away: None, fresh: false };
+    full.filter(is_alone).map(|span| (time(span), span.machines.len())).collect()
 }
 
 fn leaders(facts: &Facts, time: &Time, moved: bool) -> LeadersFacts {

@@ -9,10 +9,14 @@
 //! | `latency` | how long they wait |
 //! | `leaders` | who led while all machines but one at most were well |
 //! | `writes` | whether writes succeeded in those times |
+//! | `everywhere` | whether each node served each partition then |
+//! | `documents` | large records that are overwritten and deleted |
 //! | `outages` | how long nothing was read or written |
 //! | `true_time` | what the clocks were like |
 
 pub(crate) mod availability;
+pub(crate) mod documents;
+pub(crate) mod everywhere;
 pub(crate) mod facts;
 pub(crate) mod latency;
 pub(crate) mod leaders;

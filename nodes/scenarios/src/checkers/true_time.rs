@@ -29,7 +29,8 @@ pub(crate) fn note(facts: &Facts, faults: &FaultLog, end_ns: u64, stamps: &Stamp
 fn promise(facts: &Facts, faults: &FaultLog, stamps: &Stamps) -> TrueTime {
     TrueTime {
         epoch_ms: stamps.epoch_ms,
-        machines: facts.machines.len(),
+        // The fewest that there are: a machine that leaves or is replaced has no clock for a while.
+        machines: facts.machines.len() - usize::from(facts.chores.changes_from_ms().is_some()),
         wrong: faults.spans.iter().flat_map(|span| wrong(span, facts.pace)).collect(),
         bound_ms: BOUND_MS * u64::from(facts.pace),
         kept_ms: stamps.kept_ms,

@@ -166,6 +166,7 @@ impl Observer for Watch {
         let machine = rt::sim::whereabouts().map_or(0, |(machine, _)| machine);
         self.world.record(machine, kind, group, detail);
         self.lanes.raft(group, seen(step));
+        mark(step);
         let mut state = self.lock();
         match step {
             Step::BecameLeader { term } => state.leads(node, group, term, at_ns),
@@ -215,6 +216,16 @@ impl Observer for Double {
         let new = state.judges.violations()[known..].to_vec();
         drop(state);
         watch.report(new);
+    }
+}
+
+/// Coverage points for faults to aim at. They are reached on the replica's machine.
+fn mark(step: Step) {
+    match step {
+        Step::BecameLeader { .. } => rt::reachable!("watch: a replica was elected"),
+        Step::SnapshotInstalled { .. } => rt::reachable!("watch: a snapshot was installed"),
+        Step::Removed => rt::reachable!("watch: a replica was deleted"),
+        _ => {}
     }
 }
 

@@ -1,7 +1,7 @@
 //! Machines of a run: the cluster's nodes, watched over by a supervisor, and the clients.
 
 use crate::checkers::watch::Watch;
-use crate::scenario::{Knobs, client_ip, ip_of, machine_names};
+use crate::scenario::{Chores, Knobs, SPARES, client_ip, ip_of, machine_names};
 use parking_lot::Mutex;
 use replica::NodeId;
 use replica::driver::DriverError;
@@ -9,7 +9,7 @@ use rt::process::Termination;
 use rt::sim::World;
 use rt::sim::machine::MachineId;
 use seedstorm::{Nemesis, Stage};
-use server::StartError;
+use server::{NodeOptions, StartError};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
@@ -26,6 +26,8 @@ pub(crate) struct Ended {
     reason: String,
     /// Its store said no: that is what it does when its disk does.
     store: bool,
+    /// It found that it is no member any more.
+    is_removed: bool,
 }
 
 /// News of processes that ended.
@@ -43,9 +45,31 @@ pub(crate) struct Lived {
     older: AtomicBool,
     /// Why the older version did not run, if it did not.
     refused: Mutex<Option<String>>,
+    /// What it is started with; `None` while the machine is out of service.
+    options: Mutex<Option<NodeOptions>>,
+    /// The operator removes it, so it is to end by itself.
+    retires: AtomicBool,
 }
 
 impl Lived {
+    pub(crate) fn options(&self) -> Option<NodeOptions> {
+        self.options.lock().clone()
+    }
+
+    /// Holds from the machine's next start.
+    pub(crate) fn set_options(&self, options: Option<NodeOptions>) {
+        *self.options.lock() = options;
+    }
+
+    /// When the node next ends as removed, that is no violation, and the machine goes out of service.
+    pub(crate) fn expect_retirement(&self) {
+        self.retires.store(true, Ordering::Relaxed);
+    }
+
+    pub(crate) fn has_retired(&self) -> bool {
+        self.options.lock().is_none()
+    }
+
     /// True if nothing has started it anew so far.
     pub(crate) fn is_first(&self) -> bool {
         self.starts.load(Ordering::Relaxed) == 1
@@ -71,28 +95,32 @@ pub(crate) fn place_nodes(
     knobs: &Knobs,
     watch: &Arc<Watch>,
 ) -> (BTreeMap<String, MachineId>, Lives, Endings) {
-    let names = machine_names(knobs.cluster.workers);
     let (sender, endings) = mpsc::unbounded_channel();
     let mut lives = Lives::new();
-    let first_format = knobs.first_format();
-    let place = |(id, name): (NodeId, String)| {
-        let mut options = knobs.node_options(id);
-        options.observer = Some(watch.clone());
-        let (sender, place, lived) = (sender.clone(), name.clone(), Arc::<Lived>::default());
+    let mut place = |number: u64, name: String, options: Option<NodeOptions>| {
+        let first_format = if options.is_some() { knobs.first_format() } else { replica::format::FORMAT };
+        let lived = Arc::new(Lived { options: Mutex::new(options), ..Lived::default() });
         lives.insert(name.clone(), lived.clone());
-        let machine = world.add_machine(&name, ip_of(id), move || {
-            let mut options = options.clone();
+        let (sender, place, watch) = (sender.clone(), name.clone(), watch.clone());
+        let machine = world.add_machine(&name, ip_of(number), move || {
             let older = lived.older.load(Ordering::Relaxed);
-            if older {
-                options.tuning.format = OLDEST;
-            } else if lived.starts.fetch_add(1, Ordering::Relaxed) == 0 {
-                options.tuning.format = first_format;
-            }
+            let options = lived.options().map(|mut options| {
+                options.observer = Some(watch.clone());
+                if older {
+                    options.tuning.format = OLDEST;
+                } else if lived.starts.fetch_add(1, Ordering::Relaxed) == 0 {
+                    options.tuning.format = first_format;
+                }
+                options
+            });
             let (place, sender, lived) = (place.clone(), sender.clone(), lived.clone());
             async move {
+                let Some(options) = options else { return };
                 let Some(ended) = node(options, place).await else { return };
                 if older {
                     *lived.refused.lock() = Some(ended.reason);
+                } else if ended.is_removed && lived.retires.swap(false, Ordering::Relaxed) {
+                    lived.set_options(None);
                 } else {
                     // Nobody listens any more at the end of the run.
                     let _ = sender.send(ended);
@@ -101,7 +129,12 @@ pub(crate) fn place_nodes(
         });
         (name, machine)
     };
-    let machines = knobs.nodes().into_iter().zip(names).map(place).collect();
+    let founders = knobs.nodes().into_iter().zip(machine_names(knobs.cluster.workers));
+    let mut machines: BTreeMap<_, _> =
+        founders.map(|(id, name)| place(id, name, Some(knobs.node_options(id)))).collect();
+    let needed = Chores::of(&knobs.values).machines();
+    let spares = (0..).zip(SPARES).filter(|(_, name)| needed.contains(name));
+    machines.extend(spares.map(|(spare, name)| place(knobs.spare_number(spare), name.into(), None)));
     (machines, lives, endings)
 }
 
@@ -116,7 +149,7 @@ pub(crate) async fn upgrade(
         return;
     }
     for (name, machine) in machines {
-        if lives.get(name).is_some_and(|lived| lived.is_first()) {
+        if !SPARES.contains(&name.as_str()) && lives.get(name).is_some_and(|lived| lived.is_first()) {
             nemesis.restart(*machine, RESTART).await;
             // The others are to have a leader again before the next one goes.
             rt::time::sleep(RESTART * 4 * knobs.pace()).await;
@@ -125,7 +158,7 @@ pub(crate) async fn upgrade(
 }
 
 /// A node's process. It ends when it must not go on, which it tells, and when it is asked to.
-async fn node(options: server::NodeOptions, machine: String) -> Option<Ended> {
+async fn node(options: NodeOptions, machine: String) -> Option<Ended> {
     let node = options.id;
     // Every node lives on a machine.
     let mut termination = Termination::listen().ok()?;
@@ -133,6 +166,7 @@ async fn node(options: server::NodeOptions, machine: String) -> Option<Ended> {
         started = server::start(options) => started,
         () = termination.asked() => return None,
     };
+    let mut is_removed = false;
     let (reason, store) = match started {
         Err(error) => (error.to_string(), is_store_error(&error)),
         Ok(mut node) => {
@@ -148,11 +182,14 @@ async fn node(options: server::NodeOptions, machine: String) -> Option<Ended> {
             };
             match ended {
                 Err(error) => (error.to_string(), error.is_store()),
-                Ok(()) => ("its driver ended".into(), false),
+                Ok(()) => {
+                    is_removed = true;
+                    ("it takes itself for removed from the cluster".into(), false)
+                }
             }
         }
     };
-    Some(Ended { machine, node, reason, store })
+    Some(Ended { machine, node, reason, store, is_removed })
 }
 
 fn is_store_error(error: &StartError) -> bool {

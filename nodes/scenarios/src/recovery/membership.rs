@@ -3,6 +3,7 @@
 //! everybody back.
 
 use super::aftermath::Aftermath;
+use super::census::Table;
 use parking_lot::Mutex;
 use rt::time;
 use serde_json::Value;
@@ -12,6 +13,43 @@ use std::time::Duration;
 
 /// Pause between two looks.
 const PAUSE: Duration = Duration::from_millis(500);
+
+/// The machines that are in service, which the operator changes, and the newest table of members that it has seen.
+#[derive(Clone)]
+pub(crate) struct Roster {
+    endpoints: Arc<Mutex<BTreeMap<String, String>>>,
+    table: Arc<Mutex<Option<Table>>>,
+}
+
+impl Roster {
+    pub(crate) fn new(endpoints: BTreeMap<String, String>) -> Self {
+        Roster { endpoints: Arc::new(Mutex::new(endpoints)), table: Arc::default() }
+    }
+
+    /// API addresses by machine.
+    pub(crate) fn endpoints(&self) -> BTreeMap<String, String> {
+        self.endpoints.lock().clone()
+    }
+
+    pub(crate) fn enter(&self, machine: &str, api: &str) {
+        self.endpoints.lock().insert(machine.into(), api.into());
+    }
+
+    pub(crate) fn strike(&self, machine: &str) {
+        self.endpoints.lock().remove(machine);
+    }
+
+    pub(crate) fn newest_table(&self) -> Option<Table> {
+        self.table.lock().clone()
+    }
+
+    pub(crate) fn saw(&self, table: &Table) {
+        let mut newest = self.table.lock();
+        if newest.as_ref().is_none_or(|newest| newest.version < table.version) {
+            *newest = Some(table.clone());
+        }
+    }
+}
 
 /// What the last look found.
 #[derive(Clone, Default)]
@@ -24,9 +62,10 @@ impl Membership {
     }
 
     /// Looks again and again, until the machine that it runs on ends.
-    pub(crate) async fn look(self, from: Aftermath) {
+    pub(crate) async fn look(self, mut from: Aftermath, roster: Roster) {
         let http = rt::http::Client::new(rt::http::ClientOptions::default());
         loop {
+            from.endpoints = roster.endpoints();
             let found = settled(&http, &from).await.map(|settled| settled.nodes).unwrap_or_default();
             *self.0.lock() = found;
             time::sleep(PAUSE).await;

@@ -12,7 +12,7 @@ use rt::sim::World;
 use rt::sim::machine::MachineId;
 use rt::sim::task::JoinHandle;
 use rt::time::{self, Instant};
-use server::backup::BackupOptions;
+use server::backup::{BackupError, BackupOptions};
 use server::{NodeOptions, Role};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -22,19 +22,19 @@ use std::sync::Arc;
 const FIRST: u64 = 200;
 /// Nodes that start at the same time.
 const TOGETHER: u64 = 3;
-const FILE: &str = "/backup/file";
+pub(crate) const FILE: &str = "/backup/file";
 
 /// A new cluster in the making.
 pub(crate) struct Restored {
     /// Its nodes' machines and options. The first one gets the data.
     nodes: Vec<(MachineId, NodeOptions)>,
-    taking: JoinHandle<Result<(), String>>,
+    taking: JoinHandle<Result<(), BackupError>>,
 }
 
 impl Restored {
     /// Begins to back the cluster up, if the knobs say so. Where messages still come from a broker in the end, they go
     /// to the first cluster: then that one is read.
-    pub(crate) fn begin(world: &Arc<World>, knobs: &Knobs) -> Option<Self> {
+    pub(crate) fn begin(world: &Arc<World>, knobs: &Knobs, apis: Vec<String>) -> Option<Self> {
         let count = match knobs.cluster.restored {
             0 => return None,
             1 => 1,
@@ -45,18 +45,14 @@ impl Restored {
         }
         let place = |options: NodeOptions| {
             let name = format!("restored-{}", options.id);
-            (world.add_machine(&name, ip_of(number(options.id)), std::future::pending::<()>), options)
+            (world.add_machine(&name, ip_of(FIRST + options.id - 1), std::future::pending::<()>), options)
         };
-        let nodes: Vec<(MachineId, NodeOptions)> = options(knobs, count).into_iter().map(place).collect();
+        let nodes: Vec<(MachineId, NodeOptions)> =
+            options(knobs, FIRST, count).into_iter().map(place).collect();
         let (machine, options) = nodes.first()?;
-        let apis = knobs.nodes().into_iter().map(api_of).collect();
         let asked =
             BackupOptions { apis, token: options.token.clone(), tls: None, file: PathBuf::from(FILE) };
-        let taking = world.spawn_on(*machine, async move {
-            let folder = rt::task::blocking(|| rt::disk::create_durable_dir(Path::new("/backup"))).await;
-            folder.map_err(|error| error.to_string())?;
-            server::backup::take(&asked, &mut |_| ()).await.map(drop).map_err(|error| error.to_string())
-        });
+        let taking = world.spawn_on(*machine, take(asked));
         Some(Restored { nodes, taking })
     }
 
@@ -67,16 +63,11 @@ impl Restored {
     /// Why there is none.
     pub(crate) async fn start(self, world: &World) -> Result<String, String> {
         let Restored { nodes, taking } = self;
-        taking.await.map_err(|error| error.to_string())??;
+        taking.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
         let (Some((first, options)), Some((last, joined))) = (nodes.first(), nodes.last()) else {
             return Err("there is no machine for it".into());
         };
-        let data = options.data.clone();
-        let restoring = world.spawn_on(*first, async move {
-            let restore = move || server::restore::restore(Path::new(FILE), &data, 1, &mut |_, _| ());
-            rt::task::blocking(restore).await.map(drop).map_err(|error| error.to_string())
-        });
-        restoring.await.map_err(|error| error.to_string())??;
+        restore(world, *first, options).await?;
         let start = |(machine, options): &(MachineId, NodeOptions)| {
             world.spawn_on(*machine, start_node(options.clone()))
         };
@@ -90,6 +81,35 @@ impl Restored {
         }
         Ok(joined.listen.clone())
     }
+}
+
+/// Takes a backup, into a folder that is made for it.
+pub(crate) async fn take(asked: BackupOptions) -> Result<(), BackupError> {
+    let folder = rt::task::blocking(|| rt::disk::create_durable_dir(Path::new("/backup"))).await;
+    folder.map_err(|source| BackupError::File { path: asked.file.clone(), source })?;
+    server::backup::take(&asked, &mut |_| ()).await.map(drop)
+}
+
+/// Makes the backup on a machine the data of its node.
+pub(crate) async fn restore(world: &World, machine: MachineId, options: &NodeOptions) -> Result<(), String> {
+    let data = options.data.clone();
+    let restore = move || server::restore::restore(Path::new(FILE), &data, 1, &mut |_, _| ());
+    let restoring = world.spawn_on(machine, async move { rt::task::blocking(restore).await.map(drop) });
+    restoring.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
+}
+
+/// Starts the only node of a restored cluster, and waits until it is ready.
+pub(crate) async fn start_alone(
+    world: &World,
+    machine: MachineId,
+    options: NodeOptions,
+) -> Result<(), String> {
+    let starting = world.spawn_on(machine, async move {
+        let (api, token) = (options.listen.clone(), options.token.clone());
+        start_node(options).await?;
+        takes_part(api, token).await
+    });
+    starting.await.map_err(|error| error.to_string())?
 }
 
 /// Starts a node that lives as long as the world does.
@@ -109,19 +129,15 @@ async fn takes_part(api: String, token: String) -> Result<(), String> {
             return Ok(());
         }
         if Instant::now() >= deadline {
-            return Err(format!("a node that started beside the restored one has no part in it: {words}"));
+            return Err(format!("a node of the restored cluster has no part in it: {words}"));
         }
         time::sleep(PAUSE).await;
     }
 }
 
-/// Number of the machine that node `id` lives on.
-fn number(id: NodeId) -> u64 {
-    FIRST + id - 1
-}
-
-/// Those of the nodes 1 to `count` of a cluster of its own.
-fn options(knobs: &Knobs, count: u64) -> Vec<NodeOptions> {
+/// Those of the nodes 1 to `count` of a cluster of its own, on the machines from number `first` on.
+pub(crate) fn options(knobs: &Knobs, first: u64, count: u64) -> Vec<NodeOptions> {
+    let number = |id: NodeId| first + id - 1;
     let like = knobs.node_options(1);
     let peers: BTreeMap<NodeId, String> = (1..=count).map(|id| (id, peer_of(number(id)))).collect();
     // Its own one, where the nodes have certificates in place of a secret: nobody else joins it.

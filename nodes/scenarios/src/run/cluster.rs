@@ -2,18 +2,25 @@
 
 use super::BOOT;
 use crate::checkers::availability::{self, Probe, Schedule};
-use crate::checkers::facts::{Facts, Left};
+use crate::checkers::documents::Documents;
+use crate::checkers::everywhere::{self, Question};
+use crate::checkers::facts::{Facts, Left, Notes};
 use crate::checkers::true_time;
 use crate::checkers::watch::Watch;
 use crate::machines::hooks::Hooks;
 use crate::machines::place::{Lives, place_clients, place_nodes, supervise, upgrade};
 use crate::models::Models;
+use crate::operator::{Operator, Site};
 use crate::recovery::aftermath::{Aftermath, RECOVERY, REPLACEMENT};
-use crate::recovery::membership::Membership;
+use crate::recovery::census;
+use crate::recovery::membership::{Membership, Roster};
 use crate::recovery::restored::Restored;
 use crate::recovery::ruined::{self, Heard};
 use crate::scenario::workload::{ClientContext, Workload};
-use crate::scenario::{Arrivals, Knobs, TOKEN, api_of, client_names, machine_names};
+use crate::scenario::{
+    Arrivals, Chores, Knobs, OPERATOR, OPERATOR_NUMBER, Records, SPARES, TOKEN, api_of, client_names, ip_of,
+    machine_names,
+};
 use rt::sim::machine::MachineId;
 use rt::sim::rng::{Purpose, Rng};
 use rt::sim::{World, post_mortem};
@@ -32,6 +39,8 @@ const STOP: Duration = Duration::from_secs(15);
 
 /// The number of who looks in the end, beyond those of clients.
 const AFTER: u32 = 1000;
+/// The number of the client that writes documents.
+const ARCHIVIST: u32 = 1001;
 
 pub(crate) struct Cluster {
     stage: Stage,
@@ -46,6 +55,9 @@ pub(crate) struct Cluster {
     clients: Vec<MachineId>,
     system: Arc<dyn Workload>,
     aftermath: Aftermath,
+    roster: Roster,
+    operator: Arc<Operator>,
+    documents: Option<Documents>,
     hooks: Hooks,
     /// What was found so far.
     facts: RefCell<Facts>,
@@ -73,16 +85,27 @@ impl Cluster {
         };
         let aftermath = aftermath(&world, &plan, &knobs, &names);
         let hooks = Hooks::new(&world, &knobs, &watch, &machines, &lives);
-        let others = client_names(knobs.cluster.clients).into_iter().zip(clients[1..].iter().copied());
-        let others = others.chain(knobs.system.place(&world, &knobs.values));
+        let (roster, notes) = (Roster::new(aftermath.endpoints.clone()), Notes::default());
         let nemesis = nemesis(&world, &watch, machines.clone())
-            .with_atlas(atlas(&world, &plan, &knobs, &aftermath, clients[0]))
-            .with_clients(others.collect())
+            .with_atlas(atlas(&plan, &knobs, &aftermath, &roster, clients[0]))
+            .with_clients(outsiders(&world, &knobs, &clients))
             .with_hooks(Arc::new(hooks.clone()))
             .with_stop_bound(STOP * knobs.pace());
         stage.set_nemesis(nemesis.clone());
-        supervise(nemesis, stage.clone(), machines.clone(), endings);
-        let nothing_yet = || Facts::nothing_yet(system.clone(), &knobs);
+        supervise(nemesis.clone(), stage.clone(), machines.clone(), endings);
+        let operator = Operator::new(Site {
+            world,
+            nemesis,
+            knobs: knobs.clone(),
+            machines: machines.clone(),
+            lives: lives.clone(),
+            roster: roster.clone(),
+            desk: clients[0],
+            is_careful: plan.faults.iter().any(|fault| fault.kind.damages()),
+            notes: notes.clone(),
+        });
+        let documents = Documents::new(Records::of(&knobs.values), notes.clone());
+        let nothing_yet = || Facts::nothing_yet(system.clone(), &knobs, notes.clone());
         leave(nothing_yet(), watch.clone(), names.clone(), left);
         let facts = RefCell::new(nothing_yet());
         let (heard, restored, probe) = Default::default();
@@ -97,6 +120,9 @@ impl Cluster {
             clients,
             system,
             aftermath,
+            roster,
+            operator,
+            documents,
             hooks,
             facts,
             heard,
@@ -133,6 +159,52 @@ impl Cluster {
         self.plan.faults.iter().any(|fault| fault.kind.is_beyond())
     }
 
+    /// Looks at the machines that are in service now.
+    fn in_service(&self) -> Aftermath {
+        Aftermath { endpoints: self.roster.endpoints(), ..self.aftermath.clone() }
+    }
+
+    /// The context of a client of the load. It knows the spare machines too, which refuse it until they run.
+    fn context(&self, number: u32, rng: Rng, stop: &Arc<AtomicBool>) -> ClientContext {
+        let mut context = ClientContext::new(&self.knobs, number, rng, stop.clone());
+        let spares = (0..).zip(SPARES).filter(|(_, name)| self.machines.contains_key(*name));
+        context.endpoints.extend(spares.map(|(spare, _)| api_of(self.knobs.spare_number(spare))));
+        context
+    }
+
+    /// Starts the clients that work beside those of the system.
+    fn onlookers(&self, stop: &Arc<AtomicBool>) -> Vec<JoinHandle<()>> {
+        let (world, mut tasks) = (self.stage.world(), Vec::new());
+        if let Some(documents) = self.documents.clone().filter(|_| !self.is_ruined()) {
+            let context =
+                self.context(ARCHIVIST, Rng::numbered(self.plan.seed, Purpose::Workload, ARCHIVIST), stop);
+            tasks.push(world.spawn_on(self.clients[0], documents.run(context)).into());
+        }
+        if everywhere::is_wanted(&self.plan) && self.knobs.pace() == 1 && !self.knobs.is_alone() {
+            let answers = self.facts.borrow().everywhere.clone();
+            let ask = |question| answers.clone().ask(question, self.aftermath.clone(), stop.clone());
+            let questions = Question::all(&self.aftermath).into_iter();
+            tasks.extend(questions.map(|question| world.spawn_on(self.clients[0], ask(question)).into()));
+        }
+        tasks
+    }
+
+    /// Whether everything comes back, and then whether each node serves and is what the table of members says.
+    async fn inspect(&self) {
+        let (aftermath, table) = (self.in_service(), self.roster.newest_table());
+        let notes = self.facts.borrow().notes.clone();
+        let liveness = self.outside(async move {
+            let liveness = aftermath.liveness().await;
+            if check::judge_liveness(&liveness).is_empty() {
+                everywhere::unanswered(&aftermath).await.into_iter().for_each(|it| notes.add("liveness", it));
+                census::take(&aftermath, table).await.into_iter().for_each(|it| notes.add("members", it));
+            }
+            liveness
+        });
+        let liveness = liveness.await;
+        self.facts.borrow_mut().liveness = liveness;
+    }
+
     /// Runs `future` on the machine of who looks in from outside; `None` if it was killed, which no fault does.
     async fn outside<T: Send + 'static>(
         &self,
@@ -151,7 +223,7 @@ impl Phases for Cluster {
     fn clients(&self, stop: Arc<AtomicBool>) -> Vec<JoinHandle<()>> {
         let start = |(number, machine): (u32, &MachineId)| {
             let rng = Rng::numbered(self.plan.seed, Purpose::Workload, number);
-            let mut context = ClientContext::new(&self.knobs, number + 1, rng, stop.clone());
+            let mut context = self.context(number + 1, rng, &stop);
             context.arrivals = Arrivals::of(&self.plan, &self.knobs, number);
             self.stage.world().spawn_on(*machine, self.system.client(context)).into()
         };
@@ -166,7 +238,12 @@ impl Phases for Cluster {
                 self.probe.clone().ask(world.clone(), node.clone(), endpoint.clone(), schedule, stop.clone());
             world.spawn_on(self.clients[0], asking).into()
         });
-        workload.chain(probe).collect()
+        let mut tasks: Vec<_> = workload.chain(probe).collect();
+        tasks.extend(self.onlookers(&stop));
+        if !self.is_ruined() {
+            self.operator.begin();
+        }
+        tasks
     }
 
     async fn finish(&self) {
@@ -174,14 +251,14 @@ impl Phases for Cluster {
     }
 
     async fn recover(&self) {
-        let aftermath = self.aftermath.clone();
         if self.is_ruined() {
-            let heard = self.outside(ruined::ask(aftermath)).await;
+            let heard = self.outside(ruined::ask(self.aftermath.clone())).await;
             self.heard.replace(heard);
         } else {
-            self.restored.replace(Restored::begin(self.stage.world(), &self.knobs));
-            let liveness = self.outside(async move { aftermath.liveness().await }).await;
-            self.facts.borrow_mut().liveness = liveness;
+            self.operator.finish().await;
+            let apis = self.roster.endpoints().into_values().collect();
+            self.restored.replace(Restored::begin(self.stage.world(), &self.knobs, apis));
+            self.inspect().await;
         }
     }
 
@@ -197,6 +274,7 @@ impl Phases for Cluster {
             self.facts.borrow_mut().ruin = Some(ruin);
             return collected;
         }
+        context.endpoints = self.roster.endpoints().into_values().collect();
         let restored = self.restored.take();
         if let Some(restored) = restored {
             match restored.start(world).await {
@@ -204,7 +282,12 @@ impl Phases for Cluster {
                 Err(reason) => self.facts.borrow_mut().unrestored = Some(reason),
             }
         }
-        self.outside(self.system.collect(context)).await.unwrap_or(false)
+        let collected = self.outside(self.system.collect(context.clone())).await.unwrap_or(false);
+        if let Some(documents) = self.documents.clone().filter(|_| collected) {
+            self.outside(documents.collect(context.clone())).await;
+        }
+        self.operator.audit_backup(&*self.system, context).await;
+        collected
     }
 }
 
@@ -218,7 +301,9 @@ fn leave(facts: Facts, watch: Arc<Watch>, names: BTreeMap<u64, String>, left: Le
 
 fn aftermath(world: &Arc<World>, plan: &Plan, knobs: &Knobs, names: &BTreeMap<u64, String>) -> Aftermath {
     // Groups may still be on their way to where regions want them.
-    let moves = knobs.cluster.regions.is_some() || plan.faults.iter().any(|fault| fault.kind.damages());
+    let moves = knobs.cluster.regions.is_some()
+        || Chores::of(&knobs.values).changes_from_ms().is_some()
+        || plan.faults.iter().any(|fault| fault.kind.damages());
     Aftermath {
         world: world.clone(),
         endpoints: names.iter().map(|(id, name)| (name.clone(), api_of(*id))).collect(),
@@ -226,6 +311,20 @@ fn aftermath(world: &Arc<World>, plan: &Plan, knobs: &Knobs, names: &BTreeMap<u6
         recovery: if moves { REPLACEMENT } else { RECOVERY } * knobs.pace(),
         probes: Aftermath::probes(knobs.partitions()),
     }
+}
+
+/// The machines beside the nodes' that faults of the network may hit. The system's own and the operator's are placed.
+fn outsiders(world: &World, knobs: &Knobs, clients: &[MachineId]) -> BTreeMap<String, MachineId> {
+    let mut all: BTreeMap<_, _> =
+        client_names(knobs.cluster.clients).into_iter().zip(clients[1..].iter().copied()).collect();
+    all.extend(knobs.system.place(world, &knobs.values));
+    if Chores::of(&knobs.values).backup_at_ms.is_some() {
+        all.insert(
+            OPERATOR.into(),
+            world.add_machine(OPERATOR, ip_of(OPERATOR_NUMBER), std::future::pending::<()>),
+        );
+    }
+    all
 }
 
 fn nemesis(world: &Arc<World>, watch: &Arc<Watch>, machines: BTreeMap<String, MachineId>) -> Nemesis {
@@ -239,13 +338,13 @@ fn nemesis(world: &Arc<World>, watch: &Arc<Watch>, machines: BTreeMap<String, Ma
 
 /// Lets the nemesis damage a machine when all others are full members. Somebody has to look for that; who
 /// plans no damage need not.
-fn atlas(world: &Arc<World>, plan: &Plan, knobs: &Knobs, aftermath: &Aftermath, from: MachineId) -> Atlas {
+fn atlas(plan: &Plan, knobs: &Knobs, aftermath: &Aftermath, roster: &Roster, from: MachineId) -> Atlas {
     if knobs.is_alone() {
         return Atlas::without_copies();
     }
     let membership = Membership::default();
     if plan.faults.iter().any(|fault| fault.kind.damages()) {
-        world.spawn_on(from, membership.clone().look(aftermath.clone()));
+        aftermath.world.spawn_on(from, membership.clone().look(aftermath.clone(), roster.clone()));
     }
     Atlas::new(Arc::new(move |machine| membership.of(machine)))
 }

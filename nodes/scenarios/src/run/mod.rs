@@ -12,7 +12,7 @@ use crate::checkers::facts::{Facts, Left};
 pub use crate::checkers::latency::Latency;
 use crate::recovery::aftermath::{RECOVERY, REPLACEMENT};
 use crate::scenario::workload::OperationSpan;
-use crate::scenario::{ClusterKnobs, Knobs};
+use crate::scenario::{Chores, ClusterKnobs, Knobs};
 use cluster::Cluster;
 use reports::model::{SeedResult, SeedVerdict};
 use reports::recording::Recording;
@@ -168,7 +168,11 @@ fn simulated_limit(plan: &Plan, pace: u32) -> Duration {
     let faults = plan.faults.iter().map(|fault| fault.at_ms + fault.for_ms).max().unwrap_or(0);
     let load = Duration::from_millis(plan.duration_ms.max(faults) + MOST_ROLLING_MS);
     let series = u32::try_from(ClusterKnobs::of(&plan.knobs).series).unwrap_or(u32::MAX);
-    (BOOT * pace + load + REPLACEMENT * pace + RECOVERY * series.saturating_add(2)) * 2
+    let chores = Chores::of(&plan.knobs).values().into_iter().filter(|(name, _)| name.ends_with("_at_ms"));
+    // No chore has more than four steps.
+    let chores: Duration =
+        chores.map(|(_, at_ms)| Duration::from_millis(at_ms) + REPLACEMENT * pace * 4).sum();
+    (BOOT * pace + load + chores + REPLACEMENT * pace + RECOVERY * series.saturating_add(2)) * 2
 }
 
 /// A panic in node code is a finding; everything else that ends a run early is the harness's fault.

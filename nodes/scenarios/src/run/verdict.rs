@@ -4,7 +4,7 @@ use super::BOOT;
 use crate::checkers::facts::Facts;
 use crate::checkers::latency::Latency;
 use crate::checkers::outages::{by_fault, outages};
-use crate::checkers::{availability, leaders, true_time, writes};
+use crate::checkers::{availability, everywhere, leaders, true_time, writes};
 use crate::scenario::workload::{OperationSpan, OutcomeKind};
 use check::Violation;
 use check::linearizability::{CoreOperation, Judgement, Undecided};
@@ -29,7 +29,9 @@ pub(crate) fn judge(result: &mut SeedResult, observed: &Observed<Facts>) {
     findings.extend(writes::judge(observed).iter().map(Finding::from));
     findings.extend(availability::judge(&facts.served, &facts.course).iter().map(Finding::from));
     findings.extend(facts.latency.and_then(Latency::judge).iter().map(Finding::from));
+    findings.extend(everywhere::judge(observed));
     findings.extend(judge_stored(observed));
+    findings.extend(facts.notes.all());
     let ordered = if facts.course.collected { facts.system.linearizability() } else { Judgement::default() };
     result.violations.extend(findings.into_iter().map(violation));
     result.violations.extend(with_windows(&ordered));

@@ -1,10 +1,10 @@
 //! Knobs of a plan: what may be set, and what nodes are started with because of it.
 
-use super::System;
 use super::places::{
     TOKEN, api_of, certificates, client_names, ip_of, machine_names, peer_of, secret, selectors,
 };
 use super::regions::region_of;
+use super::{Chores, Records, System};
 use replica::NodeId;
 use replica::envelope::KeyMemory;
 use replica::format::FORMAT;
@@ -99,7 +99,7 @@ fn drift_ppm_max(plan: &Plan) -> u64 {
 impl Knobs {
     /// Those of a plan for that system.
     pub(crate) fn checked(plan: &Plan, system: &'static dyn System) -> Result<Self, PlanError> {
-        plan.check_knobs(&[ClusterKnobs::ALL, system.knobs()].concat())?;
+        plan.check_knobs(&[ClusterKnobs::ALL, Chores::ALL, Records::ALL, system.knobs()].concat())?;
         let cluster = ClusterKnobs::of(&plan.knobs);
         let is_besieged = plan.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Hostile { .. }));
         let drift_ppm_max = drift_ppm_max(plan);
@@ -111,6 +111,7 @@ impl Knobs {
         }
         let mut machines = [machine_names(cluster.workers), client_names(cluster.clients)].concat();
         machines.extend(system.machines(&plan.knobs).into_iter().map(str::to_owned));
+        machines.extend(Chores::of(&plan.knobs).machines().into_iter().map(str::to_owned));
         machines.extend(selectors(cluster.partitions));
         plan.check(&machines)?;
         Ok(knobs)
@@ -181,7 +182,7 @@ impl Knobs {
                 bytes: knobs.key_memory_bytes.unwrap_or(standard.key_memory.bytes),
             },
             // A machine's memory is small here: there are many of them.
-            cache_bytes: 1 << 20,
+            cache_bytes: size(Some(Records::of(&self.values).cache_kib << 10), standard.cache_bytes),
             // So are its disk and what is kept for others.
             read_only_below_bytes: 64 << 10,
             reserve_bytes: 256 << 10,
@@ -221,5 +222,30 @@ impl Knobs {
         }
         self.system.configure(&self.values, ip_of(id), &mut options);
         options
+    }
+
+    /// Number of the address of the first or the second spare machine.
+    pub(crate) fn spare_number(&self, spare: u64) -> u64 {
+        self.cluster.workers + 2 + spare
+    }
+
+    /// The configuration of node `id`, on the machine with another number.
+    pub(crate) fn options_elsewhere(&self, id: NodeId, number: u64) -> NodeOptions {
+        let mut options =
+            NodeOptions { listen: api_of(number), peer_listen: peer_of(number), ..self.node_options(id) };
+        options.peers.insert(id, peer_of(number));
+        self.system.configure(&self.values, ip_of(number), &mut options);
+        options
+    }
+
+    /// Options of a worker that has no id yet, and asks the founders for one.
+    pub(crate) fn joining_options(&self, name: &str, number: u64) -> NodeOptions {
+        let like = self.options_elsewhere(self.cluster.workers + 1, number);
+        let founders = self.nodes().into_iter().map(peer_of).collect();
+        let NodeOptions { id, join, rebuild, role, control, peer, peers, .. } =
+            NodeOptions::joining(founders, Role::Worker, &like.peer_listen, &like.listen, like.data.clone());
+        let region =
+            self.cluster.regions.map(|regions| format!("region-{}", region_of(1 + number % 3, 3, regions)));
+        NodeOptions { id, join, rebuild, role, control, peer, peers, region, name: Some(name.into()), ..like }
     }
 }

@@ -3,20 +3,26 @@
 
 pub mod abuse;
 mod arrivals;
+mod chores;
 mod deposed;
 mod draw;
 mod knobs;
 mod places;
+mod records;
 mod regions;
 mod sequences;
 mod system;
 pub mod workload;
 
 pub use arrivals::Arrivals;
+pub use chores::Chores;
+pub(crate) use chores::{OPERATOR, SPARES};
 pub(crate) use deposed::CROWD;
 pub use draw::Draw;
 pub use knobs::{ClusterKnobs, Knobs};
+pub(crate) use places::OPERATOR_NUMBER;
 pub use places::{TOKEN, api_of, client_ip, client_names, ip_of, machine_names, peer_of, secret};
+pub use records::Records;
 use regions::lost_regions;
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::draw::{DrawInput, FaultProfile, Strategy, add_aimed, draw, draw_together};
@@ -88,9 +94,19 @@ impl Scenario {
         let mut plan = if self.fixed { self.measured(seed) } else { self.drawn(seed) };
         let kinds = self.kinds();
         if self.fixed || !sequences::arrange(&mut plan, &kinds) {
-            self.draw_faults(&mut plan, kinds);
+            self.draw_faults(&mut plan, kinds.clone());
+            // A fault that comes alone stays alone.
+            if self.has_operator() && plan.faults.len() > 1 {
+                chores::add(&mut plan, &kinds);
+            }
         }
         plan
+    }
+
+    /// The other profiles have expectations of their own.
+    fn has_operator(&self) -> bool {
+        use FaultProfile::{Clock, Disk, Network, Swarm, Upgrade};
+        !self.fixed && matches!(self.faults, Swarm | Network | Disk | Clock | Upgrade)
     }
 
     fn draw_faults(&self, plan: &mut Plan, kinds: Vec<&'static str>) {
@@ -119,6 +135,10 @@ impl Scenario {
         let own = self.system.draw(&draw, &mut cluster);
         let mut knobs = cluster.values();
         knobs.extend(own);
+        // Distri's own clients count the documents.
+        if self.has_operator() && self.system.name() != "distri" {
+            knobs.extend(Records::draw(&draw, &cluster));
+        }
         Plan { scenario: self.name.into(), seed, duration_ms, world, knobs, faults: Vec::new() }
     }
 }

@@ -43,6 +43,9 @@ pub(super) fn certificates() -> Mutual {
     Mutual::new(&own, &Authorities::new(&authority).expect("an authority")).expect("signed by it")
 }
 
+/// Number of the operator's address: no plan has so many nodes.
+pub(crate) const OPERATOR_NUMBER: u64 = 210;
+
 /// Address of a node's machine.
 pub fn ip_of(id: NodeId) -> IpAddr {
     // A plan has 101 nodes at most.

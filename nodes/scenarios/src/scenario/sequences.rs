@@ -29,6 +29,8 @@ const ALL: &[Sequence] = &[
     Sequence { chance: 0.2, kinds: &["reset_connections"], faults: lost_answers },
     Sequence { chance: 0.2, kinds: &["cut_symmetric"], faults: old_nearby },
     Sequence { chance: 0.035, kinds: &["disk_full", "crash"], faults: full_under_the_log },
+    Sequence { chance: 0.12, kinds: &["disks_full"], faults: long_without_room },
+    Sequence { chance: 0.15, kinds: &["clock_offset", "crash", "cut_symmetric"], faults: wrong_minority },
 ];
 
 /// What a sequence may change beside the faults.
@@ -210,6 +212,48 @@ fn full_under_the_log(rng: &mut Rng, scene: &mut Scene) -> Vec<Fault> {
     let kind = FaultKind::Crash { nodes: vec![node.clone()] };
     let crash = Fault { at_ms: at_ms + rng.between(400, 900), for_ms: 300, kind };
     vec![Fault { at_ms, for_ms: 1500, kind: FaultKind::DiskFull { node, free_bytes: 0 } }, crash]
+}
+
+/// One disk, or all of them, stay below the mark for longer than any outage may last.
+fn long_without_room(rng: &mut Rng, scene: &mut Scene) -> Vec<Fault> {
+    let all = scene.machines();
+    let nodes = if rng.chance(0.5) { Vec::from_iter(rng.pick(&all).cloned()) } else { all };
+    let kind = FaultKind::DisksFull { nodes, free_bytes: rng.below(60 << 10) };
+    vec![Fault { at_ms: rng.between(1000, 3000), for_ms: rng.between(11_000, 13_000), kind }]
+}
+
+/// As many clocks as may be are wrong, and agree with each other. Nodes start and are cut off meanwhile.
+fn wrong_minority(rng: &mut Rng, scene: &mut Scene) -> Vec<Fault> {
+    let usual = ClusterKnobs::default();
+    let cluster = &mut scene.cluster;
+    (cluster.workers, cluster.models, cluster.first_format) = (rng.between(2, 4), 0, usual.first_format);
+    scene.duration_ms = 16_000;
+    let mut right = scene.machines();
+    let first = rng.below(right.len() as u64) as usize;
+    right.rotate_left(first);
+    let wrong = right.split_off(right.len() / 2 + 1);
+    let ms = (3500 << (2 * rng.below(10))) * if rng.chance(0.5) { 1 } else { -1 };
+    let offset = |node: &String| Fault {
+        at_ms: 300,
+        for_ms: 15_000,
+        kind: FaultKind::ClockOffset { node: node.clone(), ms },
+    };
+    let mut faults: Vec<Fault> = wrong.iter().map(offset).collect();
+    let nodes = match rng.below(3) {
+        0 => scene.machines(),
+        1 => wrong.clone(),
+        _ => right.clone(),
+    };
+    faults.push(Fault {
+        at_ms: rng.between(1000, 6000),
+        for_ms: rng.between(100, 1500),
+        kind: FaultKind::Crash { nodes },
+    });
+    // The wrong ones and one more are a majority.
+    let others = right.split_off(1);
+    let kind = FaultKind::CutSymmetric { left: [wrong, right].concat(), right: others };
+    faults.push(Fault { at_ms: rng.between(8000, 9000), for_ms: rng.between(3000, 7000), kind });
+    faults
 }
 
 #[cfg(test)]

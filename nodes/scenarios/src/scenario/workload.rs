@@ -48,6 +48,18 @@ pub trait Workload: Send + Sync {
         [judge_ruin(&[], facts), self.judge(spoiled)].concat()
     }
 
+    /// What is wrong with a cluster that was restored from a backup taken between those two moments of the run; `None`
+    /// if it cannot be read. A system that cannot tell finds nothing.
+    fn judge_restored(
+        &self,
+        context: ClientContext,
+        began_ns: u64,
+        ended_ns: u64,
+    ) -> Boxed<Option<Vec<Violation>>> {
+        let _ = (context, began_ns, ended_ns);
+        Box::pin(std::future::ready(Some(Vec::new())))
+    }
+
     /// What was stamped with the cluster's time, once everything is collected, for the true-time checker.
     fn stamps(&self) -> Option<Stamps> {
         None
@@ -129,6 +141,11 @@ impl ClientContext {
             arrivals: Arrivals::default(),
             stop,
         }
+    }
+
+    /// True if it looks at a restored copy of the cluster, which is one node.
+    pub(crate) fn is_at_a_copy(&self) -> bool {
+        matches!(&self.endpoints[..], [only] if *only != api_of(1))
     }
 
     /// A client of the API that asks the nodes in turn, the first one first.

@@ -15,6 +15,7 @@
 //! | [`long_lives`] | hours with few operations |
 //! | [`abuse`] | a long life among hostile clients |
 //! | [`schedules`] | clients on a schedule of the load generator |
+//! | [`operator`] | changes of members, backups and upgrades under faults |
 //! | [`restored`] | what every system holds, read from a back-up |
 
 mod abuse;
@@ -24,6 +25,7 @@ mod distri;
 mod kinds;
 mod long_lives;
 mod metricstream;
+mod operator;
 mod queues;
 mod raft3d;
 mod restored;

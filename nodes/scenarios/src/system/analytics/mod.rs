@@ -10,7 +10,7 @@ use crate::recovery::aftermath::{PAUSE, RECOVERY};
 use crate::scenario::workload::{
     Boxed, ClientContext, OperationSpan, Workload, json_lines, keep, outcome_of,
 };
-use crate::scenario::{Knobs, api_of};
+use crate::scenario::{Chores, Knobs};
 use check::Violation;
 use check::history::Outcome;
 use check::oracle::{Compared, judge_answers};
@@ -75,8 +75,8 @@ const EARLY_MS: u64 = 1_000;
 #[derive(Clone)]
 pub struct Clients {
     recorder: Recorder<Call, Answer>,
-    /// How many workers there are.
-    workers: u64,
+    /// How many workers there are, unless the operator changes that.
+    workers: Option<u64>,
     /// Partitions of the data.
     partitions: u32,
     /// Logs have the cluster's time from the first row on, which never goes back.
@@ -90,7 +90,8 @@ pub struct Clients {
 impl Clients {
     fn new(world: &Arc<World>, knobs: &Knobs) -> Self {
         let (next_value, found, compared) = Default::default();
-        let (workers, timed) = (knobs.cluster.workers, knobs.first_format() >= replica::format::CLOCKS);
+        let workers = Chores::of(&knobs.values).changes_from_ms().is_none().then_some(knobs.cluster.workers);
+        let timed = knobs.first_format() >= replica::format::CLOCKS;
         let (recorder, partitions) = (Recorder::new(world.clone()), knobs.partitions());
         Clients { recorder, workers, partitions, timed, next_value, found, compared }
     }
@@ -107,7 +108,7 @@ impl Workload for Clients {
             let is_read = reading.await;
             // It writes, too: so it comes when everything is read. A restored copy, which has an address of its own, is
             // only read.
-            if is_read && context.endpoints.contains(&api_of(1)) {
+            if is_read && !context.is_at_a_copy() {
                 let answers = oracle::ask(&context.client(PATIENCE)).await;
                 compared.get_or_init(|| answers);
             }
@@ -122,7 +123,7 @@ impl Workload for Clients {
     fn judge(&self, spoiled: &BTreeSet<String>) -> Vec<Violation> {
         let Some(found) = self.found.get() else { return Vec::new() };
         // Of damaged machines several may be without a successor at once.
-        let workers = (spoiled.len() < 2).then_some(self.workers);
+        let workers = self.workers.filter(|_| spoiled.len() < 2);
         let mut violations = checker::judge(&self.recorder.history(), found, workers, self.partitions);
         violations.extend(self.compared.get().into_iter().flat_map(|compared| judge_answers(compared)));
         violations

@@ -1,7 +1,7 @@
 //! The scenario `raft3d`.
 
 use super::Clients;
-use crate::scenario::{Knobs, System, Workload};
+use crate::scenario::{Chores, Knobs, System, Workload};
 use rt::sim::World;
 use seedstorm::plan::Values;
 use serde_json::json;
@@ -28,6 +28,10 @@ impl System for Raft3d {
     }
 
     fn workload(&self, world: &Arc<World>, knobs: &Knobs) -> Arc<dyn Workload> {
-        Arc::new(Clients::new(world, &knobs.cluster))
+        let mut clients = Clients::new(world, &knobs.cluster);
+        let victims = Chores::of(&knobs.values).victims(knobs.cluster.workers);
+        let gone = [victims.leaves, victims.replaced];
+        clients.machines.retain(|machine| !gone.iter().flatten().any(|name| name == machine));
+        Arc::new(clients)
     }
 }

@@ -2,15 +2,18 @@
 
 mod oracle;
 mod scenario;
+mod stamps;
 
 use crate::recovery::aftermath::{PAUSE, RECOVERY};
-use crate::scenario::api_of;
-use crate::scenario::workload::{Boxed, ClientContext, OperationSpan, Workload, json_lines, outcome_of};
+use crate::scenario::Knobs;
+use crate::scenario::workload::{
+    Boxed, ClientContext, OperationSpan, Stamps, Workload, json_lines, outcome_of,
+};
 use check::history::{Answer, Call, Outcome};
 use check::oracle::{Compared, judge_answers};
 use check::{FinalState, RuinFacts, SeriesFinal, Violation, judge_backup, judge_history, judge_ruin};
-use client::raftmetrics::Aggregate;
-use client::{CallError, Client};
+use client::raftmetrics::{Aggregate, Record, Recorded};
+use client::{ApiRequest, CallError, Client};
 use rt::sim::World;
 use rt::sim::rng::Rng;
 use rt::time::{self, Instant};
@@ -36,6 +39,10 @@ pub struct Clients {
     unread: Arc<OnceLock<BTreeSet<String>>>,
     /// What was answered wrongly at the end.
     compared: Arc<OnceLock<Vec<Compared>>>,
+    /// Times of last writes as reads gave them, where logs have the cluster's time.
+    stamped: Option<stamps::Stamped>,
+    /// Idempotency keys are remembered for longer than the run.
+    keeps_keys: bool,
 }
 
 /// A series at the end, and the aggregate that was read beside it.
@@ -52,6 +59,35 @@ impl Clients {
             stored: Arc::default(),
             unread: Arc::default(),
             compared: Arc::default(),
+            stamped: None,
+            keeps_keys: false,
+        }
+    }
+
+    /// Clients that also check what holds only under these knobs.
+    fn under(world: &Arc<World>, knobs: &Knobs) -> Self {
+        let is_timed = knobs.first_format() >= replica::format::CLOCKS;
+        Clients {
+            stamped: is_timed.then(|| stamps::Stamped::new(world)),
+            keeps_keys: is_timed && knobs.cluster.key_memory_ms.is_none(),
+            ..Clients::new(world, knobs.cluster.series)
+        }
+    }
+
+    /// Sends the last keyed writes again that were acknowledged before `until_ns`. They are not recorded.
+    async fn repeat_writes(&self, api: &Client, until_ns: u64) {
+        let history = self.recorder.history();
+        let acknowledged = history.iter().rev().filter(|operation| {
+            matches!(operation.outcome, Outcome::Ok(_))
+                && operation.end_ns.is_some_and(|end_ns| end_ns < until_ns)
+        });
+        let keyed = acknowledged.filter_map(|operation| match &operation.call {
+            Call::Append { series, value, key: Some(key) } => Some((series, *value, key)),
+            _ => None,
+        });
+        for (series, value, key) in keyed.take(REPEATED).collect::<Vec<_>>() {
+            // Answered or not, it must not be stored a second time.
+            let _ = api.record(series, value, Some(key)).await;
         }
     }
 
@@ -76,8 +112,8 @@ impl Workload for Clients {
         Box::pin(async move {
             let client = context.client(READING);
             let Some(found) = this.read_all(&client).await else { return false };
-            // A restored copy has an address of its own, and is only read.
-            if context.endpoints.contains(&api_of(1)) {
+            // A restored copy is only read.
+            if !context.is_at_a_copy() {
                 let compared = oracle::compare(&client, &found).await;
                 this.compared.get_or_init(|| compared);
             }
@@ -90,6 +126,25 @@ impl Workload for Clients {
         let mut violations = judge_history(&self.recorder.history(), state);
         violations.extend(self.compared.get().into_iter().flat_map(|compared| judge_answers(compared)));
         violations
+    }
+
+    fn judge_restored(
+        &self,
+        context: ClientContext,
+        began_ns: u64,
+        ended_ns: u64,
+    ) -> Boxed<Option<Vec<Violation>>> {
+        let this = self.clone();
+        Box::pin(async move {
+            if this.keeps_keys {
+                this.repeat_writes(&context.client(READING), began_ns).await;
+            }
+            Some(this.judge_copy(began_ns, ended_ns, &this.copy(context).await?))
+        })
+    }
+
+    fn stamps(&self) -> Option<Stamps> {
+        Some(self.stamped.as_ref()?.of(&self.recorder.history()))
     }
 
     fn collect_rest(&self, context: ClientContext) -> Boxed<bool> {
@@ -145,6 +200,13 @@ const READING: Duration = Duration::from_secs(5);
 /// remembered for longer.
 const AGAIN: Duration = Duration::from_secs(8);
 
+/// Before the second try of a write; it doubles with each one.
+const FIRST_PAUSE: Duration = Duration::from_millis(20);
+/// So many acknowledged writes are sent again to a restored cluster.
+const REPEATED: usize = 4;
+/// One in so many keyed writes is given up at its first refusal: only then does it show if that was false.
+const GIVES_UP: u64 = 2;
+
 /// An append under a key that was acknowledged.
 struct Sent {
     series: String,
@@ -195,26 +257,46 @@ impl Clients {
         }
     }
 
-    /// True if it was acknowledged.
+    /// True if it was acknowledged. Every try is an operation of its own.
     async fn send(&self, client: u32, api: &Client, series: &str, number: u64, keyed: bool) -> bool {
         // Not a sum of few powers of two, so that sloppy sums show.
         let value = number as f64 + 0.1;
         let key = keyed.then(|| format!("key-{number}"));
-        let call = Call::Append { series: series.into(), value, key: key.clone() };
-        let id = self.recorder.call(client, call);
-        let outcome = match api.record(series, value, key.as_deref()).await {
-            Ok(recorded) => Outcome::Ok(Answer::Appended { message: recorded.message }),
-            Err(error) => outcome_of(&error),
-        };
-        let is_done = matches!(outcome, Outcome::Ok(_));
-        self.recorder.answer(id, outcome);
-        is_done
+        let body = serde_json::to_vec(&Record { metric_name: series.into(), value }).unwrap_or_default();
+        let request = ApiRequest::post("/metrics", body.into(), key.as_deref());
+        let deadline = Instant::now() + PATIENCE;
+        let mut pause = FIRST_PAUSE;
+        loop {
+            let id =
+                self.recorder.call(client, Call::Append { series: series.into(), value, key: key.clone() });
+            let answer = api.send(&request, PATIENCE).await.and_then(|answer| {
+                serde_json::from_slice::<Recorded>(answer.body())
+                    .map_err(|error| CallError::Unknown(error.to_string()))
+            });
+            let error = match answer {
+                Ok(Recorded { message, .. }) => {
+                    self.recorder.answer(id, Outcome::Ok(Answer::Appended { message }));
+                    return true;
+                }
+                Err(error) => error,
+            };
+            self.recorder.answer(id, outcome_of(&error));
+            let is_refused = matches!(error, CallError::Rejected { status: 1.., .. });
+            if !keyed || Instant::now() + pause >= deadline || is_refused && number.is_multiple_of(GIVES_UP) {
+                return false;
+            }
+            time::sleep(pause).await;
+            pause *= 2;
+        }
     }
 
     async fn read_values(&self, client: u32, api: &Client, series: String, linearizable: bool) {
         let id = self.recorder.call(client, Call::ReadValues { series: series.clone(), linearizable });
         let outcome = match api.values(&series, !linearizable).await {
             Ok(read) => {
+                if let Some((stamped, answer)) = self.stamped.as_ref().zip(read.answer.as_ref()) {
+                    stamped.note(answer);
+                }
                 Outcome::Ok(read.answer.map_or(Answer::Absent, |answer| Answer::Values(answer.values)))
             }
             Err(error) => outcome_of(&error),

@@ -24,7 +24,7 @@ impl System for RaftMetrics {
     }
 
     fn workload(&self, world: &Arc<World>, knobs: &Knobs) -> Arc<dyn Workload> {
-        Arc::new(Clients::new(world, knobs.cluster.series))
+        Arc::new(Clients::under(world, knobs))
     }
 
     fn draw(&self, draw: &Draw, cluster: &mut ClusterKnobs) -> Values {
