@@ -3,16 +3,24 @@
 use super::facts::Facts;
 use crate::scenario::workload::{Judged, Stamps};
 use check::{TrueTime, Violation, WrongClock, judge_true_time};
+use rt::sim::sites::Kind;
 use seedstorm::nemesis::{FaultLog, FaultSpan};
+use seedstorm::observe::Observed;
 
 /// By how much a stamp may be off: 2 s and one round trip.
 const BOUND_MS: u64 = 3_000;
 /// For this long after it is right again a clock may still be taken for what it was.
 const AFTER_NS: u64 = 10_000_000_000;
 
+/// The coverage point at which a node goes by the median clock, of which nothing is promised.
+const GUESSED: &str = "clock: too few agreed, and a node guessed the time";
+
 /// Checks a run's stamps.
-pub(crate) fn judge(facts: &Facts, faults: &FaultLog, stamps: &Stamps) -> Vec<Violation> {
-    judge_true_time(&promise(facts, faults, stamps), &stamps.written)
+pub(crate) fn judge(observed: &Observed<Facts>, stamps: &Stamps) -> Vec<Violation> {
+    if observed.reached(&[Kind::Reachable]).contains_key(GUESSED) {
+        return Vec::new();
+    }
+    judge_true_time(&promise(&observed.output, &observed.faults, stamps), &stamps.written)
 }
 
 /// Notes in which runs there is something to check: it is not where a majority of clocks was ever wrong.

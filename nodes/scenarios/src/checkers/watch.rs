@@ -31,6 +31,8 @@ struct State {
     judges: RaftJudges,
     leaders: BTreeMap<GroupId, Leader>,
     leaderships: Vec<Leadership>,
+    /// The highest index that any replica of a group has applied.
+    applied: BTreeMap<GroupId, u64>,
     elections: u64,
     snapshots_installed: u64,
     steps: Vec<(u16, Observation)>,
@@ -76,6 +78,11 @@ impl Watch {
     /// The machine that leads a group now, as far as elections tell.
     pub fn leader(&self, group: GroupId) -> Option<NodeId> {
         self.lock().leaders.get(&group).map(|leader| leader.node)
+    }
+
+    /// How far each group is known to have committed.
+    pub(crate) fn committed(&self) -> BTreeMap<GroupId, u64> {
+        self.lock().applied.clone()
     }
 
     /// Name of the machine that a node lives on. A machine whose disk was lost gets another node.
@@ -176,6 +183,10 @@ impl Observer for Watch {
             }
             Step::SteppedDown { .. } | Step::Removed => state.leads_no_more(node, group, at_ns),
             Step::SnapshotInstalled { .. } => state.snapshots_installed += 1,
+            Step::Applied { index, .. } => {
+                let highest = state.applied.entry(group).or_default();
+                *highest = index.max(*highest);
+            }
             _ => {}
         }
         let known = state.judges.violations().len();

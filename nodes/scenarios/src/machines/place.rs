@@ -49,6 +49,8 @@ pub(crate) struct Lived {
     options: Mutex<Option<NodeOptions>>,
     /// The operator removes it, so it is to end by itself.
     retires: AtomicBool,
+    /// The checkers of Raft no longer hear of its steps.
+    unwatched: AtomicBool,
 }
 
 impl Lived {
@@ -64,6 +66,11 @@ impl Lived {
     /// When the node next ends as removed, that is no violation, and the machine goes out of service.
     pub(crate) fn expect_retirement(&self) {
         self.retires.store(true, Ordering::Relaxed);
+    }
+
+    /// Holds from the machine's next start.
+    pub(crate) fn stop_watching(&self) {
+        self.unwatched.store(true, Ordering::Relaxed);
     }
 
     pub(crate) fn has_retired(&self) -> bool {
@@ -105,7 +112,9 @@ pub(crate) fn place_nodes(
         let machine = world.add_machine(&name, ip_of(number), move || {
             let older = lived.older.load(Ordering::Relaxed);
             let options = lived.options().map(|mut options| {
-                options.observer = Some(watch.clone());
+                if !lived.unwatched.load(Ordering::Relaxed) {
+                    options.observer = Some(watch.clone());
+                }
                 if older {
                     options.tuning.format = OLDEST;
                 } else if lived.starts.fetch_add(1, Ordering::Relaxed) == 0 {
@@ -115,7 +124,8 @@ pub(crate) fn place_nodes(
             });
             let (place, sender, lived) = (place.clone(), sender.clone(), lived.clone());
             async move {
-                let Some(options) = options else { return };
+                // The machine stays up, for the operator's tools.
+                let Some(options) = options else { return std::future::pending().await };
                 let Some(ended) = node(options, place).await else { return };
                 if older {
                     *lived.refused.lock() = Some(ended.reason);

@@ -1,4 +1,4 @@
-//! A backup that is taken while clients work and faults last, and restored when the run is over.
+//! Backups that are taken while clients work and faults last. The first is restored when the run is over.
 //!
 //! The operator's machine loses power after each step that claims to be durable.
 
@@ -11,8 +11,10 @@ use rt::sim::machine::MachineId;
 use rt::sim::rng::Rng;
 use seedstorm::Finding;
 use server::backup::{BackupError, BackupOptions};
+use server::restore::{Content, RestoreError};
 use std::io;
 use std::path::Path;
+use std::time::Duration;
 
 /// A backup that was reported as complete.
 pub(super) struct Taken {
@@ -21,25 +23,72 @@ pub(super) struct Taken {
     ended_ns: u64,
 }
 
+/// From the end of one backup to the start of the next.
+const BETWEEN: Duration = Duration::from_secs(2);
+
+/// Why there is no sound backup.
+#[derive(Debug, thiserror::Error)]
+enum Failure {
+    #[error(transparent)]
+    Take(#[from] BackupError),
+    #[error("a backup that was reported as complete fails its check: {0}")]
+    Check(#[from] RestoreError),
+    #[error("a backup cannot be removed: {0}")]
+    Remove(#[from] io::Error),
+}
+
+/// Takes a backup and checks it.
+async fn take(asked: BackupOptions, is_kept: bool) -> Result<Content, Failure> {
+    let file = asked.file.clone();
+    restored::take(asked).await?;
+    rt::task::blocking(move || {
+        let content = server::restore::check(&file, &mut |_, _| ())?;
+        if !is_kept {
+            rt::disk::remove(&file)?;
+        }
+        Ok(content)
+    })
+    .await
+}
+
 impl Operator {
-    /// Tries until a backup succeeds. One that begins after the faults must.
+    /// Takes one backup after the other while faults last, and at least one. One that begins after them must succeed.
     pub(super) async fn back_up(&self, machine: MachineId) -> Result<(), Stuck> {
         let world = &self.site.world;
-        loop {
-            let (must_succeed, began_ns) = (self.healed.get().is_some(), world.now_ns());
-            let apis = self.site.roster.endpoints().into_values().collect();
-            let asked = BackupOptions { apis, token: TOKEN.into(), tls: None, file: FILE.into() };
-            match world.spawn_on(machine, restored::take(asked)).await.map_err(|error| error.to_string())? {
-                Ok(()) => {
-                    rt::sometimes!(!must_succeed, "operator: a backup was taken under load");
-                    *self.taken.lock() = Some(Taken { machine, began_ns, ended_ns: world.now_ns() });
-                    self.cut_power(machine);
-                    return Ok(());
-                }
-                Err(BackupError::Unavailable { .. }) if !must_succeed => {}
-                Err(error) => return Err(error.to_string()),
+        for number in 0.. {
+            let (is_healed, is_first) = (self.healed.get().is_some(), self.taken.lock().is_none());
+            if is_healed && !is_first {
+                break;
             }
+            let file = if is_first { FILE.into() } else { format!("{FILE}-{number}").into() };
+            let apis = self.site.roster.endpoints().into_values().collect();
+            let asked = BackupOptions { apis, token: TOKEN.into(), tls: None, file };
+            let (began_ns, committed) = (world.now_ns(), self.site.watch.committed());
+            let content = match world
+                .spawn_on(machine, take(asked, is_first))
+                .await
+                .map_err(|error| error.to_string())?
+            {
+                Ok(content) => content,
+                Err(Failure::Take(BackupError::Unavailable { .. })) if !is_healed => continue,
+                Err(error) => return Err(error.to_string()),
+            };
+            rt::sometimes!(!is_healed, "operator: a backup was taken under load");
+            for (group, index) in committed {
+                let found = content.groups.iter().find(|it| it.group == group).map_or(0, |it| it.at.index);
+                if found < index {
+                    return Err(format!(
+                        "a backup has group {group} up to entry {found}; {index} was committed before it began"
+                    ));
+                }
+            }
+            if is_first {
+                *self.taken.lock() = Some(Taken { machine, began_ns, ended_ns: world.now_ns() });
+                self.cut_power(machine);
+            }
+            rt::time::sleep(BETWEEN).await;
         }
+        Ok(())
     }
 
     fn cut_power(&self, machine: MachineId) {

@@ -16,13 +16,50 @@ const RESTART: Duration = Duration::from_millis(300);
 /// Number of the address of a member that never starts: no machine has it.
 const NOBODY: u64 = 199;
 
+/// The same host with another port.
+fn other_port(address: &str) -> String {
+    let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
+    format!("{host}:{}", if address.ends_with("8080") { 8181 } else { 9191 })
+}
+
 impl Operator {
     /// Starts a new worker.
     pub(super) async fn join(&self) -> Result<(), Stuck> {
         self.wait_for_upgrade().await?;
         let options = self.site.knobs.joining_options(SPARES[0], self.site.knobs.spare_number(0));
-        self.enlist(SPARES[0], options).await?;
+        self.enlist(SPARES[0], options.clone()).await?;
         rt::reachable!("operator: a member joined");
+        rt::time::sleep(Duration::from_millis(1 << (rt::random::u64() % 12))).await;
+        let workers = self.site.knobs.cluster.workers;
+        match self.chores.spare_then {
+            // No configuration names it, so nobody is told.
+            1 if !self.site.is_careful => {
+                let _only_one = self.one_dead.lock().await;
+                let (listen, peer_listen) = (other_port(&options.listen), other_port(&options.peer_listen));
+                let moved = NodeOptions { listen, peer: Some(peer_listen.clone()), peer_listen, ..options };
+                self.enlist(SPARES[0], moved).await?;
+                rt::reachable!("operator: a member that had joined moved");
+            }
+            2 if workers > 2 || self.chores.victims(workers).leaves.is_none() => {
+                self.retire(SPARES[0], &options).await?
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Removes a living member, whose process then exits.
+    async fn retire(&self, machine: &str, options: &NodeOptions) -> Result<(), Stuck> {
+        let (lived, peer) = (&self.site.lives[machine], options.peer_address());
+        lived.expect_retirement();
+        // If the machine loses its disk meanwhile, it joins again, and that member has to go too.
+        self.until(&format!("the process on {machine} to exit once removed"), || async {
+            self.ask_to_leave(&peer).await;
+            lived.has_retired().then_some(())
+        })
+        .await?;
+        self.site.roster.strike(machine);
+        rt::reachable!("operator: a member left");
         Ok(())
     }
 
@@ -33,24 +70,13 @@ impl Operator {
         let is_active = |member: &&Member| member.state == "active";
         self.table_shows("four active members", |table| table.members.iter().filter(is_active).count() > 3)
             .await?;
-        let peer = options.peer_address();
         if self.chores.leaves_dead == 1 && !self.site.is_careful {
             let _only_one = self.one_dead.lock().await;
             self.start(machine, None).await;
-            self.dismiss(&peer).await?;
+            self.dismiss(&options.peer_address()).await?;
             rt::reachable!("operator: a dead member was removed");
         } else {
-            self.site.lives[machine].expect_retirement();
-            let (lived, what) =
-                (&self.site.lives[machine], format!("the process on {machine} to exit once removed"));
-            // If the machine loses its disk meanwhile, it joins again, and that member has to go too.
-            self.until(&what, || async {
-                self.ask_to_leave(&peer).await;
-                lived.has_retired().then_some(())
-            })
-            .await?;
-            self.site.roster.strike(machine);
-            rt::reachable!("operator: a member left");
+            self.retire(machine, &options).await?;
         }
         if self.chores.returns == 1 && !self.site.is_careful {
             self.bring_back(machine, options).await
@@ -94,7 +120,8 @@ impl Operator {
         self.wait_for_upgrade().await?;
         let Some(options) = self.options_of(machine) else { return Ok(()) };
         self.table_shows("a table of members", |_| true).await?;
-        let (id, peer) = (options.id, peer_of(options.id).replace(":9090", ":9191"));
+        let _only_one = self.one_dead.lock().await;
+        let (id, peer) = (options.id, other_port(&options.peer_listen));
         self.moved.get_or_init(|| (id, peer.clone()));
         self.start(machine, Some(NodeOptions { peer_listen: peer.clone(), ..options })).await;
         for other in self.site.machines.keys() {
@@ -110,22 +137,29 @@ impl Operator {
         Ok(())
     }
 
-    /// Asks for an id twice under one token, and gives it back unused.
+    /// Asks for an id and gives it back unused, and then for another one.
     pub(super) async fn announce(&self) -> Result<(), Stuck> {
         self.wait_for_upgrade().await?;
-        let peer = peer_of(NOBODY);
-        let body = json!({ "name": "nobody", "peer": peer, "api": peer, "token": NOBODY }).to_string();
+        let first = self.new_id(NOBODY).await?;
+        // A try of unknown outcome that arrives after the removal would be a new announcement.
+        self.wait_for_peace().await;
+        self.dismiss(&peer_of(NOBODY)).await?;
+        if self.new_id(NOBODY - 1).await? == first {
+            return Err(format!("the id {first} was given out again after its member was removed"));
+        }
+        self.dismiss(&peer_of(NOBODY - 1)).await?;
+        rt::reachable!("operator: a member that never ran was removed");
+        Ok(())
+    }
+
+    /// Asks twice under one token.
+    async fn new_id(&self, number: u64) -> Result<u64, Stuck> {
+        let peer = peer_of(number);
+        let body = json!({ "name": "nobody", "peer": peer, "api": peer, "token": number }).to_string();
         let request = ApiRequest::post(MEMBERS, body.into(), None);
         let id = || async { self.ask(&request).await.ok()?["id"].as_u64() };
         let (first, second) = (self.until("an id", id).await?, self.until("an id", id).await?);
-        if first != second {
-            return Err(format!("one token got the ids {first} and {second}"));
-        }
-        // A try of unknown outcome that arrives after the removal would be a new announcement.
-        self.wait_for_peace().await;
-        self.dismiss(&peer).await?;
-        rt::reachable!("operator: a member that never ran was removed");
-        Ok(())
+        if first == second { Ok(first) } else { Err(format!("one token got the ids {first} and {second}")) }
     }
 
     async fn wait_for_peace(&self) {

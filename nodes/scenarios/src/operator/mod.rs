@@ -7,11 +7,14 @@
 //! |---|---|
 //! | `members` | joining, leaving, returning, replacing and moving |
 //! | `backup` | taking a backup, damaging copies of it, and restoring it |
+//! | `rescue` | going on from one member when all others are lost |
 
 mod backup;
 mod members;
+mod rescue;
 
 use crate::checkers::facts::Notes;
+use crate::checkers::watch::Watch;
 use crate::machines::place::{Lives, upgrade};
 use crate::recovery::aftermath::{PAUSE, REPLACEMENT};
 use crate::recovery::membership::Roster;
@@ -35,6 +38,7 @@ pub(crate) struct Site {
     pub(crate) machines: BTreeMap<String, MachineId>,
     pub(crate) lives: Lives,
     pub(crate) roster: Roster,
+    pub(crate) watch: Arc<Watch>,
     /// The machine that it asks from. No fault hits it.
     pub(crate) desk: MachineId,
     /// Some fault may destroy durable data, so it gives up no copy and no address of its own accord.
@@ -49,7 +53,7 @@ pub(crate) struct Operator {
     /// When the cluster was left in peace.
     healed: OnceLock<Instant>,
     under_way: Mutex<Vec<JoinHandle<()>>>,
-    /// Held while a machine is off for good and still a member: a second one might cost a quorum.
+    /// Held while a member is off for good, or not where the others look for it: a second one might cost a quorum.
     one_dead: tokio::sync::Mutex<()>,
     /// The member that has moved, and its new peer address.
     moved: OnceLock<(u64, String)>,

@@ -28,7 +28,7 @@ pub(crate) struct Member {
     region: Option<String>,
 }
 
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 struct Group {
     group: u64,
     voters: Vec<u64>,
@@ -39,6 +39,10 @@ impl Table {
     /// The members at a peer address.
     pub(crate) fn at<'a>(&'a self, peer: &'a str) -> impl Iterator<Item = &'a Member> {
         self.members.iter().filter(move |member| member.peer == peer)
+    }
+
+    fn addresses(&self) -> Vec<(u64, &str, &str)> {
+        self.members.iter().map(|it| (it.id, it.peer.as_str(), it.api.as_str())).collect()
     }
 
     fn member(&self, id: u64) -> Option<&Member> {
@@ -63,6 +67,11 @@ impl Table {
                 "the table of members went back from version {} to {}",
                 before.version, self.version
             ));
+        }
+        if self.version == before.version
+            && (self.addresses(), &self.groups) != (before.addresses(), &before.groups)
+        {
+            wrong.push(format!("the table of members changed and kept its version {}", self.version));
         }
         let known = before.members.iter().map(|member| &member.id);
         let vanished = known.filter(|id| self.member(**id).is_none()).chain(&before.removed);

@@ -100,6 +100,7 @@ impl Cluster {
             machines: machines.clone(),
             lives: lives.clone(),
             roster: roster.clone(),
+            watch: watch.clone(),
             desk: clients[0],
             is_careful: plan.faults.iter().any(|fault| fault.kind.damages()),
             notes: notes.clone(),
@@ -286,7 +287,10 @@ impl Phases for Cluster {
         if let Some(documents) = self.documents.clone().filter(|_| collected) {
             self.outside(documents.collect(context.clone())).await;
         }
-        self.operator.audit_backup(&*self.system, context).await;
+        self.operator.audit_backup(&*self.system, context.clone()).await;
+        if collected && !context.is_at_a_copy() {
+            self.operator.rescue(self.in_service(), &*self.system, context).await;
+        }
         collected
     }
 }

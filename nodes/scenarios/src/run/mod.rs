@@ -168,7 +168,10 @@ fn simulated_limit(plan: &Plan, pace: u32) -> Duration {
     let faults = plan.faults.iter().map(|fault| fault.at_ms + fault.for_ms).max().unwrap_or(0);
     let load = Duration::from_millis(plan.duration_ms.max(faults) + MOST_ROLLING_MS);
     let series = u32::try_from(ClusterKnobs::of(&plan.knobs).series).unwrap_or(u32::MAX);
-    let chores = Chores::of(&plan.knobs).values().into_iter().filter(|(name, _)| name.ends_with("_at_ms"));
+    let chores = Chores::of(&plan.knobs)
+        .values()
+        .into_iter()
+        .filter(|(name, _)| name.ends_with("_at_ms") || name == "rescues");
     // No chore has more than four steps.
     let chores: Duration =
         chores.map(|(_, at_ms)| Duration::from_millis(at_ms) + REPLACEMENT * pace * 4).sum();

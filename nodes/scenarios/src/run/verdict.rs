@@ -99,7 +99,7 @@ fn judge_stored(observed: &Observed<Facts>) -> Vec<Finding> {
     } else if facts.course.collected {
         violations.extend(facts.system.judge(&faults.spoiled));
         let stamps = facts.system.stamps();
-        violations.extend(stamps.iter().flat_map(|stamps| true_time::judge(facts, faults, stamps)));
+        violations.extend(stamps.iter().flat_map(|stamps| true_time::judge(observed, stamps)));
     } else if facts.course.booted {
         let text = "what is stored could not be read after everything was healed".into();
         findings.push(own("liveness", text));

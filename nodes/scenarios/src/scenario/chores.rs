@@ -1,5 +1,6 @@
 //! What the operator does in a run, and the faults that wait for it.
 
+use super::barrage::RECOVERING;
 use super::{ClusterKnobs, machine_names};
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::plan::{NEW_POINT, POINT};
@@ -10,6 +11,8 @@ seedstorm::knobs! {
     pub struct Chores {
         /// When the operator starts a new worker, `spare-1`
         join_at_ms: 0..=86_400_000,
+        /// What it then does to that worker: 1 moves it, 2 removes it
+        spare_then: 0..=2 => 0,
         /// When it removes a member
         leave_at_ms: 0..=86_400_000,
         /// 1: it switches that machine off first
@@ -22,10 +25,12 @@ seedstorm::knobs! {
         move_at_ms: 0..=86_400_000,
         /// When it announces a member that never starts, and withdraws it
         announce_at_ms: 0..=86_400_000,
-        /// When it takes a backup, which is restored in the end
+        /// When it begins to take backups, of which the first is restored in the end
         backup_at_ms: 0..=86_400_000,
         /// When it upgrades nodes that began with an older format
         upgrade_at_ms: 0..=86_400_000,
+        /// 1: in the end it loses all machines but one, and runs `node recover`
+        rescues: 0..=1 => 0,
         /// The first machine that it removes, replaces or moves: 0 is `control`
         first_victim: 0..=100 => 0,
     }
@@ -49,18 +54,6 @@ const CHANGING: [&str; 6] = [
     "watch: a snapshot was installed",
 ];
 const BACKING_UP: [&str; 1] = ["backup: a node began to send a group"];
-/// Coverage points within steps that every run with restarts or partitions may take.
-const RECOVERING: [&str; 9] = [
-    "driver: a piece of a snapshot arrived",
-    "watch: a snapshot was installed",
-    "watch: a replica was elected",
-    "driver: a conflicting suffix was cut off",
-    "driver: a log was compacted",
-    "driver: a snapshot was installed over a log with entries",
-    "store: a start found records behind the checkpoint",
-    "store: a segment of the log was free again",
-    "group: a retry was answered from the dedup table",
-];
 
 /// The founders that chores are done to.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -104,21 +97,17 @@ impl Chores {
         let first_ms = rng.between(300, plan.duration_ms * 2 / 3);
         let mut at =
             |chance| rng.chance(chance).then(|| plan.duration_ms.min(first_ms + (1 << rng.below(13)) - 1));
-        let (backup_at_ms, upgrade_at_ms) = (at(0.3), at(0.5));
         let is_old = cluster.first_format < ClusterKnobs::default().first_format;
-        let quiet =
-            Chores { backup_at_ms, upgrade_at_ms: upgrade_at_ms.filter(|_| is_old), ..Chores::default() };
+        let quiet = Chores { upgrade_at_ms: at(0.5).filter(|_| is_old), ..Chores::default() };
+        let is_stuck = is_old && quiet.upgrade_at_ms.is_none();
         // Models know who the members are.
-        if cluster.workers < 2
-            || cluster.models == 1
-            || is_old && upgrade_at_ms.is_none()
-            || at(0.45).is_none()
-        {
+        if cluster.workers < 2 || cluster.models == 1 || is_stuck || at(0.5).is_none() {
             return quiet;
         }
-        let (join_at_ms, leave_at_ms, replace_at_ms) = (at(0.5), at(0.55), at(0.25));
-        let (move_at_ms, announce_at_ms) = (at(0.4), at(0.15));
+        let (join_at_ms, leave_at_ms, replace_at_ms) = (at(0.6), at(0.55), at(0.25));
+        let (move_at_ms, announce_at_ms) = (at(0.3), at(0.3));
         Chores {
+            spare_then: if join_at_ms.is_some() { rng.below(3) } else { 0 },
             join_at_ms,
             leave_at_ms,
             leaves_dead: u64::from(leave_at_ms.is_some() && rng.chance(0.4)),
@@ -133,7 +122,9 @@ impl Chores {
 
     /// True if a chore costs the cluster a copy or an address, which it cannot afford beside a damaged disk.
     pub(crate) fn takes_risks(&self) -> bool {
-        self.leaves_dead + self.returns > 0 || self.replace_at_ms.or(self.move_at_ms).is_some()
+        self.leaves_dead + self.returns > 0
+            || self.spare_then == 1
+            || self.replace_at_ms.or(self.move_at_ms).is_some()
     }
 }
 
@@ -155,12 +146,9 @@ pub(super) fn add(plan: &mut Plan, kinds: &[&str]) {
             aims.push((at_ms, point.map_or(NEW_POINT.into(), |point| format!("{POINT}{point}"))));
         }
     };
-    let Chores { join_at_ms, leave_at_ms, replace_at_ms, backup_at_ms, .. } = chores;
+    let Chores { join_at_ms, leave_at_ms, replace_at_ms, .. } = chores;
     for at_ms in [join_at_ms, leave_at_ms, replace_at_ms].into_iter().flatten() {
         aim(&mut rng, at_ms, &CHANGING, 3);
-    }
-    if let Some(at_ms) = backup_at_ms {
-        aim(&mut rng, at_ms, &BACKING_UP, 1);
     }
     if let Some(at_ms) = rng.pick(&troubles).copied().filter(|_| rng.chance(0.5)) {
         aim(&mut rng, at_ms, &RECOVERING, 4);
@@ -169,11 +157,33 @@ pub(super) fn add(plan: &mut Plan, kinds: &[&str]) {
         aims.into_iter().filter_map(|(at_ms, aim)| seedstorm::draw::aimed(&mut rng, kinds, aim, at_ms));
     let is_safe = |fault: &Fault| !(fault.kind.damages() && chores.takes_risks());
     plan.faults.extend(aimed.filter(is_safe).collect::<Vec<_>>());
-    if let Some(at_ms) = backup_at_ms.filter(|_| rng.chance(0.5)) {
-        plan.faults.extend(broken_backup(&mut rng, at_ms, cluster.workers, kinds));
-    }
-    plan.faults.retain(|fault| fault.at_ms <= plan.duration_ms);
     plan.faults.sort_by_key(|fault| fault.at_ms);
+}
+
+/// Chores that leave the cluster as it is while faults last, so that they go with any plan.
+pub(super) fn add_harmless(plan: &mut Plan, kinds: &[&str]) {
+    let mut rng = Rng::named(plan.seed, Purpose::Plan, "harmless chores");
+    let cluster = ClusterKnobs::of(&plan.knobs);
+    let is_plain =
+        cluster.workers > 0 && cluster.restored == 0 && Chores::of(&plan.knobs).changes_from_ms().is_none();
+    if is_plain && rng.chance(0.12) {
+        plan.knobs.insert("rescues".into(), 1);
+    }
+    if !rng.chance(0.35) {
+        return;
+    }
+    let at_ms = rng.between(300, plan.duration_ms / 2);
+    plan.knobs.insert("backup_at_ms".into(), at_ms);
+    if plan.faults.len() > 3 {
+        let aim = format!("{POINT}{}", BACKING_UP[0]);
+        let is_safe = |fault: &Fault| !fault.kind.damages();
+        plan.faults.extend(seedstorm::draw::aimed(&mut rng, kinds, aim, at_ms).filter(is_safe));
+        if rng.chance(0.6) {
+            plan.faults.extend(broken_backup(&mut rng, at_ms, cluster.workers, kinds));
+        }
+        plan.faults.retain(|fault| fault.at_ms <= plan.duration_ms);
+        plan.faults.sort_by_key(|fault| fault.at_ms);
+    }
 }
 
 /// A backup takes milliseconds. Over a thin link it takes long enough for its connections to break halfway.

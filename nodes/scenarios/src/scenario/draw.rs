@@ -69,7 +69,7 @@ impl ClusterKnobs {
             knobs.draw_long(draw);
             return knobs;
         }
-        knobs.restored = u64::from(draw.rng("restored").chance(0.1));
+        knobs.restored = u64::from(draw.rng("restored").chance(0.15));
         // What is ruined is checked by what the usual clients know. Before logs had the cluster's time, times went
         // back.
         let can_judge = draw.faults != FaultProfile::Ruin && knobs.first_format >= u64::from(CLOCKS);

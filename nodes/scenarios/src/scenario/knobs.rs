@@ -8,7 +8,7 @@ use super::{Chores, Records, System};
 use replica::NodeId;
 use replica::envelope::KeyMemory;
 use replica::format::FORMAT;
-use seedstorm::plan::{Key, Values};
+use seedstorm::plan::{Family, Key, Values};
 use seedstorm::{Fault, FaultKind, Plan, PlanError};
 use server::modes::Mode;
 use server::options::Tuning;
@@ -82,6 +82,8 @@ pub struct Knobs {
     drift_ppm_max: u64,
     /// Hostile clients come.
     is_besieged: bool,
+    /// Faults of clocks in the plan.
+    wrong_clocks: u64,
 }
 
 /// Places for connections where hostile clients come: so few that they take all of them, as thousands would in reality.
@@ -103,7 +105,10 @@ impl Knobs {
         let cluster = ClusterKnobs::of(&plan.knobs);
         let is_besieged = plan.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Hostile { .. }));
         let drift_ppm_max = drift_ppm_max(plan);
-        let knobs = Knobs { cluster, values: plan.knobs.clone(), system, drift_ppm_max, is_besieged };
+        let wrong_clocks =
+            plan.faults.iter().filter(|fault| fault.kind.family() == Family::Clock).count() as u64;
+        let knobs =
+            Knobs { cluster, values: plan.knobs.clone(), system, drift_ppm_max, is_besieged, wrong_clocks };
         if knobs.is_alone() != knobs.mode().is_alone() {
             let key = Key { fault: None, path: "knobs.workers".into() };
             let allowed = if knobs.is_alone() { "1 to 100 in mode 0" } else { "0 in modes 1 to 3" };
@@ -157,6 +162,14 @@ impl Knobs {
     /// By how much any monotonic clock runs fast at most, in millionths.
     pub fn drift_ppm_max(&self) -> u64 {
         self.drift_ppm_max
+    }
+
+    /// True if no idempotency key may be forgotten before the run ends. Wrong clocks age them, unless they are few.
+    pub(crate) fn keeps_keys(&self) -> bool {
+        let is_timed = self.first_format() >= replica::format::CLOCKS && self.pace() == 1;
+        is_timed
+            && self.cluster.key_memory_ms.is_none()
+            && self.wrong_clocks * 2 < self.cluster.workers.max(1)
     }
 
     /// Mean pause between two operations of one client.

@@ -3,6 +3,7 @@
 
 pub mod abuse;
 mod arrivals;
+mod barrage;
 mod chores;
 mod deposed;
 mod draw;
@@ -98,7 +99,11 @@ impl Scenario {
             // A fault that comes alone stays alone.
             if self.has_operator() && plan.faults.len() > 1 {
                 chores::add(&mut plan, &kinds);
+                barrage::add(&mut plan, &kinds);
             }
+        }
+        if self.has_operator() {
+            chores::add_harmless(&mut plan, &kinds);
         }
         plan
     }
@@ -128,11 +133,19 @@ impl Scenario {
         let mut rng = Rng::numbered(seed, Purpose::Plan, 1);
         let mut cluster = ClusterKnobs::draw(&draw, &mut rng);
         let drawn_ms = rng.between(8, 25) * 1000;
-        let duration_ms = if draw.is_long() { draw.long_ms(self.system.long_minutes()) } else { drawn_ms };
+        let mut duration_ms =
+            if draw.is_long() { draw.long_ms(self.system.long_minutes()) } else { drawn_ms };
         let mut world = WorldKnobs::draw(&mut rng);
         // A calm day is calm in the code too.
         world.buggify &= self.faults != FaultProfile::Calm;
         let own = self.system.draw(&draw, &mut cluster);
+        // More seeds find more than longer ones, unless something has to expire.
+        if self.faults == FaultProfile::Swarm
+            && cluster.key_memory_ms.is_none()
+            && !own.contains_key("retention_s")
+        {
+            duration_ms = 4000 + drawn_ms * 2 / 5;
+        }
         let mut knobs = cluster.values();
         knobs.extend(own);
         // Distri's own clients count the documents.

@@ -24,8 +24,8 @@ impl Records {
         let mut records =
             Records { cache_kib: if rng.chance(0.3) { 16 << rng.below(4) } else { 1024 }, ..usual };
         // That client repeats a write until it is answered, so keys must be remembered for as long as faults last.
-        let has_keys =
-            cluster.key_memory_ms.is_none() && cluster.first_format == ClusterKnobs::default().first_format;
+        let has_keys = cluster.key_memory_ms.or(cluster.key_memory_bytes).is_none()
+            && cluster.first_format == ClusterKnobs::default().first_format;
         if has_keys && cluster.models == 0 && rng.chance(0.25) {
             records.record_bytes = Some(32_000 >> rng.below(4));
             (records.records, records.delete_percent) = (1 << rng.below(6), rng.between(0, 50));

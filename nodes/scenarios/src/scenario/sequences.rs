@@ -226,7 +226,8 @@ fn long_without_room(rng: &mut Rng, scene: &mut Scene) -> Vec<Fault> {
 fn wrong_minority(rng: &mut Rng, scene: &mut Scene) -> Vec<Fault> {
     let usual = ClusterKnobs::default();
     let cluster = &mut scene.cluster;
-    (cluster.workers, cluster.models, cluster.first_format) = (rng.between(2, 4), 0, usual.first_format);
+    (cluster.workers, cluster.models, cluster.first_format) =
+        (rng.between(2, 7).min(4), 0, usual.first_format);
     scene.duration_ms = 16_000;
     let mut right = scene.machines();
     let first = rng.below(right.len() as u64) as usize;
@@ -245,14 +246,14 @@ fn wrong_minority(rng: &mut Rng, scene: &mut Scene) -> Vec<Fault> {
         _ => right.clone(),
     };
     faults.push(Fault {
-        at_ms: rng.between(1000, 6000),
+        at_ms: rng.between(1000, 9000),
         for_ms: rng.between(100, 1500),
         kind: FaultKind::Crash { nodes },
     });
     // The wrong ones and one more are a majority.
     let others = right.split_off(1);
     let kind = FaultKind::CutSymmetric { left: [wrong, right].concat(), right: others };
-    faults.push(Fault { at_ms: rng.between(8000, 9000), for_ms: rng.between(3000, 7000), kind });
+    faults.push(Fault { at_ms: rng.between(5000, 7000), for_ms: rng.between(7000, 9000), kind });
     faults
 }
 

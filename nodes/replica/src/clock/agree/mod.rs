@@ -174,6 +174,7 @@ impl Agreement {
         }
         let since = *self.at_odds.get_or_insert(now_ms);
         if now_ms.saturating_sub(since) >= PATIENCE_MS {
+            rt::reachable!("clock: too few agreed, and a node guessed the time");
             clocks.sort_by_key(|clock| clock.low + (clock.high - clock.low) / 2);
             let middle = clocks.get((clocks.len() - 1) / 2);
             self.agreed = middle.map(|clock| Agreed { offset: clock.low, at_ms: now_ms, guessed: true });

@@ -14,6 +14,7 @@ use check::oracle::{Compared, judge_answers};
 use check::{FinalState, RuinFacts, SeriesFinal, Violation, judge_backup, judge_history, judge_ruin};
 use client::raftmetrics::{Aggregate, Record, Recorded};
 use client::{ApiRequest, CallError, Client};
+use parking_lot::Mutex;
 use rt::sim::World;
 use rt::sim::rng::Rng;
 use rt::time::{self, Instant};
@@ -43,6 +44,8 @@ pub struct Clients {
     stamped: Option<stamps::Stamped>,
     /// Idempotency keys are remembered for longer than the run.
     keeps_keys: bool,
+    /// Refusals that do not fit what is known of their key.
+    misjudged: Arc<Mutex<Vec<Compared>>>,
 }
 
 /// A series at the end, and the aggregate that was read beside it.
@@ -61,6 +64,7 @@ impl Clients {
             compared: Arc::default(),
             stamped: None,
             keeps_keys: false,
+            misjudged: Arc::default(),
         }
     }
 
@@ -69,12 +73,13 @@ impl Clients {
         let is_timed = knobs.first_format() >= replica::format::CLOCKS;
         Clients {
             stamped: is_timed.then(|| stamps::Stamped::new(world)),
-            keeps_keys: is_timed && knobs.cluster.key_memory_ms.is_none(),
+            keeps_keys: knobs.keeps_keys(),
             ..Clients::new(world, knobs.cluster.series)
         }
     }
 
-    /// Sends the last keyed writes again that were acknowledged before `until_ns`. They are not recorded.
+    /// Sends keyed writes again that were acknowledged before `until_ns`, from the last one back to early ones.
+    /// They are not recorded.
     async fn repeat_writes(&self, api: &Client, until_ns: u64) {
         let history = self.recorder.history();
         let acknowledged = history.iter().rev().filter(|operation| {
@@ -85,7 +90,8 @@ impl Clients {
             Call::Append { series, value, key: Some(key) } => Some((series, *value, key)),
             _ => None,
         });
-        for (series, value, key) in keyed.take(REPEATED).collect::<Vec<_>>() {
+        let keyed: Vec<_> = keyed.collect();
+        for &(series, value, key) in keyed.iter().step_by(keyed.len().div_ceil(REPEATED).max(1)) {
             // Answered or not, it must not be stored a second time.
             let _ = api.record(series, value, Some(key)).await;
         }
@@ -111,6 +117,9 @@ impl Workload for Clients {
         let this = self.clone();
         Box::pin(async move {
             let client = context.client(READING);
+            if this.keeps_keys {
+                this.repeat_writes(&client, u64::MAX).await;
+            }
             let Some(found) = this.read_all(&client).await else { return false };
             // A restored copy is only read.
             if !context.is_at_a_copy() {
@@ -125,6 +134,7 @@ impl Workload for Clients {
         let Some(state) = self.stored.get() else { return Vec::new() };
         let mut violations = judge_history(&self.recorder.history(), state);
         violations.extend(self.compared.get().into_iter().flat_map(|compared| judge_answers(compared)));
+        violations.extend(judge_answers(&self.misjudged.lock()));
         violations
     }
 
@@ -202,10 +212,19 @@ const AGAIN: Duration = Duration::from_secs(8);
 
 /// Before the second try of a write; it doubles with each one.
 const FIRST_PAUSE: Duration = Duration::from_millis(20);
-/// So many acknowledged writes are sent again to a restored cluster.
-const REPEATED: usize = 4;
+/// So many acknowledged writes are sent again in the end.
+const REPEATED: usize = 8;
 /// One in so many keyed writes is given up at its first refusal: only then does it show if that was false.
 const GIVES_UP: u64 = 2;
+
+/// The idempotency key of an append.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Key {
+    None,
+    New,
+    /// The append was acknowledged under it before.
+    Known,
+}
 
 /// An append under a key that was acknowledged.
 struct Sent {
@@ -228,7 +247,7 @@ impl Clients {
                 0..9 => self.append(client, &api, series, rng.chance(0.5), &mut sent).await,
                 9 => match rng.pick(&sent) {
                     Some(one) => {
-                        self.send(client, &api, &one.series, one.number, true).await;
+                        self.send(client, &api, &one.series, one.number, Key::Known).await;
                     }
                     None => self.append(client, &api, series, true, &mut sent).await,
                 },
@@ -248,7 +267,7 @@ impl Clients {
 
     async fn append(&self, client: u32, api: &Client, series: String, keyed: bool, sent: &mut Vec<Sent>) {
         let number = self.next_value.fetch_add(1, Ordering::Relaxed);
-        if self.send(client, api, &series, number, keyed).await {
+        if self.send(client, api, &series, number, if keyed { Key::New } else { Key::None }).await {
             let place = self.series.iter().position(|known| *known == series);
             self.newest.store(place.unwrap_or_default(), Ordering::Relaxed);
             if keyed {
@@ -258,7 +277,8 @@ impl Clients {
     }
 
     /// True if it was acknowledged. Every try is an operation of its own.
-    async fn send(&self, client: u32, api: &Client, series: &str, number: u64, keyed: bool) -> bool {
+    async fn send(&self, client: u32, api: &Client, series: &str, number: u64, under: Key) -> bool {
+        let keyed = under != Key::None;
         // Not a sum of few powers of two, so that sloppy sums show.
         let value = number as f64 + 0.1;
         let key = keyed.then(|| format!("key-{number}"));
@@ -281,6 +301,14 @@ impl Clients {
                 Err(error) => error,
             };
             self.recorder.answer(id, outcome_of(&error));
+            if let CallError::Rejected { problem, .. } = &error
+                && (problem.code == "key-reused"
+                    || problem.code == "no-room-for-key" && under != Key::New && self.keeps_keys)
+            {
+                let question = format!("POST /metrics of {value} to {series}, with the key {key:?}");
+                let expected = "no refusal for the sake of its key".into();
+                self.misjudged.lock().push(Compared { question, answer: problem.code.clone(), expected });
+            }
             let is_refused = matches!(error, CallError::Rejected { status: 1.., .. });
             if !keyed || Instant::now() + pause >= deadline || is_refused && number.is_multiple_of(GIVES_UP) {
                 return false;

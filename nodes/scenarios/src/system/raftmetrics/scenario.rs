@@ -28,10 +28,11 @@ impl System for RaftMetrics {
     }
 
     fn draw(&self, draw: &Draw, cluster: &mut ClusterKnobs) -> Values {
-        // Keys that are forgotten early: in some seeds there is little room for them, too.
+        // In some seeds there is little room for keys, most often where they are forgotten early.
         let mut rng = draw.rng("room for keys");
-        if cluster.key_memory_ms.is_some() && !draw.is_long() && rng.chance(0.4) {
-            cluster.key_memory_bytes = Some(rng.between(1_000, 20_000));
+        let chance = if cluster.key_memory_ms.is_some() { 0.4 } else { 0.1 };
+        if cluster.models == 0 && !draw.is_long() && rng.chance(chance) {
+            cluster.key_memory_bytes = Some(1_000 << rng.below(5));
         }
         // Its checkers decide histories of many clients as fast as those of a few.
         let mut rng = draw.rng("crowd of clients");

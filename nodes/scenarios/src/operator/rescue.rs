@@ -1,0 +1,91 @@
+//! The last thing that happens to a cluster: all machines but one are lost, and the operator goes on with that one.
+
+use super::Operator;
+use crate::recovery::aftermath::Aftermath;
+use crate::scenario::workload::{ClientContext, Workload};
+use seedstorm::Finding;
+use server::NodeOptions;
+use server::recover::Recovery;
+use std::time::Duration;
+
+impl Operator {
+    /// The survivor had caught up in every group, so nothing may be missing afterwards.
+    pub(crate) async fn rescue(&self, from: Aftermath, system: &dyn Workload, context: ClientContext) {
+        if self.chores.rescues == 1
+            && self.chores.changes_from_ms().is_none()
+            && let Err(evidence) = self.start_over(from, system, context).await
+        {
+            self.site.notes.add("recover", format!("after `node recover`, {evidence}"));
+        }
+    }
+
+    async fn start_over(
+        &self,
+        from: Aftermath,
+        system: &dyn Workload,
+        context: ClientContext,
+    ) -> Result<(), String> {
+        let (world, desk, now_ns) = (&self.site.world, self.site.desk, self.site.world.now_ns());
+        let looking = world.spawn_on(desk, holder_of_all(from.clone()));
+        let Ok(Some(survivor)) = looking.await else { return Ok(()) };
+        let mut others = Vec::new();
+        for (name, machine) in &self.site.machines {
+            let lived = &self.site.lives[name];
+            others.extend(lived.options().map(|options| (name, options)));
+            // The logs begin anew, which the checkers of Raft would take for a loss.
+            lived.stop_watching();
+            lived.set_options(None);
+            world.power_loss(*machine);
+            if *name != survivor {
+                world.wipe_disk(*machine);
+            }
+            world.start(*machine);
+        }
+        others.sort_by_key(|(name, _)| **name != survivor);
+        let Some((_, options)) = others.first().cloned() else { return Ok(()) };
+        world
+            .spawn_on(self.site.machines[&survivor], recover(options))
+            .await
+            .map_err(|error| error.to_string())??;
+        for (name, options) in others {
+            self.site.lives[name].set_options(Some(options));
+            world.power_loss(self.site.machines[name]);
+            world.start(self.site.machines[name]);
+            rt::time::sleep(Duration::from_millis(500)).await;
+        }
+        let from = Aftermath { recovery: super::REPLACEMENT, ..from };
+        let liveness = world.spawn_on(desk, async move { from.liveness().await }).await;
+        let mut wrong = check::judge_liveness(&liveness.map_err(|error| error.to_string())?);
+        if wrong.is_empty() {
+            let reading = world.spawn_on(desk, system.judge_restored(context, now_ns, now_ns));
+            wrong = reading.await.ok().flatten().ok_or("the cluster cannot be read")?;
+        }
+        rt::reachable!("operator: a cluster went on from one member");
+        wrong.first().map_or(Ok(()), |first| Err(Finding::from(first).evidence))
+    }
+}
+
+/// A machine with a replica of every group, once all replicas have caught up.
+async fn holder_of_all(from: Aftermath) -> Option<String> {
+    let http = rt::http::Client::new(rt::http::ClientOptions::default());
+    check::judge_liveness(&from.liveness().await).is_empty().then_some(())?;
+    for (machine, api) in from.endpoints.iter().rev() {
+        let replicas = from.json(&http, api, "/replicas").await?;
+        if replicas["groups"].as_array()?.len() > from.probes.len() {
+            return Some(machine.clone());
+        }
+    }
+    None
+}
+
+/// What `node recover --accept-data-loss` does.
+async fn recover(options: NodeOptions) -> Result<(), String> {
+    let NodeOptions { data, cluster, tuning, .. } = options;
+    let store = replica::start::open_store(&data, cluster, tuning.cache_bytes, tuning.format).await;
+    let store = store.map_err(|error| error.to_string())?;
+    rt::task::blocking(move || {
+        let recovery = Recovery::of(&data, &store).map_err(|error| error.to_string())?;
+        recovery.carry_out(&store).map_err(|error| error.to_string())
+    })
+    .await
+}
