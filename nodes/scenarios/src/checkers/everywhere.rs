@@ -6,7 +6,7 @@
 use super::facts::Facts;
 use super::leaders::{BOUND_NS, Time, healthy_times, while_disks_were_full};
 use crate::recovery::aftermath::{Aftermath, PAUSE};
-use client::{Client, ClientOptions};
+use client::{CallError, Client, ClientOptions};
 use parking_lot::Mutex;
 use rt::time::{self, Instant};
 use seedstorm::observe::Observed;
@@ -60,7 +60,11 @@ impl Question {
 
     async fn is_answered(&self, client: &Client) -> bool {
         if self.is_write {
-            client.record(&self.series, 1.0, None).await.is_ok()
+            // A rate limit is no outage.
+            matches!(
+                client.record(&self.series, 1.0, None).await,
+                Ok(_) | Err(CallError::Rejected { status: 429, .. })
+            )
         } else {
             client.aggregate(&self.series, false).await.is_ok()
         }

@@ -11,6 +11,8 @@ use seedstorm::observe::Observed;
 pub(super) const BOUND_NS: u64 = 7_000_000_000;
 /// For this long after a fault a cluster is not yet what it was: replicas catch up, and leaderships go home.
 const SETTLE_NS: u64 = 6_000_000_000;
+/// A new cluster is ready before the leaderships that others won have gone home.
+const HOMING_NS: u64 = 3_000_000_000;
 /// Coverage points of leaders that went though they could lead: clients asked for it, another disk had more room, or
 /// the code did so on purpose.
 const MOVED: [&str; 5] = [
@@ -84,12 +86,15 @@ pub(super) fn while_disks_were_full(observed: &Observed<Facts>) -> Vec<(Time, us
 
 fn leaders(facts: &Facts, time: &Time, moved: bool) -> LeadersFacts {
     let ns = |seconds: f64| (seconds * 1e9) as u64;
+    let homing = time.from_ns..facts.course.load_from_ns + HOMING_NS * u64::from(facts.pace);
+    let first_terms = facts.observations.leaderships.iter().filter(|it| it.term == 1);
+    let gone_home = first_terms.filter(|it| homing.contains(&ns(it.to_seconds))).count();
     let mut found = LeadersFacts {
         from_ns: time.from_ns,
         to_ns: time.to_ns,
         matter: time.away.as_ref().map_or("nothing was wrong".into(), |away| format!("{away} was away")),
         bound_ns: BOUND_NS * u64::from(facts.pace),
-        ends_at_most: (time.fresh && !moved).then_some(1),
+        ends_at_most: (time.fresh && !moved).then_some(gone_home.max(1)),
         ..LeadersFacts::default()
     };
     for leadership in &facts.observations.leaderships {

@@ -173,8 +173,8 @@ impl Observer for Watch {
         let machine = rt::sim::whereabouts().map_or(0, |(machine, _)| machine);
         self.world.record(machine, kind, group, detail);
         self.lanes.raft(group, seen(step));
-        mark(step);
         let mut state = self.lock();
+        mark(node, step, state.leaders.get(&group));
         match step {
             Step::BecameLeader { term } => state.leads(node, group, term, at_ns),
             Step::Started { .. } => {
@@ -231,8 +231,14 @@ impl Observer for Double {
 }
 
 /// Coverage points for faults to aim at. They are reached on the replica's machine.
-fn mark(step: Step) {
+fn mark(node: NodeId, step: Step, leader: Option<&Leader>) {
     match step {
+        Step::Appended { .. } if leader.is_some_and(|leader| leader.node == node) => {
+            rt::reachable!("watch: a leader appended an entry");
+        }
+        Step::HardState { term, vote: 1.., .. } if leader.is_none_or(|leader| leader.term < term) => {
+            rt::reachable!("watch: a replica voted");
+        }
         Step::BecameLeader { .. } => rt::reachable!("watch: a replica was elected"),
         Step::SnapshotInstalled { .. } => rt::reachable!("watch: a snapshot was installed"),
         Step::Removed => rt::reachable!("watch: a replica was deleted"),

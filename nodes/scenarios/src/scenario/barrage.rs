@@ -9,12 +9,18 @@ use seedstorm::plan::{Family, POINT};
 use seedstorm::{Fault, FaultKind, Plan};
 
 /// Shares of seeds with a barrage, with a minority of wrong clocks, and with a power loss of all machines in the end.
-const BARRAGE: f64 = 0.45;
+const BARRAGE: f64 = 0.55;
 const WRONG_CLOCKS: f64 = 0.15;
 const COLD_START: f64 = 0.3;
 
+/// Between a leader's append and its commit, and within an election.
+const APPENDED: &str = "watch: a leader appended an entry";
+const VOTED: &str = "watch: a replica voted";
+
 /// Coverage points within steps that every run with restarts or partitions may take.
-pub(super) const RECOVERING: [&str; 9] = [
+pub(super) const RECOVERING: [&str; 11] = [
+    APPENDED,
+    VOTED,
     "driver: a piece of a snapshot arrived",
     "watch: a snapshot was installed",
     "watch: a replica was elected",
@@ -38,7 +44,10 @@ struct Targets {
 /// Faults that come together, with times from 0.
 type Volley = fn(&mut Rng, Targets) -> Vec<Fault>;
 
-const VOLLEYS: [Volley; 8] = [
+const VOLLEYS: [Volley; 11] = [
+    uncommitted_entry,
+    broken_election,
+    blackout,
     torn_write,
     torn_step,
     lost_leader,
@@ -51,6 +60,34 @@ const VOLLEYS: [Volley; 8] = [
 
 fn fault(at_ms: u64, for_ms: u64, kind: FaultKind) -> Fault {
     Fault { at_ms, for_ms, kind }
+}
+
+/// A leader goes with an entry that it has not yet committed.
+fn uncommitted_entry(rng: &mut Rng, _: Targets) -> Vec<Fault> {
+    let node = format!("{POINT}{APPENDED}");
+    let kind = match rng.below(4) {
+        0 => FaultKind::Pause { node },
+        1 => FaultKind::PowerLoss { nodes: vec![node] },
+        _ => FaultKind::Isolate { node },
+    };
+    vec![fault(0, rng.between(1300, 2800), kind)]
+}
+
+/// A leader dies, and whoever votes next is hit before anybody hears of it.
+fn broken_election(rng: &mut Rng, at: Targets) -> Vec<Fault> {
+    let node = format!("{POINT}{VOTED}");
+    let kind =
+        if rng.chance(0.6) { FaultKind::Isolate { node } } else { FaultKind::Crash { nodes: vec![node] } };
+    vec![
+        fault(0, rng.between(100, 1500), FaultKind::Crash { nodes: vec![at.leader] }),
+        fault(0, rng.between(50, 2000), kind),
+    ]
+}
+
+/// Every machine starts from its disk, with writes under way. Clients get some time first.
+fn blackout(rng: &mut Rng, at: Targets) -> Vec<Fault> {
+    let nodes = [vec![at.machine], at.others].concat();
+    vec![fault(rng.between(1500, 3000), rng.between(20, 200), FaultKind::PowerLoss { nodes })]
 }
 
 fn torn_write(rng: &mut Rng, at: Targets) -> Vec<Fault> {
