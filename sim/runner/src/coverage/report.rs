@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, HashSet};
 use std::path::{Path, PathBuf};
 
 /// In the name of a file or a function, these mark recovery.
-const RECOVERY: [&str; 8] =
-    ["recover", "restor", "repair", "replay", "snapshot", "backup", "transfer", "retry"];
+const RECOVERY: [&str; 10] =
+    ["recover", "restor", "repair", "replay", "snapshot", "backup", "transfer", "retry", "member", "join"];
 /// In a path's own text, these mark an error.
 const ERROR: [&str; 8] = ["?", "Err(", "Error", "error", "warn!", "bail!", "panic!", "unreachable!"];
 
