@@ -29,9 +29,12 @@ pub(crate) struct Question {
     is_write: bool,
 }
 
-/// When each question was asked, and whether it was answered.
+/// When a question was asked, and whether it was answered.
+type Try = (u64, bool);
+
+/// The tries of each question.
 #[derive(Clone, Default)]
-pub(crate) struct Answers(Arc<Mutex<BTreeMap<Question, Vec<(u64, bool)>>>>);
+pub(crate) struct Answers(Arc<Mutex<BTreeMap<Question, Vec<Try>>>>);
 
 /// True if a fault lasts longer than an outage may, with few others beside it.
 pub(crate) fn is_wanted(plan: &Plan) -> bool {
