@@ -202,7 +202,7 @@ fn a_plan_goes_through_both_worlds() {
 #[test]
 fn mistakes_in_a_plan_are_named() {
     let folder = tempfile::tempdir().unwrap();
-    let plan = storm(&["plan", "--seed", "3"]).stdout;
+    let plan = storm(&["plan", "--seed", "5"]).stdout;
     let change = |from: &str, to: &str| {
         let changed = plan.replacen(from, to, 1);
         assert_ne!(changed, plan, "{from} is not in the plan");
@@ -215,7 +215,7 @@ fn mistakes_in_a_plan_are_named() {
         (change("duration_ms = ", "duration_ms = -"), &["line", "u64"]),
         (change("workers = ", "workers = 999"), &["knobs.workers", "0 to 100"]),
         (change("workers = ", "walkers = "), &["walkers", "workers", "partitions"]),
-        (change("seed = 3", "seed = "), &["line"]),
+        (change("seed = 5", "seed = "), &["line"]),
         (format!("{plan}{fault}\"earthquake\"\n"), &["earthquake", "cut_symmetric", "power_loss"]),
         (format!("{plan}{fault}\"isolate\"\nnode = \"worker-77\"\n"), &["worker-77", "control", "worker-1"]),
         (

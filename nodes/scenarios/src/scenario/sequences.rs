@@ -267,7 +267,8 @@ mod tests {
     #[test]
     fn each_of_them_is_drawn_and_can_be_carried_out() {
         let mut drawn = BTreeSet::new();
-        for faults in [FaultProfile::Network, FaultProfile::Disk, FaultProfile::Upgrade] {
+        for faults in [FaultProfile::Network, FaultProfile::Disk, FaultProfile::Upgrade, FaultProfile::Swarm]
+        {
             let scenario = Scenario::named("storm").unwrap().with_faults(faults);
             for seed in 0..200 {
                 let mut plan = scenario.plan(seed);
@@ -275,7 +276,7 @@ mod tests {
                 plan.knobs.remove("regions");
                 if arrange(&mut plan, &faults.kinds()) {
                     Knobs::of(&plan).unwrap_or_else(|error| panic!("{faults}, seed {seed}: {error}"));
-                    drawn.insert(plan.faults.iter().map(|fault| fault.kind.name()).collect::<Vec<_>>());
+                    drawn.insert(plan.faults.iter().map(|fault| fault.kind.name()).collect::<BTreeSet<_>>());
                 }
             }
         }

@@ -40,7 +40,7 @@ fn dead_members_are_removed_or_replaced_and_a_living_one_moves() {
 fn an_announced_member_waits_for_the_upgrade_and_is_withdrawn() {
     holds(
         "first_format = 1\nupgrade_at_ms = 500\nannounce_at_ms = 0",
-        "change: a leader proposed a change of members",
+        "gateway: a request was forwarded to another node",
         &["an upgrade began under load", "a member that never ran was removed"],
     );
 }

@@ -28,7 +28,10 @@ fn histories_hold_what_the_results_count() {
     assert_eq!(outcomes.result.replay, "replay it so");
     let timeline = outcomes.result.timeline.unwrap();
     assert_eq!(timeline.operations.len(), outcomes.operations.len());
-    assert_eq!(timeline.faults.len(), outcomes.plan.faults.len());
+    // A fault that waits for a coverage point in vain never begins.
+    let fired: u64 = outcomes.result.faults.iter().map(|count| count.fired).sum();
+    assert!(fired > 0);
+    assert_eq!(timeline.faults.len() as u64, fired);
     assert!(!timeline.leaderships.is_empty());
 }
 
