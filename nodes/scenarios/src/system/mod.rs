@@ -12,10 +12,12 @@
 //! A new one is a directory here, and its two lines below.
 
 pub mod analytics;
+mod cut;
 pub mod distri;
 pub mod metricstream;
 pub mod raft3d;
 pub mod raftmetrics;
+mod tries;
 
 use crate::scenario::System;
 

@@ -13,7 +13,7 @@ use check::history::{Operation, Outcome};
 use check::{Judge, MAX_VIOLATIONS_PER_JUDGE, Violation, exact_sum};
 use platform::partition::group_of;
 use replica::GroupId;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What is stored at the end.
 #[derive(Clone, Debug, Default)]
@@ -28,12 +28,7 @@ type History = [Operation<Call, Answer>];
 
 /// Everything that is wrong. `workers` is how many there are, where that is certain.
 pub fn judge(history: &History, found: &Final, workers: Option<u64>, partitions: u32) -> Vec<Violation> {
-    let mut by_key: BTreeMap<&str, Vec<Write>> = BTreeMap::new();
-    for operation in history {
-        if let Call::Insert { key, value } = &operation.call {
-            by_key.entry(key).or_default().push(Write { value: *value, operation });
-        }
-    }
+    let by_key = by_key(history);
     let mut violations = stored(&by_key, found);
     violations.extend(reads(history, &by_key, workers.unwrap_or_default(), partitions));
     let mut seen: BTreeMap<Judge, usize> = BTreeMap::new();
@@ -43,6 +38,30 @@ pub fn judge(history: &History, found: &Final, workers: Option<u64>, partitions:
         *number <= MAX_VIOLATIONS_PER_JUDGE
     });
     violations
+}
+
+/// What is wrong with the rows that are stored, whatever was read on the way.
+pub fn judge_rows(history: &History, found: &Final) -> Vec<Violation> {
+    let mut violations = stored(&by_key(history), found);
+    violations.truncate(MAX_VIOLATIONS_PER_JUDGE);
+    violations
+}
+
+/// The keys under which something may be stored.
+pub fn keys_with_rows(history: &History) -> BTreeSet<String> {
+    let is_refused = |write: &Write<'_>| matches!(write.operation.outcome, Outcome::Rejected(_));
+    let keys = by_key(history).into_iter().filter(|(_, writes)| !writes.iter().all(is_refused));
+    keys.map(|(key, _)| key.to_owned()).collect()
+}
+
+fn by_key(history: &History) -> BTreeMap<&str, Vec<Write<'_>>> {
+    let mut by_key: BTreeMap<&str, Vec<Write>> = BTreeMap::new();
+    for operation in history {
+        if let Call::Insert { key, value } = &operation.call {
+            by_key.entry(key).or_default().push(Write { value: *value, operation });
+        }
+    }
+    by_key
 }
 
 /// An insert.
@@ -202,6 +221,7 @@ fn reads(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::system::cut::as_backed_up;
 
     fn insert(id: u64, value: f64, outcome: Outcome<Answer>) -> Operation<Call, Answer> {
         let call = Call::Insert { key: "k".into(), value };
@@ -237,6 +257,41 @@ mod tests {
         assert_eq!(judges(&history, 1.0, 1.0), [Judge::Durability], "4 is lost");
         assert_eq!(judges(&history, 3.0, 3.0), [Judge::ExactlyOnce], "4 is there twice");
         assert_eq!(judges(&history, 35.0, 35.0), [Judge::Durability], "100 was refused");
+    }
+
+    #[test]
+    fn a_refused_try_has_no_effect_before_its_retry() {
+        let with = |average| {
+            let refused = insert(0, 4.0, Outcome::Rejected(String::new()));
+            judges(&[refused, read(average, false, (3, 3)), insert(10, 4.0, done())], 4.0, 4.0)
+        };
+        assert_eq!(with(0.0), []);
+        assert_eq!(with(4.0), [Judge::RealTimeReads]);
+    }
+
+    #[test]
+    fn a_backup_holds_what_came_before_it_and_nothing_from_after() {
+        let elsewhere = Call::Insert { key: "later".into(), value: 9.0 };
+        let history = vec![
+            insert(0, 1.0, done()),
+            insert(1, 100.0, Outcome::Rejected(String::new())),
+            insert(2, 4.0, done()),
+            insert(3, 11.0, done()),
+            Operation { call: elsewhere, ..insert(4, 9.0, done()) },
+        ];
+        let history = as_backed_up(history, 18, 28);
+        assert_eq!(keys_with_rows(&history), ["k".to_owned()].into());
+        let judges = |key, all| {
+            let found = Final { all, keys: [("k".to_owned(), key)].into() };
+            judge_rows(&history, &found).into_iter().map(|violation| violation.judge).collect::<Vec<_>>()
+        };
+        assert_eq!((judges(1.0, 1.0), judges(2.5, 2.5)), (vec![], vec![]));
+        for (average, why) in
+            [(4.0, "lost"), (50.5, "refused"), (6.0, "sent afterwards"), (7.0, "never sent")]
+        {
+            assert_eq!(judges(average, average), [Judge::Durability], "{why}");
+        }
+        assert_eq!(judges(1.0, 5.0), [Judge::Conservation], "a key from after it");
     }
 
     #[test]

@@ -7,10 +7,10 @@ mod oracle;
 mod scenario;
 
 use crate::recovery::aftermath::{PAUSE, RECOVERY};
-use crate::scenario::workload::{
-    Boxed, ClientContext, OperationSpan, Workload, json_lines, keep, outcome_of,
-};
+use crate::scenario::workload::{Boxed, ClientContext, OperationSpan, Workload, json_lines, keep};
 use crate::scenario::{Chores, Knobs};
+use crate::system::cut::as_backed_up;
+use crate::system::tries::{self, Write};
 use check::Violation;
 use check::history::Outcome;
 use check::oracle::{Compared, judge_answers};
@@ -117,7 +117,8 @@ impl Workload for Clients {
     }
 
     fn collect_rest(&self, context: ClientContext) -> Boxed<bool> {
-        keep(self.clone().read_all(context.client(PATIENCE)), self.found.clone())
+        let numbers = (0..self.next_value.load(Ordering::Relaxed)).step_by(VALUES_OF_A_KEY as usize);
+        keep(read_all(context.client(PATIENCE), numbers.map(key_of).collect(), ""), self.found.clone())
     }
 
     fn judge(&self, spoiled: &BTreeSet<String>) -> Vec<Violation> {
@@ -127,6 +128,21 @@ impl Workload for Clients {
         let mut violations = checker::judge(&self.recorder.history(), found, workers, self.partitions);
         violations.extend(self.compared.get().into_iter().flat_map(|compared| judge_answers(compared)));
         violations
+    }
+
+    fn judge_restored(
+        &self,
+        context: ClientContext,
+        began_ns: u64,
+        ended_ns: u64,
+    ) -> Boxed<Option<Vec<Violation>>> {
+        let this = self.clone();
+        Box::pin(async move {
+            let history = as_backed_up(this.recorder.history(), began_ns, ended_ns);
+            // A row under any other key shows in the average of all, which leaves out those of the oracle.
+            let found = read_all(context.client(PATIENCE), checker::keys_with_rows(&history), KEYS).await?;
+            Some(checker::judge_rows(&history, &found))
+        })
     }
 
     fn operations(&self) -> Vec<OperationSpan> {
@@ -142,9 +158,12 @@ impl Workload for Clients {
 /// How long a client waits for an answer: longer than a node takes to say that it does not know.
 const PATIENCE: Duration = Duration::from_secs(3);
 
+/// What the keys of the clients begin with.
+const KEYS: &str = "key-";
+
 /// The key that a value goes to. It ends, so that none begins with another.
 fn key_of(number: u64) -> String {
-    format!("key-{}.", number / VALUES_OF_A_KEY)
+    format!("{KEYS}{}.", number / VALUES_OF_A_KEY)
 }
 
 impl Clients {
@@ -179,14 +198,17 @@ impl Clients {
             _ => ("application/json", serde_json::to_vec(&insert).unwrap_or_default()),
         };
         let Insert { partition_key, value } = insert;
-        let call = self.recorder.call(client, Call::Insert { key: partition_key, value });
         let request =
-            ApiRequest { content_type, ..ApiRequest::post("/insert", body.into(), keyed.as_deref()) };
-        let outcome = match store(api, &request).await {
-            Ok(()) => Outcome::Ok(Answer::Inserted),
-            Err(error) => outcome_of(&error),
+            &ApiRequest { content_type, ..ApiRequest::post("/insert", body.into(), keyed.as_deref()) };
+        let write = Write {
+            recorder: &self.recorder,
+            client,
+            call: Call::Insert { key: partition_key, value },
+            key: request.key,
+            patience: PATIENCE * 2,
+            gives_up_at: tries::sometimes(rng, tries::is_refusal),
         };
-        self.recorder.answer(call, outcome);
+        write.send(|| async move { api.send(request, PATIENCE).await.map(|_| Answer::Inserted) }).await;
     }
 
     async fn average(&self, client: u32, api: &Client, key: String, from_ms: Option<u64>) {
@@ -203,27 +225,25 @@ impl Clients {
         };
         self.recorder.answer(call, outcome);
     }
+}
 
-    /// The average of every key and of all; `None` if it cannot be read in time.
-    async fn read_all(self, api: Client) -> Option<Final> {
-        let deadline = Instant::now() + RECOVERY;
-        loop {
-            // A write of unknown outcome may still arrive: what is read must have stood still.
-            let tried = async {
-                let before = whole_average_of(&api, "").await?;
-                let mut found = Final { all: before, ..Final::default() };
-                for number in (0..self.next_value.load(Ordering::Relaxed)).step_by(VALUES_OF_A_KEY as usize) {
-                    let key = key_of(number);
-                    let average = whole_average_of(&api, &key).await?;
-                    found.keys.insert(key, average);
-                }
-                Ok::<_, CallError>((whole_average_of(&api, "").await? == before, found))
-            };
-            match tried.await {
-                Ok((true, found)) => return Some(found),
-                _ if Instant::now() >= deadline => return None,
-                _ => time::sleep(PAUSE).await,
+/// The average of each of these keys, and of all that begin with `prefix`; `None` if it cannot be read in time.
+async fn read_all(api: Client, keys: BTreeSet<String>, prefix: &str) -> Option<Final> {
+    let deadline = Instant::now() + RECOVERY;
+    loop {
+        // A write of unknown outcome may still arrive: what is read must have stood still.
+        let tried = async {
+            let before = whole_average_of(&api, prefix).await?;
+            let mut found = Final { all: before, ..Final::default() };
+            for key in &keys {
+                found.keys.insert(key.clone(), whole_average_of(&api, key).await?);
             }
+            Ok::<_, CallError>((whole_average_of(&api, prefix).await? == before, found))
+        };
+        match tried.await {
+            Ok((true, found)) => return Some(found),
+            _ if Instant::now() >= deadline => return None,
+            _ => time::sleep(PAUSE).await,
         }
     }
 }

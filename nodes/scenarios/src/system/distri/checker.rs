@@ -106,10 +106,11 @@ fn once(stored: &Stored) -> Vec<Violation> {
     found
 }
 
-/// What is there was asked for.
+/// What is there was asked for, and not only by requests that were refused.
 fn asked_for(history: &[Done], stored: &Stored) -> Vec<Violation> {
     let mut asked: BTreeSet<(&str, u32, u32)> = BTreeSet::new();
-    for Operation { call: Call { collection, what }, .. } in history {
+    let may_count = |one: &&Done| matches!(one.outcome, Outcome::Ok(Said::Done) | Outcome::Unknown(_));
+    for Operation { call: Call { collection, what }, .. } in history.iter().filter(may_count) {
         match what {
             What::Add(number) => drop(asked.insert((collection, *number, 0))),
             What::Update(number, version) => drop(asked.insert((collection, *number, *version))),
@@ -121,7 +122,9 @@ fn asked_for(history: &[Done], stored: &Stored) -> Vec<Violation> {
     let strange =
         all.filter(|(collection, (_, number, version))| !asked.contains(&(collection, *number, *version)));
     let text = |collection: &String, number: u32, version: u32| {
-        format!("{collection}: nobody asked for document {number} in version {version}")
+        format!(
+            "{collection}: nobody asked for document {number} in version {version}, or only in requests without effect"
+        )
     };
     strange
         .map(|(collection, (_, n, v))| Violation::new(Judge::Durability, None, text(collection, *n, *v)))

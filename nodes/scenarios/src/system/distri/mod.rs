@@ -2,26 +2,32 @@
 //! over HTTP, while several clients work on the same collections. Now and then an image is encrypted, and
 //! decrypted at another node.
 //!
-//! Every request carries a key, and the client sends it again until it is answered: a document that came
-//! twice, or not at all, is the client's fault as much as the cluster's, and is checked here. A collection is busy
-//! for some seconds, then new ones open.
+//! Every request carries a key. Distri's client sends it again until it is answered: a document that came twice, or
+//! not at all, is the client's fault as much as the cluster's, and is checked here. That client cannot be told to stop
+//! at a refusal, so some writes go past it, try by try over HTTP. A collection is busy for some seconds, then new ones
+//! open.
 
 mod checker;
 mod collection;
 mod oracle;
+mod restored;
 mod scenario;
 #[cfg(test)]
 mod tests;
 
 use crate::recovery::aftermath::{PAUSE, RECOVERY};
 use crate::scenario::ClusterKnobs;
-use crate::scenario::workload::{Boxed, ClientContext, OperationSpan, Workload, json_lines, keep};
+use crate::scenario::workload::{
+    Boxed, ClientContext, OperationSpan, Workload, json_lines, keep, outcome_of,
+};
+use crate::system::tries::{self, Write};
 use check::history::Outcome;
 use check::linearizability::{self, Judgement, Limits};
 use check::oracle::{Compared, judge_answers};
 use check::{Judge, Violation};
 use checker::Stored;
 use client::distri::{Client, ClientOptions, SendError, Transport};
+use client::{ApiRequest, CallError};
 use collection::{Call, Collection, Said, What};
 use parking_lot::Mutex;
 use rt::sim::World;
@@ -39,6 +45,10 @@ use std::time::Duration;
 const PATIENCE: Duration = Duration::from_secs(4);
 /// How long a client waits for one node's answer: longer than a node takes to say that it does not know.
 const ATTEMPT: Duration = Duration::from_millis(2_500);
+/// The same as [`PATIENCE`], for what is read when all clients have ended.
+const READING: Duration = Duration::from_secs(5);
+/// Share of the writes that are sent try by try.
+const BY_TRIES: f64 = 0.4;
 /// How long collections are busy before new ones open.
 const BUSY_NS: u64 = 8_000_000_000;
 /// How far the search for one collection's order may go.
@@ -99,7 +109,7 @@ impl Workload for Clients {
             let is_read = reading.await;
             if is_read && !clients.is_restored {
                 // They write, too: so they come when everything is read.
-                let api = client(&context, Transport::Bytes, Duration::from_secs(5));
+                let api = client(&context, Transport::Bytes, READING);
                 let compared = oracle::ask(&api, context.rng).await;
                 *lock(&clients.compared) = compared;
             }
@@ -119,6 +129,19 @@ impl Workload for Clients {
         violations.extend(spoiled.map(|evidence| Violation::new(Judge::Durability, None, evidence)));
         violations.extend(judge_answers(&lock(&self.compared)));
         violations
+    }
+
+    fn judge_restored(
+        &self,
+        context: ClientContext,
+        began_ns: u64,
+        ended_ns: u64,
+    ) -> Boxed<Option<Vec<Violation>>> {
+        let this = self.clone();
+        Box::pin(async move {
+            let stored = read_still(&client(&context, Transport::Bytes, READING)).await?;
+            Some(restored::judge(this.recorder.history(), (began_ns, ended_ns), &stored))
+        })
     }
 
     fn linearizability(&self) -> Judgement {
@@ -154,7 +177,7 @@ impl Clients {
     async fn run(self, mut context: ClientContext) {
         let transports = [Transport::Bytes, Transport::Http];
         let clients = transports.map(|transport| client(&context, transport, PATIENCE));
-        let number = context.number;
+        let (number, plain) = (context.number, context.start(ATTEMPT));
         while context.wait_turn().await {
             let rng = &mut context.rng;
             let api = &clients[usize::from(rng.chance(0.3))];
@@ -166,6 +189,10 @@ impl Clients {
             let collection = format!("collection-{era}-{}", rng.below(self.busy));
             let what = self.draw(&collection, rng);
             let call = Call { collection, what };
+            if !call.what.is_read() && rng.chance(BY_TRIES) {
+                self.write(&plain, number, &call, rng).await;
+                continue;
+            }
             let id = self.recorder.call(number, call.clone());
             let outcome = self.ask(api, &call).await;
             self.recorder.answer(id, outcome);
@@ -200,7 +227,8 @@ impl Clients {
         rng.pick(&numbers).copied()
     }
 
-    async fn ask(&self, api: &Client, call: &Call) -> Outcome<Said> {
+    /// The service that a call goes to, and its data.
+    fn request(&self, call: &Call) -> (String, Vec<u8>) {
         let collection = &call.collection;
         let document = |n: u32, v: u32| json!({ "n": n, "v": v });
         let (service, data) = match call.what {
@@ -219,17 +247,50 @@ impl Clients {
             What::ReadFrom(low) => (format!("ReadDocument<{collection}>"), json!({ "n": { "$gte": low } })),
         };
         let data = if data.is_null() { collection.clone() } else { data.to_string() };
-        match api.send_data(data.into_bytes(), &service).await {
-            Ok(answer) => match self.understood(call, &answer) {
-                Some(said) => Outcome::Ok(said),
-                None => {
-                    let answer = String::from_utf8_lossy(&answer);
-                    lock(&self.spoiled).push(format!("{call:?} was answered {answer}"));
-                    Outcome::Unknown("an answer that makes no sense".into())
-                }
-            },
+        (service, data.into_bytes())
+    }
+
+    /// Asks through Distri's client: one operation, however many tries it takes.
+    async fn ask(&self, api: &Client, call: &Call) -> Outcome<Said> {
+        let (service, data) = self.request(call);
+        match api.send_data(data, &service).await {
+            Ok(answer) => self.said(call, &answer).map_or_else(|error| outcome_of(&error), Outcome::Ok),
             Err(error) => refusal(&error),
         }
+    }
+
+    /// Sends a write try by try.
+    async fn write(&self, api: &client::Client, client: u32, call: &Call, rng: &mut Rng) {
+        let (service, data) = self.request(call);
+        let path = format!("/distri/{}", service.trim_end_matches('>').replace('<', "/"));
+        let key = format!("write-{:016x}", rng.bits());
+        let content_type = "application/octet-stream";
+        let request = &ApiRequest { content_type, ..ApiRequest::post(&path, data.into(), Some(&key)) };
+        let write = Write {
+            recorder: &self.recorder,
+            client,
+            call: call.clone(),
+            key: request.key,
+            patience: PATIENCE,
+            gives_up_at: tries::sometimes(rng, tries::is_refusal),
+        };
+        let once = || async move {
+            let error = match api.send(request, ATTEMPT).await {
+                Ok(answer) => return self.said(call, answer.body()),
+                Err(error) => error,
+            };
+            let CallError::Rejected { problem, .. } = &error else { return Err(error) };
+            said_by(&problem.code).ok_or(error)
+        };
+        write.send(once).await;
+    }
+
+    /// What an answer of success says. One that makes no sense is a violation.
+    fn said(&self, call: &Call, answer: &[u8]) -> Result<Said, CallError> {
+        self.understood(call, answer).ok_or_else(|| {
+            lock(&self.spoiled).push(format!("{call:?} was answered {}", String::from_utf8_lossy(answer)));
+            CallError::Unknown("an answer that makes no sense".into())
+        })
     }
 
     fn understood(&self, call: &Call, answer: &[u8]) -> Option<Said> {
@@ -266,19 +327,10 @@ impl Clients {
 
     /// Everything that is stored; `None` if it cannot be read in time.
     async fn final_state(self, context: ClientContext) -> Option<Stored> {
-        let api = client(&context, Transport::Bytes, Duration::from_secs(5));
-        let deadline = Instant::now() + RECOVERY;
-        // A write of unknown outcome may still arrive: what is read must have stood still.
-        loop {
-            match (read(&api).await, read(&api).await) {
-                (Some(once), Some(again)) if once == again => {
-                    self.look_again(&api, context.number, &again).await;
-                    return Some(again);
-                }
-                _ if Instant::now() < deadline => time::sleep(PAUSE).await,
-                _ => return None,
-            }
-        }
+        let api = client(&context, Transport::Bytes, READING);
+        let stored = read_still(&api).await?;
+        self.look_again(&api, context.number, &stored).await;
+        Some(stored)
     }
 
     /// Reads each collection as clients do: what is stored in the end has its place in the order too.
@@ -308,15 +360,34 @@ fn refusal(error: &SendError) -> Outcome<Said> {
     match error {
         SendError::Refused { problem, .. } => {
             let code: Option<Value> = serde_json::from_str(problem).ok();
-            match code.as_ref().and_then(|problem| problem["code"].as_str()) {
-                Some("known") => Outcome::Ok(Said::Known),
-                Some("unknown-collection") => Outcome::Ok(Said::NoCollection),
-                Some("unknown-document") => Outcome::Ok(Said::Nothing),
-                _ => Outcome::Rejected(error.to_string()),
-            }
+            let said = code.as_ref().and_then(|problem| said_by(problem["code"].as_str()?));
+            said.map_or_else(|| Outcome::Rejected(error.to_string()), Outcome::Ok)
         }
         SendError::Unreached(_) => Outcome::Rejected(error.to_string()),
         SendError::Unanswered(_) => Outcome::Unknown(error.to_string()),
+    }
+}
+
+/// What the state machine says by the code of a problem; `None` if it is somebody else's.
+fn said_by(code: &str) -> Option<Said> {
+    match code {
+        "known" => Some(Said::Known),
+        "unknown-collection" => Some(Said::NoCollection),
+        "unknown-document" => Some(Said::Nothing),
+        _ => None,
+    }
+}
+
+/// Everything; `None` if it cannot be read in time.
+async fn read_still(api: &Client) -> Option<Stored> {
+    let deadline = Instant::now() + RECOVERY;
+    // A write of unknown outcome may still arrive: what is read must have stood still.
+    loop {
+        match (read(api).await, read(api).await) {
+            (Some(once), Some(again)) if once == again => return Some(again),
+            _ if Instant::now() < deadline => time::sleep(PAUSE).await,
+            _ => return None,
+        }
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::checker::{Done, Stored, judge};
 use super::collection::{Call, Collection, Said, What};
+use super::restored;
 use check::Judge;
 use check::history::{Operation, Outcome};
 use check::linearizability::{self, Limits};
@@ -118,4 +119,46 @@ fn what_nobody_knows_may_still_happen_later() {
     assert_eq!(judge(&history, &stored(&[(9, 0)])), []);
     history[1].outcome = Outcome::Rejected("not the leader".into());
     assert_eq!(judge(&history, &stored(&[]))[0].judge, Judge::Durability);
+}
+
+#[test]
+fn what_was_refused_is_not_stored() {
+    // An update, and a new document.
+    for place in [7, 6] {
+        let mut history = story(&a_day());
+        history[place].outcome = Outcome::Rejected("no leader".into());
+        assert_eq!(judge(&history, &stored(&[(2, 7), (4, 0)])).len(), 1, "{:?}", history[place]);
+    }
+}
+
+/// The judges that object to a backup which was taken while the step of [`a_day`] at that place was under way.
+fn judges_of_backup(place: u64, stored: &Stored) -> Vec<Judge> {
+    let found = restored::judge(story(&a_day()), (place * 10 + 1, place * 10 + 4), stored);
+    found.into_iter().map(|violation| violation.judge).collect()
+}
+
+#[test]
+fn a_backup_may_hold_what_was_under_way() {
+    assert_eq!(judges_of_backup(1, &Stored::default()), []);
+    assert_eq!(judges_of_backup(1, &stored(&[])), []);
+    assert_eq!(judges_of_backup(7, &stored(&[(1, 0), (2, 0), (3, 0), (4, 0)])), []);
+    assert_eq!(judges_of_backup(7, &stored(&[(1, 0), (2, 7), (3, 0), (4, 0)])), []);
+    assert_eq!(judges_of_backup(12, &stored(&[(4, 0), (2, 7)])), []);
+}
+
+#[test]
+fn a_backup_holds_what_came_before_it_and_nothing_from_after() {
+    let wrong = [
+        (5, stored(&[(1, 0)]), Judge::Durability, "lost"),
+        (3, stored(&[(1, 0), (2, 0)]), Judge::Durability, "added afterwards"),
+        (3, stored(&[(0, 0)]), Judge::Durability, "refused"),
+        (3, stored(&[(9, 0)]), Judge::Durability, "never sent"),
+        (12, stored(&[(2, 0), (4, 0)]), Judge::Durability, "overwritten before"),
+        (12, stored(&[(2, 7), (3, 0), (4, 0)]), Judge::Linearizability, "deleted before"),
+        (2, Stored::default(), Judge::Linearizability, "the collection is lost"),
+        (0, stored(&[]), Judge::Linearizability, "opened afterwards"),
+    ];
+    for (place, stored, judge, why) in wrong {
+        assert_eq!(judges_of_backup(place, &stored), [judge], "{why}");
+    }
 }

@@ -70,7 +70,8 @@ pub(super) fn violation(judge: Judge, evidence: String) -> Violation {
     Violation::new(judge, None, evidence)
 }
 
-fn stored(history: &History, found: &Final) -> Vec<Violation> {
+/// What was acknowledged is stored, once, and nothing that was refused or never sent.
+pub(super) fn stored(history: &History, found: &Final) -> Vec<Violation> {
     let mut violations = Vec::new();
     let mut values: BTreeSet<(&str, u64)> = BTreeSet::new();
     for (series, points) in &found.points {

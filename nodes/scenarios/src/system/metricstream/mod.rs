@@ -4,34 +4,35 @@
 //! Checked: what is acknowledged is counted exactly once in its series, points and windows agree with each
 //! other, the statistics are what the answers add up to, and where posts are limited nobody gets more. In
 //! some seeds batches also come from a broker's stream, and points go out to one, see `queues`. In the end documented
-//! questions are asked whose right answers are known, see `oracle`.
+//! questions are asked whose right answers are known, see `oracle`. What a batch that failed is promised is in
+//! `batches`, what a backup has to hold in `restored`.
 
+mod batches;
 mod broker;
 mod checker;
 mod export;
 mod limits;
 mod oracle;
 mod queues;
+mod restored;
 mod scenario;
 mod stamps;
 
 use crate::recovery::aftermath::{PAUSE, RECOVERY};
 use crate::scenario::Knobs;
-use crate::scenario::workload::{
-    Boxed, ClientContext, OperationSpan, Stamps, Workload, json_lines, keep, outcome_of,
-};
+use crate::scenario::workload::{Boxed, ClientContext, OperationSpan, Stamps, Workload, json_lines, keep};
 use bytes::Bytes;
 use check::Violation;
-use check::history::Outcome;
+use check::history::{Operation, Outcome};
 use check::oracle::{Compared, judge_answers};
 use checker::{Final, Points};
 use client::metricstream::{BatchAnswer, QueryAnswer, RollupAnswer, Stats, Value};
-use client::{ApiRequest, CallError, Client, Retries};
+use client::{ApiRequest, CallError, Client};
 use limits::Admissions;
 use oracle::Oracle;
+use parking_lot::Mutex;
 use queues::Queues;
 use rt::sim::World;
-use rt::sim::rng::Rng;
 use rt::time::{self, Instant};
 pub use scenario::{MetricStream, MetricStreamKnobs};
 use seedstorm::Recorder;
@@ -107,6 +108,8 @@ pub struct Clients {
     timed: bool,
     admissions: Arc<Admissions>,
     queues: Arc<Queues>,
+    /// What was said of batches that were stored in part, or may have been.
+    promises: Arc<Mutex<Vec<batches::Promise>>>,
     /// `None` if no documented questions are asked.
     oracle: Option<Oracle>,
     /// Answers to them.
@@ -124,11 +127,12 @@ impl Clients {
             pace: knobs.pace(),
             timed: knobs.first_format() >= replica::format::CLOCKS,
             recorder: Recorder::new(world.clone()),
-            series: (0..knobs.cluster.series).map(|n| format!("stream-{n}")).collect(),
+            series: batches::names(knobs.cluster.series, knobs.partitions()),
             next_value: Arc::new(AtomicU64::new(1)),
             found: Arc::default(),
             admissions: Admissions::new(world, own.posts_per_second, knobs.drift_ppm_max()),
             queues: Arc::new(Queues::of(&own, knobs.partitions())),
+            promises: Arc::default(),
             oracle: Oracle::of(knobs, &own),
             compared: Arc::default(),
         }
@@ -162,8 +166,8 @@ impl Workload for Clients {
 
     fn judge(&self, spoiled: &BTreeSet<String>) -> Vec<Violation> {
         let found = self.found.get();
-        let mut violations =
-            found.map_or_else(Vec::new, |found| checker::judge(&self.recorder.history(), found));
+        let mut violations = found.map_or_else(Vec::new, |found| checker::judge(&self.last_tries(), found));
+        violations.extend(found.map_or_else(Vec::new, |found| batches::judge(&self.promises.lock(), found)));
         if let Some(found) = found.filter(|_| self.exported) {
             violations.extend(checker::exports(found, spoiled));
         }
@@ -173,8 +177,23 @@ impl Workload for Clients {
         violations
     }
 
+    fn judge_restored(
+        &self,
+        context: ClientContext,
+        began_ns: u64,
+        ended_ns: u64,
+    ) -> Boxed<Option<Vec<Violation>>> {
+        let this = self.clone();
+        Box::pin(async move {
+            let http = this.http(context.client(PATIENCE), context.number, PAGE);
+            let found =
+                Final { points: this.points(&http).await?, kept_ms: this.kept_ms, ..Final::default() };
+            Some(restored::judge(this.last_tries(), (began_ns, ended_ns), found))
+        })
+    }
+
     fn stamps(&self) -> Option<Stamps> {
-        self.found.get().filter(|_| self.timed).map(|found| stamps::stamps(&self.recorder.history(), found))
+        self.found.get().filter(|_| self.timed).map(|found| stamps::stamps(&self.last_tries(), found))
     }
 
     fn operations(&self) -> Vec<OperationSpan> {
@@ -206,6 +225,10 @@ impl Clients {
         Http { api, client, page, admissions: self.admissions.clone() }
     }
 
+    fn last_tries(&self) -> Vec<Operation<Call, Answer>> {
+        batches::last_tries(self.recorder.history())
+    }
+
     async fn run(self, mut context: ClientContext) {
         let client = context.number;
         let http = self.http(context.start(PATIENCE), client, PAGE);
@@ -219,29 +242,6 @@ impl Clients {
                 self.count(client, &http, series).await;
             }
         }
-    }
-
-    async fn batch(&self, client: u32, http: &Http, rng: &mut Rng) {
-        let size = if rng.chance(0.1) { rng.between(200, 900) } else { rng.between(1, 12) };
-        let mut metrics = Vec::new();
-        for _ in 0..size {
-            let Some(series) = rng.pick(&self.series).cloned() else { return };
-            metrics.push((series, self.next_value.fetch_add(1, Ordering::Relaxed)));
-        }
-        let wrong = if rng.chance(0.2) { rng.between(1, 3) } else { 0 };
-        let keyed = rng.chance(0.6);
-        let key = keyed.then(|| format!("batch-{}", metrics.first().map_or(0, |metric| metric.1)));
-        // Some tell the time themselves, so that windows get late points, and blocks hold old and new ones.
-        let back_ms = self.kept_ms.map_or(100_000, |kept_ms| kept_ms / 2);
-        let timestamp = rng.chance(0.3).then(|| time::wall_ms() - rng.between(0, back_ms));
-        let body = body_of(&metrics, wrong, timestamp, self.timed);
-        let call = Call::Batch { metrics, wrong, key: key.clone(), timestamp };
-        let call = self.recorder.call(client, call);
-        let outcome = match http.post(body, key.as_deref()).await {
-            Ok(BatchAnswer { accepted, rejected, .. }) => Outcome::Ok(Answer::Batch { accepted, rejected }),
-            Err(error) => outcome_of(&error),
-        };
-        self.recorder.answer(call, outcome);
     }
 
     async fn count(&self, client: u32, http: &Http, series: String) {
@@ -287,7 +287,7 @@ impl Clients {
         // Exports are read afterwards, and compared with what was stored before.
         while !self.exported && Instant::now() < end {
             let next = Instant::now() + interval;
-            let answer = http.post(self.new_points(), None).await;
+            let answer = http.post_once(&ApiRequest::post("/metrics", self.new_points(), None)).await;
             rt::sometimes!(answer.is_ok(), "metricstream: series got points while their older ones expired");
             time::sleep_until(next.min(end)).await;
         }
@@ -316,16 +316,8 @@ impl Clients {
 
     /// Series and values of all points that are still there; `None` if they cannot be read in time.
     async fn left(&self, http: &Http) -> Option<BTreeSet<(String, u64)>> {
-        let deadline = Instant::now() + RECOVERY;
         let mut left = BTreeSet::new();
-        for name in &self.series {
-            let points = loop {
-                match points_of(http, name, 0).await {
-                    Ok(points) => break points,
-                    Err(_) if Instant::now() >= deadline => return None,
-                    Err(_) => time::sleep(PAUSE).await,
-                }
-            };
+        for (name, points) in self.points(http).await? {
             left.extend(points.into_iter().map(|(_, value)| (name.clone(), value)));
         }
         Some(left)
@@ -441,18 +433,6 @@ impl Http {
     async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, CallError> {
         let absent = || CallError::Unknown("there is no such metric".into());
         self.api.read(path).await?.answer.ok_or_else(absent)
-    }
-
-    /// Posts a batch: with a key until it is answered, without one once.
-    async fn post(&self, body: Bytes, key: Option<&str>) -> Result<BatchAnswer, CallError> {
-        let request = ApiRequest::post("/metrics", body, key);
-        let mut retries = Retries::new(key, PATIENCE * 2);
-        loop {
-            match self.post_once(&request).await {
-                Ok(answer) => return Ok(answer),
-                Err(error) => retries.wait_after(error).await?,
-            }
-        }
     }
 
     async fn post_once(&self, request: &ApiRequest<'_>) -> Result<BatchAnswer, CallError> {

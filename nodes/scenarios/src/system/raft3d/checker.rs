@@ -1,5 +1,6 @@
 //! Invariants of Raft3D in the end, whatever happened: weights add up, acknowledged objects are there,
-//! and nothing is that nobody asked for. What was seen on the way is checked by [`super::shop`].
+//! and nothing is that nobody asked for, or that was refused.
+//! What was seen on the way is checked by [`super::shop`].
 
 use super::shop::{Call, Said, What};
 use check::history::{Operation, Outcome};
@@ -129,14 +130,17 @@ fn acknowledged(history: &[Done], stored: &Stored) -> Vec<Violation> {
     found
 }
 
-/// What is there was asked for.
+/// What is there was asked for, as far as it was moved, and not only by requests that were refused.
 fn asked_for(history: &[Done], stored: &Stored) -> Vec<Violation> {
     let mut asked: BTreeSet<(String, u32)> = BTreeSet::new();
-    for Operation { call: Call { shop, what, .. }, .. } in history {
+    let mut moved: BTreeSet<(String, &str)> = BTreeSet::new();
+    let may_count = |one: &&Done| matches!(one.outcome, Outcome::Ok(Said::Done) | Outcome::Unknown(_));
+    for Operation { call: Call { shop, what, .. }, .. } in history.iter().filter(may_count) {
         match what {
             What::AddPrinter => drop(asked.insert((printer_id(shop), 0))),
             What::AddFilament(total) => drop(asked.insert((filament_id(shop), *total))),
             What::AddJob(number, weight) => drop(asked.insert((job_id(shop, *number), *weight))),
+            What::Move(number, status) => drop(moved.insert((job_id(shop, *number), status.name()))),
             _ => {}
         }
     }
@@ -144,10 +148,15 @@ fn asked_for(history: &[Done], stored: &Stored) -> Vec<Violation> {
     let filaments = stored.filaments.iter().map(|f| (f.id.clone(), f.total_weight_in_grams));
     let jobs = stored.jobs.iter().map(|job| (job.id.clone(), job.print_weight_in_grams));
     let all = printers.chain(filaments).chain(jobs);
-    let strange = all.filter(|object| !asked.contains(object));
+    let strange = all.filter(|object| !asked.contains(object)).map(|(id, _)| id);
+    let is_astray = |job: &&PrintJob| {
+        job.status != JobStatus::Queued && !moved.contains(&(job.id.clone(), job.status.name()))
+    };
     strange
-        .map(|(id, _)| {
-            Violation::new(Judge::Durability, None, format!("nobody asked for {id} as it is stored"))
+        .chain(stored.jobs.iter().filter(is_astray).map(|job| job.id.clone()))
+        .map(|id| {
+            let text = format!("nobody asked for {id} as it is stored, or only in requests without effect");
+            Violation::new(Judge::Durability, None, text)
         })
         .collect()
 }

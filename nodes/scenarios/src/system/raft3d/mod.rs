@@ -17,13 +17,15 @@ use crate::scenario::workload::{
     Boxed, ClientContext, OperationSpan, Workload, json_lines, keep, outcome_of,
 };
 use crate::scenario::{ClusterKnobs, machine_names};
+use crate::system::cut::as_backed_up;
+use crate::system::tries::{self, Write};
 use check::Violation;
 use check::history::Outcome;
 use check::linearizability::{self, Judgement, Limits};
 use check::oracle::{Compared, judge_answers};
 use checker::{Stored, filament_id, job_id, printer_id};
 use client::raft3d::{Filament, JobStatus, Object, PrintJob, Printer};
-use client::{CallError, Client};
+use client::{ApiRequest, CallError, Client};
 use rt::sim::World;
 use rt::sim::rng::Rng;
 use rt::time::{self, Instant};
@@ -37,10 +39,14 @@ use std::time::Duration;
 
 /// How long a client waits for an answer: longer than a node takes to say that it does not know.
 const PATIENCE: Duration = Duration::from_secs(3);
+/// The same for what is read when all clients have ended.
+const READING: Duration = Duration::from_secs(5);
 /// How long shops are busy before new ones open.
 const BUSY_NS: u64 = 8_000_000_000;
 /// Jobs that a shop may see.
 const JOBS: u64 = 12;
+/// Share of the writes that are left to the retries of the client library, which are under test too.
+const BY_LIBRARY: f64 = 0.3;
 /// How far the search for one shop's order may go. In 2,000 seeds none of 25,000 shops needed more than 2,000 steps.
 const LIMITS: Limits = Limits { max_configurations: 60_000, max_steps: 2_000_000, explain: true };
 
@@ -114,6 +120,19 @@ impl Workload for Clients {
         violations
     }
 
+    fn judge_restored(
+        &self,
+        context: ClientContext,
+        began_ns: u64,
+        ended_ns: u64,
+    ) -> Boxed<Option<Vec<Violation>>> {
+        let this = self.clone();
+        Box::pin(async move {
+            let stored = oracle::without_own(read_still(&context.client(READING)).await?);
+            Some(checker::judge(&as_backed_up(this.recorder.history(), began_ns, ended_ns), &stored))
+        })
+    }
+
     fn linearizability(&self) -> Judgement {
         linearizability::judge(&Shop, &self.recorder.history(), LIMITS)
     }
@@ -163,30 +182,45 @@ impl Clients {
             let key =
                 rng.chance(0.6).then(|| format!("key-{}", self.next_key.fetch_add(1, Ordering::Relaxed)));
             let call = Call { shop, what, key };
-            let id = self.recorder.call(client, call.clone());
-            let outcome = match ask(&api, &call).await {
-                Ok(said) => Outcome::Ok(said),
-                Err(error) => outcome_of(&error),
-            };
-            self.recorder.answer(id, outcome);
+            match request(&call).filter(|_| !rng.chance(BY_LIBRARY)) {
+                Some((path, body)) => {
+                    let request = ApiRequest::post(&path, body.into(), call.key.as_deref());
+                    self.write(&api, client, &call, &request, rng).await;
+                }
+                None => self.record(&api, client, call).await,
+            }
         }
+    }
+
+    /// Sends a write try by try.
+    async fn write(&self, api: &Client, client: u32, call: &Call, request: &ApiRequest<'_>, rng: &mut Rng) {
+        let write = Write {
+            recorder: &self.recorder,
+            client,
+            call: call.clone(),
+            key: request.key,
+            patience: PATIENCE,
+            gives_up_at: tries::sometimes(rng, tries::is_refusal),
+        };
+        write.send(|| async move { answer(api.send(request, PATIENCE).await.map(drop)) }).await;
+    }
+
+    /// Asks through the client library: one operation, however many tries it takes.
+    async fn record(&self, api: &Client, client: u32, call: Call) {
+        let id = self.recorder.call(client, call.clone());
+        let outcome = match ask(api, &call).await {
+            Ok(said) => Outcome::Ok(said),
+            Err(error) => outcome_of(&error),
+        };
+        self.recorder.answer(id, outcome);
     }
 
     /// Everything that is stored; `None` if it cannot be read in time.
     async fn final_state(self, context: ClientContext) -> Option<Stored> {
-        let client = context.client(Duration::from_secs(5));
-        let deadline = Instant::now() + RECOVERY;
-        // A write of unknown outcome may still arrive: what is read must have stood still.
-        loop {
-            match read_twice(&client).await {
-                Ok(Some(stored)) => {
-                    self.look_again(&client, context.number, &stored).await;
-                    return Some(stored);
-                }
-                _ if Instant::now() < deadline => time::sleep(PAUSE).await,
-                _ => return None,
-            }
-        }
+        let client = context.client(READING);
+        let stored = read_still(&client).await?;
+        self.look_again(&client, context.number, &stored).await;
+        Some(stored)
     }
 
     /// Reads what is left of each roll, and how far the jobs of the last shops are, as clients do: what is
@@ -195,12 +229,20 @@ impl Clients {
         let shop = |id: &str| id.trim_start_matches("filament-").to_owned();
         for filament in &stored.filaments {
             let call = Call { shop: shop(&filament.id), what: What::ReadFilament, key: None };
-            let id = self.recorder.call(client, call.clone());
-            let outcome = match ask(api, &call).await {
-                Ok(said) => Outcome::Ok(said),
-                Err(error) => outcome_of(&error),
-            };
-            self.recorder.answer(id, outcome);
+            self.record(api, client, call).await;
+        }
+    }
+}
+
+/// Everything; `None` if it cannot be read in time.
+async fn read_still(api: &Client) -> Option<Stored> {
+    let deadline = Instant::now() + RECOVERY;
+    // A write of unknown outcome may still arrive: what is read must have stood still.
+    loop {
+        match read_twice(api).await {
+            Ok(Some(stored)) => return Some(stored),
+            _ if Instant::now() < deadline => time::sleep(PAUSE).await,
+            _ => return None,
         }
     }
 }
@@ -236,6 +278,27 @@ async fn ask(api: &Client, call: &Call) -> Result<Said, CallError> {
             return look(api, &job_id(shop, *number), said).await;
         }
     };
+    answer(done)
+}
+
+/// Path and body of a write; `None` for a read.
+fn request(Call { shop, what, .. }: &Call) -> Option<(String, Vec<u8>)> {
+    fn create<T: Object>(object: &T) -> Option<(String, Vec<u8>)> {
+        Some((format!("/api/v1/{}", T::PATH), serde_json::to_vec(object).ok()?))
+    }
+    match what {
+        What::AddPrinter => create(&printer(shop)),
+        What::AddFilament(total) => create(&filament(shop, *total)),
+        What::AddJob(number, weight) => create(&job(shop, *number, *weight)),
+        What::Move(number, status) => {
+            Some((format!("/api/v1/print_jobs/{}/status?status={status}", job_id(shop, *number)), Vec::new()))
+        }
+        What::ReadPrinter | What::ReadFilament | What::ReadJob(_) => None,
+    }
+}
+
+/// What a write was answered: a refusal of the state machine is an answer too.
+fn answer(done: Result<(), CallError>) -> Result<Said, CallError> {
     match done {
         Ok(()) => Ok(Said::Done),
         Err(error) => said(&error).ok_or(error),

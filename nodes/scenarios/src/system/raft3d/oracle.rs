@@ -3,6 +3,7 @@
 //! A client's write of unknown outcome may still arrive. So this writes a few objects of its own, with ids that come
 //! after everybody else's, and asks for what follows the first of them: the model of `conform` knows the right answer.
 
+use super::checker::{Stored, filament_id, printer_id};
 use super::{filament, job, printer};
 use crate::models::Asker;
 use crate::scenario::workload::ClientContext;
@@ -44,6 +45,16 @@ pub async fn ask(context: ClientContext) -> Option<Vec<Compared>> {
         }
     }
     Some(asker.compared())
+}
+
+/// What is stored without the objects that are written here, which are in no history.
+pub fn without_own(mut stored: Stored) -> Stored {
+    for shop in SHOPS {
+        stored.printers.retain(|printer| printer.id != printer_id(shop));
+        stored.filaments.retain(|filament| filament.id != filament_id(shop));
+        stored.jobs.retain(|job| job.printer_id != printer_id(shop));
+    }
+    stored
 }
 
 /// `None` if any write was not acknowledged: then nobody knows what is right.

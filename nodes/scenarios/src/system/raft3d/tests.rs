@@ -2,7 +2,8 @@
 
 use super::checker::{Done, Stored, judge};
 use super::shop::{Call, Said, Shop, What};
-use super::{filament, job, printer};
+use super::{filament, job, oracle, printer};
+use crate::system::cut::as_backed_up;
 use check::Judge;
 use check::history::{Operation, Outcome};
 use check::linearizability::{self, Limits};
@@ -129,4 +130,33 @@ fn the_end_must_add_up() {
     let mut homeless = stored(40, [Printed, Canceled]);
     homeless.filaments.clear();
     assert_eq!(judges(&homeless), [Judge::Durability]);
+}
+
+#[test]
+fn what_was_refused_is_not_stored() {
+    // The printer, the roll, a job, and the last move of that job.
+    for place in [1, 3, 7, 14] {
+        let mut history = story(&a_day());
+        history[place].outcome = Outcome::Unknown("nobody knows".into());
+        assert_eq!(judge(&history, &stored(40, [Printed, Canceled])), []);
+        for refusal in [Outcome::Rejected("no leader".into()), Outcome::Ok(Said::Nothing)] {
+            history[place].outcome = refusal;
+            assert_eq!(judge(&history, &stored(40, [Printed, Canceled])).len(), 1, "{:?}", history[place]);
+        }
+    }
+}
+
+#[test]
+fn a_backup_holds_what_came_before_it_and_nothing_from_after() {
+    // The first job runs when it begins, and is done when it ends.
+    let history = as_backed_up(story(&a_day()), 98, 108);
+    let is_right = |stored: Stored| judge(&history, &oracle::without_own(stored)).is_empty();
+    assert!(is_right(stored(100, [Running, Queued])) && is_right(stored(40, [Printed, Queued])));
+    assert!(!is_right(stored(100, [Queued, Queued])), "a move is lost");
+    assert!(!is_right(stored(40, [Printed, Running])), "moved afterwards");
+    for (shop, is_the_oracles) in [("z-1", true), ("other", false)] {
+        let mut more = stored(100, [Running, Queued]);
+        more.printers.push(printer(shop));
+        assert_eq!(is_right(more), is_the_oracles);
+    }
 }
