@@ -24,10 +24,12 @@ impl Context {
             () = until(|| self.notes().halt.is_some()) => Ok(()),
             ended = self.go_through_the_phases() => ended,
         };
+        let halt = self.notes().halt.take().or(ended.err());
+        self.require_a_recovery(matches!(halt, Some(Halt::FailedClosed)));
         let (notes, secrets) = (&mut *self.notes(), &self.system.secrets);
         notes.history = self.operations.history();
         let mut verdict = Verdict::Held;
-        match notes.halt.take().or(ended.err()) {
+        match halt {
             Some(Halt::Violation(finding)) => notes.findings.push(finding),
             Some(Halt::Inconclusive(reason)) => verdict = Verdict::Undecided(vec![secrets.hide(&reason)]),
             Some(Halt::FailedClosed) => {
@@ -37,6 +39,18 @@ impl Context {
         }
         let hide = |finding: Finding| Finding { evidence: secrets.hide(&finding.evidence), ..finding };
         verdict.and(notes.findings.drain(..).map(hide).collect::<Vec<_>>().into())
+    }
+
+    /// A damaged machine may refuse to serve, but then nothing is read back: such seeds alone show nothing.
+    fn require_a_recovery(&self, has_failed_closed: bool) {
+        let gap = "in every seed in which a fault took effect, the damaged machine refused to serve, so nothing was \
+                   read back: add a replica, or other `kinds`";
+        let was_up = self.notes().was_up;
+        let has_bitten =
+            was_up && self.stage.nemesis().fault_log().counts.values().any(|count| count.bit > 0);
+        if has_failed_closed || has_bitten {
+            self.require(gap, !has_failed_closed);
+        }
     }
 
     async fn go_through_the_phases(&self) -> Result<(), Halt> {

@@ -16,6 +16,18 @@ fn shell(script: &str, more: &str) -> String {
 }
 
 #[test]
+fn a_machine_that_never_serves_again_after_damage_shows_nothing() {
+    let file = r#"
+faults = { kinds = 'bit_rot', duration = '2s', recovery = '2s' }
+[[machine]]
+name = 'store'
+command = 'mkdir ${data}/once && exec ${seedstorm} example-server --listen ${host}:80 --data ${data}/once'
+ready = { tcp = 80 }
+"#;
+    Sandbox::new().assert_says(&format!("{file}{SET}"), 4, 2, &["nothing was read back"]);
+}
+
+#[test]
 fn a_file_that_does_not_work_is_inconclusive_at_once() {
     let (sandbox, store) = (Sandbox::new(), format!("faults.recovery = '2s'\n{STORE}{SET}"));
     for (file, words) in [
