@@ -111,13 +111,13 @@ impl Operator {
         mut context: ClientContext,
     ) -> Result<(), String> {
         let (world, machine) = (&self.site.world, taken.machine);
-        let mut rng = context.rng.clone();
-        let damaging = world.spawn_on(machine, rt::task::blocking(move || passes_damaged(&mut rng)));
+        let options = restored::options(&self.site.knobs, OPERATOR_NUMBER, 1).remove(0);
+        let (mut rng, data) = (context.rng.clone(), options.data.clone());
+        let damaging = world.spawn_on(machine, rt::task::blocking(move || passes_damaged(&data, &mut rng)));
         let passed = damaging.await.map_err(|error| error.to_string())?;
         if let Some(how) = passed.map_err(|error| format!("the finished backup cannot be read: {error}"))? {
             return Err(format!("a backup passes its check {how}"));
         }
-        let options = restored::options(&self.site.knobs, OPERATOR_NUMBER, 1).remove(0);
         restored::restore(world, machine, &options).await?;
         context.endpoints = vec![options.listen.clone()];
         // The second start is on what the first one has left.
@@ -135,8 +135,9 @@ impl Operator {
     }
 }
 
-/// Damages copies of the backup. Gives how, if the check passes one of them.
-fn passes_damaged(rng: &mut Rng) -> io::Result<Option<&'static str>> {
+/// Damages copies of the backup. Gives how, if the check passes one of them. One is restored to `data` as well, where it
+/// must leave nothing that hinders the next try.
+fn passes_damaged(data: &Path, rng: &mut Rng) -> io::Result<Option<&'static str>> {
     let (whole, copy) = (rt::disk::read(Path::new(FILE))?, Path::new("/backup/damaged"));
     let mut parser = Parser::of_file();
     parser.push(&whole);
@@ -158,9 +159,11 @@ fn passes_damaged(rng: &mut Rng) -> io::Result<Option<&'static str>> {
         ("without one of its pieces", [&pieces[..lost], &pieces[lost + 1..]].concat().concat()),
         ("with a piece twice", [&pieces[..=twice], &pieces[twice..]].concat().concat()),
     ];
-    for (how, bytes) in copies {
+    let tried = below(copies.len());
+    for (place, (how, bytes)) in copies.into_iter().enumerate() {
         rt::disk::replace(copy, &bytes)?;
-        if server::restore::check(copy, &mut |_, _| ()).is_ok() {
+        let is_restored = place == tried && server::restore::restore(copy, data, 1, &mut |_, _| ()).is_ok();
+        if is_restored || server::restore::check(copy, &mut |_, _| ()).is_ok() {
             return Ok(Some(how));
         }
     }

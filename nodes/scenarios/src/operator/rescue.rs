@@ -9,7 +9,7 @@ use server::recover::Recovery;
 use std::time::Duration;
 
 impl Operator {
-    /// The survivor had caught up in every group, so nothing may be missing afterwards.
+    /// If the survivor had every group, nothing may be missing afterwards. Otherwise the cluster only has to serve.
     pub(crate) async fn rescue(&self, from: Aftermath, system: &dyn Workload, context: ClientContext) {
         if self.chores.rescues == 1
             && self.chores.changes_from_ms().is_none()
@@ -23,11 +23,11 @@ impl Operator {
         &self,
         from: Aftermath,
         system: &dyn Workload,
-        context: ClientContext,
+        mut context: ClientContext,
     ) -> Result<(), String> {
         let (world, desk, now_ns) = (&self.site.world, self.site.desk, self.site.world.now_ns());
-        let looking = world.spawn_on(desk, holder_of_all(from.clone()));
-        let Ok(Some(survivor)) = looking.await else { return Ok(()) };
+        let looking = world.spawn_on(desk, survivor(from.clone(), context.rng.chance(0.5)));
+        let Ok(Some((survivor, has_all))) = looking.await else { return Ok(()) };
         let mut others = Vec::new();
         for (name, machine) in &self.site.machines {
             let lived = &self.site.lives[name];
@@ -56,7 +56,7 @@ impl Operator {
         let from = Aftermath { recovery: super::REPLACEMENT, ..from };
         let liveness = world.spawn_on(desk, async move { from.liveness().await }).await;
         let mut wrong = check::judge_liveness(&liveness.map_err(|error| error.to_string())?);
-        if wrong.is_empty() {
+        if wrong.is_empty() && has_all {
             let reading = world.spawn_on(desk, system.judge_restored(context, now_ns, now_ns));
             wrong = reading.await.ok().flatten().ok_or("the cluster cannot be read")?;
         }
@@ -65,17 +65,17 @@ impl Operator {
     }
 }
 
-/// A machine with a replica of every group, once all replicas have caught up.
-async fn holder_of_all(from: Aftermath) -> Option<String> {
+/// The machine with the most replicas or the `fewest`, once all have caught up, and whether it has every group.
+async fn survivor(from: Aftermath, fewest: bool) -> Option<(String, bool)> {
     let http = rt::http::Client::new(rt::http::ClientOptions::default());
     check::judge_liveness(&from.liveness().await).is_empty().then_some(())?;
-    for (machine, api) in from.endpoints.iter().rev() {
-        let replicas = from.json(&http, api, "/replicas").await?;
-        if replicas["groups"].as_array()?.len() > from.probes.len() {
-            return Some(machine.clone());
-        }
+    let mut holders = Vec::new();
+    for (machine, api) in &from.endpoints {
+        let groups = from.json(&http, api, "/replicas").await?["groups"].as_array()?.len();
+        holders.extend((groups > 0).then_some((groups, machine)));
     }
-    None
+    let (groups, machine) = if fewest { holders.into_iter().min() } else { holders.into_iter().max() }?;
+    Some((machine.clone(), groups > from.probes.len()))
 }
 
 /// What `node recover --accept-data-loss` does.
