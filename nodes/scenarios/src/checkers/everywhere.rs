@@ -5,13 +5,13 @@
 
 use super::facts::Facts;
 use super::leaders::{BOUND_NS, Time, healthy_times, while_disks_were_full};
-use crate::recovery::aftermath::{Aftermath, PAUSE};
+use crate::recovery::aftermath::{Aftermath, PAUSE, tell};
 use client::{CallError, Client, ClientOptions};
 use parking_lot::Mutex;
 use rt::time::{self, Instant};
 use seedstorm::observe::Observed;
 use seedstorm::{Finding, Plan};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -32,9 +32,16 @@ pub(crate) struct Question {
 /// When a question was asked, and whether it was answered.
 type Try = (u64, bool);
 
-/// The tries of each question.
+/// What the nodes answered. Clones share it.
 #[derive(Clone, Default)]
-pub(crate) struct Answers(Arc<Mutex<BTreeMap<Question, Vec<Try>>>>);
+pub(crate) struct Answers(Arc<Mutex<Heard>>);
+
+#[derive(Default)]
+struct Heard {
+    tries: BTreeMap<Question, Vec<Try>>,
+    /// When a node said that it waits for room on its disk, and which.
+    waits: Vec<(u64, String)>,
+}
 
 /// True if a fault lasts longer than an outage may, with few others beside it.
 pub(crate) fn is_wanted(plan: &Plan) -> bool {
@@ -73,6 +80,12 @@ impl Question {
         }
     }
 
+    /// A node that has used up its reserve serves nothing until it has room. It has to say so.
+    async fn waits_for_room(&self, from: &Aftermath, http: &rt::http::Client) -> bool {
+        let asking = tell(http, &from.endpoints[&self.machine], "/readyz", &from.token);
+        matches!(time::timeout(PATIENCE, asking).await, Ok(Some((false, words))) if words.contains("waits for room"))
+    }
+
     fn words(&self) -> String {
         let what = if self.is_write { "write to" } else { "read of" };
         format!("{} served no {what} {}", self.machine, self.series)
@@ -82,11 +95,15 @@ impl Question {
 impl Answers {
     /// Asks about once a second until `stop` is set.
     pub(crate) async fn ask(self, question: Question, from: Aftermath, stop: Arc<AtomicBool>) {
-        let client = question.client(&from);
+        let (client, http) =
+            (question.client(&from), rt::http::Client::new(rt::http::ClientOptions::default()));
         while !stop.load(Ordering::Relaxed) {
             let (asked_ns, next) = (from.world.now_ns(), Instant::now() + PATIENCE);
             let is_answered = question.is_answered(&client).await;
-            self.0.lock().entry(question.clone()).or_default().push((asked_ns, is_answered));
+            self.0.lock().tries.entry(question.clone()).or_default().push((asked_ns, is_answered));
+            if !is_answered && question.waits_for_room(&from, &http).await {
+                self.0.lock().waits.push((asked_ns, question.machine.clone()));
+            }
             time::sleep_until(next).await;
         }
     }
@@ -110,20 +127,29 @@ pub(crate) async fn unanswered(from: &Aftermath) -> Option<String> {
 /// Checks every time in which the cluster promises to serve.
 pub(crate) fn judge(observed: &Observed<Facts>) -> Option<Finding> {
     let facts = &observed.output;
-    let (answers, bound_ns) = (facts.everywhere.0.lock(), BOUND_NS * u64::from(facts.pace));
+    let (heard, bound_ns) = (facts.everywhere.0.lock(), BOUND_NS * u64::from(facts.pace));
     let healthy = healthy_times(observed, |_| true).into_iter().map(|time| (time, true));
     // Writes need a majority with room.
-    let full = while_disks_were_full(observed).into_iter().map(|(time, disks)| (time, disks == 1));
+    let full = while_disks_were_full(observed)
+        .into_iter()
+        .filter_map(|(time, disks)| Some((without_the_waiting(time, &heard.waits)?, disks == 1)));
     healthy.chain(full).find_map(|(time, takes_writes)| {
         let is_promised =
             |it: &Question| Some(&it.machine) != time.away.as_ref() && (takes_writes || !it.is_write);
-        answers.iter().filter(|(question, _)| is_promised(question)).find_map(|(question, answers)| {
+        heard.tries.iter().filter(|(question, _)| is_promised(question)).find_map(|(question, answers)| {
             let (from_ns, to_ns) = outage(answers, &time, bound_ns)?;
             let seconds = (to_ns - from_ns) as f64 / 1e9;
             let evidence = format!("{} for {seconds:.1} s, while a quorum was well", question.words());
             Some(Finding::of("availability", Some(to_ns), evidence))
         })
     })
+}
+
+/// A node that waited for room counts as away. With two of them, nothing is promised.
+fn without_the_waiting(time: Time, waits: &[(u64, String)]) -> Option<Time> {
+    let within = waits.iter().filter(|(at_ns, _)| (time.from_ns..time.to_ns).contains(at_ns));
+    let waiting: BTreeSet<&String> = within.map(|(_, machine)| machine).collect();
+    (waiting.len() < 2).then(|| Time { away: waiting.first().copied().cloned(), ..time })
 }
 
 /// A row of failures within `time` that goes on for [`TRIES`] questions after the bound.
@@ -150,5 +176,17 @@ mod tests {
         };
         assert_eq!(found(12..22), Some((12, 21)));
         assert_eq!([found(12..21), found(0..19), found(21..50)], [None; 3]);
+    }
+
+    #[test]
+    fn only_a_node_that_says_that_it_waits_for_room_is_excused() {
+        let away = |waits: &[(u64, &str)]| {
+            let waits = Vec::from_iter(waits.iter().map(|(at_ns, machine)| (*at_ns, (*machine).to_owned())));
+            let time = Time { from_ns: 10, to_ns: 30, away: None, fresh: false };
+            without_the_waiting(time, &waits).map(|time| time.away)
+        };
+        assert_eq!(away(&[(9, "a"), (30, "b")]), Some(None));
+        assert_eq!(away(&[(12, "a"), (13, "a"), (31, "b")]), Some(Some("a".to_owned())));
+        assert_eq!(away(&[(12, "a"), (20, "b")]), None);
     }
 }
