@@ -27,6 +27,7 @@ mod busy;
 mod bypass;
 pub mod clock;
 pub mod disk;
+pub mod edges;
 mod host;
 pub mod injection;
 pub mod machine;

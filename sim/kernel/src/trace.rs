@@ -116,6 +116,7 @@ impl Trace {
         [at_ns, place, kind_hash, subject, detail].into_iter().for_each(|word| self.mix(word));
         self.count += 1;
         stops::happened(self.count, at_ns, node);
+        crate::edges::tick(at_ns);
         if let Some(kept) = &mut self.kept {
             *self.counts.entry(kind).or_default() += 1;
             kept.push(event);

@@ -22,6 +22,7 @@ const SWEEP: &str = "\
   storm sweep --for 30m                      half an hour of seeds
   storm sweep --faults disk                  only disk faults
   storm sweep --strategy guided --for 1h     varies the plans that reached rare coverage points
+  storm sweep --strategy guided --edges api  or that took rare edges in the package `api`
   storm sweep --shard 2/8 --seeds 9999       one machine's part; `merge` puts the parts together";
 
 const CAMPAIGN: &str = "\

@@ -3,15 +3,15 @@
 use super::seeds::{Seeds, shard};
 use crate::job;
 use crate::report_files::{prepare, show, write_json};
-use anyhow::ensure;
+use anyhow::{bail, ensure};
 use clap::Args;
 use reports::bundle::DATA;
 use reports::model::Report;
 use reports::shards::Shard;
 use reports::verdict::Verdict;
 use seedstorm::Strategy;
-use seedstorm::campaign::SweepOptions;
-use seedstorm::scenario::Program;
+use seedstorm::campaign::{SweepOptions, Workers};
+use seedstorm::scenario::{Program, Selection};
 use seedstorm_console::{CancelToken, check_writable, eprintln};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -35,6 +35,9 @@ pub(super) struct Sweep {
     /// Leaves failures as they are, instead of shrinking them for up to a minute.
     #[arg(long)]
     no_shrink: bool,
+    /// Steers `--strategy guided` by the edge coverage of these packages, in a build of its own. Experimental.
+    #[arg(long, value_name = "PACKAGE,…", value_delimiter = ',')]
+    edges: Vec<String>,
 }
 
 impl Sweep {
@@ -47,6 +50,9 @@ impl Sweep {
         }
         if let Some(path) = &self.json {
             check_writable(path)?;
+        }
+        if !self.edges.is_empty() {
+            count_edges(&mut options, &self.edges)?;
         }
         options.lasts = self.lasts;
         let report = job::simulate(&options, !self.no_shrink, &cancel);
@@ -62,6 +68,21 @@ impl Sweep {
         let files = self.shard.map(|_| self.out.join(DATA)).into_iter().chain(self.json.clone());
         files.into_iter().try_for_each(|file| write_json(report, &file))
     }
+}
+
+/// Has the seeds run by a build of the program that tells which edges of `packages` they take.
+fn count_edges(options: &mut SweepOptions, packages: &[String]) -> anyhow::Result<()> {
+    let Selection { program, choice, .. } = &options.scenario;
+    ensure!(choice.strategy == Strategy::Guided, "only guided search uses --edges: add --strategy guided");
+    ensure!(
+        program.system_file.is_none(),
+        "the edges of unmodified programs cannot be counted: leave out --edges"
+    );
+    let Workers::Processes { program: worker, .. } = &mut options.workers else {
+        bail!("--edges needs worker processes, and this program cannot tell where its file is");
+    };
+    *worker = crate::coverage::build_with_edges(program, packages)?;
+    Ok(())
 }
 
 /// Cuts a campaign down to one shard. `goes_on`: it runs for a time, whatever the number of seeds.

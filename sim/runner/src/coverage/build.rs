@@ -77,32 +77,63 @@ impl Workspace {
         self.target_directory.join("coverage")
     }
 
-    /// Compiles the program, with cargo's progress on standard error, and returns its path.
+    /// Compiles the program with counters of lines and branches, and returns its path.
     pub(super) fn build(&self, program: &Program, packages: &[String]) -> anyhow::Result<PathBuf> {
         let target = self.target();
-        let wrapper = target.join("rustc.sh");
-        write_wrapper(&wrapper).with_context(|| format!("cannot write {}", wrapper.display()))?;
         let dependents: Vec<&str> =
             self.with_dependents(packages).into_iter().chain([program.package]).collect();
-        let mut cargo = cargo(program);
-        cargo.arg("build").args(program.cargo_arguments()).arg("--target-dir").arg(&target);
-        for package in packages {
-            // Cargo does not know what a wrapper adds. An unusual setting makes it build again when the choice changes.
-            cargo.arg("--config").arg(format!("profile.dev.package.{package}.codegen-units=255"));
-        }
-        cargo.env("RUSTC_WRAPPER", wrapper).env("SEEDSTORM_COUNTED", packages.join(" "));
+        let mut cargo = wrapped(program, packages, (&target, "dev"), include_str!("rustc.sh"))?;
         cargo.env("SEEDSTORM_DEPENDENTS", dependents.join(" "));
         // A build script that uses a chosen package would leave its counts among the sources.
-        cargo.env("LLVM_PROFILE_FILE", target.join("build.profraw")).stdin(Stdio::null());
-        let status = cargo.status().context("cannot run cargo")?;
-        ensure!(status.success(), "the instrumented build failed; cargo's messages are above");
+        compile(cargo.env("LLVM_PROFILE_FILE", target.join("build.profraw")))?;
         Ok(crate::mutants::binary(program, &target, "debug"))
     }
 }
 
-fn write_wrapper(path: &Path) -> std::io::Result<()> {
+/// Compiles the program so that its runs tell which edges of `packages` they take, and returns its path. It has the
+/// profile of this program, by which failures are replayed.
+pub(crate) fn build_with_edges(program: &Program, packages: &[String]) -> anyhow::Result<PathBuf> {
+    let workspace = Workspace::of(program)?;
+    workspace.sources(packages)?;
+    let target = workspace.target_directory.join("edges");
+    let (profile, folder) = if cfg!(debug_assertions) { ("dev", "debug") } else { ("release", "release") };
+    compile(&mut wrapped(program, packages, (&target, profile), include_str!("edges.sh"))?)?;
+    Ok(crate::mutants::binary(program, &target, folder))
+}
+
+/// A build in which the script `wrapper` adds flags for `packages`.
+fn wrapped(
+    program: &Program,
+    packages: &[String],
+    (target, profile): (&Path, &str),
+    wrapper: &str,
+) -> anyhow::Result<Command> {
+    let path = target.join("rustc.sh");
+    write_script(&path, wrapper).with_context(|| format!("cannot write {}", path.display()))?;
+    let mut cargo = cargo(program);
+    cargo
+        .arg("build")
+        .args(program.cargo_arguments())
+        .args(["--profile", profile, "--target-dir"])
+        .arg(target);
+    for package in packages {
+        // Cargo does not know what a wrapper adds. An unusual setting makes it build again when the choice changes.
+        cargo.arg("--config").arg(format!("profile.{profile}.package.{package}.codegen-units=255"));
+    }
+    cargo.env("RUSTC_WRAPPER", path).env("SEEDSTORM_COUNTED", packages.join(" "));
+    Ok(cargo)
+}
+
+/// Cargo's progress goes to standard error.
+fn compile(cargo: &mut Command) -> anyhow::Result<()> {
+    let status = cargo.stdin(Stdio::null()).status().context("cannot run cargo")?;
+    ensure!(status.success(), "the instrumented build failed; cargo's messages are above");
+    Ok(())
+}
+
+fn write_script(path: &Path, text: &str) -> std::io::Result<()> {
     path.parent().map(fs::create_dir_all).transpose()?;
-    fs::write(path, include_str!("rustc.sh"))?;
+    fs::write(path, text)?;
     fs::set_permissions(path, fs::Permissions::from_mode(0o755))
 }
 

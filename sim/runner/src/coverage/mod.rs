@@ -2,7 +2,7 @@
 //!
 //! | module | what it holds |
 //! |---|---|
-//! | `build` | the program with counters |
+//! | `build` | the program with counters, or with the edge guards of guided search |
 //! | `llvm` | the tools that read them |
 //! | `report` | lines, branches and paths, by file and function |
 //! | `page` | the same as HTML |
@@ -14,6 +14,7 @@ mod report;
 
 use anyhow::{Context, ensure};
 use build::Workspace;
+pub(crate) use build::build_with_edges;
 use llvm::Tools;
 pub(crate) use page::page;
 pub(crate) use report::{Excuses, Report};

@@ -31,8 +31,8 @@ pub(super) fn run(
             Some((number, &planned.plan, result))
         };
         let mut all_met = BTreeMap::new();
-        let take = |(number, plan, answer): (u64, &Plan, Answer)| {
-            all_met.insert(number, met(&answer.result));
+        let take = |(number, plan, mut answer): (u64, &Plan, Answer)| {
+            all_met.insert(number, (met(&answer.result), std::mem::take(&mut answer.edges)));
             done(plan, answer);
         };
         let workers = in_parallel_while(options.jobs, 0..generation.len() as u64, worker, work, take);
@@ -42,8 +42,8 @@ pub(super) fn run(
             break;
         }
         ran += generation.len() as u64;
-        for (planned, met) in generation.into_iter().zip(all_met.into_values()) {
-            campaign.learn(planned, &met);
+        for (planned, (met, edges)) in generation.into_iter().zip(all_met.into_values()) {
+            campaign.learn_with_edges(planned, &met, &edges);
         }
     }
     idle.into_inner()

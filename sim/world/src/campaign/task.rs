@@ -9,6 +9,7 @@ use crate::scenario::{Keep, Selection, Target, Trial};
 use crate::stuck::{self, Patience};
 use crate::{Plan, Run};
 use reports::model::{BuildInfo, SeedResult, SeedVerdict};
+use rt::sim::edges::{self, Edge};
 use serde::{Deserialize, Serialize};
 use std::io::{self, BufRead, Write};
 use std::path::PathBuf;
@@ -58,6 +59,9 @@ pub(crate) struct Answer {
     pub(crate) result: SeedResult,
     #[serde(default)]
     pub(crate) evidence: Evidence,
+    /// Empty unless the program was built to count them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) edges: Vec<Edge>,
     /// Of a run without a result: its plan, with the faults written out.
     plan: Option<Plan>,
     /// The run's thread may still be there, so its process is of no more use.
@@ -67,7 +71,7 @@ pub(crate) struct Answer {
 
 impl From<SeedResult> for Answer {
     fn from(result: SeedResult) -> Self {
-        Answer { result, evidence: Evidence::default(), plan: None, has_hung: false }
+        Answer { result, evidence: Evidence::default(), edges: Vec::new(), plan: None, has_hung: false }
     }
 }
 
@@ -138,7 +142,13 @@ impl Task {
         let artifacts = artifacts.map(keep).map(saved).unwrap_or_default();
         let plan = outcome.result.harness_fault.is_some().then_some(outcome.plan);
         let (evidence, has_hung) = (witness.take(), witness.ending().has_hung);
-        Answer { result: SeedResult { artifacts, ..outcome.result }, evidence, plan, has_hung }
+        Answer {
+            result: SeedResult { artifacts, ..outcome.result },
+            evidence,
+            edges: edges::take(),
+            plan,
+            has_hung,
+        }
     }
 
     /// What a worker makes of it.

@@ -4,6 +4,9 @@
 //! somewhere: to a mark (`rt::sometimes!`, `rt::reachable!`) that few plans reach, to one that was reached more often
 //! than ever, or to one under a kind of fault that had never bitten there. What becomes of a run is not looked at.
 //!
+//! Where runs tell which edges of the control flow they took, those count instead of the marks: a variation branches
+//! from a run that was the first to take some edge, at the moment when it did.
+//!
 //! Plans come in generations. Each is made of what the generations before it have met, in the order of their plans: the
 //! first seed decides the whole campaign, however many runs go on at a time and whichever ends first.
 //!
@@ -41,6 +44,7 @@
 //! ```
 
 mod corpus;
+mod frontier;
 mod source;
 #[cfg(test)]
 mod tests;
@@ -49,6 +53,8 @@ mod vary;
 use crate::plan::Plan;
 pub use corpus::Met;
 use corpus::{Corpus, Feature};
+use frontier::Frontier;
+use rt::sim::edges::Edge;
 use rt::sim::rng::{Purpose, Rng};
 pub use source::Source;
 use std::sync::Arc;
@@ -60,6 +66,8 @@ const VARIED_EARLY: u64 = 6;
 const VARIED_LATER: u64 = 2;
 /// Plans for which a campaign is young.
 const YOUNG: u64 = 1000;
+/// The same where edges are known. Until then nearly every seed takes a new one.
+const YOUNG_WITH_EDGES: u64 = 32;
 /// Plans of the first generations.
 const FEWEST: u64 = 16;
 /// Plans of the last ones. The more is known, the less a single run adds to it, and the more processors have work.
@@ -72,6 +80,7 @@ pub struct Guided<S> {
     planned: u64,
     rng: Rng,
     corpus: Corpus,
+    frontier: Frontier,
 }
 
 /// What is to be run next.
@@ -79,14 +88,22 @@ pub struct Guided<S> {
 pub struct Planned {
     /// The plan.
     pub plan: Plan,
-    /// What its model met, where it has one.
-    aim: Option<Feature>,
+    origin: Origin,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Origin {
+    Seed,
+    /// A variation of a plan that met this.
+    Feature(Feature),
+    /// A branch of a run that took a rare edge.
+    Edge,
 }
 
 impl Planned {
     /// True if no seed draws this plan: it has to be kept, to be run again.
     pub fn is_varied(&self) -> bool {
-        self.aim.is_some()
+        self.origin != Origin::Seed
     }
 }
 
@@ -94,7 +111,8 @@ impl<S: Source> Guided<S> {
     /// A campaign that knows nothing yet. It draws from `first_seed` and those that follow.
     pub fn new(source: S, first_seed: u64) -> Self {
         let rng = Rng::named(first_seed, Purpose::Plan, "guided");
-        Guided { source, next_seed: first_seed, planned: 0, rng, corpus: Corpus::default() }
+        let (corpus, frontier) = Default::default();
+        Guided { source, next_seed: first_seed, planned: 0, rng, corpus, frontier }
     }
 
     /// The next plans.
@@ -102,25 +120,43 @@ impl<S: Source> Guided<S> {
         let size = (self.planned / 4).clamp(FEWEST, MOST);
         let numbers = self.planned + 1..=self.planned + size;
         self.planned += size;
+        let young = if self.frontier.is_empty() { YOUNG } else { YOUNG_WITH_EDGES };
         let is_drawn =
-            |number: u64| !number.is_multiple_of(if number <= YOUNG { VARIED_EARLY } else { VARIED_LATER });
+            |number: u64| !number.is_multiple_of(if number <= young { VARIED_EARLY } else { VARIED_LATER });
         numbers.map(|number| self.next_plan(is_drawn(number))).collect()
     }
 
     /// Takes in what a plan has met: all of a generation, in the order in which they were given, before the next one.
     pub fn learn(&mut self, planned: Planned, met: &Met) {
-        self.corpus.learn(&Arc::new(planned.plan), planned.aim.as_ref(), met, &mut self.rng);
+        self.learn_with_edges(planned, met, &[]);
+    }
+
+    /// The same, with the edges that its run took.
+    pub fn learn_with_edges(&mut self, planned: Planned, met: &Met, edges: &[Edge]) {
+        let plan = Arc::new(planned.plan);
+        self.frontier.learn(&plan, edges);
+        match &planned.origin {
+            Origin::Seed => self.corpus.learn(&plan, None, met, &mut self.rng),
+            Origin::Feature(aim) => self.corpus.learn(&plan, Some(aim), met, &mut self.rng),
+            Origin::Edge => {}
+        }
     }
 
     fn next_plan(&mut self, is_drawn: bool) -> Planned {
+        if !is_drawn && let Some((plan, at_ms)) = self.frontier.pick(&mut self.rng) {
+            return Planned {
+                plan: vary::branch(&plan, at_ms, &self.source, &mut self.rng),
+                origin: Origin::Edge,
+            };
+        }
         let model = if is_drawn { None } else { self.corpus.pick(&mut self.rng) };
         let Some((aim, plan)) = model else {
             let seed = self.next_seed;
             self.next_seed = seed.wrapping_add(1);
-            return Planned { plan: self.source.plan(seed), aim: None };
+            return Planned { plan: self.source.plan(seed), origin: Origin::Seed };
         };
         let (aim, plan) = (aim.clone(), plan.clone());
         let other = self.corpus.pick(&mut self.rng).map_or_else(|| plan.clone(), |(_, other)| other.clone());
-        Planned { plan: vary::vary(&plan, &other, &self.source, &mut self.rng), aim: Some(aim) }
+        Planned { plan: vary::vary(&plan, &other, &self.source, &mut self.rng), origin: Origin::Feature(aim) }
     }
 }

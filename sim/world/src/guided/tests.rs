@@ -109,6 +109,29 @@ fn a_young_campaign_delays_the_seeds_of_the_swarm_by_a_fifth_at_most() {
     assert!(places.zip(1..).all(|(place, in_the_swarm): (u64, u64)| place * 5 <= in_the_swarm * 6));
 }
 
+#[test]
+fn branches_keep_what_led_to_a_rare_edge_and_strike_right_after_it() {
+    let mut campaign = Guided::new(input(), 0);
+    let first = campaign.next_generation();
+    let rare = first.iter().rfind(|planned| planned.plan.faults.len() > 3).unwrap().plan.clone();
+    let at_ms = rare.faults[1].at_ms;
+    for planned in first {
+        let edges = [(0, 0), (7, at_ms as u32)];
+        let taken = if planned.plan == rare { &edges[..] } else { &edges[..1] };
+        campaign.learn_with_edges(planned, &Met::default(), taken);
+    }
+    let mut varied: Vec<Planned> = (0..2).flat_map(|_| campaign.next_generation()).collect();
+    varied.retain(Planned::is_varied);
+    let all = varied.len();
+    varied.retain(|planned| planned.plan.seed == rare.seed);
+    assert!(varied.len() * 2 > all, "{} of {all}", varied.len());
+    for Planned { plan, .. } in varied {
+        assert_eq!((&plan.faults[..2], plan.faults.len()), (&rare.faults[..2], rare.faults.len()));
+        assert!((at_ms + 1..=at_ms + 101).contains(&plan.faults[2].at_ms), "{}", plan.to_toml());
+        assert_eq!(input().check(&plan), Ok(()));
+    }
+}
+
 proptest! {
     #[test]
     fn variations_can_be_carried_out(seeds: [u64; 3], generations in 1..20) {

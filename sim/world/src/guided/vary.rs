@@ -15,6 +15,9 @@ const REPEATED: f64 = 0.25;
 /// How many of those that do not repeat it schedule their tasks by priorities.
 const PRIORITIES: f64 = 0.33;
 
+/// How soon after a rare edge the first fault of a branch begins, at the latest: what the edge began is still under way.
+const AT_ONCE_MS: u64 = 100;
+
 /// Kinds that make a machine, a link or a disk slower than the others.
 const SLOW: [&str; 3] = ["slow_cpu", "slow_link", "slow_disk"];
 
@@ -39,6 +42,24 @@ pub(super) fn vary(plan: &Plan, other: &Plan, source: &dyn Source, rng: &mut Rng
     while varied.plan.faults.len() > most {
         let place = varied.place();
         varied.plan.faults.remove(place);
+    }
+    varied.plan.faults.sort_by_key(|fault| fault.at_ms);
+    source.restrict(&mut varied.plan);
+    varied.plan
+}
+
+/// A plan whose run is that of `plan` until `at_ms`, and meets other faults from then on, one of them at once. Any
+/// variation if no fault begins so late: one more would change the run from its start.
+pub(super) fn branch(plan: &Plan, at_ms: u64, source: &dyn Source, rng: &mut Rng) -> Plan {
+    let Some(first) = plan.faults.iter().position(|fault| fault.at_ms > at_ms) else {
+        return vary(plan, plan, source, rng);
+    };
+    let mut varied = Varied { plan: plan.clone(), other: plan, source, rng };
+    let (from, end) = (at_ms + 1, plan.duration_ms.max(at_ms + 1));
+    for place in (first..plan.faults.len()).filter(|place| plan.faults[*place].at_ms > at_ms) {
+        let fault = varied.drawn_one(source.kinds()).unwrap_or_else(|| plan.faults[place].clone());
+        let latest = if place == first { end.min(from + AT_ONCE_MS) } else { end };
+        varied.plan.faults[place] = Fault { at_ms: varied.rng.between(from, latest), ..fault };
     }
     varied.plan.faults.sort_by_key(|fault| fault.at_ms);
     source.restrict(&mut varied.plan);

@@ -281,6 +281,7 @@ impl Nemesis {
     /// The same, beside a load that ends at that time unless a fault lasts longer.
     pub(crate) async fn carry_out_under_load(&self, faults: &[Fault], load_ends: Option<Instant>) {
         let start = Instant::now();
+        rt::sim::edges::count_from(self.world.now_ns());
         for fault in faults {
             let may_come = |name: &&str| is_aimed(name) || fault.kind.has_sides() && means_clients(name);
             for name in fault.kind.machines().into_iter().filter(|name| !may_come(name)) {
