@@ -6,7 +6,8 @@
 //! ahead goes on with the right time.
 //!
 //! Beside it runs the clock that keys age by ([`KeyClock`]): a leader adds what has passed on its own monotonic
-//! clock since the last entry that it applied, so that it never runs ahead of what has really passed.
+//! clock since the last entry that it applied, so that it never runs ahead of what has really passed. It leaves out
+//! the time in which it knew no leader.
 
 use crate::codec::to_bytes;
 use crate::dedup::ROW_PREFIX;
@@ -15,6 +16,10 @@ use crate::format::{BUDGETS, CLOCKS};
 use crate::machine::{Room, Row, RowChange};
 use rt::time::Instant;
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+/// What keys may age by beyond the ticks that had a leader: entries come between two ticks.
+const BETWEEN_TICKS: Duration = Duration::from_secs(1);
 
 /// What is replicated of it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,6 +38,8 @@ pub struct LogTime {
     changed: bool,
     /// When the newest time came, on this node's monotonic clock. Not replicated.
     since: Option<Instant>,
+    /// For how long the group has had a leader since then, as far as this node knows. Not replicated.
+    led: Duration,
 }
 
 impl LogTime {
@@ -57,7 +64,13 @@ impl LogTime {
     /// The same for an entry that is proposed now by a node that remembers keys for this long.
     pub fn keys_now(&self, memory: KeyMemory) -> KeyClock {
         let before_ms = self.keys().map_or(0, |keys| keys.at_ms);
-        KeyClock { at_ms: before_ms.saturating_add(self.since_ms()), memory }
+        let led_ms = u64::try_from((self.led + BETWEEN_TICKS).as_millis()).unwrap_or(u64::MAX);
+        KeyClock { at_ms: before_ms.saturating_add(self.since_ms().min(led_ms)), memory }
+    }
+
+    /// A tick has passed in which the group had a leader.
+    pub fn was_led_for(&mut self, tick: Duration) {
+        self.led += tick;
     }
 
     /// What it must be at least by now, as far as this node can tell without any other.
@@ -85,7 +98,7 @@ impl LogTime {
                 let bounded = self.bounded || batch.room != Room::Unbounded;
                 self.changed |= now != self.passed || bounded != self.bounded;
                 (self.passed, self.bounded) = (now, bounded);
-                self.since = Some(Instant::now());
+                (self.since, self.led) = (Some(Instant::now()), Duration::ZERO);
                 at_ms
             }
         }

@@ -123,6 +123,9 @@ impl Driver {
             transfer::look_after(group, self.options.election_ticks as u64);
             stand_if_it_is_time(group);
             ask_again(group, retry_reads_after);
+            if group.raw.raft.leader_id != raft::INVALID_ID {
+                group.time.was_led_for(self.options.tick);
+            }
             if rt::buggify!("driver: leadership is handed over at an odd moment", 0.002) {
                 hand_over(group, self.options.node);
             }

@@ -11,11 +11,13 @@
 //! | [`little_memory`] | a member without memory for more |
 //! | [`memory`] | what machines and nodes hold |
 //! | [`terminate`] | processes and nodes that are asked to end |
+//! | [`promises`] | what the manual promises and no checker holds |
 
 mod bad_clocks;
 mod full_disks;
 mod little_memory;
 mod memory;
+mod promises;
 mod sixth_system;
 mod starved;
 mod terminate;
