@@ -8,8 +8,12 @@ use server::NodeOptions;
 use server::recover::Recovery;
 use std::time::Duration;
 
+/// A clock within this of the true time is right.
+const CLOCK_MS: u64 = 2000;
+
 impl Operator {
-    /// If the survivor had every group, nothing may be missing afterwards. Otherwise the cluster only has to serve.
+    /// If the survivor had every group and the right time, nothing may be missing afterwards. Otherwise the cluster only
+    /// has to serve.
     pub(crate) async fn rescue(&self, from: Aftermath, system: &dyn Workload, context: ClientContext) {
         if self.chores.rescues == 1
             && self.chores.changes_from_ms().is_none()
@@ -56,7 +60,10 @@ impl Operator {
         let from = Aftermath { recovery: super::REPLACEMENT, ..from };
         let liveness = world.spawn_on(desk, async move { from.liveness().await }).await;
         let mut wrong = check::judge_liveness(&liveness.map_err(|error| error.to_string())?);
-        if wrong.is_empty() && has_all {
+        // An only member believes its own clock, and lets expire what is old by it.
+        let is_on_time =
+            world.machine_wall_ms(self.site.machines[&survivor]).abs_diff(world.wall_ms()) <= CLOCK_MS;
+        if wrong.is_empty() && has_all && is_on_time {
             let reading = world.spawn_on(desk, system.judge_restored(context, now_ns, now_ns));
             wrong = reading.await.ok().flatten().ok_or("the cluster cannot be read")?;
         }

@@ -166,7 +166,7 @@ pub(super) fn add_harmless(plan: &mut Plan, kinds: &[&str]) {
     let cluster = ClusterKnobs::of(&plan.knobs);
     let is_plain =
         cluster.workers > 0 && cluster.restored == 0 && Chores::of(&plan.knobs).changes_from_ms().is_none();
-    if is_plain && rng.chance(0.12) {
+    if is_plain && rng.chance(0.2) {
         plan.knobs.insert("rescues".into(), 1);
     }
     if !rng.chance(0.35) {

@@ -101,10 +101,10 @@ fn nobody_replaces_a_member_that_still_answers() {
 fn quantiles_over_many_decades_are_marked_as_upper_bounds() {
     simulate(|world| async move {
         let trio = trio(&world, |_| {}).await;
-        for (name, factor, mark) in [("narrow", 1.001_f64, None), ("wide", 1.1, Some("upper-bounds"))] {
-            // So many that the median is among those beyond the 1,024 buckets.
-            for power in 0..2100 {
-                assert!(record(&world, &trio, 1, name, factor.powi(power)).await.is_success());
+        // Each value has a bucket of its own. The median of the wide series is among those beyond the 1,024 buckets.
+        for (name, values, mark) in [("narrow", 20, None), ("wide", 2100, Some("upper-bounds"))] {
+            for power in 0..values {
+                assert!(record(&world, &trio, 1, name, 1.1_f64.powi(power)).await.is_success());
             }
             let answer = ask(&world, &trio, 2, &format!("/metrics/{name}/aggregate"), None).await;
             assert_eq!(answer.headers().get("x-quantiles").map(|value| value.to_str().unwrap()), mark);
