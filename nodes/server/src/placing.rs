@@ -274,7 +274,11 @@ async fn ask_around(context: &NodeContext) -> bool {
         return false;
     }
     let addresses: BTreeMap<NodeId, String> = newest.nodes.into_iter().collect();
-    if !addresses.contains_key(&context.node) {
+    // A table may also lack a node because it is from before the node joined. Version 0 is no table.
+    let is_after_joining = known.version > 0 && known.addresses.contains_key(&context.node);
+    if !addresses.contains_key(&context.node)
+        && (is_after_joining || context.gateway.transport().is_dismissed())
+    {
         return true;
     }
     context.gateway.transport().hear(newest.version, addresses);

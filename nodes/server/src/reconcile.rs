@@ -45,7 +45,7 @@ impl Reconciler {
         if self.settled.len() < groups {
             return false;
         }
-        let free = table.can_be_removed();
+        let free = table.due_for_removal();
         for node in &free {
             context.propose(&Command::Removed { node: *node }).await;
         }

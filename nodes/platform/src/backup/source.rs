@@ -111,7 +111,7 @@ impl Source {
                 Ok((view.record(group)?, view))
             });
             // The driver hears of a store that fails too, and ends.
-            let (record, view) = found.await.map_err(|_| ApiError::Internal)?;
+            let (record, view) = found.await.map_err(|_| ApiError::Trouble("its store has failed".into()))?;
             if let Some(record) = record.filter(|record| record.applied.index >= index) {
                 return Ok((Group { group, at: record.applied }, view));
             }

@@ -61,10 +61,12 @@ impl From<Table> for Listed {
 
 /// `GET /cluster/members`: everybody, and where each group should live. Linearizable.
 async fn list(State(cluster): State<Cluster>) -> Result<Json<Listed>, ApiError> {
-    let query = Query::View.encode();
-    let answer = cluster.read(META_GROUP, query, Consistency::Linearizable).await?;
-    let table = view(&answer.answer).ok_or(ApiError::Internal)?.table.ok_or(Refused::TooEarly)?;
-    Ok(Json(table.into()))
+    Ok(Json(table(&cluster).await?.into()))
+}
+
+async fn table(cluster: &Cluster) -> Result<Table, ApiError> {
+    let answer = cluster.read(META_GROUP, Query::View.encode(), Consistency::Linearizable).await?;
+    Ok(view(&answer.answer).ok_or(ApiError::Internal)?.table.ok_or(Refused::TooEarly)?)
 }
 
 #[derive(Deserialize)]
@@ -120,6 +122,12 @@ async fn leave(
 ) -> Result<StatusCode, ApiError> {
     let Path(id) = path.map_err(|error| ApiError::invalid("invalid-id", error.body_text()))?;
     let node = id.parse().map_err(|_| ApiError::invalid("invalid-id", "an id is a number, 1 or more"))?;
+    let table = table(&cluster).await?;
+    // By commands of their own: what `Leave` does is part of the format.
+    for (node, member) in table.successors().filter(|_| table.members.contains_key(&node)) {
+        change(&cluster, Command::Started { node, peer: member.peer.clone(), api: member.api.clone() })
+            .await?;
+    }
     change(&cluster, Command::Leave { node }).await?;
     Ok(StatusCode::ACCEPTED)
 }

@@ -122,6 +122,8 @@ struct Peer {
 struct UnusablePeer {
     /// It takes this node for a second process under its id.
     doubt: Option<RefusalReason>,
+    /// It says that this node was removed.
+    dismisses: bool,
     text: String,
 }
 
@@ -232,12 +234,18 @@ impl Transport {
             Denied::Refused(why @ (RefusalReason::Double | RefusalReason::OldData)) => Some(*why),
             _ => None,
         };
-        unusable.insert(peer, UnusablePeer { doubt, text: denied.to_string() });
+        let dismisses = matches!(denied, Denied::Refused(RefusalReason::Removed));
+        unusable.insert(peer, UnusablePeer { doubt, dismisses, text: denied.to_string() });
     }
 
     /// Why others refuse this node, if they take it for a second process under its id.
     pub fn doubts(&self) -> Option<RefusalReason> {
         self.unusable().values().find_map(|unusable| unusable.doubt)
+    }
+
+    /// True if a peer refuses this node because it was removed.
+    pub fn is_dismissed(&self) -> bool {
+        self.unusable().values().any(|unusable| unusable.dismisses)
     }
 
     /// A peer that answers and cannot be talked to, and why: the first of them.

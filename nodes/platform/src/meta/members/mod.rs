@@ -171,6 +171,20 @@ impl Table {
         leaving.map(|(node, _)| *node).filter(free).collect()
     }
 
+    /// Those of them whom nobody is about to succeed. A worker without replicas is still among the workers until then,
+    /// and would be given some after it was removed.
+    pub fn due_for_removal(&self) -> Vec<NodeId> {
+        let is_awaited = |node: &NodeId| self.successors().any(|(_, member)| member.replaces == Some(*node));
+        self.can_be_removed().into_iter().filter(|node| !is_awaited(node)).collect()
+    }
+
+    /// Members that have yet to take the places of another. They must have them before anybody leaves: neither of the
+    /// two counts as an heir, and nobody else would relieve the predecessor of one who leaves.
+    pub fn successors(&self) -> impl Iterator<Item = (NodeId, &Member)> {
+        let members = self.members.iter().map(|(id, member)| (*id, member));
+        members.filter(|(_, member)| member.state == MemberState::Joining && member.replaces.is_some())
+    }
+
     fn active(&self, role: MemberRole, but: NodeId) -> Vec<NodeId> {
         let members = self.members.iter();
         let fit = members.filter(|(id, m)| m.state == MemberState::Active && m.role == role && **id != but);

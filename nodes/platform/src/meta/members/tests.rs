@@ -1,6 +1,7 @@
 //! Who joins and leaves, and what that does to the placement.
 
 use super::*;
+use proptest::prelude::*;
 
 fn member(id: NodeId) -> Member {
     let role = if id == 1 { MemberRole::Control } else { MemberRole::Worker };
@@ -93,4 +94,54 @@ fn who_has_started_keeps_its_id() {
     table.members.get_mut(&3).unwrap().state = MemberState::Expected;
     let directory = table.directory();
     assert!(directory.is_taken(2) && !directory.is_taken(3) && directory.is_taken(9));
+}
+
+/// What the leader does once all groups are as the table wants them.
+fn reconcile(table: &mut Table) {
+    table.due_for_removal().into_iter().for_each(|node| table.remove(node));
+}
+
+fn start(table: &mut Table, node: NodeId) {
+    table.started(node, &table.members[&node].peer.clone(), "a").unwrap();
+    table.fill_meta();
+}
+
+/// What `DELETE` does. A refusal changes nothing.
+fn dismiss(table: &mut Table, node: NodeId) {
+    let successors: Vec<NodeId> = table.successors().map(|(id, _)| id).collect();
+    successors.into_iter().for_each(|id| start(table, id));
+    table.leave(node).ok();
+}
+
+proptest! {
+    #[test]
+    fn changes_that_overlap_end_with_every_place_on_a_member(
+        partitions in 1..4_u32,
+        steps in proptest::collection::vec((0..5, any::<prop::sample::Index>()), 0..14),
+    ) {
+        let mut table = table();
+        table.placement = Placement::spread(&[2, 3, 4], &[1], partitions);
+        for (token, (step, pick)) in (100..).zip(steps) {
+            let stays = |(_, member): &(&NodeId, &Member)| member.state != MemberState::Leaving;
+            let staying = Vec::from_iter(table.members.iter().filter(stays).map(|(id, _)| *id));
+            let node = *pick.get(&staying);
+            let Member { peer, role, .. } = table.members[&node].clone();
+            match step {
+                0 => drop(table.join(&join(token, token, None)).unwrap()),
+                1 => drop(table.join(&Join { peer, role, ..join(token, 0, None) }).unwrap()),
+                2 => start(&mut table, node),
+                3 => dismiss(&mut table, node),
+                _ => reconcile(&mut table),
+            }
+        }
+        Vec::from_iter(table.members.keys().copied()).into_iter().for_each(|node| start(&mut table, node));
+        reconcile(&mut table);
+
+        prop_assert!(table.members.values().all(|member| member.state == MemberState::Active), "{table:?}");
+        prop_assert!(table.placement.workers.iter().all(|node| table.members.contains_key(node)), "{table:?}");
+        for spec in &table.placement.partitions {
+            prop_assert!(spec.voters.iter().all(|node| table.members.contains_key(node)), "{table:?}");
+            prop_assert_eq!(spec.voters.len(), table.members.len().min(3), "{:?}", table);
+        }
+    }
 }
