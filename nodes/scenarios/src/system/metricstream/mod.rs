@@ -98,6 +98,8 @@ pub struct Clients {
     found: Arc<OnceLock<Final>>,
     /// True if nodes write metrics.jsonl.
     exported: bool,
+    /// True if what is stored may be read from a restored backup.
+    is_restored: bool,
     /// How long points are kept, if that is less than a run.
     kept_ms: Option<u64>,
     /// Partitions have more blocks than a node reads at once.
@@ -122,6 +124,7 @@ impl Clients {
         Clients {
             world: world.clone(),
             exported: own.export == 1,
+            is_restored: knobs.cluster.restored > 0,
             kept_ms: own.retention_s.map(|seconds| seconds * 1000),
             many_blocks: own.block_points.is_some(),
             pace: knobs.pace(),
@@ -273,6 +276,9 @@ impl Clients {
         }
         loop {
             found.exports = export::read(&self.world).await;
+            if self.is_restored {
+                restored::leave_out_late_writes(&self.recorder.history(), &mut found);
+            }
             if checker::has_whole_export(&found) || Instant::now() >= deadline {
                 return Some(found);
             }

@@ -9,6 +9,7 @@ use crate::system::cut::as_backed_up;
 use check::history::{Operation, Outcome};
 use check::{MAX_VIOLATIONS_PER_JUDGE, Violation};
 use rt::time::{self, Instant};
+use std::collections::BTreeSet;
 
 impl Clients {
     /// The points of the clients' series; `None` if they cannot be read in time.
@@ -52,8 +53,25 @@ pub(super) fn judge(
     violations
 }
 
+/// A write of unknown outcome may reach the first cluster, and so its metrics.jsonl, after the backup was taken.
+pub(super) fn leave_out_late_writes(history: &[Operation<Call, Answer>], found: &mut Final) {
+    let stored = checker::stored_values(found);
+    let mut late = BTreeSet::new();
+    for Operation { call, outcome, .. } in history {
+        if let (Call::Batch { metrics, .. }, Outcome::Unknown(_)) = (call, outcome) {
+            let missing = metrics.iter().filter(|(name, value)| !stored.contains(&(name.as_str(), *value)));
+            late.extend(missing.map(|(_, value)| *value));
+        }
+    }
+    for lines in found.exports.iter_mut().filter_map(|export| export.lines.as_mut()) {
+        // Values are unique whole numbers far below 2^53.
+        lines.retain(|line| !late.contains(&(line.value as u64)));
+    }
+}
+
 #[cfg(test)]
 mod tests {
+    use super::super::export::{Export, Line};
     use super::*;
     use check::Judge;
 
@@ -96,6 +114,28 @@ mod tests {
         assert_eq!(judges(&[1, 6], None), [Judge::Durability], "sent afterwards");
         assert_eq!(judges(&[1, 9], None), [Judge::Durability], "never sent");
         assert_eq!(judges(&[1, 1], None), [Judge::ExactlyOnce]);
+    }
+
+    #[test]
+    fn the_first_cluster_may_export_what_came_after_the_backup_if_its_outcome_was_unknown() {
+        let write = |id: u64, outcome| {
+            let call = Call::Batch { metrics: vec![("s".into(), id)], wrong: 0, key: None, timestamp: None };
+            Operation { client: 1, id, begin_ns: 0, end_ns: Some(1), call, outcome }
+        };
+        let unknown = || Outcome::Unknown(String::new());
+        let history = [write(1, unknown()), write(2, unknown()), write(3, Outcome::Rejected(String::new()))];
+        let line = |number: u32| Line {
+            name: "s".into(),
+            value: number.into(),
+            partition: 0,
+            number: number.into(),
+        };
+        let exports = vec![Export { machine: "m".into(), lines: Some((1..=3).map(line).collect()) }];
+        let mut found =
+            Final { points: [("s".to_owned(), vec![(5, 1)])].into(), exports, ..Final::default() };
+        leave_out_late_writes(&history, &mut found);
+        let left = Vec::from_iter(found.exports[0].lines.iter().flatten().map(|line| line.number));
+        assert_eq!(left, [1, 3]);
     }
 
     #[test]
