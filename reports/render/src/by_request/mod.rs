@@ -159,6 +159,13 @@ pub(crate) fn pace(step: &LoadStep) -> String {
     }
 }
 
+/// What the overall figures count: `requests`, or `arrivals` if one of them can start a flow of several.
+pub(crate) fn counted(load: &LoadReport, breakdowns: &[StepBreakdown]) -> &'static str {
+    let offered: u64 = load.steps.iter().map(|step| step.offered).sum();
+    let sent: u64 = breakdowns.iter().flat_map(|step| &step.requests).map(|request| request.sent).sum();
+    if sent > offered { "arrivals" } else { "requests" }
+}
+
 /// How many of a request were sent and did not succeed.
 pub(crate) fn failed(request: &RequestFigures) -> u64 {
     request.sent.saturating_sub(request.ok)

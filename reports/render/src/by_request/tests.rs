@@ -78,6 +78,22 @@ fn a_closed_loop_has_users_and_no_target() {
 }
 
 #[test]
+fn whole_flows_are_not_called_requests() {
+    let (report, mut breakdowns) = shop::closed_loop();
+    let titles = |breakdowns: &[StepBreakdown], title: &str| {
+        let [screen, page, ..] = formats(&(report.clone(), breakdowns.to_vec()));
+        assert!(screen.contains(&format!("load  {title}")), "{screen}");
+        let (_, steps) = page.split_once("id=\"steps\"").unwrap();
+        let (head, _) = steps.split_once("</thead>").unwrap();
+        assert!(head.contains(&format!(">{title}<")), "{head}");
+        assert!(page.contains(&format!("Total {title}")));
+    };
+    titles(&breakdowns, "requests");
+    breakdowns[0].requests.iter_mut().for_each(|request| request.sent *= 3);
+    titles(&breakdowns, "arrivals");
+}
+
+#[test]
 fn a_missed_repeat_of_a_closed_loop_decides() {
     let (mut report, breakdowns) = shop::closed_loop();
     let load = report.load.as_mut().unwrap();

@@ -3,7 +3,7 @@
 use super::header::section_title;
 use super::parts::{Tone, badge, due, table, tile};
 use super::{consistency, gauges, heat, knee, over_time, percentiles, requests, steps, terms, under_load};
-use crate::by_request::decisive;
+use crate::by_request::{counted, decisive};
 use crate::format::{count, duration, micros_f64, percent, plural, rate};
 use crate::model::{Gauge, LoadReport, LoadStep, Report, StepBreakdown};
 use crate::totals::{self, errors, goodput, highest_carried, is_closed_loop, is_valid};
@@ -76,9 +76,7 @@ fn figures(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
         (totals::percentiles(&step.intended), totals::percentiles(&step.service));
     let offered: u64 = load.steps.iter().map(|step| step.offered).sum();
     let ok: u64 = load.steps.iter().map(|step| step.ok).sum();
-    // An arrival of a flow sends several.
-    let requests: u64 = breakdowns.iter().flat_map(|step| &step.requests).map(|row| row.sent).sum();
-    let total = if requests > offered { "Total arrivals" } else { "Total requests" };
+    let total = format!("Total {}", counted(load, breakdowns));
     let outage = load.faults.iter().map(|fault| fault.silence_seconds).reduce(f64::max);
     html! {
         div.tiles {
@@ -88,7 +86,8 @@ fn figures(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
             } @else if goodput(step).is_finite() {
                 // A limit on latency may be breached while every request succeeds.
                 @let tone = if tone == Tone::Bad && errors(step) == 0 { Tone::Quiet } else { tone };
-                (tile("Successful requests", &format!("{}/s", rate(goodput(step))), &at, tone))
+                @let title = format!("Successful {}", counted(load, breakdowns));
+                (tile(&title, &format!("{}/s", rate(goodput(step))), &at, tone))
             }
             @if step.intended.count > 0 {
                 (tile(if is_closed { "Latency p50" } else { "Intended p50" }, &p50, &at, Tone::Quiet))
@@ -97,7 +96,7 @@ fn figures(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
             @if step.service.count > 0 && !is_closed { (tile("Service p99", &service, &at, Tone::Quiet)) }
             @if step.offered > 0 {
                 (tile("Errors", &percent(errors(step), step.offered), &at, Tone::Quiet))
-                (tile(total, &count(offered), &format!("{} ok", percent(ok, offered)), Tone::Quiet))
+                (tile(&total, &count(offered), &format!("{} ok", percent(ok, offered)), Tone::Quiet))
             }
             @if let Some(seconds) = outage {
                 @let of = format!("of {}", plural(load.faults.len() as u64, "fault"));

@@ -1,7 +1,7 @@
 //! The step table: every figure of every step, and why a step is invalid or was missed.
 
 use super::parts::{Tone, badge, table};
-use crate::by_request::{StepView, steps};
+use crate::by_request::{counted, steps};
 use crate::format::{NONE, count, cpus, duration, percent, rate};
 use crate::model::{LoadReport, LoadStep, StepBreakdown, Validity};
 use crate::totals::{error_classes, errors, goodput, is_closed_loop, is_valid, percentiles};
@@ -15,7 +15,7 @@ pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
         return html! {};
     }
     if is_closed_loop(load.target_rps) {
-        return closed_loop(load, &steps(load, breakdowns));
+        return closed_loop(load, breakdowns);
     }
     // Only a service in the generator's process has its CPU use measured.
     let has_cpus = load.steps.iter().any(|step| step.cluster_cpus.is_some());
@@ -37,11 +37,12 @@ pub(super) fn panel(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
 }
 
 /// Without a schedule nothing is late or queued.
-fn closed_loop(load: &LoadReport, steps: &[StepView<'_>]) -> Markup {
+fn closed_loop(load: &LoadReport, breakdowns: &[StepBreakdown]) -> Markup {
+    let offered = format!("#{}", counted(load, breakdowns));
     let titles =
-        ["Load", "#requests", "#ok/s", "#errors", "#p50", "#p99", "#p99.9", "#generator CPUs", "Verdict"];
+        ["Load", &offered, "#ok/s", "#errors", "#p50", "#p99", "#p99.9", "#generator CPUs", "Verdict"];
     let rows = html! {
-        @for view in steps {
+        @for view in steps(load, breakdowns) {
             @let step = view.step;
             tr {
                 th.whole scope="row" { (view.pace()) }

@@ -2,7 +2,7 @@
 
 use super::paint::{Colour, Paint, plain};
 use super::{DUE, WIDTH, requests};
-use crate::by_request::{StepView, decisive, steps};
+use crate::by_request::{StepView, counted, decisive, steps};
 use crate::format::{clip, count, duration, micros, percent, plural, rate};
 use crate::model::{LoadConsistency, LoadFault, LoadReport, StepBreakdown, Validity};
 use crate::totals::{errors, fault_figures, fault_name, goodput, is_closed_loop, new_leader, percentiles};
@@ -22,7 +22,8 @@ pub(super) fn lines(load: &LoadReport, breakdowns: &[StepBreakdown], paint: Pain
         vec![String::new(), format!("{}  {}", paint.bold("Load"), clip(&plain(&title), WIDTH - 6))];
     let is_closed = is_closed_loop(load.target_rps);
     if is_closed && !load.steps.is_empty() {
-        lines.push(paint.dim(&row(["load", "requests", "ok/s", "errors", "p50", "p99", "p99.9", "max"])));
+        let offered = counted(load, breakdowns);
+        lines.push(paint.dim(&row(["load", offered, "ok/s", "errors", "p50", "p99", "p99.9", "max"])));
     } else if !load.steps.is_empty() {
         lines.push(paint.dim(&format!("  {DUE}")));
         lines.push(paint.dim(&format!("{:>33}{:>27}{:>15}", "", "intended latency", "service")));
