@@ -10,6 +10,14 @@ export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-$cache/target}"
 export PATH="$cache/tools/bin:$PATH"
 mkdir -p "$CARGO_TARGET_DIR"
 
+# Cargo goes by file times alone, so it would take what another checkout has built since for this one's: that
+# checkout's code, with its paths compiled in. Newer times keep the incremental cache, which `cargo clean` would not.
+last_checkout="$CARGO_TARGET_DIR/last-checkout"
+if [ ! -f "$last_checkout" ] || [ "$(cat "$last_checkout")" != "$PWD" ]; then
+    find . -name target -prune -o -name '*.rs' -exec touch -c {} +
+    printf '%s\n' "$PWD" >"$last_checkout"
+fi
+
 durations=()
 
 # step NAME COMMAND…: runs a command, says how long it took, and ends everything if it fails.
