@@ -106,7 +106,7 @@ fn start(table: &mut Table, node: NodeId) {
     table.fill_meta();
 }
 
-/// What `DELETE` does. A refusal changes nothing.
+/// What `DELETE` does, whether or not it is refused in the end.
 fn dismiss(table: &mut Table, node: NodeId) {
     let successors: Vec<NodeId> = table.successors().map(|(id, _)| id).collect();
     successors.into_iter().for_each(|id| start(table, id));
