@@ -49,6 +49,7 @@ pub(crate) fn system(spec: &FileSpec, directory: &Path, secrets: Secrets) -> Res
     let mut system = System {
         name: spec.name.clone().unwrap_or_else(|| members[0].group.clone()),
         files: Vec::new(),
+        variables: Vec::new(),
         directory: directory.to_owned(),
         load: spec
             .workload

@@ -64,6 +64,11 @@ impl Secrets {
         self.0.iter().rev()
     }
 
+    /// Whether the text holds a secret, or is a part of one.
+    pub(crate) fn is_revealed_by(&self, text: &str) -> bool {
+        self.all().any(|secret| text.contains(secret) || text.len() >= SHORTEST && secret.contains(text))
+    }
+
     pub(crate) fn hide(&self, text: &str) -> String {
         self.all().fold(text.to_owned(), |text, secret| text.replace(secret, "***"))
     }

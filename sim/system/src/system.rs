@@ -1,5 +1,6 @@
 //! A system with everything filled in. Nothing here has `Debug`: commands and environments hold secrets.
 
+use crate::file::HostVariable;
 use crate::secrets::Secrets;
 use crate::spec::{FileSystem, OnExit, Signal, TriggerSpec, When};
 use seedstorm_workloads::Workload;
@@ -17,6 +18,7 @@ pub struct System {
     pub(crate) name: String,
     /// The file, and the one that it extends.
     pub(crate) files: Vec<PathBuf>,
+    pub(crate) variables: Vec<HostVariable>,
     /// Where its relative paths begin.
     pub(crate) directory: PathBuf,
     pub(crate) machines: Vec<Machine>,

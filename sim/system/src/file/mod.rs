@@ -12,8 +12,10 @@ pub use error::FileError;
 use error::Source;
 use seedstorm_workloads::spec::Mistake;
 use serde::Deserialize;
+use std::collections::BTreeMap;
 use std::path::Path;
 use toml::de::{DeTable, Deserializer};
+pub use variables::HostVariable;
 use variables::Variables;
 
 /// What commands look for if no file is named.
@@ -40,15 +42,37 @@ impl System {
     /// # Errors
     /// The first mistake in it, with its line.
     pub fn read(path: &Path) -> Result<Self, FileError> {
-        Self::parse(path, &read_small(path)?)
+        Self::read_with(path, &BTreeMap::new())
     }
 
-    /// The same for a text that stands, or would stand, at `path`.
+    /// The same with values for `${env:NAME}`, which win over the environment of this process. `None` says that a
+    /// variable is unset, so that its default applies.
+    ///
+    /// # Errors
+    /// As [`System::read`].
+    pub fn read_with(path: &Path, recorded: &BTreeMap<String, Option<String>>) -> Result<Self, FileError> {
+        Self::parse_with(path, &read_small(path)?, recorded)
+    }
+
+    /// Every `${env:NAME}` that the file has read, in the order of their names.
+    pub fn variables(&self) -> &[HostVariable] {
+        &self.variables
+    }
+
+    /// Validates a text that stands, or would stand, at `path`.
     ///
     /// # Errors
     /// As [`System::read`].
     pub fn parse(path: &Path, text: &str) -> Result<Self, FileError> {
-        let (source, mut variables) = (Source { path, text }, Variables::default());
+        Self::parse_with(path, text, &BTreeMap::new())
+    }
+
+    fn parse_with(
+        path: &Path,
+        text: &str,
+        recorded: &BTreeMap<String, Option<String>>,
+    ) -> Result<Self, FileError> {
+        let (source, mut variables) = (Source { path, text }, Variables::new(recorded.clone()));
         let spec = shape(source, &mut variables)?;
         let Some(base) = &spec.extends else { return finish(source, &spec, variables) };
 
@@ -88,11 +112,16 @@ fn shape(source: Source<'_>, variables: &mut Variables) -> Result<FileSpec, File
 fn finish(
     source: Source<'_>,
     spec: &FileSpec,
-    Variables { secrets, .. }: Variables,
+    Variables { secrets, read, .. }: Variables,
 ) -> Result<System, FileError> {
     let directory =
         source.path.with_file_name(".").canonicalize().map_err(|error| FileError::of(source.path, &error))?;
     let system = resolve::system(spec, &directory, secrets.clone());
     let system = system.map_err(|it| source.mistake(Mistake { cause: secrets.hide(&it.cause), ..it }))?;
-    Ok(System { files: Vec::from_iter(source.path.canonicalize()), ..system })
+    let variable = |(name, value): (String, Option<String>)| {
+        let is_secret = value.as_ref().is_some_and(|value| system.secrets.is_revealed_by(value));
+        HostVariable { name, value, is_secret }
+    };
+    let variables = read.into_iter().map(variable).collect();
+    Ok(System { files: Vec::from_iter(source.path.canonicalize()), variables, ..system })
 }

@@ -159,6 +159,30 @@ fn a_file_from_windows_reads_the_same_and_can_be_extended() {
 }
 
 #[test]
+fn recorded_variables_win_and_all_that_were_read_are_listed() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("seedstorm.toml");
+    let words =
+        "'${env:PATH}', '${env:CARGO:-none}', '${env:CARGO_PKG_NAME}', '--password', '${env:A}', '${env:B}'";
+    std::fs::write(&path, format!("[[machine]]\nname = 'a'\ncommand = [{words}]")).unwrap();
+    let given =
+        [("A", Some("hunter22")), ("B", Some("pg://me:two2@db")), ("CARGO", None), ("PATH", Some("/p"))];
+    let recorded = given.into_iter().chain([("UNUSED", Some("x"))]);
+    let recorded = recorded.map(|(name, value)| (name.to_owned(), value.map(str::to_owned))).collect();
+    let system = System::read_with(&path, &recorded).unwrap();
+    assert_eq!(system.machines[0].process.words[..3], ["/p", "none", "seedstorm-system"]);
+    let read = system.variables().iter().map(|it| (&*it.name, it.value.as_deref(), it.is_secret));
+    let expected = [
+        ("A", Some("hunter22"), true),
+        ("B", Some("pg://me:two2@db"), true),
+        ("CARGO", None, false),
+        ("CARGO_PKG_NAME", Some("seedstorm-system"), false),
+        ("PATH", Some("/p"), false),
+    ];
+    assert_eq!(Vec::from_iter(read), expected);
+}
+
+#[test]
 fn secrets_are_known_by_their_names() {
     let more = "env = { API_KEY = 'one1', URL = 'pg://me:two2@db/x', DSN = 'mode=open password=five5' }\nfiles.conf = 'password = three3'\n\
                 setup = 'init --token=four4 --auth trust'";

@@ -8,8 +8,24 @@ use toml::de::{DeTable, DeValue};
 
 const MOST_DEPTH: usize = 16;
 
+/// A variable of the environment that a file has read with `${env:NAME}`. It has no `Debug`: it may be a secret.
+#[derive(Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct HostVariable {
+    /// As in the environment.
+    pub name: String,
+    /// `None` if it was unset, so that the file's default applied.
+    pub value: Option<String>,
+    /// The value is a secret, holds one or is part of one. It must be neither stored nor shown.
+    pub is_secret: bool,
+}
+
 #[derive(Default)]
 pub(super) struct Variables {
+    /// These win over the environment.
+    recorded: BTreeMap<String, Option<String>>,
+    /// What `${env:NAME}` has found.
+    pub(super) read: BTreeMap<String, Option<String>>,
     /// The first file that sets one decides.
     values: BTreeMap<String, String>,
     bytes: usize,
@@ -24,6 +40,10 @@ fn spelling(value: &DeValue<'_>) -> Option<String> {
 }
 
 impl Variables {
+    pub(super) fn new(recorded: BTreeMap<String, Option<String>>) -> Self {
+        Self { recorded, ..Self::default() }
+    }
+
     pub(super) fn apply(&mut self, file: &mut DeTable<'_>) -> Result<(), Mistake> {
         let mut declared = Vec::from_iter(
             file.get("variables").and_then(|it| it.get_ref().as_table()).into_iter().flatten(),
@@ -91,7 +111,9 @@ impl Variables {
     fn of_host(&mut self, key: &str, word: &str) -> Result<String, Mistake> {
         let (name, default) =
             word.split_once(":-").map_or((word, None), |(name, default)| (name, Some(default)));
-        let value = std::env::var(name).ok().or(default.map(str::to_owned));
+        let found = self.recorded.get(name).cloned().unwrap_or_else(|| std::env::var(name).ok());
+        self.read.insert(name.to_owned(), found.clone());
+        let value = found.or(default.map(str::to_owned));
         let unset = || {
             Mistake::at(
                 key,
