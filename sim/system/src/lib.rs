@@ -6,9 +6,10 @@
 //! | `file` | reading it: limits, variables, and errors with their lines |
 //! | `system`, `resolve`, `placeholders`, `kinds`, `secrets` | the same, validated and with everything filled in |
 //! | [`draft`] | a first file, for `seedstorm init` |
-//! | `simulation` | a system as a scenario; with the feature `sim` |
-//! | `real` | a system as real processes under load; with the feature `real` |
-//! | `common` | what those two do alike |
+//! | `driver` | one run of a system, from its start to its verdict, on either of the next two hosts |
+//! | `simulation` | simulated machines, and a system as a scenario; with the feature `sim` |
+//! | `real` | real processes under load; with the feature `real` |
+//! | `common` | what those three share |
 
 #![cfg_attr(
     not(all(feature = "sim", feature = "real")),
@@ -18,6 +19,8 @@
 #[cfg(all(any(feature = "sim", feature = "real"), target_os = "linux"))]
 mod common;
 pub mod draft;
+#[cfg(all(any(feature = "sim", feature = "real"), target_os = "linux"))]
+mod driver;
 mod file;
 mod kinds;
 mod placeholders;

@@ -1,17 +1,11 @@
-//! What a simulated run and a real one do alike.
+//! What the driver and its hosts share.
 //!
 //! | module | what it holds |
 //! |---|---|
 //! | `launcher` | what programs get of this host's environment |
-//! | `own_client` | what the user's own client is told, and what is expected of it |
-//! | `patience` | waiting, and trying again |
-//! | `probes` | questions over the network |
 //! | `verdict` | from a history to findings |
 
 pub(crate) mod launcher;
-pub(crate) mod own_client;
-pub(crate) mod patience;
-pub(crate) mod probes;
 pub(crate) mod verdict;
 
 use crate::secrets::Secrets;

@@ -4,15 +4,14 @@ use super::RealLoad;
 use super::disks;
 use super::error::RealError;
 use super::history::History;
-use super::host::{Exit, Host, Launch, Layout, Scratch};
-use super::leaders::Leaders;
+use super::host::{Host, Launch, Layout, Scratch};
 use super::log::Log;
 use super::machines::Node;
 use super::network::Network;
 use crate::common::launcher::{Launcher, STANDARD_PATH};
-use crate::common::patience::until;
 use crate::common::tail;
-use crate::common::verdict::Found;
+use crate::driver::patience::until;
+use crate::driver::{Halt, Notes, Output};
 use crate::placeholders::DATA;
 use crate::system::{Load, OBSERVER, Process, System};
 use parking_lot::Mutex;
@@ -24,10 +23,13 @@ use std::io::{self, Read, Seek, SeekFrom};
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 /// All clients share one machine, from which the probes come, too.
 pub(super) const CLIENTS_ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 0, 1, 1);
+/// The name of their log.
+pub(super) const CLIENTS: &str = "clients";
 const OBSERVER_ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 0, 2, 1);
 pub(super) const USUAL_USER: u32 = 1000;
 const LONGEST_OUTPUT: u64 = 1 << 20;
@@ -36,8 +38,8 @@ const LONGEST_OUTPUT: u64 = 1 << 20;
 pub(super) struct Cluster {
     pub(super) system: Arc<System>,
     pub(super) history: Arc<History>,
-    pub(super) leaders: Arc<Mutex<Leaders>>,
-    pub(super) notes: Mutex<Notes>,
+    pub(super) notes: Arc<Mutex<Notes>>,
+    is_load_over: AtomicBool,
     /// In the order of the system's machines.
     pub(super) nodes: Vec<Node>,
     pub(super) clients: Host,
@@ -48,45 +50,6 @@ pub(super) struct Cluster {
     pub(super) shim: Option<Shim>,
     launcher: Launcher,
     _scratch: Scratch,
-}
-
-/// Why a run ends before its final checks.
-pub(super) enum Halt {
-    Violation {
-        checker: String,
-        evidence: String,
-    },
-    /// The file or the client is wrong, or the system never worked.
-    Inconclusive(String),
-}
-
-impl Halt {
-    pub(super) fn violation(checker: &str, evidence: String) -> Self {
-        Halt::Violation { checker: checker.to_owned(), evidence }
-    }
-}
-
-#[derive(Default)]
-pub(super) struct Notes {
-    pub(super) findings: Vec<Found>,
-    /// Why it is no pass even without findings.
-    pub(super) doubt: Option<String>,
-    /// The load is over: faults end now.
-    pub(super) is_healing: bool,
-    /// Clients have been told to stop.
-    pub(super) is_final: bool,
-    /// Counts the starts of the user's own clients, and the orders to start afresh.
-    pub(super) client_runs: u64,
-    pub(super) client_generation: u32,
-    pub(super) remarks: Vec<&'static str>,
-}
-
-/// A command that has ended.
-pub(super) struct Output {
-    pub(super) exit: Exit,
-    pub(super) stdout: String,
-    /// How, with the last lines of both of its streams.
-    pub(super) ending: String,
 }
 
 pub(super) fn ipv4(address: IpAddr) -> Ipv4Addr {
@@ -113,13 +76,17 @@ impl Cluster {
             let host = host.map_err(|source| RealError::Machine { name: name.to_owned(), source })?;
             network.connect(&host.network, address).map(|()| host).map_err(RealError::Network)
         };
-        let (leaders, mut nodes) = (Arc::<Mutex<Leaders>>::default(), Vec::new());
+        let (notes, history) =
+            (Arc::<Mutex<Notes>>::default(), Arc::new(History::new(system.secrets.clone())));
+        let open_log =
+            |name: &str, save| Log::open(name, (system.clone(), notes.clone(), history.clone()), save);
+        let mut nodes = Vec::new();
         for (index, machine) in system.machines.iter().enumerate() {
             let mut layout = layout(system, &launcher, &machine.name, &machine.process, machine.user);
             layout.files.extend(machine.files.clone());
             layout.copies = machine.copies.clone();
             layout.shared = shim.as_ref().map(|shim| shim.directory().to_owned());
-            let log = Log::open(system, Some((index, leaders.clone())), save.as_deref())?;
+            let log = open_log(&machine.name, save.as_deref())?;
             let is_hit = |fault: &seedstorm_plan::Fault| {
                 disks::needs_shim(&fault.kind) && disks::candidates(system, &fault.kind).any(|it| it == index)
             };
@@ -137,12 +104,12 @@ impl Cluster {
         let observer =
             observer.then(|| boot(OBSERVER, OBSERVER_ADDRESS, of(OBSERVER, &plain))).transpose()?;
         Ok(Cluster {
-            history: History::new(system.secrets.clone()).into(),
-            clients_log: Log::open(system, None, save.as_deref().filter(|_| load.client.is_some()))?,
+            clients_log: open_log(CLIENTS, save.as_deref().filter(|_| load.client.is_some()))?,
             system: system.clone(),
-            notes: Mutex::default(),
+            is_load_over: false.into(),
             _scratch: scratch,
-            leaders,
+            notes,
+            history,
             nodes,
             clients,
             observer,
@@ -152,23 +119,13 @@ impl Cluster {
         })
     }
 
-    /// Ends the run from any task. The load itself goes on to its end.
-    pub(super) fn halt(&self, halt: Halt) {
-        let (notes, secrets) = (&mut *self.notes.lock(), &self.system.secrets);
-        match halt {
-            Halt::Inconclusive(reason) => drop(notes.doubt.get_or_insert(secrets.hide(&reason))),
-            Halt::Violation { checker, evidence } => notes.findings.push(Found {
-                at_ns: self.history.now_ns().saturating_sub(self.history.origin_ns()),
-                evidence: secrets.hide(&evidence),
-                window: Vec::new(),
-                checker,
-            }),
-        }
+    /// The faults end with it.
+    pub(super) fn end_load(&self) {
+        self.is_load_over.store(true, Ordering::Release);
     }
 
-    pub(super) fn is_halted(&self) -> bool {
-        let notes = self.notes.lock();
-        notes.doubt.is_some() || !notes.findings.is_empty()
+    pub(super) fn is_load_over(&self) -> bool {
+        self.is_load_over.load(Ordering::Acquire)
     }
 
     /// `words` in the surroundings of `process`.
@@ -197,14 +154,18 @@ impl Cluster {
             let (exit, stdout, stderr) = (running.exit(), end_of(stdout)?, end_of(stderr)?);
             let [out, err] = [&stdout, &stderr].map(|bytes| tail(bytes, &self.system.secrets));
             let stdout = String::from_utf8_lossy(&stdout).into_owned();
-            io::Result::Ok(exit.map(|exit| Output { exit, stdout, ending: format!("{exit}{out}{err}") }))
+            io::Result::Ok(exit.map(|exit| Output {
+                code: exit.code(),
+                stdout,
+                ending: format!("{exit}{out}{err}"),
+            }))
         };
         let ended = tokio::time::timeout(limit, run()).await.ok()?;
         ended.map_err(|error| self.cannot_start(launch, &error)).ok()?
     }
 
     pub(super) fn cannot_start(&self, launch: &Launch, error: &io::Error) {
-        self.halt(Halt::Inconclusive(format!("cannot start {}: {error}", launch.words[0])));
+        self.notes.lock().halt(Halt::Inconclusive(format!("cannot start {}: {error}", launch.words[0])));
     }
 }
 

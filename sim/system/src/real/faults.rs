@@ -3,7 +3,7 @@
 use super::cluster::{CLIENTS_ADDRESS, Cluster, ipv4};
 use super::disks;
 use super::network::{Link, Trouble};
-use crate::common::patience::until;
+use crate::driver::patience::until;
 use crate::system::System;
 use futures::future::try_join_all;
 use seedstorm_load::FaultLog;
@@ -90,7 +90,7 @@ impl Cluster {
     /// Whom a name means now.
     fn find(&self, name: &str) -> Vec<usize> {
         match name {
-            LEADER => Vec::from_iter(self.leaders.lock().latest()),
+            LEADER => Vec::from_iter(self.notes.lock().leaders.latest()),
             _ if is_client(name) => vec![self.nodes.len()],
             _ => machines_named(&self.system, name),
         }
@@ -108,7 +108,7 @@ impl Cluster {
 
     /// False, and sooner, if the load is over.
     pub(super) async fn wait_until(&self, moment: Instant) -> bool {
-        tokio::time::timeout_at(moment.into(), until(|| self.notes.lock().is_healing)).await.is_err()
+        tokio::time::timeout_at(moment.into(), until(|| self.is_load_over())).await.is_err()
     }
 
     pub(super) async fn wait(&self, length: Duration) -> bool {

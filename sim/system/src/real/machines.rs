@@ -1,19 +1,20 @@
-//! The system's own machines: none ends by itself, and each starts again.
+//! The system's programs as real processes.
 
-use super::cluster::{Cluster, Halt, Output};
+use super::cluster::Cluster;
 use super::host::{Exit, Host, Launch, Running};
 use super::log::Log;
-use crate::common::patience::{Backoff, until};
-use crate::spec::OnExit;
+use crate::driver::patience::until;
+use crate::driver::{Halt, Next, Output, ProgramEnd};
 use futures::future::try_join_all;
 use nix::sys::signal::Signal;
 use parking_lot::Mutex;
+use std::convert::Infallible;
 use std::io;
 use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout};
 
-/// A machine without a probe is taken to be up if it is still there after this. A supervisor waits as long.
-const SETTLING: Duration = Duration::from_secs(1);
+/// How long a supervisor waits before it starts a program again.
+const RESTART: Duration = Duration::from_secs(1);
 /// Between the signal to stop and `SIGKILL`.
 const GRACE: Duration = Duration::from_secs(15);
 /// Between two looks at the programs.
@@ -29,14 +30,16 @@ pub(super) struct Node {
 #[derive(Default)]
 struct State {
     program: Option<Running>,
+    /// How it has ended, until that has been dealt with.
+    exit: Option<Exit>,
     /// The program has ended with 0, and what it has started serves in its place.
     is_daemon: bool,
     restart_at: Option<Instant>,
     /// Faults that keep it down, and paused.
     stops: u32,
     pauses: u32,
-    /// How often it was stopped.
-    deaths: u32,
+    /// It was a job, and never runs again.
+    is_finished: bool,
     /// It was told of a disk error, after which a program may exit.
     is_excused: bool,
 }
@@ -74,13 +77,13 @@ impl Node {
 }
 
 impl Cluster {
-    pub(super) async fn start_machines(&self) -> Result<(), Halt> {
+    pub(super) async fn prepare_disks(&self) -> Result<(), Halt> {
         let limit = self.system.faults.recovery;
         let set_up = async |index: usize| {
             let machine = &self.system.machines[index];
             for words in &machine.setup {
                 let ending = match self.execute_on(index, words, limit).await {
-                    Some(output) if output.exit == Exit::Code(0) => continue,
+                    Some(output) if output.code == Some(0) => continue,
                     Some(output) => output.ending,
                     None => format!("did not end within {limit:?}"),
                 };
@@ -88,12 +91,11 @@ impl Cluster {
             }
             self.nodes[index].kill().await.map_err(|error| Halt::Inconclusive(error.to_string()))
         };
-        try_join_all((0..self.nodes.len()).map(set_up)).await?;
-        for (index, machine) in self.system.machines.iter().enumerate() {
-            try_join_all(machine.after.iter().map(|earlier| self.wait_until_ready(*earlier))).await?;
-            self.start(index, &mut self.nodes[index].state.lock());
-        }
-        Ok(())
+        try_join_all((0..self.nodes.len()).map(set_up)).await.map(drop)
+    }
+
+    pub(super) fn start_first(&self, index: usize) {
+        self.start(index, &mut self.nodes[index].state.lock());
     }
 
     fn launch_on(&self, index: usize, words: &[String]) -> Launch {
@@ -104,7 +106,8 @@ impl Cluster {
     /// `None` if the machine does not let it end, or not within `limit`.
     pub(super) async fn execute_on(&self, index: usize, words: &[String], limit: Duration) -> Option<Output> {
         let node = &self.nodes[index];
-        let deaths = || Some(node.state.lock()).filter(|it| it.stops + it.pauses == 0).map(|it| it.deaths);
+        let deaths =
+            || Some(node.state.lock()).filter(|it| it.stops + it.pauses == 0).map(|_| node.log.deaths());
         let before = deaths()?;
         self.execute(&node.host, &self.launch_on(index, words), limit)
             .await
@@ -112,13 +115,17 @@ impl Cluster {
     }
 
     fn start(&self, index: usize, state: &mut State) {
+        if state.is_finished {
+            return;
+        }
         let (node, mut launch) =
             (&self.nodes[index], self.launch_on(index, &self.system.machines[index].process.words));
         let preload = self.shim.iter().filter(|_| node.has_shim).flat_map(|shim| shim.environment(index));
         launch.env.extend(preload.map(|(name, path)| (name.to_owned(), path.into())));
-        node.log.set_announced(false);
+        // The last life may have said it while it was being stopped.
+        self.notes.lock().announced.remove(&index);
         let spawn = || node.host.spawn(&launch, node.log.stream()?, node.log.stream()?);
-        (state.is_daemon, state.restart_at) = (false, None);
+        (state.exit, state.is_daemon, state.restart_at) = (None, false, None);
         state.program = spawn().map_err(|error| self.cannot_start(&launch, &error)).ok();
     }
 
@@ -127,7 +134,8 @@ impl Cluster {
         let node = &self.nodes[index];
         {
             let state = &mut *node.state.lock();
-            (state.stops, state.deaths) = (state.stops + 1, state.deaths + 1);
+            state.stops += 1;
+            node.log.count_death();
             let signal = Signal::try_from(self.system.machines[index].stop_signal as i32)?;
             match &state.program {
                 Some(program) if politely => program.signal(signal),
@@ -142,7 +150,7 @@ impl Cluster {
         if politely {
             let _ = timeout(GRACE, until(has_ended)).await;
         }
-        self.leaders.lock().depose(index, Instant::now());
+        self.notes.lock().leaders.depose(index, self.history.now_ns());
         node.kill().await
     }
 
@@ -164,77 +172,55 @@ impl Cluster {
         Ok(())
     }
 
-    /// For ever.
-    pub(super) async fn supervise(&self) {
+    /// Tells `decide` of every program that ends although no fault has stopped it.
+    pub(super) async fn supervise(&self, decide: impl Fn(usize, ProgramEnd) -> Next) -> Infallible {
         loop {
-            let ended: Vec<_> =
-                (0..self.nodes.len()).filter_map(|index| Some((index, self.look_after(index)?))).collect();
+            let ended =
+                Vec::from_iter((0..self.nodes.len()).filter(|index| self.look_after(*index).is_some()));
             // Its last words are still in the pipe.
             sleep(GLANCE).await;
-            for (index, what) in ended {
-                let (name, lines) = (&self.system.machines[index].name, self.nodes[index].log.last_lines());
-                self.halt(Halt::violation("no-stop", format!("{name} {what}{lines}")));
+            for index in ended {
+                if let Some(end) = self.look_after(index) {
+                    self.follow_up(index, decide(index, end));
+                }
             }
         }
     }
 
-    /// What is wrong, if its program has ended and should not have.
-    fn look_after(&self, index: usize) -> Option<String> {
-        let (node, machine) = (&self.nodes[index], &self.system.machines[index]);
+    /// Starts its program if that is due. Gives how that has ended, if it has.
+    fn look_after(&self, index: usize) -> Option<ProgramEnd> {
+        let node = &self.nodes[index];
         let state = &mut *node.state.lock();
-        let has_company = || node.host.signal_all(None).unwrap_or(false);
         if state.stops > 0 {
             return None;
         } else if state.restart_at.is_some_and(|due| due <= Instant::now()) {
             self.start(index, state);
         }
-        let exit = match &state.program {
-            Some(program) => Some(program.exit()?),
-            None if state.is_daemon && !has_company() => None,
-            None => return None,
-        };
-        state.program.take().into_iter().for_each(Running::release);
-        state.is_daemon = exit == Some(Exit::Code(0)) && machine.on_exit != OnExit::Done && has_company();
-        if state.is_daemon || exit == Some(Exit::Code(0)) && machine.on_exit == OnExit::Done {
-            node.log.set_announced(machine.ready.is_none() || node.log.is_announced());
-            return None;
+        if let Some(exit) = state.program.as_ref().and_then(Running::exit) {
+            // Until it is reaped, it would count as its own company.
+            state.program.take().into_iter().for_each(Running::release);
+            state.exit = Some(exit);
         }
-        node.log.set_announced(false);
-        self.leaders.lock().depose(index, Instant::now());
-        if state.is_excused || machine.on_exit == OnExit::Restart && !matches!(exit, Some(Exit::Signal(_))) {
+        let exit = state.exit?;
+        let has_company = node.host.signal_all(None).unwrap_or(false);
+        (!(state.is_daemon && has_company)).then(|| ProgramEnd {
+            is_success: exit == Exit::Code(0),
+            has_crashed: exit.code().is_none(),
+            has_company,
+            is_excused: state.is_excused,
+            ending: format!("it {exit}{}", self.notes.lock().last_lines(&self.system.machines[index].name)),
+        })
+    }
+
+    fn follow_up(&self, index: usize, next: Next) {
+        let node = &self.nodes[index];
+        let state = &mut *node.state.lock();
+        (state.is_daemon, state.is_finished) = (next == Next::Watch, next == Next::Finish);
+        state.exit = state.exit.filter(|_| state.is_daemon);
+        if next == Next::Restart {
             let _ = node.host.signal_all(Some(Signal::SIGKILL));
-            (state.restart_at, state.deaths) = (Some(Instant::now() + SETTLING), state.deaths + 1);
-            return None;
-        }
-        let how = exit.map_or("its daemon is gone".to_owned(), |exit| format!("it {exit}"));
-        let before = if state.deaths > 0 { "was restarted, and then " } else { "" };
-        Some(format!("{before}ended by itself: {how}"))
-    }
-
-    pub(super) async fn wait_until_all_are_ready(&self) -> Result<(), Halt> {
-        try_join_all((0..self.nodes.len()).map(|index| self.wait_until_ready(index))).await.map(drop)
-    }
-
-    async fn wait_until_ready(&self, index: usize) -> Result<(), Halt> {
-        let (machine, limit) = (&self.system.machines[index], self.system.faults.recovery);
-        let backoff = Backoff::new(limit);
-        loop {
-            let answer = match &machine.ready {
-                Some(probe) => self.ask(index, probe).await,
-                None if machine.on_exit == OnExit::Done => self.has_announced(index, "it has not ended"),
-                None => {
-                    sleep(SETTLING).await;
-                    return Ok(());
-                }
-            };
-            let Err(reason) = answer else { return Ok(()) };
-            if !backoff.again().await {
-                let (name, lines) = (&machine.name, self.nodes[index].log.last_lines());
-                return Err(Halt::violation(
-                    "starts-again",
-                    format!("{name} is not ready after {limit:?}: {reason}{lines}"),
-                ));
-            }
+            node.log.count_death();
+            state.restart_at = Some(Instant::now() + RESTART);
         }
     }
 }

@@ -4,32 +4,28 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `refusals`, `error` | what only a simulation can do |
-//! | `run`, `phases` | one run: start, warm-up, load and faults, recovery, final checks |
+//! | `run`, `hosting` | one run: the load engine on one thread, and the driver on another |
 //! | `cluster` | what the parts of a run share |
 //! | `host`, `network` | machines made of namespaces, and the links between them |
-//! | `machines`, `log`, `probes`, `leaders` | the programs, their output, questions to them, and who leads |
+//! | `machines`, `log` | the programs, and their output |
 //! | `faults`, `disks` | what is done to processes and links; to disks and clocks |
-//! | `clients`, `own_client`, `driver`, `history` | the workload, how the load engine paces it, and its record |
-//! | `invariants` | the user's own checks |
+//! | `clients`, `own_client`, `pacing`, `history` | the workload, how the load engine paces it, and its record |
 
 #![allow(clippy::disallowed_methods, reason = "runs outside the simulation")]
 
 mod clients;
 mod cluster;
 mod disks;
-mod driver;
 mod error;
 mod faults;
 mod history;
 mod host;
-mod invariants;
-mod leaders;
+mod hosting;
 mod log;
 mod machines;
 mod network;
 mod own_client;
-mod phases;
-mod probes;
+mod pacing;
 mod refusals;
 mod run;
 

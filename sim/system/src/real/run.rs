@@ -3,12 +3,13 @@
 
 use super::RealLoad;
 use super::clients::Pool;
-use super::cluster::{Cluster, Notes};
-use super::driver::Source;
+use super::cluster::Cluster;
 use super::error::RealError;
-use super::own_client::Listener;
-use super::phases::{Abort, Clients, Event, Play};
+use super::history::stored_writes;
+use super::hosting::{Abort, Clients, Event, RealHost};
+use super::pacing::Source;
 use crate::common::verdict::Found;
+use crate::driver::Conclusion;
 use crate::system::Load;
 use check::history::Outcome;
 use nix::sched::{CloneFlags, setns};
@@ -16,10 +17,11 @@ use parking_lot::Mutex;
 use reports::model::{Judged, LoadReport, LoadResults, ViolationReport};
 use seedstorm_load::{Hooks, LoadError, Options, Progress, Started, Workload};
 use seedstorm_workloads::journal::jepsen_lines;
+use seedstorm_workloads::spec::Kind;
 use std::fs::File;
 use std::io;
 use std::sync::{Arc, mpsc};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::runtime::Runtime;
 use tokio::sync::oneshot;
 
@@ -30,9 +32,8 @@ struct Conductor<'a> {
     cluster: &'a Cluster,
     has_faults: bool,
     started: Option<oneshot::Sender<Started>>,
-    /// Of the load.
-    begin: Instant,
-    end: Instant,
+    /// When the load has ended.
+    end_ns: u64,
 }
 
 impl Hooks for Conductor<'_> {
@@ -41,7 +42,6 @@ impl Hooks for Conductor<'_> {
     }
 
     fn begin(&mut self, run: &Started) -> Result<(), LoadError> {
-        self.begin = run.begin;
         self.cluster.history.set_origin(run.begin);
         // If nobody listens, joining that thread tells why.
         let _ = self.started.take().map(|started| started.send(run.clone()));
@@ -49,8 +49,8 @@ impl Hooks for Conductor<'_> {
     }
 
     fn end(&mut self, _cancelled: bool) -> Result<(), LoadError> {
-        self.end = Instant::now();
-        self.cluster.notes.lock().is_healing = true;
+        self.end_ns = self.cluster.history.now_ns();
+        self.cluster.end_load();
         Ok(())
     }
 }
@@ -76,29 +76,21 @@ fn runtime(cluster: &Cluster) -> io::Result<Runtime> {
 }
 
 /// The clients for the system's thread, and the same for the engine.
-fn clients<'a>(
+fn clients(
     real: &RealLoad,
-    load: &'a Load,
+    load: &Load,
     (cluster, runtime): (&Cluster, &Runtime),
     options: &Options,
-) -> (Clients<'a>, Vec<Listener>, Source) {
-    let Some(process) = &load.client else {
-        let pool = Arc::new(Pool::new(cluster, load, real.clients, options.seed));
+) -> (Clients, Source) {
+    let history = cluster.history.clone();
+    if let Some(run) = real.system.new_run(options.seed, history.clone()) {
+        let pool = Arc::new(Pool::new(run, history, load, real.clients));
         let (runtime, timeout) = (runtime.handle().clone(), load.workload.timeout());
-        return (Clients::BuiltIn(pool.clone()), Vec::new(), Source::BuiltIn { pool, runtime, timeout });
-    };
-    let connect = |number| {
-        let (sender, receiver) = tokio::sync::mpsc::channel(BACKLOG);
-        (Listener::new(number, load.workload.kind, cluster.history.clone(), Some(sender)), receiver)
-    };
-    let (listeners, completions) = (1..=real.clients.into()).map(connect).unzip();
-    let (history, timeout) =
-        (cluster.history.clone(), Duration::from_secs_f64(options.request_timeout_seconds));
-    (
-        Clients::Own(process),
-        listeners,
-        Source::Own { history, completions: Mutex::new(completions).into(), timeout },
-    )
+        return (Clients::BuiltIn(pool.clone()), Source::BuiltIn { pool, runtime, timeout });
+    }
+    let (senders, completions) = (0..real.clients).map(|_| tokio::sync::mpsc::channel(BACKLOG)).unzip();
+    let timeout = Duration::from_secs_f64(options.request_timeout_seconds);
+    (Clients::Own(senders), Source::Own { history, completions: Mutex::new(completions).into(), timeout })
 }
 
 pub(super) fn run(
@@ -113,53 +105,62 @@ pub(super) fn run(
     let cluster = &Cluster::new(real, load, options.seed)?;
     let runtime =
         &runtime(cluster).map_err(|source| LoadError::Start { what: "the clients' runtime", source })?;
-    let (clients, listeners, source) = clients(real, load, (cluster, runtime), options);
+    let (clients, source) = clients(real, load, (cluster, runtime), options);
     let mut options = options.clone();
     options.workload = Workload::Driver(Arc::new(source));
     options.check()?;
 
-    let ((events, heard), (started, start)) = (mpsc::channel(), oneshot::channel());
-    let (faults, cancel, now) = (&real.faults[..], &options.cancel, Instant::now());
-    let mut hooks =
-        Conductor { cluster, has_faults: !faults.is_empty(), started: Some(started), begin: now, end: now };
+    let ((events, heard), faults, cancel) = (mpsc::channel(), &real.faults[..], &options.cancel);
+    let mut hooks = Conductor { cluster, has_faults: !faults.is_empty(), started: None, end_ns: 0 };
+    let (client_count, has_load_begun, not_injected) = (real.clients.into(), false.into(), None.into());
+    let host = RealHost {
+        cluster,
+        load,
+        clients,
+        client_count,
+        faults,
+        cancel,
+        events,
+        has_load_begun,
+        not_injected,
+    };
     let (loaded, played) = std::thread::scope(|scope| {
         let system = scope.spawn(move || {
             enter(&cluster.clients.network);
-            let play = Play { cluster, load, clients, faults, cancel, events, final_reads_ns: None.into() };
-            runtime.block_on(play.play(listeners, start))
+            runtime.block_on(host.play())
         });
         let mut loaded = None;
         for event in heard {
             match event {
                 Event::Note(text) => progress.note(&text),
-                Event::Ready => {
+                Event::Ready(started) => {
+                    hooks.started = Some(started);
                     loaded = Some(seedstorm_load::run_with_hooks(&options, progress, &mut hooks));
                     // An engine that has failed calls no hook.
-                    (hooks.started, cluster.notes.lock().is_healing) = (None, true);
+                    hooks.started = None;
+                    cluster.end_load();
                 }
             }
         }
         (loaded, system.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
     });
     save_history(real, cluster)?;
-    let notes = std::mem::take(&mut *cluster.notes.lock());
-    let (mut results, consistency) = match (loaded.transpose()?, played) {
-        (Some(results), Ok(consistency)) => (results, consistency),
+    let (mut results, conclusion) = match (loaded.transpose()?, played) {
+        (Some(results), Ok(conclusion)) => (results, conclusion),
         (_, Err(Abort::NotInjected(reason))) => return Err(LoadError::Nodes(reason)),
         (_, Err(Abort::Interrupted)) => {
             return Err(LoadError::Nodes("interrupted before the load began".into()));
         }
-        (None, Ok(_)) | (_, Err(Abort::NeverServed)) => {
-            let reason = notes.findings.into_iter().next().map(|found| found.evidence).or(notes.doubt);
-            return Err(LoadError::Nodes(format!(
-                "before any load or fault, {}",
-                reason.unwrap_or_default()
-            )));
+        (None, Ok(Conclusion { violations, inconclusive, .. })) => {
+            let reason = violations.into_iter().next().map(|found| found.evidence).or(inconclusive);
+            return Err(LoadError::Nodes(format!("the load did not begin: {}", reason.unwrap_or_default())));
         }
     };
-    notes.remarks.first().into_iter().for_each(|remark| progress.note(remark));
-    results.load.consistency = consistency;
-    complete(&mut results.load, &hooks, real, notes);
+    cluster.notes.lock().remarks.iter().for_each(|remark| progress.note(remark));
+    let final_reads_ns = conclusion.final_reads_ns.filter(|_| load.workload.kind == Kind::Set);
+    results.load.consistency =
+        final_reads_ns.and_then(|moment| stored_writes(&cluster.history.entries(), moment));
+    complete(&mut results.load, &hooks, real, conclusion);
     Ok(results)
 }
 
@@ -174,26 +175,32 @@ fn save_history(real: &RealLoad, cluster: &Cluster) -> Result<(), RealError> {
 /// Adds what the engine cannot know: who led, and what the checkers say.
 fn complete(
     report: &mut LoadReport,
-    Conductor { cluster, begin, end, .. }: &Conductor<'_>,
+    Conductor { cluster, end_ns, .. }: &Conductor<'_>,
     real: &RealLoad,
-    notes: Notes,
+    Conclusion { violations, inconclusive, .. }: Conclusion,
 ) {
     let system = &cluster.system;
     report.detail.leaderships =
-        cluster.leaders.lock().during(*begin, *end, |index| system.machines[index].name.clone());
+        cluster
+            .notes
+            .lock()
+            .leaders
+            .during(cluster.history.origin_ns(), *end_ns, |index| system.machines[index].name.clone());
     seedstorm_load::time_elections(&mut report.faults, &report.detail.leaderships);
 
-    let violation = |Found { checker, at_ns, evidence, mut window }| {
-        window.iter_mut().for_each(|operation| operation.text = system.secrets.hide(&operation.text));
-        let (evidence, at_seconds) = (system.secrets.hide(&evidence), Some(at_ns as f64 / 1e9));
-        ViolationReport { judge: checker, at_seconds, evidence, place: None, window }
+    let violation = |Found { checker, at_ns, evidence, window }| ViolationReport {
+        judge: checker,
+        at_seconds: Some(at_ns as f64 / 1e9),
+        evidence,
+        place: None,
+        window,
     };
-    let violations: Vec<ViolationReport> = notes.findings.into_iter().map(violation).collect();
+    let violations: Vec<ViolationReport> = violations.into_iter().map(violation).collect();
     // A run that did not pass may have ended before every checker looked: then only those that object have a verdict.
-    let has_passed = violations.is_empty() && notes.doubt.is_none();
+    let has_passed = violations.is_empty() && inconclusive.is_none();
     let judges = if has_passed { real.checkers() } else { Vec::new() };
     let operations =
         cluster.history.entries().iter().filter(|it| matches!(it.outcome, Outcome::Ok(_))).count();
-    report.unchecked = notes.doubt.filter(|_| violations.is_empty());
+    report.unchecked = inconclusive.filter(|_| violations.is_empty());
     report.judged = Judged { operations: operations as u64, judges, violations };
 }

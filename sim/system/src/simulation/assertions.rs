@@ -3,8 +3,9 @@
 //! Outside Antithesis, an SDK writes JSON lines to the file that `ANTITHESIS_SDK_LOCAL_OUTPUT` names. What must hold
 //! always is checked in each run; what must happen sometimes, over the whole campaign.
 
-use super::context::{Context, Notes};
-use super::machines::deaths;
+use super::context::{Context, Tally};
+use super::machines::deaths_and_time;
+use crate::driver::Halt;
 use crate::secrets::Secrets;
 use crate::system::Question;
 use seedstorm::Finding;
@@ -40,7 +41,7 @@ enum Kind {
 }
 
 impl Assertion {
-    fn note(&self, notes: &mut Notes, secrets: &Secrets, machine: &str, at_ns: u64) {
+    fn note(&self, tally: &mut Tally, secrets: &Secrets, machine: &str, at_ns: u64) {
         let (word, is_reached, is_broken) = match self.assert_type {
             Kind::Always => ("always", true, !self.condition),
             Kind::Sometimes => ("sometimes", self.condition, false),
@@ -48,15 +49,14 @@ impl Assertion {
             Kind::Reachability => ("unreachable", true, true),
         };
         let name = format!("{word}: {:.200}", secrets.hide(&self.message)).replace(char::is_control, " ");
-        notes.assertions_hit += u64::from(self.hit);
         if (self.must_hit || self.hit && !is_broken)
-            && (notes.points.len() < MOST_ASSERTIONS || notes.points.contains_key(&name))
+            && (tally.points.len() < MOST_ASSERTIONS || tally.points.contains_key(&name))
         {
-            *notes.points.entry(name.clone()).or_default() += u64::from(self.hit && is_reached);
+            *tally.points.entry(name.clone()).or_default() += u64::from(self.hit && is_reached);
         }
         let is_new = || {
-            notes.findings.len() < MOST_ASSERTIONS
-                && notes.findings.iter().all(|it| it.judge.as_ref() != Some(&name))
+            tally.assertions.len() < MOST_ASSERTIONS
+                && tally.assertions.iter().all(|it| it.judge.as_ref() != Some(&name))
         };
         if self.hit && is_broken && is_new() {
             let place = self.location["file"]
@@ -67,35 +67,39 @@ impl Assertion {
                 "the assertion{at} failed on {machine}. Details: {:.1000}",
                 secrets.hide(&self.details.to_string())
             );
-            notes.findings.push(Finding { place, ..Finding::of(&name, Some(at_ns), evidence) });
+            tally.assertions.push(Finding { place, ..Finding::of(&name, Some(at_ns), evidence) });
         }
     }
 }
 
 impl Context {
     pub(super) fn read_assertions(&self) {
-        let (system, notes) = (self.system.clone(), self.shared_notes());
+        let (system, shared) = (self.system.clone(), self.shared.clone());
         inspect::on_record(move |line| {
             let here = rt::sim::with_current(|world| {
                 Some((world.host(world.current_machine().ok()?).0, world.now_ns()))
             });
-            let ((machine, at_ns), notes) = (here.flatten().unwrap_or_default(), &mut *notes.lock());
+            let ((machine, at_ns), notes) = (here.flatten().unwrap_or_default(), &mut *shared.notes.lock());
             let record: Value = serde_json::from_slice(line).unwrap_or_default();
             match Assertion::deserialize(&record["antithesis_assert"]) {
                 Ok(assertion)
                     if system.ignored_assertions.iter().any(|part| assertion.message.contains(part)) => {}
-                Ok(assertion) => assertion.note(notes, &system.secrets, &machine, at_ns),
+                Ok(assertion) => {
+                    notes.has_checked |= assertion.hit;
+                    assertion.note(&mut shared.tally.lock(), &system.secrets, &machine, at_ns);
+                }
                 Err(error) if String::from_utf8_lossy(line).contains("antithesis_assert") => {
                     let reason = format!("{machine} wrote an assertion that cannot be read: {error}");
-                    notes.halt.get_or_insert(super::context::Halt::Inconclusive(reason));
+                    notes.halt(Halt::Inconclusive(reason));
                 }
                 Err(_) => {}
             }
-            let probe = system.machines.iter().find(|it| it.name == machine).and_then(|it| it.ready.as_ref());
+            let index = system.machines.iter().position(|it| it.name == machine);
+            let probe = index.and_then(|index| system.machines[index].ready.as_ref());
             if record["antithesis_setup"]["status"] == "complete"
                 && probe.is_some_and(|it| matches!(it.question, Question::SetupComplete))
             {
-                notes.announced.insert(machine.clone(), deaths(&machine));
+                notes.announced.extend(index.zip(Some(deaths_and_time(&machine).0)));
             }
         });
     }

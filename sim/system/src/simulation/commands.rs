@@ -1,7 +1,8 @@
 //! The commands of a file as guests.
 
-use super::context::{Context, Halt};
+use super::context::Context;
 use crate::common::tail;
+use crate::driver::Halt;
 use crate::placeholders::DATA;
 use crate::system::{Machine, Process};
 use rt::sim::machine::MachineId;

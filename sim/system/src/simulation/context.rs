@@ -1,17 +1,19 @@
-//! What the parts of one run share.
+//! What the parts of one simulated run share, and how its conclusion becomes a verdict.
 
 use super::SystemScenario;
 use crate::common::launcher::Launcher;
-use crate::common::quoted;
+use crate::common::verdict::Found;
+use crate::driver::{Conclusion, Driver, Halt, Notes, Phase};
+use crate::spec::FileSystem;
 use crate::system::{OBSERVER, System};
 use parking_lot::{Mutex, MutexGuard};
 use reports::model::WindowOperation;
 use rt::sim::machine::MachineId;
 use rt::task::{AbortHandle, JoinHandle};
-use seedstorm::{Finding, Plan, Recorder, Stage};
+use seedstorm::{DiskModel, Finding, Plan, Recorder, Stage, Verdict};
 use seedstorm_workloads::journal::{Call, Entry};
 use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 #[derive(Clone)]
@@ -23,58 +25,27 @@ pub(super) struct Context {
     /// The workload's operations; the runs of invariants and test commands.
     pub(super) operations: Recorder<Call, Value>,
     pub(super) checks: Recorder<String, ()>,
-    notes: Arc<Mutex<Notes>>,
+    pub(super) shared: Arc<Shared>,
 }
 
-#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Phase {
-    #[default]
-    Start,
-    WarmUp,
-    Faults,
-    Recovery,
-    /// Clients have been told to stop.
-    Final,
-}
-
-/// Why a run ends before its final checks.
-pub(super) enum Halt {
-    Violation(Finding),
-    /// The file or the client is wrong, or the system never worked: nothing was tested.
-    Inconclusive(String),
-    /// A machine whose disk was damaged refuses to serve, and no other can.
-    FailedClosed,
-}
-
-/// What outlives the run.
+/// What outlives the run. Listeners hold this and not the context, which would keep the world alive.
 #[derive(Default)]
-pub(super) struct Notes {
-    pub(super) phase: Phase,
-    pub(super) halt: Option<Halt>,
-    /// All machines have been ready once.
-    pub(super) was_up: bool,
-    /// See [`Context::doubt`].
-    pub(super) needs_control: bool,
-    pub(super) findings: Vec<Finding>,
+pub(super) struct Shared {
+    pub(super) notes: Mutex<Notes>,
+    pub(super) tally: Mutex<Tally>,
+}
+
+/// What a campaign and its report want of a run, beside its verdict.
+#[derive(Default)]
+pub(super) struct Tally {
+    /// Those of an Antithesis SDK that have failed.
+    pub(super) assertions: Vec<Finding>,
     /// By the evidence of a finding, the operations to draw.
     pub(super) windows: BTreeMap<String, Vec<WindowOperation>>,
     /// What some seed of a campaign must reach, and how often this one has.
     pub(super) points: BTreeMap<String, u64>,
     pub(super) requirements: BTreeMap<String, bool>,
-    pub(super) remarks: BTreeSet<String>,
     pub(super) history: Vec<Entry>,
-    pub(super) successes: u64,
-    pub(super) assertions_hit: u64,
-
-    pub(super) client_runs: u64,
-    /// The user's own clients are to be started afresh.
-    pub(super) wants_new_clients: bool,
-    /// When the last round of final reads began.
-    pub(super) final_reads_ns: Option<u64>,
-    pub(super) leader: Option<String>,
-    /// By machine: its last lines, and after how many deaths it has last said that it is ready.
-    pub(super) logs: BTreeMap<String, VecDeque<String>>,
-    pub(super) announced: BTreeMap<String, u32>,
 }
 
 /// A task ends with whoever waits for it.
@@ -87,21 +58,51 @@ impl Drop for Abort {
 }
 
 impl Context {
-    pub(super) fn new(stage: Stage, scenario: SystemScenario, plan: Plan, notes: Arc<Mutex<Notes>>) -> Self {
+    pub(super) fn new(stage: Stage, scenario: SystemScenario, plan: Plan, shared: Arc<Shared>) -> Self {
         let (SystemScenario { system, launcher, .. }, operations, checks) =
             (scenario, stage.recorder(), stage.recorder());
         stage.keep_history(&operations);
         stage.keep_history(&checks);
-        Context { stage, system, launcher, plan: plan.into(), operations, checks, notes }
+        Context { stage, system, launcher, plan: plan.into(), operations, checks, shared }
+    }
+
+    pub(super) async fn play(self) -> Verdict {
+        // Their advice is for Rust. Both are required here in other words.
+        self.stage.allow_no_faults();
+        self.stage.allow_no_success();
+        if self.system.faults.file_system == FileSystem::Posix {
+            self.stage.set_disk_model(DiskModel::Posix);
+        }
+        self.system.files.iter().for_each(|file| seedstorm::guest::note_read(file));
+        self.read_logs();
+        self.read_assertions();
+
+        let Conclusion { violations, inconclusive, has_failed_closed, .. } = Driver::new(&self).run().await;
+        self.require_a_recovery(has_failed_closed);
+        let tally = &mut *self.shared.tally.lock();
+        tally.history = self.operations.history();
+        let mut findings = std::mem::take(&mut tally.assertions);
+        for Found { checker, at_ns, evidence, window } in violations {
+            tally.windows.insert(evidence.clone(), window);
+            findings.push(Finding::of(&checker, Some(at_ns), evidence));
+        }
+        inconclusive.map_or(Verdict::Held, |reason| Verdict::Undecided(vec![reason])).and(findings.into())
+    }
+
+    /// A damaged machine may refuse to serve, but then nothing is read back: such seeds alone show nothing.
+    fn require_a_recovery(&self, has_failed_closed: bool) {
+        let gap = "in every seed in which a fault took effect, the damaged machine refused to serve, so nothing was \
+                   read back: add a replica, or other `kinds`";
+        let was_up = self.notes().was_up;
+        let has_bitten =
+            was_up && self.stage.nemesis().fault_log().counts.values().any(|count| count.bit > 0);
+        if has_failed_closed || has_bitten {
+            self.require(gap, !has_failed_closed);
+        }
     }
 
     pub(super) fn notes(&self) -> MutexGuard<'_, Notes> {
-        self.notes.lock()
-    }
-
-    /// For listeners, which must not keep the world alive.
-    pub(super) fn shared_notes(&self) -> Arc<Mutex<Notes>> {
-        self.notes.clone()
+        self.shared.notes.lock()
     }
 
     pub(super) fn phase(&self) -> Phase {
@@ -109,34 +110,17 @@ impl Context {
     }
 
     pub(super) fn reach(&self, point: impl Into<String>, is_reached: bool) {
-        *self.notes().points.entry(point.into()).or_default() += u64::from(is_reached);
+        *self.shared.tally.lock().points.entry(point.into()).or_default() += u64::from(is_reached);
     }
 
     /// Unless some seed has met it, `gap` makes the campaign inconclusive, however short that is.
     pub(super) fn require(&self, gap: impl Into<String>, is_met: bool) {
-        *self.notes().requirements.entry(gap.into()).or_default() |= is_met;
+        *self.shared.tally.lock().requirements.entry(gap.into()).or_default() |= is_met;
     }
 
     /// Ends the run from any task.
     pub(super) fn halt(&self, halt: Halt) {
-        self.notes().halt.get_or_insert(halt);
-    }
-
-    pub(super) fn violation(&self, checker: &str, evidence: String) -> Halt {
-        Halt::Violation(Finding::of(checker, Some(self.stage.world().now_ns()), evidence))
-    }
-
-    /// Something has failed that was never seen to work. It is a violation only if it works without faults.
-    pub(super) fn doubt(&self, checker: &str, evidence: String) -> Halt {
-        let has_strikes = self.plan.knobs.keys().any(|knob| knob != super::CLIENT_COUNT);
-        let has_begun = self.system.faults.at_start || self.phase() >= Phase::Faults;
-        let was_stopped =
-            self.stage.machines().into_values().any(|machine| self.stage.world().deaths(machine) > 0);
-        if !(was_stopped || has_begun && (has_strikes || !self.plan.faults.is_empty())) {
-            return Halt::Inconclusive(format!("without any fault, {evidence}"));
-        }
-        self.notes().needs_control = true;
-        self.violation(checker, evidence)
+        self.notes().halt(halt);
     }
 
     /// It is placed when it is first needed, so that its lane follows those of the system.
@@ -160,13 +144,5 @@ impl Context {
         let task: JoinHandle<T> = world.is_running(machine).then(|| world.spawn_on(machine, task).into())?;
         let _abort = Abort(task.abort_handle());
         task.await.ok()
-    }
-
-    /// The last lines that a machine has printed, to follow a sentence.
-    pub(super) fn last_lines(&self, machine: &str) -> String {
-        match self.notes().logs.get(machine) {
-            Some(lines) => format!("\nThe last lines of {machine}:{}", quoted(lines)),
-            None => format!("\n{machine} has printed nothing."),
-        }
     }
 }

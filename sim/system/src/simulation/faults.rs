@@ -1,7 +1,8 @@
 //! The faults of the plan, and those of the file's triggers.
 
 use super::LEADER;
-use super::context::{Context, Phase};
+use super::context::Context;
+use crate::driver::Phase;
 use crate::kinds::DISK;
 use crate::spec::{TriggerSpec, TriggeredFault};
 use rt::time::sleep;
@@ -25,24 +26,21 @@ fn moment(TriggerSpec { write, sync, rename, log, .. }: &TriggerSpec) -> Option<
 impl Context {
     /// Once all machines are placed.
     pub(super) fn appoint_nemesis(&self) {
-        let notes = self.shared_notes();
-        let resolve =
-            Arc::new(move |selector: &str| notes.lock().leader.clone().filter(|_| selector == LEADER));
+        let (system, shared) = (self.system.clone(), self.shared.clone());
+        let resolve = Arc::new(move |selector: &str| {
+            let leader = shared.notes.lock().leaders.latest().filter(|_| selector == LEADER)?;
+            Some(system.machines[leader].name.clone())
+        });
         self.stage.set_nemesis(
             Nemesis::new(self.stage.world().clone(), self.stage.machines(), resolve).with_slow_stops(),
         );
     }
 
     /// Returns when the last one has ended and every machine runs.
-    pub(super) async fn inject_faults(&self) {
-        self.notes().phase = Phase::Faults;
+    pub(super) async fn carry_out_the_plan(&self) {
         self.arm_triggers();
         let duration = Duration::from_millis(self.plan.duration_ms);
-        rt::select! {
-            _ = futures::future::join(self.stage.inject_faults(duration), sleep(duration)) => {}
-            () = self.follow_the_leader() => {}
-        }
-        self.notes().phase = Phase::Recovery;
+        futures::future::join(self.stage.inject_faults(duration), sleep(duration)).await;
         // After a disk error, a store does right to stop writing until an operator has restarted it.
         let spans = self.stage.nemesis().fault_log().spans;
         for (name, machine) in self.stage.machines() {
@@ -53,10 +51,6 @@ impl Context {
             }
         }
         self.stage.heal();
-        if self.system.machines[0].leads.is_some() {
-            let is_known = self.notes().leader.is_some();
-            self.require("the `leader` probe named no machine in any seed", is_known);
-        }
     }
 
     fn arm_triggers(&self) {

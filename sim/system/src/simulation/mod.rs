@@ -2,11 +2,11 @@
 //!
 //! | module | what it holds |
 //! |---|---|
-//! | `phases` | one run: start, warm-up, faults, recovery, final checks |
 //! | `context`, `commands` | what the parts of a run share; how they start programs |
-//! | `machines`, `probes`, `faults` | the system itself, questions to it, and what is done to it |
-//! | `clients`, `own_client`, `history` | the workload, and its verdict |
-//! | `invariants`, `assertions`, `test_commands` | the user's own checks |
+//! | `hosting` | what the driver asks for |
+//! | `machines`, `faults` | the system itself, and what is done to it |
+//! | `clients`, `history` | the workload's machines, and its record |
+//! | `assertions`, `test_commands` | the checks of `[antithesis]` |
 
 mod assertions;
 mod clients;
@@ -14,18 +14,15 @@ mod commands;
 mod context;
 mod faults;
 mod history;
-mod invariants;
+mod hosting;
 mod machines;
-mod own_client;
-mod phases;
-mod probes;
 mod test_commands;
 
 use crate::System;
 use crate::common::launcher::Launcher;
 use crate::kinds::{DAMAGE, LASTING};
-use context::{Context, Notes};
-use parking_lot::Mutex;
+use crate::spec::OnExit;
+use context::{Context, Shared};
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::draw::{DrawInput, draw_together};
 use seedstorm::guided::Source;
@@ -71,9 +68,15 @@ impl SystemScenario {
         let System { machines, load, tests, .. } = &*self.system;
         let usual = load.as_ref().map_or(0, |load| load.workload.clients.into());
         let count = plan.knobs.get(CLIENT_COUNT).copied().unwrap_or(usual) + u64::from(tests.is_some());
+        // A job without a probe has finished before the workload begins, so a fault would hit nothing.
+        let mut hit =
+            Vec::from_iter(machines.iter().filter(|it| it.on_exit != OnExit::Done || it.ready.is_some()));
+        if hit.is_empty() {
+            hit.extend(machines);
+        }
         DrawInput {
             // Drawing wants two sides. A cut between a machine and itself is none.
-            machines: machines.iter().cycle().take(machines.len().max(2)).map(|it| it.name.clone()).collect(),
+            machines: hit.iter().cycle().take(hit.len().max(2)).map(|it| it.name.clone()).collect(),
             clients: (1..=count)
                 .map(|number| format!("client-{number}"))
                 .chain([CLIENTS.to_owned()])
@@ -133,8 +136,8 @@ impl Scenario for SystemScenario {
         let mut plan = plan.clone();
         plan.knobs.retain(|name, _| !name.starts_with(CRASH_POINT));
         plan.check_knobs(&self.knobs)?;
-        let DrawInput { mut machines, mut clients, selectors, .. } = self.input(&plan, Vec::new());
-        machines.dedup();
+        let DrawInput { mut clients, selectors, .. } = self.input(&plan, Vec::new());
+        let machines = self.system.machines.iter().map(|machine| machine.name.clone()).collect();
         clients.pop();
         plan.check(&[machines, clients, selectors].concat())
     }
@@ -142,26 +145,28 @@ impl Scenario for SystemScenario {
     fn run(&self, trial: Trial) -> Result<Outcome, PlanError> {
         self.check(trial.plan())?;
         let (plan, coverage, keep) = (trial.plan().clone(), trial.coverage(), trial.keep());
-        let notes = Arc::new(Mutex::new(Notes::default()));
-        let (scenario, shared) = (self.clone(), notes.clone());
+        let kept = Arc::<Shared>::default();
+        let (scenario, shared) = (self.clone(), kept.clone());
         let mut outcome =
             trial.on_stage(async move |stage| Context::new(stage, scenario, plan, shared).play().await);
 
         // A run that was halted may have kept the lock.
-        let mut notes = notes.try_lock().map(|mut notes| std::mem::take(&mut *notes)).unwrap_or_default();
+        let notes = kept.notes.try_lock().map(|mut notes| std::mem::take(&mut *notes)).unwrap_or_default();
+        let mut tally =
+            kept.tally.try_lock().map(|mut tally| std::mem::take(&mut *tally)).unwrap_or_default();
         let result = &mut outcome.result;
         // Those so far are in the harness's own clients.
         result.reached.clear();
         if !outcome.plan.faults.is_empty() {
             let gap = "no fault took effect in any seed: run more seeds, or choose other `kinds`";
-            notes.requirements.insert(gap.into(), result.faults.iter().any(|fault| fault.bit > 0));
+            tally.requirements.insert(gap.into(), result.faults.iter().any(|fault| fault.bit > 0));
         }
-        notes.points.into_iter().for_each(|(name, reached)| coverage.point(result, name, reached));
-        notes.requirements.into_iter().for_each(|(gap, is_met)| coverage.require(gap, is_met));
+        tally.points.into_iter().for_each(|(name, reached)| coverage.point(result, name, reached));
+        tally.requirements.into_iter().for_each(|(gap, is_met)| coverage.require(gap, is_met));
         for violation in &mut result.violations {
-            violation.window = notes.windows.remove(&violation.evidence).unwrap_or_default();
+            violation.window = tally.windows.remove(&violation.evidence).unwrap_or_default();
         }
-        result.timeline.iter_mut().for_each(|timeline| history::mark_writes(timeline, &notes.history));
+        result.timeline.iter_mut().for_each(|timeline| history::mark_writes(timeline, &tally.history));
         if notes.needs_control {
             let mut calm = Plan { faults: Vec::new(), ..outcome.plan.clone() };
             calm.knobs.retain(|knob, _| knob == CLIENT_COUNT);
@@ -173,7 +178,7 @@ impl Scenario for SystemScenario {
             }
         }
         if keep.events {
-            outcome.history = seedstorm_workloads::journal::jepsen_lines(&notes.history);
+            outcome.history = seedstorm_workloads::journal::jepsen_lines(&tally.history);
         }
         outcome.remarks.extend(notes.remarks);
         Ok(outcome)

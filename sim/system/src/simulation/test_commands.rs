@@ -11,8 +11,9 @@
 //! | `eventually_` | after the faults, when the drivers have been killed |
 //! | `finally_` | after the faults, when the drivers have ended by themselves |
 
-use super::context::{Context, Halt, Phase};
-use crate::common::patience::until;
+use super::context::Context;
+use crate::driver::patience::until;
+use crate::driver::{Driver, Halt, Phase, TestCommands};
 use crate::system::Process;
 use futures::future::{try_join, try_join_all};
 use rt::sim::machine::MachineId;
@@ -107,9 +108,12 @@ impl Template<'_> {
             .run_check(&title, self.machine, context.command(self.process, &[path.into()]), LONGEST)
             .await
         {
-            Some(output) if output.exit.success() => context.reach(success_of(path), true),
+            Some(output) if output.exit.success() => {
+                context.notes().has_checked = true;
+                context.reach(success_of(path), true);
+            }
             Some(output) => {
-                return Err(context
+                return Err(Driver::new(context)
                     .violation(&format!("command {title}"), format!("{title} {}", context.ending(&output))));
             }
             // It may wait, without a timeout, for an answer that a power loss took.
@@ -118,7 +122,10 @@ impl Template<'_> {
                     "{title} did not end within {LONGEST:?}; does it have timeouts?"
                 )));
             }
-            None => return Err(context.doubt("recovery", format!("{title} did not end within {LONGEST:?}"))),
+            None => {
+                return Err(Driver::new(context)
+                    .suspect("recovery", format!("{title} did not end within {LONGEST:?}")));
+            }
         }
         Ok(())
     }
@@ -141,8 +148,10 @@ impl Template<'_> {
         }
         Ok(())
     }
+}
 
-    pub(super) async fn drive(&self) -> Result<(), Halt> {
+impl TestCommands for Template<'_> {
+    async fn drive(&self) -> Result<(), Halt> {
         let drivers = async {
             match self.pick(&DRIVERS).filter(|driver| has_prefix(driver, &DRIVERS[2..])) {
                 Some(singleton) => self.run(singleton).await,
@@ -158,7 +167,7 @@ impl Template<'_> {
     }
 
     /// Each is the end of a run in Antithesis, and may leave the system as no other expects it. So one runs.
-    pub(super) async fn conclude(&self) -> Result<(), Halt> {
+    async fn conclude(&self) -> Result<(), Halt> {
         match self.pick(&[ENDINGS[usize::from(!self.has_killed.get())]]) {
             Some(ending) => self.run(ending).await,
             None => Ok(()),

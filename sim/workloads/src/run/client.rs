@@ -160,6 +160,7 @@ impl Client {
         let shared = &mut *self.run.shared.lock();
         let last = result.as_ref().map_or_else(Failure::to_string, |_| self.session.last_reply.clone());
         shared.complaints.insert(function, format!("{last} ({machine})"));
+        shared.answering.extend((self.ending != Ending::Unanswered).then_some(machine));
         match &result {
             _ if round != shared.round => {}
             Ok(_) => shared.working.extend([function]),

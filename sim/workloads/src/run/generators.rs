@@ -14,11 +14,13 @@ impl Client {
         let (roll, key) = (self.random.below(10), self.random.below(self.run.workload.keys));
         // A read of a set takes all of it, so reads get rarer as it grows.
         let may_read_all = self.random.below(self.run.shared.lock().last_value.unsigned_abs() / 300 + 1) == 0;
+        // One is due, however, while the run waits for a read to show that the system serves.
+        let is_read_due = self.run.shared.lock().working.iter().eq(&["add"]);
         let _recorded = match (self.run.workload.kind, roll) {
             (Kind::Register, 0..5) => self.read(Some(key)).await,
             (Kind::Register, 5..7) if self.run.workload.has("cas") => self.compare_and_set(key).await,
             (Kind::Register, _) => self.write("write", Some(key), self.run.next_value()).await,
-            (Kind::Set, 0) if may_read_all => self.read(None).await,
+            (Kind::Set, 0) if may_read_all || is_read_due => self.read(None).await,
             (Kind::Counter | Kind::Bank, 0..4) | (Kind::Availability, _) => self.read(None).await,
             (Kind::Set, _) => self.write("add", None, self.run.next_value()).await,
             (Kind::Counter, _) => self.write("add", None, 1).await,
@@ -51,9 +53,29 @@ impl Client {
                 return Err(RequestFailed(Failure::unknown("the queue does not become empty")));
             }
             Kind::ListAppend | Kind::RwRegister => self.read_every_key().await.map_err(RequestFailed)?,
-            Kind::Mutex | Kind::Watch | Kind::Lease | Kind::Availability => {}
+            Kind::Mutex | Kind::Watch | Kind::Lease | Kind::Availability => self.ask_for_service().await?,
         }
         Ok(())
+    }
+
+    /// The least that shows whether its machine serves.
+    pub(super) async fn ask_for_service(mut self) -> Result<(), RequestFailed> {
+        let answer = match self.run.workload.kind {
+            Kind::Set | Kind::Counter | Kind::Bank | Kind::Availability => self.read(None).await,
+            Kind::Register => self.read(Some(0)).await,
+            Kind::Queue => self.dequeue().await,
+            Kind::ListAppend | Kind::RwRegister => self.run_transaction(&[(0, None)]).await,
+            Kind::Watch => self.watch().await,
+            Kind::Lease => self.write("grant", None, self.run.next_value()).await,
+            Kind::Mutex => match self.use_lock(1).await {
+                Ok(_) => self.use_lock(1).await,
+                refusal => refusal,
+            },
+        };
+        match answer {
+            Ok(_) | Err(Failure::Declined(_)) => Ok(()),
+            Err(failure) => Err(RequestFailed(failure)),
+        }
     }
 
     pub(super) async fn read(&mut self, key: Option<u64>) -> Answer {

@@ -15,6 +15,7 @@ use crate::Workload;
 use crate::journal::Journal;
 use crate::spec::Kind;
 pub use client::{Client, Ending};
+use futures::future::join_all;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -33,6 +34,9 @@ pub struct Target {
     /// Its address.
     pub host: IpAddr,
 }
+
+/// By the name of each machine, how it has answered.
+pub type Answers = BTreeMap<String, Result<(), RequestFailed>>;
 
 /// A workload under way. Clones share it.
 #[derive(Clone)]
@@ -62,6 +66,8 @@ struct Shared {
     working: BTreeSet<&'static str>,
     succeeded: BTreeSet<&'static str>,
     has_seen_data: bool,
+    /// Machines that have served an operation or turned one away.
+    answering: BTreeSet<String>,
     /// By function: why it has last failed, or what it has last returned in place of data.
     complaints: BTreeMap<&'static str, String>,
 }
@@ -129,10 +135,30 @@ impl Run {
     /// # Errors
     /// The last failure, if no machine has answered it all.
     pub async fn read_finally(&self) -> Result<(), RequestFailed> {
-        let readers = (FIRST_READER..)
-            .take(self.targets.len())
-            .map(|process| Client::new(self, process).read_finally());
-        futures::future::join_all(readers).await.into_iter().reduce(Result::or).unwrap_or(Ok(()))
+        self.read_each_machine().await.into_values().reduce(Result::or).unwrap_or(Ok(()))
+    }
+
+    /// As [`Run::read_finally`], with the answer of each machine.
+    pub async fn read_each_machine(&self) -> Answers {
+        let (names, readers) = self.readers();
+        names.into_iter().zip(join_all(readers.into_iter().map(Client::read_finally)).await).collect()
+    }
+
+    /// One operation on every machine at once, to see which of them serve. It reads, if the workload has a way to.
+    pub async fn ask_each_machine(&self) -> Answers {
+        let (names, readers) = self.readers();
+        names.into_iter().zip(join_all(readers.into_iter().map(Client::ask_for_service)).await).collect()
+    }
+
+    /// False if every operation on this machine has ended in silence, or in an error that says nothing.
+    pub fn has_answered(&self, machine: &str) -> bool {
+        self.shared.lock().answering.contains(machine)
+    }
+
+    /// A client for each machine, with the names of those.
+    fn readers(&self) -> (Vec<String>, Vec<Client>) {
+        let clients = (FIRST_READER..).take(self.targets.len()).map(|process| Client::new(self, process));
+        clients.map(|client| (client.session.target().name.clone(), client)).unzip()
     }
 
     fn next_value(&self) -> i64 {

@@ -44,7 +44,7 @@ impl Client {
         Ok(())
     }
 
-    async fn run_transaction(&mut self, accesses: &[Access]) -> Result<Value, Failure> {
+    pub(super) async fn run_transaction(&mut self, accesses: &[Access]) -> Result<Value, Failure> {
         let has_lists = self.run.workload.kind == Kind::ListAppend;
         let write = if has_lists { "append" } else { "w" };
         let mut steps: Value =

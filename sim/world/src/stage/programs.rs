@@ -6,10 +6,14 @@ use rt::net::TcpStream;
 use rt::sim::machine::MachineId;
 use rt::time::{sleep, timeout};
 use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 /// How long a program that has given up over its disk stays down.
 const RESTART: Duration = Duration::from_secs(1);
+/// Between two looks at whether a daemon is still there.
+const DAEMON_GLANCE: Duration = Duration::from_millis(200);
 const LISTENS_WITHIN: Duration = Duration::from_secs(60);
 
 /// What follows the end of a program; see [`Stage::supervised`].
@@ -22,6 +26,10 @@ pub enum AfterExit {
     Restart,
     /// The run fails with its last lines.
     Fail,
+    /// It has left a daemon behind. When that is gone too, the question is asked again.
+    Watch,
+    /// It was a job. No restart of its machine runs it again.
+    Finish,
 }
 
 impl Stage {
@@ -62,8 +70,9 @@ impl Stage {
         command: impl Into<Command>,
         decide: impl Fn(&Child, &Exit) -> AfterExit + Clone + Send + Sync + 'static,
     ) -> MachineId {
-        let (stage, command) = (self.clone(), command.into());
-        let machine = self.machine(name, move || stage.clone().keep_running(command.clone(), decide.clone()));
+        let (stage, command, is_finished) = (self.clone(), command.into(), Arc::<AtomicBool>::default());
+        let life = move || stage.clone().keep_running(command.clone(), decide.clone(), is_finished.clone());
+        let machine = self.machine(name, life);
         self.arm_crash_point(name);
         machine
     }
@@ -110,9 +119,10 @@ impl Stage {
         self,
         command: Command,
         decide: impl Fn(&Child, &Exit) -> AfterExit,
+        is_finished: Arc<AtomicBool>,
     ) -> io::Result<()> {
         let (ending, machine) = (self.world.listen_for_the_end()?, self.world.current_machine()?);
-        while ending.times() == 0 {
+        while ending.times() == 0 && !is_finished.load(Ordering::Relaxed) {
             let mut child = match command.spawn() {
                 Ok(child) => child,
                 Err(SpawnError::Machine(_)) => {
@@ -128,13 +138,19 @@ impl Stage {
             let exit = child.wait().await;
             let has_disk_failed =
                 || child.met_disk_error() || self.nemesis.get().is_some_and(|it| it.has_disk_failed(machine));
-            let next = if ending.times() > 0 && !matches!(exit, Exit::Crashed(_)) {
+            let mut next = if ending.times() > 0 && !matches!(exit, Exit::Crashed(_)) {
                 AfterExit::Leave
             } else if !exit.success() && has_disk_failed() {
                 AfterExit::Restart
             } else {
                 decide(&child, &exit)
             };
+            while next == AfterExit::Watch && timeout(DAEMON_GLANCE, ending.asked()).await.is_err() {
+                if !child.has_company() {
+                    next = if has_disk_failed() { AfterExit::Restart } else { decide(&child, &exit) };
+                }
+            }
+            is_finished.store(next == AfterExit::Finish, Ordering::Relaxed);
             if next == AfterExit::Restart {
                 child.kill();
                 sleep(RESTART).await;

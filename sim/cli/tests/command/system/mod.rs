@@ -3,6 +3,7 @@
 mod checks;
 mod life_cycle;
 mod own_client;
+mod recovery;
 mod workloads;
 
 use crate::Sandbox;

@@ -61,3 +61,18 @@ fn writes_must_succeed_again() {
         &["recovery", "no `add` succeeded"],
     );
 }
+
+#[test]
+fn a_write_that_is_never_answered_is_no_recovery() {
+    let sandbox = Sandbox::new();
+    sandbox.write(
+        "client.sh",
+        CLIENT.replace("PUT /items/$n\";", "PUT /items/$n\"; ((n < 2000000)) || sleep 999;"),
+    );
+    sandbox.assert_says(
+        &format!("{STORE}{WORKLOAD}recovery = '9s'"),
+        1,
+        1,
+        &["recovery", "no `add` succeeded"],
+    );
+}

@@ -13,6 +13,12 @@ pub(in crate::real) enum Exit {
     Signal(Signal),
 }
 
+impl Exit {
+    pub(in crate::real) fn code(self) -> Option<i32> {
+        if let Exit::Code(code) = self { Some(code) } else { None }
+    }
+}
+
 impl fmt::Display for Exit {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -6,10 +6,6 @@ use std::time::Duration;
 /// How often a condition is looked at.
 const GLANCE: Duration = Duration::from_millis(50);
 
-/// Percent of the time for recovery that passes before each round of final reads. A replica that is still catching up
-/// has lost nothing.
-pub(crate) const SETTLING: [u32; 4] = [0, 3, 17, 80];
-
 pub(crate) async fn until(holds: impl Fn() -> bool) {
     while !holds() {
         sleep(GLANCE).await;

@@ -1,0 +1,153 @@
+//! What the driver asks of the machines, whether they are simulated or real. Nothing here decides a verdict.
+
+use super::{Halt, Notes};
+use crate::system::{Invariant, Process, System};
+use parking_lot::MutexGuard;
+use seedstorm_workloads::Run;
+use seedstorm_workloads::journal::Entry;
+use seedstorm_workloads::lines::{LineError, Transcript};
+use std::convert::Infallible;
+use std::time::Duration;
+
+/// Machines go by their index in the system. A host passes what they print to [`Notes::hear`], and the end of a program
+/// to [`super::Driver::after_exit`].
+pub(crate) trait Host {
+    /// Whether it repeats a run without its faults if [`Notes::needs_control`] asks for that.
+    const CAN_RUN_CONTROL: bool;
+
+    fn system(&self) -> &System;
+
+    fn notes(&self) -> MutexGuard<'_, Notes>;
+
+    /// On the axis of the history.
+    fn now_ns(&self) -> u64;
+
+    /// The moment from which findings count their times.
+    fn origin_ns(&self) -> u64 {
+        0
+    }
+
+    /// The operations so far. An operation's id is its index.
+    fn with_history<T>(&self, look: impl FnOnce(&[Entry]) -> T) -> T;
+
+    /// Runs the `setup` of the machines, unless their first start does.
+    async fn prepare_disks(&self) -> Result<(), Halt> {
+        Ok(())
+    }
+
+    /// The first start. They come in the order of the file.
+    fn start(&self, machine: usize);
+
+    /// How often it has been stopped.
+    fn deaths(&self, machine: usize) -> u32;
+
+    /// Whether it has lost durable data. It may then refuse to run, but must not serve anything wrong.
+    fn is_damaged(&self, _machine: usize) -> bool {
+        false
+    }
+
+    /// Runs a task where no fault hits it or its links.
+    async fn observe<T: Send + 'static>(&self, task: impl Future<Output = T> + Send + 'static) -> Option<T>;
+
+    /// `None` if the machine does not let the command end, or not within `limit`.
+    async fn run_probe(&self, machine: usize, words: &[String], limit: Duration) -> Option<Output>;
+
+    /// As [`Host::run_probe`].
+    async fn run_invariant(&self, invariant: &Invariant, limit: Duration) -> Option<Output>;
+
+    /// Between two rounds of questions for the leader, and for the answer to one.
+    fn leader_pace(&self, is_command: bool) -> (Duration, Duration);
+
+    /// The built-in clients' shared state, recording into this host's history.
+    fn new_run(&self) -> Option<Run>;
+
+    /// How many clients run at once.
+    fn clients(&self) -> u32;
+
+    /// Lets the built-in clients act until the final phase, and returns when all are idle.
+    async fn run_clients(&self, run: &Run);
+
+    /// Runs the user's own client until it ends or `stop` does. `None` if it cannot be started.
+    async fn call_client(&self, call: ClientCall<'_>, stop: impl Future<Output = ()>) -> Option<ClientEnd>;
+
+    /// The name under which the output of the user's first client is heard.
+    fn first_client(&self) -> String;
+
+    /// Picks the test commands of this run, if the file has any, and runs the first.
+    async fn test_commands(&self) -> Result<Option<impl TestCommands>, Halt> {
+        Ok(None::<Infallible>)
+    }
+
+    /// Whether the faults come while the machines first start.
+    fn has_faults_at_start(&self) -> bool {
+        false
+    }
+
+    /// Returns when the last fault has ended, and every machine runs.
+    async fn inject_faults(&self) -> Result<(), Halt>;
+
+    fn has_had_faults(&self) -> bool;
+
+    /// False while a run that has been halted must still go on.
+    fn can_end(&self) -> bool {
+        true
+    }
+
+    /// Unless some run of a campaign has met it, `gap` makes that inconclusive.
+    fn require(&self, _gap: String, _is_met: bool) {}
+
+    /// For the timeline.
+    fn note(&self, _text: String) {}
+
+    /// For somebody who waits for the run.
+    fn tell(&self, text: String) {
+        self.note(text);
+    }
+}
+
+/// A command that has ended.
+pub(crate) struct Output {
+    /// `None` after a signal.
+    pub(crate) code: Option<i32>,
+    pub(crate) stdout: String,
+    /// How, with the last lines of both of its streams.
+    pub(crate) ending: String,
+}
+
+/// One start of the user's own client.
+pub(crate) struct ClientCall<'a> {
+    pub(crate) process: &'a Process,
+    /// Client 0 makes the final call.
+    pub(crate) number: u32,
+    pub(crate) variables: [(&'static str, String); 3],
+    pub(crate) transcript: Transcript,
+}
+
+pub(crate) struct ClientEnd {
+    /// For the next start.
+    pub(crate) transcript: Transcript,
+    /// The line at which it was stopped.
+    pub(crate) error: Option<LineError>,
+    pub(crate) is_success: bool,
+    /// How, with its last lines.
+    pub(crate) ending: String,
+}
+
+/// The commands of `[antithesis]`.
+pub(crate) trait TestCommands {
+    /// Beside the faults.
+    async fn drive(&self) -> Result<(), Halt>;
+
+    /// After the final reads.
+    async fn conclude(&self) -> Result<(), Halt>;
+}
+
+impl TestCommands for Infallible {
+    async fn drive(&self) -> Result<(), Halt> {
+        match *self {}
+    }
+
+    async fn conclude(&self) -> Result<(), Halt> {
+        match *self {}
+    }
+}

@@ -1,0 +1,87 @@
+//! Business rules as commands.
+
+use super::patience::{Backoff, until};
+use super::{Driver, Halt, Host, Phase};
+use crate::spec::When;
+use crate::system::Invariant;
+use rt::time::sleep;
+use std::time::Duration;
+
+/// `EX_TEMPFAIL` of sysexits.h: the command cannot tell.
+const CANNOT_TELL: i32 = 75;
+const INTERVAL: Duration = Duration::from_secs(1);
+
+impl Invariant {
+    pub(crate) fn checker(&self) -> String {
+        format!("invariant {}", self.name)
+    }
+}
+
+impl<H: Host> Driver<'_, H> {
+    /// False if it cannot tell.
+    async fn check_invariant(&self, invariant: &Invariant) -> Result<bool, Halt> {
+        let Invariant { name, machine, .. } = invariant;
+        if machine.is_some_and(|index| self.host.is_damaged(index)) {
+            return Ok(true);
+        }
+        let is_under_faults = self.phase() == Phase::Faults;
+        let Some(output) = self.host.run_invariant(invariant, self.recovery()).await else {
+            return Ok(false);
+        };
+        let place = machine.map(|index| format!(" on {}", self.system.machines[index].name));
+        let mut evidence = format!("the invariant \"{name}\"{} {}", place.unwrap_or_default(), output.ending);
+        match output.code {
+            Some(0) => {
+                self.notes().has_checked = true;
+                Ok(true)
+            }
+            Some(CANNOT_TELL) => Ok(false),
+            // What a shell exits with if it cannot run a program.
+            Some(126 | 127) => Err(Halt::Inconclusive(evidence)),
+            _ => {
+                if is_under_faults && self.host.has_had_faults() {
+                    evidence += "\nIf it only could not reach the system, let it exit with 75.";
+                }
+                Err(self.violation(&invariant.checker(), evidence))
+            }
+        }
+    }
+
+    /// Until the faults have ended.
+    pub(super) async fn watch_invariants(&self) -> Result<(), Halt> {
+        let watch = async |invariant| {
+            let halt = loop {
+                match self.check_invariant(invariant).await {
+                    Ok(_) => sleep(INTERVAL).await,
+                    Err(halt) => break halt,
+                }
+            };
+            self.notes().halt(halt);
+        };
+        let always = self.system.invariants.iter().filter(|invariant| invariant.when == When::Always);
+        rt::select! {
+            _ = futures::future::join_all(always.map(watch)) => Ok(()),
+            () = until(|| self.phase() >= Phase::Recovery) => Ok(()),
+        }
+    }
+
+    pub(super) async fn check_invariants_finally(&self) -> Result<(), Halt> {
+        let limit = self.recovery();
+        if self.system.load.is_none() {
+            // No client has shown that it serves, and many a server listens while it still reads its log.
+            sleep(INTERVAL).await;
+        }
+        for invariant in &self.system.invariants {
+            let backoff = Backoff::new(limit);
+            while !self.check_invariant(invariant).await? {
+                if !backoff.again().await {
+                    let name = &invariant.name;
+                    let reason =
+                        format!("the invariant \"{name}\" exited with 75, or not at all, for {limit:?}");
+                    return Err(self.suspect("recovery", reason));
+                }
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,116 @@
+//! The system's own machines: none ends by itself, and each starts again.
+
+use super::patience::Backoff;
+use super::{Driver, Halt, Host};
+use crate::spec::OnExit;
+use futures::future::try_join_all;
+use std::time::Duration;
+
+/// A machine without a probe is taken to be up if it is still there after this.
+const SETTLING: Duration = Duration::from_secs(1);
+
+/// How a machine's program has ended, although nobody has asked it to.
+pub(crate) struct ProgramEnd {
+    pub(crate) is_success: bool,
+    pub(crate) has_crashed: bool,
+    /// Other processes run on its machine.
+    pub(crate) has_company: bool,
+    /// It was told of a disk error, after which a program may exit.
+    pub(crate) is_excused: bool,
+    /// With its last lines.
+    pub(crate) ending: String,
+}
+
+/// What follows that end.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Next {
+    /// Nothing, until a fault restarts the machine.
+    Leave,
+    /// What it has started serves in its place. When that is gone too, the same end is reported without company.
+    Watch,
+    /// It starts again a second later.
+    Restart,
+    /// It is a job, and never runs again.
+    Finish,
+}
+
+impl<H: Host> Driver<'_, H> {
+    pub(super) async fn start_machines(&self) -> Result<(), Halt> {
+        self.host.prepare_disks().await?;
+        for (index, machine) in self.system.machines.iter().enumerate() {
+            try_join_all(machine.after.iter().map(|earlier| self.wait_until_ready(*earlier))).await?;
+            self.host.start(index);
+        }
+        Ok(())
+    }
+
+    pub(crate) fn after_exit(&self, index: usize, end: ProgramEnd) -> Next {
+        let (machine, deaths) = (&self.system.machines[index], self.host.deaths(index));
+        let (is_job, is_damaged) = (machine.on_exit == OnExit::Done, self.host.is_damaged(index));
+        let mut notes = self.notes();
+        if end.is_success && (is_job || end.has_company) {
+            notes.announced.extend(machine.ready.is_none().then_some((index, deaths)));
+            notes.finished.extend((!end.has_company).then_some(index));
+            notes.daemons.extend((!is_job).then_some((index, deaths)));
+            return match (is_job, end.has_company) {
+                (true, true) => Next::Leave,
+                (true, false) => Next::Finish,
+                (false, _) => Next::Watch,
+            };
+        }
+        notes.announced.remove(&index);
+        notes.leaders.depose(index, self.host.now_ns());
+        let (name, was_daemon) = (&machine.name, notes.daemons.remove(&index) == Some(deaths));
+        if machine.on_exit == OnExit::Restart && !end.has_crashed || end.is_excused || is_damaged {
+            return Next::Restart;
+        }
+        let how =
+            if was_daemon { format!("its daemon is gone{}", notes.last_lines(name)) } else { end.ending };
+        let was_up = notes.was_up;
+        drop(notes);
+        let halt = match deaths {
+            _ if !was_up => {
+                self.suspect("no-stop", format!("{name} ended before the system was ready: {how}"))
+            }
+            0 => self.violation("no-stop", format!("{name} ended by itself: {how}")),
+            _ => self.violation("no-stop", format!("{name} was restarted, and then ended by itself: {how}")),
+        };
+        self.notes().halt(halt);
+        Next::Leave
+    }
+
+    pub(super) async fn wait_until_all_are_ready(&self) -> Result<(), Halt> {
+        let sound = (0..self.system.machines.len()).filter(|index| !self.host.is_damaged(*index));
+        try_join_all(sound.map(|index| self.wait_until_ready(index))).await.map(drop)
+    }
+
+    async fn wait_until_ready(&self, index: usize) -> Result<(), Halt> {
+        let (machine, limit) = (&self.system.machines[index], self.recovery());
+        let (name, backoff, was_up) = (&machine.name, Backoff::new(limit), self.notes().was_up);
+        let reason = loop {
+            let is_finished = self.notes().finished.contains(&index);
+            let answer = match &machine.ready {
+                // A job that has finished has no way to say so again.
+                probe if is_finished && (was_up || probe.is_none()) => return Ok(()),
+                Some(probe) => self.ask(index, probe).await,
+                None if machine.on_exit == OnExit::Done => self.has_announced(index, "it has not ended"),
+                None => {
+                    rt::time::sleep(SETTLING).await;
+                    return Ok(());
+                }
+            };
+            match answer {
+                Ok(_) => return Ok(()),
+                Err(reason) if !backoff.again().await => break format!("{reason}{}", self.last_lines(name)),
+                Err(_) => {}
+            }
+        };
+        Err(match was_up {
+            false => self
+                .suspect("starts-again", format!("{name} did not become ready within {limit:?}: {reason}")),
+            true => {
+                self.violation("starts-again", format!("{name} is not ready again after {limit:?}: {reason}"))
+            }
+        })
+    }
+}

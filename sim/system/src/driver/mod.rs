@@ -1,0 +1,81 @@
+//! The one driver of a system file. It decides what happens in which order, how long it is waited for, and what the
+//! verdict is. A [`Host`], simulated or real, carries that out.
+//!
+//! | module | what it holds |
+//! |---|---|
+//! | `phases` | one run: start, warm-up, faults, recovery, final checks, and its conclusion |
+//! | `host`, `notes` | what a host has to do; what the parts of a run share |
+//! | `machines`, `probes`, `leaders` | the programs, questions to them, and who leads |
+//! | `clients`, `own_client` | the workload, until the system has recovered |
+//! | `final_reads`, `progress` | reading every machine, for as long as one is catching up |
+//! | `invariants` | the user's own checks |
+//! | `patience` | waiting, and trying again |
+
+mod clients;
+mod final_reads;
+mod host;
+mod invariants;
+mod leaders;
+mod machines;
+mod notes;
+mod own_client;
+pub(crate) mod patience;
+mod phases;
+mod probes;
+mod progress;
+
+use crate::common::verdict::Found;
+use crate::system::System;
+pub(crate) use host::{ClientCall, ClientEnd, Host, Output, TestCommands};
+pub(crate) use machines::{Next, ProgramEnd};
+pub(crate) use notes::{Halt, Notes, Phase};
+pub(crate) use own_client::GRACE;
+use parking_lot::MutexGuard;
+pub(crate) use phases::Conclusion;
+use std::time::Duration;
+
+/// It has no state of its own, so a host can make one wherever it has something to report.
+pub(crate) struct Driver<'a, H> {
+    host: &'a H,
+    system: &'a System,
+}
+
+impl<'a, H: Host> Driver<'a, H> {
+    pub(crate) fn new(host: &'a H) -> Self {
+        Driver { host, system: host.system() }
+    }
+
+    fn notes(&self) -> MutexGuard<'a, Notes> {
+        self.host.notes()
+    }
+
+    fn phase(&self) -> Phase {
+        self.notes().phase
+    }
+
+    /// How long the system may take to start, or to serve again.
+    fn recovery(&self) -> Duration {
+        self.system.faults.recovery
+    }
+
+    fn last_lines(&self, machine: &str) -> String {
+        self.notes().last_lines(machine)
+    }
+
+    pub(crate) fn violation(&self, checker: &str, evidence: String) -> Halt {
+        let at_ns = self.host.now_ns().saturating_sub(self.host.origin_ns());
+        Halt::Violation(Found { checker: checker.to_owned(), at_ns, evidence, window: Vec::new() })
+    }
+
+    /// Something has failed that was never seen to work, so the mistake may be the file's. It is a violation only if
+    /// the same run works without faults.
+    pub(crate) fn suspect(&self, checker: &str, evidence: String) -> Halt {
+        if !self.host.has_had_faults() {
+            return Halt::Inconclusive(format!("without any fault, {evidence}"));
+        } else if !H::CAN_RUN_CONTROL {
+            return Halt::Inconclusive(evidence);
+        }
+        self.notes().needs_control = true;
+        self.violation(checker, evidence)
+    }
+}

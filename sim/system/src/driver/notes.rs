@@ -1,0 +1,97 @@
+//! What the parts of one run share. Listeners write here too, and must not keep a simulated world alive.
+
+use super::leaders::Leaders;
+use crate::common::quoted;
+use crate::common::verdict::Found;
+use crate::system::{Probe, Question, System};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+const LAST_LINES: usize = 12;
+
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Phase {
+    #[default]
+    Start,
+    WarmUp,
+    Faults,
+    Recovery,
+    /// Clients have been told to stop.
+    Final,
+}
+
+/// Why a run ends before its final checks.
+pub(crate) enum Halt {
+    Violation(Found),
+    /// The file or the client is wrong, or the system never worked: nothing was tested.
+    Inconclusive(String),
+    /// A machine whose disk was damaged refuses to serve, and no other can.
+    FailedClosed,
+}
+
+#[derive(Default)]
+pub(crate) struct Notes {
+    pub(crate) phase: Phase,
+    /// What has ended the run from the side, in order.
+    pub(super) halts: Vec<Halt>,
+    /// All machines have been ready once.
+    pub(crate) was_up: bool,
+    /// See [`super::Driver::suspect`].
+    pub(crate) needs_control: bool,
+    pub(crate) remarks: BTreeSet<String>,
+    /// An invariant, a test command or an assertion has had its say.
+    pub(crate) has_checked: bool,
+    pub(crate) leaders: Leaders,
+
+    /// By machine: after how many deaths it has last said that it is ready, and has last left a daemon behind.
+    pub(crate) announced: BTreeMap<usize, u32>,
+    pub(super) daemons: BTreeMap<usize, u32>,
+    /// Jobs that have run to their end.
+    pub(super) finished: BTreeSet<usize>,
+    logs: BTreeMap<String, VecDeque<String>>,
+
+    /// Starts of the user's own clients, and how many of those clients will start again.
+    pub(super) client_runs: u64,
+    pub(super) live_clients: u32,
+    /// They are to be started afresh.
+    pub(super) wants_new_clients: bool,
+    /// When the last round of final reads began, and whether the history is complete with it.
+    pub(super) final_reads_ns: Option<u64>,
+    pub(super) is_complete: bool,
+}
+
+impl Notes {
+    /// Ends the run from any task. What follows from a mistake in the file is not held against the system.
+    pub(crate) fn halt(&mut self, halt: Halt) {
+        if matches!(self.halts.first(), None | Some(Halt::Violation(_))) {
+            self.halts.push(halt);
+        }
+    }
+
+    /// A line, with its secrets hidden, that a machine has printed after so many deaths.
+    pub(crate) fn hear(&mut self, system: &System, machine: &str, line: &str, deaths: u32, now_ns: u64) {
+        let last = self.logs.entry(machine.to_owned()).or_default();
+        last.push_back(line.to_owned());
+        last.drain(..last.len().saturating_sub(LAST_LINES));
+        let Some(index) = system.machines.iter().position(|it| it.name == machine) else { return };
+        let answers = |probe: &Option<Probe>| match probe.as_ref().map(|probe| &probe.question) {
+            Some(Question::Log(text)) => {
+                line.to_lowercase().contains(&system.secrets.hide(text).to_lowercase())
+            }
+            _ => false,
+        };
+        if answers(&system.machines[index].ready) {
+            self.announced.insert(index, deaths);
+        }
+        if answers(&system.machines[index].leads) {
+            self.leaders.elect(index, now_ns);
+        }
+    }
+
+    /// The last lines that a machine has printed, to follow a sentence.
+    pub(crate) fn last_lines(&self, machine: &str) -> String {
+        match self.logs.get(machine) {
+            Some(lines) => format!("\nThe last lines of {machine}:{}", quoted(lines)),
+            None => format!("\n{machine} has printed nothing."),
+        }
+    }
+}

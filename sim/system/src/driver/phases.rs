@@ -1,0 +1,138 @@
+//! One run. A system has to work before anything is done to it: until then, whatever goes wrong says that the file is
+//! wrong, and not that the system is.
+
+use super::patience::until;
+use super::{Driver, Halt, Host, Phase, TestCommands};
+use crate::common::verdict::{Found, Review};
+use crate::system::Load;
+use futures::future::{OptionFuture, try_join, try_join3};
+use seedstorm_workloads::journal::Entry;
+
+/// The verdict of a run, with its secrets hidden. It is a pass if it has neither violations nor `inconclusive`.
+#[derive(Default)]
+pub(crate) struct Conclusion {
+    pub(crate) violations: Vec<Found>,
+    /// Why it is no pass even without violations.
+    pub(crate) inconclusive: Option<String>,
+    /// See [`Halt::FailedClosed`].
+    pub(crate) has_failed_closed: bool,
+    /// When the final reads began, if they have succeeded.
+    pub(crate) final_reads_ns: Option<u64>,
+}
+
+impl Conclusion {
+    fn take(&mut self, halt: Halt) {
+        match halt {
+            Halt::Violation(found) => self.violations.push(found),
+            Halt::Inconclusive(reason) => drop(self.inconclusive.get_or_insert(reason)),
+            Halt::FailedClosed => self.has_failed_closed = true,
+        }
+    }
+}
+
+impl<H: Host> Driver<'_, H> {
+    pub(crate) async fn run(&self) -> Conclusion {
+        let is_halted = || !self.notes().halts.is_empty();
+        let ended = rt::select! {
+            () = until(|| is_halted() && self.host.can_end()) => Ok(()),
+            ended = self.go_through_the_phases() => ended,
+        };
+        // What a phase has met after a halt is its consequence.
+        let last = ended.err().filter(|_| !is_halted());
+        self.conclude(last)
+    }
+
+    async fn go_through_the_phases(&self) -> Result<(), Halt> {
+        let at_start = self.host.has_faults_at_start();
+        self.start_machines().await?;
+        if at_start {
+            self.inject_faults().await?;
+        }
+        self.wait_until_all_are_ready().await?;
+
+        self.notes().was_up = true;
+        self.notes().phase = Phase::WarmUp;
+        let tests = self.host.test_commands().await?;
+        let clients = OptionFuture::from(self.system.load.as_ref().map(|load| self.set_up_clients(load)));
+        let clients = clients.await.transpose()?;
+        let faults = async {
+            if !at_start {
+                self.inject_faults().await?;
+            }
+            self.notes().phase = Phase::Recovery;
+            self.wait_until_all_are_ready().await
+        };
+        let drive = async { OptionFuture::from(tests.as_ref().map(TestCommands::drive)).await.transpose() };
+        let ordeal = try_join3(faults, self.watch_invariants(), drive);
+        match &clients {
+            Some(clients) => {
+                let serve = async {
+                    let serving = clients.warm_up().await?;
+                    ordeal.await?;
+                    clients.recover().await?;
+                    self.notes().phase = Phase::Final;
+                    Ok(serving)
+                };
+                let ((), serving) = try_join(clients.run(), serve).await?;
+                clients.read_finally(&serving).await?;
+            }
+            None => drop(ordeal.await?),
+        }
+
+        OptionFuture::from(tests.as_ref().map(TestCommands::conclude)).await.transpose()?;
+        self.check_invariants_finally().await?;
+        if clients.is_none() && !self.notes().has_checked {
+            let reason = "the machines ran, but no operation succeeded: add a [workload] or an [[invariant]]";
+            return Err(Halt::Inconclusive(reason.into()));
+        }
+        Ok(())
+    }
+
+    async fn inject_faults(&self) -> Result<(), Halt> {
+        self.notes().phase = Phase::Faults;
+        rt::select! {
+            injected = self.host.inject_faults() => injected?,
+            () = self.follow_the_leader() => {}
+        }
+        self.notes().phase = Phase::Recovery;
+        if self.system.machines[0].leads.is_some() {
+            let is_known = self.notes().leaders.latest().is_some();
+            self.host.require("the `leader` probe named no machine in any seed".into(), is_known);
+        }
+        Ok(())
+    }
+
+    pub(super) fn review<'h>(&self, load: &'h Load, history: &'h [Entry]) -> Review<'h> {
+        let final_reads_ns = self.notes().final_reads_ns;
+        Review { workload: &load.workload, history, final_reads_ns, origin_ns: self.host.origin_ns() }
+    }
+
+    /// `last` has ended the phases. The history is checked as far as it goes.
+    fn conclude(&self, last: Option<Halt>) -> Conclusion {
+        let mut conclusion = Conclusion::default();
+        let (halts, is_complete, has_served) = {
+            let notes = &mut *self.notes();
+            conclusion.final_reads_ns = notes.final_reads_ns.filter(|_| notes.is_complete);
+            (std::mem::take(&mut notes.halts), notes.is_complete, notes.was_up && notes.phase > Phase::WarmUp)
+        };
+        halts.into_iter().for_each(|halt| conclusion.take(halt));
+        // A client that could not be understood has left a history that proves nothing.
+        let load = self.system.load.as_ref().filter(|_| has_served && conclusion.inconclusive.is_none());
+        let check = |load| self.host.with_history(|history| self.review(load, history).findings(is_complete));
+        let (found, undecided) = load.map(check).unwrap_or_default();
+        conclusion.violations.extend(found);
+        last.into_iter().for_each(|halt| conclusion.take(halt));
+        if conclusion.has_failed_closed {
+            self.notes().remarks.insert("the damaged machine refuses to serve".to_owned());
+        } else {
+            conclusion.inconclusive = conclusion.inconclusive.or(undecided);
+        }
+
+        let Conclusion { violations, inconclusive, .. } = &mut conclusion;
+        let texts = violations.iter_mut().flat_map(|Found { evidence, window, .. }| {
+            window.iter_mut().map(|operation| &mut operation.text).chain([evidence])
+        });
+        texts.chain(inconclusive).for_each(|text| *text = self.system.secrets.hide(text));
+        conclusion
+    }
+}

@@ -1,0 +1,227 @@
+//! Real processes as the driver's host. Their faults last for as long as the load engine runs.
+
+use super::clients::Pool;
+use super::cluster::{CLIENTS, Cluster, USUAL_USER};
+use super::faults::LEADER;
+use super::history::most_operations;
+use crate::driver::patience::until;
+use crate::driver::{ClientCall, ClientEnd, Conclusion, Driver, Halt, Host, Notes, Output, Phase};
+use crate::system::{Invariant, Load, Process, System};
+use futures::future::{join, join_all};
+use parking_lot::MutexGuard;
+use seedstorm_load::{CancelToken, Started};
+use seedstorm_plan::Fault;
+use seedstorm_workloads::journal::Entry;
+use seedstorm_workloads::{Ending, Run};
+use std::cell::Cell;
+use std::sync::{Arc, mpsc};
+use std::time::Duration;
+use tokio::sync::mpsc::Sender;
+use tokio::sync::oneshot;
+use tokio::time::{sleep, timeout};
+
+/// Between two operations of a client that only waits for service.
+const PAUSE: Duration = Duration::from_millis(20);
+/// Between two questions for the leader over the network. A command costs more, and is run less often.
+const LEADER_INTERVAL: Duration = Duration::from_millis(100);
+const LEADER_PATIENCE: Duration = Duration::from_millis(400);
+const LEADER_COMMAND_PATIENCE: Duration = Duration::from_millis(2500);
+
+/// What the run tells the thread of the load.
+pub(super) enum Event {
+    /// The system serves, and the load is to begin. The engine answers when it has.
+    Ready(oneshot::Sender<Started>),
+    Note(String),
+}
+
+pub(super) enum Clients {
+    BuiltIn(Arc<Pool>),
+    /// For each of the user's own, where the ids of its operations go.
+    Own(Vec<Sender<u64>>),
+}
+
+pub(super) struct RealHost<'a> {
+    pub(super) cluster: &'a Cluster,
+    pub(super) load: &'a Load,
+    pub(super) clients: Clients,
+    pub(super) client_count: u32,
+    pub(super) faults: &'a [Fault],
+    pub(super) cancel: &'a CancelToken,
+    pub(super) events: mpsc::Sender<Event>,
+    pub(super) has_load_begun: Cell<bool>,
+    pub(super) not_injected: Cell<Option<String>>,
+}
+
+/// Why a run has no result.
+pub(super) enum Abort {
+    Interrupted,
+    NotInjected(String),
+}
+
+impl RealHost<'_> {
+    pub(super) async fn play(&self) -> Result<Conclusion, Abort> {
+        let driver = Driver::new(self);
+        let conclusion = rt::select! {
+            conclusion = driver.run() => conclusion,
+            never = self.cluster.supervise(|index, end| driver.after_exit(index, end)) => match never {},
+            // Before the load, Ctrl-C leaves nothing to report.
+            () = until(|| self.cancel.is_cancelled() && !self.has_load_begun.get()) => return Err(Abort::Interrupted),
+        };
+        self.not_injected.take().map_or(Ok(conclusion), |reason| Err(Abort::NotInjected(reason)))
+    }
+
+    /// Returns when the load is over, and every fault is.
+    async fn accompany_the_load(&self, run: &Started) -> Result<(), String> {
+        let cluster = self.cluster;
+        let inject = async |fault: &Fault| {
+            let injected = cluster.inject(fault, run.begin, &run.faults).await;
+            // The rest of the load would be in vain.
+            let injected = injected.inspect_err(|_| self.cancel.cancel());
+            injected.map_err(|error| format!("`{}` was not injected: {error}", fault.kind.name()))
+        };
+        let most = most_operations(self.load.workload.kind);
+        let guard_memory = async {
+            until(|| cluster.is_load_over() || cluster.history.entries().len() > most).await;
+            if !cluster.is_load_over() {
+                self.tell(format!(
+                    "the load ends early: the history has {most} operations, all that can be checked"
+                ));
+                self.cancel.cancel();
+                until(|| cluster.is_load_over()).await;
+            }
+        };
+        join(join_all(self.faults.iter().map(inject)), guard_memory).await.0.into_iter().collect()
+    }
+}
+
+impl Host for RealHost<'_> {
+    const CAN_RUN_CONTROL: bool = false;
+
+    fn system(&self) -> &System {
+        &self.cluster.system
+    }
+
+    fn notes(&self) -> MutexGuard<'_, Notes> {
+        self.cluster.notes.lock()
+    }
+
+    fn now_ns(&self) -> u64 {
+        self.cluster.history.now_ns()
+    }
+
+    fn origin_ns(&self) -> u64 {
+        self.cluster.history.origin_ns()
+    }
+
+    fn with_history<T>(&self, look: impl FnOnce(&[Entry]) -> T) -> T {
+        look(&self.cluster.history.entries())
+    }
+
+    async fn prepare_disks(&self) -> Result<(), Halt> {
+        self.cluster.prepare_disks().await
+    }
+
+    fn start(&self, machine: usize) {
+        self.cluster.start_first(machine);
+    }
+
+    fn deaths(&self, machine: usize) -> u32 {
+        self.cluster.nodes[machine].log.deaths()
+    }
+
+    /// The whole run is inside the network of the clients.
+    async fn observe<T: Send + 'static>(&self, task: impl Future<Output = T> + Send + 'static) -> Option<T> {
+        Some(task.await)
+    }
+
+    async fn run_probe(&self, machine: usize, words: &[String], limit: Duration) -> Option<Output> {
+        self.cluster.execute_on(machine, words, limit).await
+    }
+
+    async fn run_invariant(
+        &self,
+        Invariant { words, machine, .. }: &Invariant,
+        limit: Duration,
+    ) -> Option<Output> {
+        let cluster = self.cluster;
+        if let Some(index) = *machine {
+            return cluster.execute_on(index, words, limit).await;
+        }
+        let plain = Process { directory: cluster.system.directory.clone(), ..Process::default() };
+        cluster.execute(cluster.observer.as_ref()?, &cluster.launch(&plain, words, USUAL_USER), limit).await
+    }
+
+    fn leader_pace(&self, is_command: bool) -> (Duration, Duration) {
+        if is_command {
+            (LEADER_PATIENCE, LEADER_COMMAND_PATIENCE)
+        } else {
+            (LEADER_INTERVAL, LEADER_PATIENCE)
+        }
+    }
+
+    fn new_run(&self) -> Option<Run> {
+        if let Clients::BuiltIn(pool) = &self.clients { Some(pool.run.clone()) } else { None }
+    }
+
+    fn clients(&self) -> u32 {
+        self.client_count
+    }
+
+    /// The load engine paces them under faults. Before and after, they act only until the system has served.
+    async fn run_clients(&self, run: &Run) {
+        let Clients::BuiltIn(pool) = &self.clients else { return };
+        let phase = || self.notes().phase;
+        let act = async |_| {
+            while phase() != Phase::Final {
+                let is_wanted = phase() != Phase::Faults && run.complaint().is_some();
+                let is_served =
+                    is_wanted && pool.act().await.is_some_and(|done| done.ending == Ending::Served);
+                sleep(if is_served { PAUSE } else { PAUSE * 10 }).await;
+            }
+        };
+        join_all((0..self.client_count.max(self.load.workload.fewest_clients().into())).map(act)).await;
+        pool.wait_until_idle().await;
+    }
+
+    async fn call_client(&self, call: ClientCall<'_>, stop: impl Future<Output = ()>) -> Option<ClientEnd> {
+        let Clients::Own(completions) = &self.clients else { return None };
+        let completions = call.number.checked_sub(1).map(|index| completions[index as usize].clone());
+        self.cluster.call_client(call, completions, stop).await
+    }
+
+    fn first_client(&self) -> String {
+        CLIENTS.to_owned()
+    }
+
+    async fn inject_faults(&self) -> Result<(), Halt> {
+        let limit = self.cluster.system.faults.recovery;
+        let needs_leader = self.faults.iter().any(|fault| fault.kind.machines().contains(&LEADER));
+        let known = timeout(limit, until(|| !needs_leader || self.notes().leaders.latest().is_some())).await;
+        known.map_err(|_| {
+            Halt::Inconclusive(format!("the `leader` probe named no machine within {limit:?}"))
+        })?;
+
+        let (started, start) = oneshot::channel();
+        self.has_load_begun.set(true);
+        let _ = self.events.send(Event::Ready(started));
+        let run = start.await.map_err(|_| Halt::Inconclusive("the load did not begin".into()))?;
+        self.accompany_the_load(&run).await.map_err(|reason| {
+            self.not_injected.set(Some(reason.clone()));
+            Halt::Inconclusive(reason)
+        })?;
+        self.cluster.restart_the_excused().await.map_err(|error| Halt::Inconclusive(error.to_string()))
+    }
+
+    fn has_had_faults(&self) -> bool {
+        self.has_load_begun.get() && !self.faults.is_empty()
+    }
+
+    /// The load goes on to its end, and its faults with it.
+    fn can_end(&self) -> bool {
+        !self.has_load_begun.get() || self.notes().phase != Phase::Faults
+    }
+
+    fn tell(&self, text: String) {
+        let _ = self.events.send(Event::Note(text));
+    }
+}

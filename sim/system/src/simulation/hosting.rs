@@ -1,0 +1,161 @@
+//! The simulation as the driver's host.
+
+use super::CLIENT_COUNT;
+use super::context::Context;
+use crate::driver::{ClientCall, ClientEnd, Halt, Host, Notes, Output, Phase, TestCommands};
+use crate::kinds::DAMAGE;
+use crate::system::{Invariant, Process, System};
+use check::history::Outcome;
+use futures::future::{OptionFuture, join_all};
+use parking_lot::MutexGuard;
+use rt::sim::machine::MachineId;
+use seedstorm::guest::{self, Command, Exit};
+use seedstorm_workloads::journal::Entry;
+use seedstorm_workloads::{Client, Run};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Between two questions for the leader, and for the answer to one.
+const LEADER_INTERVAL: Duration = Duration::from_millis(400);
+
+impl Host for Context {
+    const CAN_RUN_CONTROL: bool = true;
+
+    fn system(&self) -> &System {
+        &self.system
+    }
+
+    fn notes(&self) -> MutexGuard<'_, Notes> {
+        self.shared.notes.lock()
+    }
+
+    fn now_ns(&self) -> u64 {
+        self.stage.world().now_ns()
+    }
+
+    fn with_history<T>(&self, look: impl FnOnce(&[Entry]) -> T) -> T {
+        look(&self.operations.history())
+    }
+
+    fn start(&self, machine: usize) {
+        self.start_machine(machine);
+    }
+
+    fn deaths(&self, machine: usize) -> u32 {
+        let world = self.stage.world();
+        world.machine_named(&self.system.machines[machine].name).map_or(0, |id| world.deaths(id))
+    }
+
+    fn is_damaged(&self, machine: usize) -> bool {
+        let name = &self.system.machines[machine].name;
+        // Asking for the nemesis any earlier would appoint the stage's own.
+        self.phase() > Phase::Start
+            && (self.stage.nemesis().fault_log().spans.iter())
+                .any(|span| DAMAGE.contains(&span.kind) && span.machines.contains(name))
+    }
+
+    async fn observe<T: Send + 'static>(&self, task: impl Future<Output = T> + Send + 'static) -> Option<T> {
+        self.on(self.observer(), task).await
+    }
+
+    async fn run_probe(&self, machine: usize, words: &[String], limit: Duration) -> Option<Output> {
+        let command = self.command_on(&self.system.machines[machine], words).quiet();
+        Some(self.output(&self.execute(self.machine(machine), command, limit).await?))
+    }
+
+    async fn run_invariant(&self, invariant: &Invariant, limit: Duration) -> Option<Output> {
+        let (Invariant { name, words, machine, .. }, system) = (invariant, &*self.system);
+        let plain = Process { directory: system.directory.clone(), ..Process::default() };
+        let (place, command) = match *machine {
+            Some(index) => (self.machine(index), self.command_on(&system.machines[index], words)),
+            None => (self.observer(), self.command(&plain, words)),
+        };
+        Some(self.output(&self.run_check(name, place, command, limit).await?))
+    }
+
+    fn leader_pace(&self, _is_command: bool) -> (Duration, Duration) {
+        (LEADER_INTERVAL, LEADER_INTERVAL)
+    }
+
+    fn new_run(&self) -> Option<Run> {
+        self.system.new_run(self.plan.seed, Arc::new(self.clone()))
+    }
+
+    fn clients(&self) -> u32 {
+        let usual = self.system.load.as_ref().map_or(0, |load| load.workload.clients.into());
+        self.plan.knobs.get(CLIENT_COUNT).map_or(usual, |count| *count as u32)
+    }
+
+    async fn run_clients(&self, run: &Run) {
+        let Some(load) = &self.system.load else { return };
+        // Shrinking takes clients away, and leaves the pace of the others as it was.
+        let pace = Duration::from_secs(load.workload.clients.into()) / load.workload.rate;
+        let start = |number| self.stage.client(self.clone().repeat(Client::new(run, number), number, pace));
+        join_all((1..=self.clients()).map(start)).await;
+    }
+
+    async fn call_client(&self, call: ClientCall<'_>, stop: impl Future<Output = ()>) -> Option<ClientEnd> {
+        self.call_own_client(call, stop).await
+    }
+
+    fn first_client(&self) -> String {
+        self.client_name(1)
+    }
+
+    async fn test_commands(&self) -> Result<Option<impl TestCommands>, Halt> {
+        OptionFuture::from(self.system.tests.as_ref().map(|tests| self.choose_template(tests)))
+            .await
+            .transpose()
+    }
+
+    fn has_faults_at_start(&self) -> bool {
+        self.system.faults.at_start
+    }
+
+    async fn inject_faults(&self) -> Result<(), Halt> {
+        self.carry_out_the_plan().await;
+        Ok(())
+    }
+
+    fn has_had_faults(&self) -> bool {
+        let has_strikes = self.plan.knobs.keys().any(|knob| knob != CLIENT_COUNT);
+        let has_begun = self.system.faults.at_start || self.phase() >= Phase::Faults;
+        let was_stopped = self.stage.machines().into_values().any(|id| self.stage.world().deaths(id) > 0);
+        was_stopped || has_begun && (has_strikes || !self.plan.faults.is_empty())
+    }
+
+    fn require(&self, gap: String, is_met: bool) {
+        Context::require(self, gap, is_met);
+    }
+
+    fn note(&self, text: String) {
+        self.stage.timeline().note(text);
+    }
+}
+
+impl Context {
+    /// Runs a command as an operation that the report counts and the timeline shows.
+    pub(super) async fn run_check(
+        &self,
+        name: &str,
+        machine: MachineId,
+        command: Command,
+        limit: Duration,
+    ) -> Option<guest::Output> {
+        let (checks, name) = (self.checks.clone(), name.to_owned());
+        let id = self.on(self.observer(), async move { checks.call(0, name) }).await?;
+        let output = self.execute(machine, command, limit).await;
+        let outcome = match &output {
+            Some(output) if output.exit.success() => Outcome::Ok(()),
+            Some(output) => Outcome::Rejected(output.exit.to_string()),
+            None => Outcome::Unknown("it did not end".into()),
+        };
+        self.checks.answer(id, outcome);
+        output
+    }
+
+    fn output(&self, output: &guest::Output) -> Output {
+        let code = if let Exit::Code(code) = output.exit { Some(code.into()) } else { None };
+        Output { code, stdout: output.text(), ending: self.ending(output) }
+    }
+}
