@@ -50,8 +50,8 @@ fn a_replica_that_stops_serving_fails_and_is_named() {
 #[test]
 fn a_replica_that_never_serves_is_no_pass_unless_the_file_expects_that() {
     let (sandbox, file) = replicas("dead", 2);
-    sandbox.assert_says(&file, 1, 2, &["api-2 answered no request"]);
-    sandbox.test(&(file + "machines = 'api-1'"), 1, 0);
+    sandbox.assert_says(&file, 2, 2, &["api-2 answered no request"]);
+    sandbox.test(&(file + "machines = 'api-1'"), 2, 0);
 }
 
 #[test]
