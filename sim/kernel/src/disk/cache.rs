@@ -8,6 +8,7 @@ use crate::host::dispatch::intercept;
 use rustix::fs::{MemfdFlags, ftruncate, memfd_create};
 use rustix::io::{Errno, pread, pwrite};
 use std::io;
+use std::ops::Range;
 use std::os::fd::OwnedFd;
 use std::sync::Arc;
 
@@ -114,12 +115,13 @@ impl Cache {
         (self.shared, self.takes_stores) = (None, false);
     }
 
-    /// The runs of sectors that were stored to since the last call.
-    pub(super) fn take_stores(&mut self) -> Vec<Written> {
+    /// The runs of sectors within `pages` that were stored to since the last call.
+    pub(super) fn take_stores(&mut self, pages: &Range<usize>) -> Vec<Written> {
         let Some(memory) = self.shared.as_ref().filter(|_| self.takes_stores) else { return Vec::new() };
         let (mut stores, mut new, mut old) = (Vec::new(), vec![0; COMPARED_BYTES], vec![0; COMPARED_BYTES]);
-        for offset in (0..self.len()).step_by(COMPARED_BYTES) {
-            let len = COMPARED_BYTES.min(self.len() - offset);
+        let last = self.len().min(pages.end);
+        for offset in (pages.start..last).step_by(COMPARED_BYTES) {
+            let len = COMPARED_BYTES.min(last - offset);
             load(memory, offset, &mut new[..len]);
             self.pages.read(offset, &mut old[..len]);
             let sectors = new[..len].chunks(SECTOR_BYTES).zip(old[..len].chunks(SECTOR_BYTES));

@@ -3,6 +3,7 @@
 //! A method that names a system call fails as that does, and with an error of its own once its process is dead.
 
 use super::caller::Caller;
+use super::content::pages_of;
 use super::errno::{error, fail_if};
 use super::image::Image;
 use super::inode::Ino;
@@ -183,7 +184,7 @@ impl OpenFile {
         let bytes = &bytes[..usize::try_from(end - start).unwrap_or(bytes.len())];
         self.record("disk_write", xxhash_rust::xxh3::xxh3_64_with_seed(bytes, start));
         if flags & O_DSYNC != 0 {
-            self.flush(flags & O_SYNC == O_SYNC)?;
+            self.flush(start..end, flags & O_SYNC == O_SYNC)?;
         }
         Ok((start, bytes.len()))
     }
@@ -226,16 +227,22 @@ impl OpenFile {
 
     /// `fdatasync(2)`: makes content and length durable.
     pub fn sync(&self) -> io::Result<()> {
-        self.flush(false)
+        self.flush(0..u64::MAX, false)
+    }
+
+    /// `msync(2)`: the same for the pages that `bytes` touch. Writes to other pages stay unsynced.
+    pub fn sync_range(&self, bytes: Range<u64>) -> io::Result<()> {
+        self.flush(bytes, false)
     }
 
     /// `fsync(2)`: makes the whole inode durable, and of a directory the names in it.
     pub fn sync_all(&self) -> io::Result<()> {
-        self.flush(true)
+        self.flush(0..u64::MAX, true)
     }
 
-    fn flush(&self, is_full: bool) -> io::Result<()> {
-        self.with(|image, ino| image.fsync(ino, is_full)).inspect_err(|error| self.failed("sync", error))?;
+    fn flush(&self, bytes: Range<u64>, is_full: bool) -> io::Result<()> {
+        let synced = self.with(|image, ino| image.sync_pages(ino, &pages_of(&bytes), is_full));
+        synced.inspect_err(|error| self.failed("sync", error))?;
         self.record("disk_sync", 0);
         Ok(())
     }

@@ -80,6 +80,18 @@ impl Disk {
         Ok(OpenFile::new(self.0.clone(), opened, flags))
     }
 
+    /// Opens the file of `open` anew, as through `/proc/self/fd`. It need not have a name.
+    pub fn reopen(&self, open: &OpenFile, flags: i32) -> io::Result<OpenFile> {
+        let ino = open.ino_for(&self.0)?;
+        let opened = self.0.change(|image, who| image.open_inode(who, ino, flags, false))?;
+        Ok(OpenFile::new(self.0.clone(), opened, flags))
+    }
+
+    /// `mknodat(2)`. Devices are refused, and of a pipe the disk holds only the name.
+    pub fn mknod_at(&self, at: At<'_>, mode: u32) -> io::Result<()> {
+        self.0.change(|image, who| image.mknod(who, self.locate(at)?, mode))
+    }
+
     /// `fstatat(2)`.
     pub fn stat_at(&self, at: At<'_>) -> io::Result<Stat> {
         self.on(at, |image, _, ino| image.stat(ino))

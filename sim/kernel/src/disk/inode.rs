@@ -1,10 +1,10 @@
-//! An inode: a file, a directory, a symbolic link or a socket's name, with what keeps it alive.
+//! An inode: a file, a directory, a symbolic link or the name of a socket or a pipe, with what keeps it alive.
 
 use super::caller::Access;
 use super::content::Content;
 use super::pages::SECTOR_BYTES;
 use super::stat::FileKind;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::time::SystemTime;
 
@@ -21,6 +21,8 @@ pub(super) struct Inode {
     pub(super) times: Times,
     /// The names that it has. A directory has one, until it is removed.
     pub(super) links: u32,
+    /// Each of them with its directory. The root has none.
+    pub(super) names: BTreeSet<(Ino, OsString)>,
     /// Its open file descriptions. With the last of these and of its names, its space is free.
     pub(super) opens: u32,
     /// The names that a power loss could give it: durable ones, and those in the journal.
@@ -39,6 +41,7 @@ pub(super) enum Body {
     Directory(Directory),
     Symlink(OsString),
     Socket,
+    Fifo,
 }
 
 #[derive(Clone, Default)]
@@ -46,6 +49,8 @@ pub(super) struct Directory {
     pub(super) entries: BTreeMap<OsString, Ino>,
     pub(super) durable: BTreeMap<OsString, Ino>,
     pub(super) parent: Ino,
+    /// How many of its entries are directories.
+    pub(super) subdirectories: u64,
 }
 
 #[derive(Clone, Copy)]
@@ -65,6 +70,7 @@ impl Inode {
             durable_access: access,
             times: Times { accessed: now, modified: now, changed: now, created: now },
             links: 0,
+            names: BTreeSet::new(),
             opens: 0,
             claims: 0,
             created_at: 0,
@@ -79,6 +85,7 @@ impl Inode {
             Body::Directory(_) => FileKind::Directory,
             Body::Symlink(_) => FileKind::Symlink,
             Body::Socket => FileKind::Socket,
+            Body::Fifo => FileKind::Fifo,
         }
     }
 
@@ -112,7 +119,7 @@ impl Inode {
         match &self.body {
             Body::File(content) => content.space(),
             Body::Directory(_) => SECTOR_BYTES,
-            Body::Symlink(_) | Body::Socket => 0,
+            Body::Symlink(_) | Body::Socket | Body::Fifo => 0,
         }
     }
 

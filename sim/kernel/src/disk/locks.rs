@@ -4,6 +4,7 @@
 
 use super::errno::fail_if;
 use super::inode::Ino;
+use std::collections::BTreeMap;
 use std::io;
 use std::ops::Range;
 
@@ -49,23 +50,59 @@ pub(super) struct Holder {
 impl Holder {
     fn is(self, other: Holder) -> bool {
         let is_same = self.owner != LockOwner::Description || self.opening == other.opening;
-        self.ino == other.ino && self.owner == other.owner && is_same
+        self.owner == other.owner && is_same
     }
 
     fn conflicts(self, kind: LockKind, other: Holder, held: LockKind) -> bool {
-        self.ino == other.ino && !self.is(other) && (kind, held) != (LockKind::Shared, LockKind::Shared)
+        !self.is(other) && (kind, held) != (LockKind::Shared, LockKind::Shared)
     }
 }
 
 #[derive(Clone, Default)]
-pub(super) struct Locks {
+pub(super) struct Locks(BTreeMap<Ino, FileLocks>);
+
+impl Locks {
+    fn change<T>(&mut self, ino: Ino, change: impl FnOnce(&mut FileLocks) -> T) -> T {
+        let mut locks = self.0.remove(&ino).unwrap_or_default();
+        let output = change(&mut locks);
+        if !locks.files.is_empty() || !locks.records.is_empty() {
+            self.0.insert(ino, locks);
+        }
+        output
+    }
+
+    pub(super) fn lock_file(&mut self, holder: Holder, kind: Option<LockKind>) -> io::Result<()> {
+        self.change(holder.ino, |locks| locks.lock_file(holder, kind))
+    }
+
+    pub(super) fn conflict(&self, holder: Holder, kind: LockKind, range: &Range<u64>) -> Option<RecordLock> {
+        self.0.get(&holder.ino)?.conflict(holder, kind, range)
+    }
+
+    pub(super) fn lock_range(
+        &mut self,
+        holder: Holder,
+        kind: Option<LockKind>,
+        range: Range<u64>,
+    ) -> io::Result<()> {
+        self.change(holder.ino, |locks| locks.lock_range(holder, kind, range))
+    }
+
+    pub(super) fn close(&mut self, closer: Holder) {
+        self.change(closer.ino, |locks| locks.close(closer));
+    }
+}
+
+/// Those on one file.
+#[derive(Clone, Default)]
+struct FileLocks {
     files: Vec<(Holder, LockKind)>,
     records: Vec<(Holder, LockKind, Range<u64>)>,
 }
 
-impl Locks {
+impl FileLocks {
     /// Takes, converts or releases. As on Linux, a conversion that is refused has lost the old lock.
-    pub(super) fn lock_file(&mut self, holder: Holder, kind: Option<LockKind>) -> io::Result<()> {
+    fn lock_file(&mut self, holder: Holder, kind: Option<LockKind>) -> io::Result<()> {
         self.files.retain(|(other, _)| !holder.is(*other));
         let Some(kind) = kind else { return Ok(()) };
         fail_if(self.files.iter().any(|(other, held)| holder.conflicts(kind, *other, *held)), libc::EAGAIN)?;
@@ -74,7 +111,7 @@ impl Locks {
     }
 
     /// The lock in the way that begins first.
-    pub(super) fn conflict(&self, holder: Holder, kind: LockKind, range: &Range<u64>) -> Option<RecordLock> {
+    fn conflict(&self, holder: Holder, kind: LockKind, range: &Range<u64>) -> Option<RecordLock> {
         let in_the_way = self.records.iter().filter(|(other, held, bytes)| {
             holder.conflicts(kind, *other, *held) && bytes.start < range.end && range.start < bytes.end
         });
@@ -83,7 +120,7 @@ impl Locks {
     }
 
     /// Replaces what the holder has in `range`; its neighbours of the same kind join the new lock.
-    pub(super) fn lock_range(
+    fn lock_range(
         &mut self,
         holder: Holder,
         kind: Option<LockKind>,
@@ -106,7 +143,7 @@ impl Locks {
     }
 
     /// A process closes an open file description for good.
-    pub(super) fn close(&mut self, closer: Holder) {
+    fn close(&mut self, closer: Holder) {
         self.files.retain(|(holder, _)| holder.opening != closer.opening);
         self.records.retain(|(holder, ..)| holder.opening != closer.opening && !closer.is(*holder));
     }

@@ -22,8 +22,8 @@
 //! durable is never hit: after a power loss a rotten last write cannot be told from a torn one by
 //! anybody, and no system can be asked to.
 //!
-//! Leaves out: a cache of clean pages (damage shows at the next read), devices, pipes, mounts, extended attributes, and
-//! waiting for a lock.
+//! Leaves out: a cache of clean pages (damage shows at the next read), devices, what flows through a
+//! pipe, mounts, extended attributes, and waiting for a lock.
 
 mod cache;
 mod caller;

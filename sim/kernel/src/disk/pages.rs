@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 /// Writes tear, and sectors go bad, at this size.
 pub(super) const SECTOR_BYTES: usize = 512;
-const PAGE_BYTES: usize = 4096;
+pub(super) const PAGE_BYTES: usize = 4096;
 static ZEROS: [u8; PAGE_BYTES] = [0; PAGE_BYTES];
 
 /// Of `PAGE_BYTES` bytes; `None` is full of zeros.
@@ -45,6 +45,10 @@ impl Written {
 
     pub(super) fn len(&self) -> usize {
         self.head.len() + self.whole.len() * PAGE_BYTES + self.tail.len()
+    }
+
+    pub(super) fn end(&self) -> usize {
+        self.offset + self.len()
     }
 
     pub(super) fn to_vec(&self) -> Vec<u8> {

@@ -19,6 +19,8 @@ pub enum SnapshotEntry {
     File(Vec<u8>),
     /// A symbolic link with its target.
     Symlink(OsString),
+    /// The name of a pipe.
+    Fifo,
 }
 
 impl Snapshot {
@@ -41,6 +43,7 @@ impl Snapshot {
                 }
                 Body::File(content) => SnapshotEntry::File(content.live().to_vec()),
                 Body::Symlink(target) => SnapshotEntry::Symlink(target.clone()),
+                Body::Fifo => SnapshotEntry::Fifo,
                 // A snapshot has none.
                 Body::Socket => return None,
             };

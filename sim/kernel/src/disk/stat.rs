@@ -15,6 +15,8 @@ pub enum FileKind {
     Symlink,
     /// The name of a Unix socket.
     Socket,
+    /// The name of a pipe.
+    Fifo,
 }
 
 impl FileKind {
@@ -25,6 +27,7 @@ impl FileKind {
             FileKind::Directory => libc::S_IFDIR,
             FileKind::Symlink => libc::S_IFLNK,
             FileKind::Socket => libc::S_IFSOCK,
+            FileKind::Fifo => libc::S_IFIFO,
         }
     }
 }

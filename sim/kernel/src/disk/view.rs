@@ -57,7 +57,7 @@ impl View {
         let wall_ms = crate::with_current(|world| world.machine_wall_ms(self.machine));
         self.with(|image, caller| {
             if let Some(wall_ms) = wall_ms {
-                image.wall = SystemTime::UNIX_EPOCH + Duration::from_millis(wall_ms);
+                image.set_wall(SystemTime::UNIX_EPOCH + Duration::from_millis(wall_ms));
             }
             act(image, caller)
         })

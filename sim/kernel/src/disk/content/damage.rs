@@ -92,6 +92,12 @@ impl Content {
     pub(super) fn show_strays(&mut self) -> Vec<Injection> {
         let mut shown = Vec::new();
         for mut stray in std::mem::take(&mut self.strays) {
+            let mut home = touched(stray.offset, stray.bytes.len());
+            // The sync was of other pages.
+            if stray.synced.is_none() && home.any(|sector| self.ages.get(sector) == Some(&UNSYNCED)) {
+                self.strays.push(stray);
+                continue;
+            }
             let synced = *stray.synced.get_or_insert(self.syncs);
             if !self.is_old(synced) {
                 self.strays.push(stray);

@@ -7,6 +7,7 @@ use crate::disk::cache::Cache;
 use crate::disk::pages::{SECTOR_BYTES, Written};
 use crate::rng::Rng;
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 /// What the seed proposes for the changes of one file.
 #[derive(Clone, Copy)]
@@ -106,9 +107,16 @@ impl Ordered {
 /// `committed` is how much of an ordered journal survives; `None` where nothing is ordered.
 impl Content {
     /// A sync that failed: a random part of the writes is durable, and none of them counts as unsynced.
-    pub(in crate::disk) fn fail_to_sync(&mut self, committed: Option<u64>, rng: &mut Rng) {
-        self.keep_some(committed, rng);
-        self.settle(0..self.ages.len(), self.age_now());
+    pub(in crate::disk) fn fail_to_sync(
+        &mut self,
+        pages: &Range<usize>,
+        committed: Option<u64>,
+        rng: &mut Rng,
+    ) {
+        self.syncing(pages, |content| {
+            content.keep_some(committed, rng);
+            content.settle(touched(pages.start, pages.len()), content.age_now());
+        });
     }
 
     /// Goes back to what is durable and a random part of the unsynced writes; returns how many were lost
@@ -145,7 +153,7 @@ impl Content {
             reach: usize::MAX,
         });
         let mut lost = 0;
-        for (number, Pending { position, change }) in pending.into_iter().enumerate() {
+        for (number, Pending { position, change, .. }) in pending.into_iter().enumerate() {
             let is_whole = match change {
                 Change::SetLen(len) => {
                     let is_kept = match &mut rules {

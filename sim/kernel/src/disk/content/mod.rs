@@ -3,10 +3,14 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `loss` | what a power loss or a failed sync leaves of the changes |
+//! | `range` | a sync of a part of the file |
 //! | `damage` | rot, unreadable sectors, misdirected writes |
 
 mod damage;
 mod loss;
+mod range;
+
+pub(super) use range::{WHOLE, pages_of};
 
 use super::cache::Cache;
 use super::pages::{Pages, SECTOR_BYTES, Written};
@@ -56,6 +60,8 @@ pub(super) struct Content {
 struct Pending {
     /// How far the journal had come with this change.
     position: u64,
+    /// It changes the length or fills a hole.
+    allocates: bool,
     change: Change,
 }
 
@@ -121,19 +127,19 @@ impl Content {
 
     pub(super) fn write(&mut self, offset: usize, bytes: &[u8], position: u64) {
         let written = Written::new(offset, bytes);
-        self.allocates |= offset + bytes.len() > self.live.len();
+        let grows = written.end() > self.live.len();
         self.live.write(&written);
-        self.dirty(written, position);
+        self.dirty(written, position, grows);
     }
 
-    fn dirty(&mut self, written: Written, position: u64) {
-        let mut allocates = false;
+    fn dirty(&mut self, written: Written, position: u64, grows: bool) {
+        let mut allocates = grows;
         for age in self.ages_of(touched(written.offset(), written.len())) {
             allocates |= matches!(std::mem::replace(age, UNSYNCED), HOLE | RESERVED);
         }
         self.allocates |= allocates;
         self.has_changed_since_sync = true;
-        self.pending.push(Pending { position, change: Change::Write(written) });
+        self.pending.push(Pending { position, allocates, change: Change::Write(written) });
     }
 
     /// Gives how many bytes of space are free with that.
@@ -148,7 +154,7 @@ impl Content {
             self.ages_of(0..sectors);
             self.live.set_len(len);
             (self.allocates, self.has_changed_since_sync) = (true, true);
-            self.pending.push(Pending { position, change: Change::SetLen(len) });
+            self.pending.push(Pending { position, allocates: true, change: Change::SetLen(len) });
         }
         freed
     }
@@ -189,25 +195,20 @@ impl Content {
         self.live.unshare();
     }
 
-    /// Takes stores through mappings for writes. Gives how many bytes of space they took.
-    pub(super) fn collect_stores(&mut self, position: u64) -> usize {
-        if !self.live.is_shared() {
-            return 0;
+    /// Takes stores through mappings of these pages for writes. Gives how many bytes of space they took, if there
+    /// were any.
+    pub(super) fn collect_stores(&mut self, pages: &Range<usize>, position: u64) -> Option<usize> {
+        let mut taken = None;
+        for written in self.live.take_stores(pages) {
+            *taken.get_or_insert(0) += self.fits(written.offset(), written.len(), u64::MAX).1;
+            self.dirty(written, position, false);
         }
-        let before = self.space();
-        for written in self.live.take_stores() {
-            self.dirty(written, position);
-        }
-        self.space() - before
+        taken
     }
 }
 
 /// What becomes durable.
 impl Content {
-    pub(super) fn is_dirty(&self) -> bool {
-        !self.pending.is_empty()
-    }
-
     pub(super) fn allocates(&self) -> bool {
         self.allocates
     }

@@ -23,7 +23,7 @@ impl Image {
             Body::File(content) => content.live().len(),
             Body::Directory(_) => DIRECTORY_BYTES,
             Body::Symlink(target) => target.len(),
-            Body::Socket => 0,
+            Body::Socket | Body::Fifo => 0,
         } as u64)
     }
 
@@ -31,9 +31,7 @@ impl Image {
         let inode = self.inode(ino)?;
         let links = match inode.directory().filter(|_| inode.links > 0) {
             // Its name, its `.`, and the `..` of each directory in it.
-            Some(directory) => {
-                2 + directory.entries.values().filter(|ino| self.is_directory(**ino)).count() as u64
-            }
+            Some(directory) => 2 + directory.subdirectories,
             None => u64::from(inode.links),
         };
         Ok(Stat {

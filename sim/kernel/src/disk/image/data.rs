@@ -2,15 +2,16 @@
 
 use super::Image;
 use crate::disk::caller::Caller;
-use crate::disk::content::{Bad, Content};
+use crate::disk::content::{Bad, Content, WHOLE};
 use crate::disk::errno::{error, fail_if};
 use crate::disk::fault::Operation;
-use crate::disk::inode::Ino;
+use crate::disk::inode::{Ino, Inode};
 use libc::{EFBIG, EINVAL, EIO, ENOSPC, FALLOC_FL_KEEP_SIZE, FALLOC_FL_PUNCH_HOLE, W_OK};
 use std::io;
 use std::ops::Range;
 use std::os::fd::OwnedFd;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// Room on a disk that nothing limits.
 const CAPACITY_BYTES: u64 = 1 << 40;
@@ -73,12 +74,12 @@ impl Image {
         ino: Ino,
         change: impl FnOnce(&mut Content, u64) -> T,
     ) -> io::Result<T> {
-        let (now, position, due_ns) = (self.wall, self.journal.position(), self.expect_writeback());
+        let (now, position) = (self.wall, self.journal.position());
+        self.expect_writeback(ino);
         let inode = self.inode_mut(ino)?;
         inode.note_modified(now);
         let mut access = inode.access;
         let content = inode.content_mut().ok_or_else(|| error(EINVAL))?;
-        content.writeback_ns.get_or_insert(due_ns);
         let output = change(content, position);
         if !who.is_root() && who.without_privileges(access) != access.mode {
             access.mode = who.without_privileges(access);
@@ -172,17 +173,21 @@ impl Image {
 impl Image {
     /// The memory that holds a file until its last close. Stores to it may follow.
     pub(in crate::disk) fn share(&mut self, ino: Ino, is_writable: bool) -> io::Result<Arc<OwnedFd>> {
-        let due_ns = self.expect_writeback();
-        let content = self.content(ino).map_err(|_| error(libc::ENODEV))?;
-        content.writeback_ns.get_or_insert(due_ns);
-        content.share(is_writable)
+        self.expect_writeback(ino);
+        self.content(ino).map_err(|_| error(libc::ENODEV))?.share(is_writable)
     }
 
     /// Takes the stores to a file's mappings for writes that happen now.
     pub(super) fn collect_stores(&mut self, ino: Ino) {
-        let position = self.journal.position();
-        if let Ok(content) = self.content(ino) {
-            let taken = content.collect_stores(position);
+        self.collect_stores_within(ino, &WHOLE);
+    }
+
+    pub(super) fn collect_stores_within(&mut self, ino: Ino, pages: &Range<usize>) {
+        let (position, passed_ms) =
+            (self.journal.position(), self.now_ns.saturating_sub(self.wall_ns) / 1_000_000);
+        let Some(inode) = self.inodes.get_mut(&ino) else { return };
+        if let Some(taken) = inode.content_mut().and_then(|content| content.collect_stores(pages, position)) {
+            inode.note_modified(self.wall + Duration::from_millis(passed_ms));
             self.take_space(taken);
         }
     }
@@ -190,22 +195,20 @@ impl Image {
     pub(super) fn unshare(&mut self, ino: Ino) {
         if self.content(ino).is_ok_and(|content| content.live().is_shared()) {
             self.collect_stores(ino);
-            let due_ns = self.expect_writeback();
-            if let Ok(content) = self.content(ino) {
-                content.writeback_ns.get_or_insert(due_ns);
-                content.unshare();
-            }
+            self.expect_writeback(ino);
+            self.content(ino).into_iter().for_each(Content::unshare);
         }
     }
 
     pub(super) fn unshare_all(&mut self) {
-        for ino in self.files_where(|content| content.live().is_shared()) {
+        for ino in self.busy_where(|content| content.live().is_shared()) {
             self.unshare(ino);
         }
     }
 
-    pub(super) fn files_where(&self, wanted: impl Fn(&Content) -> bool) -> Vec<Ino> {
-        let files = self.inodes.iter().filter(|(_, inode)| inode.content().is_some_and(&wanted));
-        files.map(|(ino, _)| *ino).collect()
+    /// Of the files that may be dirty or mapped.
+    pub(super) fn busy_where(&self, wanted: impl Fn(&Content) -> bool) -> Vec<Ino> {
+        let is_wanted = |ino: &Ino| self.inodes.get(ino).and_then(Inode::content).is_some_and(&wanted);
+        self.busy.iter().copied().filter(is_wanted).collect()
     }
 }

@@ -3,6 +3,7 @@
 //! No timer runs. Whoever touches the disk first catches up on what has fallen due since.
 
 use super::{Image, NEVER};
+use crate::disk::content::{Content, WHOLE};
 use crate::disk::errno::error;
 use crate::disk::fault::Operation;
 use crate::disk::inode::{Ino, Inode};
@@ -10,6 +11,7 @@ use crate::disk::journal::{Change, Edit};
 use crate::disk::model::DiskModel;
 use crate::disk::pages::SECTOR_BYTES;
 use std::io;
+use std::ops::Range;
 
 const SECOND_NS: u64 = 1_000_000_000;
 /// ext4's mount option `commit`.
@@ -36,20 +38,31 @@ impl Image {
             self.commit();
         }
         if self.writeback_ns <= now_ns {
-            for ino in self.files_where(|content| content.writeback_ns.is_some_and(|due| due <= now_ns)) {
+            for ino in self.busy_where(|content| content.writeback_ns.is_some_and(|due| due <= now_ns)) {
                 self.write_back(ino);
             }
-            self.writeback_ns =
-                self.contents().filter_map(|content| content.writeback_ns).min().unwrap_or(NEVER);
+            self.plan_writeback();
         }
     }
 
-    /// When data that becomes dirty now is written back.
-    pub(super) fn expect_writeback(&mut self) -> u64 {
+    /// Stops watching the files that are clean, and finds the next that is due.
+    fn plan_writeback(&mut self) {
+        let content = |ino: &Ino| self.inodes.get(ino)?.content();
+        self.busy
+            .retain(|ino| content(ino).is_some_and(|it| it.writeback_ns.is_some() || it.live().is_shared()));
+        self.writeback_ns =
+            self.busy.iter().filter_map(|ino| content(ino)?.writeback_ns).min().unwrap_or(NEVER);
+    }
+
+    /// Has writeback take a file that becomes dirty now.
+    pub(super) fn expect_writeback(&mut self, ino: Ino) {
         let due_ns =
             self.now_ns.saturating_add(EXPIRE_NS).checked_next_multiple_of(FLUSH_NS).unwrap_or(NEVER);
         self.writeback_ns = self.writeback_ns.min(due_ns);
-        due_ns
+        if let Ok(content) = self.content(ino) {
+            content.writeback_ns.get_or_insert(due_ns);
+            self.busy.insert(ino);
+        }
     }
 
     fn write_back(&mut self, ino: Ino) {
@@ -116,23 +129,35 @@ impl Image {
 
     /// `fsync(2)`, or `fdatasync(2)` without `is_full`.
     pub(in crate::disk) fn fsync(&mut self, ino: Ino, is_full: bool) -> io::Result<()> {
+        self.sync_pages(ino, &WHOLE, is_full)
+    }
+
+    /// The same for some pages of a file.
+    pub(in crate::disk) fn sync_pages(
+        &mut self,
+        ino: Ino,
+        pages: &Range<usize>,
+        is_full: bool,
+    ) -> io::Result<()> {
         // The crash point lies before the sync takes effect.
         self.operation();
         self.counters.syncs += u64::from(!self.is_directory(ino));
-        self.collect_stores(ino);
+        self.collect_stores_within(ino, pages);
         if let Some((injection, mut rng)) = self.faults.strike(Operation::Sync) {
             self.bitten.push(injection);
             // The journal does not care what becomes of the data: a length that is kept needs all before it.
-            if self.is_ordered() && self.content(ino).is_ok_and(|content| content.allocates()) {
+            if self.is_ordered() && self.content(ino).is_ok_and(|content| content.allocates_within(pages)) {
                 self.commit();
             }
             let committed = self.is_ordered().then_some(u64::MAX);
-            self.content(ino).into_iter().for_each(|content| content.fail_to_sync(committed, &mut rng));
+            self.content(ino)
+                .into_iter()
+                .for_each(|content| content.fail_to_sync(pages, committed, &mut rng));
             let is_full = self.faults.free().is_some_and(|(_, free)| free < SECTOR_BYTES as u64);
             return Err(error(if is_full { libc::ENOSPC } else { libc::EIO }));
         }
         if self.is_ordered() {
-            if self.needs_commit(self.inode(ino)?, is_full) {
+            if self.needs_commit(self.inode(ino)?, pages, is_full) {
                 self.commit();
             }
         } else if is_full || self.is_directory(ino) {
@@ -140,26 +165,29 @@ impl Image {
             self.persist(changes);
         }
         if let Some(content) = self.inode_mut(ino)?.content_mut() {
-            let shown = content.sync();
+            let shown = content.syncing(pages, Content::sync);
             self.bitten.extend(shown);
         }
         Ok(())
     }
 
     /// ext4 commits the whole journal if that holds anything of the inode that the sync is for.
-    fn needs_commit(&self, inode: &Inode, is_full: bool) -> bool {
+    fn needs_commit(&self, inode: &Inode, pages: &Range<usize>, is_full: bool) -> bool {
         let Some(content) = inode.content() else { return true };
         // A write changes the time of modification, which only a full sync is for.
-        let has_changed = content.is_dirty() || !self.journal.is_committed(inode.changed_at);
-        content.allocates() || !self.journal.is_committed(inode.created_at) || (is_full && has_changed)
+        let has_changed = content.is_dirty_within(&WHOLE) || !self.journal.is_committed(inode.changed_at);
+        content.allocates_within(pages)
+            || !self.journal.is_committed(inode.created_at)
+            || (is_full && has_changed)
     }
 
     /// `sync(2)`.
     pub(in crate::disk) fn sync_all(&mut self) {
         self.operation();
         self.commit();
-        for ino in self.files_where(|_| true) {
+        for ino in self.busy_where(|_| true) {
             self.write_back(ino);
         }
+        self.plan_writeback();
     }
 }

@@ -44,7 +44,7 @@ impl Image {
 
     /// Up to `count` different sectors that damage may hit, of files that have a name. Most are aimed.
     fn old_sectors(&mut self, count: u64, rng: &mut Rng) -> BTreeSet<(Ino, usize)> {
-        for ino in self.files_where(|content| content.live().is_shared()) {
+        for ino in self.busy_where(|content| content.live().is_shared()) {
             self.collect_stores(ino);
         }
         let named = self.inodes.iter().filter(|(_, inode)| inode.links > 0);

@@ -34,7 +34,7 @@ use super::locks::Locks;
 use super::model::DiskModel;
 use crate::injection::Injection;
 use crate::machine::StopKind;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::Path;
 use std::time::SystemTime;
@@ -56,12 +56,16 @@ pub(crate) struct Image {
     /// Decides the order in which directories are listed.
     seed: u64,
     inodes: BTreeMap<Ino, Inode>,
+    /// The files that are dirty or mapped, and some that were.
+    busy: BTreeSet<Ino>,
     next_ino: Ino,
     journal: Journal,
     /// The world's time at the operation under way.
     now_ns: u64,
     /// The machine's wall time at the operation under way, if that changes anything.
-    pub(super) wall: SystemTime,
+    wall: SystemTime,
+    /// The world's time at which `wall` was read.
+    wall_ns: u64,
     commit_ns: u64,
     /// No file is due for writeback earlier.
     writeback_ns: u64,
@@ -89,10 +93,12 @@ impl Image {
             model,
             seed,
             inodes: BTreeMap::from([(ROOT, Inode { links: 1, ..root })]),
+            busy: BTreeSet::new(),
             next_ino: ROOT + 1,
             journal: Journal::default(),
             now_ns: 0,
             wall: SystemTime::UNIX_EPOCH,
+            wall_ns: 0,
             commit_ns: NEVER,
             writeback_ns: NEVER,
             counters: Counters::default(),
@@ -109,6 +115,10 @@ impl Image {
     /// Its inodes get numbers that those of its machine's disk never reach.
     pub(super) fn become_tmpfs(&mut self, incarnation: u32) {
         (self.incarnation, self.next_ino, self.model) = (incarnation, 1 << 32, DiskModel::Ext4Ordered);
+    }
+
+    pub(super) fn set_wall(&mut self, wall: SystemTime) {
+        (self.wall, self.wall_ns) = (wall, self.now_ns);
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -135,7 +145,7 @@ impl Image {
         match &mut self.inode_mut(ino)?.body {
             Body::File(content) => Ok(content),
             Body::Directory(_) => Err(error(libc::EISDIR)),
-            Body::Symlink(_) | Body::Socket => Err(error(libc::EINVAL)),
+            Body::Symlink(_) | Body::Socket | Body::Fifo => Err(error(libc::EINVAL)),
         }
     }
 
@@ -155,9 +165,11 @@ impl Image {
     fn forget(&mut self, ino: Ino) {
         let mut candidates = vec![ino];
         while let Some(ino) = candidates.pop() {
-            if self.inodes.get(&ino).is_some_and(|inode| !inode.is_in_use() && inode.claims == 0)
-                && let Some(Inode { body: Body::Directory(directory), .. }) = self.inodes.remove(&ino)
-            {
+            if self.inodes.get(&ino).is_none_or(|inode| inode.is_in_use() || inode.claims > 0) {
+                continue;
+            }
+            self.busy.remove(&ino);
+            if let Some(Inode { body: Body::Directory(directory), .. }) = self.inodes.remove(&ino) {
                 for child in directory.durable.into_values() {
                     self.inodes.entry(child).and_modify(|child| child.claims -= 1);
                     candidates.push(child);

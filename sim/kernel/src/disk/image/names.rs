@@ -10,6 +10,7 @@ use crate::disk::journal::{Change, Edit, Edits};
 use crate::disk::pages::SECTOR_BYTES;
 use crate::disk::stat::Entry;
 use libc::{EADDRINUSE, EBUSY, EEXIST, EINVAL, EISDIR, ENOENT, ENOTDIR, ENOTEMPTY, EPERM, W_OK, X_OK};
+use std::ffi::OsStr;
 use std::io;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
@@ -75,6 +76,18 @@ impl Image {
         check_path(target.as_os_str())?;
         let parent = self.vacancy(who, at, false)?;
         self.create(who, &parent, Body::Symlink(target.into()), 0o777).map(drop)
+    }
+
+    pub(in crate::disk) fn mknod(&mut self, who: &Caller, at: Location<'_>, mode: u32) -> io::Result<()> {
+        let body = match mode & libc::S_IFMT {
+            0 | libc::S_IFREG => Body::File(Box::default()),
+            libc::S_IFIFO => Body::Fifo,
+            libc::S_IFSOCK => Body::Socket,
+            libc::S_IFDIR | libc::S_IFCHR | libc::S_IFBLK => return Err(error(EPERM)),
+            _ => return Err(error(EINVAL)),
+        };
+        let parent = self.vacancy(who, at, false)?;
+        self.create(who, &parent, body, mode & 0o7777).map(drop)
     }
 
     pub(in crate::disk) fn create_socket(&mut self, who: &Caller, at: Location<'_>) -> io::Result<Ino> {
@@ -159,6 +172,27 @@ impl Image {
         self.change_names(Edits { edits: vec![parent.edit(None)], removes: Some(ino), ..Edits::default() })
     }
 
+    /// Notes that an entry names `new` in place of `old`, so that nothing has to be searched or counted later.
+    fn index_name(
+        &mut self,
+        directory: Ino,
+        name: &OsStr,
+        old: Option<Ino>,
+        new: Option<Ino>,
+    ) -> io::Result<()> {
+        let [lost, gained] = [old, new].map(|ino| u64::from(ino.is_some_and(|ino| self.is_directory(ino))));
+        if let Some(above) = self.inode_mut(directory)?.directory_mut() {
+            above.subdirectories = above.subdirectories + gained - lost;
+        }
+        if let Some(old) = old {
+            self.inode_mut(old)?.names.remove(&(directory, name.to_owned()));
+        }
+        if let Some(new) = new {
+            self.inode_mut(new)?.names.insert((directory, name.to_owned()));
+        }
+        Ok(())
+    }
+
     /// Changes names for programs at once, and for a power loss through the journal.
     pub(super) fn change_names(&mut self, names: Edits) -> io::Result<()> {
         let (now, position, mut displaced) = (self.wall, self.journal.position() + 1, Vec::new());
@@ -166,11 +200,13 @@ impl Image {
             let above = self.inode_mut(*directory)?;
             above.note_modified(now);
             let entries = &mut above.directory_mut().ok_or_else(|| error(ENOTDIR))?.entries;
-            let Some(ino) = *ino else {
-                displaced.extend(entries.remove(name));
-                continue;
+            let old = match ino {
+                Some(ino) => entries.insert(name.clone(), *ino),
+                None => entries.remove(name),
             };
-            displaced.extend(entries.insert(name.clone(), ino));
+            self.index_name(*directory, name, old, *ino)?;
+            displaced.extend(old);
+            let Some(ino) = *ino else { continue };
             let inode = self.inode_mut(ino)?;
             (inode.links, inode.claims) = (inode.links + 1, inode.claims + 1);
             (inode.times.changed, inode.changed_at) = (now, position);

@@ -29,10 +29,22 @@ impl Image {
             true => self.find_or_create(who, at, flags, mode)?,
             false => (self.resolve(who, at, !has(O_NOFOLLOW))?, false),
         };
+        self.open_inode(who, ino, flags, is_new)
+    }
+
+    pub(in crate::disk) fn open_inode(
+        &mut self,
+        who: &Caller,
+        ino: Ino,
+        flags: i32,
+        is_new: bool,
+    ) -> io::Result<(Ino, u64)> {
+        let has = |flag: i32| flags & flag == flag;
         fail_if(has(O_DIRECTORY) && !self.is_directory(ino), ENOTDIR)?;
         // Who creates a file may use it, whatever its mode.
         if !is_new && !has(O_PATH) {
             self.may_open(who, ino, flags)?;
+            fail_if(has(libc::O_NOATIME) && !who.acts_as_owner(self.inode(ino)?.access), libc::EPERM)?;
             if has(O_TRUNC) {
                 self.truncate(who, ino, 0)?;
             }
@@ -76,7 +88,7 @@ impl Image {
             FileKind::Directory if wanted != R_OK => Err(error(EISDIR)),
             kind => {
                 self.permit(who, ino, wanted)?;
-                fail_if(kind == FileKind::Socket, ENXIO)
+                fail_if(matches!(kind, FileKind::Socket | FileKind::Fifo), ENXIO)
             }
         }
     }

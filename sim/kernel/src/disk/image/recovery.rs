@@ -6,7 +6,8 @@ use crate::disk::inode::{Body, Directory, Ino, Inode, ROOT};
 use crate::disk::locks::Locks;
 use crate::disk::snapshot::Snapshot;
 use crate::rng::Rng;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 impl Image {
@@ -35,24 +36,30 @@ impl Image {
     /// Makes the durable names the live ones, and drops whatever they do not reach.
     fn mount(&mut self) {
         (self.commit_ns, self.writeback_ns, self.locks) = (NEVER, NEVER, Locks::default());
+        self.busy.clear();
         let mut unreached = std::mem::take(&mut self.inodes);
-        let mut names = vec![(ROOT, ROOT)];
-        while let Some((parent, ino)) = names.pop() {
+        let mut ahead = vec![(ROOT, OsString::new(), ROOT)];
+        while let Some((parent, name, ino)) = ahead.pop() {
             if let Some(mut inode) = unreached.remove(&ino) {
                 if let Some(directory) = inode.directory_mut() {
-                    directory.parent = parent;
+                    (directory.parent, directory.subdirectories) = (parent, 0);
                     directory.entries.clone_from(&directory.durable);
-                    names.extend(directory.durable.values().map(|child| (ino, *child)));
+                    ahead.extend(directory.durable.iter().map(|(name, child)| (ino, name.clone(), *child)));
                 }
-                let access = inode.durable_access;
+                let (access, names) = (inode.durable_access, BTreeSet::new());
                 self.inodes.insert(
                     ino,
-                    Inode { access, links: 0, opens: 0, claims: 0, was_emptied: false, ..inode },
+                    Inode { access, names, links: 0, opens: 0, claims: 0, was_emptied: false, ..inode },
                 );
             }
-            self.inodes
-                .entry(ino)
-                .and_modify(|inode| (inode.links, inode.claims) = (inode.links + 1, inode.claims + 1));
+            let Some(inode) = self.inodes.get_mut(&ino) else { continue };
+            (inode.links, inode.claims) = (inode.links + 1, inode.claims + 1);
+            if ino != ROOT {
+                inode.names.insert((parent, name));
+                let gained = u64::from(inode.is_directory());
+                let above = self.inodes.get_mut(&parent).and_then(Inode::directory_mut);
+                above.into_iter().for_each(|above| above.subdirectories += gained);
+            }
         }
     }
 
@@ -70,6 +77,7 @@ impl Image {
                     Body::Directory(Directory { durable: directory.entries.clone(), ..Directory::default() })
                 }
                 Body::Symlink(target) => Body::Symlink(target.clone()),
+                Body::Fifo => Body::Fifo,
                 Body::Socket => return None,
             };
             Some((*ino, Inode { times: inode.times, ..Inode::new(body, inode.access, self.wall) }))

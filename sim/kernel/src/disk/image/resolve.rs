@@ -122,31 +122,25 @@ impl Image {
         Ok(self.finish(who, self.parent(who, at)?, follow)?.1)
     }
 
-    /// One of the paths that lead to an inode. For a file, all directories are searched.
-    pub(in crate::disk) fn path_to(&self, ino: Ino) -> Option<PathBuf> {
-        if self.is_directory(ino) {
-            return self.canonicalize(&Caller::default(), Location { start: ino, path: ".".as_ref() }).ok();
+    /// One of the paths that lead to an inode.
+    pub(in crate::disk) fn path_to(&self, mut ino: Ino) -> Option<PathBuf> {
+        let mut names = Vec::new();
+        while ino != ROOT {
+            let (directory, name) = self.inodes.get(&ino)?.names.first()?;
+            names.push(name.as_os_str());
+            ino = *directory;
         }
-        self.inodes.iter().find_map(|(parent, inode)| {
-            let (name, _) = inode.directory()?.entries.iter().find(|(_, child)| **child == ino)?;
-            Some(self.path_to(*parent)?.join(name))
-        })
+        names.push(OsStr::new("/"));
+        Some(names.into_iter().rev().collect())
     }
 
     /// The absolute path without dots and symbolic links.
     pub(in crate::disk) fn canonicalize(&self, who: &Caller, at: Location<'_>) -> io::Result<PathBuf> {
         let (parent, ino) = self.finish(who, self.parent(who, at)?, true)?;
-        let (mut names, mut directory) = match parent.name() {
-            Some(name) => (vec![name], parent.directory),
-            None => (Vec::new(), ino),
+        let path = match parent.name() {
+            Some(name) => self.path_to(parent.directory).map(|directory| directory.join(name)),
+            None => self.path_to(ino),
         };
-        while directory != ROOT {
-            let above = self.directory(directory)?.parent;
-            let entry = self.directory(above)?.entries.iter().find(|(_, child)| **child == directory);
-            names.push(entry.ok_or_else(|| error(ENOENT))?.0);
-            directory = above;
-        }
-        names.push(OsStr::new("/"));
-        Ok(names.into_iter().rev().collect())
+        path.ok_or_else(|| error(ENOENT))
     }
 }
