@@ -5,10 +5,8 @@ use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::{fs, io};
 
-/// The disk has no such file types. Symbolic links with these targets stand for them, and so survive what names
-/// survive.
+/// The disk has no such file type. A symbolic link with this target stands for it, and so survives what names survive.
 pub(crate) const WHITEOUT: &str = "(seedstorm: removed)";
-pub(crate) const FIFO: &str = "(seedstorm: named pipe)";
 
 /// Writes what is on a disk into `directory`, and gives the number of files. What programs have only read from the
 /// machine's root is not on its disk.
@@ -26,9 +24,7 @@ pub fn copy_out(disk: &Snapshot, directory: &Path) -> io::Result<usize> {
         match entry {
             SnapshotEntry::Directory => fs::create_dir(directory.join(path))?,
             SnapshotEntry::File(bytes) => fs::write(directory.join(path), bytes).map(|()| files += 1)?,
-            SnapshotEntry::Symlink(target) if target != WHITEOUT && target != FIFO => {
-                symlink(target, directory.join(path))?
-            }
+            SnapshotEntry::Symlink(target) if target != WHITEOUT => symlink(target, directory.join(path))?,
             _ => {}
         }
     }

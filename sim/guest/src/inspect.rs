@@ -10,7 +10,10 @@ type Listener = Rc<dyn Fn(&Line<'_>)>;
 type RecordListener = Box<dyn Fn(&[u8])>;
 
 /// A file of every machine that keeps nothing: its lines go to [`on_record`], so no crash or full disk loses one.
+/// It passes for a terminal, so that C's stdio and its kin hold no line back.
 pub const RECORDS: &str = "/dev/seedstorm/sdk.jsonl";
+/// Its directory. Other files in it lie on the machine's disk.
+pub(crate) const OUTPUT_DIRECTORY: &str = "/dev/seedstorm";
 
 thread_local! {
     static RECORD: RefCell<Option<RecordListener>> = const { RefCell::new(None) };

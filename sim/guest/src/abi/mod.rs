@@ -55,8 +55,9 @@ pub enum Fault {
     Unmodelled(String),
     /// A thread neither makes a system call nor provably waits.
     #[error(
-        "ran for {limit:?} of CPU time without a system call. If it only computes, raise the compute limit. If it \
-         waits for another thread in a loop that counts, it cannot be simulated"
+        "ran for {limit:?} of CPU time without a system call. If it only computes, raise `compute_limit` \
+         (`--compute-limit` of `seedstorm exec`). If it waits for another thread in a loop that counts, it cannot be \
+         simulated"
     )]
     Spins {
         /// The machine's compute limit.
@@ -68,7 +69,10 @@ pub enum Fault {
     )]
     HostFileChanged(std::path::PathBuf),
     /// The processes of a machine hold more than its memory.
-    #[error("exceeded the machine's memory limit of {limit_mib} MiB. Raise the limit if it needs that much")]
+    #[error(
+        "exceeded the machine's memory limit of {limit_mib} MiB. If it needs that much, raise `memory_mib` \
+         (`--memory` of `seedstorm exec`)"
+    )]
     OutOfMemory {
         /// The machine's memory.
         limit_mib: u64,

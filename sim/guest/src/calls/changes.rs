@@ -1,19 +1,20 @@
 //! Changes of names and attributes.
 
-use crate::abi::{Result, Unit, fail};
-use crate::files::DeviceFile;
-use crate::fs::{Device, Found, Tree, path_of};
+use super::descriptors::is_records;
+use crate::abi::{Result, Unit, fail, fail_if};
+use crate::fs::{Device, Found, Node, path_of};
 use crate::tasks::Thread;
 use crate::trigger::Deed;
-use kernel::disk::SetTime;
+use kernel::disk::{At, Disk, OpenFile, SetTime};
 use libc::*;
+use std::io;
 use std::time::{Duration, UNIX_EPOCH};
 
 calls! { |thread|
-    mkdir(path: Text, mode: Mode) => thread.make(AT_FDCWD, path, S_IFDIR | mode & !S_IFMT).await;
-    mkdirat(directory: Fd, path: Text, mode: Mode) => thread.make(directory, path, S_IFDIR | mode & !S_IFMT).await;
-    mknod(path: Text, mode: Mode) => thread.make(AT_FDCWD, path, mode).await;
-    mknodat(directory: Fd, path: Text, mode: Mode) => thread.make(directory, path, mode).await;
+    mkdir(path: Text, mode: Mode) => thread.make_directory(AT_FDCWD, path, mode).await;
+    mkdirat(directory: Fd, path: Text, mode: Mode) => thread.make_directory(directory, path, mode).await;
+    mknod(path: Text, mode: Mode) => thread.make_node(AT_FDCWD, path, mode).await;
+    mknodat(directory: Fd, path: Text, mode: Mode) => thread.make_node(directory, path, mode).await;
     symlink(target: Text, path: Text) => thread.symlink(target, AT_FDCWD, path).await;
     symlinkat(target: Text, directory: Fd, path: Text) => thread.symlink(target, directory, path).await;
     link(old: Text, new: Text) => thread.link((AT_FDCWD, old), (AT_FDCWD, new), 0).await;
@@ -25,12 +26,8 @@ calls! { |thread|
     renameat(from: Fd, old: Text, to: Fd, new: Text) => thread.move_name((from, old), (to, new), 0).await;
     renameat2(from: Fd, old: Text, to: Fd, new: Text, flags: Flags) =>
         thread.move_name((from, old), (to, new), flags).await;
-    truncate(path: Text, len: Size) => thread.set_at(AT_FDCWD, path, 0, Attribute::Len(len)).await;
-    ftruncate(fd: Fd, len: Size) => match thread.process.file(fd)?.downcast::<DeviceFile>().map(|it| it.device) {
-        // Antithesis's SDK for Go writes nothing to a file that it cannot empty.
-        Some(Device::Records) => Ok(()),
-        _ => thread.change_file(fd, Deed::Change, |file| Ok(file.set_len(len)?)).await,
-    };
+    truncate(path: Text, len: Size) => thread.set_at(AT_FDCWD, path, 0, new_len(len)?).await;
+    ftruncate(fd: Fd, len: Size) => thread.set_open(fd, new_len(len)?).await;
     chmod(path: Text, mode: Mode) => thread.set_at(AT_FDCWD, path, 0, Attribute::Mode(mode)).await;
     fchmodat(directory: Fd, path: Text, mode: Mode) => thread.set_at(directory, path, 0, Attribute::Mode(mode)).await;
     fchmod(fd: Fd, mode: Mode) => thread.set_open(fd, Attribute::Mode(mode)).await;
@@ -58,22 +55,48 @@ enum Attribute {
     Times(SetTime, SetTime),
 }
 
+impl Attribute {
+    fn apply_to(self, file: &OpenFile) -> Result<()> {
+        Ok(match self {
+            Attribute::Len(len) => file.set_len(len),
+            Attribute::Mode(mode) => file.chmod(mode),
+            Attribute::Owner([uid, gid]) => file.chown(uid, gid),
+            Attribute::Times(accessed, modified) => file.set_times(accessed, modified),
+        }?)
+    }
+}
+
+fn new_len(len: u64) -> Result<Attribute> {
+    fail_if(len.cast_signed() < 0, EINVAL).map(|()| Attribute::Len(len))
+}
+
 fn owner(uid: i32, gid: i32) -> Attribute {
     Attribute::Owner([uid, gid].map(|id| (id != -1).then_some(id.cast_unsigned())))
 }
 
 fn new_times(times: Option<[[u64; 2]; 2]>, unit: Unit) -> Result<Attribute> {
+    let has_words = matches!(unit, Unit::Nanos);
     let one = |index: usize| match times.map(|times| (times[index], times[index][1].cast_signed())) {
-        None | Some((_, UTIME_NOW)) => Ok(SetTime::Now),
-        Some((_, UTIME_OMIT)) => Ok(SetTime::Omit),
+        None => Ok(SetTime::Now),
+        Some((_, UTIME_NOW)) if has_words => Ok(SetTime::Now),
+        Some((_, UTIME_OMIT)) if has_words => Ok(SetTime::Omit),
         Some((time, _)) => unit.decode(time).map(|ns| SetTime::To(UNIX_EPOCH + Duration::from_nanos(ns))),
     };
     Ok(Attribute::Times(one(0)?, one(1)?))
 }
 
 impl Thread {
-    fn find_name(&self, (directory, path): (i32, u64)) -> Result<Found> {
-        self.find_at(directory, path, AT_SYMLINK_NOFOLLOW)
+    /// The last name itself, whatever it is, and whether a slash follows it.
+    fn find_name(&self, (directory, path): (i32, u64)) -> Result<(Found, bool)> {
+        let path = self.path(path)?;
+        let len = path.iter().rposition(|byte| *byte != b'/').map_or(path.len(), |last| last + 1);
+        Ok((self.find(directory, &path[..len], false)?, len < path.len()))
+    }
+
+    /// The place for something new that is no directory.
+    fn find_place(&self, name: (i32, u64)) -> Result<Found> {
+        let (found, has_slash) = self.find_name(name)?;
+        fail_if(has_slash && !found.exists(), ENOENT).map(|()| found)
     }
 
     /// Fails if a path ends with `.` or `..`: those cannot be removed or moved, and resolving them loses that fact.
@@ -85,67 +108,82 @@ impl Thread {
         }
     }
 
-    async fn change_name(
-        &self,
-        name: (i32, u64),
-        change: impl FnOnce(&Tree<'_>, &Found) -> Result<()>,
-    ) -> Result<()> {
-        self.change_paths(Deed::Change, [self.find_name(name)?], |tree, [found]| change(tree, found)).await
+    async fn create(&self, place: Found, make: impl FnOnce(&Disk, At<'_>) -> io::Result<()>) -> Result<()> {
+        self.change_paths(Deed::Change, [place], |tree, [place]| tree.create(place, make)).await
     }
 
-    async fn make(&self, directory: i32, path: u64, mode: u32) -> Result<()> {
-        self.change_name((directory, path), |tree, found| match mode & S_IFMT {
-            S_IFDIR => tree.create(found, |disk, at| disk.mkdir_at(at, mode & !S_IFMT)),
-            S_IFIFO => tree.create_fifo(found),
-            0 | S_IFREG => tree.create(found, |disk, at| disk.open_at(at, O_CREAT, mode).map(drop)),
-            _ => fail(EPERM),
-        })
-        .await
+    async fn make_directory(&self, directory: i32, path: u64, mode: u32) -> Result<()> {
+        self.create(self.find_name((directory, path))?.0, |disk, at| disk.mkdir_at(at, mode)).await
+    }
+
+    async fn make_node(&self, directory: i32, path: u64, mode: u32) -> Result<()> {
+        self.create(self.find_place((directory, path))?, |disk, at| disk.mknod_at(at, mode)).await
     }
 
     async fn symlink(&self, target: u64, directory: i32, path: u64) -> Result<()> {
         let target = self.path(target)?;
-        self.change_name((directory, path), |tree, found| {
-            tree.create(found, |disk, at| disk.symlink_at(path_of(&target), at))
-        })
-        .await
+        self.create(self.find_place((directory, path))?, |disk, at| disk.symlink_at(path_of(&target), at))
+            .await
     }
 
     async fn link(&self, (directory, path): (i32, u64), new: (i32, u64), flags: i32) -> Result<()> {
+        fail_if(flags & !(AT_SYMLINK_FOLLOW | AT_EMPTY_PATH) != 0, EINVAL)?;
         let flags = if flags & AT_SYMLINK_FOLLOW == 0 { flags | AT_SYMLINK_NOFOLLOW } else { flags };
-        let both = [self.find_at(directory, path, flags)?, self.find_name(new)?];
+        let both = [self.find_at(directory, path, flags)?, self.find_place(new)?];
         self.change_paths(Deed::Change, both, |tree, [old, new]| tree.link(old, new)).await
     }
 
     async fn remove(&self, directory: i32, path: u64, flags: i32) -> Result<()> {
-        self.refuse_dots(path, if flags & AT_REMOVEDIR == 0 { [EISDIR; 2] } else { [EINVAL, ENOTEMPTY] })?;
-        self.change_name((directory, path), |tree, found| tree.remove(found, flags & AT_REMOVEDIR != 0)).await
+        fail_if(flags & !AT_REMOVEDIR != 0, EINVAL)?;
+        let (found, has_slash) = self.find_name((directory, path))?;
+        self.refuse_dots(path, if flags == 0 { [EISDIR; 2] } else { [EINVAL, ENOTEMPTY] })?;
+        let found = if has_slash { found.directory()? } else { found };
+        self.change_paths(Deed::Change, [found], |tree, [found]| tree.remove(found, flags != 0)).await
     }
 
     async fn move_name(&self, old: (i32, u64), new: (i32, u64), flags: i32) -> Result<()> {
+        let flags = flags.cast_unsigned();
+        fail_if(![0, RENAME_NOREPLACE, RENAME_EXCHANGE].contains(&flags), EINVAL)?;
+        let ((from, from_has_slash), (to, to_has_slash)) = (self.find_name(old)?, self.find_name(new)?);
         [old.1, new.1].into_iter().try_for_each(|path| self.refuse_dots(path, [EBUSY; 2]))?;
-        let both = [self.find_name(old)?, self.find_name(new)?];
-        self.change_paths(Deed::Rename, both, |tree, [old, new]| tree.rename(old, new, flags.cast_unsigned()))
-            .await
+        let behind_new_slash = if flags == RENAME_EXCHANGE { &to } else { &from };
+        for (found, has_slash) in [(&from, from_has_slash), (behind_new_slash, to_has_slash)] {
+            fail_if(has_slash && found.exists() && !found.is_directory(), ENOTDIR)?;
+        }
+        self.change_paths(Deed::Rename, [from, to], |tree, [old, new]| tree.rename(old, new, flags)).await
     }
 
     async fn set_times(&self, directory: i32, path: u64, times: u64, unit: Unit, flags: i32) -> Result<()> {
-        let times = new_times(self.memory().get_optional(times)?, unit)?;
-        if path == 0 {
-            self.set_open(directory, times).await
-        } else {
-            self.set_at(directory, path, flags, times).await
+        match new_times(self.memory().get_optional(times)?, unit)? {
+            Attribute::Times(SetTime::Omit, SetTime::Omit) => Ok(()),
+            times if path != 0 || directory == AT_FDCWD => self.set_at(directory, path, flags, times).await,
+            _ if flags != 0 => fail(EINVAL),
+            times => self.set_open(directory, times).await,
         }
     }
 
     async fn set_at(&self, directory: i32, path: u64, flags: i32, attribute: Attribute) -> Result<()> {
+        fail_if(flags & !(AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH) != 0, EINVAL)?;
         self.set(self.find_at(directory, path, flags)?, attribute).await
     }
 
     async fn set(&self, found: Found, attribute: Attribute) -> Result<()> {
-        // Pipes and devices keep no attributes.
-        if matches!(self.status_of(&found)?.kind(), S_IFIFO | S_IFCHR) {
-            return Ok(());
+        let status = self.status_of(&found)?;
+        match (found.node(), attribute) {
+            // An SDK may write nothing to a file that it cannot empty or give a mode.
+            (Some(Node::Device(Device::Records)), _) => return Ok(()),
+            (_, Attribute::Len(_)) if !matches!(status.kind(), S_IFREG | S_IFDIR) => return fail(EINVAL),
+            (_, Attribute::Len(len)) if len > status.size => self.check_file_size(len)?,
+            // Devices are root's. They and pipes without a name are open to all, and keep no attributes.
+            (Some(Node::Device(_)), Attribute::Mode(_) | Attribute::Owner([Some(_), _] | [_, Some(_)])) => {
+                return fail_if(self.process.owner()[0] != 0, EPERM);
+            }
+            (Some(Node::Device(_)), _) => return Ok(()),
+            (Some(Node::Descriptor { pid, fd, .. }), _) => {
+                let description = self.system.process(*pid)?.file(*fd)?;
+                return description.file.on_disk().map_or(Ok(()), |file| attribute.apply_to(file));
+            }
+            _ => {}
         }
         self.change_paths(Deed::Change, [found], |tree, [found]| {
             let (disk, at) = (tree.copy_up(found)?, found.at());
@@ -160,23 +198,18 @@ impl Thread {
     }
 
     async fn set_open(&self, fd: i32, attribute: Attribute) -> Result<()> {
-        let description = self.process.file(fd)?;
-        if description.file.on_disk().is_none() {
-            let name = description.file.name();
-            return if name.is_absolute() {
-                self.set(self.tree().find(&name, false)?, attribute).await
-            } else {
-                Ok(())
-            };
+        let description = self.opened(fd)?;
+        if let Attribute::Len(len) = attribute
+            && !is_records(&description)
+        {
+            let status = description.status()?;
+            fail_if(status.kind() != S_IFREG || !description.is_writable(), EINVAL)?;
+            self.check_file_size(if len > status.size { len } else { 0 })?;
         }
-        self.change_file(fd, Deed::Change, |file| {
-            Ok(match attribute {
-                Attribute::Len(len) => file.set_len(len),
-                Attribute::Mode(mode) => file.chmod(mode),
-                Attribute::Owner([uid, gid]) => file.chown(uid, gid),
-                Attribute::Times(accessed, modified) => file.set_times(accessed, modified),
-            }?)
-        })
-        .await
+        if description.file.on_disk().is_some() {
+            return self.change_file(fd, Deed::Change, |file| attribute.apply_to(file)).await;
+        }
+        let name = description.file.name();
+        if name.is_absolute() { self.set(self.tree().find(&name, false)?, attribute).await } else { Ok(()) }
     }
 }

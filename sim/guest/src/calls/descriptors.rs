@@ -1,9 +1,11 @@
 //! Making, copying, configuring and closing descriptors.
 
 use crate::abi::{OrErrno, PAGE, Result, fail, fail_if};
-use crate::files::{Description, EventFd, File, Pipe, PipeEnd, Socket};
+use crate::files::{Description, DeviceFile, EventFd, File, Pipe, PipeEnd, Socket};
+use crate::fs::Device;
 use crate::tasks::Thread;
 use libc::*;
+use std::rc::Rc;
 
 calls! { |thread|
     close(fd: Fd) => thread.process.close(fd);
@@ -30,13 +32,27 @@ fn set_status_flags(description: &Description, flags: i32) -> Result<()> {
     Ok(description.file.on_disk().map_or(Ok(()), |file| file.set_flags(flags))?)
 }
 
+pub(super) fn is_records(description: &Description) -> bool {
+    description.downcast::<DeviceFile>().is_some_and(|file| file.device == Device::Records)
+}
+
 impl Thread {
+    /// A descriptor that does more than name a path.
+    pub(super) fn opened(&self, fd: i32) -> Result<Rc<Description>> {
+        Some(self.process.file(fd)?).filter(|it| it.flags.get() & O_PATH == 0).or_errno(EBADF)
+    }
+
     fn set_close_on_exec(&self, fd: i32, closes: bool) -> Result<()> {
         self.process.state().descriptors.slot(fd).map(|slot| slot.closes_on_exec = closes)
     }
 
     fn close_range(&self, range: std::ops::RangeInclusive<u32>, flags: i32) -> Result<()> {
-        fail_if(range.is_empty(), EINVAL)?;
+        fail_if(
+            range.is_empty() || flags as u32 & !(CLOSE_RANGE_CLOEXEC | CLOSE_RANGE_UNSHARE) != 0,
+            EINVAL,
+        )?;
+        // Threads always share their descriptors.
+        fail_if(flags as u32 & CLOSE_RANGE_UNSHARE != 0 && self.process.threads().len() > 1, ENOMEM)?;
         let open: Vec<i32> = self.process.state().descriptors.iter().map(|(fd, _)| fd).collect();
         open.into_iter().filter(|fd| range.contains(&fd.cast_unsigned())).try_for_each(|fd| {
             if flags as u32 & CLOSE_RANGE_CLOEXEC == 0 {
@@ -48,7 +64,7 @@ impl Thread {
     }
 
     fn duplicate(&self, old: i32, new: i32, flags: i32) -> Result<i32> {
-        fail_if(old == new, EINVAL)?;
+        fail_if(old == new || flags & !O_CLOEXEC != 0, EINVAL)?;
         fail_if(new as u64 >= self.process.descriptor_limit(), EBADF)?;
         let description = self.process.file(old)?;
         // It need not be open.
@@ -70,13 +86,15 @@ impl Thread {
     }
 
     fn open_eventfd(&self, count: i32, flags: i32) -> Result<i32> {
+        fail_if(flags & !(EFD_SEMAPHORE | EFD_CLOEXEC | EFD_NONBLOCK) != 0, EINVAL)?;
         let file = EventFd::new(count.cast_unsigned().into(), flags & EFD_SEMAPHORE != 0);
         self.process.open(file, O_RDWR | flags & !EFD_SEMAPHORE)
     }
 
     fn fcntl(&self, fd: i32, command: i32, value: i32) -> Result<i32> {
         const MOST_PIPE_BYTES: u64 = 1 << 20;
-        let description = self.process.file(fd)?;
+        let suits_a_path = matches!(command, F_DUPFD | F_DUPFD_CLOEXEC | F_GETFD | F_SETFD | F_GETFL);
+        let description = if suits_a_path { self.process.file(fd) } else { self.opened(fd) }?;
         match command {
             F_DUPFD | F_DUPFD_CLOEXEC if (value as u64) < self.process.descriptor_limit() => {
                 self.process.install(description, value, command == F_DUPFD_CLOEXEC)
@@ -90,8 +108,11 @@ impl Thread {
             F_GETPIPE_SZ | F_SETPIPE_SZ => {
                 let capacity = &description.downcast::<PipeEnd>().or_errno(EBADF)?.pipe.capacity;
                 if command == F_SETPIPE_SZ {
+                    fail_if(value.cast_unsigned() > 1 << 31, EINVAL)?;
                     fail_if(value as u64 > MOST_PIPE_BYTES, EPERM)?;
-                    capacity.set((value as u64).max(PAGE).next_power_of_two() as usize);
+                    let bytes = (value as u64).max(PAGE).next_power_of_two() as usize;
+                    fail_if(bytes < description.file.unread_bytes()?, EBUSY)?;
+                    capacity.set(bytes);
                 }
                 Ok(capacity.get() as i32)
             }
@@ -100,7 +121,7 @@ impl Thread {
     }
 
     fn ioctl(&self, fd: i32, request: u64, value: u64) -> Result<()> {
-        let description = self.process.file(fd)?;
+        let description = self.opened(fd)?;
         let switch = |flag: i32| {
             let wanted = if self.memory().get::<i32>(value)? == 0 { 0 } else { flag };
             set_status_flags(&description, description.flags.get() & !flag | wanted)
@@ -113,7 +134,10 @@ impl Thread {
             SIOCGIFNAME..=SIOCGIFINDEX if description.downcast::<Socket>().is_some() => {
                 self.ask_interface(request, value)
             }
-            // Nothing is a terminal, and the file system has no requests of its own.
+            // glibc's stdio asks the first, and musl's the second, before it writes line by line.
+            TCGETS if is_records(&description) => self.memory().put(value, [0u32; 9]),
+            TIOCGWINSZ if is_records(&description) => self.memory().put(value, [0u16; 4]),
+            // Nothing else is a terminal, and the file system has no requests of its own.
             _ => fail(ENOTTY),
         }
     }

@@ -1,25 +1,40 @@
 //! Syncs and space, and what surrounds every change of the disk: its delays, its crash point and the triggers.
 
-use crate::abi::{Mount, OrErrno, PAGE, Result, Stop, fail};
+use super::descriptors::is_records;
+use crate::abi::{Mount, OrErrno, PAGE, Result, Stop, fail, fail_if};
 use crate::files::{Directory, DiskFile, ReadOnlyFile};
 use crate::fs::{Found, Tree};
 use crate::tasks::Thread;
 use crate::trigger::{self, Deed};
 use kernel::disk::OpenFile;
 use libc::*;
+use std::io;
 use std::path::{Path, PathBuf};
 
 calls! { |thread|
     fsync(fd: Fd) => thread.sync(fd, true).await;
     fdatasync(fd: Fd) => thread.sync(fd, false).await;
     sync() => thread.sync_disk().await;
-    syncfs(_fd: Fd) => thread.sync_disk().await;
+    syncfs(fd: Fd) => {
+        let is_on_disk = thread.opened(fd)?.status()?.file_system == Mount::DISK.device;
+        if is_on_disk { thread.sync_disk().await } else { Ok(()) }
+    };
     // It makes nothing durable on Linux either.
-    sync_file_range(fd: Fd, _offset: Size, _len: Size, _flags: Flags) => thread.process.file(fd).map(drop);
-    fadvise64(fd: Fd, _offset: Size, _len: Size, _advice: Int) => thread.process.file(fd).map(drop);
-    readahead(fd: Fd, _offset: Size, _len: Size) => thread.process.file(fd).map(drop);
-    fallocate(fd: Fd, mode: Flags, offset: Size, len: Size) =>
-        thread.change_file(fd, Deed::Change, |file| Ok(file.allocate(mode, offset, len)?)).await;
+    sync_file_range(fd: Fd, offset: Size, len: Size, flags: Flags) => {
+        let kind = thread.opened(fd)?.status()?.kind();
+        fail_if(flags & !7 != 0 || offset.saturating_add(len) > i64::MAX as u64, EINVAL)?;
+        fail_if(!matches!(kind, S_IFREG | S_IFDIR), ESPIPE)
+    };
+    fadvise64(fd: Fd, _offset: Size, len: Size, advice: Int) => {
+        fail_if(thread.opened(fd)?.status()?.kind() == S_IFIFO, ESPIPE)?;
+        fail_if(len.cast_signed() < 0 || !(POSIX_FADV_NORMAL..=POSIX_FADV_NOREUSE).contains(&advice), EINVAL)
+    };
+    readahead(fd: Fd, _offset: Size, _len: Size) => {
+        let description = thread.opened(fd)?;
+        fail_if(!description.is_readable(), EBADF)?;
+        fail_if(description.status()?.kind() != S_IFREG, EINVAL)
+    };
+    fallocate(fd: Fd, mode: Flags, offset: Size, len: Size) => thread.allocate(fd, mode, offset, len).await;
     statfs(path: Text, status: Pointer) => {
         let found = thread.find_at(AT_FDCWD, path, 0)?;
         found.status().and_then(|_| thread.put_space(&found.path, status))
@@ -83,29 +98,55 @@ impl Thread {
         self.apply(deed, || vec![description.file.name()], || change(file))
     }
 
-    pub(super) async fn sync_file(&self, file: &OpenFile, is_full: bool) -> Result<()> {
+    pub(super) async fn sync_file(
+        &self,
+        file: &OpenFile,
+        sync: impl FnOnce(&OpenFile) -> io::Result<()>,
+    ) -> Result<()> {
         self.system.world.wait_for_disk().await;
-        self.apply(
-            Deed::Sync,
-            || Vec::from_iter(file.path()),
-            || Ok(if is_full { file.sync_all() } else { file.sync() }?),
-        )
+        self.apply(Deed::Sync, || Vec::from_iter(file.path()), || Ok(sync(file)?))
     }
 
     async fn sync(&self, fd: i32, is_full: bool) -> Result<()> {
-        let mut description = self.process.file(fd)?;
-        if description.file.on_disk().is_none() {
-            if description.downcast::<Directory>().is_none()
-                && description.downcast::<ReadOnlyFile>().is_none()
-            {
-                return fail(EINVAL);
-            }
+        let description = self.opened(fd)?;
+        let file = if let Some(file) = description.file.on_disk() {
+            Some(file.clone())
+        } else if let Some(file) = description.downcast::<ReadOnlyFile>() {
+            file.copy.get().cloned()
+        } else if description.downcast::<Directory>().is_some() {
             // It may have been copied to the disk since it was opened.
-            description =
-                self.open_found(&self.tree().find(&description.file.name(), false)?, O_RDONLY, 0)?;
+            let found = self.tree().find(&description.file.name(), false)?;
+            self.open_found(&found, O_RDONLY, 0)?.file.on_disk().cloned()
+        } else {
+            return fail_if(!is_records(&description), EINVAL);
+        };
+        let Some(file) = file else { return Ok(()) };
+        self.sync_file(&file, if is_full { OpenFile::sync_all } else { OpenFile::sync }).await
+    }
+
+    async fn allocate(&self, fd: i32, mode: i32, offset: u64, len: u64) -> Result<()> {
+        let description = self.opened(fd)?;
+        fail_if(offset.cast_signed() < 0 || len.cast_signed() <= 0, EINVAL)?;
+        fail_if(!description.is_writable(), EBADF)?;
+        let status = description.status()?;
+        fail_if(status.kind() != S_IFREG, if status.kind() == S_IFIFO { ESPIPE } else { ENODEV })?;
+        if mode == 0 && offset + len > status.size {
+            self.check_file_size(offset + len)?;
         }
-        let Some(file) = description.file.on_disk() else { return Ok(()) };
-        self.sync_file(file, is_full).await
+        self.change_file(fd, Deed::Change, |file| Ok(file.allocate(mode, offset, len)?)).await
+    }
+
+    /// Fails, with a signal, if the process may not make a file this long.
+    pub(super) fn check_file_size(&self, len: u64) -> Result<()> {
+        if len <= self.soft_limit(RLIMIT_FSIZE) {
+            return Ok(());
+        }
+        self.process.signal(self.own_signal(SIGXFSZ, SI_USER), Some(self));
+        fail(EFBIG)
+    }
+
+    pub(super) fn soft_limit(&self, resource: u32) -> u64 {
+        self.process.state().limits[resource as usize][0]
     }
 
     async fn sync_disk(&self) -> Result<()> {

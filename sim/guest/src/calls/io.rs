@@ -4,6 +4,7 @@ use crate::abi::{OrErrno, Result, Stop, fail, fail_if};
 use crate::files::{Description, READABLE, Socket, WRITABLE};
 use crate::tasks::{Restart, Thread};
 use crate::trigger::{self, Deed};
+use kernel::disk::OpenFile;
 use kernel::net::Family;
 use libc::*;
 use std::io::SeekFrom;
@@ -25,7 +26,7 @@ calls! { |thread|
     pwritev2(fd: Fd, buffers: Inputs, count: Size, offset: Size, _high: Size, flags: Flags) =>
         thread.write(fd, &thread.gather_from(buffers, count)?, flagged_offset(offset, flags)?).await;
     sendfile(to: Fd, from: Fd, offset: Pointer, len: Size) => thread.send_file(to, from, offset, len).await;
-    lseek(fd: Fd, offset: Size, whence: Int) => seek(&*thread.process.file(fd)?, offset, whence);
+    lseek(fd: Fd, offset: Size, whence: Int) => seek(&*thread.opened(fd)?, offset, whence);
 }
 
 /// What one call moves at most. Linux has such a limit too, at 2 GiB.
@@ -42,11 +43,16 @@ fn flagged_offset(offset: u64, flags: i32) -> Result<Option<u64>> {
     fail_if(flags != 0, EOPNOTSUPP).map(|()| (offset != u64::MAX).then_some(offset))
 }
 
+fn check_offset(offset: Option<u64>) -> Result<()> {
+    fail_if(offset.is_some_and(|offset| offset.cast_signed() < 0), EINVAL)
+}
+
 fn seek(description: &Description, offset: u64, whence: i32) -> Result {
     description.file.seek(match whence {
         SEEK_SET => SeekFrom::Start(offset),
         SEEK_CUR => SeekFrom::Current(offset.cast_signed()),
         SEEK_END => SeekFrom::End(offset.cast_signed()),
+        SEEK_DATA | SEEK_HOLE if description.file.events().is_some() => return fail(ESPIPE),
         // As a file system that does not tell of holes.
         SEEK_DATA | SEEK_HOLE if offset >= description.status()?.size => return fail(ENXIO),
         SEEK_DATA => SeekFrom::Start(offset),
@@ -58,7 +64,8 @@ fn seek(description: &Description, offset: u64, whence: i32) -> Result {
 impl Thread {
     pub(super) fn buffers(&self, array: u64, count: u64) -> Result<Vec<Buffer>> {
         fail_if(count > UIO_MAXIOV as u64, EINVAL)?;
-        self.memory().read(array, count)
+        let buffers: Vec<Buffer> = self.memory().read(array, count)?;
+        fail_if(buffers.iter().any(|[_, len]| len.cast_signed() < 0), EINVAL).map(|()| buffers)
     }
 
     pub(super) fn gather(&self, buffers: &[Buffer]) -> Result<Vec<u8>> {
@@ -110,6 +117,7 @@ impl Thread {
     }
 
     async fn read(&self, fd: i32, buffers: &[Buffer], offset: Option<u64>) -> Result<usize> {
+        check_offset(offset)?;
         self.scatter(buffers, &self.take(&*self.process.file(fd)?, room(buffers), offset).await?)
     }
 
@@ -121,14 +129,37 @@ impl Thread {
     }
 
     async fn write(&self, fd: i32, bytes: &[u8], offset: Option<u64>) -> Result<usize> {
+        check_offset(offset)?;
         let description = self.process.file(fd)?;
         fail_if(!description.is_writable(), EBADF)?;
         let file = &description.file;
         let write = |bytes: &[u8]| offset.map_or_else(|| file.write(bytes), |at| file.write_at(at, bytes));
         match file.on_disk() {
-            Some(_) => self.change_file(fd, Deed::Write, |_| write(bytes)).await,
+            Some(_) => {
+                self.change_file(fd, Deed::Write, |file| write(self.within_size_limit(file, bytes, offset)?))
+                    .await
+            }
             None => self.write_all(&description, bytes, 0, write).await,
         }
+    }
+
+    /// What `RLIMIT_FSIZE` leaves of a write.
+    fn within_size_limit<'a>(
+        &self,
+        file: &OpenFile,
+        bytes: &'a [u8],
+        offset: Option<u64>,
+    ) -> Result<&'a [u8]> {
+        let limit = self.soft_limit(RLIMIT_FSIZE);
+        if limit == RLIM_INFINITY || bytes.is_empty() {
+            return Ok(bytes);
+        }
+        let start = match offset {
+            _ if file.flags() & O_APPEND != 0 => file.size_bytes()?,
+            Some(offset) => offset,
+            None => file.seek(SeekFrom::Current(0))?,
+        };
+        self.check_file_size(start + 1).map(|()| &bytes[..bytes.len().min((limit - start) as usize)])
     }
 
     /// To a pipe or a socket. A write that may block goes on until all is written, or something ends it.
@@ -163,9 +194,15 @@ impl Thread {
 
     async fn send_file(&self, to: i32, from: i32, offset: u64, len: u64) -> Result<usize> {
         const CHUNK: u64 = 1 << 18;
-        let source = self.process.file(from)?;
-        let position = source.file.seek(SeekFrom::Current(0)).or(fail(EINVAL))?;
-        let (start, mut done) = (self.memory().get_optional(offset)?.unwrap_or(position), 0);
+        let given = self.memory().get_optional(offset)?;
+        let (source, target) = (self.process.file(from)?, self.process.file(to)?);
+        fail_if(!source.is_readable() || !target.is_writable(), EBADF)?;
+        let position =
+            source.file.seek(SeekFrom::Current(0)).or(fail(if offset == 0 { EINVAL } else { ESPIPE }))?;
+        check_offset(given)?;
+        let appends = target.flags.get() & O_APPEND != 0 && target.status()?.kind() != S_IFIFO;
+        fail_if(appends || len.cast_signed() < 0 || source.status()?.kind() == S_IFDIR, EINVAL)?;
+        let (start, mut done) = (given.unwrap_or(position), 0);
         // Until a write falls short: with edge-triggered epoll, a program takes that for a full socket.
         while done < len.min(MOST_BYTES) {
             let bytes = self.take(&source, CHUNK.min(len - done), Some(start + done)).await?;

@@ -1,18 +1,21 @@
-//! Advisory locks. Those on a file that is only in the read-only layer are always granted.
+//! Advisory locks.
 
-use crate::abi::{OrErrno, Record, Result, fail};
-use crate::tasks::{Restart, Thread};
+use crate::abi::{FileId, OrErrno, Record, Result, fail, fail_if};
+use crate::files::Description;
+use crate::fs::LockRequest;
+use crate::tasks::{Process, Restart, Thread};
 use kernel::disk::{LockKind, LockOwner, OpenFile, RecordLock};
 use libc::*;
-use std::io::{self, ErrorKind, SeekFrom};
+use std::any::Any;
+use std::io::SeekFrom;
 use std::ops::Range;
+use std::rc::Rc;
 
 calls! { |thread|
     flock(fd: Fd, operation: Flags) => {
-        let description = thread.process.file(fd)?;
         let kind = lock_kind(operation & !LOCK_NB, [LOCK_SH, LOCK_EX, LOCK_UN])?;
-        let lock = || description.file.on_disk().map_or(Ok(()), |file| file.flock(kind));
-        thread.acquire(operation & LOCK_NB == 0, lock).await
+        let description = thread.opened(fd)?;
+        thread.acquire(operation & LOCK_NB == 0, || Ok(thread.lockable(&description)?.flock(kind)?)).await
     };
 }
 
@@ -21,15 +24,16 @@ fn lock_kind(given: i32, shared_exclusive_none: [i32; 3]) -> Result<Option<LockK
     Ok([Some(LockKind::Shared), Some(LockKind::Exclusive), None][index])
 }
 
-fn locked_range(file: &OpenFile, whence: i32, start: i64, len: i64) -> Result<Range<u64>> {
+fn locked_range(description: &Description, whence: i32, start: i64, len: i64) -> Result<Range<u64>> {
     let base = match whence {
         SEEK_SET => 0,
-        SEEK_CUR => file.seek(SeekFrom::Current(0))?,
-        SEEK_END => file.size_bytes()?,
+        SEEK_CUR => description.file.seek(SeekFrom::Current(0)).unwrap_or(0),
+        SEEK_END => description.status()?.size,
         _ => return fail(EINVAL),
     };
-    let start = base.checked_add_signed(start).or_errno(EINVAL)?;
+    let start = u64::try_from(base.cast_signed().checked_add(start).or_errno(EOVERFLOW)?).or(fail(EINVAL))?;
     let end = if len == 0 { u64::MAX } else { start.checked_add_signed(len).or_errno(EINVAL)? };
+    fail_if(len > 0 && end > 1 << 63, EOVERFLOW)?;
     Ok(start.min(end)..start.max(end))
 }
 
@@ -45,45 +49,72 @@ fn describe(lock: Option<RecordLock>) -> Record {
     })
 }
 
+impl Process {
+    /// What a file's locks go by, unless the disk keeps them. It stays the same when the file is copied there.
+    fn stand_in_for(&self, description: &Description) -> Result<Option<FileId>> {
+        let id = self.system.mounts.copies.original_of(description.status()?.id());
+        let on_disk = description.file.on_disk().map(OpenFile::stat).transpose()?;
+        Ok(on_disk.is_none_or(|stat| stat.ino != id.1).then_some(id))
+    }
+
+    /// POSIX: closing any descriptor of a file ends the process's record locks on it.
+    pub(crate) fn release_records(&self, description: &Description) {
+        let locks = &self.system.mounts.locks;
+        let may_have_one = locks.has_stand_ins() && description.flags.get() & O_PATH == 0;
+        let stand_in = may_have_one.then(|| locks.stand_in(self.stand_in_for(description).ok()??)).flatten();
+        if let Some(file) = stand_in.as_ref().or(description.file.on_disk()) {
+            // It fails only where there are none.
+            let _ = file.lock_range(LockOwner::Process(self.pid.cast_unsigned()), None, 0..u64::MAX);
+        }
+    }
+}
+
 impl Thread {
+    /// The opening that holds a description's locks.
+    fn lockable(&self, description: &Rc<Description>) -> Result<OpenFile> {
+        let Some(id) = self.process.stand_in_for(description)? else {
+            return description.file.on_disk().cloned().or_errno(EBADF);
+        };
+        let holder: Rc<dyn Any> = description.clone();
+        let access = description.flags.get() & O_ACCMODE;
+        self.tree().open_stand_in(id, (description.id, Rc::downgrade(&holder)), access)
+    }
+
     /// The disk tells nobody when a lock is released, so a waiter looks again at growing intervals.
-    async fn acquire(&self, waits: bool, attempt: impl Fn() -> io::Result<()>) -> Result<()> {
+    async fn acquire(&self, waits: bool, mut attempt: impl FnMut() -> Result<()>) -> Result<()> {
         let mut pause_ns = 50_000;
         loop {
             match attempt() {
-                Err(error) if waits && error.kind() == ErrorKind::WouldBlock => {
-                    pause_ns = (2 * pause_ns).min(10_000_000)
-                }
-                done => return Ok(done?),
+                Err(stop) if waits && stop.is(EAGAIN) => pause_ns = (2 * pause_ns).min(10_000_000),
+                done => return done,
             }
             self.sleep(Some(self.system.clock.after(pause_ns)), Restart::IfAsked).await?;
         }
     }
 
     pub(super) async fn lock_record(&self, fd: i32, command: i32, request: u64) -> Result<()> {
-        let (description, [head, start, len]) =
-            (self.process.file(fd)?, self.memory().get::<[i64; 3]>(request)?);
-        let (kind, only_asks) = (
-            lock_kind((head as i16).into(), [F_RDLCK, F_WRLCK, F_UNLCK])?,
-            matches!(command, F_GETLK | F_OFD_GETLK),
-        );
-        let Some(file) = description.file.on_disk() else {
-            return if only_asks { self.memory().put_record(request, describe(None)) } else { Ok(()) };
-        };
-        let range = locked_range(file, ((head >> 16) as i16).into(), start, len)?;
-        let owner = if command >= F_OFD_GETLK {
-            LockOwner::Description
-        } else {
-            LockOwner::Process(self.process.pid as u32)
-        };
-        if only_asks {
-            return self
-                .memory()
-                .put_record(request, describe(file.lock_in_the_way(owner, kind.or_errno(EINVAL)?, range)?));
+        let (description, [head, start, len, named_pid]) =
+            (self.opened(fd)?, self.memory().get::<[i64; 4]>(request)?);
+        let kind = lock_kind((head as i16).into(), [F_RDLCK, F_WRLCK, F_UNLCK])?;
+        let range = locked_range(&description, ((head >> 16) as i16).into(), start, len)?;
+        let (pid, locks) = (self.process.pid.cast_unsigned(), &self.system.mounts.locks);
+        let owner = if command >= F_OFD_GETLK { LockOwner::Description } else { LockOwner::Process(pid) };
+        fail_if(owner == LockOwner::Description && named_pid as i32 != 0, EINVAL)?;
+        if matches!(command, F_GETLK | F_OFD_GETLK) {
+            let lock = self.lockable(&description)?.lock_in_the_way(owner, kind.or_errno(EINVAL)?, range)?;
+            return self.memory().put_record(request, describe(lock));
         }
-        self.acquire(matches!(command, F_SETLKW | F_OFD_SETLKW), || {
-            file.lock_range(owner, kind, range.clone())
-        })
-        .await
+        let mut waiting = None;
+        let attempt = || {
+            let file = self.lockable(&description)?;
+            let locked = file.lock_range(owner, kind, range.clone());
+            if let Some(kind) = kind.filter(|_| locked.is_err() && command == F_SETLKW) {
+                let request = LockRequest { file, pid, kind, range: range.clone() };
+                fail_if(locks.would_deadlock(&request), EDEADLK)?;
+                waiting.get_or_insert_with(|| locks.wait(self.tid(), request));
+            }
+            Ok(locked?)
+        };
+        self.acquire(matches!(command, F_SETLKW | F_OFD_SETLKW), attempt).await
     }
 }

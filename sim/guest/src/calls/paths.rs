@@ -1,14 +1,15 @@
 //! Finding, opening and inspecting files.
 
-use crate::abi::{OrErrno, Record, Result, Status, fail, fail_if};
+use crate::abi::{Mount, OrErrno, Record, Result, Status, Stop, fail, fail_if};
 use crate::files::{Description, DeviceFile, Directory, DiskFile, File, Pipe, PipeEnd, ReadOnlyFile};
-use crate::fs::{Found, Node, Tree, Upper, path_of};
+use crate::fs::{Found, Node, Tree, is_read_only, path_of};
 use crate::tasks::{Restart, Thread};
 use crate::trigger::Deed;
 use kernel::disk::Caller;
 use libc::*;
 use std::cell::Cell;
 use std::os::unix::ffi::OsStrExt;
+use std::path::Path;
 use std::rc::{Rc, Weak};
 
 calls! { |thread|
@@ -19,14 +20,17 @@ calls! { |thread|
     lstat(path: Text, status: Pointer) => thread.stat(AT_FDCWD, path, status, AT_SYMLINK_NOFOLLOW);
     fstat(fd: Fd, status: Pointer) => thread.memory().put_record(status, thread.process.file(fd)?.status()?.as_stat());
     newfstatat(directory: Fd, path: Text, status: Pointer, flags: Flags) => thread.stat(directory, path, status, flags);
-    statx(directory: Fd, path: Text, flags: Flags, _mask: Flags, status: Pointer) =>
-        thread.memory().put_record(status, thread.status_at(directory, path, flags)?.as_statx());
+    statx(directory: Fd, path: Text, flags: Flags, mask: Flags, status: Pointer) => {
+        fail_if(mask & STATX__RESERVED != 0 || flags & AT_STATX_SYNC_TYPE == AT_STATX_SYNC_TYPE, EINVAL)?;
+        thread.memory().put_record(status, thread.status_at(directory, path, flags)?.as_statx())
+    };
     access(path: Text, wanted: Int) => thread.access(AT_FDCWD, path, wanted, 0);
     faccessat(directory: Fd, path: Text, wanted: Int) => thread.access(directory, path, wanted, 0);
     faccessat2(directory: Fd, path: Text, wanted: Int, flags: Flags) => thread.access(directory, path, wanted, flags);
     readlink(path: Text, buffer: Output, len: Size) => thread.read_link(AT_FDCWD, path, buffer, len);
     readlinkat(directory: Fd, path: Text, buffer: Output, len: Size) => thread.read_link(directory, path, buffer, len);
-    getdents64(fd: Fd, buffer: Pointer, len: Size) => thread.read_directory(fd, buffer, len as u32 as usize);
+    getdents(fd: Fd, buffer: Pointer, len: Size) => thread.read_directory(fd, buffer, len as u32, old_entry);
+    getdents64(fd: Fd, buffer: Pointer, len: Size) => thread.read_directory(fd, buffer, len as u32, entry);
     chdir(path: Text) => thread.change_directory(AT_FDCWD, &thread.path(path)?);
     fchdir(fd: Fd) => thread.change_directory(fd, b".");
     getcwd(buffer: Output, len: Size) => {
@@ -38,6 +42,22 @@ calls! { |thread|
 
 fn writes(flags: i32) -> bool {
     flags & O_PATH == 0 && flags & (O_ACCMODE | O_TRUNC) != O_RDONLY
+}
+
+/// Gives what follows the inode number and the offset in a directory entry, from its name and its type.
+type EntryFormat = fn(&[u8], u8) -> Record;
+
+fn entry_len(name: &[u8]) -> usize {
+    (std::mem::offset_of!(dirent64, d_name) + name.len() + 1).next_multiple_of(8)
+}
+
+fn entry(name: &[u8], kind: u8) -> Record {
+    Record::of(entry_len(name) as u16).and(kind).bytes(name).up_to(entry_len(name) - 16)
+}
+
+/// It has the type in its last byte.
+fn old_entry(name: &[u8], kind: u8) -> Record {
+    Record::of(entry_len(name) as u16).bytes(name).up_to(entry_len(name) - 17).and(kind)
 }
 
 impl Thread {
@@ -85,6 +105,10 @@ impl Thread {
     }
 
     fn status_at(&self, directory: i32, path: u64, flags: i32) -> Result<Status> {
+        fail_if(
+            flags & !(AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH | AT_NO_AUTOMOUNT | AT_STATX_SYNC_TYPE) != 0,
+            EINVAL,
+        )?;
         if flags & AT_EMPTY_PATH != 0
             && directory != AT_FDCWD
             && matches!(self.memory().get_optional(path)?, None | Some(0u8))
@@ -100,21 +124,45 @@ impl Thread {
     }
 
     fn access(&self, directory: i32, path: u64, wanted: i32, flags: i32) -> Result<()> {
-        let found = self.find_at(directory, path, flags)?;
-        if found.is_on_disk() && found.path.parent().is_some() {
-            return Ok(self.tree().disk(&found.path).access_at(found.at(), wanted)?);
+        fail_if(wanted & !(R_OK | W_OK | X_OK) != 0, EINVAL)?;
+        fail_if(flags & !(AT_EACCESS | AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH) != 0, EINVAL)?;
+        let (found, mut tree) = (self.find_at(directory, path, flags)?, self.tree());
+        if flags & AT_EACCESS == 0 {
+            let credentials = &self.process.state().credentials;
+            (tree.caller.uid, tree.caller.gid) = (credentials.uids[0], credentials.gids[0]);
         }
-        fail_if(found.status()?.mode & 0o111 == 0 && wanted & X_OK != 0, EACCES)
+        if found.is_on_disk() && found.path.parent().is_some() {
+            return Ok(tree.disk(&found.path).access_at(found.at(), wanted)?);
+        }
+        // Everybody may read the read-only layer. Who may write is decided by the copy that this would make.
+        let (status, [uid, gid]) = (self.status_of(&found)?, tree.mounts.owner);
+        let own_bit = match &tree.caller {
+            caller if caller.uid == uid => 0o200,
+            caller if caller.gid == gid || caller.groups.contains(&gid) => 0o020,
+            _ => 0o002,
+        };
+        let is_fixed = is_read_only(&found) && found.status()?.mode & 0o002 == 0;
+        let may_write = !is_fixed && (tree.caller.uid == 0 || status.mode & own_bit != 0);
+        fail_if(wanted & W_OK != 0 && !may_write || wanted & X_OK != 0 && status.mode & 0o111 == 0, EACCES)
     }
 
     fn read_link(&self, directory: i32, path: u64, buffer: u64, len: u64) -> Result<usize> {
+        fail_if(len as i32 <= 0, EINVAL)?;
+        let is_empty = self.memory().get::<u8>(path)? == 0;
         let found = self.find_at(directory, path, AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH)?;
-        let text = found.link_text()?.as_os_str().as_bytes();
-        self.scatter(&[[buffer, len]], &text[..text.len().min(len as usize)])
+        let text = found.link_text().map_err(|stop| if is_empty { Stop::Errno(ENOENT) } else { stop })?;
+        let text = text.as_os_str().as_bytes();
+        self.scatter(&[[buffer, len]], &text[..text.len().min(len as u32 as usize)])
     }
 
     async fn open(&self, directory: i32, path: u64, flags: i32, mode: u32) -> Result<i32> {
-        fail_if(flags & O_TMPFILE == O_TMPFILE, EOPNOTSUPP)?;
+        let flags =
+            if flags & O_PATH == 0 { flags } else { flags & (O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) };
+        fail_if(flags & O_CREAT != 0 && flags & O_DIRECTORY != 0, EINVAL)?;
+        fail_if(
+            flags & O_TMPFILE == O_TMPFILE,
+            if flags & O_ACCMODE == O_RDONLY { EINVAL } else { EOPNOTSUPP },
+        )?;
         self.process.free_descriptor(0)?;
         let follows = flags & O_NOFOLLOW == 0 && flags & (O_CREAT | O_EXCL) != O_CREAT | O_EXCL;
         let path = self.path(path)?;
@@ -152,26 +200,45 @@ impl Thread {
         }
         let status = found.status()?;
         fail_if(flags & O_DIRECTORY != 0, ENOTDIR)?;
-        Ok(match (&found.upper, found.node()) {
-            (Upper::Fifo(_), _) => {
+        Ok(match found.node() {
+            None if status.kind() == S_IFIFO && flags & O_PATH == 0 => {
+                let wanted = [R_OK, W_OK, R_OK | W_OK].get((flags & O_ACCMODE) as usize).copied();
+                tree.disk(&path).access_at(found.at(), wanted.or_errno(EINVAL)?)?;
                 let mut fifos = system.fifos.borrow_mut();
                 let pipe =
                     fifos.get(&status.id()).and_then(Weak::upgrade).unwrap_or_else(|| Pipe::named(status));
                 fifos.insert(status.id(), Rc::downgrade(&pipe));
                 system.describe(pipe.open(flags), flags)
             }
-            (_, Some(Node::Descriptor { pid, fd, .. })) => system.process(*pid)?.file(*fd)?,
-            (_, Some(Node::Device(device))) => system.describe(
+            Some(Node::Link(_) | Node::Descriptor { .. }) if flags & (O_PATH | O_NOFOLLOW) == O_NOFOLLOW => {
+                return fail(ELOOP);
+            }
+            Some(Node::Descriptor { pid, fd, .. }) => self.reopen(system.process(*pid)?.file(*fd)?, flags)?,
+            Some(Node::Device(device)) => system.describe(
                 DeviceFile { device: *device, path, status, unfinished: Default::default() },
                 flags,
             ),
-            (_, Some(Node::Link(_))) if flags & O_PATH == 0 => return fail(ELOOP),
-            (_, Some(Node::File { content, .. })) if !writes(flags) => system.describe(
-                ReadOnlyFile { path, status, content: content.opened()?, position: Cell::new(0) },
-                flags,
-            ),
+            Some(Node::File { content, .. }) if !writes(flags) => {
+                let (content, copy) = (content.opened()?, system.mounts.copies.follow(status.id()));
+                system.describe(ReadOnlyFile { path, status, content, position: Cell::new(0), copy }, flags)
+            }
             _ => on_disk(tree.copy_up(found)?.open_at(found.at(), flags, mode)?),
         })
+    }
+
+    /// What has no path, through its link in `/proc/PID/fd`.
+    fn reopen(&self, old: Rc<Description>, flags: i32) -> Result<Rc<Description>> {
+        let moved = old.downcast::<ReadOnlyFile>().and_then(ReadOnlyFile::moved);
+        if let Some(DiskFile { file, opened_as, is_in_memory }) = old.downcast().or(moved.as_ref()) {
+            let mount = if *is_in_memory { Mount::MEMORY } else { Mount::DISK };
+            let file = self.tree().disk(Path::new(mount.at)).reopen(file, flags)?;
+            let file = DiskFile { file, opened_as: opened_as.clone(), is_in_memory: *is_in_memory };
+            return Ok(self.system.describe(file, flags));
+        } else if let Some(end) = old.downcast::<PipeEnd>() {
+            return Ok(self.system.describe(end.pipe.open(flags), flags));
+        }
+        // The standard streams have no offset, so a shared description is as good as a new one.
+        fail_if(old.status()?.kind() != S_IFIFO, ENXIO).map(|()| old)
     }
 
     fn open_directory(&self, found: &Found, flags: i32) -> Result<Directory> {
@@ -199,30 +266,34 @@ impl Thread {
     }
 
     pub(crate) fn change_directory(&self, start: i32, path: &[u8]) -> Result<()> {
-        let directory = self.open_directory(&self.find(start, path, true)?.directory()?, O_PATH)?;
+        let found = self.find(start, path, true)?.directory()?;
+        if found.is_on_disk() {
+            self.tree().disk(&found.path).access_at(found.at(), X_OK)?;
+        }
+        let directory = self.open_directory(&found, O_PATH)?;
         self.process.state().directory = Rc::new(directory);
         Ok(())
     }
 
-    fn read_directory(&self, fd: i32, buffer: u64, room: usize) -> Result<usize> {
-        let description = self.process.file(fd)?;
+    fn read_directory(&self, fd: i32, buffer: u64, room: u32, format: EntryFormat) -> Result<usize> {
+        let description = self.opened(fd)?;
         let directory = description.downcast::<Directory>().or_errno(ENOTDIR)?;
         if directory.position.get() == 0 || directory.entries.borrow().is_empty() {
             directory.entries.replace(self.tree().list(&directory.path()?)?);
         }
-        let mut bytes = Vec::new();
-        for (next, (name, status)) in
-            (1..).zip(&*directory.entries.borrow()).skip(directory.position.get() as usize)
-        {
-            let len = (std::mem::offset_of!(dirent64, d_name) + name.len() + 1).next_multiple_of(8);
-            if bytes.len() + len > room {
+        let (entries, mut bytes, mut position) =
+            (directory.entries.borrow(), Vec::new(), directory.position.get());
+        while let Some((name, status)) = entries.get(position as usize) {
+            if bytes.len() + entry_len(name.as_bytes()) > room as usize {
                 fail_if(bytes.is_empty(), EINVAL)?;
                 break;
             }
-            let head = Record::of([status.ino, next]).and(len as u16).and((status.kind() >> 12) as u8);
-            bytes.extend(head.bytes(name.as_bytes()).up_to(len).0);
-            directory.position.set(next);
+            position += 1;
+            bytes.extend(Record::of([status.ino, position]).0);
+            bytes.extend(format(name.as_bytes(), (status.kind() >> 12) as u8).0);
         }
-        self.memory().write(buffer, &bytes).map(|()| bytes.len())
+        self.memory().write(buffer, &bytes)?;
+        directory.position.set(position);
+        Ok(bytes.len())
     }
 }

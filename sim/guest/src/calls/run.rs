@@ -120,7 +120,9 @@ impl Thread {
     }
 
     fn fault(&self, signal: SignalInfo) -> Result<()> {
-        if cpu::emulate(&signal, self.memory(), &mut self.registers.borrow_mut(), &*self.system) {
+        if cpu::emulate(&signal, self.memory(), &mut self.registers.borrow_mut(), &*self.system)
+            || self.has_grown_for(&signal)
+        {
             return Ok(());
         }
         self.force(SignalInfo { value: 0, ..signal })

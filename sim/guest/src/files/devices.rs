@@ -17,6 +17,24 @@ pub(crate) struct DeviceFile {
 
 const LONGEST_RECORD: usize = 16 << 20;
 
+impl DeviceFile {
+    /// A line ends with its line break, or once it is a whole JSON object: not every writer adds a break.
+    fn take_in(&self, piece: &[u8]) -> Result<()> {
+        let mut line = self.unfinished.take();
+        fail_if(line.len() > LONGEST_RECORD, libc::EFBIG)?;
+        line.extend_from_slice(piece);
+        if line.ends_with(b"}") && serde_json::from_slice::<serde::de::IgnoredAny>(&line).is_ok() {
+            line.push(b'\n');
+        }
+        match &line[..] {
+            b"\n" => {}
+            [.., b'\n'] => crate::inspect::record(&line),
+            _ => drop(self.unfinished.replace(line)),
+        }
+        Ok(())
+    }
+}
+
 impl File for DeviceFile {
     fn name(&self) -> PathBuf {
         self.path.clone()
@@ -38,11 +56,7 @@ impl File for DeviceFile {
     fn write(&self, bytes: &[u8]) -> Result<usize> {
         if self.device == Device::Records {
             for piece in bytes.split_inclusive(|byte| *byte == b'\n') {
-                fail_if(self.unfinished.borrow().len() > LONGEST_RECORD, libc::EFBIG)?;
-                self.unfinished.borrow_mut().extend_from_slice(piece);
-                if piece.ends_with(b"\n") {
-                    crate::inspect::record(&self.unfinished.take());
-                }
+                self.take_in(piece)?;
             }
         }
         fail_if(self.device == Device::Full, libc::ENOSPC).map(|()| bytes.len())

@@ -2,7 +2,7 @@
 
 use super::File;
 use crate::abi::{Mount, OrErrno, Result, Status, Stop, fail};
-use crate::fs::Content;
+use crate::fs::{Content, LaterCopy};
 use crate::host::Blob;
 use crate::memory::Backing;
 use kernel::disk::OpenFile;
@@ -91,15 +91,23 @@ pub(crate) struct ReadOnlyFile {
     pub(crate) status: Status,
     pub(crate) content: Content,
     pub(crate) position: Cell<u64>,
+    pub(crate) copy: LaterCopy,
+}
+
+impl ReadOnlyFile {
+    /// The file on the disk, once somebody has changed it.
+    pub(crate) fn moved(&self) -> Option<DiskFile> {
+        Some(DiskFile { file: self.copy.get()?.clone(), opened_as: self.path.clone(), is_in_memory: false })
+    }
 }
 
 impl File for ReadOnlyFile {
     fn name(&self) -> PathBuf {
-        self.path.clone()
+        self.moved().map_or_else(|| self.path.clone(), |copy| copy.name())
     }
 
     fn status(&self) -> Result<Status> {
-        Ok(self.status)
+        self.moved().map_or(Ok(self.status), |copy| copy.status())
     }
 
     fn read(&self, len: u64) -> Result<Vec<u8>> {
@@ -108,18 +116,21 @@ impl File for ReadOnlyFile {
     }
 
     fn read_at(&self, offset: u64, len: u64) -> Result<Vec<u8>> {
-        self.content.read(offset, len)
+        self.moved().map_or_else(|| self.content.read(offset, len), |copy| copy.read_at(offset, len))
     }
 
     fn seek(&self, to: SeekFrom) -> Result {
-        seek(&self.position, self.content.len(), to)
+        seek(&self.position, self.status()?.size, to)
     }
 
     fn unread_bytes(&self) -> Result<usize> {
-        Ok(self.content.len().saturating_sub(self.position.get()) as usize)
+        Ok(self.status()?.size.saturating_sub(self.position.get()) as usize)
     }
 
     fn backing(&self) -> Result<Backing> {
+        if let Some(copy) = self.moved() {
+            return copy.backing();
+        }
         Ok(Backing {
             name: self.name(),
             blob: Some(self.content.blob()?),
@@ -160,6 +171,10 @@ impl File for Directory {
 
     fn read(&self, _: u64) -> Result<Vec<u8>> {
         fail(libc::EISDIR)
+    }
+
+    fn read_at(&self, _: u64, len: u64) -> Result<Vec<u8>> {
+        self.read(len)
     }
 
     fn seek(&self, to: SeekFrom) -> Result {

@@ -14,7 +14,18 @@ const STATE: [&str; 7] = ["/data", "/run", "/tmp", "/var/cache", "/var/lib", "/v
 /// Nothing is in these but what is generated.
 const KERNELS: [&str; 3] = ["/dev", "/proc", "/sys"];
 /// Settings of the host that a machine does without.
-const HOST_SETTINGS: [&str; 3] = ["/etc/gai.conf", "/etc/ld.so.preload", "/etc/localtime"];
+const HOST_SETTINGS: [&str; 2] = ["/etc/gai.conf", "/etc/ld.so.preload"];
+const UTC: &str = "/usr/share/zoneinfo/Etc/UTC";
+
+/// No file of this layer is newer, in seconds since 1970. That is a day before the earliest date of a world.
+pub(crate) const NEWEST_FILE_S: u64 = (52 * 365 - 1) * 86_400;
+
+/// UTC as RFC 8536 has it: no transitions, one type of local time, and its name; in both versions of the format.
+fn utc() -> Vec<u8> {
+    let counts = [0, 0, 0, 0, 1, 4].map(u32::to_be_bytes);
+    let block = [&b"TZif2"[..], &[0; 15], counts.as_flattened(), &[0; 6], b"UTC\0"].concat();
+    [&block[..], &block, b"\nUTC0\n"].concat()
+}
 
 pub(crate) enum Root {
     Host,
@@ -40,6 +51,13 @@ fn is_in(path: &Path, directories: &[&str]) -> bool {
 }
 
 impl Base {
+    /// An image keeps its own time zone. In place of the host's there is UTC.
+    pub(crate) fn new(root: Root) -> Self {
+        let zone = [("/etc/localtime".into(), Node::Link(UTC.into())), (UTC.into(), Node::text(utc()))];
+        let files = if matches!(root, Root::Host) { zone.into() } else { BTreeMap::new() };
+        Base { root, shares: BTreeMap::new(), files }
+    }
+
     /// Shares a program or a directory of programs if the host has it where guests do not look, such as in `/tmp`. One
     /// in a `bin` directory brings its whole installation.
     pub(crate) fn reveal(&mut self, path: &Path) {
@@ -51,6 +69,7 @@ impl Base {
             self.shares.extend(shared.map(|shared| (shared.into(), shared.components().collect())));
         }
     }
+
     fn on_host(&self, path: &Path) -> Option<PathBuf> {
         let below = |top: &Path, host: &Path| Some(host.iter().chain(path.strip_prefix(top).ok()?).collect());
         let shared = self.shares.iter().rev().find_map(|(top, host)| below(top, host));
@@ -81,6 +100,34 @@ impl Base {
             .or_else(|| on_host::look_up(&self.on_host(path)?))
             .or_else(|| self.image(path)?.get(path))
             .or_else(|| self.fixed().any(|fixed| fixed.starts_with(path)).then_some(Node::Directory))
+            .map(|node| self.backdated(path, node))
+    }
+
+    /// Nothing may seem to be from the future, nor show when it was checked out.
+    fn backdated(&self, path: &Path, mut node: Node) -> Node {
+        if let Node::File { modified_s, .. } = &mut node
+            && *modified_s > NEWEST_FILE_S
+            && !self.is_compiled_python(path)
+        {
+            *modified_s = NEWEST_FILE_S;
+        }
+        node
+    }
+
+    /// Python's bytecode holds the time of its source. With any other, every start would compile the whole library.
+    fn is_compiled_python(&self, path: &Path) -> bool {
+        let Some(name) = path.file_name().and_then(|name| name.as_encoded_bytes().strip_suffix(b".py"))
+        else {
+            return false;
+        };
+        let cache = path.with_file_name("__pycache__");
+        let is_its = |compiled: &OsString| {
+            compiled.as_encoded_bytes().strip_prefix(name).is_some_and(|rest| rest.starts_with(b"."))
+        };
+        self.on_host(&cache).is_some_and(|real| on_host::glance(&real).iter().any(is_its))
+            || self
+                .image(&cache)
+                .is_some_and(|image| image.list(&cache).into_iter().any(|name| is_its(&name)))
     }
 
     /// May name more than [`Base::look_up`] finds.

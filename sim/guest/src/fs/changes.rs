@@ -4,12 +4,14 @@
 use super::base::is_kernels;
 use super::node::{Content, Node};
 use super::tree::{Found, SHARED_MEMORY, Tree, Upper};
-use crate::abi::{OrErrno, Result, fail, fail_if};
-use crate::export::{FIFO, WHITEOUT};
-use kernel::disk::{At, Caller, Disk, OpenFile};
+use crate::abi::{OrErrno, Result, Status, fail, fail_if};
+use crate::export::WHITEOUT;
+use crate::inspect::{OUTPUT_DIRECTORY, RECORDS};
+use kernel::disk::{At, Caller, Disk, OpenFile, SetTime};
 use libc::*;
 use std::io;
 use std::path::Path;
+use std::time::{Duration, UNIX_EPOCH};
 
 impl Tree<'_> {
     fn as_owner(&self) -> Disk {
@@ -18,30 +20,42 @@ impl Tree<'_> {
         self.mounts.disk.for_caller(caller)
     }
 
-    /// Puts the directory that holds `found` on the disk.
-    fn prepare_parent<'a>(&self, found: &'a Found) -> Result<&'a Path> {
-        fail_if(is_kernels(&found.path) && !found.is_in_memory(), EACCES)?;
+    /// Puts the directory that holds `found` on the disk, so that the name can change.
+    fn prepare_parent(&self, found: &Found) -> Result<()> {
+        // As if it were mounted there: a file in its place would swallow the records.
+        fail_if(found.path == Path::new(RECORDS), EBUSY)?;
+        fail_if(is_read_only(found), EACCES)?;
+        self.copy_parent(found).map(drop)
+    }
+
+    fn copy_parent<'a>(&self, found: &'a Found) -> Result<&'a Path> {
         let parent = found.path.parent().or_errno(EBUSY)?;
-        self.copy_up(&self.find(parent, true)?).map(|_| parent)
+        self.copy(&self.find(parent, true)?).map(|()| parent)
     }
 
     /// Gives the file system on which `found` can be changed now.
     pub(crate) fn copy_up(&self, found: &Found) -> Result<Disk> {
+        fail_if(found.exists() && is_read_only(found) && found.path != Path::new(OUTPUT_DIRECTORY), EACCES)?;
+        self.copy(found).map(|()| self.disk(&found.path))
+    }
+
+    fn copy(&self, found: &Found) -> Result<()> {
         let (status, [uid, gid]) = (found.status()?, self.mounts.owner);
         if found.path.parent().is_none() && status.owner != [uid, gid] {
             self.mounts.disk.chown_at(found.at(), Some(uid), Some(gid))?;
         }
-        if let Some(node) = found.node() {
-            let (parent, disk, mode) = (self.prepare_parent(found)?, self.as_owner(), status.mode & 0o7777);
-            match node {
-                Node::Directory => disk.mkdir_at(found.at(), mode)?,
-                Node::Link(target) => disk.symlink_at(target, found.at())?,
-                Node::File { content, .. } => copy_file(&disk, content, mode, &found.path)?,
-                Node::Device(_) | Node::Descriptor { .. } => return fail(EPERM),
+        let Some(node) = found.node() else { return Ok(()) };
+        let (parent, disk, mode) = (self.copy_parent(found)?, self.as_owner(), status.mode & 0o7777);
+        match node {
+            Node::Directory => disk.mkdir_at(found.at(), mode)?,
+            Node::Link(target) => disk.symlink_at(target, found.at())?,
+            Node::File { content, .. } => {
+                let copy = copy_file(&disk, content, status, &found.path)?;
+                self.mounts.copies.note(status.id(), (status.file_system, copy.stat()?.ino), copy);
             }
-            disk.sync_dir(parent)?;
+            Node::Device(_) | Node::Descriptor { .. } => return fail(EPERM),
         }
-        Ok(self.disk(&found.path))
+        Ok(disk.sync_dir(parent)?)
     }
 
     /// Lets `make` put something new at a free place.
@@ -60,14 +74,11 @@ impl Tree<'_> {
         Ok(made?)
     }
 
-    pub(crate) fn create_fifo(&self, found: &Found) -> Result<()> {
-        self.create(found, |disk, at| disk.symlink_at(Path::new(FIFO), at))
-    }
-
     /// A file in memory that has no name.
     pub(crate) fn create_anonymous(&self) -> Result<OpenFile> {
         let path = Path::new(SHARED_MEMORY).join(".anonymous");
-        let file = self.disk(&path).open_at(At::root(&path), O_RDWR | O_CREAT | O_EXCL, 0o777)?;
+        let file = self.disk(&path).open_at(At::root(&path), O_RDWR | O_CREAT | O_EXCL, 0)?;
+        file.chmod(0o777)?;
         self.mounts.memory.remove(&path)?;
         Ok(file)
     }
@@ -106,7 +117,7 @@ impl Tree<'_> {
     /// As on overlayfs, a directory of the read-only layer cannot move: `mv` then copies it.
     pub(crate) fn rename(&self, from: &Found, to: &Found, flags: u32) -> Result<()> {
         let is_fixed = |found: &Found| found.is_directory() && found.has_directory_below();
-        fail_if(!from.exists(), ENOENT)?;
+        fail_if(!from.exists() || !to.exists() && flags & RENAME_EXCHANGE != 0, ENOENT)?;
         fail_if(to.exists() && flags & RENAME_NOREPLACE != 0, EEXIST)?;
         fail_if(from.is_in_memory() != to.is_in_memory() || is_fixed(from), EXDEV)?;
         fail_if(is_fixed(to), if from.is_directory() { EXDEV } else { EISDIR })?;
@@ -126,10 +137,24 @@ impl Tree<'_> {
     }
 }
 
-/// Whole or not at all, whatever fault strikes.
-fn copy_file(disk: &Disk, content: &Content, mode: u32, path: &Path) -> Result<()> {
+/// Of the kernel's file systems, only `/dev/shm` and the directory of the records take files.
+pub(crate) fn is_read_only(found: &Found) -> bool {
+    let is_output = found.path.parent().is_some_and(|parent| parent.starts_with(OUTPUT_DIRECTORY));
+    is_kernels(&found.path) && !found.is_in_memory() && !is_output
+}
+
+/// Whole or not at all, whatever fault strikes. Gives the copy, open for reading.
+fn copy_file(disk: &Disk, content: &Content, status: Status, path: &Path) -> Result<OpenFile> {
     let (draft, bytes) = (path.with_file_name(".seedstorm-copy"), content.read(0, content.len())?);
     let file = disk.open_at(At::root(&draft), O_WRONLY | O_CREAT | O_TRUNC, 0o600)?;
-    let copied = file.write_at(0, &bytes).and_then(|()| file.chmod(mode)).and_then(|()| file.sync_all());
-    Ok(copied.and_then(|()| disk.rename(&draft, path)).inspect_err(|_| drop(disk.remove(&draft)))?)
+    let modified = SetTime::To(UNIX_EPOCH + Duration::from_nanos(status.times_ns[1]));
+    let finish = || -> io::Result<OpenFile> {
+        let reader = disk.reopen(&file, O_RDONLY)?;
+        file.write_at(0, &bytes)?;
+        file.chmod(status.mode & 0o7777)?;
+        file.set_times(modified, modified)?;
+        file.sync_all()?;
+        disk.rename(&draft, path).map(|()| reader)
+    };
+    Ok(finish().inspect_err(|_| drop(disk.remove(&draft)))?)
 }

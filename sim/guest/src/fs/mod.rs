@@ -7,17 +7,23 @@
 //! | `image` | OCI and Docker archives |
 //! | `base` | the read-only layer: a root, shared paths and given files |
 //! | `tree` | both layers as one: from a path to a file |
-//! | `changes` | changes, which all go to the disk |
+//! | `changes`, `copies` | changes, which all go to the disk; files that are copied there while open |
+//! | `locks` | locks on what is not on the disk, and deadlocks |
 
 mod base;
 mod changes;
+mod copies;
 mod image;
+mod locks;
 mod node;
 mod on_host;
 mod tree;
 
-pub(crate) use base::{Base, Root};
+pub(crate) use base::{Base, NEWEST_FILE_S, Root};
+pub(crate) use changes::is_read_only;
+pub(crate) use copies::LaterCopy;
 pub(crate) use image::Image;
 pub use image::ImageError;
+pub(crate) use locks::LockRequest;
 pub(crate) use node::{Content, Device, Generated, Node};
-pub(crate) use tree::{Found, Mounts, Tree, Upper, path_of};
+pub(crate) use tree::{Found, Mounts, Tree, path_of};

@@ -3,6 +3,7 @@
 use super::on_host;
 use crate::abi::{Mount, PAGE, Result, SECOND_NS, Status};
 use crate::host::Blob;
+use crate::inspect::OUTPUT_DIRECTORY;
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
@@ -84,11 +85,12 @@ impl Node {
         Node::File { content: Content::Bytes(text.as_ref().into()), mode: 0o644, modified_s: 0 }
     }
 
-    /// Shows nothing that differs between two hosts with the same files. A file keeps its time of modification, by
-    /// which Python and the JVM judge their caches.
+    /// Shows nothing that differs between two hosts with the same files.
     pub(crate) fn status(&self, path: &Path, owner: [u32; 2]) -> Status {
         let (mode, size, modified_s) = match self {
-            Node::Directory if path.ends_with("tmp") => (libc::S_IFDIR | 0o1777, PAGE, 0),
+            Node::Directory if path.ends_with("tmp") || path == Path::new(OUTPUT_DIRECTORY) => {
+                (libc::S_IFDIR | 0o1777, PAGE, 0)
+            }
             Node::Directory => (libc::S_IFDIR | 0o755, PAGE, 0),
             Node::File { content, mode, modified_s } => {
                 (libc::S_IFREG | mode & 0o777, content.len(), *modified_s)

@@ -11,10 +11,12 @@ use std::fs::{self, File};
 use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
+use std::rc::Rc;
 use std::sync::{Arc, Weak};
 
 thread_local! {
     static SEEN: RefCell<BTreeMap<OsString, Option<Node>>> = const { RefCell::new(BTreeMap::new()) };
+    static GLANCED: RefCell<BTreeMap<OsString, Rc<BTreeSet<OsString>>>> = const { RefCell::new(BTreeMap::new()) };
     /// So that fifty machines share one descriptor for their C library.
     static OPEN: RefCell<BTreeMap<OsString, Weak<File>>> = const { RefCell::new(BTreeMap::new()) };
 }
@@ -39,6 +41,12 @@ fn modified_s(file: &fs::Metadata) -> u64 {
 
 pub(super) fn list(directory: &Path) -> BTreeSet<OsString> {
     names(directory).inspect(|_| note_read(directory)).unwrap_or_default()
+}
+
+/// The names in a directory that no guest has asked for, as they were at the first look.
+pub(super) fn glance(directory: &Path) -> Rc<BTreeSet<OsString>> {
+    let read = || Rc::new(names(directory).unwrap_or_default());
+    GLANCED.with_borrow_mut(|glanced| glanced.entry(directory.into()).or_insert_with(read).clone())
 }
 
 pub(super) fn open(path: &Path) -> Result<Blob> {

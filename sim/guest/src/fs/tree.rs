@@ -1,11 +1,13 @@
 //! The disk and the read-only layer as one tree, in the manner of overlayfs: what is on the disk hides what is below.
 
 use super::base::Base;
+use super::copies::Copies;
+use super::locks::Locks;
 use super::node::{Generated, Node};
 use crate::abi::{Mount, OrErrno, Result, Status, fail, fail_if};
-use crate::export::{FIFO, WHITEOUT};
+use crate::export::WHITEOUT;
 use kernel::disk::{At, Caller, Disk, FileKind, Stat};
-use libc::{EINVAL, ELOOP, ENOENT, ENOTDIR, S_IFDIR, S_IFIFO};
+use libc::{EINVAL, ELOOP, ENAMETOOLONG, ENOENT, ENOTDIR, S_IFDIR};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
@@ -15,6 +17,7 @@ use std::path::{Path, PathBuf};
 
 pub(super) const SHARED_MEMORY: &str = Mount::MEMORY.at;
 const MOST_LINKS: u32 = 40;
+const LONGEST_NAME: usize = 255;
 
 pub(crate) fn path_of(bytes: &[u8]) -> &Path {
     Path::new(OsStr::from_bytes(bytes))
@@ -27,23 +30,25 @@ pub(crate) struct Mounts {
     pub(crate) base: RefCell<Base>,
     /// The user and the group that own the read-only layer, whoever owns it on the host.
     pub(crate) owner: [u32; 2],
+    pub(crate) copies: Copies,
+    pub(crate) locks: Locks,
 }
 
 impl Mounts {
     pub(crate) fn new(disk: Disk, memory: Disk, base: Base, owner: [u32; 2]) -> Result<Self> {
         memory.create_dir_all(Path::new(SHARED_MEMORY))?;
         memory.chmod_at(At::root(SHARED_MEMORY), 0o1777)?;
-        Ok(Mounts { disk, memory, base: RefCell::new(base), owner })
+        let (copies, locks) = Default::default();
+        Ok(Mounts { disk, memory, base: RefCell::new(base), owner, copies, locks })
     }
 }
 
 /// What the disk has at a path.
 #[derive(Clone)]
-pub(crate) enum Upper {
+pub(super) enum Upper {
     Absent,
     /// What is below was removed.
     Whiteout,
-    Fifo(Stat),
     Link(Stat, PathBuf),
     Other(Stat),
 }
@@ -53,7 +58,7 @@ pub(crate) enum Upper {
 pub(crate) struct Found {
     /// Canonical.
     pub(crate) path: PathBuf,
-    pub(crate) upper: Upper,
+    pub(super) upper: Upper,
     pub(super) lower: Option<Node>,
     owner: [u32; 2],
 }
@@ -96,7 +101,6 @@ impl Found {
         match self.upper {
             Upper::Absent => below(),
             Upper::Whiteout => fail(ENOENT),
-            Upper::Fifo(stat) => Ok(Status { mode: S_IFIFO | 0o644, size: 0, ..stored(stat) }),
             // It keeps its number when it is copied to the disk: `find` and `rm -r` check that.
             Upper::Other(stat) if self.is_directory() && self.has_directory_below() => {
                 Ok(Status { ino: below()?.ino, links: 1, ..stored(stat) })
@@ -145,7 +149,6 @@ impl Tree<'_> {
             Err(error) if error.kind() == ErrorKind::NotFound => Upper::Absent,
             Ok(stat) if stat.kind == FileKind::Symlink => match disk.read_link_at(at)? {
                 target if target == Path::new(WHITEOUT) => Upper::Whiteout,
-                target if target == Path::new(FIFO) => Upper::Fifo(stat),
                 target => Upper::Link(stat, target),
             },
             other => Upper::Other(other?),
@@ -153,6 +156,7 @@ impl Tree<'_> {
     }
 
     pub(super) fn child(&self, parent: &Found, name: &OsStr) -> Result<Found> {
+        fail_if(name.len() > LONGEST_NAME, ENAMETOOLONG)?;
         let path = parent.path.join(name);
         let may_be_on_disk = parent.is_on_disk() || path.as_os_str() == SHARED_MEMORY;
         let upper = if may_be_on_disk { self.upper(&path)? } else { Upper::Absent };

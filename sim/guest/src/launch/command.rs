@@ -65,6 +65,7 @@ impl Command {
                 cores: 2,
                 memory_bytes: 4 << 30,
                 most_tasks: 1024,
+                open_files: [16_384, 65_536],
                 compute_limit,
                 patches_code: true,
             },
@@ -175,6 +176,13 @@ impl Command {
     /// How many processes and threads it can have; 1024 by default. Beyond that, `fork` fails with `EAGAIN`.
     pub fn max_processes(mut self, count: usize) -> Self {
         self.hardware.most_tasks = count.max(1);
+        self
+    }
+
+    /// How many descriptors a process can have, up to 1,048,576. By default it starts with 16,384, and may raise that
+    /// to 65,536.
+    pub fn max_open_files(mut self, count: u32) -> Self {
+        self.hardware.open_files = [count.clamp(3, 1 << 20).into(); 2];
         self
     }
 

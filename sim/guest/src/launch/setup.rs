@@ -2,6 +2,7 @@
 //! it had to wait for that or found it done.
 
 use super::{Command, SpawnError};
+use crate::fs::NEWEST_FILE_S;
 use crate::inputs;
 use kernel::clock::ClockFault;
 use kernel::disk::Snapshot;
@@ -14,7 +15,7 @@ use std::sync::Arc;
 
 /// Worlds begin on a seeded day of the year that follows. Set-ups run before all of them, so that their certificates
 /// are valid and their files are not from the future.
-const SETUP_TIME_MS: i64 = (52 * 365 * 86_400 - 3600) * 1000;
+const SETUP_TIME_MS: i64 = (NEWEST_FILE_S.cast_signed() + 23 * 3600) * 1000;
 
 #[derive(Clone, PartialEq)]
 struct Recipe {

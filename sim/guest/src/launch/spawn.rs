@@ -123,8 +123,7 @@ impl Command {
             .root
             .as_deref()
             .map(|path| open_root(path).map_err(|error| SpawnError::Root(path.into(), error)));
-        let base =
-            Base { root: root.unwrap_or(Ok(Root::Host))?, shares: BTreeMap::new(), files: BTreeMap::new() };
+        let base = Base::new(root.unwrap_or(Ok(Root::Host))?);
         self.prepare_disk(&world, machine)?;
         System::boot(world, self.hardware, base, self.owner).map_err(explain(SpawnError::Machine))
     }

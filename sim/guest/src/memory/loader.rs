@@ -1,7 +1,7 @@
 //! What Linux's `execve` does to an address space: segments, interpreter, vDSO, stack and auxiliary vector.
 
 use super::elf::{Elf, Segment};
-use super::{Backing, Region, Space};
+use super::{Backing, Marks, Region, Space};
 use crate::abi::{PAGE, Record, Registers, Result, page_ceil, page_floor};
 use crate::host::STUB_BASE;
 use libc::*;
@@ -36,6 +36,7 @@ pub(crate) struct Start {
 /// Empties `space` and puts a program into it. Gives the registers of its first thread, and its auxiliary vector.
 pub(crate) fn load(space: &Space, start: &Start) -> Result<(Registers, Vec<u8>)> {
     space.unmap(0, STUB_BASE)?;
+    space.locks_new.set(false);
     let (elf, base) = (&start.program.elf, map(space, &start.program, PROGRAM_BASE)?);
     space.begin_heap(page_ceil(base + elf.end()));
     let (first, interpreter_base) = match &start.interpreter {
@@ -80,7 +81,8 @@ pub(crate) fn load(space: &Space, start: &Start) -> Result<(Registers, Vec<u8>)>
 fn map_named(space: &Space, name: &str, address: u64, len: u64, more_rights: i32) -> Result {
     let backing = Some(Rc::new(Backing { name: name.into(), ..Backing::default() }));
     let (range, protection) = (space.place(address, len, MAP_FIXED)?, PROT_READ | PROT_WRITE | more_rights);
-    space.map(Region { range, protection, backing, ..Region::default() })
+    let marks = Marks { grows_down: range.end == STACK_TOP, ..Marks::default() };
+    space.map(Region { range, protection, backing, marks, ..Region::default() })
 }
 
 /// Gives by how much it was moved.

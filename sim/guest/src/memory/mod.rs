@@ -4,9 +4,11 @@
 //! |---|---|
 //! | `regions` | what is mapped where |
 //! | `space` | the calls that change that |
+//! | `advice` | advice, locks, and regions that grow |
 //! | `elf` | the headers of programs and libraries |
 //! | `loader` | puts a program into an empty space |
 
+mod advice;
 mod elf;
 mod loader;
 mod regions;
@@ -14,5 +16,5 @@ mod space;
 
 pub(crate) use elf::Elf;
 pub(crate) use loader::{Executable, STACK_BYTES, STACK_TOP, Start, load};
-pub(crate) use regions::{Backing, Region};
+pub(crate) use regions::{Backing, Marks, Region};
 pub(crate) use space::Space;

@@ -29,7 +29,21 @@ pub(crate) struct Region {
     pub(crate) backing: Option<Rc<Backing>>,
     /// Of its start within the backing.
     pub(crate) offset: u64,
+    pub(crate) marks: Marks,
 }
+
+/// What flags and advice have said about a region.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Marks {
+    /// It grows when the memory below it is touched.
+    pub(crate) grows_down: bool,
+    pub(crate) is_locked: bool,
+    /// A forked child does not get it.
+    pub(crate) stays_behind: bool,
+}
+
+/// Linux's `stack_guard_gap`: so much stays free below a region that grows down.
+pub(super) const GUARD_BYTES: u64 = 1 << 20;
 
 impl Region {
     pub(crate) fn len(&self) -> u64 {
@@ -40,11 +54,21 @@ impl Region {
         if self.backing.is_some() { self.offset + (address - self.range.start) } else { 0 }
     }
 
+    /// How many of its bytes lie in `range`, which it overlaps.
+    pub(crate) fn overlap(&self, range: &Range<u64>) -> u64 {
+        self.range.end.min(range.end) - self.range.start.max(range.start)
+    }
+
+    /// What `RLIMIT_DATA` counts.
+    pub(crate) fn is_data(&self) -> bool {
+        self.protection & libc::PROT_WRITE != 0 && !self.is_shared && !self.marks.grows_down
+    }
+
     fn is_continued_by(&self, next: &Region) -> bool {
         let kind =
             |region: &Region| (region.protection, region.is_shared, region.backing.as_ref().map(Rc::as_ptr));
         self.range.end == next.range.start
-            && kind(self) == kind(next)
+            && (kind(self), self.marks) == (kind(next), next.marks)
             && self.offset_of(self.range.end) == next.offset
     }
 }
@@ -62,6 +86,11 @@ impl Regions {
         self.within(address..address.saturating_add(1)).next()
     }
 
+    /// The first one that begins above `address`.
+    pub(crate) fn above(&self, address: u64) -> Option<&Region> {
+        self.0.range(address.checked_add(1)?..).next().map(|(_, region)| region)
+    }
+
     /// Those that overlap `range`, from the highest down.
     pub(crate) fn within(&self, range: Range<u64>) -> impl Iterator<Item = &Region> {
         let below = self.0.range(..range.end).rev().map(|(_, region)| region);
@@ -73,8 +102,8 @@ impl Regions {
     }
 
     pub(crate) fn covers(&self, range: Range<u64>) -> bool {
-        let overlap = |region: &Region| region.range.end.min(range.end) - region.range.start.max(range.start);
-        self.within(range.clone()).map(overlap).sum::<u64>() == range.end - range.start
+        self.within(range.clone()).map(|region| region.overlap(&range)).sum::<u64>()
+            == range.end - range.start
     }
 
     /// The highest place for `len` bytes within `bounds`.
@@ -85,7 +114,8 @@ impl Regions {
             if region.range.end <= start {
                 break;
             }
-            start = start.min(below(region.range.start)?);
+            let guard = if region.marks.grows_down { GUARD_BYTES } else { 0 };
+            start = start.min(below(region.range.start.saturating_sub(guard))?);
         }
         (start >= bounds.start).then_some(start)
     }
@@ -101,6 +131,14 @@ impl Regions {
         match self.0.range_mut(..region.range.start).next_back() {
             Some((_, previous)) if previous.is_continued_by(&region) => previous.range.end = region.range.end,
             _ => drop(self.0.insert(region.range.start, region)),
+        }
+    }
+
+    /// Changes what lies within `range`, but not where.
+    pub(crate) fn change(&mut self, range: Range<u64>, change: impl Fn(&mut Region)) {
+        for mut region in self.remove(range) {
+            change(&mut region);
+            self.insert(region);
         }
     }
 

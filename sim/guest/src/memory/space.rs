@@ -2,7 +2,7 @@
 
 use super::elf::patch_sites;
 use super::regions::{Backing, Region, Regions};
-use crate::abi::{OrErrno, PAGE, Result, Stop, fail, fail_if, page_ceil, page_floor};
+use crate::abi::{OrErrno, PAGE, Result, fail, fail_if, page_ceil, page_floor};
 use crate::cpu::TRAP_OPCODE;
 use crate::host::{HostProcess, STUB_BASE};
 use libc::*;
@@ -11,7 +11,7 @@ use std::ops::Range;
 use std::rc::Rc;
 
 /// Linux's `mmap_min_addr`.
-const LOWEST: u64 = 0x1_0000;
+pub(super) const LOWEST: u64 = 0x1_0000;
 /// Mappings without an address grow down from here.
 const MAPPINGS_TOP: u64 = 0x6e00_0000_0000;
 const HUGE_PAGE: u64 = 2 << 20;
@@ -20,7 +20,9 @@ pub(crate) struct Space {
     /// Unique on its machine, and no inode's number.
     pub(crate) id: u64,
     pub(crate) host: HostProcess,
-    regions: RefCell<Regions>,
+    pub(super) regions: RefCell<Regions>,
+    /// `MCL_FUTURE`.
+    pub(crate) locks_new: Cell<bool>,
     /// From the start of the heap to the program break.
     heap: Cell<(u64, u64)>,
     patches_code: bool,
@@ -45,19 +47,23 @@ impl Space {
             id,
             host: HostProcess::start()?,
             regions: RefCell::default(),
+            locks_new: Cell::new(false),
             heap: Cell::default(),
             patches_code,
         })
     }
 
     pub(crate) fn fork(&self, id: u64) -> Result<Self> {
-        Ok(Space {
-            id,
-            host: self.host.fork()?,
-            regions: self.regions.clone(),
-            heap: self.heap.clone(),
-            ..*self
-        })
+        let mut regions = self.regions().clone();
+        for region in self.regions().iter() {
+            if region.marks.stays_behind {
+                regions.remove(region.range.clone());
+            } else if region.marks.is_locked {
+                regions.change(region.range.clone(), |region| region.marks.is_locked = false);
+            }
+        }
+        let (host, heap, locks_new) = (self.host.fork()?, self.heap.clone(), Cell::new(false));
+        Ok(Space { id, host, regions: RefCell::new(regions), heap, locks_new, ..*self })
     }
 
     pub(crate) fn regions(&self) -> Ref<'_, Regions> {
@@ -66,7 +72,9 @@ impl Space {
 
     /// The pages of a range, all of which must be mapped.
     pub(crate) fn mapped(&self, address: u64, len: u64) -> Result<Range<u64>> {
-        Some(pages(address, len)?).filter(|range| self.regions().covers(range.clone())).or_errno(ENOMEM)
+        Some(pages(address, len)?)
+            .filter(|range| range.is_empty() || self.regions().covers(range.clone()))
+            .or_errno(ENOMEM)
     }
 
     /// Where `mmap` puts `len` bytes.
@@ -90,7 +98,8 @@ impl Space {
     }
 
     /// Maps a region where [`Space::place`] has put it.
-    pub(crate) fn map(&self, region: Region) -> Result {
+    pub(crate) fn map(&self, mut region: Region) -> Result {
+        region.marks.is_locked |= self.locks_new.get();
         let blob = region.backing.as_ref().and_then(|backing| backing.blob.as_ref());
         let (start, len, protection) = (region.range.start, region.len(), region.protection);
         let shared = region.backing.as_ref().filter(|_| region.is_shared);
@@ -126,53 +135,53 @@ impl Space {
     }
 
     pub(crate) fn protect(&self, address: u64, len: u64, protection: i32) -> Result<()> {
-        let (range, protection) = (self.mapped(address, len)?, protection & !PROT_GROWSDOWN);
-        fail_if(protection & !(PROT_READ | PROT_WRITE | PROT_EXEC) != 0, EINVAL)?;
-        let mut regions = self.regions.borrow_mut();
+        const PROT_SEM: i32 = 8;
+        fail_if(protection & !(PROT_READ | PROT_WRITE | PROT_EXEC | PROT_SEM | PROT_GROWSDOWN) != 0, EINVAL)?;
+        let (mut range, mut regions) = (self.mapped(address, len)?, self.regions.borrow_mut());
+        if range.is_empty() {
+            return Ok(());
+        } else if protection & PROT_GROWSDOWN != 0 {
+            range.start = regions.at(address).filter(|it| it.marks.grows_down).or_errno(EINVAL)?.range.start;
+        }
+        let protection = protection & (PROT_READ | PROT_WRITE | PROT_EXEC);
         let opened =
             regions.within(range.clone()).filter(|region| region.is_shared && protection & PROT_WRITE != 0);
         opened.filter_map(|region| region.backing.as_deref()).try_for_each(allow_stores)?;
-        self.host.change(SYS_mprotect, &[address, len, protection as u64])?;
-        for region in regions.remove(range) {
-            regions.insert(Region { protection, ..region });
-        }
+        self.host.change(SYS_mprotect, &[range.start, range.end - range.start, protection as u64])?;
+        regions.change(range, |region| region.protection = protection);
         Ok(())
     }
 
+    /// `MREMAP_DONTUNMAP` is refused, as by Linux before 5.7.
     pub(crate) fn remap(&self, address: u64, len: u64, new_len: u64, flags: i32, target: u64) -> Result {
-        if flags & !(MREMAP_MAYMOVE | MREMAP_FIXED) != 0 {
-            return Err(Stop::Unmodelled);
-        }
+        fail_if(
+            ![0, MREMAP_MAYMOVE, MREMAP_MAYMOVE | MREMAP_FIXED].contains(&flags) || new_len == 0,
+            EINVAL,
+        )?;
         let old = pages(address, len)?;
         let region = self.regions().at(address).cloned().or_errno(EFAULT)?;
-        let fits = |new: &Range<u64>| new.end <= old.end || self.regions().is_free(old.end..new.end);
+        if flags & MREMAP_FIXED == 0 && page_ceil(new_len) <= old.end - address {
+            let end = address + page_ceil(new_len);
+            return if end < old.end {
+                self.unmap(end, old.end - end).map(|()| address)
+            } else {
+                Ok(address)
+            };
+        }
+        let fits = |new: &Range<u64>| new.end > old.end && self.regions().is_free(old.end..new.end);
         let new = match pages(address, new_len).ok().filter(fits) {
             _ if flags & MREMAP_FIXED != 0 => self.place(target, new_len, MAP_FIXED)?,
             Some(in_place) => in_place,
             None if flags & MREMAP_MAYMOVE != 0 => self.place(0, new_len, 0)?,
             None => return fail(ENOMEM),
         };
+        fail_if(flags & MREMAP_FIXED != 0 && new.start < old.end && old.start < new.end, EINVAL)?;
         let flags = if new.start == address { 0 } else { MREMAP_MAYMOVE | MREMAP_FIXED };
         let moved = self.host.call(SYS_mremap, &[address, len, new_len, flags as u64, new.start])?;
         let mut regions = self.regions.borrow_mut();
         regions.remove(old);
         regions.insert(Region { range: new, offset: region.offset_of(address), ..region });
         Ok(moved)
-    }
-
-    pub(crate) fn advise(&self, address: u64, len: u64, advice: i32) -> Result {
-        self.mapped(address, len)?;
-        match advice {
-            // Whether freed pages keep their contents would depend on the host's memory pressure.
-            MADV_DONTNEED | MADV_FREE => {
-                self.host.change(SYS_madvise, &[address, len, MADV_DONTNEED as u64]).map(|()| 0)
-            }
-            MADV_REMOVE | MADV_WIPEONFORK | MADV_KEEPONFORK => {
-                self.host.call(SYS_madvise, &[address, len, advice as u64])
-            }
-            MADV_NORMAL..=MADV_WILLNEED | MADV_DONTFORK..=MADV_POPULATE_WRITE => Ok(0),
-            _ => fail(EINVAL),
-        }
     }
 
     /// Writes to memory that may just have been mapped.
@@ -184,13 +193,13 @@ impl Space {
         self.heap.set((start, start));
     }
 
-    /// `brk(2)`, which answers a failure with the old break.
-    pub(crate) fn set_break(&self, wanted: u64, limit_bytes: u64) -> Result {
+    /// `brk(2)`, which answers a failure with the old break. The heap may grow by `room` bytes.
+    pub(crate) fn set_break(&self, wanted: u64, limit_bytes: u64, room: u64) -> Result {
         let (start, old) = self.heap.get();
         let (end, new_end) = (page_ceil(old), page_ceil(wanted));
         if wanted < start
             || wanted - start > limit_bytes
-            || new_end > end && !self.regions().is_free(end..new_end)
+            || new_end > end && (new_end - end > room || !self.regions().is_free(end..new_end))
         {
             return Ok(old);
         }
@@ -207,13 +216,18 @@ impl Space {
         Ok(wanted)
     }
 
-    /// The files of the simulated disk that stores within `range` reach.
+    /// The files of the simulated disk that stores within `range` reach, each with the bytes that are mapped there.
+    pub(crate) fn written_ranges(&self, range: Range<u64>) -> Vec<(Rc<Backing>, Range<u64>)> {
+        let bytes_of = |region: &Region| {
+            let backing = region.backing.clone().filter(|it| region.is_shared && it.on_disk.is_some())?;
+            let start = region.offset_of(region.range.start.max(range.start));
+            Some((backing, start..start + region.overlap(&range)))
+        };
+        self.regions().within(range.clone()).filter_map(bytes_of).collect()
+    }
+
+    /// The same without the bytes.
     pub(crate) fn written_files(&self, range: Range<u64>) -> Vec<Rc<Backing>> {
-        let regions = self.regions();
-        let shared = regions.within(range).filter(|region| region.is_shared);
-        shared
-            .filter_map(|region| region.backing.clone())
-            .filter(|backing| backing.on_disk.is_some())
-            .collect()
+        self.written_ranges(range).into_iter().map(|(backing, _)| backing).collect()
     }
 }

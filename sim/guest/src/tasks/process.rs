@@ -8,7 +8,6 @@ use crate::files::{Description, Descriptors, Directory, File};
 use crate::memory::STACK_BYTES;
 use crate::time::{ClockId, Timer};
 use crate::waiters::Waiters;
-use kernel::disk::LockOwner;
 use libc::*;
 use std::cell::{Cell, RefCell, RefMut};
 use std::collections::BTreeMap;
@@ -43,7 +42,7 @@ pub(crate) struct Inherited {
     pub(crate) directory: Rc<Directory>,
     pub(crate) umask: u32,
     pub(crate) credentials: Credentials,
-    /// Soft and hard, by `RLIMIT_*`. Only that of descriptors is enforced.
+    /// Soft and hard, by `RLIMIT_*`. Not all of them are enforced.
     pub(crate) limits: [[u64; 2]; 16],
     pub(crate) actions: [Action; 65],
     pub(crate) group: i32,
@@ -56,7 +55,7 @@ impl Inherited {
         let mut limits = [[RLIM_INFINITY; 2]; 16];
         limits[RLIMIT_STACK as usize][0] = STACK_BYTES;
         limits[RLIMIT_CORE as usize][0] = 0;
-        limits[RLIMIT_NOFILE as usize] = [16_384, 65_536];
+        limits[RLIMIT_NOFILE as usize] = system.hardware.open_files;
         limits[RLIMIT_NPROC as usize] = [system.hardware.most_tasks as u64; 2];
         Inherited {
             program: Rc::default(),
@@ -180,9 +179,7 @@ impl Process {
 
     pub(crate) fn close(&self, fd: i32) -> Result<()> {
         let description = self.state().descriptors.take(fd).or_errno(EBADF)?;
-        // POSIX: closing any descriptor of a file ends the process's record locks on it. It fails where there are none.
-        let owner = LockOwner::Process(self.pid.cast_unsigned());
-        let _ = description.file.on_disk().map(|file| file.lock_range(owner, None, 0..u64::MAX));
+        self.release_records(&description);
         Ok(())
     }
 

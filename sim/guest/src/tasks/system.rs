@@ -30,6 +30,8 @@ pub(crate) struct Hardware {
     pub(crate) memory_bytes: u64,
     /// Processes and threads together.
     pub(crate) most_tasks: usize,
+    /// The soft and the hard limit with which a first process starts.
+    pub(crate) open_files: [u64; 2],
     pub(crate) compute_limit: Duration,
     pub(crate) patches_code: bool,
 }

@@ -5,17 +5,18 @@ use seedstorm::guest::Command;
 use std::collections::BTreeSet;
 use std::fs;
 
-fn is_as_on_linux(area: &str) {
+/// Runs an area of a guest that includes `show.h` on the host, and in a simulation with each of `seeds` seeds.
+pub(super) fn is_as_on_linux(guest: &'static str, area: &str, seeds: u64) {
     let directory = tempfile::tempdir().unwrap();
     fs::create_dir_all(directory.path().join("given/sub")).unwrap();
     for name in ["given/a", "given/b", "given/sub/c"] {
         fs::write(directory.path().join(name), name).unwrap();
     }
-    let mut real = std::process::Command::new(built("linux"));
+    let mut real = std::process::Command::new(built(guest));
     real.arg(area).current_dir(&directory);
     // First, so that a change which reached the host would spoil the real run.
     let simulated: Vec<_> =
-        (0..12).map(|seed| output(seed, Command::from(&real).share(&directory))).collect();
+        (0..seeds).map(|seed| output(seed, Command::from(&real).share(&directory))).collect();
     let real = real.output().unwrap();
     let expected = String::from_utf8(real.stdout).unwrap();
     assert!(real.status.success() && expected.lines().count() > 5, "{}: {expected}", real.status);
@@ -52,7 +53,7 @@ macro_rules! areas {
     ($($area:ident),+) => {
         $(#[test]
         fn $area() {
-            is_as_on_linux(stringify!($area));
+            is_as_on_linux("linux", stringify!($area), 12);
         })+
     };
 }

@@ -3,6 +3,7 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `linux` | their system calls give what Linux's give |
+//! | `files` | the same for each family of calls on files and memory, and what only a simulation shows of them |
 //! | `seeds` | one seed, one history; another seed, another |
 //! | `limits` | what cannot be simulated ends the run, and nothing reaches the host |
 //! | `faults` | faults by time and by state |
@@ -11,6 +12,7 @@
 #![allow(clippy::disallowed_methods, reason = "guests are real files")]
 
 mod faults;
+mod files;
 mod limits;
 mod linux;
 mod roots;

@@ -1,97 +1,33 @@
 // `linux AREA` makes system calls and prints what they give. Its output must be the same on Linux and in a simulation,
 // under any schedule. It writes only to its working directory, and talks only to its own sockets.
-#define _GNU_SOURCE
+#include "show.h"
+
 #include <arpa/inet.h>
-#include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <linux/futex.h>
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
-#include <setjmp.h>
-#include <signal.h>
 #include <spawn.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/file.h>
 #include <sys/ioctl.h>
-#include <sys/mman.h>
-#include <sys/resource.h>
 #include <sys/sendfile.h>
 #include <sys/shm.h>
 #include <sys/signalfd.h>
-#include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/timerfd.h>
 #include <sys/uio.h>
 #include <sys/un.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#define SHOW(...)                                                                                                      \
-    ({                                                                                                                 \
-        errno = 0;                                                                                                     \
-        long r_ = (long)(__VA_ARGS__);                                                                                 \
-        dprintf(1, "%s = %ld %d\n", #__VA_ARGS__, r_, r_ == -1 ? errno : 0);                                           \
-        r_;                                                                                                            \
-    })
-#define CHILD(...)                                                                                                     \
-    ({                                                                                                                 \
-        int pid_ = fork();                                                                                             \
-        if (!pid_) {                                                                                                   \
-            __VA_ARGS__;                                                                                               \
-            _exit(0);                                                                                                  \
-        }                                                                                                              \
-        pid_;                                                                                                          \
-    })
-#define RW (PROT_READ | PROT_WRITE)
-
-static char buffer[1 << 20];
-static int ends[2];
-static struct stat status;
-static volatile int handled;
-static sigjmp_buf escape;
-
-static int ended(int pid, int options) {
-    int word = -2;
-    waitpid(pid, &word, options);
-    return word & ~0x80;
-}
 static int events(int fd, int wait_ms) {
     struct pollfd it = {fd, POLLIN | POLLRDHUP | (wait_ms ? 0 : POLLOUT)};
     poll(&it, 1, wait_ms);
     return it.revents;
 }
-static void on(int signal, void *handler, int flags) {
-    sigaction(signal, &(struct sigaction){.sa_handler = handler, .sa_flags = flags}, 0);
-}
 static void count(int signal) { handled++; }
 static void feed(int signal) { write(ends[1], "x", 1); }
-static void jump(int signal, siginfo_t *info) {
-    stack_t now;
-    sigaltstack(0, &now);
-    siglongjmp(escape, 1000 * signal + 10 * info->si_code + now.ss_flags);
-}
-static int touch(volatile char *address) {
-    int how = sigsetjmp(escape, 1);
-    if (!how) *address = 1;
-    return how;
-}
-static int entries(const char *path) {
-    struct dirent **list;
-    return scandir(path, &list, 0, 0);
-}
-static int put(const char *path, const char *text) {
-    int fd = open(path, O_RDWR | O_CREAT, 0755);
-    write(fd, text, strlen(text));
-    return fd;
-}
 
 // The directory `given` is there before, with the files `a`, `b` and `sub/c`: in a simulation, in the read-only layer.
 static void files(void) {
@@ -446,8 +382,6 @@ int main(int count, char **arguments) {
     setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
     signal(SIGPIPE, SIG_DFL);
     for (int fd = 3; fd < 100; fd++) close(fd);
-#define AREA(name)                                                                                                     \
-    if (!strcmp(arguments[1], #name)) return name(), 0
     AREA(files);
     AREA(polling);
     AREA(signals);

@@ -1,0 +1,39 @@
+//! Files that move from the read-only layer to the disk while programs have them open.
+
+use crate::abi::FileId;
+use kernel::disk::OpenFile;
+use std::cell::{OnceCell, RefCell};
+use std::collections::BTreeMap;
+use std::rc::{Rc, Weak};
+
+/// Empty until the file is copied to the disk, and then that copy, open for reading.
+pub(crate) type LaterCopy = Rc<OnceCell<OpenFile>>;
+
+/// Those of one life of a machine.
+#[derive(Default)]
+pub(crate) struct Copies {
+    readers: RefCell<BTreeMap<FileId, Weak<OnceCell<OpenFile>>>>,
+    originals: RefCell<BTreeMap<FileId, FileId>>,
+}
+
+impl Copies {
+    /// For a reader of the read-only layer, which must see what others write to the file.
+    pub(crate) fn follow(&self, original: FileId) -> LaterCopy {
+        let mut readers = self.readers.borrow_mut();
+        let copy = readers.get(&original).and_then(Weak::upgrade).unwrap_or_default();
+        readers.insert(original, Rc::downgrade(&copy));
+        copy
+    }
+
+    pub(super) fn note(&self, original: FileId, copy: FileId, file: OpenFile) {
+        self.originals.borrow_mut().insert(copy, original);
+        if let Some(later) = self.readers.borrow_mut().remove(&original).and_then(|it| it.upgrade()) {
+            later.get_or_init(|| file);
+        }
+    }
+
+    /// What a file was before it was copied, or else itself.
+    pub(crate) fn original_of(&self, file: FileId) -> FileId {
+        self.originals.borrow().get(&file).copied().unwrap_or(file)
+    }
+}
