@@ -4,7 +4,7 @@
 //! *shortest* example has a budget; past it, the shortest so far is given.
 
 use super::graph::{Dependencies, Edge, Kind};
-use super::level::{Class, Order};
+use super::level::{Class, Isolation, Order};
 use petgraph::algo::{astar, kosaraju_scc};
 use petgraph::graph::{DiGraph, EdgeReference, NodeIndex};
 use petgraph::visit::{EdgeFiltered, EdgeRef};
@@ -79,6 +79,12 @@ pub(super) fn shortest(Dependencies(all): &Dependencies) -> Vec<Cycle> {
         }
     }
     cycles
+}
+
+/// True if there is a cycle that `level` forbids.
+pub(super) fn breaks(Dependencies(all): &Dependencies, level: Isolation) -> bool {
+    let (_, class, order) = level.definition();
+    restrict(&on_cycles(all, |node, ()| node.index() as u32), class, order).node_count() > 0
 }
 
 /// The nodes and edges that lie on some cycle.

@@ -53,7 +53,8 @@ impl Isolation {
         Self::StrictSerializable,
     ];
 
-    fn definition(self) -> (&'static str, Class, Order) {
+    /// Its name, the mildest cycles that it forbids, and the order that it keeps.
+    pub(super) fn definition(self) -> (&'static str, Class, Order) {
         match self {
             Self::ReadUncommitted => ("read-uncommitted", Class::G0, Order::None),
             Self::ReadCommitted => ("read-committed", Class::G1c, Order::None),

@@ -3,13 +3,15 @@
 //! The anomalies are Adya's ("Weak Consistency", 1999), and dependencies are inferred from what clients saw as Elle
 //! does it (Kingsbury and Alvaro, 2020). No value may be written to a key twice. A read of a list shows the order of
 //! its versions, so with [`Object::List`] and a last read of every key nothing is missed. A register forgets its past:
-//! what is reported is there, but some anomalies stay hidden. Predicates are not modelled.
+//! what is reported is there, but in a long history some anomalies stay hidden.
+//! Predicates are not modelled.
 //!
 //! | module | what it holds |
 //! |---|---|
 //! | `level` | isolation levels, and what each forbids |
 //! | `key` | the reads and writes of one key, and the anomalies that need no cycle |
 //! | `list`, `register` | the dependencies between them |
+//! | `versions` | the orders that the versions of a register may have |
 //! | `graph`, `cycles` | the dependency graph, and its shortest cycles |
 //! | `words` | explanations |
 
@@ -21,6 +23,7 @@ mod list;
 mod register;
 #[cfg(test)]
 mod tests;
+mod versions;
 mod words;
 
 use crate::anomaly::{Anomaly, MOST_EXAMPLES};
@@ -180,6 +183,10 @@ pub fn check(object: Object, history: &[Transaction], names: &dyn Names) -> Resu
     }
     for cycle in cycles::shortest(&check.dependencies) {
         check.found.0.push((cycle.class, cycle.order, check.explain(&cycle)));
+    }
+    if object == Object::Register {
+        check.check_atomic_reads(&keys);
+        check.try_every_order(&keys);
     }
     check.found.0.sort_by_key(|(class, order, _)| (*order, *class));
     Ok(check.found)

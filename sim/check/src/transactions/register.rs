@@ -1,6 +1,6 @@
 //! Dependencies on a register. The order of its versions is known only in part: nothing comes before the empty one, a
-//! transaction writes after what it has read, and under a session or real-time guarantee it touches no version older
-//! than those of the transactions that had ended when it began.
+//! transaction writes after what it has read and reads nothing older than what it has written, and under a session or
+//! real-time guarantee it touches no version older than those of the transactions that had ended when it began.
 
 use super::graph::{Edge, Kind};
 use super::key::{Key, Write};
@@ -48,11 +48,19 @@ impl Check<'_> {
 
     fn visit(&mut self, key: &Key<'_>, accesses: &[(u32, &Access)], versions: &mut Versions) -> Visit {
         let mut visit = Visit { transaction: accesses[0].0, read: None, wrote: None };
+        let mut last_seen: Option<Write> = None;
         for &(transaction, access) in accesses {
             let seen = match access {
                 Access::Read(_, seen) => seen,
                 Access::Write(_, value) => {
                     visit.wrote = self.installed(key, *value).filter(|it| it.transaction == transaction);
+                    if let Some(old) = last_seen.take() {
+                        self.dependencies.add(
+                            old.transaction,
+                            transaction,
+                            Edge::on(Kind::WriteWrite, key, *value),
+                        );
+                    }
                     continue;
                 }
             };
@@ -65,7 +73,15 @@ impl Check<'_> {
                     transaction,
                     Edge::on(Kind::WriteRead, key, source.value),
                 );
+                if visit.wrote.is_some() {
+                    self.dependencies.add(
+                        transaction,
+                        source.transaction,
+                        Edge::on(Kind::WriteWrite, key, source.value),
+                    );
+                }
             }
+            last_seen = source;
             if visit.wrote.is_none() {
                 versions.entry(seen.first().copied()).or_default().readers.push(transaction);
                 visit.read = source.filter(|source| source.is_final);

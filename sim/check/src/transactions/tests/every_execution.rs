@@ -128,9 +128,12 @@ fn lists_that_are_read_at_the_end_get_the_exact_verdict() {
 }
 
 #[test]
+fn so_do_small_histories_of_registers() {
+    assert_eq!([true, false].map(|reads_all| compare(Object::Register, reads_all)), [1.0; 2]);
+}
+
+#[test]
 fn other_histories_get_no_false_alarm_and_few_misses() {
-    for (object, reads_all) in [(Object::List, false), (Object::Register, false), (Object::Register, true)] {
-        let caught = compare(object, reads_all);
-        assert!(caught > 0.8, "{object:?}, {reads_all}: {caught}");
-    }
+    let caught = compare(Object::List, false);
+    assert!(caught > 0.8, "{caught}");
 }

@@ -34,6 +34,14 @@ fn gravest(found: &Analysis) -> Option<(&str, Isolation)> {
 fn each_anomaly_has_its_name_and_the_weakest_level_that_forbids_it() {
     let table = [
         ("[:a x 1] [:a y 1] | [:a x 2] [:a y 2] | [:r x [1 2]] [:r y [2 1]]", "G0", ReadUncommitted),
+        ("[:w x 5] [:r x 50] [:w x 6] | [:r x 5] [:w x 50]", "G0", ReadUncommitted),
+        ("[:w x 1] [:r x 2] | [:w x 2] [:r x 1]", "G0", ReadUncommitted),
+        ("[:w x 1] [:w y 1] | [:w x 2] [:w y 2] | [:r x 1] [:r y 2]", "fractured-read", SnapshotIsolation),
+        (
+            "[:w x 1] [:w y 1] | [:w y 2] [:w z 2] | [:w z 3] [:w x 3] | [:r x 1] [:r y 2] [:r z 3]",
+            "incompatible-order",
+            SnapshotIsolation,
+        ),
         ("![:a x 1] | [:r x [1]]", "G1a", ReadCommitted),
         ("![:w x 1] | [:r x 1]", "G1a", ReadCommitted),
         ("[:a x 1] [:a x 2] | [:r x [1]]", "G1b", ReadCommitted),
@@ -95,6 +103,13 @@ fn the_shortest_cycle_is_shown() {
     assert_eq!(found.anomalies.iter().map(|it| &it.operations[..]).collect::<Vec<_>>(), [[10, 12, 11]]);
     // Neither the stack nor the search's budget limits what is found.
     assert_eq!(concurrent(&ring(0..20_000)).anomalies[0].cycle.len(), 20_000);
+}
+
+#[test]
+fn a_fractured_read_is_found_in_a_history_that_is_too_long_to_search() {
+    let others: String = (0..100).map(|key| format!(" | [:w {key} 1]")).collect();
+    let found = concurrent(&format!("[:w x 1] [:w y 1] | [:w x 2] [:w y 2] | [:r x 1] [:r y 2]{others}"));
+    assert_eq!(gravest(&found), Some(("fractured-read", SnapshotIsolation)));
 }
 
 #[test]
