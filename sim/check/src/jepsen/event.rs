@@ -1,12 +1,13 @@
 //! A client's call, or what came of it.
 
-use super::LineError;
 use super::syntax::FORMS;
+use super::{LineError, settings};
 use crate::history::Outcome;
-use crate::workload::{Datum, Invocation};
+use crate::workload::{Checker, Datum, Invocation};
 
 /// The first five are the columns of a log.
-const FIELDS: [&str; 7] = ["process", "type", "f", "value", "error", "key", "time"];
+const FIELDS: [&str; 11] =
+    ["process", "type", "f", "value", "error", "key", "time", "node", "final?", "final", "checker"];
 
 pub(super) struct Event {
     pub(super) process: u32,
@@ -14,6 +15,9 @@ pub(super) struct Event {
     /// `None` for an invocation.
     pub(super) outcome: Option<Outcome<()>>,
     pub(super) time: Option<u64>,
+    pub(super) node: Datum,
+    pub(super) is_final: bool,
+    pub(super) checker: Option<Checker>,
 }
 
 impl Event {
@@ -31,7 +35,8 @@ impl Event {
             }
             _ => {}
         }
-        let [process, kind, function, value, error, key, time] = fields;
+        let [process, kind, function, value, error, key, time, node, final_in_edn, final_in_json, checker] =
+            fields;
         if matches!(process, Datum::Keyword(_)) || process.name() == Some("nemesis") {
             return Ok(None);
         }
@@ -61,6 +66,11 @@ impl Event {
             _ => return Err(refuse(&kind, ":type must be :invoke, :ok, :fail or :info")),
         };
         let time = time.integer().and_then(|time| time.try_into().ok());
-        Ok(Some(Event { process, call: Invocation { function, key, value }, outcome, time }))
+        let known =
+            || refuse(&checker, ":checker must name a model and a consistency that this version knows");
+        let checker = matches!(checker, Datum::Map(_)).then(|| settings::read(&checker).ok_or_else(known));
+        let (call, is_final) =
+            (Invocation { function, key, value }, final_in_edn.is_true() || final_in_json.is_true());
+        Ok(Some(Event { process, call, outcome, time, node, is_final, checker: checker.transpose()? }))
     }
 }

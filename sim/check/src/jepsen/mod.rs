@@ -15,9 +15,12 @@
 //! - The order of the lines is the order of the events. An operation has the number of the line that calls
 //!   it, and its moments are numbers of lines, too, not nanoseconds.
 //! - What is not a client's, such as `:process :nemesis`, is passed over.
+//! - `:node` names the machine that was asked, and `:final? true` marks a final read. A history that Seedstorm has
+//!   saved has the settings of its checker in its first event.
 
 mod event;
 mod log;
+mod settings;
 mod syntax;
 #[cfg(test)]
 mod tests;

@@ -97,14 +97,25 @@ impl Evidence {
     /// The sentence that `Display` writes, with moments in other words, for histories whose clock does not
     /// count nanoseconds.
     pub fn in_words(&self, moment: impl Fn(u64) -> String) -> String {
+        self.in_words_with(moment, |operation| format!("of client {}", operation.client))
+    }
+
+    /// The same, with other words than `of client 3` for `whose` an operation is.
+    pub fn in_words_with(
+        &self,
+        moment: impl Fn(u64) -> String,
+        whose: impl Fn(&CoreOperation) -> String,
+    ) -> String {
         let mut text = if self.object.is_empty() { String::new() } else { format!("{:?}: ", self.object) };
         text += "no order explains ";
         let hidden = self.core.len().saturating_sub(MAX_SHOWN);
         if hidden > 0 {
             text += &format!("{hidden} operations, ");
         }
-        let shown: Vec<String> =
-            self.core[hidden..].iter().map(|operation| operation.in_words(&moment)).collect();
+        let shown: Vec<String> = self.core[hidden..]
+            .iter()
+            .map(|operation| operation.in_words(&moment, &whose(operation)))
+            .collect();
         text += &shown.join(", ");
         if !self.is_minimal {
             text += " (perhaps not all of them are needed)";
@@ -151,12 +162,8 @@ impl CoreOperation {
         }
     }
 
-    fn in_words(&self, moment: impl Fn(u64) -> String) -> String {
-        let CoreOperation { client, id, begin_ns, end_ns, in_words, .. } = self;
-        format!(
-            "operation {id} of client {client} ({in_words}, {} to {})",
-            moment(*begin_ns),
-            moment(*end_ns)
-        )
+    fn in_words(&self, moment: impl Fn(u64) -> String, whose: &str) -> String {
+        let CoreOperation { id, begin_ns, end_ns, in_words, .. } = self;
+        format!("operation {id} {whose} ({in_words}, {} to {})", moment(*begin_ns), moment(*end_ns))
     }
 }

@@ -1,4 +1,6 @@
 //! A counter (Jepsen's `counter`): a read lies between the least and the most that the adds can come to.
+//!
+//! A linearizable one also keeps what an earlier read has seen of adds that were not acknowledged yet.
 
 use super::{Check, Consistency, Datum, Malformed, Op};
 
@@ -33,27 +35,83 @@ impl Check<'_> {
         };
         let ([certain_up, certain_down], [possible_up, possible_down]) =
             (bounds(Op::done), bounds(|op| op.begin_ns));
-        let reads = history.iter().filter(|op| op.is("read")).filter_map(|op| Some((*op, op.answer()?)));
-        let last = reads.clone().map(|(read, _)| read.begin_ns).max();
-        for (read, seen) in reads {
-            let seen = if *seen == Datum::Nil { Some(0) } else { seen.integer() };
-            let seen = i128::from(seen.ok_or_else(|| read.bad_answer("a counter is a whole number"))?);
-            let may_be_stale =
-                self.checker.consistency == Consistency::Eventual && Some(read.begin_ns) != last;
-            let (from, until) = (if may_be_stale { 0 } else { read.begin_ns }, read.done().saturating_add(1));
-            let least = certain_up.before(from) + possible_down.before(until);
-            let most = possible_up.before(until) + certain_down.before(from);
-            if !(least..=most).contains(&seen) {
-                self.report(if seen < least { "counter-too-low" } else { "counter-too-high" }, [read], |[read]| {
-                    format!("{read} returned {seen}, but the adds until then come to between {least} and {most}.")
-                });
+        let reads: Vec<&Op> = history.iter().copied().filter(|op| op.is("read") && op.is_ok()).collect();
+        let counts: Vec<i128> = reads.iter().map(|read| count(read)).collect::<Result<_, _>>()?;
+        let range = |read: &Op, from: u64| {
+            let until = read.done().saturating_add(1);
+            certain_up.before(from) + possible_down.before(until)
+                ..=possible_up.before(until) + certain_down.before(from)
+        };
+        let is_strict = self.checker.consistency == Consistency::Linearizable;
+        let ending = self.ending(&reads, history.iter().rfind(|op| op.is("add")).map(|add| add.begin_ns));
+        let due = |index: usize| range(reads[index], reads[index].begin_ns);
+        self.note_progress(&reads, &ending, |index| {
+            (due(index).start() - counts[index]).max(counts[index] - due(index).end()).max(0)
+        });
+        let up_to_date = ending.finals.iter().find(|index| due(**index).contains(&counts[**index]));
+        for (index, (&read, &seen)) in reads.iter().zip(&counts).enumerate() {
+            let ever = range(read, 0);
+            let allowed = if is_strict || ending.finals.contains(&index) { due(index) } else { ever.clone() };
+            if allowed.contains(&seen) {
+                continue;
+            }
+            let (least, most) = allowed.into_inner();
+            let flaw = format!("returned {seen}, but the adds until then come to between {least} and {most}");
+            match up_to_date.filter(|_| !is_strict && ever.contains(&seen)) {
+                Some(&other) => self.report("replicas-differ", [reads[other], read], |[right, read]| {
+                    format!("{read} {flaw}, and {right} returned {}.", counts[other])
+                }),
+                None => {
+                    let kind = if seen < least { "counter-too-low" } else { "counter-too-high" };
+                    self.report(kind, [read], |[read]| format!("{read} {flaw}."));
+                }
             }
         }
-        if last.is_none() {
-            self.found
-                .remarks
-                .push("the counter was never read, so nothing could contradict the adds".to_owned());
+        if reads.is_empty() {
+            let remark = "the counter was never read, so nothing could contradict the adds";
+            self.found.remarks.push(remark.to_owned());
+        } else if is_strict {
+            self.check_that_it_never_falls(&reads, &counts, [&certain_down, &possible_down]);
+            self.decide_exactly(history, 0, |sum: &mut i128, op| {
+                *sum += op.call.value.integer().filter(|_| op.is("add")).map_or(0, i128::from);
+                op.is("add") || count(op) == Ok(*sum)
+            });
+        } else if ending.finals.is_empty() && !self.checker.is_unfinished {
+            self.found.undecided.push("no final read of the counter succeeded after its last add".to_owned());
         }
         Ok(())
     }
+
+    /// But for the negative adds that may lie between two reads.
+    fn check_that_it_never_falls(
+        &mut self,
+        reads: &[&Op],
+        counts: &[i128],
+        [certain, possible]: [&Bound; 2],
+    ) {
+        let mut ended: Vec<usize> = (0..reads.len()).collect();
+        ended.sort_by_key(|index| reads[*index].done());
+        let (mut ended, mut highest) = (ended.into_iter().peekable(), None);
+        for (&read, &seen) in reads.iter().zip(counts) {
+            while let Some(index) = ended.next_if(|index| reads[*index].done() < read.begin_ns) {
+                highest = highest.max(Some((counts[index] - certain.before(reads[index].begin_ns), index)));
+            }
+            if let Some((floor, index)) = highest
+                && seen < floor + possible.before(read.done().saturating_add(1))
+                && !self.found.anomalies.iter().any(|found| found.operations == [read.id])
+            {
+                self.report("counter-too-low", [reads[index], read], |[earlier, read]| {
+                    format!(
+                        "the counter fell: {earlier} returned {}, and then {read} returned {seen}.",
+                        counts[index]
+                    )
+                });
+            }
+        }
+    }
+}
+
+fn count(read: &Op) -> Result<i128, Malformed> {
+    let seen = read.answer().and_then(|seen| if *seen == Datum::Nil { Some(0) } else { seen.integer() });
+    seen.map(i128::from).ok_or_else(|| read.bad_answer("a counter is a whole number"))
 }

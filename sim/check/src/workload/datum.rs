@@ -48,6 +48,10 @@ impl Datum {
         }
     }
 
+    pub(crate) fn is_true(&self) -> bool {
+        matches!(self, Datum::Atom(word) if &**word == "true")
+    }
+
     /// Those of a list; `nil` is an empty one.
     pub(crate) fn elements(&self) -> Option<&[Datum]> {
         match self {

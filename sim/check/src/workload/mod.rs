@@ -16,6 +16,8 @@
 mod bank;
 mod counter;
 pub(crate) mod datum;
+mod exact;
+mod final_reads;
 mod lease;
 mod model;
 mod multi_register;
@@ -59,8 +61,11 @@ pub struct Checker {
     pub negative_balances: bool,
     /// The release of a lock that is free may succeed, and do nothing.
     pub idle_releases: bool,
-    /// From this moment on, a read of a list must have every committed append, whatever the isolation level.
+    /// When the final reads began. They must have every acknowledged write, whatever the consistency. Without it, those
+    /// of a set or a counter are the last read of each machine, if no write began later.
     pub final_reads_from: Option<u64>,
+    /// The history ends before its final reads, so nothing can be called lost that may only be late.
+    pub is_unfinished: bool,
     /// How long a lease or a lock lasts, on the history's axis.
     pub ttl: Option<u64>,
 }
@@ -79,12 +84,17 @@ pub struct Analysis {
     pub remarks: Vec<String>,
     /// What the search of a register model has found, beside `anomalies` and `undecided`.
     pub search: Judgement,
+    /// The final reads lack writes, and later ones could tell whether those are late or lost.
+    pub is_behind: bool,
 }
 
 /// A check under way.
 struct Check<'a> {
     checker: &'a Checker,
     moment: &'a dyn Fn(u64) -> String,
+    machine: &'a dyn Fn(u64) -> Option<&'a str>,
+    /// A final read that has gained on those before it, in words.
+    progress: Option<String>,
     found: Analysis,
 }
 
@@ -101,6 +111,7 @@ impl Checker {
             negative_balances: false,
             idle_releases: false,
             final_reads_from: None,
+            is_unfinished: false,
             ttl: None,
         }
     }
@@ -108,7 +119,7 @@ impl Checker {
     /// True if later reads could still clear the system of it, so that it counts only in a history that is complete.
     pub fn may_be_lag(&self, anomaly: &Anomaly) -> bool {
         let is_patient = self.consistency == Consistency::Eventual
-            || matches!(self.model, Model::TotalQueue | Model::ListAppend);
+            || matches!(self.model, Model::TotalQueue | Model::ListAppend | Model::RwRegister);
         is_patient && ["lost-write", "replicas-differ", "counter-too-low"].contains(&&*anomaly.kind)
     }
 
@@ -117,8 +128,22 @@ impl Checker {
     /// # Errors
     /// If an operation does not belong to the model.
     pub fn check(&self, history: &[Op], moment: &dyn Fn(u64) -> String) -> Result<Analysis, Malformed> {
+        self.check_on_machines(history, moment, &|_| None)
+    }
+
+    /// The same where `machine` gives, for the id of an operation, the machine that was asked.
+    ///
+    /// # Errors
+    /// If an operation does not belong to the model.
+    pub fn check_on_machines<'m>(
+        &self,
+        history: &[Op],
+        moment: &dyn Fn(u64) -> String,
+        machine: &dyn Fn(u64) -> Option<&'m str>,
+    ) -> Result<Analysis, Malformed> {
         refuse_strangers(self.model, history)?;
-        let mut check = Check { checker: self, moment, found: Analysis::default() };
+        let machine = &|id| machine(id);
+        let mut check = Check { checker: self, moment, machine, progress: None, found: Analysis::default() };
         let of_one_object = match self.model {
             Model::Set | Model::SetFull => Check::set,
             Model::Counter => Check::counter,
@@ -127,13 +152,29 @@ impl Checker {
             Model::Bank => Check::bank,
             Model::Watch => Check::watch,
             Model::Lease => Check::lease,
-            _ => return check.as_a_whole(history).map(|()| check.found),
+            _ => {
+                check.as_a_whole(history)?;
+                check.excuse_lag();
+                return Ok(check.found);
+            }
         };
         for operations in group(history, |op| &op.call.key).values() {
             of_one_object(&mut check, operations)?;
         }
+        check.excuse_lag();
         check.found.undecided.dedup();
         Ok(check.found)
+    }
+
+    /// Whose an operation is: `of client 3 on db-1`. A final read is about its machine, whoever makes it.
+    pub fn whose(&self, client: u32, begin: u64, machine: Option<&str>) -> String {
+        let is_final = self.final_reads_from.is_some_and(|from| begin >= from);
+        match machine.map(operation::clip) {
+            Some(machine) if is_final => format!("on {machine}"),
+            Some(machine) => format!("of client {client} on {machine}"),
+            None if is_final => "of the final reads".to_owned(),
+            None => format!("of client {client}"),
+        }
     }
 }
 
@@ -183,12 +224,8 @@ impl Check<'_> {
         let Invocation { function, value, .. } = &op.call;
         let value = if *value == Datum::Nil { String::new() } else { format!(" {}", brief(value)) };
         let end = op.end_ns.map(|end| format!(" to {}", (self.moment)(end))).unwrap_or_default();
-        format!(
-            "operation {} of client {} ({function}{value}, {}{end})",
-            op.id,
-            op.client,
-            (self.moment)(op.begin_ns)
-        )
+        let whose = self.checker.whose(op.client, op.begin_ns, (self.machine)(op.id));
+        format!("operation {} {whose} ({function}{value}, {}{end})", op.id, (self.moment)(op.begin_ns))
     }
 
     /// `explain` gets a description of each of the operations.

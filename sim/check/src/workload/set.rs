@@ -1,21 +1,41 @@
 //! A set that only grows (Jepsen's `set` and `set-full`).
 //!
-//! An element is *known* once its add is acknowledged. A read that begins later and lacks it is *stale*, and the
-//! element is *lost* if no read that begins after that one has it again. The final reads of several machines begin at
-//! one moment, and may *differ*.
+//! An element is *known* once its add is acknowledged. A read that begins later and lacks it is *stale*. If that is a
+//! final read, the element is *lost*, unless another final read has it: then the replicas *differ*.
 
 use super::{Check, Consistency, Datum, Malformed, Model, Op, by_value, some_of};
-use std::cmp::Ordering;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-/// An element, the operation that made it known, and a later read without it.
-type Absence<'h> = (&'h Datum, &'h Op, &'h Op);
+/// An element that is known.
+struct Known<'h> {
+    element: &'h Datum,
+    /// What made it so.
+    by: &'h Op,
+    /// The indices of the reads that have it.
+    seen: &'h [usize],
+    /// That of the first read that should have it.
+    due: usize,
+}
+
+impl Known<'_> {
+    fn is_in(&self, read: usize) -> bool {
+        self.seen.binary_search(&read).is_ok()
+    }
+
+    fn is_missing_from(&self, read: usize) -> bool {
+        read >= self.due && !self.is_in(read)
+    }
+
+    /// The first read from which on nobody has seen it.
+    fn gone_from(&self) -> usize {
+        self.due.max(self.seen.last().map_or(0, |last| last + 1))
+    }
+}
 
 impl Check<'_> {
     pub(super) fn set(&mut self, history: &[&Op]) -> Result<(), Malformed> {
         let adds = by_value(history, "add");
         let reads: Vec<&Op> = history.iter().copied().filter(|op| op.is("read") && op.is_ok()).collect();
-        // For each element, the indices of the reads that have it.
         let mut sightings: BTreeMap<&Datum, Vec<usize>> = BTreeMap::new();
         for (index, read) in reads.iter().enumerate() {
             let mut elements: Vec<&Datum> = read.list()?.iter().collect();
@@ -25,49 +45,94 @@ impl Check<'_> {
                 sightings.entry(copies[0]).or_default().push(index);
             }
         }
-        let is_strict = self.checker.consistency == Consistency::Linearizable;
-        let reads_make_known = is_strict || self.checker.model == Model::SetFull;
-        let (mut lost, mut disputed, mut stale, mut known) = (Vec::new(), Vec::new(), Vec::new(), 0);
+        let mut known = Vec::new();
         for (element, tries) in &adds {
             let seen = sightings.get(element).map_or(&[][..], Vec::as_slice);
-            let witnesses = seen.iter().filter(|_| reads_make_known).map(|index| &reads[*index]).chain(tries);
-            let Some(first) = witnesses.filter(|op| op.is_ok()).min_by_key(|op| op.done()) else { continue };
-            known += 1;
-            let without = (0..reads.len()).rev().find(|index| seen.binary_search(index).is_err());
-            if let Some(read) = without.map(|index| reads[index]).filter(|read| read.begin_ns > first.done())
-            {
-                // The first read from which on it is gone is the one that is near the cause.
-                let known_from = reads.partition_point(|read| read.begin_ns <= first.done());
-                let gone_from = known_from.max(seen.last().map_or(0, |last| last + 1));
-                match seen.last().map(|index| reads[*index].begin_ns.cmp(&read.begin_ns)) {
-                    Some(Ordering::Greater) => stale.push((*element, *first, read)),
-                    Some(Ordering::Equal) => disputed.push((*element, *first, read)),
-                    _ => lost.push((*element, *first, reads.get(gone_from).copied().unwrap_or(read))),
-                }
+            let readers = seen.iter().filter(|_| self.reads_make_known()).map(|index| &reads[*index]);
+            if let Some(by) = readers.chain(tries).filter(|op| op.is_ok()).min_by_key(|op| op.done()) {
+                let due = reads.partition_point(|read| read.begin_ns <= by.done());
+                known.push(Known { element, by, seen, due });
             }
         }
-        let elements = if reads_make_known { "known elements" } else { "acknowledged writes" };
-        self.report_absences("lost-write", &format!("of {known} {elements} lost"), &lost);
-        self.report_absences(
-            "replicas-differ",
-            &format!("of {known} {elements} on some machines only"),
-            &disputed,
-        );
-        if is_strict {
-            self.report_absences("stale-read", &format!("of {known} {elements} missing for a while"), &stale);
-        }
+        let last_add = history.iter().rfind(|op| op.is("add")).map(|add| add.begin_ns);
+        let finals = self.check_presence(&known, &reads, last_add);
+
         let acknowledged = adds.values().flatten().filter(|add| add.is_ok()).map(|add| add.done()).min();
         if reads.last().is_none_or(|read| Some(read.begin_ns) <= acknowledged && sightings.is_empty()) {
             self.found.undecided.push("the set was never read after an add".to_owned());
+        } else if self.checker.model == Model::Set && !self.checker.is_unfinished {
+            let is_unread = |it: &&Known<'_>| !finals.iter().any(|read| *read >= it.due || it.is_in(*read));
+            let unread: Vec<&Datum> = known.iter().filter(is_unread).map(|it| it.element).collect();
+            if !unread.is_empty() {
+                let elements = some_of(unread.into_iter());
+                self.found.undecided.push(format!("no final read succeeded after the adds of {elements}"));
+            }
+        }
+        if self.checker.consistency == Consistency::Linearizable {
+            self.decide_exactly(history, BTreeSet::new(), |set: &mut BTreeSet<Datum>, op| {
+                if op.is("add") {
+                    set.insert(op.call.value.clone());
+                    return true;
+                }
+                op.list().is_ok_and(|seen| BTreeSet::from_iter(seen).into_iter().eq(&*set))
+            });
         }
         Ok(())
     }
 
-    fn report_absences(&mut self, kind: &str, words: &str, absences: &[Absence<'_>]) {
-        let Some((_, known, read)) = absences.first() else { return };
-        self.report(kind, [known, read], |[known, read]| {
-            let (count, elements) = (absences.len(), some_of(absences.iter().map(|absence| absence.0)));
-            format!("{count} {words}: {elements}. The first was confirmed by {known}, and {read} lacks it.")
-        });
+    fn reads_make_known(&self) -> bool {
+        self.checker.consistency == Consistency::Linearizable || self.checker.model == Model::SetFull
+    }
+
+    /// Gives the final reads.
+    fn check_presence(&mut self, known: &[Known<'_>], reads: &[&Op], last_add: Option<u64>) -> Vec<usize> {
+        let is_strict = self.checker.consistency == Consistency::Linearizable;
+        let ending = self.ending(reads, last_add);
+        let lacks = |read| known.iter().filter(|it| !it.is_in(read)).count() as i128;
+        let is_only_stale = self.note_progress(reads, &ending, lacks) && is_strict;
+        let (mut lost, mut disputed, mut stale) = (Vec::new(), Vec::new(), Vec::new());
+        for it in known {
+            let without = ending.finals.iter().copied().find(|read| it.is_missing_from(*read));
+            // A verdict that is certain may still get its name from later reads.
+            self.found.is_behind |= without.is_some();
+            let with = ending.finals.iter().copied().find(|read| it.is_in(*read));
+            match (without.filter(|_| !is_only_stale), with) {
+                (Some(without), Some(with)) => disputed.push((it, [without, with])),
+                (Some(without), None) => lost.push((it, without)),
+                _ if is_strict => {
+                    stale.extend((it.due..reads.len()).find(|read| !it.is_in(*read)).map(|read| (it, read)));
+                }
+                _ => {}
+            }
+        }
+        let noun = if self.reads_make_known() { "known elements" } else { "acknowledged writes" };
+        let share = |state: &str, elements: Vec<&Datum>| {
+            format!("{} of {} {noun} {state}: {}", elements.len(), known.len(), some_of(elements.into_iter()))
+        };
+        if let Some(&(first, without)) = lost.first() {
+            let share = share("lost", lost.iter().map(|it| it.0.element).collect());
+            // That read is near the cause, but only a linearizable set was wrong to lack it then.
+            let gone_from = first.gone_from().min(without);
+            let shown_by = if is_strict { gone_from } else { without };
+            let since = (gone_from < shown_by).then(|| (self.moment)(reads[gone_from].begin_ns));
+            let since =
+                since.map(|since| format!(" Reads have lacked it since {since}.")).unwrap_or_default();
+            self.report("lost-write", [first.by, reads[shown_by]], |[by, read]| {
+                format!("{share}. The first was confirmed by {by}, and {read} lacks it.{since}")
+            });
+        }
+        if let Some(&(first, [without, with])) = disputed.first() {
+            let share = share("on some machines only", disputed.iter().map(|it| it.0.element).collect());
+            self.report("replicas-differ", [first.by, reads[with], reads[without]], |[by, with, without]| {
+                format!("{share}. The first was confirmed by {by}; {with} has it, and {without} lacks it.")
+            });
+        }
+        if let Some(&(first, read)) = stale.first() {
+            let share = share("missing for a while", stale.iter().map(|it| it.0.element).collect());
+            self.report("stale-read", [first.by, reads[read]], |[by, read]| {
+                format!("{share}. The first was confirmed by {by}, and {read} lacks it.")
+            });
+        }
+        ending.finals
     }
 }

@@ -129,43 +129,72 @@ impl Check<'_> {
         };
         self.found.anomalies = found.forbidden_by(level).cloned().collect();
         self.found.ruled_out = found.ruled_out();
-        if let Some(from) = self
-            .checker
-            .final_reads_from
-            .filter(|_| object == Object::List && self.found.anomalies.is_empty())
-        {
-            self.check_durability(history.iter().zip(&all).filter(|(op, _)| op.is_ok()), from, &spelling);
+        if self.checker.final_reads_from.is_some() && self.found.anomalies.is_empty() {
+            let last_write =
+                all.iter().rfind(|it| it.accesses.iter().any(|it| matches!(it, Access::Write(..))));
+            let mut keys: BTreeMap<u32, Committed<'_>> = BTreeMap::new();
+            for (op, transaction) in history.iter().zip(&all[all.len() - history.len()..]) {
+                for access in transaction.accesses.iter().filter(|_| op.is_ok()) {
+                    match access {
+                        Access::Write(key, value) => keys.entry(*key).or_default().writes.push((op, *value)),
+                        Access::Read(key, seen) => keys.entry(*key).or_default().reads.push((op, seen)),
+                    }
+                }
+            }
+            for (key, committed) in &keys {
+                self.check_durability(object, (*key, committed), last_write.map(|it| it.begin), &spelling);
+            }
         }
         Ok(())
     }
 
-    /// Without real time, a read that lacks the last commits is merely early.
-    fn check_durability<'h>(
+    /// Without real time, a read that lacks the last commits is merely early, unless it is a final one. Of a register,
+    /// only a read of nothing shows that it lacks a write.
+    fn check_durability(
         &mut self,
-        committed: impl Iterator<Item = (&'h Op, &'h Transaction)>,
-        from: u64,
+        object: Object,
+        (key, Committed { writes, reads }): (u32, &Committed<'_>),
+        last_write: Option<u64>,
         names: &dyn Names,
     ) {
-        let mut appends: BTreeMap<u32, Vec<(i64, &Op)>> = BTreeMap::new();
-        for (op, access) in committed.flat_map(|(op, it)| it.accesses.iter().map(move |access| (op, access)))
-        {
-            match access {
-                Access::Write(key, value) if op.done() < from => {
-                    appends.entry(*key).or_default().push((*value, op))
+        let readers: Vec<&Op> = reads.iter().map(|(op, _)| *op).collect();
+        let ending = self.ending(&readers, last_write);
+        let has = |read: usize, value: i64| match object {
+            Object::List => reads[read].1.contains(&value),
+            Object::Register => !reads[read].1.is_empty(),
+        };
+        self.note_progress(&readers, &ending, |read| {
+            writes.iter().filter(|it| !has(read, it.1)).count() as i128
+        });
+        for &read in &ending.finals {
+            let is_missing =
+                |(writer, value): &&(&Op, i64)| writer.done() < readers[read].begin_ns && !has(read, *value);
+            let Some(&(writer, value)) = writes.iter().find(is_missing) else { continue };
+            let verb = if object == Object::List { "append" } else { "write" };
+            let flaw = format!(
+                "committed, but its {verb} of {} to key {} is missing from",
+                names.value(value),
+                names.key(key)
+            );
+            match ending.finals.iter().find(|other| has(**other, value)) {
+                Some(&other) => {
+                    self.report(
+                        "replicas-differ",
+                        [writer, readers[other], readers[read]],
+                        |[writer, with, read]| format!("{writer} {flaw} {read}, and not from {with}."),
+                    );
                 }
-                Access::Read(key, seen) if op.begin_ns >= from => {
-                    let seen = BTreeSet::from_iter(seen);
-                    if let Some((value, writer)) =
-                        appends.get(key).into_iter().flatten().find(|it| !seen.contains(&it.0))
-                    {
-                        let (value, key) = (names.value(*value), names.key(*key));
-                        self.report("lost-write", [writer, op], |[writer, read]| {
-                            format!("{writer} committed, but its append of {value} to key {key} is missing from {read}.")
-                        });
-                    }
-                }
-                _ => {}
+                None => self.report("lost-write", [writer, readers[read]], |[writer, read]| {
+                    format!("{writer} {flaw} {read}.")
+                }),
             }
         }
     }
+}
+
+/// What committed transactions did with one key.
+#[derive(Default)]
+struct Committed<'h> {
+    writes: Vec<(&'h Op, i64)>,
+    reads: Vec<(&'h Op, &'h [i64])>,
 }

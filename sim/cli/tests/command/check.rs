@@ -75,3 +75,26 @@ fn a_file_that_is_cut_off_may_fail_but_cannot_pass() {
         assert!(sandbox.run(&["check", "cut.edn"]).exits_with(code).contains("cut off in line 5"));
     }
 }
+
+#[test]
+fn a_saved_history_brings_its_checker_along_and_flags_overrule_it() {
+    let sandbox = Sandbox::new();
+    let saved = |settings: &str| {
+        let events = r#"
+            {"process":1,"type":"invoke","f":"add","value":1,"time":1,"checker":{"model":"set",SETTINGS}}
+            {"process":1,"type":"ok","f":"add","value":1,"time":2}
+            {"process":2,"type":"invoke","f":"read","time":3,"node":"db-2"}
+            {"process":2,"type":"ok","f":"read","value":[],"time":4}
+            {"process":101,"type":"invoke","f":"read","time":5,"node":"db-2","final?":true}
+            {"process":101,"type":"ok","f":"read","value":[1],"time":6}"#;
+        sandbox.write("history.jsonl", events.replace("SETTINGS", settings));
+    };
+    saved(r#""consistency":"linearizable""#);
+    let text = sandbox.run(&["check", "history.jsonl"]).exits_with(1);
+    assert!(text.contains("stale-read") && text.contains("of client 2 on db-2"), "{text}");
+    sandbox.run(&["check", "history.jsonl", "--consistency", "eventual"]).exits_with(0);
+    saved(r#""consistency":"eventual","is_unfinished":true"#);
+    assert!(sandbox.run(&["check", "history.jsonl"]).exits_with(2).contains("before its final reads"));
+    saved(r#""consistency":"causal""#);
+    sandbox.run(&["check", "history.jsonl"]).assert_error("line 2");
+}

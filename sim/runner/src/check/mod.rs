@@ -88,20 +88,24 @@ impl CheckCommand {
         }
         let refusal = || format!("{name} is not a history that can be checked");
         let log = Log::read(&read_text(&self.file).with_context(|| format!("cannot read {name}"))?);
+        // To the run that has saved a history, events of the same nanosecond had no order.
         let log = log
-            .and_then(|log| if self.ttl.is_some() { log.timed() } else { Ok(log) })
+            .and_then(|log| if self.ttl.is_some() || log.checker.is_some() { log.timed() } else { Ok(log) })
             .with_context(refusal)?;
         let checker = self.checker(&log)?;
-        let found = checker.check(&log.operations, &|at| log.moment(at));
+        let found = checker.check_on_machines(&log.operations, &|at| log.moment(at), &|id| log.machine(id));
         let mut found = found.map_err(|error| log.locate(error)).with_context(refusal)?;
         if !log.operations.iter().any(|op| matches!(op.outcome, Outcome::Ok(_))) {
             found.undecided = vec!["no operation was answered".to_owned()];
         }
         if let Some(last) = &log.cut_off {
-            found.anomalies.retain(|anomaly| !checker.may_be_lag(anomaly));
             found
                 .undecided
                 .push(format!("the file is cut off in line {}; what comes before was checked", last.line));
+        } else if checker.is_unfinished {
+            found
+                .undecided
+                .push("the run ended before its final reads; what comes before was checked".to_owned());
         }
         let checked = Checked { name, log, checker, found };
         print!("{}", if self.json { format!("{:#}\n", checked.json()) } else { checked.text() });
@@ -113,8 +117,14 @@ impl CheckCommand {
 
     fn checker(&self, log: &Log) -> anyhow::Result<Checker> {
         let named = Model::ALL.iter().find(|model| Some(model.1) == self.model.as_deref());
-        let model = named.map_or_else(|| Model::guess(&log.operations), |model| model.0);
-        let (mut checker, known) = (Checker::new(model), model.consistencies());
+        let saved = log.checker.as_ref();
+        let model = named.map(|model| model.0).or(saved.map(|saved| saved.model));
+        let model = model.unwrap_or_else(|| Model::guess(&log.operations));
+        let mut checker = saved.filter(|saved| saved.model == model).cloned().unwrap_or(Checker::new(model));
+        checker.final_reads_from = log.final_reads_from();
+        checker.is_unfinished = log.cut_off.is_some() || saved.is_some_and(|saved| saved.is_unfinished);
+        checker.ttl = self.ttl.map(|ttl| ttl.as_nanos().try_into().unwrap_or(u64::MAX)).or(checker.ttl);
+        let known = model.consistencies();
         if let Some(name) = &self.consistency {
             let names = known.iter().map(|it| it.name()).collect::<Vec<_>>().join(", ");
             let refusal =
@@ -122,14 +132,15 @@ impl CheckCommand {
             checker.consistency = *known.iter().find(|it| it.name() == name).with_context(refusal)?;
         }
         anyhow::ensure!(
-            model != Model::Lease || self.ttl.is_some(),
+            model != Model::Lease || checker.ttl.is_some(),
             "say how long the leases last, such as --ttl 5s"
         );
         let max_steps = STEPS.saturating_mul(self.max_configurations as u64);
         checker.limits = Limits { max_configurations: self.max_configurations, max_steps, explain: true };
-        (checker.failed_cas_is_answer, checker.has_every_write) = (self.porcupine, self.complete);
-        (checker.total, checker.negative_balances) = (self.total_amount, self.allow_negative_balances);
-        checker.ttl = self.ttl.map(|ttl| ttl.as_nanos().try_into().unwrap_or(u64::MAX));
+        checker.failed_cas_is_answer |= self.porcupine;
+        checker.has_every_write |= self.complete;
+        checker.negative_balances |= self.allow_negative_balances;
+        checker.total = self.total_amount.or(checker.total);
         Ok(checker)
     }
 }

@@ -45,10 +45,17 @@ impl Checked {
         (verdict, format!("{words}, {} operations", self.log.operations.len()))
     }
 
+    fn in_words(&self, evidence: &Evidence) -> String {
+        evidence.in_words_with(
+            |at| self.log.moment(at),
+            |it| self.checker.whose(it.client, it.begin_ns, self.log.machine(it.id)),
+        )
+    }
+
     fn anomalies(&self) -> Vec<Anomaly<'_>> {
         let searched = self.found.search.evidence.iter().map(|evidence| Anomaly {
             kind: "linearizability",
-            explanation: evidence.in_words(|at| self.log.moment(at)),
+            explanation: self.in_words(evidence),
             cycle: Vec::new(),
         });
         let others = self.found.anomalies.iter().map(|anomaly| {
@@ -76,7 +83,7 @@ impl Checked {
         if let Some(id) =
             self.found.anomalies.first().and_then(|it| it.operations.last()).filter(|_| !ruled_out.is_empty())
         {
-            notes.push(format!("T{id} is the transaction that is invoked in {}", self.log.moment(*id)));
+            notes.push(format!("T{id} is the transaction that is invoked in {}", self.log.place(*id)));
         }
         notes
     }
@@ -151,7 +158,7 @@ impl Checked {
             "after_first_answers": evidence.after,
             "linearizable_up_to_line": self.log.line(evidence.prefix.end_ns),
             "state_there": evidence.prefix.state,
-            "in_words": evidence.in_words(|at| self.log.moment(at)),
+            "in_words": self.in_words(evidence),
         })
     }
 }

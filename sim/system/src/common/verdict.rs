@@ -1,13 +1,14 @@
 //! Turns what the workload's checker says of a history into findings.
 
-use check::anomaly::Anomaly;
 use check::history::Outcome;
+use check::linearizability::Evidence;
 use check::workload::{Analysis, Checker, Malformed};
 use reports::cycle::Link;
 use reports::model::WindowOperation;
 use seedstorm_workloads::Workload;
-use seedstorm_workloads::journal::{Entry, checkable};
+use seedstorm_workloads::journal::{Entry, checkable, jepsen_lines_for};
 use serde_json::Value;
+use std::collections::BTreeSet;
 
 /// A history that is to be checked.
 pub(crate) struct Review<'a> {
@@ -29,32 +30,57 @@ pub(crate) struct Found {
 }
 
 impl Review<'_> {
-    fn analyse(&self) -> Result<Analysis, Malformed> {
-        let seconds = |ns: u64| format!("{:.3} s", (ns as f64 - self.origin_ns as f64) / 1e9);
-        let check = |mut checker: Checker| {
-            checker.final_reads_from = self.final_reads_ns;
-            checker.check(&checkable(self.history), &seconds)
-        };
-        self.workload.checker.clone().map(check).transpose().map(Option::unwrap_or_default)
+    fn checker(&self, is_complete: bool) -> Option<Checker> {
+        let mut checker = self.workload.checker.clone()?;
+        (checker.final_reads_from, checker.is_unfinished) = (self.final_reads_ns, !is_complete);
+        Some(checker)
     }
 
-    fn depends_on_final_reads(&self, anomaly: &Anomaly) -> bool {
-        self.workload.checker.as_ref().is_some_and(|checker| checker.may_be_lag(anomaly))
+    fn seconds(&self, ns: u64, decimals: usize) -> String {
+        format!("{:.decimals$} s", (ns as f64 - self.origin_ns as f64) / 1e9)
     }
 
+    fn machine(&self, id: u64) -> Option<&str> {
+        self.history[id as usize].call.node.as_deref()
+    }
+
+    fn analyse(&self, checker: &Checker) -> Result<Analysis, Malformed> {
+        checker.check_on_machines(&checkable(self.history), &|ns| self.seconds(ns, 3), &|id| self.machine(id))
+    }
+
+    /// True if the final reads lack writes that may still arrive.
     pub(crate) fn may_be_lagging(&self) -> bool {
-        self.analyse().is_ok_and(|found| found.anomalies.iter().any(|it| self.depends_on_final_reads(it)))
+        self.checker(true).is_some_and(|checker| self.analyse(&checker).is_ok_and(|found| found.is_behind))
+    }
+
+    /// The lines of `history.jsonl`, from which `seedstorm check` reaches the same [`Review::findings`].
+    #[expect(dead_code, reason = "the hosts save their histories with `jepsen_lines`")]
+    pub(crate) fn lines(&self, is_complete: bool) -> Vec<String> {
+        jepsen_lines_for(self.history, self.checker(is_complete).as_ref())
+    }
+
+    /// With as many decimals as it takes to tell its moments apart.
+    fn in_words(&self, checker: &Checker, evidence: &Evidence) -> String {
+        let moments: BTreeSet<u64> = evidence.core.iter().flat_map(|it| [it.begin_ns, it.end_ns]).collect();
+        let rounded: BTreeSet<String> = moments.iter().map(|ns| self.seconds(*ns, 3)).collect();
+        let decimals = if rounded.len() == moments.len() { 3 } else { 9 };
+        evidence.in_words_with(
+            |ns| self.seconds(ns, decimals),
+            |it| checker.whose(it.client, it.begin_ns, self.machine(it.id)),
+        )
     }
 
     /// With the reason why it is no pass even without any. A history that is not `complete` lacks its final reads.
     pub(crate) fn findings(&self, is_complete: bool) -> (Vec<Found>, Option<String>) {
-        let Analysis { anomalies, ruled_out, mut undecided, remarks, search, .. } = match self.analyse() {
-            Ok(analysis) => analysis,
-            Err(error) => {
-                let doubt = format!("the client's operations do not fit the workload's kind: {error}");
-                return (Vec::new(), Some(doubt));
-            }
-        };
+        let Some(checker) = self.checker(is_complete) else { return (Vec::new(), None) };
+        let Analysis { anomalies, ruled_out, mut undecided, remarks, search, .. } =
+            match self.analyse(&checker) {
+                Ok(analysis) => analysis,
+                Err(error) => {
+                    let doubt = format!("the client's operations do not fit the workload's kind: {error}");
+                    return (Vec::new(), Some(doubt));
+                }
+            };
         let (history, mut all) = (self.history, Vec::new());
         let mut note = |checker: &str, at_ns: u64, evidence: String, mut window: Vec<WindowOperation>| {
             for moment in window.iter_mut().flat_map(|it| [&mut it.begin_ns, &mut it.end_ns]) {
@@ -63,13 +89,13 @@ impl Review<'_> {
             let at_ns = at_ns.saturating_sub(self.origin_ns);
             all.push(Found { checker: checker.to_owned(), at_ns, evidence, window });
         };
-        for (violation, evidence) in search.violations.iter().zip(&search.evidence) {
+        for evidence in &search.evidence {
             let window = evidence.core.iter().map(|it| drawn(&history[it.id as usize], None)).collect();
-            note("linearizability", violation.at_ns.unwrap_or(0), violation.evidence.clone(), window);
+            note("linearizability", evidence.end_ns(), self.in_words(&checker, evidence), window);
         }
         let levels = ruled_out.iter().map(|level| level.name()).collect::<Vec<_>>().join(", ");
         let levels = if levels.is_empty() { levels } else { format!(" The history rules out {levels}.") };
-        for anomaly in anomalies.iter().filter(|it| is_complete || !self.depends_on_final_reads(it)) {
+        for anomaly in &anomalies {
             let window = anomaly
                 .operations
                 .iter()

@@ -113,7 +113,7 @@ fn set() {
         "add" => push(state, number),
         _ => Some(list((0..9).filter(|element| state.contains(element)))),
     };
-    Object::new(Model::Set, &["add", "read"], step).assert_catches(0.9, 1.0);
+    Object::new(Model::Set, &["add", "read"], step).assert_catches(1.0, 1.0);
 }
 
 #[test]
@@ -123,7 +123,7 @@ fn counter() {
         _ => Some(Datum::Integer(state.iter().sum())),
     };
     let argument = |_: &str, number| Datum::Integer(if number == 3 { -1 } else { 1 });
-    Object { argument, ..Object::new(Model::Counter, &["add", "read"], step) }.assert_catches(0.8, 1.0);
+    Object { argument, ..Object::new(Model::Counter, &["add", "read"], step) }.assert_catches(1.0, 1.0);
 }
 
 #[test]

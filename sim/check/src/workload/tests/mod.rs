@@ -1,6 +1,7 @@
 //! Small histories of each model, and random ones against trying every order.
 
 mod every_order;
+mod final_reads;
 
 use super::{Checker, Consistency, Model};
 use crate::jepsen::Log;
@@ -42,10 +43,19 @@ fn each_model_is_guessed_and_names_its_anomalies() {
         ("read = [1], add 1", "garbage-read"),
         ("add 1, read = [1 1]", "duplicate"),
         ("read = [], add 1, add 2", "undecided"),
+        ("add 1, read = [1], add 2, read!", "undecided"),
         ("add 1, read = [1], read = 5", "malformed"),
         ("add 2, add 3?, add 9!, add -1, read = 4", ""),
         ("add 2, read = 1", "counter-too-low"),
         ("add 2, add -1, read = 2", "counter-too-high"),
+        ("add 1?, read = 1, read = 0", "counter-too-low"),
+        ("add 1?, read = 1, add -1?, read = 0", ""),
+        ("add 2?, read = 1", "not-linearizable"),
+        ("enqueue 1, drain = [1], enqueue 2, drain!", "undecided"),
+        ("enqueue [a 1], enqueue [b 2], dequeue [a nil] = [a 1], dequeue [a nil] = [a nil]", ""),
+        ("acquire [1 nil], acquire [2 nil], release [1 nil], acquire [1 nil]", ""),
+        ("acquire [1 nil], acquire [1 nil]", "two-holders"),
+        ("acquire [1 1], acquire [2 1]", "two-holders"),
         ("enqueue 1, enqueue 2, dequeue = 2", ""),
         ("enqueue 1, dequeue = nil", "lost-write"),
         ("enqueue 1, dequeue = 1, dequeue = 1", "duplicate"),
