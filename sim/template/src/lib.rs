@@ -1,10 +1,19 @@
-//! Request templates: text with placeholders such as `${int:1..100}`, escaped for the place where it goes. Load
-//! scenarios and the workloads of `seedstorm.toml` share them.
+//! What load scenarios and `seedstorm.toml` share in the text that users write: placeholders and secrets.
+//!
+//! | module | what it holds |
+//! |---|---|
+//! | [`lexer`] | a text, cut into what was typed and its placeholders |
+//! | `template` | a request's text with placeholders such as `${int:1..100}`, escaped for the place where it goes |
+//! | `random`, `letters`, `zipf` | what those draw |
+//! | [`secrets`] | passwords and tokens: where they stand, and output without them |
 
 mod letters;
+pub mod lexer;
 mod random;
+pub mod secrets;
 mod template;
 mod zipf;
 
+pub use lexer::escape;
 pub use random::Random;
-pub use template::{Context, Place, Template, escape, is_word};
+pub use template::{Context, Place, Template, is_word};

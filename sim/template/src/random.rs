@@ -26,3 +26,12 @@ impl Random {
         self.0.next_u64().checked_rem(end).unwrap_or(0)
     }
 }
+
+/// Texts of up to `most` pieces, which stand between the tildes of `pieces`. They are the same in every run.
+#[cfg(test)]
+pub(crate) fn texts(pieces: &str, most: u64) -> impl Iterator<Item = String> {
+    let (pieces, mut random) = (Vec::from_iter(pieces.split('~')), Random::new(1, 0));
+    std::iter::repeat_with(move || {
+        (0..random.below(most + 1)).map(|_| pieces[random.below(pieces.len() as u64) as usize]).collect()
+    })
+}

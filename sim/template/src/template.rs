@@ -2,6 +2,7 @@
 
 use super::letters::{self, LETTERS_MAX};
 use super::zipf::{KEYS_MAX, Zipf};
+use crate::lexer::{self, Piece, UNCLOSED};
 use crate::random::Random;
 use std::fmt::Write;
 use std::str::FromStr;
@@ -70,27 +71,20 @@ pub enum Place {
     Plain,
 }
 
-/// A template that stands for exactly this text: `${$}` is a dollar sign.
-pub fn escape(text: &str) -> String {
-    text.replace("${", "${$}{")
-}
-
 impl Template {
     /// Reads a text. `names` are those of the scenario's values.
     pub fn parse(text: &str, names: &[String]) -> Result<Self, String> {
-        let mut parts = Vec::new();
-        let mut rest = text;
-        while let Some((before, after)) = rest.split_once("${") {
-            let (word, after) = after.split_once('}').ok_or("`${` is not closed by a `}`")?;
-            parts.push(Part::Text(before.to_owned()));
-            parts.push(match word {
-                "$" => Part::Text(word.to_owned()),
-                _ => Part::Word(Word::parse(word, names)?),
-            });
-            rest = after;
-        }
-        parts.push(Part::Text(rest.to_owned()));
-        Ok(Self(parts))
+        let part = |piece| match piece {
+            Piece::Text(text) | Piece::Escape { meant: text, .. } => Ok(Part::Text(text.to_owned())),
+            Piece::Placeholder(word) => Word::parse(word, names).map(Part::Word),
+            Piece::Unclosed(_) => Err(UNCLOSED.to_owned()),
+        };
+        Self::pieces(text, names).map(part).collect::<Result<_, _>>().map(Self)
+    }
+
+    /// How [`Template::parse`] cuts a text.
+    pub fn pieces<'a>(text: &'a str, names: &[String]) -> impl Iterator<Item = Piece<'a>> {
+        lexer::request_pieces(text, |word| Word::parse(word, names).is_ok())
     }
 
     /// Text in which nothing is a placeholder.
@@ -144,11 +138,15 @@ impl Template {
 }
 
 impl Word {
-    fn parse(word: &str, names: &[String]) -> Result<Self, String> {
-        if let Some(name) = names.iter().position(|name| name == word) {
+    fn parse<'a>(word: &'a str, names: &'a [String]) -> Result<Self, String> {
+        // A variable's default may be a secret.
+        let shown = |word: &'a str| word.split(":-").next().filter(|_| word.contains("env:")).unwrap_or(word);
+        let allowed = |what: &str| format!("`${{{}}}`: {what}", shown(word));
+        if word.contains("${") {
+            return Err(allowed("in a request, a placeholder cannot stand inside another"));
+        } else if let Some(name) = names.iter().position(|name| name == word) {
             return Ok(Self::Value(name));
         }
-        let allowed = |what: &str| format!("`${{{word}}}`: {what}");
         let (kind, rest) = word.split_once(':').unwrap_or((word, ""));
         let up_to = |most: u64| {
             let number: Option<u64> = rest.parse().ok();
@@ -179,7 +177,10 @@ impl Word {
             "zipf" => Self::Zipf(Zipf::new(up_to(KEYS_MAX)?)),
             "base64" if !rest.starts_with("base64:") => Self::Base64(Box::new(Self::parse(rest, names)?)),
             _ if names.is_empty() => return Err(allowed(&format!("allowed are {WORDS}"))),
-            _ => return Err(allowed(&format!("allowed are {WORDS}, and this file's {}", names.join(", ")))),
+            _ => {
+                let names = Vec::from_iter(names.iter().map(|name| shown(name))).join(", ");
+                return Err(allowed(&format!("allowed are {WORDS}, and this file's {names}")));
+            }
         })
     }
 
@@ -267,6 +268,7 @@ impl Place {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::escape;
     use std::collections::BTreeSet;
 
     fn written(text: &str, place: Place, stream: u64) -> String {
@@ -317,7 +319,7 @@ mod tests {
         for text in ["${counter}", "$${id}", "${", "${$}", "a $ {b} $", "${${}}"] {
             assert_eq!(written(&escape(text), Place::Path, 0), text);
         }
-        assert_eq!(written("$${counter}", Place::Plain, 0), "$17");
+        assert_eq!(written("$${counter} $${int:5..5} $${HOME} $${", Place::Plain, 0), "$17 $5 ${HOME} ${");
     }
 
     #[test]
@@ -332,6 +334,7 @@ mod tests {
             ("${zipf:2000000}", "a number from 1 to 1000000"),
             ("${counter:5}", "allowed are"),
             ("${counter", "not closed"),
+            ("${choice:${id}|b}", "inside another"),
         ];
         for (text, expected) in table {
             let error = Template::parse(text, &["id".to_owned()]).expect_err(text);

@@ -2,6 +2,7 @@
 
 use crate::protocol::Message;
 use crate::spec::{Mistake, Protocol, RequestSpec, StepSpec, Text, unknown};
+use seedstorm_template::lexer::{self, Piece};
 use seedstorm_template::{Context, Place, Template};
 use std::collections::BTreeMap;
 
@@ -74,7 +75,10 @@ impl Scope<'_> {
 
     fn template(&self, key: &str, text: &str) -> Result<Template, Mistake> {
         let known = self.names.iter().filter(|name| !name.is_empty());
-        let used = text.split("${").skip(1).filter_map(|rest| Some(rest.split_once('}')?.0));
+        let used = Template::pieces(text, &self.names).filter_map(|piece| match piece {
+            Piece::Placeholder(word) => Some(word),
+            _ => None,
+        });
         let mut plain =
             used.map(|word| word.trim_start_matches("base64:")).filter(|word| !word.contains(':'));
         match plain.find(|word| !seedstorm_template::is_word(word) && known.clone().all(|name| name != word))
@@ -116,7 +120,7 @@ impl Scope<'_> {
             headers.insert(if key == "path" { name.to_lowercase() } else { name.clone() }, value);
         }
         let body_place = |body: &str| match headers.get("content-type") {
-            _ if body.contains("${txn}") => Place::Plain,
+            _ if lexer::words(body).any(|word| word == "txn") => Place::Plain,
             Some(kind) if kind.contains("urlencoded") => Place::Path,
             Some(kind) if !kind.contains("json") => Place::Plain,
             _ => Place::Json,

@@ -100,7 +100,7 @@ impl Scenario {
         let used: BTreeSet<usize> = self.templates().flat_map(Template::uses).collect();
         let unset =
             used.into_iter().filter(|name| matches!(self.names.bindings[*name], Binding::Variable(None)));
-        unset.map(|name| self.names.name(name).trim_start_matches("env:")).collect()
+        unset.map(|name| self.names.name(name)).collect()
     }
 
     /// What reports call the requests of the load.

@@ -2,17 +2,11 @@
 
 use super::file::{Data, Fault, File, Order};
 use crate::data::{Layout, Table};
-use regex::Regex;
-use seedstorm_template::Template;
+use seedstorm_template::{Template, lexer};
 use std::collections::BTreeSet;
 use std::fmt;
 use std::path::Path;
-use std::sync::LazyLock;
 use toml::Spanned;
-
-/// `${env:NAME}`, also within `${base64:…}`.
-static VARIABLE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"[{:](env:([A-Za-z_][A-Za-z0-9_]*))\}").expect("a valid pattern"));
 
 /// The names of a scenario, by number.
 #[derive(Debug, Default)]
@@ -24,7 +18,7 @@ pub(super) struct Names {
 
 /// What a name stands for.
 pub(super) enum Binding {
-    /// An environment variable, if it is set.
+    /// An environment variable, if it is set or has a default.
     Variable(Option<String>),
     Column {
         table: usize,
@@ -51,11 +45,8 @@ impl Names {
     /// Reads the environment and the data files, which are in `folder`. `text` is that of the `file`.
     pub(super) fn new(file: &File, text: &str, folder: &Path) -> Result<Self, Fault> {
         let mut names = Self::default();
-        for found in VARIABLE.captures_iter(text) {
-            if names.number(&found[1]).is_none() {
-                names.add(found[1].to_owned(), Binding::Variable(std::env::var(&found[2]).ok()));
-            }
-        }
+        // `file` was read from it, so it is valid.
+        names.add_variables(&text.parse::<toml::Table>().unwrap_or_default().into());
         file.data.iter().try_for_each(|data| names.add_columns(data, text, folder))?;
         let drawn = file.values.values().map(|text| names.template(text));
         let drawn = drawn.collect::<Result<Vec<Template>, Fault>>()?;
@@ -77,8 +68,10 @@ impl Names {
         Ok(names)
     }
 
+    /// Of a variable, its name in the environment.
     pub(super) fn name(&self, number: usize) -> &str {
-        &self.all[number]
+        let name = &self.all[number];
+        lexer::variable(name).map_or(name, |(name, _)| name)
     }
 
     pub(super) fn number(&self, name: &str) -> Option<usize> {
@@ -106,13 +99,34 @@ impl Names {
         Template::parse(text, &self.all).map_err(|reason| Fault::at(place, reason))
     }
 
+    /// Adds every `${env:NAME}` of the strings in `value`, once for each default that it has.
+    fn add_variables(&mut self, value: &toml::Value) {
+        match value {
+            toml::Value::Table(table) => table.values().for_each(|value| self.add_variables(value)),
+            toml::Value::Array(list) => list.iter().for_each(|value| self.add_variables(value)),
+            _ => {}
+        }
+        let is_name = |name: &str| {
+            name.starts_with(|first: char| !first.is_ascii_digit())
+                && name.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_')
+        };
+        for word in lexer::words(value.as_str().unwrap_or_default()) {
+            if let Some((name, default)) = lexer::variable(word)
+                && is_name(name)
+                && self.number(word).is_none()
+            {
+                let value = std::env::var(name).ok().or(default.map(str::to_owned));
+                self.add(word.to_owned(), Binding::Variable(value));
+            }
+        }
+    }
+
     /// Adds the columns of a file, spelled as the scenario's `text` has them: spreadsheets capitalise their headers.
     fn add_columns(&mut self, data: &Data, text: &str, folder: &Path) -> Result<(), Fault> {
         let layout = Layout { delimiter: data.delimiter, columns: data.columns.clone(), skip: data.skip };
         let table = Table::read(&folder.join(data.file.get_ref()), &layout);
         let table = table.map_err(|error| Fault::at(&data.file, error))?;
-        let inside = text.split("${").skip(1).filter_map(|rest| Some(rest.split_once('}')?.0));
-        let used: BTreeSet<&str> = inside.map(|word| word.trim_start_matches("base64:")).collect();
+        let used: BTreeSet<&str> = text.lines().flat_map(lexer::words).collect();
         let prefix = data.name.as_ref().map(|name| format!("{name}.")).unwrap_or_default();
         let spelling = |column: &String| {
             let name = format!("{prefix}{column}");

@@ -323,3 +323,16 @@ fn shared_headers_wait_for_their_values_and_stay_with_the_target() {
     );
     assert_eq!(preview.scenario.unset_variables(), ["NOT_SET_ANYWHERE"]);
 }
+
+#[test]
+fn a_variable_may_have_a_default_and_both_escapes_are_read() {
+    let text = r#"
+        [[request]]
+        path = "/${env:CARGO_PKG_NAME:-other}/${env:NOT_SET_ANYWHERE:-a\u0020b}/${base64:env:NOT_SET_ANYWHERE:-c}"
+        body = "$${counter} $${HOME} ${$}{counter}"
+    "#;
+    let sent = String::from_utf8(session(text, 1).request(7).1).expect("text");
+    assert!(sent.starts_with("POST /v1/seedstorm-load/a%20b/Yw%3D%3D "), "{sent}");
+    assert!(sent.ends_with("\r\n$7 ${HOME} ${counter}"), "{sent}");
+    assert!(parse(text).is_ok_and(|scenario| scenario.unset_variables().is_empty()));
+}

@@ -69,7 +69,7 @@ impl<'a> Visit<'a> {
         for (number, binding) in self.names.bindings.iter().enumerate() {
             let name = self.names.name(number);
             match binding {
-                Binding::Variable(_) => self.set(number, name.trim_start_matches("env:").to_owned()),
+                Binding::Variable(_) => self.set(number, name.to_owned()),
                 Binding::Column { .. } => self.set(number, name.to_uppercase()),
                 Binding::Extracted => self.set(number, "EXTRACTED".to_owned()),
                 Binding::Drawn(_) => {}

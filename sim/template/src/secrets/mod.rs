@@ -1,0 +1,24 @@
+//! Finds passwords and tokens in what a user has written, and hides them in what Seedstorm shows or saves. System
+//! files, their programs' logs and the load engine share it. It is pure, and cannot know a secret that nothing names.
+//!
+//! | module | what it holds |
+//! |---|---|
+//! | `names` | which names, and which of their values, are those of secrets |
+//! | [`find`] | where secrets stand in a value, a command or a file |
+//! | `settings`, `logins`, `commands` | the forms that they have there |
+//! | `encodings` | how a program may spell one when it repeats it |
+//! | `known` | those that are known, and a text without them |
+
+mod commands;
+mod encodings;
+pub mod find;
+mod known;
+mod logins;
+mod names;
+
+mod settings;
+#[cfg(test)]
+mod tests;
+
+pub use known::{MASK, Secrets};
+pub use names::is_secret;
