@@ -18,5 +18,5 @@ mod writable;
 
 pub use cancel::{CancelToken, before_forced_exit};
 pub use error::error_line;
-pub use text::read_text;
+pub use text::{pasted_by_mistake, read_text};
 pub use writable::check_writable;

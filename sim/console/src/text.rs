@@ -12,6 +12,25 @@ pub fn read_text(path: impl AsRef<Path>) -> io::Result<String> {
     decode(std::fs::read(path)?).map_err(|reason| io::Error::new(io::ErrorKind::InvalidData, reason))
 }
 
+/// What the line of a syntax error has that comes with pasting from a page or a chat, and that an editor hardly shows.
+pub fn pasted_by_mistake(text: &str, offset: usize) -> Option<String> {
+    let start = text.get(..offset)?.rfind('\n').map_or(0, |end| end + 1);
+    let line = text[start..].lines().next()?;
+    if line.starts_with("```") {
+        return Some("this line is a fence of Markdown; delete it".to_owned());
+    }
+    line.chars().find_map(|letter| {
+        let (what, remedy) = match letter {
+            '\u{a0}' | '\u{202f}' => ("a no-break space", "type a plain space"),
+            '\u{2000}'..='\u{200a}' | '\u{3000}' => ("a typographic space", "type a plain space"),
+            '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}' => ("an invisible character", "delete it"),
+            '‘' | '’' | '“' | '”' | '„' => ("a typographic quote", "type a plain quote"),
+            _ => return None,
+        };
+        Some(format!("this line has {what} (U+{:04X}); {remedy}", u32::from(letter)))
+    })
+}
+
 fn decode(mut bytes: Vec<u8>) -> Result<String, String> {
     let unit: fn([u8; 2]) -> u16 = match bytes.as_slice() {
         [0xff, 0xfe, ..] => u16::from_le_bytes,

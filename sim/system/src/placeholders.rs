@@ -1,5 +1,6 @@
-//! `${host}` and its kin in commands, environments and files. `$${` is a plain `${`.
+//! `${host}` and its kin in commands, environments and files.
 
+use seedstorm_template::lexer::{self, Piece, UNCLOSED};
 use seedstorm_workloads::spec::{Mistake, unknown};
 use std::cell::Cell;
 use std::net::IpAddr;
@@ -49,25 +50,25 @@ impl Scope<'_> {
 
     /// Fills in the text at `key`.
     pub(crate) fn fill(&self, key: &str, text: &str) -> Result<String, Mistake> {
-        let (mut filled, mut rest) = (String::new(), text);
+        let mut filled = String::new();
         self.spend(key, text.len() + 1)?;
         if let Some(name) =
             text.split([':', '/']).next().and_then(|it| it.strip_prefix('$')).filter(|it| NAMES.contains(it))
         {
             return Err(Mistake::at(key, format!("a placeholder needs its braces: ${{{name}}}")));
         }
-        while let Some((before, after)) = rest.split_once("${") {
-            filled += before;
-            if before.ends_with('$') {
-                (filled, rest) = (filled + "{", after);
-                continue;
+        for piece in lexer::pieces(text) {
+            match piece {
+                Piece::Text(text) | Piece::Escape { meant: text, .. } => filled += text,
+                Piece::Placeholder(word) => {
+                    let value = self.value(key, word)?;
+                    self.spend(key, value.len())?;
+                    filled += &value;
+                }
+                Piece::Unclosed(_) => return Err(Mistake::at(key, UNCLOSED)),
             }
-            let end = closing_brace(after).ok_or_else(|| Mistake::at(key, "`${` is not closed by a `}`"))?;
-            let value = self.value(key, &after[..end])?;
-            self.spend(key, value.len())?;
-            (filled, rest) = (filled + &value, &after[end + 1..]);
         }
-        Ok(filled + rest)
+        Ok(filled)
     }
 
     fn spend(&self, key: &str, bytes: usize) -> Result<(), Mistake> {
@@ -124,12 +125,4 @@ impl Scope<'_> {
             .map(|index| Scope { own: Some(&self.members[index]), ..*self }.fill(key, text));
         Ok(texts.collect::<Result<Vec<_>, _>>()?.join(","))
     }
-}
-
-fn closing_brace(text: &str) -> Option<usize> {
-    let mut depth = 1;
-    text.bytes().position(|byte| {
-        depth += i32::from(byte == b'{') - i32::from(byte == b'}');
-        depth == 0
-    })
 }

@@ -70,12 +70,10 @@ pub(crate) fn system(spec: &FileSpec, directory: &Path, secrets: Secrets) -> Res
     if !is_plain(&system.name) {
         return Err(Mistake::at("name", PLAIN));
     }
-    let mut secrets = system.secrets.clone();
-    system.commands().into_iter().for_each(|words| secrets.note_words(words));
-    for text in system.machines.iter().flat_map(|machine| machine.files.values()) {
-        text.lines().for_each(|line| secrets.note_words(&[line.to_owned()]));
-    }
-    system.secrets = secrets;
+    system.secrets = system.gather_secrets();
+    // A trigger sees the lines of a log as they are shown.
+    let lines = system.faults.triggers.iter_mut().filter_map(|(trigger, _)| trigger.log.as_mut());
+    lines.for_each(|text| *text = system.secrets.hide(text));
     Ok(system)
 }
 

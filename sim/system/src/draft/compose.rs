@@ -6,9 +6,10 @@ use super::images::Service;
 use super::{Draft, http_workload, line, yaml};
 use crate::FileError;
 use crate::file::read_small;
-use crate::secrets::Secrets;
+use seedstorm_template::secrets::find;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::path::Path;
 
 /// Stands for every password: inside a simulation any will do, and the file may be checked in.
@@ -22,13 +23,10 @@ pub(super) fn draft(path: &Path, text: &str) -> Result<Draft, FileError> {
     })?;
     let all = file["services"].as_object().filter(|all| (1..=MOST_SERVICES).contains(&all.len()));
     let all = all.ok_or_else(|| FileError::of(path, &"expected a Compose file with 1 to 100 `services`"))?;
-    let (mut notes, mut secrets) = (Vec::new(), Secrets::default());
+    let mut notes = Vec::new();
     let mut waiting: Vec<Service> =
         all.iter().map(|(name, spec)| service(name, spec, path, &mut notes)).collect();
-    for Service { env, command, .. } in &waiting {
-        env.iter().for_each(|(name, value)| secrets.note(name, value));
-        secrets.note_words(command);
-    }
+    replace_secrets(&mut waiting);
 
     let (mut tables, mut placed, mut workloads) = (String::new(), BTreeSet::new(), Vec::new());
     while !waiting.is_empty() {
@@ -37,7 +35,6 @@ pub(super) fn draft(path: &Path, text: &str) -> Result<Draft, FileError> {
             FileError::of(path, &"`depends_on` goes round in a circle, or names a service that is not there")
         };
         let mut service = waiting.remove(next.ok_or_else(unknown)?);
-        service.replace_secrets(&secrets);
         let known = service.adapt(&mut notes);
         workloads.extend(known.map(|it| (0, it)).or_else(|| Some((1, http_workload(service.port?)))));
         tables += &service.table();
@@ -53,6 +50,25 @@ pub(super) fn draft(path: &Path, text: &str) -> Result<Draft, FileError> {
         None => notes.push("no service has a port, so add a [workload] or an [[invariant]]".to_owned()),
     }
     Ok(Draft::new(path.display(), &tables, notes))
+}
+
+/// Such a word as `postgres` may be the password and the user at once, so it is replaced only where it is the former.
+/// A secret that cannot be anything else is replaced wherever it stands.
+fn replace_secrets(services: &mut [Service]) {
+    let hosts = BTreeSet::from_iter(services.iter().map(|service| service.name.clone()));
+    let texts = Vec::from_iter(services.iter_mut().flat_map(Service::secret_places));
+    let is_distinct = |secret: &&str| {
+        let has = |kind: fn(char) -> bool| secret.contains(kind);
+        let is_mixed = secret.len() >= 8 && has(char::is_numeric) && has(char::is_alphabetic);
+        (is_mixed || secret.len() >= 12) && !hosts.contains(*secret)
+    };
+    let found = texts.iter().flat_map(|(text, places)| places.iter().map(|place| &text[place.clone()]));
+    let distinct = BTreeSet::from_iter(found.filter(is_distinct).map(str::to_owned));
+    for (text, mut places) in texts {
+        let repeated = distinct.iter().flat_map(|secret| text.match_indices(secret.as_str()));
+        places.extend(repeated.map(|(at, secret)| at..at + secret.len()));
+        *text = find::replace(text, places, STAND_IN);
+    }
 }
 
 /// Compose's `${NAME:-default}` and `$$` in this file's spelling.
@@ -146,21 +162,14 @@ fn service(name: &str, spec: &Value, path: &Path, notes: &mut Vec<String>) -> Se
 }
 
 impl Service {
-    fn replace_secrets(&mut self, secrets: &Secrets) {
-        // Such a word as `postgres` may be the password and the user at once, so each place is looked at by itself.
-        let replace = |name: &str, text: &str| {
-            let mut here = Secrets::default();
-            here.note_words(&[name.to_owned(), text.to_owned()]);
-            let found =
-                secrets.all().filter(|secret| here.all().any(|it| it == *secret) || secret.len() >= 12);
-            found.fold(text.to_owned(), |text, secret| match text.contains(&format!(":{secret}@")) {
-                true => text.replace(&format!(":{secret}@"), &format!(":{STAND_IN}@")),
-                false => text.replace(secret, STAND_IN),
-            })
-        };
-        self.env.iter_mut().for_each(|(name, value)| *value = replace(name, value));
-        let before = [""].into_iter().chain(self.command.iter().map(String::as_str));
-        self.command = before.zip(&self.command).map(|(flag, word)| replace(flag, word)).collect();
+    /// Each of its texts, with the places of the secrets in it.
+    fn secret_places(&mut self) -> impl Iterator<Item = (&mut String, Vec<Range<usize>>)> {
+        let in_command = find::in_command(&self.command);
+        let variables = self.env.iter_mut().map(|(name, value)| {
+            let found = find::in_value(name, value);
+            (value, found)
+        });
+        variables.chain(self.command.iter_mut().zip(in_command))
     }
 
     fn table(&self) -> String {

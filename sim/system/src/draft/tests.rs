@@ -46,6 +46,45 @@ fn services_become_machines_in_the_order_of_their_dependencies() {
 }
 
 #[test]
+fn no_secret_is_copied_and_nothing_else_is_replaced() {
+    let file = r#"
+services:
+  app:
+    command: redis-cli -h app -a §1 FLUSHALL §2
+    environment:
+      - SECRET_KEY_BASE=§2
+      - DB_PASSWORD_PROD=${FROM_SHELL:-§3}
+      - DSN=app:§4@tcp(db:3306)/app
+      - GPG_PASSPHRASE=§5
+      - RABBITMQ_ERLANG_COOKIE=§6
+      - URL=postgres://${DB_USER:-ann}:${PW:-§7}@db/shop
+      - CONFIG={"user":"ann","password":"§8"}
+      - OTHER=${DB_PASSWORD:-§9}
+      - POSTGRES_PASSWORD_FILE=/run/secrets/db
+      - SAME=postgres://postgres:postgres@db/postgres
+      - SHORT_PASSWORD=pw
+      - ALLOW_EMPTY_PASSWORD=yes
+"#;
+    let text = compose(&file.replace('§', "made-up-")).unwrap().text;
+    assert!(!text.contains("made-up"), "{text}");
+    let system = System::parse(Path::new("seedstorm.toml"), &text).unwrap();
+    let app = &system.machines[0].process;
+    let shown = |text: &str| text.replace("simulated-secret", "§");
+    assert_eq!(shown(&app.words.join(" ")), "redis-cli -h app -a § FLUSHALL §");
+    for (name, value) in [
+        ("DSN", "app:§@tcp(db:3306)/app"),
+        ("URL", "postgres://ann:§@db/shop"),
+        ("CONFIG", r#"{"user":"ann","password":"§"}"#),
+        ("POSTGRES_PASSWORD_FILE", "/run/secrets/db"),
+        ("SAME", "postgres://postgres:§@db/postgres"),
+        ("SHORT_PASSWORD", "§"),
+        ("ALLOW_EMPTY_PASSWORD", "yes"),
+    ] {
+        assert_eq!(shown(&app.env[name]), value);
+    }
+}
+
+#[test]
 fn what_is_no_compose_file_is_refused() {
     let laughs: String = (0..40).map(|it| format!("a{0}: &a{0} [*a{it}, *a{it}]\n", it + 1)).collect();
     for (text, cause) in [

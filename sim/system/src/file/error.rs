@@ -49,6 +49,17 @@ impl Source<'_> {
         self.at(offsets.last(), &cause)
     }
 
+    /// A text that is not TOML.
+    pub(super) fn malformed(self, error: &toml::de::Error) -> FileError {
+        let offset = error.span().map(|span| span.start);
+        let pasted = offset.and_then(|offset| seedstorm_console::pasted_by_mistake(self.text, offset));
+        let error = self.syntax(error);
+        FileError {
+            cause: pasted.into_iter().fold(error.cause, |cause, more| format!("{cause}: {more}")),
+            ..error
+        }
+    }
+
     /// An error of TOML or of serde, in the file's terms.
     pub(super) fn syntax(self, error: &toml::de::Error) -> FileError {
         let (message, mut offset) =

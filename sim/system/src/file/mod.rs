@@ -96,7 +96,7 @@ impl System {
 }
 
 fn shape(source: Source<'_>, variables: &mut Variables) -> Result<FileSpec, FileError> {
-    let mut table = DeTable::parse(source.text).map_err(|error| source.syntax(&error))?;
+    let mut table = DeTable::parse(source.text).map_err(|error| source.malformed(&error))?;
     let mut keys = table.get_ref().keys().map(|key| &**key.get_ref());
     if table.get_ref().contains_key("extends")
         && let Some(key) = keys.find(|key| !["extends", "variables"].contains(key))

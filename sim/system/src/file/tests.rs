@@ -53,6 +53,9 @@ fn a_mistake_has_its_line_its_cause_and_the_nearest_right_word() {
         ("count = 2", "image = 'no.tar'", 3, "no.tar"),
         ("count = 2", "env = 'PASSWORD=hunter22'", 3, "wrong value of `env`: expected a table"),
         ("\"hunter22\",", "hunter22,", 4, "quoted"),
+        ("count =", "count\u{a0}=", 3, "a no-break space (U+00A0)"),
+        ("\"db\"", "“db”", 2, "a typographic quote"),
+        ("[[machine]]", "```toml\n[[machine]]", 1, "a fence of Markdown"),
         ("${data}", "${dta}", 5, "did you mean `data`?"),
         ("${data}", "${data", 5, "not closed"),
         ("${data}", "$data", 5, "needs its braces"),
@@ -99,9 +102,19 @@ fn placeholders_are_filled_in_for_each_machine() {
         ("${each: ${name}=http://${host}:2380}", "db-1=http://10.0.0.1:2380,db-2=http://10.0.0.2:2380"),
         ("${each web: {\"id\": ${index}}}", "{\"id\": 1}"),
         ("${longer} ${env:NO_SUCH_THING:-else} $${size} $HOME", "70 else ${size} $HOME"),
+        ("${$}{size} ${$}${size} $${$} $${A:-${size}} ${each web: ${size}}", "${size} $7 ${$} ${A:-7} 7"),
+        ("${env:NO_SUCH:-${env:NOR_THIS:-${name}-${size}}} ${host:${env:NO_SUCH:-web}}", "db-2-7 10.0.0.3"),
+        ("${env:NO_SUCH:-cost$}${index} ${env:NO_SUCH:-cost$}${size}", "cost$2 cost$7"),
     ] {
         assert_eq!(filled(text).as_deref(), Ok(expected));
     }
+}
+
+#[test]
+fn a_request_takes_both_escapes() {
+    let with = |word: &str| parse(&FILE.replace("\"SADD\", \"s\"", &format!("'SADD', '{word}'"))).err();
+    assert_eq!(with("$${HOME} ${$}{HOME} $${value} ${env:NO_SUCH:-s}"), None);
+    assert!(with("${$}${HOME}").is_some_and(|error| error.cause.contains("`HOME`")));
 }
 
 #[test]
@@ -128,6 +141,7 @@ fn input_past_a_limit_is_refused() {
         (nested(100_000), "recurs"),
         (format!("[variables]\nv0 = 'x'\n{doubling}"), "8 MiB"),
         (many, "8 MiB"),
+        (format!("name = '{}{}'", "${".repeat(100_000), "}".repeat(100_000)), "16 deep"),
     ] {
         assert!(
             parse(&text).is_err_and(|error| error.cause.contains(cause)),
@@ -193,11 +207,26 @@ fn secrets_are_known_by_their_names() {
     );
 }
 
+#[test]
+fn secrets_are_found_once_they_are_filled_in_and_in_the_files_that_are_named() {
+    let directory = tempfile::tempdir().unwrap();
+    for (name, text) in [("copied.yaml", "db:\n  password: one1"), ("named.conf", "requirepass two2")] {
+        std::fs::write(directory.path().join(name), text).unwrap();
+    }
+    let file = "[[machine]]\nname = 'a'\ncommand = 'serve --config=named.conf'\nfiles = ['copied.yaml']\n\
+                env.TOKEN = 'three3-${name}'\n[workload]\nkind = 'availability'\nprotocol = 'http'\n\
+                setup = { path = '/login?api_key=four4', body = '{\"password\": \"five5\"}' }\n\
+                read = { path = '/', extract = { token = '/token' } }";
+    let system = System::parse(&directory.path().join("seedstorm.toml"), file).unwrap();
+    assert_eq!(system.secrets.hide("one1 two2 three3-a four4 five5 /token"), "*** *** *** *** *** /token");
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { rng_seed: prop::test_runner::RngSeed::Fixed(1), ..Default::default() })]
     #[test]
     fn any_text_is_filled_in_or_refused_and_stays_as_it_is_if_escaped(text in "(\\$\\{|\\}|\\{|:|each|host|size|env|é| ){0,12}") {
         prop_assert!(filled(&text).err().is_none_or(|error| error.line == Some(5)));
+        prop_assert_eq!(filled(&text.replace("${", "${$}{")), Ok(text.clone()));
         prop_assert_eq!(filled(&text.replace("${", "$${")), Ok(text));
     }
 }

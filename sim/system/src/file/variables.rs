@@ -2,8 +2,10 @@
 
 use crate::placeholders::{self, MOST_BYTES};
 use crate::secrets::Secrets;
+use seedstorm_template::lexer::{self, Piece};
 use seedstorm_workloads::spec::Mistake;
 use std::collections::BTreeMap;
+use std::env::VarError;
 use toml::de::{DeTable, DeValue};
 
 const MOST_DEPTH: usize = 16;
@@ -56,49 +58,60 @@ impl Variables {
                 return Err(Mistake::at(name, format!("${{{name}}} is built in; choose another name"))
                     .within("variables"));
             }
-            let value = self.replace(name, &value).map_err(|it| it.within("variables"))?;
+            let value = self.replace(name, &value, 1).map_err(|it| it.within("variables"))?;
             self.values.entry(name.to_string()).or_insert(value);
         }
-        file.iter_mut().try_for_each(|(key, value)| self.walk(key.get_ref(), value.get_mut(), 1))
+        file.iter_mut().try_for_each(|(key, value)| self.walk(key.get_ref(), value.get_mut(), 1, ""))
     }
 
-    fn walk(&mut self, key: &str, value: &mut DeValue<'_>, depth: usize) -> Result<(), Mistake> {
+    fn walk(&mut self, key: &str, value: &mut DeValue<'_>, depth: usize, table: &str) -> Result<(), Mistake> {
         let below = match value {
             _ if depth > MOST_DEPTH => {
                 return Err(Mistake::at(key, format!("values may be nested {MOST_DEPTH} deep at most")));
             }
             DeValue::Table(table) => table
                 .iter_mut()
-                .try_for_each(|(key, value)| self.walk(key.get_ref(), value.get_mut(), depth + 1)),
-            DeValue::Array(list) => (0_usize..)
-                .zip(list.iter_mut())
-                .try_for_each(|(index, value)| self.walk(&index.to_string(), value.get_mut(), depth + 1)),
+                .try_for_each(|(inner, value)| self.walk(inner.get_ref(), value.get_mut(), depth + 1, key)),
+            DeValue::Array(list) => (0_usize..).zip(list.iter_mut()).try_for_each(|(index, value)| {
+                self.walk(&index.to_string(), value.get_mut(), depth + 1, key)
+            }),
             DeValue::String(text) => {
-                *text = self.replace(key, text)?.into();
+                *text = self.replace(key, text, 1)?.into();
                 Ok(())
             }
             _ => Ok(()),
         };
-        self.secrets.note(key, &spelling(value).unwrap_or_default());
+        match value.as_array() {
+            // A request such as ["AUTH", "word"].
+            Some(list) => {
+                self.secrets.note_words(&Vec::from_iter(list.iter().filter_map(|it| spelling(it.get_ref()))))
+            }
+            // What a request extracts is named by a JSON pointer.
+            None if table == "extract" => {}
+            None => self.secrets.note(key, &spelling(value).unwrap_or_default()),
+        }
         below.map_err(|mistake| mistake.within(key))
     }
 
-    fn replace(&mut self, key: &str, text: &str) -> Result<String, Mistake> {
-        let mut parts = text.split("${");
-        let mut before = parts.next().unwrap_or_default();
-        let mut replaced = before.to_owned();
-        for part in parts {
-            let (word, rest) = part.split_once('}').filter(|_| !before.ends_with('$')).unwrap_or_default();
-            let value = match word.strip_prefix("env:") {
-                Some(name) => Some(self.of_host(key, name)?),
-                None => self.values.get(word).filter(|_| !word.is_empty()).cloned(),
+    /// Leaves escapes and all other placeholders as they are, for whoever reads the string next.
+    fn replace(&mut self, key: &str, text: &str, depth: usize) -> Result<String, Mistake> {
+        if depth > MOST_DEPTH {
+            return Err(Mistake::at(key, format!("placeholders may be nested {MOST_DEPTH} deep at most")));
+        }
+        let mut replaced = String::new();
+        for piece in lexer::pieces(text) {
+            let next = match piece {
+                Piece::Text(text) | Piece::Escape { typed: text, .. } | Piece::Unclosed(text) => {
+                    text.to_owned()
+                }
+                Piece::Placeholder(word) => self.value(key, word, depth)?,
             };
-            self.bytes += value.as_ref().map_or(0, String::len);
-            if self.bytes > MOST_BYTES {
-                return Err(Mistake::at(key, "with its variables filled in, the file is larger than 8 MiB"));
+            // A value that ends in a dollar sign must not escape the placeholder behind it.
+            if next.starts_with("${") && !matches!(piece, Piece::Unclosed(_)) {
+                let dollars = replaced.len() - replaced.trim_end_matches('$').len();
+                replaced.replace_range(replaced.len() - dollars.., &"${$}".repeat(dollars));
             }
-            replaced += &value.map_or_else(|| format!("${{{part}"), |value| value + rest);
-            before = part;
+            replaced += &next;
         }
         if replaced.contains('\0') {
             Err(Mistake::at(key, "a string cannot hold the character U+0000"))
@@ -107,25 +120,51 @@ impl Variables {
         }
     }
 
-    /// `NAME`, or `NAME:-default`.
-    fn of_host(&mut self, key: &str, word: &str) -> Result<String, Mistake> {
-        let (name, default) =
-            word.split_once(":-").map_or((word, None), |(name, default)| (name, Some(default)));
-        let found = self.recorded.get(name).cloned().unwrap_or_else(|| std::env::var(name).ok());
-        self.read.insert(name.to_owned(), found.clone());
-        let value = found.or(default.map(str::to_owned));
-        let unset = || {
-            Mistake::at(
-                key,
-                format!("the variable {name} is not set; export it, or write ${{env:{name}:-default}}"),
-            )
+    fn value(&mut self, key: &str, word: &str, depth: usize) -> Result<String, Mistake> {
+        let value = match (lexer::variable(word), self.values.get(word).filter(|_| !word.is_empty())) {
+            (Some((name, default)), _) => self.of_host(key, name, default, depth)?,
+            (None, Some(value)) => value.clone(),
+            (None, None) => return Ok(format!("${{{}}}", self.replace(key, word, depth + 1)?)),
         };
-        let value = value.ok_or_else(unset)?;
-        self.secrets.note(name, &value);
-        if value.contains("${") {
-            Err(Mistake::at(key, format!("the value of {name} cannot hold `${{`")))
-        } else {
-            Ok(value)
+        self.bytes += value.len();
+        if self.bytes > MOST_BYTES {
+            return Err(Mistake::at(key, "with its variables filled in, the file is larger than 8 MiB"));
         }
+        Ok(value)
+    }
+
+    fn of_host(
+        &mut self,
+        key: &str,
+        name: &str,
+        default: Option<&str>,
+        depth: usize,
+    ) -> Result<String, Mistake> {
+        let refuse = |cause: String| Err(Mistake::at(key, cause));
+        if name.contains("${") {
+            return refuse("the name in ${env:NAME} cannot hold a placeholder".to_owned());
+        }
+        let found = match (self.recorded.get(name), std::env::var(name)) {
+            (Some(recorded), _) => recorded.clone(),
+            (None, Err(VarError::NotUnicode(_))) => {
+                return refuse(format!("the value of {name} is not UTF-8"));
+            }
+            (None, value) => value.ok(),
+        };
+        self.read.insert(name.to_owned(), found.clone());
+        let value = match (found, default) {
+            (Some(value), _) if value.contains("${") => {
+                return refuse(format!("the value of {name} cannot hold `${{`"));
+            }
+            (Some(value), _) => value,
+            (None, Some(default)) => self.replace(key, default, depth + 1)?,
+            (None, None) => {
+                return refuse(format!(
+                    "the variable {name} is not set; export it, or write ${{env:{name}:-default}}"
+                ));
+            }
+        };
+        self.secrets.note(name, &value);
+        Ok(value)
     }
 }
