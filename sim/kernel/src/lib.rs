@@ -30,6 +30,7 @@ pub mod disk;
 pub mod edges;
 mod host;
 pub mod injection;
+mod interject;
 pub mod machine;
 mod machine_id;
 pub mod mutants;
@@ -162,6 +163,9 @@ impl Default for Options {
 /// A simulated world: its machines, links, disks and clock.
 pub struct World {
     clock: madsim::time::TimeHandle,
+    alarms: Arc<wake::Alarms>,
+    /// Where the scenario's own tasks run.
+    supervisor: madsim::task::NodeId,
     /// `None` once the world has ended: tasks hold the world, and the handle holds tasks.
     handle: Mutex<Option<madsim::runtime::Handle>>,
     options: Options,
@@ -212,6 +216,8 @@ impl World {
         let clocks = clock::Clocks::new(seed, &clock);
         World {
             clock,
+            alarms: Arc::default(),
+            supervisor: madsim::plugin::node(),
             handle: Mutex::new(Some(madsim::runtime::Handle::current())),
             state: Mutex::new(State {
                 machines: Vec::new(),

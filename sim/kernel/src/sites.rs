@@ -241,6 +241,8 @@ struct Waiting {
     /// `None`: any that the run has not reached before.
     name: Option<String>,
     among: Vec<MachineId>,
+    /// Occurrences that are still to pass, with the one that is waited for.
+    left: u64,
     tell: oneshot::Sender<(MachineId, &'static Site)>,
 }
 
@@ -273,8 +275,10 @@ impl Sites {
         let Some(machine) = trace::here().machine else { return };
         self.waiting.retain(|one| !one.tell.is_closed());
         let is_meant = |one: &mut Waiting| {
-            one.among.contains(&machine)
-                && one.name.as_ref().map_or_else(|| std::mem::take(&mut is_new), |name| name == site.name)
+            let counts = one.among.contains(&machine)
+                && one.name.as_ref().map_or_else(|| std::mem::take(&mut is_new), |name| name == site.name);
+            one.left -= u64::from(counts);
+            one.left == 0
         };
         for one in self.waiting.extract_if(.., is_meant) {
             // It was open a moment ago, and nothing else has run since.
@@ -324,8 +328,23 @@ impl World {
         name: Option<&str>,
         among: Vec<MachineId>,
     ) -> impl Future<Output = Option<(MachineId, &'static Site)>> + use<> {
+        self.nth_point(name, among, 1)
+    }
+
+    /// As [`World::next_point`], for the `nth` time from now, counted from 1.
+    pub fn nth_point(
+        &self,
+        name: Option<&str>,
+        among: Vec<MachineId>,
+        nth: u64,
+    ) -> impl Future<Output = Option<(MachineId, &'static Site)>> + use<> {
         let (tell, told) = oneshot::channel();
-        self.state().sites.waiting.push(Waiting { name: name.map(str::to_owned), among, tell });
+        self.state().sites.waiting.push(Waiting {
+            name: name.map(str::to_owned),
+            among,
+            left: nth.max(1),
+            tell,
+        });
         async { told.await.ok() }
     }
 
