@@ -4,6 +4,7 @@
 //! what else the scenario says that it knows. Leaves out how a fault is carried out
 //! (`seedstorm::nemesis`) and which ones a seed draws (`seedstorm::draw`).
 
+use crate::Group;
 use serde::{Deserialize, Serialize};
 
 /// What a fault hits.
@@ -139,6 +140,28 @@ macro_rules! kinds {
             $($($(#[doc = $about])+ $variant { $($field: $type),+ },)+)+
         }
 
+        /// A kind of fault, without its machines and its strength.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        #[non_exhaustive]
+        pub enum Kind {
+            $($($(#[doc = $about])+ $variant,)+)+
+        }
+
+        impl Kind {
+            /// All of them, in the order of [`FaultKind::ALL`].
+            pub const ALL: &[Kind] = &[$($(Kind::$variant),+),+];
+
+            /// Its name in a plan.
+            pub fn name(self) -> &'static str {
+                match self { $($(Kind::$variant => $name),+),+ }
+            }
+
+            /// What it hits.
+            pub fn family(self) -> Family {
+                match self { $($(Kind::$variant => Family::$family),+),+ }
+            }
+        }
+
         impl FaultKind {
             /// All kinds, by what they hit.
             pub const ALL: &[KindInfo] = &[$($(KindInfo {
@@ -151,14 +174,19 @@ macro_rules! kinds {
             /// Names of all kinds.
             pub const NAMES: &[&str] = &[$($($name),+),+];
 
+            /// Which kind it is.
+            pub fn kind(&self) -> Kind {
+                match self { $($(FaultKind::$variant { .. } => Kind::$variant),+),+ }
+            }
+
             /// Name of the kind.
             pub fn name(&self) -> &'static str {
-                match self { $($(FaultKind::$variant { .. } => $name),+),+ }
+                self.kind().name()
             }
 
             /// What it hits.
             pub fn family(&self) -> Family {
-                match self { $($(FaultKind::$variant { .. } => Family::$family),+),+ }
+                self.kind().family()
             }
 
             /// Names of the kinds of a family.
@@ -296,11 +324,11 @@ pub struct Limited {
     pub high: u64,
 }
 
-impl FaultKind {
-    /// Machines it names.
-    pub fn machines(&self) -> Vec<&str> {
+/// The names of machines in a kind, by shared or by mutable reference.
+macro_rules! machines {
+    ($kind:expr, $iter:ident) => {{
         use FaultKind as F;
-        let names: Vec<&String> = match self {
+        match $kind {
             F::CutSymmetric { left: a, right: b }
             | F::ResetConnections { left: a, right: b }
             | F::ForgottenConnections { left: a, right: b }
@@ -310,8 +338,8 @@ impl FaultKind {
             | F::SlowLink { from: a, to: b, .. }
             | F::LossyLink { from: a, to: b, .. }
             | F::ThinLink { from: a, to: b, .. }
-            | F::BlockedConnects { from: a, to: b, .. } => a.iter().chain(b).collect(),
-            F::Bridge { left, right, bridge } => left.iter().chain(right).chain([bridge]).collect(),
+            | F::BlockedConnects { from: a, to: b, .. } => a.$iter().chain(b).collect(),
+            F::Bridge { left, right, bridge } => left.$iter().chain(right).chain([bridge]).collect(),
             F::Crash { nodes }
             | F::PowerLoss { nodes }
             | F::MajoritiesRing { nodes }
@@ -319,7 +347,7 @@ impl FaultKind {
             | F::Ruin { nodes, .. }
             | F::RollingTerminate { nodes, .. }
             | F::DisksFull { nodes, .. }
-            | F::RollingRestart { nodes, .. } => nodes.iter().collect(),
+            | F::RollingRestart { nodes, .. } => nodes.$iter().collect(),
             F::Isolate { node }
             | F::DeposedLeaders { node, .. }
             | F::PowerLossAtWrite { node, .. }
@@ -343,8 +371,20 @@ impl FaultKind {
             | F::Liar { node, .. }
             | F::Hostile { node, .. }
             | F::Rollback { node } => vec![node],
-        };
+        }
+    }};
+}
+
+impl FaultKind {
+    /// Machines it names. In an aimed fault, see [`crate::Fault::unaimed`] first.
+    pub fn machines(&self) -> Vec<&str> {
+        let names: Vec<&String> = machines!(self, iter);
         names.into_iter().map(String::as_str).collect()
+    }
+
+    /// The same, to be changed.
+    pub fn machines_mut(&mut self) -> Vec<&mut String> {
+        machines!(self, iter_mut)
     }
 
     /// True if it hits the links between two lists of machines, which may have clients on them.
@@ -355,15 +395,7 @@ impl FaultKind {
 
     /// True if it may take a machine's synced data away: only a minority may suffer that at a time.
     pub fn damages(&self) -> bool {
-        use FaultKind as F;
-        matches!(
-            self,
-            F::Wipe { .. }
-                | F::SyncError { .. }
-                | F::BitRot { .. }
-                | F::LatentSectorError { .. }
-                | F::MisdirectedWrite { .. }
-        )
+        Group::Damage.has(self.kind())
     }
 
     /// True if it spoils what lies on a disk, which may come to light long after.

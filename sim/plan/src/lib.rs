@@ -3,18 +3,24 @@
 //! A plan replays without its seed's draws, so it can be read, edited and kept. The seed still decides
 //! everything else (latencies, scheduling, workload).
 
+mod aim;
 mod error;
 mod fault;
+mod group;
 mod knobs;
+mod when;
 #[cfg(feature = "sim")]
 mod world;
 
+pub use aim::{CRASH_POINT, NEW_POINT, POINT, THERE, is_aimed};
 pub use error::{Key, PlanError};
-pub use fault::{Blocked, Family, FaultKind, Folder, Hostility, KindInfo, Lie, Limited, Order, Shape};
+pub use fault::{Blocked, Family, FaultKind, Folder, Hostility, Kind, KindInfo, Lie, Limited, Order, Shape};
+pub use group::Group;
 pub use knobs::{Knob, Values};
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+pub use when::{Cue, When};
 
 /// Longest run that a plan may ask for.
 const MAX_DURATION_MS: u64 = 24 * 3_600_000;
@@ -24,18 +30,6 @@ pub const NOBODY: &str = "@nobody";
 
 /// A selector for one side of a fault of links: every client, also one that starts while the fault lasts.
 pub const CLIENTS: &str = "@clients";
-
-/// With the name of a coverage point behind it, a selector for the machine that reaches it next. The fault waits for
-/// that moment, from its `at_ms` on.
-pub const POINT: &str = "@point:";
-
-/// As [`POINT`], for the next coverage point that the run has not reached before: a rare one.
-pub const NEW_POINT: &str = "@new-point";
-
-/// Whether a fault that names this selector waits for a coverage point.
-pub fn is_aimed(selector: &str) -> bool {
-    selector == NEW_POINT || selector.strip_prefix(POINT).is_some_and(|name| !name.is_empty())
-}
 
 /// A run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -94,15 +88,15 @@ impl Default for WorldKnobs {
     }
 }
 
-/// A fault with its time. It ends by itself after `for_ms`.
+/// A fault with its time. It ends by itself after `for_ms`. It may also [wait for a moment](Fault::aimed).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "aim::Written", into = "aim::Written")]
 pub struct Fault {
     /// When it starts, from the start of the load.
     pub at_ms: u64,
     /// Length: how long a cut or a pause lasts, when a dead machine starts again.
     pub for_ms: u64,
     /// What goes wrong, and where.
-    #[serde(flatten)]
     pub kind: FaultKind,
 }
 
@@ -213,16 +207,17 @@ impl Fault {
         for limited in self.kind.numbers() {
             range(Key::of_fault(number, limited.field), limited.value, limited.low, limited.high)?;
         }
-        let names = self.kind.machines();
+        let (when, plain) = (self.when(), self.unaimed());
+        let names = plain.kind.machines();
         if names.is_empty() {
             return Err(PlanError::NoMachine { key: Key::of_fault(number, "kind") });
         }
         let known: BTreeSet<&str> = machines.iter().map(String::as_str).collect();
-        // A fault has one moment, so it can wait for one point.
-        let aim = names.iter().copied().find(|name| is_aimed(name));
-        let is_selector =
-            |name: &str| name == NOBODY || Some(name) == aim || name == CLIENTS && self.kind.has_sides();
-        match names.into_iter().find(|name| !known.contains(name) && !is_selector(name)) {
+        let is_selector = |name: &str| {
+            name == NOBODY || name == THERE && when.is_some() || name == CLIENTS && self.kind.has_sides()
+        };
+        let watched = when.as_ref().and_then(|when| when.on.as_deref());
+        match names.into_iter().chain(watched).find(|name| !known.contains(name) && !is_selector(name)) {
             None => Ok(()),
             Some(name) => {
                 Err(PlanError::UnknownMachine { number, name: name.into(), known: machines.join(", ") })
@@ -237,7 +232,7 @@ fn syntax(error: &toml::de::Error, text: &str) -> PlanError {
         let kind = FaultKind::ALL
             .iter()
             .find(|kind| Some(kind.name) == fault.get("kind").and_then(|it| it.as_str()))?;
-        let mut allowed = [&["at_ms", "for_ms", "kind"], kind.fields].concat();
+        let mut allowed = [&["at_ms", "for_ms", "kind", "when"], kind.fields].concat();
         allowed.sort_unstable();
         let unknown = fault.keys().find(|field| !allowed.contains(&field.as_str()))?;
         Some(PlanError::UnknownField {
@@ -258,8 +253,8 @@ fn refuse_unknown_fields(faults: &[Fault], text: &str) -> Result<(), PlanError> 
     for ((number, fault), written) in (1..).zip(faults).zip(&written.fault) {
         // Plain data with string keys always has a JSON form; a table of TOML holds no number above 2^63.
         let known = serde_json::to_value(fault).unwrap_or_default();
-        let mut allowed: Vec<&str> =
-            known.as_object().into_iter().flatten().map(|(field, _)| field.as_str()).collect();
+        let fields = known.as_object().into_iter().flatten().map(|(field, _)| field.as_str());
+        let mut allowed: Vec<&str> = fields.filter(|field| *field != "when").chain(["when"]).collect();
         if let Some(unknown) = written.keys().find(|field| !allowed.contains(&field.as_str())) {
             allowed.sort_unstable();
             return Err(PlanError::UnknownField {
@@ -336,7 +331,8 @@ mod tests {
         let text = plan().to_toml().replace("node = ", "knot = 1\nnode = ");
         let error = Plan::from_toml(&text).unwrap_err().in_file("case.toml", &text);
         let line = 1 + text.lines().position(|line| line.starts_with("knot")).unwrap();
-        let known = "knot of fault 2 is not known to isolate; expected one of at_ms, for_ms, kind, node";
+        let known =
+            "knot of fault 2 is not known to isolate; expected one of at_ms, for_ms, kind, node, when";
         assert_eq!(error, format!("case.toml:{line}: {known}"));
     }
 
