@@ -4,7 +4,7 @@
 use crate::plan::Fault;
 use crate::stage::Stage;
 use rt::task::JoinHandle;
-use rt::time::{self, Instant};
+use rt::time::Instant;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -110,7 +110,6 @@ impl Stage {
             let clients = phases.clients(stop.clone());
             let began = Instant::now();
             self.nemesis().carry_out_under_load(faults, Some(began + load)).await;
-            time::sleep_until(began + load).await;
             stop.store(true, Ordering::Relaxed);
             course.load_to_ns = self.world().now_ns();
             for client in clients {

@@ -93,6 +93,7 @@ impl CrashPoints {
     fn at_point(&self, plan: &Plan, point: usize) -> Plan {
         let mut plan = plan.clone();
         plan.knobs.insert(format!("{CRASH_POINT}{}", self.node), point as u64);
+        plan.spell_out(&[]);
         plan
     }
 

@@ -7,6 +7,7 @@
 //! | [`points`] | whose coverage points are whose |
 //! | [`client_links`] | faults between a server and its clients |
 //! | [`aimed`] | faults that wait for a coverage point |
+//! | [`prefixes`] | a later fault changes nothing before it |
 //! | [`stuck`] | runs that do not end |
 //! | [`determinism`] | runs that differ only in time |
 
@@ -18,6 +19,7 @@ mod client_links;
 mod determinism;
 mod inconclusive;
 mod points;
+mod prefixes;
 mod stuck;
 
 use seedstorm::Stage;

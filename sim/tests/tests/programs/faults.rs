@@ -6,7 +6,10 @@ use rt::sim::clock::ClockFault;
 use rt::sim::disk::DiskFault;
 use rt::time::sleep;
 use seedstorm::guest::{Command, Trigger};
+use seedstorm::plan::{Cue, THERE, When};
 use seedstorm::prelude::*;
+use seedstorm::stage::FaultSource;
+use seedstorm::{Fault, FaultKind};
 use std::collections::BTreeSet;
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -103,10 +106,73 @@ fn every_fault_of_processes_disks_and_clocks_takes_effect_and_repeats() {
     }
 }
 
+const SCRIPT: &str = "[ -e seen ] || for n in 1 2 3; do printf $n >>seen; echo round $n; \
+    : >new; sync new; mv new $n.db; done";
+
+fn crash(machine: &str, at_ms: u64, when: &When) -> Fault {
+    Fault { at_ms, for_ms: 500, kind: FaultKind::Crash { nodes: vec![machine.into()] } }.aimed(when)
+}
+
+#[test]
+fn an_aimed_fault_stops_a_program_at_its_very_call_and_is_counted() {
+    for (when, left) in [
+        (When::new(Cue::Write("/data/seen".into())).nth(2), "12 1.db seen"),
+        (When::new(Cue::Sync("*/new".into())).nth(3).on("box"), "123 1.db 2.db new seen"),
+        (When::new(Cue::Rename("*.db".into())), "1 1.db seen"),
+        (When::new(Cue::Log("und 2".into())), "12 1.db seen"),
+        (When::new(Cue::Change("*.db".into())).nth(2), "12 1.db 2.db seen"),
+    ] {
+        play(1, async move |stage| {
+            stage.program("box", sh(SCRIPT));
+            let never = When::new(Cue::Log("never".into()));
+            stage.nemesis().carry_out(&[crash(THERE, 0, &never), crash(THERE, 0, &when)]).await;
+            assert_eq!(on(&stage, "box", "echo $(cat seen) *").await, left);
+            let (log, met) = (stage.nemesis().fault_log(), stage.nemesis().moments_met());
+            let (counts, span) = (log.counts["crash"], &log.spans[0]);
+            assert_eq!((counts.armed, counts.fired, counts.bit, met), (2, 1, 1, vec![when]));
+            assert_eq!(
+                (span.machines.concat(), (span.to_ns - span.from_ns) / 1_000_000),
+                ("box".into(), 500)
+            );
+        });
+    }
+}
+
+/// Whom the faults hit and in which second, and the hash of the run, where two machines print a line each second.
+fn beside_ticks(faults: Vec<Fault>) -> (Vec<(String, u64)>, u64) {
+    let scenario = async move |stage: Stage| {
+        let stage = stage.with_faults(FaultSource::plan(faults));
+        for name in ["a", "b"] {
+            stage.program(name, sh("while echo tick; do sleep 1; done"));
+        }
+        sleep(SECOND * 3 / 2).await;
+        stage.inject_faults_throughout(4 * SECOND).await;
+        sleep(3 * SECOND).await;
+    };
+    let observed = seedstorm::observe(3, Default::default(), scenario).unwrap();
+    let hits =
+        observed.faults.spans.iter().map(|span| (span.machines.concat(), span.from_ns / 1_000_000_000));
+    (hits.collect(), observed.event_hash)
+}
+
+#[test]
+fn an_aimed_fault_counts_from_its_time_and_changes_nothing_unless_its_moment_comes() {
+    let (tick, calm) = (When::new(Cue::Log("tick".into())).on("a"), beside_ticks(Vec::new()));
+    for (fault, hit) in [
+        (crash("b", 0, &tick), ("b", 2)),
+        (crash(THERE, 1000, &tick.clone().nth(2)), ("a", 4)),
+        (crash(THERE, 0, &tick.clone().in_the_whole_run()), ("a", 0)),
+        (crash(THERE, 0, &tick.clone().nth(8).in_the_whole_run()), ("a", 7)),
+    ] {
+        assert_eq!(beside_ticks(vec![fault]).0, [(hit.0.to_owned(), hit.1)]);
+    }
+    // The fifth comes after the load.
+    assert_eq!(beside_ticks(vec![crash(THERE, 100, &tick.clone().nth(5))]), calm);
+    assert_eq!(beside_ticks(vec![crash(THERE, 0, &tick.nth(99).in_the_whole_run())]), calm);
+}
+
 #[test]
 fn a_trigger_stops_a_program_at_its_very_call() {
-    const SCRIPT: &str = "[ -e seen ] || for n in 1 2 3; do printf $n >>seen; echo round $n; \
-        : >new; sync new; mv new $n.db; done";
     for (trigger, what, left) in [
         (Trigger::write("/data/seen").nth(2), "write /data/seen", "12 1.db seen"),
         (Trigger::sync("*/new").nth(3), "sync /data/new", "123 1.db 2.db new seen"),

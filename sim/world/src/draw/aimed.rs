@@ -5,19 +5,20 @@
 //! recovery. So these faults wait for [`NEW_POINT`], shortly after another fault begins or ends.
 
 use super::DrawInput;
-use crate::plan::{Fault, FaultKind, NEW_POINT};
+use crate::plan::{Fault, FaultKind, Kind, NEW_POINT};
 use rt::sim::rng::{Purpose, Rng};
 
 /// How likely it is that a seed has any, and how many at most.
 const CHANCE: f64 = 0.4;
 const MOST: u64 = 3;
-const KINDS: [&str; 6] = ["crash", "power_loss", "power_loss_at_write", "isolate", "pause", "sync_error"];
+const KINDS: [Kind; 6] =
+    [Kind::Crash, Kind::PowerLoss, Kind::PowerLossAtWrite, Kind::Isolate, Kind::Pause, Kind::SyncError];
 
 /// In some seeds, adds faults that hit a machine as it reaches a coverage point that is new to the run. A fault that
 /// comes alone stays alone.
 pub fn add_aimed(seed: u64, input: &DrawInput, faults: &mut Vec<Fault>) {
     let mut rng = Rng::named(seed, Purpose::Plan, "aimed");
-    let is_possible = |kind: &&str| *kind != "isolate" || input.machines.len() > 1;
+    let is_possible = |kind: &&str| *kind != Kind::Isolate.name() || input.machines.len() > 1;
     let kinds: Vec<&str> = input.kinds.iter().copied().filter(is_possible).collect();
     if faults.len() < 2 || !rng.chance(CHANCE) {
         return;
@@ -37,14 +38,14 @@ pub fn add_aimed(seed: u64, input: &DrawInput, faults: &mut Vec<Fault>) {
 /// A fault of one of `kinds` that waits for `selector` from `at_ms` on: a crash, a power loss, a cut, a pause or a
 /// failed sync. `None` if none of these is among them.
 pub fn aimed(rng: &mut Rng, kinds: &[&str], selector: String, at_ms: u64) -> Option<Fault> {
-    let possible: Vec<&str> = KINDS.into_iter().filter(|kind| kinds.contains(kind)).collect();
+    let possible: Vec<Kind> = KINDS.into_iter().filter(|kind| kinds.contains(&kind.name())).collect();
     let node = selector;
     let kind = match *rng.pick(&possible)? {
-        "crash" => FaultKind::Crash { nodes: vec![node] },
-        "power_loss" => FaultKind::PowerLoss { nodes: vec![node] },
-        "power_loss_at_write" => FaultKind::PowerLossAtWrite { node, operations: rng.between(1, 8) },
-        "isolate" => FaultKind::Isolate { node },
-        "pause" => FaultKind::Pause { node },
+        Kind::Crash => FaultKind::Crash { nodes: vec![node] },
+        Kind::PowerLoss => FaultKind::PowerLoss { nodes: vec![node] },
+        Kind::PowerLossAtWrite => FaultKind::PowerLossAtWrite { node, operations: rng.between(1, 8) },
+        Kind::Isolate => FaultKind::Isolate { node },
+        Kind::Pause => FaultKind::Pause { node },
         _ => FaultKind::SyncError { node, after: 1 },
     };
     Some(Fault { at_ms, for_ms: rng.between(50, 2500), kind })
@@ -74,7 +75,7 @@ mod tests {
             };
             (0..100).flat_map(aimed).map(|fault| fault.kind.name()).collect()
         };
-        assert_eq!(drawn(FaultProfile::Swarm), KINDS.into());
+        assert_eq!(drawn(FaultProfile::Swarm), KINDS.map(Kind::name).into());
         assert_eq!(drawn(FaultProfile::Network), ["isolate"].into());
         assert!(drawn(FaultProfile::Calm).is_empty());
     }

@@ -8,7 +8,7 @@
 //! copies it to its tables now and then. Elsewhere the faults meet all the same, at another moment.
 
 use super::DrawInput;
-use crate::plan::{Fault, FaultKind};
+use crate::plan::{Fault, FaultKind, Kind};
 use rt::sim::rng::{Purpose, Rng};
 
 /// Draws the faults of one occurrence, on a machine, from a moment on.
@@ -28,7 +28,7 @@ enum Place {
 
 struct Coincidence {
     /// What it takes.
-    kinds: &'static [&'static str],
+    kinds: &'static [Kind],
     /// How many seeds are about it.
     chance: f64,
     /// From one occurrence to the next.
@@ -44,35 +44,35 @@ const AMONG_MANY: f64 = 0.2;
 
 const ALL: &[Coincidence] = &[
     Coincidence {
-        kinds: &["disk_full", "terminate"],
+        kinds: &[Kind::DiskFull, Kind::Terminate],
         chance: 0.1,
         every_ms: (1500, 3500),
         place: Place::Anywhere,
         draw: full_at_a_stop,
     },
     Coincidence {
-        kinds: &["wipe", "disk_full"],
+        kinds: &[Kind::Wipe, Kind::DiskFull],
         chance: 0.16,
         every_ms: (8500, 10_000),
         place: Place::OneMachine,
         draw: full_while_it_joins,
     },
     Coincidence {
-        kinds: &["sync_error", "power_loss_at_write"],
+        kinds: &[Kind::SyncError, Kind::PowerLossAtWrite],
         chance: 0.08,
         every_ms: (2000, 3500),
         place: Place::OneMachine,
         draw: power_goes_after_a_failed_sync,
     },
     Coincidence {
-        kinds: &["misdirected_write", "power_loss_at_write"],
+        kinds: &[Kind::MisdirectedWrite, Kind::PowerLossAtWrite],
         chance: 0.14,
         every_ms: (3000, 4500),
         place: Place::OneLeader,
         draw: power_goes_after_a_stray_write,
     },
     Coincidence {
-        kinds: &["disk_full", "crash"],
+        kinds: &[Kind::DiskFull, Kind::Crash],
         chance: 0.12,
         every_ms: (1500, 2500),
         place: Place::Anywhere,
@@ -84,7 +84,7 @@ const ALL: &[Coincidence] = &[
 pub(super) fn again_and_again(seed: u64, input: &DrawInput) -> Option<Vec<Fault>> {
     let mut rng = Rng::named(seed, Purpose::Plan, "coincidence");
     let scale = if input.kinds.len() > MANY_KINDS { AMONG_MANY } else { 1.0 };
-    let mut possible = ALL.iter().filter(|one| one.kinds.iter().all(|kind| input.kinds.contains(kind)));
+    let mut possible = ALL.iter().filter(|one| one.kinds.iter().all(|kind| input.has(*kind)));
     let drawn = possible.find(|one| rng.chance(one.chance * scale))?;
     let machine = rng.pick(&input.machines).filter(|_| input.machines.len() > 1)?;
     let leader = rng.pick(&input.selectors).unwrap_or(machine);

@@ -1,11 +1,11 @@
 //! One fault: where it hits, and how hard.
 
 use super::DrawInput;
-use crate::plan::{Blocked, CLIENTS, Family, FaultKind, Folder, Hostility, Lie, Order, Shape};
+use crate::plan::{Blocked, CLIENTS, FaultKind, Folder, Group, Hostility, Kind, Lie, Order, Shape};
 use rt::sim::rng::Rng;
 
 /// Kinds that only cut machines off from each other. A single machine is cut off from its clients instead.
-const AMONG_MACHINES: [&str; 4] = ["isolate", "bridge", "majorities_ring", "deposed_leaders"];
+const AMONG_MACHINES: [Kind; 4] = [Kind::Isolate, Kind::Bridge, Kind::MajoritiesRing, Kind::DeposedLeaders];
 
 type Sides = (Vec<String>, Vec<String>);
 
@@ -35,7 +35,7 @@ impl<'a> Places<'a> {
     }
 }
 
-pub(super) fn draw(rng: &mut Rng, kind: &str, places: Places<'_>) -> FaultKind {
+pub(super) fn draw(rng: &mut Rng, kind: Kind, places: Places<'_>) -> FaultKind {
     network(rng, kind, places)
         .or_else(|| process(rng, kind, places))
         .or_else(|| disk(rng, kind, places))
@@ -44,7 +44,7 @@ pub(super) fn draw(rng: &mut Rng, kind: &str, places: Places<'_>) -> FaultKind {
         .unwrap_or_else(|| FaultKind::Isolate { node: one(rng, places) })
 }
 
-fn network(rng: &mut Rng, kind: &str, places: Places<'_>) -> Option<FaultKind> {
+fn network(rng: &mut Rng, kind: Kind, places: Places<'_>) -> Option<FaultKind> {
     let is_open = places.clients.iter().any(|client| client == CLIENTS);
     // Clients' links break as well, if not as often.
     let all = [places.machines, places.clients].concat();
@@ -54,52 +54,51 @@ fn network(rng: &mut Rng, kind: &str, places: Places<'_>) -> Option<FaultKind> {
         None => split(rng, machines),
     };
     let mut kind = kind;
-    if is_open && [Family::Network, Family::Leader].iter().any(|it| FaultKind::names_of(*it).contains(&kind))
-    {
+    if is_open && Group::Network.has(kind) {
         if places.is_lone() && AMONG_MACHINES.contains(&kind) {
-            kind = "cut_symmetric";
+            kind = Kind::CutSymmetric;
         }
         sides = with_clients(rng, kind, sides, places);
     }
     let (from, to) = sides;
     let (left, right) = (from.clone(), to.clone());
     Some(match kind {
-        "cut_symmetric" => FaultKind::CutSymmetric { left, right },
-        "cut_one_way" => FaultKind::CutOneWay { from, to },
-        "deposed_leaders" => {
+        Kind::CutSymmetric => FaultKind::CutSymmetric { left, right },
+        Kind::CutOneWay => FaultKind::CutOneWay { from, to },
+        Kind::DeposedLeaders => {
             let node = places.only.map(str::to_owned).or_else(|| rng.pick(places.selectors).cloned());
             let node = node.unwrap_or_else(|| one(rng, places));
             FaultKind::DeposedLeaders { node, after_ms: rng.below(500) }
         }
-        "bridge" => bridge(rng, places.machines)?,
-        "majorities_ring" => FaultKind::MajoritiesRing { nodes: shuffled(rng, places.machines) },
-        "clog" => FaultKind::Clog { from, to },
-        "flapping" => FaultKind::Flapping { left, right, period_ms: rng.between(20, 1500) },
-        "slow_link" => slow_link(rng, from, to),
-        "lossy_link" => FaultKind::LossyLink { from, to, loss_percent: rng.between(2, 60) },
-        "thin_link" => FaultKind::ThinLink {
+        Kind::Bridge => bridge(rng, places.machines)?,
+        Kind::MajoritiesRing => FaultKind::MajoritiesRing { nodes: shuffled(rng, places.machines) },
+        Kind::Clog => FaultKind::Clog { from, to },
+        Kind::Flapping => FaultKind::Flapping { left, right, period_ms: rng.between(20, 1500) },
+        Kind::SlowLink => slow_link(rng, from, to),
+        Kind::LossyLink => FaultKind::LossyLink { from, to, loss_percent: rng.between(2, 60) },
+        Kind::ThinLink => FaultKind::ThinLink {
             from,
             to,
             bytes_per_s: 1 << rng.between(10, 17),
             queue_bytes: 1 << rng.between(12, 16),
         },
-        "blocked_connects" => {
+        Kind::BlockedConnects => {
             let how = [Blocked::Hang, Blocked::Refuse, Blocked::Reset];
             FaultKind::BlockedConnects { from, to, how: *rng.pick(&how)? }
         }
-        "reset_connections" => FaultKind::ResetConnections { left, right },
-        "forgotten_connections" => FaultKind::ForgottenConnections { left, right },
+        Kind::ResetConnections => FaultKind::ResetConnections { left, right },
+        Kind::ForgottenConnections => FaultKind::ForgottenConnections { left, right },
         _ => return None,
     })
 }
 
 /// The sides of a fault between machines, or in their place sides with clients on them.
-fn with_clients(rng: &mut Rng, kind: &str, (mut from, mut to): Sides, places: Places<'_>) -> Sides {
+fn with_clients(rng: &mut Rng, kind: Kind, (mut from, mut to): Sides, places: Places<'_>) -> Sides {
     let named: Vec<String> = places.clients.iter().filter(|name| *name != CLIENTS).cloned().collect();
     let one_client = rng.chance(0.5).then(|| rng.pick(&named).cloned()).flatten();
     let client = one_client.unwrap_or_else(|| CLIENTS.to_owned());
     // Clients dial; nobody dials them.
-    let is_from_client = kind == "blocked_connects" || rng.chance(0.5);
+    let is_from_client = kind == Kind::BlockedConnects || rng.chance(0.5);
     // Where no client has started yet there may never be one, and a fault of theirs alone would be wasted.
     if places.is_lone() || !named.is_empty() && rng.chance(0.2) {
         let all = !places.is_lone() && places.only.is_none() && rng.chance(0.5);
@@ -130,93 +129,93 @@ fn bridge(rng: &mut Rng, machines: &[String]) -> Option<FaultKind> {
     Some(FaultKind::Bridge { left: others, right, bridge })
 }
 
-fn process(rng: &mut Rng, kind: &str, places: Places<'_>) -> Option<FaultKind> {
+fn process(rng: &mut Rng, kind: Kind, places: Places<'_>) -> Option<FaultKind> {
     Some(match kind {
-        "crash" => FaultKind::Crash { nodes: some(rng, places) },
-        "power_loss" => FaultKind::PowerLoss { nodes: some(rng, places) },
-        "power_loss_at_write" => {
+        Kind::Crash => FaultKind::Crash { nodes: some(rng, places) },
+        Kind::PowerLoss => FaultKind::PowerLoss { nodes: some(rng, places) },
+        Kind::PowerLossAtWrite => {
             FaultKind::PowerLossAtWrite { node: one(rng, places), operations: rng.between(1, 60) }
         }
-        "pause" => FaultKind::Pause { node: one(rng, places) },
-        "wipe" => FaultKind::Wipe { node: one(rng, places) },
-        "rolling_restart" => {
+        Kind::Pause => FaultKind::Pause { node: one(rng, places) },
+        Kind::Wipe => FaultKind::Wipe { node: one(rng, places) },
+        Kind::RollingRestart => {
             FaultKind::RollingRestart { nodes: all_of(rng, places), down_ms: rng.between(20, 800) }
         }
-        "terminate" => FaultKind::Terminate { nodes: some(rng, places) },
-        "rolling_terminate" => {
+        Kind::Terminate => FaultKind::Terminate { nodes: some(rng, places) },
+        Kind::RollingTerminate => {
             FaultKind::RollingTerminate { nodes: all_of(rng, places), down_ms: rng.between(20, 800) }
         }
         _ => return None,
     })
 }
 
-fn disk(rng: &mut Rng, kind: &str, places: Places<'_>) -> Option<FaultKind> {
+fn disk(rng: &mut Rng, kind: Kind, places: Places<'_>) -> Option<FaultKind> {
     let node = one(rng, places);
     let after = rng.between(1, 40);
     Some(match kind {
-        "read_error" => FaultKind::ReadError { node, after: rng.between(1, 8) },
-        "write_error" => FaultKind::WriteError { node, after },
-        "sync_error" => FaultKind::SyncError { node, after: rng.between(1, 10) },
+        Kind::ReadError => FaultKind::ReadError { node, after: rng.between(1, 8) },
+        Kind::WriteError => FaultKind::WriteError { node, after },
+        Kind::SyncError => FaultKind::SyncError { node, after: rng.between(1, 10) },
         // From none at all to room for a page or two: a store uses what it has freed first.
-        "disk_full" => {
+        Kind::DiskFull => {
             let magnitude = rng.between(1, 13);
             FaultKind::DiskFull { node, free_bytes: rng.below(1 << magnitude) }
         }
         // From none at all to some hundred pages; all machines mostly, a majority now and then.
-        "disks_full" => {
+        Kind::DisksFull => {
             let (all, magnitude) = (all_of(rng, places), rng.between(1, 20));
             let nodes = if rng.chance(0.7) { all } else { some(rng, places) };
             FaultKind::DisksFull { nodes, free_bytes: rng.below(1 << magnitude) }
         }
-        "slow_disk" => {
+        Kind::SlowDisk => {
             let min_ms = rng.below(200);
             FaultKind::SlowDisk { node, min_ms, max_ms: min_ms + rng.between(10, 600) }
         }
-        "stalled_disk" => FaultKind::StalledDisk { node },
-        "bit_rot" => FaultKind::BitRot { node, sectors: rng.between(1, 30) },
-        "latent_sector_error" => FaultKind::LatentSectorError { node, sectors: rng.between(1, 30) },
-        "misdirected_write" => FaultKind::MisdirectedWrite { node, after },
+        Kind::StalledDisk => FaultKind::StalledDisk { node },
+        Kind::BitRot => FaultKind::BitRot { node, sectors: rng.between(1, 30) },
+        Kind::LatentSectorError => FaultKind::LatentSectorError { node, sectors: rng.between(1, 30) },
+        Kind::MisdirectedWrite => FaultKind::MisdirectedWrite { node, after },
         _ => return None,
     })
 }
 
-fn clock(rng: &mut Rng, kind: &str, places: Places<'_>) -> Option<FaultKind> {
+fn clock(rng: &mut Rng, kind: Kind, places: Places<'_>) -> Option<FaultKind> {
     let node = one(rng, places);
     // From a second to ten years, either way.
     let size = 1000i64 << rng.between(0, 28);
     let ms = if rng.chance(0.5) { size } else { -size };
     Some(match kind {
-        "clock_offset" => FaultKind::ClockOffset { node, ms },
-        "clock_jump" => FaultKind::ClockJump { node, ms },
-        "clock_drift" => {
+        Kind::ClockOffset => FaultKind::ClockOffset { node, ms },
+        Kind::ClockJump => FaultKind::ClockJump { node, ms },
+        Kind::ClockDrift => {
             // Crystals are off by 200 ppm at most; broken ones and virtual machines by far more.
             let ppm = 1i64 << rng.between(7, 17);
             FaultKind::ClockDrift { node, ppm: if rng.chance(0.5) { ppm } else { -ppm } }
         }
-        "clock_strobe" => FaultKind::ClockStrobe { node, ms, period_ms: rng.between(5, 1000) },
+        Kind::ClockStrobe => FaultKind::ClockStrobe { node, ms, period_ms: rng.between(5, 1000) },
         // From an old machine to one that hardly moves.
-        "slow_cpu" => FaultKind::SlowCpu { node, times: 1 << rng.between(2, 8) },
+        Kind::SlowCpu => FaultKind::SlowCpu { node, times: 1 << rng.between(2, 8) },
         _ => return None,
     })
 }
 
 /// Strangers, other versions, and damage beyond the atlas.
-fn beyond(rng: &mut Rng, kind: &str, places: Places<'_>) -> Option<FaultKind> {
+fn beyond(rng: &mut Rng, kind: Kind, places: Places<'_>) -> Option<FaultKind> {
     Some(match kind {
-        "impostor" => {
+        Kind::Impostor => {
             let folder = if rng.chance(0.5) { Folder::Empty } else { Folder::Copied };
             FaultKind::Impostor { node: one(rng, places), folder }
         }
-        "liar" => {
+        Kind::Liar => {
             let lies = [Lie::Terms, Lie::Indexes, Lie::Commits, Lie::Snapshots, Lie::Frames, Lie::Forged];
             FaultKind::Liar { node: one(rng, places), what: *rng.pick(&lies)? }
         }
-        "hostile" => {
+        Kind::Hostile => {
             let all = [Hostility::SlowReader, Hostility::SlowWriter, Hostility::Silent, Hostility::Flood];
             FaultKind::Hostile { node: one(rng, places), how: *rng.pick(&all)? }
         }
-        "rollback" => FaultKind::Rollback { node: one(rng, places) },
-        "ruin" => {
+        Kind::Rollback => FaultKind::Rollback { node: one(rng, places) },
+        Kind::Ruin => {
             let how = if rng.chance(0.5) { Order::Together } else { Order::OneAfterTheOther };
             // All of them mostly. Two are a majority of everything that three machines hold.
             let all = places.machines.len() as u64;

@@ -11,7 +11,7 @@ mod profile;
 mod strategy;
 mod together;
 
-use crate::plan::{Family, Fault, FaultKind};
+use crate::plan::{Fault, FaultKind, Group, Kind};
 pub use aimed::{add_aimed, aimed};
 use kind::Places;
 pub use profile::FaultProfile;
@@ -35,6 +35,12 @@ pub struct DrawInput {
     pub max_faults: u64,
     /// Kinds that may be drawn, most often [`FaultProfile::kinds`].
     pub kinds: Vec<&'static str>,
+}
+
+impl DrawInput {
+    fn has(&self, kind: Kind) -> bool {
+        self.kinds.contains(&kind.name())
+    }
 }
 
 /// Faults of a seed, in the order in which they start.
@@ -64,9 +70,10 @@ pub(crate) fn drawn(strategy: Strategy, seed: u64, input: &DrawInput, place: Opt
     assert!(unknown.is_none(), "unknown fault {unknown:?}; expected one of {}", FaultKind::NAMES.join(", "));
     let mut rng = Rng::new(seed, Purpose::Plan);
     let exists = strategy.kind_exists();
-    let mut kinds: Vec<&str> = input.kinds.iter().copied().filter(|_| rng.chance(exists)).collect();
+    let all: Vec<Kind> = input.kinds.iter().copied().filter_map(Kind::named).collect();
+    let mut kinds: Vec<Kind> = all.iter().copied().filter(|_| rng.chance(exists)).collect();
     if kinds.is_empty() {
-        kinds.extend(rng.pick(&input.kinds));
+        kinds.extend(rng.pick(&all));
     }
     if kinds.is_empty() || input.machines.len() < 2 {
         return Vec::new();
@@ -79,16 +86,16 @@ pub(crate) fn drawn(strategy: Strategy, seed: u64, input: &DrawInput, place: Opt
     faults
 }
 
-fn count(rng: &mut Rng, kinds: &[&str], input: &DrawInput) -> u64 {
+fn count(rng: &mut Rng, kinds: &[Kind], input: &DrawInput) -> u64 {
     // After a few ruins there is nothing left to be ruined.
-    if kinds.iter().all(|kind| FaultKind::names_of(Family::Ruin).contains(kind)) {
+    if kinds.iter().all(|kind| Group::Ruin.has(*kind)) {
         return rng.between(1, 3);
     }
     rng.between(2, input.max_faults.max(2))
 }
 
-fn draw_fault(rng: &mut Rng, kinds: &[&str], places: Places<'_>, duration_ms: u64) -> Fault {
-    let kind = rng.pick(kinds).copied().unwrap_or("isolate");
+fn draw_fault(rng: &mut Rng, kinds: &[Kind], places: Places<'_>, duration_ms: u64) -> Fault {
+    let kind = rng.pick(kinds).copied().unwrap_or(Kind::Isolate);
     // Nothing in the first moments: a cluster that never came up has nothing to lose.
     let at_ms = rng.between(duration_ms / 20, duration_ms);
     // Most faults are short, some outlast every timeout.
@@ -108,7 +115,7 @@ pub(crate) fn one_of_each(machines: &[String]) -> Vec<FaultKind> {
         kinds: Vec::new(),
     };
     let mut rng = Rng::new(0, Purpose::Plan);
-    FaultKind::NAMES.iter().map(|name| kind::draw(&mut rng, name, Places::of(&input))).collect()
+    Kind::ALL.iter().map(|kind| kind::draw(&mut rng, *kind, Places::of(&input))).collect()
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Which kinds of faults a campaign draws from.
 
-use crate::plan::{Family, FaultKind};
+use crate::plan::{Group, Kind};
 use std::fmt;
 use std::str::FromStr;
 
@@ -34,25 +34,6 @@ pub enum FaultProfile {
     Ruin,
 }
 
-/// Families that the swarm draws from. What lies beyond what is promised to be survived, or is not survived
-/// yet, has a profile of its own.
-const SWARM: [Family; 6] =
-    [Family::Network, Family::Leader, Family::Process, Family::Disk, Family::Clock, Family::Processor];
-
-/// What happens in hours.
-const LONG: [&str; 10] = [
-    "isolate",
-    "cut_symmetric",
-    "crash",
-    "power_loss",
-    "terminate",
-    "rolling_terminate",
-    "rolling_restart",
-    "pause",
-    "clock_jump",
-    "clock_offset",
-];
-
 impl FaultProfile {
     /// All of them.
     pub const ALL: [FaultProfile; 12] = [
@@ -70,48 +51,31 @@ impl FaultProfile {
         FaultProfile::Ruin,
     ];
 
+    /// Its row in the table of groups.
+    pub fn group(self) -> Group {
+        match self {
+            FaultProfile::Calm => Group::Calm,
+            FaultProfile::Swarm => Group::Swarm,
+            FaultProfile::Disk => Group::Storage,
+            FaultProfile::Network => Group::Network,
+            FaultProfile::Clock => Group::Time,
+            FaultProfile::Upgrade => Group::Upgrade,
+            FaultProfile::Long => Group::Long,
+            FaultProfile::Impostor => Group::Impostor,
+            FaultProfile::Liar => Group::Liar,
+            FaultProfile::Hostile => Group::Hostile,
+            FaultProfile::Rollback => Group::Rollback,
+            FaultProfile::Ruin => Group::Ruin,
+        }
+    }
+
     /// Kinds that it draws from.
     pub fn kinds(self) -> Vec<&'static str> {
-        let family = FaultKind::names_of;
-        let more: &[&'static str] = match self {
-            FaultProfile::Disk => &["crash", "power_loss", "power_loss_at_write", "terminate", "wipe"],
-            FaultProfile::Clock => &["crash", "pause"],
-            FaultProfile::Upgrade => &["slow_link", "reset_connections"],
-            _ => &[],
-        };
-        let mut kinds = match self {
-            FaultProfile::Calm => Vec::new(),
-            FaultProfile::Swarm => SWARM.iter().flat_map(|kinds| family(*kinds)).copied().collect(),
-            FaultProfile::Disk => family(Family::Disk).to_vec(),
-            FaultProfile::Network => [family(Family::Network), family(Family::Leader)].concat(),
-            FaultProfile::Clock => family(Family::Clock).to_vec(),
-            FaultProfile::Upgrade => family(Family::Process).to_vec(),
-            FaultProfile::Long => LONG.to_vec(),
-            FaultProfile::Impostor => vec!["impostor"],
-            FaultProfile::Liar => vec!["liar"],
-            FaultProfile::Hostile => vec!["hostile"],
-            FaultProfile::Rollback => vec!["rollback"],
-            FaultProfile::Ruin => vec!["ruin"],
-        };
-        kinds.extend_from_slice(more);
-        kinds
+        self.group().kinds().into_iter().map(Kind::name).collect()
     }
 
     fn name(self) -> &'static str {
-        match self {
-            FaultProfile::Calm => "calm",
-            FaultProfile::Swarm => "swarm",
-            FaultProfile::Disk => "disk",
-            FaultProfile::Network => "network",
-            FaultProfile::Clock => "clock",
-            FaultProfile::Upgrade => "upgrade",
-            FaultProfile::Long => "long",
-            FaultProfile::Impostor => "impostor",
-            FaultProfile::Liar => "liar",
-            FaultProfile::Hostile => "hostile",
-            FaultProfile::Rollback => "rollback",
-            FaultProfile::Ruin => "ruin",
-        }
+        self.group().profile().unwrap_or_default()
     }
 }
 

@@ -6,7 +6,7 @@
 
 use super::kind::{self, Places};
 use super::{DrawInput, Strategy, coincidence, drawn};
-use crate::plan::{Fault, FaultKind};
+use crate::plan::{Fault, FaultKind, Kind};
 use rt::sim::rng::{Purpose, Rng};
 
 /// How likely it is that one machine is away for long, and nothing else happens,
@@ -17,23 +17,23 @@ const ONE_PLACE: f64 = 0.2;
 const FOLLOWS: f64 = 0.3;
 
 /// What keeps a machine away.
-const AWAY: [&str; 9] = [
-    "isolate",
-    "cut_symmetric",
-    "cut_one_way",
-    "clog",
-    "crash",
-    "power_loss",
-    "terminate",
-    "pause",
-    "stalled_disk",
+const AWAY: [Kind; 9] = [
+    Kind::Isolate,
+    Kind::CutSymmetric,
+    Kind::CutOneWay,
+    Kind::Clog,
+    Kind::Crash,
+    Kind::PowerLoss,
+    Kind::Terminate,
+    Kind::Pause,
+    Kind::StalledDisk,
 ];
 
 /// What follows most often: a start afterwards shows what the first fault has left behind.
-const STOPS: [&str; 4] = ["crash", "power_loss", "power_loss_at_write", "terminate"];
+const STOPS: [Kind; 4] = [Kind::Crash, Kind::PowerLoss, Kind::PowerLossAtWrite, Kind::Terminate];
 const STOP_FOLLOWS: f64 = 0.7;
 /// What a machine may meet that was damaged, and joins anew.
-const JOINING: [&str; 4] = ["disk_full", "crash", "isolate", "pause"];
+const JOINING: [Kind; 4] = [Kind::DiskFull, Kind::Crash, Kind::Isolate, Kind::Pause];
 const JOINING_FOLLOWS: f64 = 0.4;
 
 /// Faults of a seed as [`super::draw`] gives them, of which some follow each other on one machine; in some seeds all
@@ -77,7 +77,7 @@ fn some_place(rng: &mut Rng, input: &DrawInput) -> Option<String> {
 
 fn alone(seed: u64, input: &DrawInput) -> Option<Fault> {
     let mut rng = Rng::named(seed, Purpose::Plan, "alone");
-    let kinds: Vec<&str> = AWAY.into_iter().filter(|kind| input.kinds.contains(kind)).collect();
+    let kinds: Vec<Kind> = AWAY.into_iter().filter(|kind| input.has(*kind)).collect();
     let kind = rng.pick(&kinds).copied().filter(|_| rng.chance(ALONE) && input.machines.len() > 2)?;
     let place = some_place(&mut rng, input)?;
     let at_ms = rng.between(input.duration_ms / 20, input.duration_ms / 3);
@@ -92,9 +92,8 @@ fn one_place(seed: u64, input: &DrawInput) -> Option<String> {
 
 fn follow(seed: u64, faults: &mut [Fault], input: &DrawInput) {
     let mut rng = Rng::named(seed, Purpose::Plan, "what follows");
-    let known = |kinds: [&'static str; 4]| -> Vec<&'static str> {
-        kinds.into_iter().filter(|kind| input.kinds.contains(kind)).collect()
-    };
+    let known =
+        |kinds: [Kind; 4]| -> Vec<Kind> { kinds.into_iter().filter(|kind| input.has(*kind)).collect() };
     let (stops, joining) = (known(STOPS), known(JOINING));
     for number in 1..faults.len() {
         if !rng.chance(FOLLOWS) {
@@ -104,7 +103,7 @@ fn follow(seed: u64, faults: &mut [Fault], input: &DrawInput) {
         let joins = first.kind.damages() && rng.chance(JOINING_FOLLOWS);
         let (kinds, likely) = if joins { (&joining, 1.0) } else { (&stops, STOP_FOLLOWS) };
         let kind = rng.pick(kinds).copied().filter(|_| rng.chance(likely));
-        let kind = kind.unwrap_or_else(|| faults[number].kind.name());
+        let kind = kind.unwrap_or_else(|| faults[number].kind.kind());
         if let Some(mut next) = next(&mut rng, first, kind, input) {
             if joins {
                 // It joins when it has been started again, and that takes some seconds.
@@ -116,7 +115,7 @@ fn follow(seed: u64, faults: &mut [Fault], input: &DrawInput) {
 }
 
 /// A fault on the first machine that `first` names; `None` if that is no machine of the cluster.
-fn next(rng: &mut Rng, first: &Fault, kind: &str, input: &DrawInput) -> Option<Fault> {
+fn next(rng: &mut Rng, first: &Fault, kind: Kind, input: &DrawInput) -> Option<Fault> {
     let place = first.kind.machines().first().copied()?;
     if input.clients.iter().any(|client| client == place) {
         return None;

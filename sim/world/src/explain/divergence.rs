@@ -2,8 +2,7 @@
 
 use super::{Account, Moment, Recording, Runs, Search};
 use crate::campaign::in_parallel_while;
-use crate::nemesis::{aim_of, renamed};
-use crate::plan::{Fault, FaultKind, NOBODY, Plan};
+use crate::plan::{Fault, NOBODY, Plan};
 use rt::sim::trace::Event;
 use serde::Serialize;
 
@@ -54,7 +53,7 @@ pub fn deciding_fault(plan: &Plan, holds: impl Fn(&Plan) -> bool) -> Option<(&Fa
     faults.sort_by_key(|(_, fault)| std::cmp::Reverse(fault.at_ms));
     faults.into_iter().find_map(|(place, fault)| {
         let mut without = plan.clone();
-        without.faults[place] = harmless(fault)?;
+        without.faults[place] = harmless(fault);
         holds(&without).then_some((fault, without))
     })
 }
@@ -81,16 +80,13 @@ impl Search<'_> {
     }
 }
 
-/// The same fault, which hits nobody. To leave it out would shift everything that comes after it, and before: it has a
-/// task of its own from the beginning.
-fn harmless(fault: &Fault) -> Option<Fault> {
-    match aim_of(fault) {
-        // It has to wait for the same moment, and then cuts no link.
-        Some(aim) => {
-            let kind = FaultKind::CutSymmetric { left: vec![aim.to_owned()], right: vec![NOBODY.to_owned()] };
-            Some(Fault { kind, ..*fault })
-        }
-        None => renamed(fault, &fault.kind.machines(), NOBODY),
+/// The same fault at the same moment, which hits nobody. To leave it out could end the load sooner.
+fn harmless(fault: &Fault) -> Fault {
+    let mut harmless = fault.unaimed();
+    harmless.kind.machines_mut().into_iter().for_each(|name| NOBODY.clone_into(name));
+    match fault.when() {
+        Some(when) => harmless.aimed(&when),
+        None => harmless,
     }
 }
 
@@ -117,6 +113,7 @@ fn part(fault: &Fault, with: &Recording, without: &Recording, runs: &dyn Runs) -
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::FaultKind;
     use crate::draw::one_of_each;
 
     #[test]
@@ -143,7 +140,7 @@ mod tests {
     fn every_kind_of_fault_can_hit_nobody() {
         for kind in one_of_each(&["a".into(), "b".into(), "c".into()]) {
             let fault = Fault { at_ms: 1, for_ms: 2, kind };
-            let harmless = harmless(&fault).unwrap_or_else(|| panic!("{fault:?}"));
+            let harmless = harmless(&fault);
             assert!(harmless.kind.machines().iter().all(|name| *name == NOBODY), "{harmless:?}");
             assert_eq!((harmless.kind.name(), harmless.for_ms), (fault.kind.name(), 2));
         }

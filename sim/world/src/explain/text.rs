@@ -16,9 +16,13 @@ fn seconds(ns: u64) -> f64 {
 /// `crash of worker-2, 1.200 s after the start of the load, for 0.500 s`.
 fn fault_text(fault: &Fault) -> String {
     let (at, lasts) = (fault.at_ms as f64 / 1e3, fault.for_ms as f64 / 1e3);
-    let (kind, machines) = (fault.kind.name(), hit(&fault.kind));
-    let waiting = if crate::nemesis::aim_of(fault).is_some() { "waiting from " } else { "" };
-    format!("{kind} {machines}, {waiting}{at:.3} s after the start of the load, for {lasts:.3} s")
+    let (kind, machines) = (fault.kind.name(), hit(&fault.unaimed().kind));
+    let moment = match fault.when() {
+        Some(when) if when.whole_run => format!("at {when}"),
+        Some(when) => format!("at {when}, waiting from {at:.3} s after the start of the load"),
+        None => format!("{at:.3} s after the start of the load"),
+    };
+    format!("{kind} {machines}, {moment}, for {lasts:.3} s")
 }
 
 /// Whom a fault hits; of a link, with its sides and its direction.

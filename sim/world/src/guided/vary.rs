@@ -3,7 +3,7 @@
 //! What is new in it was drawn for the same machines, so that it can be carried out wherever the old one could.
 
 use super::Source;
-use crate::plan::{Fault, Plan};
+use crate::plan::{Fault, Kind, Plan};
 use rt::sim::rng::Rng;
 
 /// Faults at most, unless the old plan had more: twice as many as most scenarios draw.
@@ -19,7 +19,7 @@ const PRIORITIES: f64 = 0.33;
 const AT_ONCE_MS: u64 = 100;
 
 /// Kinds that make a machine, a link or a disk slower than the others.
-const SLOW: [&str; 3] = ["slow_cpu", "slow_link", "slow_disk"];
+const SLOW: [Kind; 3] = [Kind::SlowCpu, Kind::SlowLink, Kind::SlowDisk];
 
 /// A variation of `plan`, which has perhaps something of `other`.
 pub(super) fn vary(plan: &Plan, other: &Plan, source: &dyn Source, rng: &mut Rng) -> Plan {
@@ -49,7 +49,7 @@ pub(super) fn vary(plan: &Plan, other: &Plan, source: &dyn Source, rng: &mut Rng
 }
 
 /// A plan whose run is that of `plan` until `at_ms`, and meets other faults from then on, one of them at once. Any
-/// variation if no fault begins so late: one more would change the run from its start.
+/// variation if no fault begins so late: the load may have ended with the last one.
 pub(super) fn branch(plan: &Plan, at_ms: u64, source: &dyn Source, rng: &mut Rng) -> Plan {
     let Some(first) = plan.faults.iter().position(|fault| fault.at_ms > at_ms) else {
         return vary(plan, plan, source, rng);
@@ -101,8 +101,7 @@ impl Varied<'_> {
         self.plan.world.priority_changes = self.rng.chance(PRIORITIES).then(|| self.rng.below(4) as u32);
     }
 
-    /// Other faults from one of them on. As many: until then the run goes as it did, as a rule, for every fault has a
-    /// task that waits for its time.
+    /// Other faults from one of them on: until then the run goes as it did.
     fn redraw_the_end(&mut self) {
         let (place, end) = (self.place(), self.plan.duration_ms);
         let from = self.plan.faults[place].at_ms;
@@ -123,7 +122,13 @@ impl Varied<'_> {
     /// The same kind with other machines, and harder or softer.
     fn redraw(&mut self, place: usize) {
         if let Some(new) = self.drawn_one(vec![self.plan.faults[place].kind.name()]) {
-            self.plan.faults[place].kind = new.kind;
+            let old = &mut self.plan.faults[place];
+            let new = Fault { kind: new.kind, ..*old };
+            // A trigger of a system file cannot be drawn again.
+            *old = match old.when().filter(|when| !when.cue.is_point()) {
+                Some(when) => new.aimed(&when),
+                None => new,
+            };
         }
     }
 
@@ -166,7 +171,7 @@ impl Varied<'_> {
     /// priorities are to the tasks of one process.
     fn take_turns(&mut self) {
         let mut kinds = self.source.kinds();
-        kinds.retain(|kind| SLOW.contains(kind));
+        kinds.retain(|kind| SLOW.map(Kind::name).contains(kind));
         let Some(kind) = self.rng.pick(&kinds).copied() else { return };
         let (changes, end) = (self.rng.below(4), self.plan.duration_ms);
         let mut moments = vec![0, end];

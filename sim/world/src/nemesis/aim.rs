@@ -1,56 +1,167 @@
-//! Faults by state: one that names a coverage point waits until a machine reaches it, and then hits that machine.
+//! Aimed faults: each waits for its [`When`], and is then carried out like any other.
+//!
+//! At a coverage point a fault begins as soon as the task that reached it next waits. At a system call of a stock
+//! program it begins before the call returns. Nothing takes a turn for such a fault until then, so the run is the one
+//! without it.
 
 use super::Nemesis;
-use crate::plan::{Fault, POINT, is_aimed};
+use crate::plan::{Cue, Fault, THERE, When};
+use crate::timeline::Lanes;
+use guest::Trigger;
+use parking_lot::Mutex;
+use rt::sim::World;
+use rt::sim::machine::MachineId;
+use rt::task::JoinHandle;
 use rt::time::{self, Instant};
-use serde_json::Value;
+use std::sync::Arc;
 use std::time::Duration;
+use tokio::sync::oneshot;
 
-/// How long a fault waits for the point that it names. The load lasts as long, if need be.
-const NAMED: Duration = Duration::from_secs(60);
-/// And for a new one: if the trouble that it follows has not led to any by then, it will not.
+/// How long a fault waits for its moment where the load has no end. The load lasts as long, if need be.
+const PATIENCE: Duration = Duration::from_secs(60);
+/// And for a new point: if the trouble that it follows has not led to any by then, it will not.
 const NEW: Duration = Duration::from_secs(5);
 
+/// Is told on which machine the moment has come, and what happened there.
+type Act = Box<dyn FnOnce(&str, &str) + Send>;
+
+/// Counts what stock programs do, until the moment of a fault. Clones share the count.
+#[derive(Clone)]
+pub(crate) struct Watch {
+    trigger: Trigger,
+    on: Option<String>,
+    from_ns: u64,
+    /// Occurrences that are left, and what follows the last; `None` once it is over.
+    waiting: Arc<Mutex<Option<(u64, Act)>>>,
+}
+
+impl Watch {
+    /// For a fault whose `at_ms` counts from `start_ns`. `None` unless it waits for a stock program.
+    pub(crate) fn of(
+        fault: &Fault,
+        start_ns: u64,
+        act: impl FnOnce(&str, &str) + Send + 'static,
+    ) -> Option<Self> {
+        let When { cue, on, nth, .. } = fault.when()?;
+        let trigger = match &cue {
+            Cue::Write(pattern) => Trigger::write(pattern),
+            Cue::Sync(pattern) => Trigger::sync(pattern),
+            Cue::Rename(pattern) => Trigger::rename(pattern),
+            Cue::Change(pattern) => Trigger::change(pattern),
+            Cue::Log(text) => Trigger::log(text),
+            Cue::Message => Trigger::message(),
+            _ => return None,
+        };
+        let from_ns = start_ns.saturating_add(fault.at_ms.saturating_mul(1_000_000));
+        Some(Watch { trigger, on, from_ns, waiting: Arc::new(Mutex::new(Some((nth, Box::new(act))))) })
+    }
+
+    /// Watches this machine too, if the fault is about it.
+    pub(crate) fn extend_to(&self, name: &str, machine: MachineId) {
+        if self.on.as_ref().is_none_or(|on| on == name) {
+            let (watch, name) = (self.clone(), name.to_owned());
+            // A trigger that is done makes its program yield, so one that was called off stays.
+            self.trigger
+                .clone()
+                .arm(machine, move |what| watch.count().map(|act| act(&name, what)).is_none());
+        }
+    }
+
+    /// Counts an occurrence, and gives what is to be done if it is the one.
+    fn count(&self) -> Option<Act> {
+        rt::sim::with_current(World::now_ns).filter(|now_ns| *now_ns >= self.from_ns)?;
+        let is_last = |(left, _): &mut (u64, Act)| {
+            *left = left.saturating_sub(1);
+            *left == 0
+        };
+        self.waiting.lock().take_if(is_last).map(|(_, act)| act)
+    }
+
+    /// Its moment has not come, and counts no more.
+    pub(crate) fn call_off(&self) {
+        self.waiting.lock().take();
+    }
+}
+
+/// A fault that waits for a stock program beside the other faults.
+pub(super) struct Ambush {
+    watch: Watch,
+    until: Instant,
+    struck: oneshot::Receiver<Option<JoinHandle<()>>>,
+}
+
+impl Ambush {
+    /// Waits for the moment while there is time. Gives the rest of the fault, if it has begun.
+    pub(super) async fn end(self) -> Option<JoinHandle<()>> {
+        let struck = time::timeout_at(self.until, self.struck).await;
+        self.watch.call_off();
+        struck.ok()?.ok()?
+    }
+}
+
 impl Nemesis {
-    /// The fault with a machine in place of its point, once there is one. `None` if the point is not reached.
+    /// The moments of its aimed faults that have come so far.
+    pub fn moments_met(&self) -> Vec<When> {
+        self.state().met.clone()
+    }
+
+    /// Marks those moments in this timeline.
+    pub(crate) fn mark_in(&self, lanes: Lanes) {
+        self.state().lanes = lanes;
+    }
+
+    /// `None` unless the fault waits for a stock program.
+    pub(super) fn lie_in_wait(&self, fault: &Fault, load_ends: Option<Instant>) -> Option<Ambush> {
+        let ((tell, struck), nemesis, aimed) = (oneshot::channel(), self.clone(), fault.clone());
+        let act = move |there: &str, what: &str| drop(tell.send(nemesis.strike(&aimed, there, what)));
+        let watch = Watch::of(fault, self.world.now_ns(), act)?;
+        self.watched(watch.on.as_deref()).iter().for_each(|(name, machine)| watch.extend_to(name, *machine));
+        let until =
+            load_ends.unwrap_or_else(|| Instant::now() + Duration::from_millis(fault.at_ms) + PATIENCE);
+        Some(Ambush { watch, until, struck })
+    }
+
+    /// Begins a fault in the middle of a system call on the machine `there`, and gives the rest of it.
+    pub(crate) fn strike(&self, fault: &Fault, there: &str, what: &str) -> Option<JoinHandle<()>> {
+        let (nemesis, fault) = (self.clone(), self.meet(fault, there, what));
+        self.world.interject(async move { nemesis.carry_out_one(&fault).await }).map(Into::into)
+    }
+
+    /// The fault as it is to begin now, or once its coverage point is reached. `None` if that is not reached.
     /// Where the load has an end, no point is waited for much longer than that.
-    pub(super) async fn take_aim(&self, fault: Fault, load_ends: Option<Instant>) -> Option<Fault> {
-        let Some(aim) = aim_of(&fault) else { return Some(fault) };
-        let name = aim.strip_prefix(POINT);
-        let reached = self.world.next_point(name, self.machines.values().copied().collect());
-        let left =
-            load_ends.map_or(NAMED, |end| end.saturating_duration_since(Instant::now()).clamp(NEW, NAMED));
-        let (machine, _) = time::timeout(if name.is_some() { left } else { NEW }, reached).await.ok()??;
-        renamed(&fault, &[aim], &self.name_of(machine)?)
+    pub(super) async fn wait_for_point(&self, fault: Fault, load_ends: Option<Instant>) -> Option<Fault> {
+        let Some(When { cue, on, nth, .. }) = fault.when() else { return Some(fault) };
+        let name = if let Cue::Point(name) = &cue { Some(name.as_str()) } else { None };
+        let among = self.watched(on.as_deref());
+        let reached = self.world.nth_point(name, among.iter().map(|(_, machine)| *machine).collect(), nth);
+        let left = load_ends
+            .map_or(PATIENCE, |end| end.saturating_duration_since(Instant::now()).clamp(NEW, PATIENCE));
+        let (machine, site) =
+            time::timeout(if name.is_some() { left } else { NEW }, reached).await.ok()??;
+        let (there, _) = among.iter().find(|(_, known)| *known == machine)?;
+        Some(self.meet(&fault, there, &format!("{there} reaches {}", site.name())))
     }
-}
 
-/// The selector that a fault waits for, if any.
-pub(crate) fn aim_of(fault: &Fault) -> Option<&str> {
-    fault.kind.machines().into_iter().find(|name| is_aimed(name))
-}
-
-/// The same fault with `new` in place of each of the `old` machines.
-pub(crate) fn renamed(fault: &Fault, old: &[&str], new: &str) -> Option<Fault> {
-    let rename = |value: &mut Value| {
-        if value.as_str().is_some_and(|text| old.contains(&text)) {
-            *value = new.into();
-        }
-    };
-    let mut fields = serde_json::to_value(fault).ok()?;
-    for (_, value) in fields.as_object_mut()?.iter_mut().filter(|(name, _)| *name != "kind") {
-        match value {
-            Value::Array(all) => all.iter_mut().for_each(rename),
-            one => rename(one),
+    fn watched(&self, on: Option<&str>) -> Vec<(String, MachineId)> {
+        match on {
+            Some(name) => Vec::from_iter(self.find(name).map(|machine| (name.to_owned(), machine))),
+            None => self.machines.iter().map(|(name, machine)| (name.clone(), *machine)).collect(),
         }
     }
-    serde_json::from_value(fields).ok()
+
+    /// Notes that the moment of a fault has come, and gives what is to be carried out.
+    fn meet(&self, fault: &Fault, there: &str, what: &str) -> Fault {
+        let mut state = self.state();
+        state.met.extend(fault.when());
+        state.lanes.note(format!("trigger: {what}"));
+        fault.unaimed().renamed(THERE, there)
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use crate::nemesis::Nemesis;
-    use crate::plan::{Fault, FaultKind, NEW_POINT};
+    use crate::plan::{Cue, Fault, FaultKind, NEW_POINT, THERE, When};
     use rt::sim::{Options, Simulation};
     use rt::time::sleep;
     use std::collections::BTreeMap;
@@ -62,7 +173,10 @@ mod tests {
     fn hits(selectors: &[&str]) -> Vec<(String, u64)> {
         let pause =
             |node: &&str| Fault { at_ms: 300, for_ms: 1, kind: FaultKind::Pause { node: (*node).into() } };
-        let faults: Vec<Fault> = selectors.iter().map(pause).collect();
+        hits_of(selectors.iter().map(pause).collect())
+    }
+
+    fn hits_of(faults: Vec<Fault>) -> Vec<(String, u64)> {
         let hits = Simulation::run(7, Options::default(), |world| async move {
             let work = |is_b: bool| async move {
                 for round in 0.. {
@@ -88,6 +202,19 @@ mod tests {
     fn a_fault_hits_the_machine_that_reaches_its_point_when_it_does() {
         assert_eq!(hits(&["@point:aim test: done"]), [("b".to_owned(), 900)]);
         assert_eq!(hits(&["@point:no such point"]), []);
+    }
+
+    #[test]
+    fn a_fault_waits_for_an_occurrence_on_one_machine_and_may_hit_another() {
+        let third = When::new(Cue::Point("aim test: busy".into())).on("a").nth(3);
+        let pause =
+            |node: &str| Fault { at_ms: 250, for_ms: 1, kind: FaultKind::Pause { node: node.into() } };
+        assert_eq!(hits_of(vec![pause(THERE).aimed(&third)]), [("a".to_owned(), 500)]);
+        assert_eq!(hits_of(vec![pause("b").aimed(&third)]), [("b".to_owned(), 500)]);
+        assert_eq!(
+            hits_of(vec![pause("b").aimed(&When::new(Cue::Point("aim test: done".into())).on("a"))]),
+            []
+        );
     }
 
     #[test]

@@ -9,19 +9,20 @@ mod hooks;
 mod network;
 mod process;
 mod processor;
+mod schedule;
 mod stranger;
 
 use crate::atlas::Atlas;
-use crate::plan::{CLIENTS, Family, Fault, FaultKind, is_aimed};
-pub(crate) use aim::{aim_of, renamed};
+use crate::plan::{CLIENTS, Family, Fault, FaultKind, Group, Kind, When};
+use crate::timeline::Lanes;
+pub(crate) use aim::Watch;
 pub(crate) use clients::client_name;
-use clients::means_clients;
 pub use hooks::{FaultHooks, NoHooks};
 use parking_lot::{Mutex, MutexGuard};
 use rt::sim::World;
 use rt::sim::injection::Injection;
 use rt::sim::machine::MachineId;
-use rt::time::{self, Instant};
+use rt::time;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -67,6 +68,14 @@ pub struct FaultSpan {
     pub from_ns: u64,
     /// End.
     pub to_ns: u64,
+}
+
+impl FaultSpan {
+    /// Whether it is of this group, and has hit this machine.
+    pub fn has_hit(&self, machine: &str, group: Group) -> bool {
+        Kind::named(self.kind).is_some_and(|kind| group.has(kind))
+            && self.machines.iter().any(|it| it == machine)
+    }
 }
 
 /// What a nemesis did.
@@ -137,6 +146,10 @@ struct State {
     failures: BTreeMap<MachineId, BTreeMap<Injection, u64>>,
     /// How many pauses and slow disks or processors hinder a machine: then it need not end in time.
     hindered: BTreeMap<MachineId, u32>,
+    /// The moments of aimed faults that have come.
+    met: Vec<When>,
+    /// Where those are marked.
+    lanes: Lanes,
 }
 
 /// How long a process may take to end when it is asked to; a server waits 5 s for requests under way, and a
@@ -250,62 +263,6 @@ impl Nemesis {
         self.world.crash(machine);
         time::sleep(pause).await;
         self.let_go(machine);
-    }
-
-    /// Carries out `faults` and returns when the last one has ended and everything runs again.
-    ///
-    /// ```
-    /// use rt::sim::{Options, Simulation};
-    /// use std::collections::BTreeMap;
-    /// use std::sync::Arc;
-    /// use seedstorm::{Fault, FaultKind, Nemesis};
-    ///
-    /// let bit = Simulation::run(7, Options::default(), |world| async move {
-    ///     let idle = std::future::pending::<()>;
-    ///     let machine = world.add_machine("a", "10.0.0.1".parse().unwrap(), idle);
-    ///     let machines = BTreeMap::from([("a".to_owned(), machine)]);
-    ///     let nemesis = Nemesis::new(world, machines, Arc::new(|_| None));
-    ///     let kind = FaultKind::Crash { nodes: vec!["a".into()] };
-    ///     nemesis.carry_out(&[Fault { at_ms: 10, for_ms: 50, kind }]).await;
-    ///     nemesis.fault_log().counts["crash"].bit
-    /// });
-    /// assert_eq!(bit, Ok(1));
-    /// ```
-    ///
-    /// # Panics
-    /// If a fault names a machine that is not there, whenever it would begin.
-    pub async fn carry_out(&self, faults: &[Fault]) {
-        self.carry_out_under_load(faults, None).await;
-    }
-
-    /// The same, beside a load that ends at that time unless a fault lasts longer.
-    pub(crate) async fn carry_out_under_load(&self, faults: &[Fault], load_ends: Option<Instant>) {
-        let start = Instant::now();
-        rt::sim::edges::count_from(self.world.now_ns());
-        for fault in faults {
-            let may_come = |name: &&str| is_aimed(name) || fault.kind.has_sides() && means_clients(name);
-            for name in fault.kind.machines().into_iter().filter(|name| !may_come(name)) {
-                self.find(name);
-            }
-            self.state().fault_log.counts.entry(fault.kind.name()).or_default().armed += 1;
-        }
-        let tasks: Vec<_> = faults
-            .iter()
-            .cloned()
-            .map(|fault| {
-                let nemesis = self.clone();
-                rt::task::spawn(async move {
-                    time::sleep_until(start + Duration::from_millis(fault.at_ms)).await;
-                    if let Some(fault) = nemesis.take_aim(fault, load_ends).await {
-                        nemesis.carry_out_one(&fault).await;
-                    }
-                })
-            })
-            .collect();
-        for task in tasks {
-            // A task of ours only stops with the whole simulation.
-            let _ = task.await;
-        }
     }
 
     async fn carry_out_one(&self, fault: &Fault) {

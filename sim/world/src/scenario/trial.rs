@@ -198,13 +198,13 @@ impl Trial {
             ..self.plan.world.options()
         };
         let (begin, lanes, log_lines) = (self.begin.take(), self.lanes.clone(), self.log_lines.clone());
-        let knobs = self.plan.knobs.clone();
+        let plan = self.plan.clone();
         witnessed(self.plan.seed, options, self.witness(), async move |stage| {
             let _listening = continued.map(|_| log_lines.listen());
             if let Some(begin) = begin {
                 begin();
             }
-            scenario(stage.with_lanes(lanes).with_crash_points(&knobs)).await
+            scenario(stage.with_lanes(lanes).with_aims_of(plan)).await
         })
     }
 

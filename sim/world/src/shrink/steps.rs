@@ -133,6 +133,13 @@ fn smaller(name: &str, value: &Value) -> Vec<Value> {
             let without = |place: usize| all[..place].iter().chain(&all[place + 1..]).cloned().collect();
             (0..all.len()).map(without).map(Value::Array).collect()
         }
+        // An earlier occurrence makes a shorter run.
+        Value::Object(when) => {
+            let nth = when.get("nth").and_then(Value::as_u64).unwrap_or(1);
+            let at =
+                |earlier: u64| when.clone().into_iter().chain([("nth".to_owned(), earlier.into())]).collect();
+            [1, nth / 2].into_iter().filter(|_| nth > 1).map(at).map(Value::Object).collect()
+        }
         Value::Number(number) if STRENGTHS.contains(&name) => {
             let number = number.as_i64().unwrap_or(0);
             let is_short = name.ends_with("_ms") && number.unsigned_abs() <= SHORT_MS;
@@ -212,7 +219,8 @@ fn without_machine(fault: &Fault, gone: &str) -> Option<Fault> {
             _ => {}
         }
     }
-    of_fields(fields)
+    // What is left may be the machine that it watches.
+    of_fields(fields).filter(|less| less != fault)
 }
 
 /// A fault as the fields that its file has.

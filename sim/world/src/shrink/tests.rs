@@ -35,6 +35,25 @@ fn broken(law: &str, is_broken: bool) -> Vec<String> {
 }
 
 #[test]
+fn an_aimed_fault_keeps_its_moment_and_waits_for_an_earlier_occurrence() {
+    use crate::plan::{Cue, THERE, When};
+    let (when, names) =
+        (When::new(Cue::Sync("*.wal".into())), |all: &[&str]| all.iter().map(|it| (*it).into()).collect());
+    let crash = |nodes, nth| Fault::strike(FaultKind::Crash { nodes: names(nodes) }, &when.clone().nth(nth));
+    let faults = vec![crash(&["a", "b", THERE], 40)];
+    let (scenario, world, knobs) = Default::default();
+    let attempt = |plan: &Plan| {
+        let decides = |fault: &Fault| {
+            fault.when().is_some_and(|when| when.nth >= 10) && fault.unaimed().kind.machines().contains(&"b")
+        };
+        Vec::from_iter(plan.faults.iter().any(decides).then(|| "lost".to_owned()))
+    };
+    let plan = Plan { scenario, seed: 1, duration_ms: 50, world, knobs, faults };
+    let smallest = Shrink::default().run(&plan, attempt).unwrap().plan.faults;
+    assert_eq!(smallest, [Fault { for_ms: 15, ..crash(&["b"], 10) }]);
+}
+
+#[test]
 fn only_what_is_needed_is_left() {
     let most = large().faults.len() as u64;
     let found = Shrink::default().run(&large(), |plan| broken("a", has(plan, &["pause", "slow_disk"])));

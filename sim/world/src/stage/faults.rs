@@ -7,6 +7,7 @@ use crate::nemesis::{FaultLog, Nemesis, client_name};
 use crate::plan::{CLIENTS, Fault, FaultKind};
 use rt::sim::injection::Injection;
 use rt::sim::machine::MachineId;
+use rt::time::Instant;
 use std::time::Duration;
 
 /// Most faults that are drawn for ten seconds.
@@ -179,12 +180,25 @@ impl Stage {
     /// # Panics
     /// If a plan file names a machine that is not there.
     pub async fn inject_faults(&self, duration: Duration) {
+        self.nemesis().carry_out(&self.next_faults(duration)).await;
+    }
+
+    /// As [`Stage::inject_faults`], and returns no sooner than after `duration`. So the run is the same until a fault
+    /// begins, even without that fault and all later ones.
+    ///
+    /// # Panics
+    /// As [`Stage::inject_faults`].
+    pub async fn inject_faults_throughout(&self, duration: Duration) {
+        let end = Instant::now() + duration;
+        self.nemesis().carry_out_under_load(&self.next_faults(duration), Some(end)).await;
+    }
+
+    fn next_faults(&self, duration: Duration) -> Vec<Fault> {
         let source = self.state().source.clone();
         self.witness.evidence().wants_faults |= source.has_faults();
         let at_most = (duration.as_secs() * FAULTS_IN_TEN_SECONDS / 10).max(2);
         let aims = self.state().aims;
-        let faults = source.next_round(self.seed(), aims, |kinds| self.draw_input(kinds, duration, at_most));
-        self.nemesis().carry_out(&faults).await;
+        source.next_round(self.seed(), aims, |kinds| self.draw_input(kinds, duration, at_most))
     }
 
     /// Lets [`Stage::inject_faults`] also draw faults that hit a machine as it reaches a rare coverage point
@@ -196,6 +210,7 @@ impl Stage {
     /// Takes the faults of [`Stage::inject_faults`] from elsewhere.
     pub fn with_faults(self, source: FaultSource) -> Self {
         self.witness.evidence().wants_faults = source.is_chosen() && source.has_faults();
+        self.wait_in_the_whole_run(source.planned());
         self.state().source = source;
         self
     }
@@ -203,6 +218,7 @@ impl Stage {
     /// All that went wrong on purpose.
     pub(crate) fn fault_log(&self) -> FaultLog {
         let mut log = self.nemesis.get().map(Nemesis::fault_log).unwrap_or_default();
+        self.state().whole_run.add_to(&mut log);
         for Own { kind, how } in &self.state().own {
             let counts = log.counts.entry(kind).or_default();
             let bit = match how {

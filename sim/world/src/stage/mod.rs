@@ -9,10 +9,12 @@ mod faults;
 mod programs;
 mod source;
 mod triggers;
+mod whole_run;
 
 use crate::atlas::Atlas;
 use crate::evidence::Witness;
 use crate::nemesis::{Nemesis, client_name};
+pub use crate::plan::CRASH_POINT;
 use crate::plan::NOBODY;
 use crate::record::{Histories, Recorder};
 use crate::timeline::Lanes;
@@ -31,7 +33,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::{Arc, OnceLock};
-pub use triggers::{CRASH_POINT, Moment};
+pub use triggers::Moment;
 
 /// A world with the machines, clients and faults of one run. Clones share it.
 #[derive(Clone)]
@@ -56,8 +58,7 @@ struct State {
     aims: bool,
     histories: Histories,
     lanes: Lanes,
-    /// By machine, the change of its disk at which it loses power.
-    crash_points: BTreeMap<String, u64>,
+    whole_run: whole_run::WholeRun,
     /// The client on which [`Stage::output`] runs programs.
     shell: Option<MachineId>,
 }
@@ -155,6 +156,7 @@ impl Stage {
         let id = self.world.add_machine(name, address, process);
         self.witness.ending().machines = self.world.machine_names();
         self.state().machines.insert(name.to_owned(), id);
+        self.watch_for_the_whole_run(name, id);
         id
     }
 
@@ -245,19 +247,21 @@ impl Stage {
 
     /// Who carries out faults on the machines: those that are placed when this is first called.
     pub fn nemesis(&self) -> Nemesis {
-        let new = || {
-            let machines = self.machines();
-            // Who has no copies may not lose what it made durable.
-            let atlas =
-                if machines.len() < 3 { Atlas::without_copies() } else { Atlas::without_replacement() };
-            // Who leads, only a scenario knows, which has a nemesis of its own.
-            let resolve = |selector: &str| -> Option<String> {
-                assert_eq!(selector, NOBODY, "there is no machine of this name");
-                None
-            };
-            Nemesis::new(self.world.clone(), machines, Arc::new(resolve)).with_atlas(atlas)
+        self.nemesis.get_or_init(|| self.new_nemesis()).clone()
+    }
+
+    fn new_nemesis(&self) -> Nemesis {
+        let machines = self.machines();
+        // Who has no copies may not lose what it made durable.
+        let atlas = if machines.len() < 3 { Atlas::without_copies() } else { Atlas::without_replacement() };
+        // Who leads, only a scenario knows, which has a nemesis of its own.
+        let resolve = |selector: &str| -> Option<String> {
+            assert_eq!(selector, NOBODY, "there is no machine of this name");
+            None
         };
-        self.nemesis.get_or_init(new).clone()
+        let nemesis = Nemesis::new(self.world.clone(), machines, Arc::new(resolve)).with_atlas(atlas);
+        nemesis.mark_in(self.timeline());
+        nemesis
     }
 
     /// Lets `nemesis` carry out the faults in place of the stage's own: it may know more machines, or what is promised
@@ -266,6 +270,7 @@ impl Stage {
     /// # Panics
     /// If there is one already.
     pub fn set_nemesis(&self, nemesis: Nemesis) {
+        nemesis.mark_in(self.timeline());
         assert!(self.nemesis.set(nemesis).is_ok(), "faults have begun already");
     }
 

@@ -72,9 +72,7 @@ impl Stage {
     ) -> MachineId {
         let (stage, command, is_finished) = (self.clone(), command.into(), Arc::<AtomicBool>::default());
         let life = move || stage.clone().keep_running(command.clone(), decide.clone(), is_finished.clone());
-        let machine = self.machine(name, life);
-        self.arm_crash_point(name);
-        machine
+        self.machine(name, life)
     }
 
     /// Runs a program to its end on a client's machine, the same for all calls, and gives what it has printed. If it

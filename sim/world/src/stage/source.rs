@@ -69,6 +69,14 @@ impl FaultSource {
         }
     }
 
+    /// Those that are known before a run.
+    pub(super) fn planned(&self) -> &[Fault] {
+        match &self.origin {
+            Origin::Drawn(..) => &[],
+            Origin::Fixed(faults) | Origin::InRounds(faults) => faults,
+        }
+    }
+
     fn of(kinds: Vec<&'static str>) -> Self {
         FaultSource::new(Origin::Drawn(kinds, Strategy::Swarm))
     }

@@ -1,17 +1,11 @@
-//! Faults by state: at a write, a sync, a log line or a message of a stock program.
+//! Code of the scenario that runs at a write, a sync, a log line or a message of a stock program. A fault at such a
+//! moment can also be data in a plan: see [`crate::Fault::aimed`].
 
 use super::Stage;
-use crate::plan::Values;
 use guest::Trigger;
 use std::pin::Pin;
 use std::task::{Context, Poll};
-use std::time::Duration;
 use tokio::sync::oneshot;
-
-/// With the name of a machine behind it, a knob that every staged scenario has: the change of that machine's disk,
-/// counted from 1, after which it loses power for a second. With 0 the outcome's remarks list all changes instead.
-pub const CRASH_POINT: &str = "crash_point_";
-const DARK: Duration = Duration::from_secs(1);
 
 impl Stage {
     /// Calls `act` at the very moment at which a stock program on `machine` meets `trigger`, before the program runs
@@ -52,38 +46,6 @@ impl Stage {
             false
         });
         Moment(moment)
-    }
-
-    pub(crate) fn with_crash_points(self, knobs: &Values) -> Self {
-        let point = |(knob, nth): (&String, &u64)| Some((knob.strip_prefix(CRASH_POINT)?.to_owned(), *nth));
-        self.state().crash_points = knobs.iter().filter_map(point).collect();
-        self
-    }
-
-    /// Until its moment, a run with a crash point must be the run without it. So no task waits for it.
-    pub(super) fn arm_crash_point(&self, name: &str) {
-        let Some(wanted) = self.state().crash_points.get(name).copied() else { return };
-        let (stage, name, mut count) = (self.clone(), name.to_owned(), 0);
-        Trigger::change("*").arm(self.find(&name), move |what| {
-            count += 1;
-            if wanted == 0 || wanted == count {
-                let seconds = stage.world.now_ns() as f64 / 1e9;
-                stage
-                    .witness
-                    .ending()
-                    .crash_points
-                    .push(format!("crash point {count} at {seconds:.3} s: {}", what.escape_debug()));
-            }
-            if wanted == count {
-                stage.power_loss(&name);
-                let (later, name) = (stage.clone(), name.clone());
-                stage.world.spawn_on(stage.shell(), async move {
-                    rt::time::sleep(DARK).await;
-                    later.start(&name);
-                });
-            }
-            wanted != count
-        });
     }
 }
 

@@ -1,0 +1,113 @@
+//! When faults begin. One task injects them all, and takes a turn only where one of them begins, goes on or ends. So a
+//! run is the same until a fault's time, whether that fault is changed, dropped or added.
+
+use super::Nemesis;
+use super::clients::means_clients;
+use crate::plan::{Fault, THERE};
+use rt::time::{self, Instant};
+use std::future::poll_fn;
+use std::pin::{Pin, pin};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+/// Faults that have begun and not ended, the oldest first.
+#[derive(Default)]
+struct UnderWay<'a>(Vec<Pin<Box<dyn Future<Output = ()> + Send + 'a>>>);
+
+impl UnderWay<'_> {
+    /// Ready when all have ended.
+    fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        self.0.retain_mut(|fault| fault.as_mut().poll(cx).is_pending());
+        if self.0.is_empty() { Poll::Ready(()) } else { Poll::Pending }
+    }
+}
+
+impl Nemesis {
+    /// Carries out `faults` and returns when the last one has ended and everything runs again. Those with one `at_ms`
+    /// begin in their order. Those that wait [in the whole run](crate::plan::When::whole_run) cannot begin to do so now,
+    /// and are left to the stage, which has them from its plan or from [`crate::Stage::with_faults`].
+    ///
+    /// ```
+    /// use rt::sim::{Options, Simulation};
+    /// use std::collections::BTreeMap;
+    /// use std::sync::Arc;
+    /// use seedstorm::{Fault, FaultKind, Nemesis};
+    ///
+    /// let bit = Simulation::run(7, Options::default(), |world| async move {
+    ///     let idle = std::future::pending::<()>;
+    ///     let machine = world.add_machine("a", "10.0.0.1".parse().unwrap(), idle);
+    ///     let machines = BTreeMap::from([("a".to_owned(), machine)]);
+    ///     let nemesis = Nemesis::new(world, machines, Arc::new(|_| None));
+    ///     let kind = FaultKind::Crash { nodes: vec!["a".into()] };
+    ///     nemesis.carry_out(&[Fault { at_ms: 10, for_ms: 50, kind }]).await;
+    ///     nemesis.fault_log().counts["crash"].bit
+    /// });
+    /// assert_eq!(bit, Ok(1));
+    /// ```
+    ///
+    /// # Panics
+    /// If a fault names a machine that is not there, whenever it would begin.
+    pub async fn carry_out(&self, faults: &[Fault]) {
+        self.carry_out_under_load(faults, None).await;
+    }
+
+    /// The same beside a load, and no sooner than that ends.
+    pub(crate) async fn carry_out_under_load(&self, faults: &[Fault], load_ends: Option<Instant>) {
+        let start = Instant::now();
+        rt::sim::edges::count_from(self.world.now_ns());
+        let (mut timed, mut ambushes) = (Vec::new(), Vec::new());
+        for fault in faults.iter().filter(|fault| !fault.when().is_some_and(|when| when.whole_run)) {
+            self.count_as_planned(fault);
+            match self.lie_in_wait(fault, load_ends) {
+                Some(ambush) => ambushes.push(ambush),
+                None => timed.push(fault.clone()),
+            }
+        }
+        timed.sort_by_key(|fault| fault.at_ms);
+        let nemesis = self.clone();
+        // A task, so that faults end even if the caller stops waiting. Its end wakes the caller, which is a turn: so
+        // it is the one to wait for the end of the load.
+        let task = rt::task::spawn(async move {
+            nemesis.inject_in_order(timed, start, load_ends).await;
+            time::sleep_until(load_ends.unwrap_or(start)).await;
+            let mut struck = Vec::new();
+            for ambush in ambushes {
+                struck.extend(ambush.end().await);
+            }
+            for fault in struck {
+                let _ = fault.await;
+            }
+        });
+        // A task of ours only stops with the whole simulation.
+        let _ = task.await;
+    }
+
+    fn count_as_planned(&self, fault: &Fault) {
+        let (when, plain) = (fault.when(), fault.unaimed());
+        let may_come =
+            |name: &&str| *name == THERE && when.is_some() || fault.kind.has_sides() && means_clients(name);
+        let watched = when.as_ref().and_then(|when| when.on.as_deref());
+        for name in plain.kind.machines().into_iter().filter(|name| !may_come(name)).chain(watched) {
+            self.find(name);
+        }
+        self.state().fault_log.counts.entry(fault.kind.name()).or_default().armed += 1;
+    }
+
+    async fn inject_in_order(&self, faults: Vec<Fault>, start: Instant, load_ends: Option<Instant>) {
+        let mut under_way = UnderWay::default();
+        for fault in faults {
+            let mut due = pin!(time::sleep_until(start + Duration::from_millis(fault.at_ms)));
+            poll_fn(|cx| {
+                let _ = under_way.poll(cx);
+                due.as_mut().poll(cx)
+            })
+            .await;
+            under_way.0.push(Box::pin(async move {
+                if let Some(fault) = self.wait_for_point(fault, load_ends).await {
+                    self.carry_out_one(&fault).await;
+                }
+            }));
+        }
+        poll_fn(|cx| under_way.poll(cx)).await;
+    }
+}

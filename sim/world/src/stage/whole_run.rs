@@ -1,0 +1,102 @@
+//! Faults that wait for their moment in the whole run, such as crash points. They watch a machine from its first start,
+//! when there is no nemesis yet, and in scenarios that never inject faults.
+
+use super::Stage;
+use crate::nemesis::{FaultLog, Nemesis, Watch};
+use crate::plan::{CRASH_POINT, Cue, Fault, Plan};
+use guest::Trigger;
+use rt::sim::machine::MachineId;
+use std::sync::Arc;
+
+#[derive(Default)]
+pub(super) struct WholeRun {
+    watches: Vec<(Fault, Watch)>,
+    /// Machines whose crash points are to be listed.
+    listed: Vec<String>,
+    /// Carried out the faults whose moment came before the stage had its nemesis.
+    stand_ins: Vec<Nemesis>,
+}
+
+impl WholeRun {
+    /// Adds what the stage's nemesis does not know.
+    pub(super) fn add_to(&self, log: &mut FaultLog) {
+        for (fault, _) in &self.watches {
+            log.counts.entry(fault.kind.name()).or_default().armed += 1;
+        }
+        for early in self.stand_ins.iter().map(Nemesis::fault_log) {
+            for (kind, counts) in early.counts {
+                let sum = log.counts.entry(kind).or_default();
+                (sum.fired, sum.bit) = (sum.fired + counts.fired, sum.bit + counts.bit);
+            }
+            log.spans.splice(..0, early.spans);
+            log.hangs.extend(early.hangs);
+            log.spoiled.extend(early.spoiled);
+        }
+    }
+}
+
+impl Stage {
+    /// Takes from a plan what no call of [`Stage::inject_faults`] could carry out.
+    pub(crate) fn with_aims_of(self, mut plan: Plan) -> Self {
+        plan.spell_out(&[]);
+        let listed = plan.knobs.keys().filter_map(|knob| knob.strip_prefix(CRASH_POINT));
+        self.state().whole_run.listed = listed.map(str::to_owned).collect();
+        self.wait_in_the_whole_run(&plan.faults);
+        self
+    }
+
+    /// Has those of `faults` wait that do so in the whole run, unless they do already.
+    pub(super) fn wait_in_the_whole_run(&self, faults: &[Fault]) {
+        let known: Vec<Fault> =
+            self.state().whole_run.watches.iter().map(|(fault, _)| fault.clone()).collect();
+        let is_new =
+            |fault: &&Fault| fault.when().is_some_and(|when| when.whole_run) && !known.contains(fault);
+        for fault in faults.iter().filter(is_new) {
+            // The state holds the watch, which must not hold the state in turn.
+            let (state, rest) =
+                (Arc::downgrade(&self.state), Stage { state: Arc::default(), ..self.clone() });
+            let aimed = fault.clone();
+            let act = move |there: &str, what: &str| {
+                if let Some(state) = state.upgrade() {
+                    Stage { state, ..rest }.strike(&aimed, there, what);
+                }
+            };
+            let Some(watch) = Watch::of(fault, 0, act) else { continue };
+            self.machines().iter().for_each(|(name, machine)| watch.extend_to(name, *machine));
+            self.state().whole_run.watches.push((fault.clone(), watch));
+        }
+    }
+
+    /// A machine has been placed, and has not run yet.
+    pub(super) fn watch_for_the_whole_run(&self, name: &str, machine: MachineId) {
+        let WholeRun { watches, listed, .. } = &self.state().whole_run;
+        watches.iter().for_each(|(_, watch)| watch.extend_to(name, machine));
+        if listed.iter().any(|listed| listed == name) {
+            let (stage, mut count) = (self.clone(), 0);
+            Trigger::change("*").arm(machine, move |what| {
+                count += 1;
+                stage.remark_on_crash_point(count, what);
+                true
+            });
+        }
+    }
+
+    fn strike(&self, fault: &Fault, there: &str, what: &str) {
+        if let Some(when) = fault.when().filter(|when| when.cue == Cue::Change("*".into())) {
+            self.remark_on_crash_point(when.nth, what);
+        }
+        // The stage's own would never learn of machines that are placed later.
+        let nemesis = self.nemesis.get().cloned().unwrap_or_else(|| {
+            let stand_in = self.new_nemesis();
+            self.state().whole_run.stand_ins.push(stand_in.clone());
+            stand_in
+        });
+        drop(nemesis.strike(fault, there, what));
+    }
+
+    fn remark_on_crash_point(&self, number: u64, what: &str) {
+        let seconds = self.world.now_ns() as f64 / 1e9;
+        let remark = format!("crash point {number} at {seconds:.3} s: {}", what.escape_debug());
+        self.witness.ending().crash_points.push(remark);
+    }
+}
