@@ -2,7 +2,7 @@
 //! Kinds that nobody can bring about in real processes are refused by name.
 
 use seedstorm_load::shim::Row;
-use seedstorm_plan::{FaultKind as Planned, Shape};
+use seedstorm_plan::{Family, FaultKind as Planned, Kind, Shape};
 use serde::Deserialize;
 use std::time::Duration;
 
@@ -124,6 +124,9 @@ fn real(kind: Planned) -> Result<FaultKind, String> {
 impl Fault {
     /// The error says what cannot be injected.
     pub(super) fn real(planned: seedstorm_plan::Fault) -> Result<Self, String> {
+        if let Some(when) = planned.when() {
+            return Err(format!("a fault that waits for {when} can only be simulated"));
+        }
         let kind = real(planned.kind).map_err(|what| format!("{what} can only be simulated"))?;
         let [at, lasts] = [planned.at_ms, planned.for_ms].map(Duration::from_millis);
         Ok(Fault { at, lasts, kind })
@@ -155,29 +158,34 @@ impl Fault {
 }
 
 impl FaultKind {
+    /// Which of the simulator's kinds it is.
+    pub fn kind(&self) -> Kind {
+        match self {
+            Self::Crash { .. } => Kind::Crash,
+            Self::Terminate { .. } => Kind::Terminate,
+            Self::Pause { .. } => Kind::Pause,
+            Self::Isolate { .. } => Kind::Isolate,
+            Self::CutSymmetric { .. } => Kind::CutSymmetric,
+            Self::SlowLink { .. } => Kind::SlowLink,
+            Self::SlowDisk { .. } => Kind::SlowDisk,
+            Self::StalledDisk { .. } => Kind::StalledDisk,
+            Self::DiskFull { .. } => Kind::DiskFull,
+            Self::DisksFull { .. } => Kind::DisksFull,
+            Self::WriteError { .. } => Kind::WriteError,
+            Self::SyncError { .. } => Kind::SyncError,
+            Self::ClockOffset { .. } => Kind::ClockOffset,
+            Self::ClockJump { .. } => Kind::ClockJump,
+        }
+    }
+
     /// Its name in a plan.
     pub fn name(&self) -> &'static str {
-        match self {
-            Self::Crash { .. } => "crash",
-            Self::Terminate { .. } => "terminate",
-            Self::Pause { .. } => "pause",
-            Self::Isolate { .. } => "isolate",
-            Self::CutSymmetric { .. } => "cut_symmetric",
-            Self::SlowLink { .. } => "slow_link",
-            Self::SlowDisk { .. } => "slow_disk",
-            Self::StalledDisk { .. } => "stalled_disk",
-            Self::DiskFull { .. } => "disk_full",
-            Self::DisksFull { .. } => "disks_full",
-            Self::WriteError { .. } => "write_error",
-            Self::SyncError { .. } => "sync_error",
-            Self::ClockOffset { .. } => "clock_offset",
-            Self::ClockJump { .. } => "clock_jump",
-        }
+        self.kind().name()
     }
 
     /// True for what happens between nodes.
     pub(crate) fn is_of_links(&self) -> bool {
-        matches!(self, Self::Isolate { .. } | Self::CutSymmetric { .. } | Self::SlowLink { .. })
+        self.kind().family() == Family::Network
     }
 
     /// True for what happens to a disk or a clock.
@@ -287,6 +295,7 @@ mod tests {
         assert!(reason.starts_with("fault 1: `power_loss`"), "{reason}");
         assert!(reason.ends_with("can only be simulated"), "{reason}");
         assert!(refusal("\"fixed\"", "\"uniform\"").contains("`uniform`"));
+        assert!(refusal("for_ms = 500", "for_ms = 500\nwhen = { log = 'up' }").contains("waits for a line"));
         assert!(refusal("worst_ms", "longest_ms").contains("longest_ms"));
         let reason = refusal("for_ms = 500", "for_ms = -1");
         assert!(reason.contains("for_ms = -1") && reason.contains("expected u64"), "{reason}");
