@@ -49,6 +49,9 @@ pub(super) fn check_case(system: &System, plan: &Plan) -> Result<Option<u8>, Rea
 }
 
 pub(super) fn check_faults(system: &System, all: &[Fault]) -> Result<(), RealError> {
+    if let Some(when) = all.iter().find_map(Fault::when) {
+        return only_simulated(format!("a fault that waits for {when}"), "give it a time instead of `when`");
+    }
     let names = || all.iter().flat_map(|fault| fault.kind.machines());
     if names().any(|name| name == LEADER) && system.machines[0].leads.is_none() {
         return Err(RealError::NoLeaderProbe);

@@ -79,6 +79,7 @@ impl Context {
 
         let Conclusion { violations, inconclusive, has_failed_closed, .. } = Driver::new(&self).run().await;
         self.require_a_recovery(has_failed_closed);
+        self.require_triggers();
         let tally = &mut *self.shared.tally.lock();
         tally.history = self.operations.history();
         let mut findings = std::mem::take(&mut tally.assertions);

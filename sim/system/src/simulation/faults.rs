@@ -2,25 +2,44 @@
 
 use super::LEADER;
 use super::context::Context;
+use crate::System;
 use crate::driver::Phase;
-use crate::kinds::DISK;
 use crate::spec::{TriggerSpec, TriggeredFault};
-use rt::time::sleep;
-use seedstorm::Nemesis;
-use seedstorm::guest::Trigger;
+use seedstorm::plan::{Cue, Group, When};
+use seedstorm::stage::FaultSource;
+use seedstorm::{Fault, FaultKind, Nemesis, Plan};
 use std::sync::Arc;
 use std::time::Duration;
 
-const TRIGGERED_FOR: Duration = Duration::from_secs(1);
-
-/// The knob of a trigger. A plan without it does without that trigger, so shrinking can try that.
-pub(super) fn knob(index: usize) -> String {
-    format!("trigger_{}", index + 1)
+/// The text of a trigger, and what it waits for.
+fn cue(TriggerSpec { write, sync, rename, log, .. }: &TriggerSpec) -> Option<(&str, Cue)> {
+    let all = [(write, Cue::Write as fn(_) -> _), (sync, Cue::Sync), (rename, Cue::Rename), (log, Cue::Log)];
+    all.into_iter().find_map(|(text, cue)| text.as_deref().map(|text| (text, cue(text.to_owned()))))
 }
 
-fn moment(TriggerSpec { write, sync, rename, log, .. }: &TriggerSpec) -> Option<Trigger> {
-    let on_disk = write.as_deref().map(Trigger::write).or(sync.as_deref().map(Trigger::sync));
-    on_disk.or(rename.as_deref().map(Trigger::rename)).or(log.as_deref().map(Trigger::log))
+/// The faults of each trigger, at its first occurrence. Each machine has its own.
+fn triggers(system: &System) -> Vec<Vec<Fault>> {
+    let strike = |spec: &TriggerSpec, machine: usize| {
+        let node = system.machines[machine].name.clone();
+        let when = When::new(cue(spec)?.1).on(&node);
+        let kind = match spec.kind {
+            TriggeredFault::Crash => FaultKind::Crash { nodes: vec![node] },
+            TriggeredFault::PowerLoss => FaultKind::PowerLoss { nodes: vec![node] },
+            TriggeredFault::Pause => FaultKind::Pause { node },
+        };
+        Some(Fault::strike(kind, &when))
+    };
+    let all = system.faults.triggers.iter();
+    all.map(|(spec, machines)| machines.iter().filter_map(|machine| strike(spec, *machine)).collect())
+        .collect()
+}
+
+/// Writes faults into a plan in place of the knobs of triggers, unless a case file would then hold a secret.
+pub(super) fn spell_out(system: &System, plan: &mut Plan) {
+    let mut cues = system.faults.triggers.iter().filter_map(|(spec, _)| cue(spec));
+    if cues.all(|(text, _)| system.secrets.hide(text) == text) {
+        plan.spell_out(&triggers(system));
+    }
 }
 
 impl Context {
@@ -38,48 +57,39 @@ impl Context {
 
     /// Returns when the last one has ended and every machine runs.
     pub(super) async fn carry_out_the_plan(&self) {
-        self.arm_triggers();
-        let duration = Duration::from_millis(self.plan.duration_ms);
-        futures::future::join(self.stage.inject_faults(duration), sleep(duration)).await;
-        // After a disk error, a store does right to stop writing until an operator has restarted it.
-        let spans = self.stage.nemesis().fault_log().spans;
-        for (name, machine) in self.stage.machines() {
-            if spans.iter().any(|span| {
-                (DISK.contains(&span.kind) || span.kind == "sync_error") && span.machines.contains(&name)
-            }) {
-                self.stage.world().crash(machine);
+        let stage = self.stage.clone().with_faults(FaultSource::plan(self.planned_faults()));
+        stage.inject_faults_throughout(Duration::from_millis(self.plan.duration_ms)).await;
+        let spans = stage.nemesis().fault_log().spans;
+        for (name, machine) in stage.machines() {
+            // As an operator would, for a store that has stopped writing.
+            if spans.iter().any(|span| span.has_hit(&name, Group::FailedCalls)) {
+                stage.world().crash(machine);
             }
         }
-        self.stage.heal();
+        stage.heal();
     }
 
-    fn arm_triggers(&self) {
-        for (index, (spec, machines)) in self.system.faults.triggers.iter().enumerate() {
-            let Some((trigger, nth)) = moment(spec).zip(self.plan.knobs.get(&knob(index))) else { continue };
-            let point = format!("trigger {} fired in no seed while faults lasted", index + 1);
-            self.require(&point, false);
-            for name in machines.iter().map(|machine| &self.system.machines[*machine].name) {
-                let (context, kind, machine, point) = (self.clone(), spec.kind, name.clone(), point.clone());
-                self.stage.when(name, trigger.clone().nth(*nth), move |_| {
-                    if context.phase() == Phase::Faults {
-                        context.require(point, true);
-                        context.strike(kind, machine);
-                    }
-                });
+    fn planned_faults(&self) -> Vec<Fault> {
+        let mut plan = Plan::clone(&self.plan);
+        plan.spell_out(&triggers(&self.system));
+        plan.faults
+    }
+
+    /// A trigger that is in the plans of a campaign has to fire in one of its seeds.
+    pub(super) fn require_triggers(&self) {
+        // A system that never worked has not let them.
+        if self.phase() < Phase::Faults {
+            return;
+        }
+        let planned: Vec<When> = self.planned_faults().iter().filter_map(Fault::when).collect();
+        let met = self.stage.nemesis().moments_met();
+        for (number, faults) in (1..).zip(triggers(&self.system)) {
+            let own: Vec<When> = faults.iter().filter_map(Fault::when).collect();
+            let is_own = |when: &When| own.contains(&when.clone().nth(1));
+            if planned.iter().any(is_own) {
+                let gap = format!("trigger {number} fired in no seed while faults lasted");
+                self.require(gap, met.iter().any(is_own));
             }
         }
-    }
-
-    fn strike(&self, kind: TriggeredFault, machine: String) {
-        let (stage, observer) = (self.stage.clone(), self.observer());
-        match kind {
-            TriggeredFault::Crash => stage.crash(&machine),
-            TriggeredFault::PowerLoss => stage.power_loss(&machine),
-            TriggeredFault::Pause => stage.pause(&machine),
-        }
-        self.stage.world().spawn_on(observer, async move {
-            sleep(TRIGGERED_FOR).await;
-            stage.start(&machine);
-        });
     }
 }

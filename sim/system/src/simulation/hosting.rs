@@ -3,13 +3,13 @@
 use super::CLIENT_COUNT;
 use super::context::Context;
 use crate::driver::{ClientCall, ClientEnd, Halt, Host, Notes, Output, Phase, TestCommands};
-use crate::kinds::DAMAGE;
 use crate::system::{Invariant, Process, System};
 use check::history::Outcome;
 use futures::future::{OptionFuture, join_all};
 use parking_lot::MutexGuard;
 use rt::sim::machine::MachineId;
 use seedstorm::guest::{self, Command, Exit};
+use seedstorm::plan::Group;
 use seedstorm_workloads::journal::Entry;
 use seedstorm_workloads::{Client, Run};
 use std::sync::Arc;
@@ -50,8 +50,7 @@ impl Host for Context {
         let name = &self.system.machines[machine].name;
         // Asking for the nemesis any earlier would appoint the stage's own.
         self.phase() > Phase::Start
-            && (self.stage.nemesis().fault_log().spans.iter())
-                .any(|span| DAMAGE.contains(&span.kind) && span.machines.contains(name))
+            && (self.stage.nemesis().fault_log().spans.iter()).any(|span| span.has_hit(name, Group::Damage))
     }
 
     async fn observe<T: Send + 'static>(&self, task: impl Future<Output = T> + Send + 'static) -> Option<T> {

@@ -20,13 +20,12 @@ mod test_commands;
 
 use crate::System;
 use crate::common::launcher::Launcher;
-use crate::kinds::{DAMAGE, LASTING};
 use crate::spec::OnExit;
 use context::{Context, Shared};
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::draw::{DrawInput, draw_together};
 use seedstorm::guided::Source;
-use seedstorm::plan::{CLIENTS, Knob, WorldKnobs};
+use seedstorm::plan::{CLIENTS, Group, Kind, Knob, WorldKnobs};
 use seedstorm::scenario::{Choice, Keep, Outcome, Scenario, Trial};
 use seedstorm::stage::CRASH_POINT;
 use seedstorm::{Fault, FaultProfile, Plan, PlanError, Strategy};
@@ -54,7 +53,7 @@ impl SystemScenario {
         let low = system.load.as_ref().map_or(1, |load| load.workload.fewest_clients().into());
         let clients = Knob { name: CLIENT_COUNT, low, high: 100, about: "Clients that run at once" };
         let about = "The occurrence at which this trigger fires";
-        let trigger = |index| Knob { name: faults::knob(index).leak(), low: 1, high: 1_000_000, about };
+        let trigger = |index| Knob { name: Plan::trigger_knob(index).leak(), low: 1, high: 1_000_000, about };
         let knobs = [clients].into_iter().chain((0..system.faults.triggers.len()).map(trigger)).collect();
         SystemScenario {
             name: system.name.clone().leak(),
@@ -118,7 +117,7 @@ impl Scenario for SystemScenario {
             faults: Vec::new(),
         };
         for (index, (trigger, _)) in faults.triggers.iter().enumerate().filter(|_| choice.faults.is_none()) {
-            plan.knobs.insert(faults::knob(index), rng.between(1, trigger.among.unwrap_or(5)));
+            plan.knobs.insert(Plan::trigger_knob(index), rng.between(1, trigger.among.unwrap_or(5)));
         }
         plan.faults = match choice.faults {
             Some(profile) => draw_together(choice.strategy, seed, &self.input(&plan, survivable(profile))),
@@ -129,6 +128,7 @@ impl Scenario for SystemScenario {
             ),
         };
         plan.faults.retain(|fault| fault.at_ms <= plan.duration_ms);
+        faults::spell_out(&self.system, &mut plan);
         plan
     }
 
@@ -196,11 +196,16 @@ impl Scenario for SystemScenario {
     fn counts(&self) -> Vec<Knob> {
         self.knobs[..1].to_vec()
     }
+
+    fn tidy(&self, smallest: &mut Plan, _: &Plan) {
+        faults::spell_out(&self.system, smallest);
+    }
 }
 
 /// A profile without what only a file can promise to survive.
 fn survivable(profile: FaultProfile) -> Vec<&'static str> {
-    profile.kinds().into_iter().filter(|kind| *kind != LASTING && !DAMAGE.contains(kind)).collect()
+    let is_survived = |kind: &Kind| !Group::Endless.has(*kind) && !Group::Damage.has(*kind);
+    profile.group().kinds().into_iter().filter(is_survived).map(Kind::name).collect()
 }
 
 /// The plans of a guided campaign.

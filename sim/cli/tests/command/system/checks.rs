@@ -2,6 +2,7 @@
 
 use super::STORE;
 use crate::Sandbox;
+use seedstorm::{Fault, FaultKind, Plan};
 use std::os::unix::fs::PermissionsExt;
 
 const TRUE: &str = "\n[[invariant]]\nname = 'true'\ncommand = ['true']\n";
@@ -107,7 +108,7 @@ fn an_invariant_runs_when_and_where_it_says() {
 }
 
 #[test]
-fn faults_aim_at_the_leader_and_at_triggers() {
+fn faults_aim_at_the_leader() {
     let sandbox = Sandbox::new();
     let case = "scenario = 'a'\nseed = 1\nduration_ms = 2000\nfault = [{ at_ms = 1500, for_ms = 9, kind = 'crash', nodes = ['@leader'] }]";
     sandbox.write("case.toml", case);
@@ -117,15 +118,62 @@ fn faults_aim_at_the_leader_and_at_triggers() {
         assert!(sandbox.line("replay case.toml", 1).contains("a-2 was restarted"), "{probe}");
     }
     assert!((0..9).any(|seed| sandbox.line(&format!("plan --seed {seed}"), 0).contains("@leader")));
+}
 
-    let moves = shell("test -e b && exit 1; touch a; echo up; while sleep 1; do mv a b; mv b a; done", TRUE)
-        .replace("'crash'", "[]");
-    sandbox.assert_says(
-        &(moves + "[[faults.trigger]]\nkind = 'crash'\nrename = '*/b'\namong = 1"),
-        1,
-        1,
-        &["was restarted"],
+/// Its file `b` must not be there at a start, and is for an instant each second.
+fn moving(rest: &str) -> String {
+    shell("test -e b && exit 1; touch a; echo up; while sleep 1; do mv a b; mv b a; done", TRUE)
+        .replace("'crash'", "[]")
+        + rest
+}
+
+#[test]
+fn a_trigger_is_an_aimed_fault_in_the_plan_and_its_knob_means_the_same() {
+    let sandbox = Sandbox::new();
+    let file = moving("[[faults.trigger]]\nkind = 'crash'\nrename = '*/b'\namong = 1");
+    sandbox.assert_says(&file, 1, 1, &["was restarted"]);
+    let plan = sandbox.line("plan --seed 1", 0);
+    let (head, fault) = plan.split_once("[[fault]]").unwrap();
+    assert!(
+        fault.contains("[fault.when]\nrename = \"*/b\"\non = \"a\"") && !head.contains("trigger"),
+        "{plan}"
     );
+    sandbox.write("new.toml", &plan);
+    sandbox.write("old.toml", format!("{head}[knobs]\ntrigger_1 = 1"));
+    let hash = |case: &str| {
+        let said = sandbox.line(&format!("replay {case}"), 1);
+        said.split_once("hash ").unwrap().1[..16].to_owned()
+    };
+    assert_eq!(hash("old.toml"), hash("new.toml"));
+    let explained = sandbox.line("explain old.toml --for 1h", 0);
+    assert!(explained.contains("What decides: crash of a, at a rename of \"*/b\" on a"), "{explained}");
+
+    // The second rename takes the file away again.
+    sandbox.write("new.toml", plan + "nth = 2\n");
+    sandbox.line("replay new.toml", 0);
+    let never = moving("[[faults.trigger]]\nkind = 'crash'\nrename = '*/c'");
+    sandbox.assert_says(&never, 2, 2, &["trigger 1 fired in no seed"]);
+}
+
+#[test]
+fn a_later_fault_changes_no_event_of_a_system_before_it() {
+    let sandbox = Sandbox::new();
+    let faults = "faults = { kinds = ['network', 'crash'], duration = '2s' }";
+    sandbox.write("seedstorm.toml", format!("{faults}{STORE}{SET}"));
+    for seed in 0..3 {
+        let mut plan = Plan::from_toml(&sandbox.line(&format!("plan --seed {seed}"), 0)).unwrap();
+        plan.faults.iter_mut().for_each(|fault| (fault.at_ms, fault.for_ms) = (fault.at_ms / 2, 200));
+        let events = |name: &str, later: &[Fault]| {
+            let faults = [&plan.faults, later].concat();
+            sandbox.write("case.toml", Plan { faults, ..plan.clone() }.to_toml());
+            sandbox.line(&format!("replay case.toml --save {name}-{seed}"), 0);
+            sandbox.read(&format!("{name}-{seed}/events.log"))
+        };
+        let pause = Fault { at_ms: 1900, for_ms: 50, kind: FaultKind::Pause { node: "store".into() } };
+        let (with, without) = (events("with", &[pause]), events("without", &[]));
+        let parting = with.lines().zip(without.lines()).find(|(one, other)| one != other).unwrap();
+        assert!(parting.0.contains(" pause "), "seed {seed}: {parting:?}");
+    }
 }
 
 #[test]
