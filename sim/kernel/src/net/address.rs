@@ -91,6 +91,8 @@ pub(super) fn is_group(ip: IpAddr) -> bool {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Name {
     Port(Kind, u16),
+    /// A TCP connection that a listener on this port has accepted, with the number of its socket.
+    Accepted(u16, u64),
     /// The inode of a Unix socket's file, which may be renamed.
     File(u64),
     Abstract(Kind, Vec<u8>),

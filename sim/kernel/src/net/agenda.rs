@@ -32,6 +32,8 @@ pub(super) struct Attempt {
     pub(super) to: SocketAddr,
     /// Requests that went unanswered.
     pub(super) tries: u32,
+    /// How often a request may be sent again.
+    pub(super) retries: u32,
     /// Its packet waits in a clog, and was counted there.
     pub(super) is_clogged: bool,
 }

@@ -2,7 +2,8 @@
 
 use super::address::{Address, Family, Kind};
 use super::endpoint::{Backlog, Endpoint, EndpointState, Progress, Role, fail};
-use super::mailbox::Letter;
+use super::listing::ListedSocket;
+use super::mailbox::{Envelope, Letter};
 use super::readiness::{Direction, Readiness, Waiters};
 use super::settings::Settings;
 use crate::World;
@@ -11,6 +12,7 @@ use crate::profile::{Section, span};
 use crate::waits::{self, Wait};
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Shutdown, SocketAddr};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use tokio::io::ReadBuf;
@@ -34,6 +36,8 @@ pub struct Received {
     pub full_len: usize,
     /// The sender of a datagram; unnamed for a stream.
     pub from: Address,
+    /// What else a datagram has carried.
+    pub envelope: Envelope,
 }
 
 impl World {
@@ -103,7 +107,7 @@ fn ip_of(address: &Address) -> io::Result<SocketAddr> {
     if let Address::Ip(address) = address { Ok(*address) } else { fail(libc::EAFNOSUPPORT) }
 }
 
-fn peer_of(endpoint: &Endpoint, state: &EndpointState) -> Option<Address> {
+pub(super) fn peer_of(endpoint: &Endpoint, state: &EndpointState) -> Option<Address> {
     match &state.role {
         Role::Tcp(end) => Some(endpoint.family.show(end.peer)),
         Role::Udp(port) => port.peer.map(|peer| endpoint.family.show(peer)),
@@ -148,11 +152,28 @@ impl Descriptor {
 
     /// The number of the Unix socket that this one is connected to.
     pub fn unix_peer(&self) -> Option<u64> {
-        match &self.endpoint().lock().role {
-            Role::UnixStream(end) => Some(end.peer.id),
-            Role::UnixDatagram(port) => port.peer.as_ref().map(|peer| peer.id),
-            _ => None,
-        }
+        self.endpoint().lock().role.unix_peer()
+    }
+
+    /// The number of the Unix socket that this one would reach at `address`.
+    pub fn unix_socket_at(&self, address: &Address) -> io::Result<u64> {
+        self.call(|world, endpoint, _| Ok(world.find_unix(endpoint, address)?.id))
+    }
+
+    /// Says that a stock program holds it. As a Unix socket it then does what such programs rely on: it is woken at
+    /// once, and no read or write falls short by chance. Its paths have been resolved, so they may be of any length.
+    pub fn hand_to_program(&self) {
+        self.endpoint().set_of_program(true);
+    }
+
+    /// Has a bound Unix socket go by `path`, which is how its program has spelled the path of its file.
+    pub fn spell_path(&self, path: PathBuf) {
+        self.endpoint().lock().unix_address = Address::Path(path);
+    }
+
+    /// Its row in [`World::sockets`]; `None` outside of a simulation.
+    pub fn listed(&self) -> Option<ListedSocket> {
+        crate::with_current(|world| world.list_socket(self.endpoint()))
     }
 
     /// `SO_DOMAIN`.
@@ -226,22 +247,27 @@ impl Descriptor {
 
     /// `send`: gives how many of the bytes were taken.
     pub fn send(&self, bytes: &[u8]) -> io::Result<usize> {
-        self.send_message(bytes, None)
+        self.send_message(bytes, None, Envelope::default())
     }
 
     /// `sendto`.
     pub fn send_to(&self, bytes: &[u8], to: &Address) -> io::Result<usize> {
-        self.send_message(bytes, Some(to))
+        self.send_message(bytes, Some(to), Envelope::default())
     }
 
-    fn send_message(&self, bytes: &[u8], to: Option<&Address>) -> io::Result<usize> {
+    /// `sendmsg`. A stream has no use for the envelope.
+    pub fn send_message(&self, bytes: &[u8], to: Option<&Address>, envelope: Envelope) -> io::Result<usize> {
         self.call(|world, endpoint, state| match (endpoint.kind, endpoint.family) {
             (Kind::Stream, Family::Unix) if to.is_none() => world.send_unix(endpoint, state, bytes),
             (Kind::Stream, Family::Unix) if matches!(state.role, Role::UnixStream(_)) => fail(libc::EISCONN),
             (Kind::Stream, Family::Unix) => fail(libc::EOPNOTSUPP),
-            (Kind::Datagram, Family::Unix) => world.send_unix_datagram(endpoint, state, bytes, to),
+            (Kind::Datagram, Family::Unix) => {
+                world.send_unix_datagram(endpoint, state, bytes, to, envelope.tag)
+            }
             (Kind::Stream, _) => world.send_tcp(endpoint, state, bytes),
-            (Kind::Datagram, _) => world.send_udp(endpoint, state, bytes, to.map(ip_of).transpose()?),
+            (Kind::Datagram, _) => {
+                world.send_udp(endpoint, state, bytes, to.map(ip_of).transpose()?, envelope)
+            }
         })
     }
 
@@ -262,7 +288,7 @@ impl Descriptor {
                 (Kind::Stream, _) => world.receive_tcp(endpoint, state, buffer, peek)?,
                 (Kind::Datagram, _) => return receive_datagram(world, endpoint, state, buffer, peek),
             };
-            Ok(Received { len, full_len: len, from: Address::Unnamed })
+            Ok(Received { len, full_len: len, from: Address::Unnamed, envelope: Envelope::default() })
         })
     }
 
@@ -424,9 +450,13 @@ fn receive_datagram(
 ) -> io::Result<Received> {
     state.report_error()?;
     let Some(mailbox) = state.role.mailbox() else { return fail(libc::ENOTCONN) };
-    let Some(Letter { from, bytes, .. }) = mailbox.first() else { return fail(libc::EAGAIN) };
-    let received =
-        Received { len: bytes.len().min(buffer.remaining()), full_len: bytes.len(), from: from.clone() };
+    let Some(Letter { from, bytes, envelope, .. }) = mailbox.first() else { return fail(libc::EAGAIN) };
+    let received = Received {
+        len: bytes.len().min(buffer.remaining()),
+        full_len: bytes.len(),
+        from: from.clone(),
+        envelope: *envelope,
+    };
     buffer.put_slice(&bytes[..received.len]);
     if !peek {
         mailbox.pop();

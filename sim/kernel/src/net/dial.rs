@@ -1,7 +1,7 @@
 //! Listening for TCP connections, and opening them: a handshake that needs both directions.
 
 use super::LinkId;
-use super::address::{Family, Kind, canonical, is_group};
+use super::address::{Family, Kind, Name, canonical, is_group};
 use super::agenda::{Attempt, Job, Step};
 use super::connection::{Connection, HEADERS_BYTES, Pipe};
 use super::endpoint::{Backlog, Endpoint, EndpointState, Progress, Role, TcpEnd, fail};
@@ -16,8 +16,8 @@ use std::time::Duration;
 
 /// First retransmission of a lost connection request, doubled each time.
 const SYN_RETRY: Duration = Duration::from_secs(1);
-/// How often a request is sent again, as on Linux: the attempt fails after 127 seconds.
-const SYN_RETRIES: u32 = 6;
+/// `TCP_RTO_MAX`.
+const LONGEST_SYN_PAUSE: Duration = Duration::from_secs(120);
 /// How long Linux asks its neighbours for an address that none of them has.
 const ARP_PATIENCE: Duration = Duration::from_secs(3);
 
@@ -99,7 +99,8 @@ impl World {
         (state.role, state.progress, state.error) = (Role::Dialing(id), Progress::Connecting, None);
         let way = (endpoint.machine, route.machine.unwrap_or(endpoint.machine));
         let (dialer, from) = (endpoint.clone(), state.local);
-        let attempt = Attempt { dialer, id, way, from, to, tries: 0, is_clogged: false };
+        let retries = state.settings.connect_retries;
+        let attempt = Attempt { dialer, id, way, from, to, tries: 0, retries, is_clogged: false };
         if route.machine.is_some() {
             self.record(way.0.number(), "connect", id, u64::from(way.1.number()));
             self.request_connection(attempt);
@@ -112,11 +113,14 @@ impl World {
     /// True if another socket of the machine has a connection between these two addresses.
     fn is_connected(&self, endpoint: &Endpoint, from: SocketAddr, to: SocketAddr) -> bool {
         let now = self.clock().now_instant();
-        self.state().net.endpoints_of(endpoint.machine).filter(|other| other.id != endpoint.id).any(|other| {
-            let mut other = other.lock();
-            other.catch_up(now);
-            matches!(&other.role, Role::Tcp(end) if !end.is_over && end.peer == to && other.local == from)
-        })
+        let net = &self.state().net;
+        net.on_port(endpoint.machine, Kind::Stream, from.port()).filter(|other| other.id != endpoint.id).any(
+            |other| {
+                let mut other = other.lock();
+                other.catch_up(now);
+                matches!(&other.role, Role::Tcp(end) if !end.is_over && end.peer == to && other.local == from)
+            },
+        )
     }
 
     /// Takes a TCP socket without a live connection back to where it was before `listen` or `connect`.
@@ -199,6 +203,8 @@ impl World {
             None => self.open_connection(&attempt).transpose(),
         };
         match outcome {
+            // One kernel has both ends: whoever accepts the connection finds the dialer connected.
+            Some(outcome) if from == to => self.continue_dialing(attempt, Step::Outcome(outcome)),
             Some(outcome) => self.dial_later(back, attempt, Step::Outcome(outcome)),
             None => self.try_again(attempt),
         }
@@ -206,9 +212,9 @@ impl World {
 
     /// A request, or its answer, is lost, or nobody is there to answer.
     fn try_again(&self, mut attempt: Attempt) {
-        let pause = SYN_RETRY * (1 << attempt.tries);
+        let pause = LONGEST_SYN_PAUSE.min(SYN_RETRY * (1 << attempt.tries.min(7)));
         let step =
-            if attempt.tries < SYN_RETRIES { Step::Request } else { Step::Outcome(Err(libc::ETIMEDOUT)) };
+            if attempt.tries < attempt.retries { Step::Request } else { Step::Outcome(Err(libc::ETIMEDOUT)) };
         attempt.tries += 1;
         self.dial_later(pause, attempt, step);
     }
@@ -268,6 +274,7 @@ impl World {
         let mut state = accepted.lock();
         (state.local, state.holds_port, state.progress) = (attempt.to, true, Progress::Connected);
         state.role = Role::Tcp(TcpEnd::new(connection.clone(), 1, attempt.from));
+        self.state().net.rename(&accepted, &mut state, Some(Name::Accepted(attempt.to.port(), accepted.id)));
         self.apply_settings(&accepted, &mut state, true);
         listener.readers.ring();
         Ok(Some(connection))

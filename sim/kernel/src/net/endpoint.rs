@@ -11,6 +11,7 @@ use parking_lot::{Mutex, MutexGuard};
 use std::collections::VecDeque;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Weak};
 use std::time::Instant;
 
@@ -29,6 +30,8 @@ pub(super) struct Endpoint {
     pub(super) kind: Kind,
     pub(super) readers: Arc<Waiters>,
     pub(super) writers: Arc<Waiters>,
+    /// See [`super::Descriptor::hand_to_program`].
+    of_program: AtomicBool,
     state: Mutex<EndpointState>,
 }
 
@@ -78,7 +81,7 @@ pub(super) enum Role {
 /// Connections that are open, and that nobody has accepted yet.
 pub(super) struct Backlog {
     pub(super) waiting: VecDeque<Arc<Endpoint>>,
-    room: usize,
+    pub(super) room: usize,
 }
 
 pub(super) struct TcpEnd {
@@ -114,6 +117,7 @@ pub(super) struct UnixPort {
     pub(super) peer: Option<Arc<Endpoint>>,
     /// Senders that found the mailbox full.
     pub(super) blocked: Vec<Weak<Endpoint>>,
+    pub(super) has_sent: bool,
 }
 
 impl Endpoint {
@@ -137,7 +141,16 @@ impl Endpoint {
             read_shut: false,
             write_shut: false,
         });
-        Endpoint { id, machine, family, kind, readers: Arc::default(), writers: Arc::default(), state }
+        let (readers, writers, of_program) = Default::default();
+        Endpoint { id, machine, family, kind, readers, writers, of_program, state }
+    }
+
+    pub(super) fn is_of_program(&self) -> bool {
+        self.of_program.load(Relaxed)
+    }
+
+    pub(super) fn set_of_program(&self, is_of_program: bool) {
+        self.of_program.store(is_of_program, Relaxed);
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, EndpointState> {
@@ -218,6 +231,14 @@ impl EndpointState {
 }
 
 impl Role {
+    pub(super) fn unix_peer(&self) -> Option<u64> {
+        match self {
+            Role::UnixStream(end) => Some(end.peer.id),
+            Role::UnixDatagram(port) => port.peer.as_ref().map(|peer| peer.id),
+            _ => None,
+        }
+    }
+
     pub(super) fn mailbox(&mut self) -> Option<&mut Mailbox> {
         match self {
             Role::Udp(UdpPort { mailbox, .. }) | Role::UnixDatagram(UnixPort { mailbox, .. }) => {

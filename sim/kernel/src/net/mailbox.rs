@@ -3,16 +3,31 @@
 use super::address::Address;
 use bytes::Bytes;
 use std::collections::VecDeque;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 
 /// Headers of a datagram: Ethernet, IP and UDP. Counted in queues as well.
 pub(super) const HEADERS_BYTES: usize = 42;
+
+/// What a datagram carries beside its bytes and ports. What its sender leaves out comes from the socket.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Envelope {
+    /// The address of this machine that it is sent from, or the one that it was received at (`IP_PKTINFO`).
+    pub local: Option<IpAddr>,
+    /// `IP_TTL` or `IPV6_HOPLIMIT`.
+    pub hop_limit: Option<u8>,
+    /// `IP_TOS` or `IPV6_TCLASS`.
+    pub class: Option<u8>,
+    /// Between Unix sockets: a number of the sender's choice, for what it passes along.
+    pub tag: u64,
+}
 
 /// A UDP datagram on its way.
 #[derive(Clone)]
 pub(super) struct Datagram {
     pub(super) from: SocketAddr,
     pub(super) to: SocketAddr,
+    pub(super) envelope: Envelope,
     pub(super) bytes: Bytes,
 }
 
@@ -21,6 +36,7 @@ pub(super) struct Letter {
     pub(super) from: Address,
     /// The number of the socket that sent it, if that is a Unix socket.
     pub(super) sender: Option<u64>,
+    pub(super) envelope: Envelope,
     pub(super) bytes: Bytes,
 }
 

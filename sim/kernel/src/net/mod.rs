@@ -15,6 +15,7 @@
 //! | [`link`], `link_state` | what a link can be told to do, and what becomes of one packet on it |
 //! | `links` | injections: degraded and cut links, clogs, resets, forgotten connections |
 //! | `silence` | what peers notice of a machine that stops |
+//! | `listing` | a machine's sockets, as `ss` lists them |
 
 mod address;
 mod agenda;
@@ -30,6 +31,7 @@ pub mod link;
 mod link_state;
 mod links;
 mod listener;
+mod listing;
 mod mailbox;
 mod opening;
 mod ports;
@@ -55,8 +57,8 @@ use connection::Connection;
 use endpoint::{Endpoint, EndpointState};
 use link_state::{Barrier, Delivery, Draws, LinkState};
 use mailbox::Datagram;
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
@@ -65,6 +67,8 @@ pub use datagram::Socket;
 pub use descriptor::{Descriptor, Received};
 pub use link::{Connects, Latency, Link};
 pub use listener::Listener;
+pub use listing::{ListedSocket, SocketState};
+pub use mailbox::Envelope;
 pub use readiness::{Direction, Readiness};
 pub use settings::Settings;
 pub use stream::Stream;
@@ -104,6 +108,8 @@ pub(crate) struct Net {
     names: BTreeMap<(MachineId, Name), Vec<Arc<Endpoint>>>,
     /// By connection and end.
     time_wait: BTreeMap<(u64, usize), TimeWait>,
+    /// The keys of those, and of some that are gone, by machine and port.
+    time_wait_ports: BTreeSet<(MachineId, u16, (u64, usize))>,
     /// Number of those at which the expired ones are looked for.
     expire_at: usize,
     agenda: Agenda,
@@ -132,6 +138,7 @@ impl Net {
             next_endpoint: 1,
             names: BTreeMap::new(),
             time_wait: BTreeMap::new(),
+            time_wait_ports: BTreeSet::new(),
             expire_at: 64,
             agenda: Agenda::default(),
             link_states: BTreeMap::new(),
@@ -227,11 +234,18 @@ impl Net {
     }
 
     fn add_time_wait(&mut self, end: (u64, usize), left: TimeWait, now: Instant) {
-        if self.time_wait.len() >= self.expire_at {
+        if self.time_wait_ports.len() >= self.expire_at {
             self.time_wait.retain(|_, left| left.until > now);
+            self.time_wait_ports.retain(|(.., end)| self.time_wait.contains_key(end));
             self.expire_at = 64.max(2 * self.time_wait.len());
         }
+        self.time_wait_ports.insert((left.machine, left.claim.address.port(), end));
         self.time_wait.insert(end, left);
+    }
+
+    fn time_waits_on(&self, machine: MachineId, port: u16) -> impl Iterator<Item = &TimeWait> {
+        let ends = self.time_wait_ports.range((machine, port, (0, 0))..=(machine, port, (u64::MAX, 1)));
+        ends.filter_map(|(.., end)| self.time_wait.get(end))
     }
 
     fn new_endpoint(&mut self, machine: MachineId, family: Family, kind: Kind) -> Arc<Endpoint> {
@@ -253,6 +267,13 @@ impl Net {
     /// The sockets that are bound to a name.
     fn named(&self, machine: MachineId, name: Name) -> &[Arc<Endpoint>] {
         self.names.get(&(machine, name)).map_or(&[], Vec::as_slice)
+    }
+
+    /// The sockets that hold a port, or have held it.
+    fn on_port(&self, machine: MachineId, kind: Kind, port: u16) -> impl Iterator<Item = &Arc<Endpoint>> {
+        let accepted = (machine, Name::Accepted(port, 0))..=(machine, Name::Accepted(port, u64::MAX));
+        let accepted = (kind == Kind::Stream).then(|| self.names.range(accepted)).into_iter().flatten();
+        self.named(machine, Name::Port(kind, port)).iter().chain(accepted.flat_map(|(_, sockets)| sockets))
     }
 
     /// Files a socket under another name, or under none.

@@ -69,15 +69,15 @@ impl World {
     pub(super) fn check_claim(&self, endpoint: &Endpoint, claim: &Claim) -> io::Result<()> {
         let now = self.clock().now_instant();
         let net = &self.state().net;
-        let mut others = net.endpoints_of(endpoint.machine);
+        let mut others = net.on_port(endpoint.machine, endpoint.kind, claim.address.port());
         let is_held = others.any(|other| {
-            other.id != endpoint.id && other.kind == endpoint.kind && {
+            other.id != endpoint.id && {
                 let mut other = other.lock();
                 other.catch_up(now);
                 other.holds_port && claim.conflicts_with(endpoint.family, &other.claim())
             }
         });
-        let mut remains = net.time_wait.values().filter(|left| left.machine == endpoint.machine);
+        let mut remains = net.time_waits_on(endpoint.machine, claim.address.port());
         let lingers = endpoint.kind == Kind::Stream
             && remains.any(|left| left.until > now && claim.conflicts_with(endpoint.family, &left.claim));
         if is_held || lingers { fail(libc::EADDRINUSE) } else { Ok(()) }

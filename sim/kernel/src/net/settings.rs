@@ -29,6 +29,8 @@ pub struct Settings {
     pub keep_alive_probes: u32,
     /// `TCP_USER_TIMEOUT`, in place of [`crate::Options::retransmission_limit`].
     pub user_timeout: Option<Duration>,
+    /// `TCP_SYNCNT`: how often a request to connect is sent again. With Linux's 6, it fails after 127 seconds.
+    pub connect_retries: u32,
     /// `SO_BROADCAST`.
     pub broadcast: bool,
     /// `IP_MULTICAST_LOOP`.
@@ -41,11 +43,11 @@ pub struct Settings {
     pub no_delay: bool,
     /// `TCP_QUICKACK`. Only remembered.
     pub quick_ack: bool,
-    /// `IP_TTL`. Only remembered: all machines are one hop apart.
+    /// `IP_TTL`. No packet runs out of it: all machines are one hop apart.
     pub ttl: u32,
-    /// `IP_TOS`. Only remembered.
+    /// `IP_TOS`. Datagrams carry it, and all classes are treated alike.
     pub type_of_service: u8,
-    /// `IPV6_TCLASS`. Only remembered.
+    /// `IPV6_TCLASS`, likewise.
     pub traffic_class: u8,
     send_buffer_bytes: usize,
     receive_buffer_bytes: usize,
@@ -65,6 +67,7 @@ impl Settings {
             keep_alive_interval: Duration::from_secs(75),
             keep_alive_probes: 9,
             user_timeout: None,
+            connect_retries: 6,
             broadcast: false,
             multicast_loop_v4: true,
             multicast_loop_v6: true,
@@ -107,6 +110,7 @@ impl Settings {
             && seconds.contains(&self.keep_alive_idle)
             && seconds.contains(&self.keep_alive_interval)
             && (1..=127).contains(&self.keep_alive_probes)
+            && (1..=127).contains(&self.connect_retries)
             && self.user_timeout.is_none_or(|timeout| i32::try_from(timeout.as_millis()).is_ok())
     }
 }

@@ -6,8 +6,8 @@ use super::agenda::Job;
 use super::endpoint::{Endpoint, EndpointState, Role, fail};
 use super::hosts::Route;
 use super::link_state::Barrier;
-use super::mailbox::{Datagram, HEADERS_BYTES, Letter};
-use super::{LinkId, Net};
+use super::mailbox::{Datagram, Envelope, HEADERS_BYTES, Letter};
+use super::{LinkId, Net, Settings};
 use crate::machine::MachineId;
 use crate::recording::{MessageKind, Sent};
 use crate::{State, World};
@@ -25,6 +25,14 @@ const MAX_BYTES_V6: usize = 65_527;
 fn rank(state: &EndpointState, from: SocketAddr) -> Option<u8> {
     let Role::Udp(port) = &state.role else { return None };
     port.peer.map_or(Some(0), |peer| (peer == from).then_some(1))
+}
+
+/// The envelope as the receiver finds it.
+fn addressed(given: Envelope, settings: &Settings, to: IpAddr) -> Envelope {
+    let hop_limit = if to.is_multicast() { settings.multicast_ttl_v4 } else { settings.ttl };
+    let class = if to.is_ipv4() { settings.type_of_service } else { settings.traffic_class };
+    let hop_limit = given.hop_limit.or(hop_limit.try_into().ok());
+    Envelope { local: Some(to), hop_limit, class: given.class.or(Some(class)), tag: 0 }
 }
 
 impl World {
@@ -83,11 +91,18 @@ impl World {
         state: &mut EndpointState,
         bytes: &[u8],
         to: Option<SocketAddr>,
+        given: Envelope,
     ) -> io::Result<usize> {
         self.ensure_port(endpoint, state, libc::EAGAIN)?;
         let peer = if let Role::Udp(port) = &state.role { port.peer } else { None };
         let Some(target) = to.or(peer) else { return fail(libc::EDESTADDRREQ) };
-        let route = self.udp_route(endpoint, state, target)?;
+        let mut route = self.udp_route(endpoint, state, target)?;
+        if let Some(source) = given.local.map(|ip| ip.to_canonical()).filter(|ip| !ip.is_unspecified()) {
+            if self.owner_of(endpoint.machine, source) != Some(endpoint.machine) {
+                return fail(if source.is_ipv4() { libc::ENETUNREACH } else { libc::EINVAL });
+            }
+            route = self.route(endpoint.machine, source, route.to)?;
+        }
         if to.is_some_and(|to| to.port() == 0) {
             return fail(libc::EINVAL);
         }
@@ -99,7 +114,8 @@ impl World {
             return fail(libc::EPIPE);
         }
         let (from, to) = ((route.from, state.local.port()).into(), (route.to, target.port()).into());
-        let datagram = Datagram { from, to, bytes: Bytes::copy_from_slice(bytes) };
+        let envelope = addressed(given, &state.settings, route.to);
+        let datagram = Datagram { from, to, envelope, bytes: Bytes::copy_from_slice(bytes) };
         let here = endpoint.machine;
         let machines = if is_group(route.to) { self.audience(here, state, route.to) } else { Vec::new() };
         for machine in machines.into_iter().chain(route.machine) {
@@ -227,7 +243,12 @@ impl Endpoint {
         let used = port.mailbox.used_bytes();
         if used == 0 || used + HEADERS_BYTES + datagram.bytes.len() <= room {
             let from = self.family.show(datagram.from);
-            port.mailbox.push(Letter { from, sender: None, bytes: datagram.bytes.clone() });
+            port.mailbox.push(Letter {
+                from,
+                sender: None,
+                envelope: datagram.envelope,
+                bytes: datagram.bytes.clone(),
+            });
             drop(state);
             self.readers.ring();
         }

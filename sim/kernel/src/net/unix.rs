@@ -18,8 +18,9 @@ use tokio::io::ReadBuf;
 /// The size of `sun_path`.
 const MAX_NAME_BYTES: usize = 108;
 
-fn check_length(address: &Address) -> io::Result<()> {
+fn check_length(endpoint: &Endpoint, address: &Address) -> io::Result<()> {
     match address {
+        Address::Path(_) if endpoint.is_of_program() => Ok(()),
         Address::Path(path) if path.as_os_str().len() > MAX_NAME_BYTES => fail(libc::EINVAL),
         Address::Abstract(name) if name.len() >= MAX_NAME_BYTES => fail(libc::EINVAL),
         _ => Ok(()),
@@ -42,7 +43,7 @@ impl World {
         state: &mut EndpointState,
         address: &Address,
     ) -> io::Result<()> {
-        check_length(address)?;
+        check_length(endpoint, address)?;
         let is_bound = state.unix_address != Address::Unnamed;
         let name = match address {
             Address::Unnamed if is_bound => return Ok(()),
@@ -61,6 +62,9 @@ impl World {
         }
         net.rename(endpoint, state, Some(name));
         state.unix_address = address.clone();
+        if !matches!(&state.role, Role::UnixDatagram(port) if port.has_sent) {
+            return Ok(());
+        }
         // Linux looks up the sender of a datagram only when that is read.
         let is_other = |other: &&Arc<Endpoint>| other.id != endpoint.id && other.kind == Kind::Datagram;
         for other in net.endpoints_of(endpoint.machine).filter(is_other) {
@@ -83,7 +87,7 @@ impl World {
 
     /// The socket at `address`, for `endpoint` to connect or send to.
     pub(super) fn find_unix(&self, endpoint: &Endpoint, address: &Address) -> io::Result<Arc<Endpoint>> {
-        check_length(address)?;
+        check_length(endpoint, address)?;
         let name = match address {
             Address::Path(path) => Name::File(self.disk()?.number_of(path)?),
             Address::Abstract(name) => Name::Abstract(endpoint.kind, name.clone()),
@@ -130,6 +134,7 @@ impl World {
         }
         let accepted = self.state().net.new_endpoint(endpoint.machine, Family::Unix, Kind::Stream);
         accepted.lock().unix_address = listening.unix_address.clone();
+        accepted.set_of_program(listener.is_of_program());
         self.join_unix(endpoint, state, &accepted);
         if let Role::Listening(backlog) = &mut listening.role {
             backlog.waiting.push_back(accepted);
@@ -151,8 +156,11 @@ impl World {
     }
 
     /// The bytes are there at once, but a reader that sleeps takes a moment to wake. Without that, two tasks could
-    /// talk for ever while hardly any simulated time passes.
+    /// talk for ever while hardly any simulated time passes. A stock program's calls take time of their own.
     pub(super) fn wake_reader_soon(&self, reader: &Endpoint) {
+        if reader.is_of_program() {
+            return reader.readers.ring();
+        }
         let after = self.state().net.calm_latency((reader.machine, reader.machine));
         wake_at(self.clock(), self.clock().now_instant() + after, reader.readers.clone().into());
     }
@@ -176,7 +184,7 @@ impl World {
             return fail(libc::EPIPE);
         };
         let possible = state.settings.send_buffer_bytes().saturating_sub(inbox.len()).min(bytes.len());
-        let count = self.amount(possible);
+        let count = if endpoint.is_of_program() { possible } else { self.amount(possible) };
         if count == 0 {
             return fail(libc::EAGAIN);
         }
@@ -204,7 +212,7 @@ impl World {
             return if state.read_shut { Ok(0) } else { fail(libc::EAGAIN) };
         }
         let possible = before.min(buffer.remaining());
-        let count = if peek { possible } else { self.amount(possible) };
+        let count = if peek || endpoint.is_of_program() { possible } else { self.amount(possible) };
         end.inbox.copy_to(buffer, count);
         if !peek {
             end.inbox.consume(count);

@@ -2,7 +2,7 @@
 
 use super::address::Address;
 use super::endpoint::{Endpoint, EndpointState, Role, UnixPort, fail};
-use super::mailbox::{Letter, Mailbox};
+use super::mailbox::{Envelope, Letter, Mailbox};
 use super::readiness::Readiness;
 use crate::World;
 use bytes::Bytes;
@@ -93,6 +93,7 @@ impl World {
         state: &mut EndpointState,
         bytes: &[u8],
         to: Option<&Address>,
+        tag: u64,
     ) -> io::Result<usize> {
         let buffer_bytes = state.settings.send_buffer_bytes();
         if bytes.len() > buffer_bytes - RESERVE_BYTES {
@@ -119,6 +120,7 @@ impl World {
                 port.mailbox.push(Letter {
                     from,
                     sender: Some(endpoint.id),
+                    envelope: Envelope { tag, ..Envelope::default() },
                     bytes: Bytes::copy_from_slice(bytes),
                 });
                 None
@@ -128,6 +130,9 @@ impl World {
             change_peer(endpoint, state, None);
         }
         refusal.map_or(Ok(()), fail)?;
+        if let Role::UnixDatagram(port) = &mut state.role {
+            port.has_sent = true;
+        }
         let machine = endpoint.machine.number();
         self.record(machine, "send_to", u64::from(machine), bytes.len() as u64);
         self.wake_reader_soon(&receiver);
