@@ -2,13 +2,16 @@
 
 use crate::abi::{Result, fail};
 use crate::host::Clocks;
+use crate::waiters::Waiters;
 use kernel::World;
 use kernel::task::AbortHandle;
 use kernel::timer::Sleep;
 use libc::*;
 use std::cell::Cell;
+use std::future::poll_fn;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::task::Poll;
 
 /// How soon a wait for a time of day notices that the wall clock has jumped ahead.
 const WALL_CHECK_NS: u64 = 250_000_000;
@@ -19,8 +22,6 @@ const NEVER_NS: u64 = 10 * 365 * 86_400 * 1_000_000_000;
 pub(crate) enum ClockId {
     Monotonic,
     Wall,
-    /// Computing takes no simulated time, so the timers of watchdogs and profilers never expire.
-    CpuTime,
 }
 
 impl ClockId {
@@ -30,7 +31,6 @@ impl ClockId {
             CLOCK_MONOTONIC | CLOCK_MONOTONIC_COARSE | CLOCK_MONOTONIC_RAW | CLOCK_BOOTTIME => {
                 Ok(ClockId::Monotonic)
             }
-            ..0 | CLOCK_PROCESS_CPUTIME_ID | CLOCK_THREAD_CPUTIME_ID => Ok(ClockId::CpuTime),
             _ => fail(EINVAL),
         }
     }
@@ -75,7 +75,6 @@ impl Clock {
         match id {
             ClockId::Monotonic => clocks.monotonic_ns,
             ClockId::Wall => clocks.wall_ns,
-            ClockId::CpuTime => 0,
         }
     }
 
@@ -92,7 +91,7 @@ impl Clock {
         loop {
             let span_ns = match deadline.map(|deadline| (deadline.0, self.left_ns(deadline))) {
                 Some((_, 0)) => return,
-                None | Some((_, NEVER_NS..) | (ClockId::CpuTime, _)) => std::future::pending().await,
+                None | Some((_, NEVER_NS..)) => std::future::pending().await,
                 Some((ClockId::Wall, left_ns)) => left_ns.min(WALL_CHECK_NS.max(left_ns / 64)),
                 Some((ClockId::Monotonic, left_ns)) => left_ns,
             };
@@ -105,15 +104,54 @@ impl Clock {
     }
 }
 
+/// The CPU time of a thread or a process: what its calls have cost, and how long it has spun.
+#[derive(Default)]
+pub(crate) struct CpuClock {
+    used_ns: Cell<u64>,
+    /// The earliest time that somebody waits for.
+    alarm_ns: Cell<Option<u64>>,
+    waiters: Waiters,
+}
+
+impl CpuClock {
+    pub(crate) fn get(&self) -> u64 {
+        self.used_ns.get()
+    }
+
+    pub(crate) fn advance(&self, ns: u64) {
+        self.used_ns.update(|used| used.saturating_add(ns));
+        if self.alarm_ns.get().is_some_and(|at_ns| at_ns <= self.get()) {
+            self.alarm_ns.set(None);
+            self.waiters.wake();
+        }
+    }
+
+    /// Whether it shows `at_ns`. If not, `waker` is woken when it does, or before.
+    pub(crate) fn has_reached(&self, at_ns: u64, waker: &std::task::Waker) -> bool {
+        if self.get() < at_ns {
+            self.alarm_ns.update(|known| Some(known.map_or(at_ns, |known| known.min(at_ns))));
+            self.waiters.add(waker);
+        }
+        self.get() >= at_ns
+    }
+}
+
+/// What a timer or a sleep goes by.
+pub(crate) enum Source {
+    Machine(ClockId),
+    Cpu(Rc<CpuClock>),
+}
+
 /// An interval timer. It stops when it is dropped.
 pub(crate) struct Timer {
-    id: ClockId,
     state: Rc<Ticking>,
     task: Cell<Option<AbortHandle>>,
 }
 
 struct Ticking {
     clock: Rc<Clock>,
+    source: Source,
+    /// On a CPU clock, only its time counts.
     next: Cell<Option<Deadline>>,
     interval_ns: Cell<u64>,
     /// Gets the number of expirations.
@@ -121,29 +159,27 @@ struct Ticking {
 }
 
 impl Timer {
-    pub(crate) fn new(clock: &Rc<Clock>, id: ClockId, expire: impl Fn(u64) + 'static) -> Self {
+    pub(crate) fn new(clock: &Rc<Clock>, source: Source, expire: impl Fn(u64) + 'static) -> Self {
         let (next, interval_ns, task) = Default::default();
-        Timer {
-            id,
-            state: Rc::new(Ticking { clock: clock.clone(), next, interval_ns, expire: Box::new(expire) }),
-            task,
-        }
+        let state = Ticking { clock: clock.clone(), source, next, interval_ns, expire: Box::new(expire) };
+        Timer { state: Rc::new(state), task }
+    }
+
+    pub(crate) fn is_on_wall_clock(&self) -> bool {
+        matches!(self.state.source, Source::Machine(ClockId::Wall))
     }
 
     /// Its interval and the time left, in the order of an `itimerspec`.
     pub(crate) fn get_ns(&self) -> [u64; 2] {
-        let Ticking { clock, next, interval_ns, .. } = &*self.state;
-        [interval_ns.get(), next.get().map_or(0, |next| clock.left_ns(next).max(1000))]
+        let left_ns = |Deadline(id, at_ns)| at_ns.saturating_sub(self.state.now_ns(id)).max(1000);
+        [self.state.interval_ns.get(), self.state.next.get().map_or(0, left_ns)]
     }
 
     /// A value of zero disarms it. Gives the old setting.
     pub(crate) fn set_ns(&self, [interval_ns, value_ns]: [u64; 2], is_absolute: bool) -> [u64; 2] {
         let (old, state) = (self.get_ns(), self.state.clone());
-        let first = if is_absolute || self.id == ClockId::CpuTime {
-            Deadline(self.id, value_ns)
-        } else {
-            state.clock.after(value_ns)
-        };
+        let id = if is_absolute && self.is_on_wall_clock() { ClockId::Wall } else { ClockId::Monotonic };
+        let first = Deadline(id, value_ns.saturating_add(if is_absolute { 0 } else { state.now_ns(id) }));
         state.next.set((value_ns > 0).then_some(first));
         state.interval_ns.set(interval_ns);
         let task = (value_ns > 0).then(|| kernel::task::spawn_described(state.run(), || None));
@@ -153,11 +189,23 @@ impl Timer {
 }
 
 impl Ticking {
+    fn now_ns(&self, id: ClockId) -> u64 {
+        if let Source::Cpu(cpu) = &self.source { cpu.get() } else { self.clock.now_ns(id) }
+    }
+
     async fn run(self: Rc<Self>) {
         while let Some(Deadline(id, at_ns)) = self.next.get() {
-            self.clock.reach(self.next.get()).await;
+            match &self.source {
+                Source::Machine(_) => self.clock.reach(self.next.get()).await,
+                Source::Cpu(cpu) => {
+                    poll_fn(
+                        |cx| if cpu.has_reached(at_ns, cx.waker()) { Poll::Ready(()) } else { Poll::Pending },
+                    )
+                    .await;
+                }
+            }
             let interval_ns = self.interval_ns.get();
-            let missed = self.clock.now_ns(id).saturating_sub(at_ns).checked_div(interval_ns);
+            let missed = self.now_ns(id).saturating_sub(at_ns).checked_div(interval_ns);
             self.next
                 .set(missed.map(|missed| {
                     Deadline(id, at_ns.saturating_add(interval_ns.saturating_mul(missed + 1)))

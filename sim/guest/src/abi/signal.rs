@@ -22,6 +22,21 @@ impl SignalInfo {
         SignalInfo { number, code, source: u64::from(uid) << 32 | u64::from(pid.cast_unsigned()), value: 0 }
     }
 
+    /// The POSIX timer that has sent it.
+    pub(crate) fn timer(&self) -> Option<i32> {
+        (self.code == libc::SI_TIMER).then_some(self.source as i32)
+    }
+
+    pub(crate) fn overruns(&self) -> i32 {
+        self.timer().map_or(0, |_| (self.source >> 32) as i32)
+    }
+
+    pub(crate) fn set_overruns(&mut self, count: i32) {
+        if let Some(id) = self.timer() {
+            self.source = bytemuck::cast([id, count]);
+        }
+    }
+
     pub(crate) fn decode([number, code, source, value]: [u64; 4]) -> Self {
         SignalInfo { number: number as i32, code: code as i32, source, value }
     }

@@ -16,7 +16,7 @@ fn refuse(errno: i32) -> Result {
 
 absent! {
     // Newer forms of calls that are simulated.
-    ENOSYS: clone3, rseq, openat2, fchmodat2, pidfd_open, copy_file_range, futex_waitv, mseal;
+    ENOSYS: clone3, rseq, openat2, fchmodat2, copy_file_range, futex_waitv, mseal;
     // Parts of Linux that can be left out when it is built.
     ENOSYS: io_uring_setup, io_setup, inotify_init, inotify_init1, get_mempolicy, set_mempolicy, mbind;
     ENOSYS: perf_event_open, pkey_alloc, userfaultfd, landlock_create_ruleset;
@@ -26,4 +26,12 @@ absent! {
     EOPNOTSUPP: removexattr, lremovexattr, fremovexattr, name_to_handle_at;
     // A machine's clock is the nemesis's to set.
     EPERM: clock_settime, settimeofday;
+    // What a container's default profile refuses, to its root as well. Programs probe for these.
+    EPERM: unshare, setns, mount, umount2, pivot_root, chroot, open_tree, move_mount, fsopen, mount_setattr;
+    EPERM: sethostname, setdomainname, reboot, acct, swapon, swapoff, syslog, vhangup, iopl, ioperm, quotactl;
+    EPERM: init_module, finit_module, delete_module, kexec_load, kexec_file_load, bpf, fanotify_init;
+    EPERM: ptrace, kcmp, pidfd_getfd, process_vm_readv, process_vm_writev, process_madvise, open_by_handle_at;
+    EPERM: add_key, request_key, keyctl;
+    // As a kernel without filters or deadlines.
+    ENOSYS: seccomp, sched_getattr, sched_setattr;
 }

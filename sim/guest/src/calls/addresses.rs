@@ -1,7 +1,7 @@
 //! Socket addresses, and the `ioctl`s that tell those of network interfaces.
 
 use crate::abi::{OrErrno, Record, Result, fail, fail_if, field};
-use crate::files::Interface;
+use crate::files::{Interface, Socket};
 use crate::fs::path_of;
 use crate::tasks::Thread;
 use kernel::net::Address;
@@ -13,9 +13,11 @@ fn decode(bytes: &[u8]) -> Result<Address> {
     let with_port =
         |ip: Option<IpAddr>| Some(Address::Ip(SocketAddr::new(ip?, u16::from_be(field(bytes, 2)?))));
     match (field::<u16>(bytes, 0).or_errno(EINVAL)?.into(), &bytes[2..]) {
+        (AF_INET, ..) if bytes.len() < size_of::<sockaddr_in>() => fail(EINVAL),
+        (AF_UNIX, ..) if bytes.len() > size_of::<sockaddr_un>() => fail(EINVAL),
         (AF_INET, _) => with_port(field::<[u8; 4]>(bytes, 4).map(IpAddr::from)).or_errno(EINVAL),
         (AF_INET6, _) => with_port(field::<[u8; 16]>(bytes, 8).map(IpAddr::from)).or_errno(EINVAL),
-        (AF_UNSPEC | AF_NETLINK, _) | (AF_UNIX, []) => Ok(Address::Unnamed),
+        (AF_UNSPEC, _) | (AF_UNIX, []) => Ok(Address::Unnamed),
         (AF_UNIX, [0, name @ ..]) => Ok(Address::Abstract(name.to_vec())),
         (AF_UNIX, path) => Ok(Address::Path(path_of(until_zero(path)).into())),
         _ => fail(EAFNOSUPPORT),
@@ -65,11 +67,24 @@ impl Thread {
         decode(&self.memory().read(address, len)?)
     }
 
+    /// The same for a socket. To a Unix socket, an address of another family is merely invalid.
+    pub(super) fn read_address_for(&self, socket: &Socket, address: u64, len: u64) -> Result<Address> {
+        let read = self.read_address(address, len);
+        let is_foreign = || self.memory().get(address).is_ok_and(|family: u16| i32::from(family) != AF_UNIX);
+        fail_if(socket.is_unix() && is_foreign(), EINVAL).and(read)
+    }
+
     /// The same with a path as the kernel's disk knows it.
-    pub(super) fn read_destination(&self, address: u64, len: u64) -> Result<Address> {
-        match self.read_address(address, len)? {
-            Address::Path(path) => {
-                Ok(Address::Path(self.find(AT_FDCWD, path.as_os_str().as_bytes(), true)?.path))
+    pub(super) fn read_destination(&self, socket: &Socket, address: u64, len: u64) -> Result<Address> {
+        match self.read_address_for(socket, address, len)? {
+            Address::Path(path) if socket.is_unix() => {
+                let found = self.find(AT_FDCWD, path.as_os_str().as_bytes(), true)?;
+                let address = Address::Path(found.path.clone());
+                // A service on `rt` has no say in the mode of its socket.
+                if socket.finds_program_at(&address) {
+                    self.tree().disk(&found.path).access_at(found.at(), W_OK)?;
+                }
+                fail_if(found.exists() && !found.is_on_disk(), ECONNREFUSED).map(|()| address)
             }
             other => Ok(other),
         }
@@ -80,7 +95,8 @@ impl Thread {
         if place == 0 {
             return Ok(());
         }
-        self.memory().write(place, &address[..address.len().min(self.memory().get::<u32>(len)? as usize)])?;
+        let room = usize::try_from(self.memory().get::<i32>(len)?).ok().or_errno(EINVAL)?;
+        self.memory().write(place, &address[..address.len().min(room)])?;
         self.memory().put(len, address.len() as u32)
     }
 

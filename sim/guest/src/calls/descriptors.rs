@@ -1,5 +1,6 @@
 //! Making, copying, configuring and closing descriptors.
 
+use super::sigio::F_GETOWN_EX;
 use crate::abi::{OrErrno, PAGE, Result, fail, fail_if};
 use crate::files::{Description, DeviceFile, EventFd, File, Pipe, PipeEnd, Socket};
 use crate::fs::Device;
@@ -21,6 +22,7 @@ calls! { |thread|
     fcntl(fd: Fd, command: Int, value: Pointer) => match command {
         F_GETLK | F_SETLK | F_SETLKW | F_OFD_GETLK | F_OFD_SETLK | F_OFD_SETLKW =>
             thread.lock_record(fd, command, value).await.map(|()| 0),
+        F_GETOWN_EX => thread.put_file_owner(&*thread.opened(fd)?, value).map(|()| 0),
         _ => thread.fcntl(fd, command, value as i32),
     };
     ioctl(fd: Fd, request: Flags, value: Pointer) => thread.ioctl(fd, request as u32 as u64, value);
@@ -103,8 +105,8 @@ impl Thread {
             F_SETFD => self.set_close_on_exec(fd, value & FD_CLOEXEC != 0).map(|()| 0),
             F_GETFL => Ok(description.flags.get()),
             F_SETFL => set_status_flags(&description, value).map(|()| 0),
-            // nginx asks for `SIGIO`, and does not need it.
-            F_SETOWN | F_GETOWN => Ok(0),
+            F_SETOWN => self.set_file_owner(&description, value).map(|()| 0),
+            F_GETOWN => Ok(description.owner.id()),
             F_GETPIPE_SZ | F_SETPIPE_SZ => {
                 let capacity = &description.downcast::<PipeEnd>().or_errno(EBADF)?.pipe.capacity;
                 if command == F_SETPIPE_SZ {

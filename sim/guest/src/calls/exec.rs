@@ -5,7 +5,7 @@ use crate::exit::Exit;
 use crate::fs::path_of;
 use crate::host::Blob;
 use crate::memory::{self, Backing, Elf, Executable, STACK_BYTES, Space, Start};
-use crate::tasks::{Action, Program, Thread};
+use crate::tasks::{Action, Controls, Program, Thread};
 use libc::*;
 use std::rc::Rc;
 
@@ -123,6 +123,11 @@ impl Thread {
         self.signals.interrupted.take();
         self.process.timers.borrow_mut().retain(|id, _| *id < 0);
         self.process.close_where(|_, closes_on_exec| closes_on_exec);
+        self.process.overruns.take();
+        self.process.has_executed.set(true);
+        self.process.exit_signal.set(SIGCHLD);
+        let controls = self.process.state().controls;
+        self.process.state().controls = Controls { is_dumpable: true, keeps_capabilities: false, ..controls };
         self.process.release_parent();
     }
 }

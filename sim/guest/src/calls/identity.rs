@@ -1,6 +1,6 @@
 //! Users and groups. There are no capabilities: root may do everything.
 
-use crate::abi::{Result, fail_if};
+use crate::abi::{Result, fail, fail_if};
 use crate::tasks::{Credentials, Thread};
 use libc::{EINVAL, EPERM};
 
@@ -22,7 +22,7 @@ calls! { |thread|
     getgroups(room: Int, list: Pointer) => thread.get_groups(room, list);
     setgroups(count: Int, list: Pointer) => thread.set_groups(count, list);
     capget(header: Pointer, sets: Pointer) => thread.get_capabilities(header, sets);
-    capset(_header: Pointer, _sets: Pointer) => Ok(0);
+    capset(header: Pointer, sets: Pointer) => thread.set_capabilities(header, sets);
     umask(mask: Mode) => Ok(std::mem::replace(&mut thread.process.state().umask, mask & 0o777));
 }
 
@@ -52,6 +52,7 @@ impl Thread {
     }
 
     fn set_id(&self, which: Ids, id: i32) -> Result<()> {
+        fail_if(id == UNCHANGED, EINVAL)?;
         self.set_ids(which, if self.is_root() { [id; 3] } else { [UNCHANGED, id, UNCHANGED] })
     }
 
@@ -80,14 +81,37 @@ impl Thread {
         Ok(())
     }
 
-    fn get_capabilities(&self, header: u64, sets: u64) -> Result<()> {
+    /// How many words of each set go with a header.
+    fn capability_words(&self, header: u64) -> Result {
         const VERSION_1: u32 = 0x1998_0330;
+        const VERSION_2: u32 = 0x2007_1026;
         const VERSION_3: u32 = 0x2008_0522;
-        let held = if self.is_root() { [u32::MAX, u32::MAX, 0] } else { [0; 3] };
         match self.memory().get(header)? {
-            VERSION_1 => self.memory().put_optional(sets, held),
-            VERSION_3 => self.memory().put_optional(sets, [held, held.map(|set| set & 0x1ff)]),
-            _ => self.memory().put(header, VERSION_3).and(fail_if(sets != 0, EINVAL)),
+            VERSION_1 => Ok(1),
+            VERSION_2 | VERSION_3 => Ok(2),
+            _ => self.memory().put(header, VERSION_3).and(fail(EINVAL)),
         }
+    }
+
+    fn get_capabilities(&self, header: u64, sets: u64) -> Result<()> {
+        let words = self.capability_words(header);
+        if sets == 0 {
+            return words.map(drop).or_else(|stop| if stop.is(EINVAL) { Ok(()) } else { Err(stop) });
+        }
+        let (words, pid) = (words?, self.memory().get::<i32>(header + 4)?);
+        fail_if(pid < 0, EINVAL)?;
+        let held = if self.named_process(pid)?.owner()[0] == 0 { [u32::MAX, u32::MAX, 0] } else { [0; 3] };
+        self.memory()
+            .write(sets, bytemuck::cast_slice(&[held, held.map(|set| set & 0x1ff)][..words as usize]))
+    }
+
+    /// Nobody gains any. Root keeps all, whatever it gives up.
+    fn set_capabilities(&self, header: u64, sets: u64) -> Result<()> {
+        let (words, pid) = (self.capability_words(header)?, self.memory().get::<i32>(header + 4)?);
+        fail_if(pid != 0 && pid != self.tid(), EPERM)?;
+        let wants_some = self.memory().read::<u32>(sets, 3 * words)?.iter().any(|set| *set != 0);
+        let may_have =
+            self.credentials().uids.contains(&0) || self.process.state().controls.keeps_capabilities;
+        fail_if(wants_some && !may_have, EPERM)
     }
 }

@@ -104,7 +104,7 @@ impl Thread {
         if !description.blocks() || flags & MSG_DONTWAIT != 0 {
             return attempt();
         }
-        let deadline = description.downcast().and_then(|socket| self.socket_deadline(socket, events));
+        let deadline = self.socket_deadline(description, events);
         let restart = if deadline.is_some() { Restart::Never } else { Restart::IfAsked };
         let done = self.wait(deadline, restart, |waker| match attempt() {
             Err(stop) if stop.is(EAGAIN) => {

@@ -1,8 +1,6 @@
-//! What a process learns of its machine, its limits and its settings. Priorities and affinities are accepted and have
-//! no effect: the seed schedules.
+//! What a process learns of its machine, its limits and its use of them.
 
 use super::io::MOST_BYTES;
-use super::signals::check_signal;
 use crate::abi::{OrErrno, Record, Result, SECOND_NS, Unit, fail, fail_if};
 use crate::generated::RELEASE;
 use crate::tasks::Thread;
@@ -12,37 +10,24 @@ use libc::*;
 calls! { |thread|
     uname(names: Pointer) => thread.uname(names);
     sysinfo(info: Pointer) => thread.sysinfo(info);
-    getrandom(buffer: Pointer, len: Size) => thread.fill_random(buffer, len);
+    getrandom(buffer: Pointer, len: Size, flags: Flags) => {
+        fail_if(flags.cast_unsigned() & !GRND_NONBLOCK > GRND_INSECURE, EINVAL)?;
+        thread.fill_random(buffer, len)
+    };
     getrlimit(resource: Int, old: Pointer) => thread.limit(0, resource, 0, old);
     setrlimit(resource: Int, new: Pointer) => thread.limit(0, resource, new, 0);
     prlimit64(pid: Int, resource: Int, new: Pointer, old: Pointer) => thread.limit(pid, resource, new, old);
     getrusage(who: Int, usage: Pointer) => thread.put_usage(usage, match who {
         RUSAGE_THREAD => thread.cpu_ns.get(),
-        RUSAGE_CHILDREN => 0,
-        _ => thread.process.cpu_ns.get(),
+        RUSAGE_CHILDREN => thread.process.children_cpu_ns.get(),
+        RUSAGE_SELF => thread.process.cpu_ns.get(),
+        _ => return fail(EINVAL),
     });
     times(usage: Pointer) => thread.times(usage);
-    prctl(option: Int, value: Pointer) => thread.prctl(option, value);
     arch_prctl(option: Flags, value: Pointer) => thread.arch_prctl(option, value);
     personality(_persona: Flags) => Ok(ADDR_NO_RANDOMIZE);
     getcpu(cpu: Pointer, node: Pointer) =>
         [cpu, node].iter().try_for_each(|at| thread.memory().put_optional(*at, 0u32));
-    sched_getaffinity(_tid: Int, len: Size, set: Pointer) => {
-        fail_if(len < 8, EINVAL)?;
-        thread.memory().put(set, u64::MAX >> (64 - thread.system.hardware.cores)).map(|()| 8)
-    };
-    sched_setaffinity(_tid: Int, _len: Size, _set: Pointer) => Ok(0);
-    sched_getparam(_tid: Int, priority: Pointer) => thread.memory().put(priority, 0u32);
-    sched_setparam(_tid: Int, _priority: Pointer) => Ok(0);
-    sched_getscheduler(_tid: Int) => Ok(SCHED_OTHER);
-    sched_setscheduler(_tid: Int, _policy: Int) => Ok(0);
-    sched_get_priority_min(policy: Int) => Ok(i32::from(matches!(policy, SCHED_FIFO | SCHED_RR)));
-    sched_get_priority_max(policy: Int) => Ok(99 * i32::from(matches!(policy, SCHED_FIFO | SCHED_RR)));
-    // 20 minus the nice value.
-    getpriority(_kind: Int, _who: Int) => Ok(20);
-    setpriority(_kind: Int, _who: Int, _nice: Int) => Ok(0);
-    ioprio_get(_kind: Int, _who: Int) => Ok(0);
-    ioprio_set(_kind: Int, _who: Int, _priority: Flags) => Ok(0);
 }
 
 const TICK_NS: u64 = SECOND_NS / 100;
@@ -90,26 +75,9 @@ impl Thread {
     }
 
     fn times(&self, address: u64) -> Result {
-        self.memory().put_optional(address, [self.process.cpu_ns.get() / TICK_NS, 0, 0, 0])?;
+        let used_ns = [self.process.cpu_ns.get(), 0, self.process.children_cpu_ns.get(), 0];
+        self.memory().put_optional(address, used_ns.map(|ns| ns / TICK_NS))?;
         Ok(self.system.clock.now_ns(ClockId::Monotonic) / TICK_NS)
-    }
-
-    fn prctl(&self, option: i32, value: u64) -> Result<i32> {
-        match option {
-            PR_SET_NAME => self.rename(&self.memory().string(value, 15)?),
-            PR_GET_NAME => {
-                self.memory().put_record(value, Record::default().text(self.name().as_bytes(), 16))?
-            }
-            PR_SET_PDEATHSIG => self.process.parent_death_signal.set(check_signal(value as i32)?),
-            PR_GET_PDEATHSIG => self.memory().put(value, self.process.parent_death_signal.get())?,
-            PR_GET_DUMPABLE | PR_GET_NO_NEW_PRIVS => return Ok(1),
-            PR_CAPBSET_READ if value <= 40 => return Ok(1),
-            PR_SET_DUMPABLE | PR_SET_NO_NEW_PRIVS | PR_SET_KEEPCAPS | PR_GET_KEEPCAPS | PR_SET_TIMERSLACK
-            | PR_SET_THP_DISABLE | PR_GET_THP_DISABLE | PR_SET_PTRACER | PR_GET_SECUREBITS => {}
-            // As a kernel that is too old for it.
-            _ => return fail(EINVAL),
-        }
-        Ok(0)
     }
 
     fn arch_prctl(&self, option: i32, value: u64) -> Result<()> {

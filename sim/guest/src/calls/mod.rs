@@ -5,11 +5,12 @@
 //! | `table`, `strace` | how a call is declared, and how it is shown |
 //! | `run` | the life of a thread: run, trap, answer |
 //! | `processes`, `exec`, `identity`, `machine` | processes, programs, users, and what they learn of their machine |
+//! | `prctl`, `priorities` | what a process sets about itself |
 //! | `signals`, `handlers`, `futex`, `time` | signals and their frames, futexes, clocks and timers |
 //! | `memory` | mappings and shared memory |
-//! | `descriptors`, `io`, `polling` | what works on any descriptor |
+//! | `descriptors`, `io`, `polling`, `sigio` | what works on any descriptor |
 //! | `paths`, `changes`, `disk`, `locks` | the file tree |
-//! | `sockets`, `addresses`, `messages`, `options` | the network |
+//! | `sockets`, `addresses`, `messages`, `control`, `options` | the network |
 //! | `absent` | what is answered as missing |
 
 #[macro_use]
@@ -18,6 +19,7 @@ mod table;
 mod absent;
 mod addresses;
 mod changes;
+mod control;
 mod descriptors;
 mod disk;
 mod exec;
@@ -32,8 +34,11 @@ mod messages;
 mod options;
 mod paths;
 mod polling;
+mod prctl;
+mod priorities;
 mod processes;
 mod run;
+mod sigio;
 mod signals;
 mod sockets;
 mod strace;
@@ -42,7 +47,7 @@ mod time;
 use std::sync::LazyLock;
 use table::Call;
 
-const FAMILIES: [&[Call]; 19] = [
+const FAMILIES: [&[Call]; 21] = [
     absent::CALLS,
     changes::CALLS,
     descriptors::CALLS,
@@ -58,6 +63,8 @@ const FAMILIES: [&[Call]; 19] = [
     options::CALLS,
     paths::CALLS,
     polling::CALLS,
+    prctl::CALLS,
+    priorities::CALLS,
     processes::CALLS,
     signals::CALLS,
     sockets::CALLS,

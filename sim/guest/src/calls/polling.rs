@@ -8,24 +8,28 @@ use libc::*;
 
 calls! { |thread|
     poll(list: Pointer, count: Size, timeout_ms: Int) => thread.poll(list, count, thread.after_ms(timeout_ms)).await;
-    ppoll(list: Pointer, count: Size, timeout: Timespec, mask: Pointer) =>
-        thread.with_mask(mask, thread.poll(list, count, thread.timeout(timeout, Unit::Nanos)?)).await;
+    ppoll(list: Pointer, count: Size, timeout: Timespec, mask: Pointer, size: Size) =>
+        thread.with_mask([mask, size], thread.poll(list, count, thread.timeout(timeout, Unit::Nanos)?)).await;
     select(count: Int, read: Pointer, write: Pointer, urgent: Pointer, timeout: Pointer) =>
         thread.select(count, [read, write, urgent], timeout, Unit::Micros).await;
     pselect6(count: Int, read: Pointer, write: Pointer, urgent: Pointer, timeout: Timespec, mask: Pointer) => {
-        let mask = thread.memory().get_optional(mask)?.unwrap_or(0);
+        let mask = thread.memory().get_optional(mask)?.unwrap_or([0; 2]);
         thread.with_mask(mask, thread.select(count, [read, write, urgent], timeout, Unit::Nanos)).await
     };
-    epoll_create(_size: Int) => thread.process.open(Epoll::default(), O_RDWR);
-    epoll_create1(flags: Flags) => thread.process.open(Epoll::default(), O_RDWR | flags);
+    epoll_create(size: Int) => fail_if(size <= 0, EINVAL).and_then(|()| thread.process.open(Epoll::default(), O_RDWR));
+    epoll_create1(flags: Flags) =>
+        fail_if(flags & !EPOLL_CLOEXEC != 0, EINVAL).and_then(|()| thread.process.open(Epoll::default(), O_RDWR | flags));
     epoll_ctl(epoll: Fd, operation: Int, fd: Fd, event: Pointer) => thread.epoll_control(epoll, operation, fd, event);
     epoll_wait(epoll: Fd, events: Pointer, most: Int, timeout_ms: Int) =>
         thread.epoll_wait(epoll, events, most, thread.after_ms(timeout_ms)).await;
-    epoll_pwait(epoll: Fd, events: Pointer, most: Int, timeout_ms: Int, mask: Pointer) =>
-        thread.with_mask(mask, thread.epoll_wait(epoll, events, most, thread.after_ms(timeout_ms))).await;
-    epoll_pwait2(epoll: Fd, events: Pointer, most: Int, timeout: Timespec, mask: Pointer) =>
-        thread.with_mask(mask, thread.epoll_wait(epoll, events, most, thread.timeout(timeout, Unit::Nanos)?)).await;
+    epoll_pwait(epoll: Fd, events: Pointer, most: Int, timeout_ms: Int, mask: Pointer, size: Size) =>
+        thread.with_mask([mask, size], thread.epoll_wait(epoll, events, most, thread.after_ms(timeout_ms))).await;
+    epoll_pwait2(epoll: Fd, events: Pointer, most: Int, timeout: Timespec, mask: Pointer, size: Size) =>
+        thread.with_mask([mask, size], thread.epoll_wait(epoll, events, most, thread.timeout(timeout, Unit::Nanos)?)).await;
 }
+
+/// `EP_MAX_EVENTS`.
+const MOST_EVENTS: i32 = i32::MAX / size_of::<epoll_event>() as i32;
 
 impl Thread {
     /// A negative timeout is none.
@@ -103,12 +107,13 @@ impl Thread {
         let [events, low, high]: [i32; 3] =
             if operation == EPOLL_CTL_DEL { [0; 3] } else { self.memory().get(event)? };
         let (epoll, file) = (self.process.file(epoll)?, self.process.file(fd)?);
+        let contests = self.process.state().contests.clone();
         epoll.downcast::<Epoll>().or_errno(EINVAL)?.control(
             operation,
             fd,
             &file,
-            events,
-            bytemuck::cast([low, high]),
+            (events, bytemuck::cast([low, high])),
+            &contests,
         )
     }
 
@@ -120,7 +125,9 @@ impl Thread {
         deadline: Option<Deadline>,
     ) -> Result<usize> {
         let description = self.process.file(fd)?;
-        let epoll = description.downcast::<Epoll>().filter(|_| most > 0).or_errno(EINVAL)?;
+        let epoll =
+            description.downcast::<Epoll>().filter(|_| (1..=MOST_EVENTS).contains(&most)).or_errno(EINVAL)?;
+        let _sleeper = epoll.sleeper();
         let found = self.wait(deadline, Restart::Never, |waker| {
             let found = epoll.collect(most as usize);
             if found.is_empty() {

@@ -16,6 +16,8 @@ use syscalls::Sysno;
 const TRAP_NS: u64 = 1_000;
 /// Traps after which a thread lets the rest of the world run.
 const TIME_SLICE: u32 = 64;
+/// Of the release of Linux that a machine claims to run.
+const NEWEST_CALL: Sysno = Sysno::set_mempolicy_home_node;
 const SYSCALL_BYTES: u64 = 2;
 const AUDIT_ARCH_X86_64: u64 = 0xc000_003e;
 /// The search for a spin takes about a tenth of the time that the thread has computed.
@@ -57,6 +59,7 @@ impl Thread {
     async fn live(&self) -> Result<()> {
         loop {
             for _ in 0..TIME_SLICE {
+                self.enforce_cpu_limit();
                 self.deliver_signals().await?;
                 self.announce_stores();
                 match self.run()? {
@@ -97,6 +100,17 @@ impl Thread {
         Ok(trap)
     }
 
+    /// `RLIMIT_CPU`: a warning each second beyond the soft limit, and the end at the hard one.
+    fn enforce_cpu_limit(&self) {
+        let used_s = self.process.cpu_ns.get() / SECOND_NS;
+        let [soft_s, hard_s] = self.process.state().limits[libc::RLIMIT_CPU as usize];
+        if used_s >= soft_s {
+            self.process.state().limits[libc::RLIMIT_CPU as usize][0] = hard_s.min(used_s + 1);
+            let signal = if used_s >= hard_s { libc::SIGKILL } else { libc::SIGXCPU };
+            self.process.signal(SignalInfo::of_kernel(signal), None);
+        }
+    }
+
     /// Background writeback looks only for stores that were announced.
     fn announce_stores(&self) {
         let now_ns = self.system.world.now_ns();
@@ -115,6 +129,7 @@ impl Thread {
         while self.sleep(Some(self.system.clock.after(pause_ns)), Restart::Never).await.is_ok()
             && !spin.has_changed(self.memory())
         {
+            self.count_cpu(pause_ns);
             pause_ns = (2 * pause_ns).min(10_000_000);
         }
     }
@@ -184,7 +199,9 @@ impl Thread {
     }
 
     pub(super) async fn answer(&self, number: u64, arguments: [u64; 6]) -> Result {
-        let call = by_number(number).ok_or(Stop::Unmodelled)?;
+        let exists = || Sysno::new(number as usize).is_some_and(|it| it.id() <= NEWEST_CALL.id());
+        let call = by_number(number)
+            .ok_or_else(|| if exists() { Stop::Unmodelled } else { Stop::Errno(libc::ENOSYS) })?;
         self.label.lock().call = call.number.name();
         self.yields
             .update(|count| if call.number == Sysno::sched_yield { count.saturating_add(1) } else { 0 });

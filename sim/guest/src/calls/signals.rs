@@ -1,29 +1,50 @@
 //! Sending, masking and awaiting signals.
 
 use crate::abi::{OrErrno, Result, SignalInfo, Unit, bit, fail, fail_if};
-use crate::tasks::{Action, Disposition, Restart, SignalFd, Thread, UNBLOCKABLE};
+use crate::tasks::{Action, Disposition, PidFd, Process, Restart, SignalFd, Thread, UNBLOCKABLE};
 use libc::*;
 use std::cell::Cell;
 use std::rc::Rc;
 
 calls! { |thread|
-    rt_sigaction(signal: Signal, new: Pointer, old: Pointer) => thread.set_action(signal, new, old);
-    rt_sigprocmask(how: Int, new: Pointer, old: Pointer) => thread.change_mask(how, new, old);
-    rt_sigpending(set: Pointer) => thread.memory().put(set, thread.pending_mask());
+    rt_sigaction(signal: Signal, new: Pointer, old: Pointer, size: Size) =>
+        check_size(size).and_then(|()| thread.set_action(signal, new, old));
+    rt_sigprocmask(how: Int, new: Pointer, old: Pointer, size: Size) =>
+        check_size(size).and_then(|()| thread.change_mask(how, new, old));
+    rt_sigpending(set: Pointer, size: Size) =>
+        thread.memory().write(set, thread.pending_mask().to_ne_bytes().get(..size as usize).or_errno(EINVAL)?);
     rt_sigreturn() => thread.leave_handler();
-    rt_sigsuspend(mask: Pointer) => thread.with_mask(mask, thread.sleep(None, Restart::Never)).await;
-    rt_sigtimedwait(set: Pointer, info: Pointer, timeout: Timespec) => thread.await_signal(set, info, timeout).await;
+    rt_sigsuspend(mask: Pointer, size: Size) => {
+        check_size(size).and(fail_if(mask == 0, EFAULT))?;
+        thread.with_mask([mask, size], thread.sleep(None, Restart::Never)).await
+    };
+    rt_sigtimedwait(set: Pointer, info: Pointer, timeout: Timespec, size: Size) => {
+        check_size(size)?;
+        thread.await_signal(set, info, timeout).await
+    };
     pause() => thread.sleep(None, Restart::Never).await;
     sigaltstack(new: Pointer, old: Pointer) => thread.set_alternate_stack(new, old);
     kill(pid: Int, signal: Signal) => thread.kill(pid, thread.own_signal(signal, SI_USER));
     tkill(tid: Int, signal: Signal) => thread.kill_thread(None, tid, thread.own_signal(signal, SI_TKILL));
     tgkill(pid: Int, tid: Int, signal: Signal) =>
         thread.kill_thread(Some(pid), tid, thread.own_signal(signal, SI_TKILL));
-    rt_sigqueueinfo(pid: Int, signal: Signal, info: Pointer) => thread.kill(pid, thread.given_signal(signal, info)?);
+    rt_sigqueueinfo(pid: Int, signal: Signal, info: Pointer) =>
+        thread.send_signal(&*thread.system.process(pid)?, None, thread.given_signal(pid, signal, info)?);
     rt_tgsigqueueinfo(pid: Int, tid: Int, signal: Signal, info: Pointer) =>
-        thread.kill_thread(Some(pid), tid, thread.given_signal(signal, info)?);
-    signalfd(fd: Fd, mask: Pointer) => thread.open_signalfd(fd, mask, 0);
-    signalfd4(fd: Fd, mask: Pointer, _size: Size, flags: Flags) => thread.open_signalfd(fd, mask, flags);
+        thread.kill_thread(Some(pid), tid, thread.given_signal(pid, signal, info)?);
+    pidfd_send_signal(fd: Fd, signal: Signal, info: Pointer, flags: Flags) => {
+        fail_if(flags != 0, EINVAL)?;
+        let process = thread.process.file(fd)?.downcast::<PidFd>().or_errno(EBADF)?.process()?;
+        let given = (info != 0).then(|| thread.given_signal(process.pid, signal, info)).transpose()?;
+        thread.send_signal(&process, None, given.unwrap_or(thread.own_signal(signal, SI_USER)))
+    };
+    signalfd(fd: Fd, mask: Pointer, size: Size) => thread.open_signalfd(fd, [mask, size], 0);
+    signalfd4(fd: Fd, mask: Pointer, size: Size, flags: Flags) => thread.open_signalfd(fd, [mask, size], flags);
+}
+
+/// That of a set of signals.
+fn check_size(size: u64) -> Result<()> {
+    fail_if(size != 8, EINVAL)
 }
 
 /// 0 sends nothing, and only asks whether the receiver exists.
@@ -38,8 +59,7 @@ impl Thread {
         if let Some([handler, flags, restorer, mask]) = self.memory().get_optional::<[u64; 4]>(new)? {
             self.process.state().actions[signal as usize] = Action { handler, flags, restorer, mask };
             if matches!(self.process.disposition(signal), Disposition::Ignore) {
-                self.process.pending.discard(signal);
-                self.process.threads().iter().for_each(|thread| thread.pending.discard(signal));
+                self.process.discard(signal);
             }
         }
         self.memory().put_optional(old, [before.handler, before.flags, before.restorer, before.mask])
@@ -58,7 +78,14 @@ impl Thread {
     }
 
     /// Has `call` wait under the mask at this address, if there is one. It lasts until signals have been delivered.
-    pub(super) async fn with_mask<T>(&self, mask: u64, call: impl Future<Output = Result<T>>) -> Result<T> {
+    pub(super) async fn with_mask<T>(
+        &self,
+        [mask, size]: [u64; 2],
+        call: impl Future<Output = Result<T>>,
+    ) -> Result<T> {
+        if mask != 0 {
+            check_size(size)?;
+        }
         self.signals.saved_mask.set(self.memory().get_optional(mask)?.map(|mask| self.set_mask(mask)));
         call.await
     }
@@ -81,35 +108,62 @@ impl Thread {
         if let Some([start, flags, len]) = self.memory().get_optional::<[u64; 3]>(new)? {
             let disables = flags as i32 & SS_DISABLE != 0;
             fail_if(before[1] == SS_ONSTACK as u64, EPERM)?;
+            // `SS_AUTODISARM` is refused, as by a kernel that is too old for it.
+            fail_if(![0, SS_ONSTACK, SS_DISABLE].contains(&(flags as i32)), EINVAL)?;
             fail_if(!disables && len < MINSIGSTKSZ as u64, ENOMEM)?;
             self.signals.stack.set(if disables { (0, 0) } else { (start, len) });
         }
         self.memory().put_optional(old, before)
     }
 
-    fn given_signal(&self, number: i32, info: u64) -> Result<SignalInfo> {
-        Ok(SignalInfo { number, ..SignalInfo::decode(self.memory().get(info)?) })
+    /// Only to itself may a process pass a signal off as the kernel's, or as one of `kill`.
+    fn given_signal(&self, pid: i32, number: i32, info: u64) -> Result<SignalInfo> {
+        let given = SignalInfo::decode(self.memory().get(info)?);
+        fail_if((given.code >= 0 || given.code == SI_TKILL) && pid != self.process.pid, EPERM)?;
+        Ok(SignalInfo { number, ..given })
     }
 
-    fn kill(&self, pid: i32, signal: SignalInfo) -> Result<()> {
+    fn send_signal(&self, to: &Process, thread: Option<&Thread>, signal: SignalInfo) -> Result<()> {
         check_signal(signal.number)?;
-        let mut receivers = self.system.processes_where(self.selector(pid));
-        receivers.retain(|process| pid != -1 || process.pid != self.process.pid);
-        receivers.iter().for_each(|process| process.signal(signal, None));
-        // Process 1 seems to exist, since it is everybody's ancestor.
-        fail_if(receivers.is_empty(), if pid == 1 { EPERM } else { ESRCH })
-    }
-
-    fn kill_thread(&self, pid: Option<i32>, tid: i32, signal: SignalInfo) -> Result<()> {
-        check_signal(signal.number)?;
-        let thread = self.system.thread(tid)?;
-        fail_if(pid.is_some_and(|pid| pid != thread.process.pid), ESRCH)?;
-        thread.process.signal(signal, Some(&thread));
+        let identity = |process: &Process| {
+            let state = process.state();
+            (state.credentials.uids, state.session)
+        };
+        let (([real, effective, _], own_session), ([their_real, _, saved], session)) =
+            (identity(&self.process), identity(to));
+        let is_allowed = effective == 0
+            || [real, effective].iter().any(|uid| [their_real, saved].contains(uid))
+            || signal.number == SIGCONT && own_session == session;
+        fail_if(!is_allowed, EPERM)?;
+        fail_if(signal.code == SI_QUEUE && thread.map_or(&to.pending, |it| &it.pending).is_full(), EAGAIN)?;
+        to.signal(signal, thread);
         Ok(())
     }
 
-    fn open_signalfd(&self, fd: i32, mask: u64, flags: i32) -> Result<i32> {
-        let mask = self.memory().get(mask)?;
+    /// It succeeds if anybody has got the signal.
+    fn kill(&self, pid: i32, signal: SignalInfo) -> Result<()> {
+        let mut receivers = if pid > 0 {
+            Vec::from_iter(self.named_process(pid))
+        } else {
+            self.system.processes_where(self.selector(pid))
+        };
+        receivers.retain(|process| pid != -1 || process.pid != self.process.pid);
+        let outcomes: Vec<_> =
+            receivers.iter().map(|process| self.send_signal(process, None, signal)).collect();
+        // Process 1 seems to exist, since it is everybody's ancestor.
+        outcomes.into_iter().reduce(Result::or).unwrap_or(fail(if pid == 1 { EPERM } else { ESRCH }))
+    }
+
+    fn kill_thread(&self, pid: Option<i32>, tid: i32, signal: SignalInfo) -> Result<()> {
+        fail_if(tid <= 0 || pid.is_some_and(|pid| pid <= 0), EINVAL)?;
+        let thread = self.system.thread(tid)?;
+        fail_if(pid.is_some_and(|pid| pid != thread.process.pid), ESRCH)?;
+        self.send_signal(&thread.process, Some(&thread), signal)
+    }
+
+    fn open_signalfd(&self, fd: i32, [mask, size]: [u64; 2], flags: i32) -> Result<i32> {
+        check_size(size).and(fail_if(flags & !(SFD_CLOEXEC | SFD_NONBLOCK) != 0, EINVAL))?;
+        let mask = self.memory().get::<u64>(mask)? & !UNBLOCKABLE;
         if fd == -1 {
             return self
                 .process

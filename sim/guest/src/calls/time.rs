@@ -1,10 +1,10 @@
 //! Clocks, sleeps and timers.
 
 use super::signals::check_signal;
-use crate::abi::{OrErrno, Record, Result, SECOND_NS, SignalInfo, Unit, fail_if};
+use crate::abi::{OrErrno, Record, Result, SECOND_NS, SignalInfo, Unit, fail, fail_if};
 use crate::files::TimerFd;
 use crate::tasks::{Restart, Thread};
-use crate::time::{ClockId, Deadline, Timer};
+use crate::time::{ClockId, Deadline, Source, Timer};
 use libc::*;
 use std::cell::RefMut;
 use std::rc::Rc;
@@ -23,31 +23,43 @@ calls! { |thread|
         thread.memory().put_optional(place, seconds).map(|()| seconds)
     };
     adjtimex(state: Pointer) => thread.clock_state(state);
-    clock_adjtime(_clock: Int, state: Pointer) => thread.clock_state(state);
+    clock_adjtime(clock: Int, state: Pointer) =>
+        thread.source(clock).and(fail_if(clock != CLOCK_REALTIME, EOPNOTSUPP)).and_then(|()| thread.clock_state(state));
     nanosleep(span: Timespec, left: Pointer) => thread.nanosleep(span, left).await;
-    clock_nanosleep(clock: Int, flags: Flags, time: Timespec, left: Pointer) => match ClockId::of(clock)? {
-        _ if flags & TIMER_ABSTIME == 0 => thread.nanosleep(time, left).await,
-        clock => thread.sleep(Some(thread.deadline(time, clock)?.or_errno(EFAULT)?), Restart::Never).await,
-    };
+    clock_nanosleep(clock: Int, flags: Flags, time: Timespec, left: Pointer) =>
+        thread.clock_nanosleep(clock, flags & TIMER_ABSTIME != 0, time, left).await;
     sched_yield() => { thread.give_way().await; Ok(0) };
     alarm(seconds: Int) => {
         let new_ns = [0, u64::from(seconds.cast_unsigned()) * SECOND_NS];
         Ok(thread.interval_timer(ITIMER_REAL)?.set_ns(new_ns, false)[1].div_ceil(SECOND_NS))
     };
     getitimer(which: Int, old: Pointer) =>
-        thread.set_timer(&*thread.interval_timer(which)?, Unit::Micros, 0, 0, old);
+        thread.set_timer(&*thread.interval_timer(which)?, Unit::Micros, 0, 0, not_null(old, EFAULT)?);
     setitimer(which: Int, new: Pointer, old: Pointer) =>
         thread.set_timer(&*thread.interval_timer(which)?, Unit::Micros, 0, new, old);
-    timer_create(clock: Int, event: Pointer, id: Pointer) => thread.create_timer(ClockId::of(clock)?, event, id);
-    timer_gettime(id: Int, old: Pointer) => thread.set_timer(&*thread.timer(id)?, Unit::Nanos, 0, 0, old);
+    timer_create(clock: Int, event: Pointer, id: Pointer) => thread.create_timer(thread.timer_source(clock)?, event, id);
+    timer_gettime(id: Int, old: Pointer) =>
+        thread.set_timer(&*thread.timer(id)?, Unit::Nanos, 0, 0, not_null(old, EFAULT)?);
     timer_settime(id: Int, flags: Flags, new: Pointer, old: Pointer) =>
-        thread.set_timer(&*thread.timer(id)?, Unit::Nanos, flags, new, old);
-    timer_getoverrun(id: Int) => thread.timer(id).map(drop);
-    timer_delete(id: Int) => thread.process.timers.borrow_mut().remove(&id).map(drop).or_errno(EINVAL);
-    timerfd_create(clock: Int, flags: Flags) =>
-        thread.process.open(TimerFd::new(&thread.system.clock, ClockId::of(clock)?), flags);
-    timerfd_gettime(fd: Fd, old: Pointer) => thread.set_timerfd(fd, 0, 0, old);
-    timerfd_settime(fd: Fd, flags: Flags, new: Pointer, old: Pointer) => thread.set_timerfd(fd, flags, new, old);
+        thread.set_timer(&*thread.timer(id)?, Unit::Nanos, flags, not_null(new, EINVAL)?, old);
+    timer_getoverrun(id: Int) => thread.timer(id).map(|_| thread.process.overruns.borrow().get(&id).map_or(0, |it| *it));
+    timer_delete(id: Int) => {
+        thread.timer(id).map(drop)?;
+        thread.process.overruns.borrow_mut().remove(&id);
+        thread.process.timers.borrow_mut().remove(&id).map(drop).or_errno(EINVAL)
+    };
+    timerfd_create(clock: Int, flags: Flags) => {
+        let is_offered = [CLOCK_REALTIME, CLOCK_MONOTONIC, CLOCK_BOOTTIME].contains(&clock);
+        fail_if(!is_offered || flags & !(TFD_CLOEXEC | TFD_NONBLOCK) != 0, EINVAL)?;
+        thread.process.open(TimerFd::new(&thread.system.clock, ClockId::of(clock)?), O_RDWR | flags)
+    };
+    timerfd_gettime(fd: Fd, old: Pointer) => thread.set_timerfd(fd, 0, 0, old).and(not_null(old, EFAULT).map(drop));
+    timerfd_settime(fd: Fd, flags: Flags, new: Pointer, old: Pointer) =>
+        thread.set_timerfd(fd, flags, not_null(new, EFAULT)?, old);
+}
+
+fn not_null(address: u64, errno: i32) -> Result {
+    fail_if(address == 0, errno).map(|()| address)
 }
 
 /// A thread that does nothing but yield oversleeps more and more, up to this.
@@ -70,17 +82,53 @@ impl Thread {
             .transpose()
     }
 
-    fn read_clock(&self, clock: i32) -> Result {
+    fn source(&self, clock: i32) -> Result<Source> {
         // A negative id holds a thread or a process in its upper bits.
         let (owner, is_thread) = (!(clock >> 3), clock & 4 != 0);
-        match clock {
-            CLOCK_PROCESS_CPUTIME_ID => Ok(self.process.cpu_ns.get()),
-            CLOCK_THREAD_CPUTIME_ID => Ok(self.cpu_ns.get()),
-            ..0 if is_thread && owner == 0 => Ok(self.cpu_ns.get()),
-            ..0 if is_thread => Ok(self.system.thread(owner).ok().or_errno(EINVAL)?.cpu_ns.get()),
-            ..0 => Ok(self.named_process(owner).ok().or_errno(EINVAL)?.cpu_ns.get()),
-            _ => Ok(self.system.clock.now_ns(ClockId::of(clock)?)),
+        Ok(Source::Cpu(match clock {
+            CLOCK_PROCESS_CPUTIME_ID => self.process.cpu_ns.clone(),
+            CLOCK_THREAD_CPUTIME_ID => self.cpu_ns.clone(),
+            ..0 if clock & 3 == 3 => return fail(EINVAL),
+            ..0 if is_thread && owner == 0 => self.cpu_ns.clone(),
+            ..0 if is_thread => self.system.thread(owner).ok().or_errno(EINVAL)?.cpu_ns.clone(),
+            ..0 => self.named_process(owner).ok().or_errno(EINVAL)?.cpu_ns.clone(),
+            _ => return ClockId::of(clock).map(Source::Machine),
+        }))
+    }
+
+    /// Some clocks can only be read.
+    fn timer_source(&self, clock: i32) -> Result<Source> {
+        fail_if(
+            matches!(clock, CLOCK_MONOTONIC_RAW | CLOCK_MONOTONIC_COARSE | CLOCK_REALTIME_COARSE),
+            EOPNOTSUPP,
+        )?;
+        self.source(clock)
+    }
+
+    fn read_clock(&self, clock: i32) -> Result {
+        Ok(match self.source(clock)? {
+            Source::Machine(id) => self.system.clock.now_ns(id),
+            Source::Cpu(cpu) => cpu.get(),
+        })
+    }
+
+    async fn clock_nanosleep(&self, clock: i32, is_absolute: bool, time: u64, left: u64) -> Result<()> {
+        fail_if(clock == CLOCK_THREAD_CPUTIME_ID, EOPNOTSUPP)?;
+        let cpu = match self.timer_source(clock)? {
+            Source::Machine(_) if !is_absolute => return self.nanosleep(time, left).await,
+            Source::Machine(id) => {
+                return self.sleep(Some(self.deadline(time, id)?.or_errno(EFAULT)?), Restart::Never).await;
+            }
+            Source::Cpu(cpu) => fail_if(Rc::ptr_eq(&cpu, &self.cpu_ns), EINVAL).map(|()| cpu)?,
+        };
+        let start_ns = if is_absolute { 0 } else { cpu.get() };
+        let at_ns = Unit::Nanos.decode(self.memory().get(time)?)?.saturating_add(start_ns);
+        let slept =
+            self.wait(None, Restart::Never, |waker| Ok(cpu.has_reached(at_ns, waker).then_some(()))).await;
+        if slept.is_err() && !is_absolute {
+            self.memory().put_optional(left, Unit::Nanos.encode(at_ns.saturating_sub(cpu.get())))?;
         }
+        slept.map(drop)
     }
 
     /// A `timex` of a clock that believes itself to be right.
@@ -110,9 +158,11 @@ impl Thread {
     }
 
     /// A timer that sends a signal to this process, or to one of its threads.
-    fn signalling_timer(&self, clock: ClockId, signal: SignalInfo, tid: Option<i32>) -> Timer {
+    fn signalling_timer(&self, source: Source, signal: SignalInfo, tid: Option<i32>) -> Timer {
         let process = Rc::downgrade(&self.process);
-        Timer::new(&self.system.clock, clock, move |_| {
+        Timer::new(&self.system.clock, source, move |expirations| {
+            let mut signal = signal;
+            signal.set_overruns((expirations - 1).try_into().unwrap_or(i32::MAX));
             if let Some(process) = process.upgrade()
                 && let Ok(thread) = tid.map(|tid| process.system.thread(tid)).transpose()
             {
@@ -123,27 +173,38 @@ impl Thread {
 
     /// One of a process's three `ITIMER_*`, which have negative ids among its timers.
     fn interval_timer(&self, which: i32) -> Result<RefMut<'_, Timer>> {
-        fail_if(!(ITIMER_REAL..=ITIMER_PROF).contains(&which), EINVAL)?;
-        let clock = if which == ITIMER_REAL { ClockId::Monotonic } else { ClockId::CpuTime };
-        let new = || self.signalling_timer(clock, SignalInfo::of_kernel(SIGALRM), None);
+        // All of a guest's CPU time counts as the user's.
+        let (source, signal) = match which {
+            ITIMER_REAL => (Source::Machine(ClockId::Monotonic), SIGALRM),
+            ITIMER_VIRTUAL => (Source::Cpu(self.process.cpu_ns.clone()), SIGVTALRM),
+            ITIMER_PROF => (Source::Cpu(self.process.cpu_ns.clone()), SIGPROF),
+            _ => return fail(EINVAL),
+        };
+        let new = || self.signalling_timer(source, SignalInfo::of_kernel(signal), None);
         Ok(RefMut::map(self.process.timers.borrow_mut(), |timers| timers.entry(!which).or_insert_with(new)))
     }
 
     fn timer(&self, id: i32) -> Result<RefMut<'_, Timer>> {
-        RefMut::filter_map(self.process.timers.borrow_mut(), |timers| timers.get_mut(&id))
+        RefMut::filter_map(self.process.timers.borrow_mut(), |timers| timers.get_mut(&id).filter(|_| id >= 0))
             .ok()
             .or_errno(EINVAL)
     }
 
-    fn create_timer(&self, clock: ClockId, event: u64, place: u64) -> Result<()> {
+    fn create_timer(&self, source: Source, event: u64, place: u64) -> Result<()> {
         let id = self.process.timers.borrow().last_key_value().map_or(0, |(last, _)| last + 1).max(0);
         let [low, high, number, how, tid] =
             self.memory().get_optional(event)?.unwrap_or([id, 0, SIGALRM, SIGEV_SIGNAL, 0]);
-        let number = if how == SIGEV_NONE { 0 } else { check_signal(number)? };
+        let is_own = || self.system.thread(tid).is_ok_and(|thread| thread.process.pid == self.process.pid);
+        let number = match how {
+            SIGEV_NONE => 0,
+            SIGEV_SIGNAL | SIGEV_THREAD if number != 0 => check_signal(number)?,
+            SIGEV_THREAD_ID if number != 0 && is_own() => check_signal(number)?,
+            _ => return fail(EINVAL),
+        };
         let signal =
             SignalInfo { number, code: SI_TIMER, source: id as u64, value: bytemuck::cast([low, high]) };
         self.memory().put(place, id)?;
-        let timer = self.signalling_timer(clock, signal, (how == SIGEV_THREAD_ID).then_some(tid));
+        let timer = self.signalling_timer(source, signal, (how == SIGEV_THREAD_ID).then_some(tid));
         self.process.timers.borrow_mut().insert(id, timer);
         Ok(())
     }
@@ -162,6 +223,9 @@ impl Thread {
     fn set_timerfd(&self, fd: i32, flags: i32, new: u64, old: u64) -> Result<()> {
         let description = self.process.file(fd)?;
         let file = description.downcast::<TimerFd>().or_errno(EINVAL)?;
+        // Nobody is told when the wall clock is set.
+        let cancels = flags == TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET && file.timer.is_on_wall_clock();
+        fail_if(cancels || flags & !(TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET) != 0, EINVAL)?;
         if new != 0 {
             file.forget_expirations();
         }

@@ -2,7 +2,7 @@
 
 use super::{File, READABLE, WRITABLE, when};
 use crate::abi::{OrErrno, Result, fail_if, field};
-use crate::time::{Clock, ClockId, Timer};
+use crate::time::{Clock, ClockId, Source, Timer};
 use crate::waiters::Waiters;
 use libc::{EAGAIN, EINVAL};
 use std::cell::Cell;
@@ -71,7 +71,10 @@ impl TimerFd {
     pub(crate) fn new(clock: &Rc<Clock>, id: ClockId) -> Self {
         let expirations = Rc::<EventFd>::default();
         let counter = expirations.clone();
-        TimerFd { timer: Timer::new(clock, id, move |count| counter.add(count)), expirations }
+        TimerFd {
+            timer: Timer::new(clock, Source::Machine(id), move |count| counter.add(count)),
+            expirations,
+        }
     }
 
     pub(crate) fn forget_expirations(&self) {

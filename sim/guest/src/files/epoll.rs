@@ -1,5 +1,6 @@
 //! epoll. As in Linux, a file that wakes its entry puts it on a list, and a wait looks only at that list.
 
+use super::exclusive::{Contests, Rival};
 use super::{Description, File, READABLE, when};
 use crate::abi::{OrErrno, Result, fail, fail_if};
 use crate::waiters::Waiters;
@@ -10,7 +11,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
 use std::rc::{Rc, Weak};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::Relaxed};
 use std::task::{Wake, Waker};
 
 /// A descriptor, and the description that it stood for.
@@ -20,20 +21,42 @@ type Key = (i32, u64);
 struct Candidates {
     list: Mutex<VecDeque<Key>>,
     waiters: Waiters,
+    /// Threads in `epoll_wait`.
+    sleepers: AtomicU32,
+}
+
+/// A thread is in `epoll_wait` for as long as it holds this.
+pub(crate) struct Sleeper<'a>(&'a AtomicU32);
+
+impl Drop for Sleeper<'_> {
+    fn drop(&mut self) {
+        self.0.fetch_sub(1, Relaxed);
+    }
 }
 
 struct Bell {
     key: Key,
     is_listed: AtomicBool,
     candidates: std::sync::Weak<Candidates>,
+    /// With `EPOLLEXCLUSIVE`.
+    rival: Mutex<Option<Rival>>,
 }
 
-impl Wake for Bell {
-    fn wake(self: Arc<Self>) {
+impl Bell {
+    fn list(&self) {
         if let Some(candidates) = self.candidates.upgrade().filter(|_| !self.is_listed.swap(true, Relaxed)) {
             candidates.list.lock().push_back(self.key);
             candidates.waiters.wake();
         }
+    }
+}
+
+impl Wake for Bell {
+    fn wake(self: Arc<Self>) {
+        if let Some(rival) = self.rival.lock().as_mut().filter(|_| !self.is_listed.load(Relaxed)) {
+            rival.ring(self.candidates.upgrade().is_some_and(|it| it.sleepers.load(Relaxed) > 0));
+        }
+        self.list();
     }
 }
 
@@ -55,7 +78,7 @@ impl Entry {
         let ready = live.as_ref().map_or(0, |(description, events)| description.ready(*events));
         self.bell.is_listed.store(false, Relaxed);
         live.inspect(|(description, events)| description.file.watch(*events, &self.bell.clone().into()));
-        ready
+        if self.bell.rival.lock().as_mut().is_some_and(Rival::rearm) { 0 } else { ready }
     }
 }
 
@@ -71,12 +94,18 @@ impl Epoll {
         operation: i32,
         fd: i32,
         file: &Rc<Description>,
-        events: i32,
-        data: u64,
+        (events, data): (i32, u64),
+        contests: &Contests,
     ) -> Result<()> {
+        const BESIDE_EXCLUSIVE: i32 = EPOLLIN | EPOLLOUT | EPOLLERR | EPOLLHUP | EPOLLWAKEUP | EPOLLET;
+        let is_exclusive = events & EPOLLEXCLUSIVE != 0;
+        let may_be_exclusive = operation == EPOLL_CTL_ADD
+            && events & !BESIDE_EXCLUSIVE == EPOLLEXCLUSIVE
+            && file.downcast::<Epoll>().is_none();
         fail_if(file.file.events().is_none(), EPERM)?;
         fail_if(file.downcast::<Epoll>().is_some_and(|inner| std::ptr::eq(inner, self)), EINVAL)?;
-        fail_if(self.is_within(file), ELOOP)?;
+        fail_if(is_exclusive && !may_be_exclusive, EINVAL)?;
+        fail_if(operation == EPOLL_CTL_ADD && self.is_within(file), ELOOP)?;
         let (key, mut entries) = ((fd, file.id), self.entries.borrow_mut());
         let closed = entries.range((fd, 0)..key).filter(|(_, entry)| entry.description.strong_count() == 0);
         for closed in closed.map(|(key, _)| *key).collect::<Vec<_>>() {
@@ -88,6 +117,7 @@ impl Epoll {
                     key,
                     is_listed: false.into(),
                     candidates: Arc::downgrade(&self.candidates),
+                    rival: Mutex::default(),
                 });
                 let new =
                     Entry { description: Rc::downgrade(file), events: None, data, bell, is_removed: true };
@@ -98,9 +128,16 @@ impl Epoll {
             }
             _ => return fail(EINVAL),
         };
+        fail_if(operation == EPOLL_CTL_MOD && entry.bell.rival.lock().is_some(), EINVAL)?;
+        *entry.bell.rival.lock() = is_exclusive.then(|| contests.enter(file.id, events & !EPOLLET));
         (entry.events, entry.data, entry.is_removed) = (Some(events), data, operation == EPOLL_CTL_DEL);
-        entry.bell.wake_by_ref();
+        entry.bell.list();
         Ok(())
+    }
+
+    pub(crate) fn sleeper(&self) -> Sleeper<'_> {
+        self.candidates.sleepers.fetch_add(1, Relaxed);
+        Sleeper(&self.candidates.sleepers)
     }
 
     fn is_within(&self, file: &Description) -> bool {
@@ -127,7 +164,7 @@ impl Epoll {
             let entry: &mut Entry = entries.get_mut(&key)?;
             match entry.events? {
                 events if events & EPOLLONESHOT != 0 => entry.events = None,
-                events if events & EPOLLET == 0 => entry.bell.wake_by_ref(),
+                events if events & EPOLLET == 0 => entry.bell.list(),
                 _ => {}
             }
             Some((ready, entry.data))

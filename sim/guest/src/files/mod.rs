@@ -5,30 +5,35 @@
 //! | `table` | the descriptors of a process |
 //! | `stored` | regular files and directories |
 //! | `devices` | `/dev/null` and its kin, and the standard streams |
-//! | `pipe`, `counter`, `epoll` | pipes; eventfd and timerfd; epoll |
-//! | `socket`, `netlink` | the kernel's sockets; the list of network interfaces |
+//! | `pipe`, `counter`, `epoll`, `exclusive` | pipes; eventfd and timerfd; epoll |
+//! | `socket`, `transit`, `netlink` | the kernel's sockets; what they pass; lists of interfaces and sockets |
 
 mod counter;
 mod devices;
 mod epoll;
+mod exclusive;
 mod netlink;
 mod pipe;
 mod socket;
 mod stored;
 mod table;
+mod transit;
 
 pub(crate) use counter::{EventFd, TimerFd};
 pub(crate) use devices::{DeviceFile, HostInput, Output};
 pub(crate) use epoll::Epoll;
-pub(crate) use netlink::{Interface, Netlink};
+pub(crate) use exclusive::Contests;
+pub(crate) use netlink::{Interface, Netlink, Subject, has_row};
 pub(crate) use pipe::{Pipe, PipeEnd};
-pub(crate) use socket::{InTransit, Message, Socket};
+pub(crate) use socket::{Message, Socket};
 pub(crate) use stored::{Directory, DiskFile, ReadOnlyFile};
 pub(crate) use table::Descriptors;
+pub(crate) use transit::{Enclosures, Identity, InTransit, Listed};
 
 use crate::abi::{Result, Status, fail};
 use crate::memory::Backing;
 use kernel::disk::OpenFile;
+use kernel::task::AbortHandle;
 use libc::{EINVAL, ENODEV, ENOTTY, ESPIPE, O_ACCMODE, O_NONBLOCK, O_PATH, O_RDONLY, O_RDWR, O_WRONLY};
 use std::any::Any;
 use std::cell::Cell;
@@ -103,6 +108,31 @@ pub(crate) struct Description {
     pub(crate) id: u64,
     pub(crate) flags: Cell<i32>,
     pub(crate) file: Box<dyn File>,
+    pub(crate) owner: Owner,
+}
+
+/// Who gets the `SIGIO` of a description, and the task that sends it.
+#[derive(Default)]
+pub(crate) struct Owner {
+    id: Cell<i32>,
+    task: Cell<Option<AbortHandle>>,
+}
+
+impl Owner {
+    pub(crate) fn id(&self) -> i32 {
+        self.id.get()
+    }
+
+    pub(crate) fn set(&self, id: i32, task: Option<AbortHandle>) {
+        self.id.set(id);
+        self.task.replace(task).iter().for_each(AbortHandle::abort);
+    }
+}
+
+impl Drop for Owner {
+    fn drop(&mut self) {
+        self.set(0, None);
+    }
 }
 
 impl Description {

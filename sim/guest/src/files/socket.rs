@@ -1,49 +1,41 @@
-//! A socket of the simulated kernel, with what only real programs need: timeouts, records, and passed descriptors.
+//! A socket of the simulated kernel, with what only real programs need: records, credentials and passed descriptors.
 
-use super::{Description, File, READABLE, WRITABLE, when};
-use crate::abi::{Result, Status, Stop, fail_if};
-use kernel::net::{Address, Descriptor, Direction, Kind};
+use super::transit::{Account, Enclosures, Identity, InTransit, Parcel};
+use super::{File, READABLE, WRITABLE, when};
+use crate::abi::{Result, Status, Stop, fail_if, field};
+use kernel::net::{Address, Descriptor, Direction, Envelope, Family, Kind};
 use libc::{EPOLLERR, EPOLLHUP, EPOLLRDHUP};
-use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, VecDeque};
-use std::ops::Range;
+use std::cell::{Cell, RefCell, RefMut};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::rc::Rc;
 use std::task::Waker;
 use tokio::io::ReadBuf;
 
-/// Bytes of a Unix connection that no read goes past, and the descriptors that came with them.
-struct Parcel {
-    bytes: Range<u64>,
-    rights: Vec<Rc<Description>>,
-}
-
-/// What the Unix sockets of a machine pass beside their bytes, by the number of the receiving socket.
-#[derive(Default)]
-pub(crate) struct InTransit {
-    parcels: RefCell<BTreeMap<u64, VecDeque<Parcel>>>,
-    /// Process, user and group that have opened each socket.
-    owners: RefCell<BTreeMap<u64, [u32; 3]>>,
-}
-
-impl InTransit {
-    /// Sockets in transit may hold each other.
-    pub(crate) fn clear(&self) {
-        drop(self.parcels.take());
-    }
-}
+/// By level and name.
+pub(crate) type Options = RefCell<BTreeMap<(i32, i32), Vec<u8>>>;
 
 pub(crate) struct Message {
     pub(crate) bytes: Vec<u8>,
     /// Before it was cut to fit.
     pub(crate) full_len: usize,
     pub(crate) from: Address,
-    pub(crate) rights: Vec<Rc<Description>>,
+    pub(crate) envelope: Envelope,
+    pub(crate) enclosures: Enclosures,
 }
 
 impl From<Vec<u8>> for Message {
     fn from(bytes: Vec<u8>) -> Self {
-        Message { full_len: bytes.len(), bytes, from: Address::Unnamed, rights: Vec::new() }
+        let (envelope, enclosures) = Default::default();
+        Message { full_len: bytes.len(), bytes, from: Address::Unnamed, envelope, enclosures }
+    }
+}
+
+pub(super) fn type_of(kind: Kind, has_records: bool) -> i32 {
+    match kind {
+        Kind::Datagram => libc::SOCK_DGRAM,
+        _ if has_records => libc::SOCK_SEQPACKET,
+        _ => libc::SOCK_STREAM,
     }
 }
 
@@ -51,10 +43,11 @@ pub(crate) struct Socket {
     pub(crate) inner: Descriptor,
     /// `SOCK_SEQPACKET`: a stream in which each write is a parcel.
     pub(crate) has_records: bool,
-    pub(crate) is_listening: Cell<bool>,
-    /// By level and name, those that the kernel has no setting for.
-    pub(crate) options: RefCell<BTreeMap<(i32, i32), Vec<u8>>>,
+    /// Those that the kernel has no setting for.
+    pub(crate) options: Options,
     in_transit: Rc<InTransit>,
+    /// Whoever makes the current call.
+    caller: Box<dyn Fn() -> Option<Identity>>,
     sent_bytes: Cell<u64>,
     received_bytes: Cell<u64>,
 }
@@ -64,100 +57,158 @@ impl Socket {
         inner: Descriptor,
         has_records: bool,
         in_transit: &Rc<InTransit>,
-        owner: [u32; 3],
+        uid: u32,
+        caller: impl Fn() -> Option<Identity> + 'static,
     ) -> Self {
-        in_transit.owners.borrow_mut().insert(inner.number(), owner);
-        let (is_listening, options, sent_bytes, received_bytes) = Default::default();
-        Socket {
-            inner,
-            has_records,
-            is_listening,
-            options,
-            in_transit: in_transit.clone(),
-            sent_bytes,
-            received_bytes,
-        }
+        inner.hand_to_program();
+        let mut account = in_transit.open(inner.number());
+        (account.uid, account.has_records, account.wants_credentials) = (uid, has_records, Some(false));
+        let (options, sent_bytes, received_bytes) = Default::default();
+        let (in_transit, caller) = (in_transit.clone(), Box::new(caller));
+        Socket { inner, has_records, options, in_transit, caller, sent_bytes, received_bytes }
+    }
+
+    fn account(&self) -> RefMut<'_, Account> {
+        self.in_transit.open(self.inner.number())
+    }
+
+    /// `SO_TYPE`.
+    pub(crate) fn kind(&self) -> i32 {
+        type_of(self.inner.kind(), self.has_records)
     }
 
     pub(crate) fn is_stream(&self) -> bool {
-        self.inner.kind() == Kind::Stream && !self.has_records
+        self.kind() == libc::SOCK_STREAM
     }
 
-    /// `SO_PEERCRED`. Before the peer is accepted, and after it is closed, the socket's own.
-    pub(crate) fn peer_owner(&self) -> [u32; 3] {
-        let owners = self.in_transit.owners.borrow();
-        let known = [self.inner.unix_peer(), Some(self.inner.number())];
-        known.iter().flatten().find_map(|number| owners.get(number).copied()).unwrap_or_default()
+    pub(crate) fn is_unix(&self) -> bool {
+        self.inner.family() == Family::Unix
+    }
+
+    /// The value of an option among [`Socket::options`], if it was set.
+    pub(crate) fn number(&self, level: i32, name: i32) -> Option<i32> {
+        field(self.options.borrow().get(&(level, name))?, 0)
+    }
+
+    /// Whether such an option is on.
+    pub(crate) fn has(&self, level: i32, name: i32) -> bool {
+        self.number(level, name).is_some_and(|value| value != 0)
+    }
+
+    pub(crate) fn wants_credentials(&self) -> bool {
+        self.account().wants_credentials == Some(true)
+    }
+
+    pub(crate) fn want_credentials(&self, wants: bool) {
+        self.account().wants_credentials = Some(wants);
+    }
+
+    /// `SO_PEERCRED`. A service on `rt` seems to be root's.
+    pub(crate) fn peer_identity(&self) -> Identity {
+        let stranger = if self.inner.unix_peer().is_some() && self.is_stream() { 0 } else { u32::MAX };
+        self.account().peer.unwrap_or([0, stranger, stranger])
+    }
+
+    /// `owner` has made it one of a pair, or has it listen.
+    pub(crate) fn set_peer_identity(&self, owner: Identity) {
+        self.account().peer = self.is_unix().then_some(owner);
+    }
+
+    /// Whether a stock program holds the Unix socket at `address`.
+    pub(crate) fn finds_program_at(&self, address: &Address) -> bool {
+        self.inner.unix_socket_at(address).is_ok_and(|number| self.in_transit.find(number).is_some())
+    }
+
+    pub(crate) fn connect(&self, address: &Address, owner: Identity) -> Result<()> {
+        let is_unix_stream = self.is_unix() && self.inner.kind() == Kind::Stream;
+        let listener = is_unix_stream.then(|| self.inner.unix_socket_at(address).ok()).flatten();
+        let find_listener = || self.in_transit.find(listener?);
+        fail_if(find_listener().is_some_and(|it| it.has_records != self.has_records), libc::EPROTOTYPE)?;
+        self.inner.connect(address)?;
+        let Some((mut listener, peer)) = find_listener().zip(self.inner.unix_peer()) else { return Ok(()) };
+        listener.unaccepted.insert(peer);
+        let listening = listener.peer;
+        drop(listener);
+        self.account().peer = listening;
+        *self.in_transit.open(peer) =
+            Account { peer: Some(owner), has_records: self.has_records, ..Account::default() };
+        Ok(())
+    }
+
+    /// It was accepted from `listener`.
+    pub(crate) fn inherit(&self, listener: &Socket) {
+        listener.account().unaccepted.remove(&self.inner.number());
+        self.options.replace(listener.options.borrow().clone());
+        self.want_credentials(listener.wants_credentials());
     }
 
     pub(crate) fn send(
         &self,
         bytes: &[u8],
         to: Option<&Address>,
-        rights: &[Rc<Description>],
+        mut envelope: Envelope,
+        enclosures: &Enclosures,
     ) -> Result<usize> {
-        let peer = self.inner.unix_peer();
-        if !rights.is_empty() && (peer.is_none() || bytes.is_empty()) {
-            return Err(Stop::Unmodelled);
+        if !self.is_unix() {
+            return Ok(self.inner.send_message(bytes, to, envelope)?);
         }
+        let receiver = to.map_or_else(|| self.inner.unix_peer(), |to| self.inner.unix_socket_at(to).ok());
+        let is_of_rt = receiver.is_some_and(|number| self.in_transit.find(number).is_none());
         if self.has_records {
             // A writable Unix socket has three quarters of its buffer free.
             fail_if(bytes.len() > self.inner.settings().send_buffer_bytes() / 2, libc::EMSGSIZE)?;
             fail_if(!self.inner.readiness().writable, libc::EAGAIN)?;
         }
-        let mut count = to.map_or_else(|| self.inner.send(bytes), |to| self.inner.send_to(bytes, to))?;
-        // Linux cuts a write to a Unix socket short only when it is full, and programs rely on that.
-        while let Some(Ok(more)) =
-            (peer.is_some() && count < bytes.len()).then(|| self.inner.send(&bytes[count..]))
-        {
-            count += more;
+        envelope.tag = self.in_transit.next_tag();
+        let count = self.inner.send_message(bytes, to, envelope)?;
+        if is_of_rt && !enclosures.rights.is_empty() || self.has_records && count == 0 {
+            return Err(Stop::Unmodelled);
         }
         let start = self.sent_bytes.replace(self.sent_bytes.get() + count as u64);
-        if let Some(peer) = peer.filter(|_| count > 0 && (self.has_records || !rights.is_empty())) {
-            let parcel = Parcel { bytes: start..self.sent_bytes.get(), rights: rights.to_vec() };
-            self.in_transit.parcels.borrow_mut().entry(peer).or_default().push_back(parcel);
+        let wants_credentials = self.wants_credentials();
+        if let Some(mut account) = receiver.and_then(|number| self.in_transit.find(number)) {
+            let is_named = wants_credentials || account.wants_credentials != Some(false);
+            let sender = enclosures.sender.or_else(|| is_named.then(&self.caller).flatten());
+            let enclosures = Enclosures { sender, ..enclosures.clone() };
+            if self.inner.kind() == Kind::Datagram {
+                account.parcels.push_back(Parcel { span: envelope.tag..envelope.tag + 1, enclosures });
+            } else if count > 0 {
+                account.append(start..self.sent_bytes.get(), enclosures);
+            }
         }
         Ok(count)
     }
 
     pub(crate) fn receive(&self, len: u64, peeks: bool) -> Result<Message> {
-        let (mut all, start) = (self.in_transit.parcels.borrow_mut(), self.received_bytes.get());
-        let parcels = all.get_mut(&self.inner.number()).filter(|parcels| !parcels.is_empty());
-        let wanted = match parcels.as_ref().map(|parcels| parcels[0].bytes.end.saturating_sub(start)) {
-            Some(to_its_end) if self.has_records || to_its_end < len => to_its_end,
-            _ => len,
-        };
-        let mut message = self.take(wanted as usize, peeks)?;
-        message.bytes.truncate(len as usize);
-        if !peeks {
-            self.received_bytes.set(start + message.full_len as u64);
-            let reached = parcels.filter(|parcels| parcels[0].bytes.start < self.received_bytes.get());
-            message.rights =
-                reached.and_then(VecDeque::pop_front).map(|parcel| parcel.rights).unwrap_or_default();
+        if !self.is_unix() {
+            return self.take(len, peeks);
         }
-        Ok(message)
+        let (start, is_datagram) = (self.received_bytes.get(), self.inner.kind() == Kind::Datagram);
+        let wanted = if is_datagram { len } else { self.account().end_of_read(start + len) - start };
+        let mut message = self.take(wanted, peeks)?;
+        message.bytes.truncate(len as usize);
+        let (tag, end) = (message.envelope.tag, start + message.full_len as u64);
+        if !peeks {
+            self.received_bytes.set(end);
+        }
+        let (enclosures, _used) =
+            self.account().unpack(if is_datagram { tag..tag + 1 } else { start..end }, peeks);
+        Ok(Message { enclosures, ..message })
     }
 
-    fn take(&self, len: usize, peeks: bool) -> Result<Message> {
-        let mut bytes = vec![0; len.min(self.inner.available_bytes().unwrap_or(0).max(1))];
+    fn take(&self, len: u64, peeks: bool) -> Result<Message> {
+        let mut bytes = vec![0; (len as usize).min(self.inner.available_bytes().unwrap_or(0).max(1))];
         let mut buffer = ReadBuf::new(&mut bytes);
-        let mut received =
-            if peeks { self.inner.peek(&mut buffer) } else { self.inner.receive(&mut buffer) }?;
-        // As in `send`.
-        while received.len > 0 && buffer.remaining() > 0 && self.inner.unix_peer().is_some() {
-            received.len = self.inner.receive(&mut buffer)?.len;
-            received.full_len += received.len;
-        }
-        bytes.truncate(received.full_len);
-        Ok(Message { bytes, full_len: received.full_len, from: received.from, rights: Vec::new() })
+        let received = if peeks { self.inner.peek(&mut buffer) } else { self.inner.receive(&mut buffer) }?;
+        bytes.truncate(received.len);
+        let (full_len, from, envelope) = (received.full_len, received.from, received.envelope);
+        Ok(Message { bytes, full_len, from, envelope, enclosures: Enclosures::default() })
     }
 }
 
 impl Drop for Socket {
     fn drop(&mut self) {
-        self.in_transit.owners.borrow_mut().remove(&self.inner.number());
-        // They may hold further sockets, so they are dropped after the borrow.
-        let _undelivered = self.in_transit.parcels.borrow_mut().remove(&self.inner.number());
+        self.in_transit.close(self.inner.number());
     }
 }
 
@@ -167,7 +218,7 @@ impl File for Socket {
     }
 
     fn status(&self) -> Result<Status> {
-        Ok(Status::anonymous(libc::S_IFSOCK))
+        Ok(Status { ino: self.inner.number(), ..Status::anonymous(libc::S_IFSOCK | 0o777) })
     }
 
     fn read(&self, len: u64) -> Result<Vec<u8>> {
@@ -175,7 +226,7 @@ impl File for Socket {
     }
 
     fn write(&self, bytes: &[u8]) -> Result<usize> {
-        self.send(bytes, None, &[])
+        self.send(bytes, None, Envelope::default(), &Enclosures::default())
     }
 
     fn unread_bytes(&self) -> Result<usize> {

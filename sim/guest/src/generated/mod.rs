@@ -3,10 +3,13 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `machine` | those that are the same for all processes |
-//! | `process` | `/proc/PID` |
+//! | `process`, `status` | `/proc/PID`; what `ps` reads there |
+//! | `net` | `/proc/PID/net` |
 
 mod machine;
+mod net;
 mod process;
+mod status;
 
 pub(crate) use machine::RELEASE;
 

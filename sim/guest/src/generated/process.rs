@@ -1,27 +1,31 @@
 //! `/proc/PID` and `/proc/PID/task/TID`.
 
+use super::net;
+use super::status::{RESIDENT_PAGES, mapped_bytes, memory_summary, stat, status};
 use crate::abi::{Mount, PAGE};
 use crate::fs::Node;
-use crate::memory::{Region, STACK_TOP};
-use crate::tasks::{System, Thread};
+use crate::memory::Region;
+use crate::tasks::{Process, System, Thread};
 use libc::{PROT_EXEC, PROT_READ, PROT_WRITE, RLIMIT_NOFILE, RLIMIT_NPROC, RLIMIT_STACK};
 use std::rc::Rc;
-
-/// The true figure depends on the host, so every process reports this one.
-const RESIDENT_PAGES: u64 = 4096;
-const TICK_NS: u64 = 10_000_000;
 
 type Entry = (&'static str, fn(&Thread) -> Node);
 
 const ENTRIES: &[Entry] = &[
     ("auxv", |thread| Node::text(&thread.process.state().program.auxiliary)),
     ("cgroup", |_| Node::text("0::/\n")),
+    ("children", |thread| {
+        let own =
+            thread.process.children().into_iter().filter(|child| child.parent_thread.get() == thread.tid());
+        Node::text(own.map(|child| format!("{} ", child.pid)).collect::<String>())
+    }),
     ("cmdline", |thread| zero_ended(&thread.process.state().program.arguments)),
     ("comm", |thread| Node::text(thread.name() + "\n")),
     ("cwd", |thread| Node::Link(thread.process.state().directory.path().unwrap_or_default())),
     ("environ", |thread| zero_ended(&thread.process.state().program.environment)),
     ("exe", |thread| Node::Link(thread.process.state().program.path.clone())),
     ("fd", |_| Node::Directory),
+    ("fdinfo", |_| Node::Directory),
     ("limits", limits),
     ("maps", |thread| Node::text(thread.space().regions().iter().map(mapping).collect::<String>())),
     ("mountinfo", |_| {
@@ -37,13 +41,29 @@ const ENTRIES: &[Entry] = &[
                 .concat(),
         )
     }),
+    ("net", |_| Node::Directory),
+    ("oom_score", |_| Node::text("0\n")),
     ("oom_score_adj", |_| Node::text("0\n")),
     ("root", |_| Node::Link("/".into())),
-    ("stat", stat),
+    ("smaps_rollup", |_| memory_summary()),
+    ("stat", |thread| stat(&thread.process, Some(thread))),
     ("statm", |thread| Node::text(format!("{} {RESIDENT_PAGES} 0 0 0 0 0\n", mapped_bytes(thread) / PAGE))),
-    ("status", status),
+    ("status", |thread| status(&thread.process, Some(thread))),
     ("task", |_| Node::Directory),
 ];
+
+type ZombieEntry = (&'static str, fn(&Process) -> Node);
+
+const ZOMBIE_ENTRIES: &[ZombieEntry] = &[
+    ("cmdline", |_| Node::text("")),
+    ("comm", |process| Node::text(format!("{}\n", process.last_name.borrow()))),
+    ("stat", |process| stat(process, None)),
+    ("status", |process| status(process, None)),
+];
+
+fn zombie(system: &System, pid: &str) -> Option<Rc<Process>> {
+    system.process(pid.parse().ok()?).ok().filter(|process| process.has_exited.get())
+}
 
 /// The thread that a path is about, and the rest of the path.
 fn subject<'a>(system: &System, parts: &'a [&'a str]) -> Option<(Rc<Thread>, &'a [&'a str])> {
@@ -53,7 +73,13 @@ fn subject<'a>(system: &System, parts: &'a [&'a str]) -> Option<(Rc<Thread>, &'a
 }
 
 pub(super) fn generate(system: &System, parts: &[&str]) -> Option<Node> {
+    if let Some(process) = zombie(system, parts.first()?) {
+        let [_, name] = parts else { return (parts.len() == 1).then_some(Node::Directory) };
+        return ZOMBIE_ENTRIES.iter().find(|(known, _)| known == name).map(|(_, make)| make(&process));
+    }
     match subject(system, parts)? {
+        (_, ["net", name]) => net::generate(system, name),
+        (thread, ["fdinfo", fd]) => descriptor_info(&thread.process, fd.parse().ok()?),
         (_, []) => Some(Node::Directory),
         (thread, [name]) => ENTRIES.iter().find(|(known, _)| known == name).map(|(_, make)| make(&thread)),
         (thread, ["fd", fd]) => {
@@ -71,8 +97,14 @@ pub(super) fn generate(system: &System, parts: &[&str]) -> Option<Node> {
 }
 
 pub(super) fn names_in(system: &System, parts: &[&str]) -> Option<Vec<String>> {
+    if zombie(system, parts.first()?).is_some() {
+        return Some(ZOMBIE_ENTRIES.iter().map(|(name, _)| (*name).to_owned()).collect());
+    }
     Some(match subject(system, parts)? {
-        (thread, ["fd"]) => thread.process.state().descriptors.iter().map(|(fd, _)| fd.to_string()).collect(),
+        (_, ["net"]) => net::names(),
+        (thread, ["fd" | "fdinfo"]) => {
+            thread.process.state().descriptors.iter().map(|(fd, _)| fd.to_string()).collect()
+        }
         (thread, ["task"]) => {
             thread.process.threads().iter().map(|thread| thread.tid().to_string()).collect()
         }
@@ -84,8 +116,11 @@ fn zero_ended(texts: &[Vec<u8>]) -> Node {
     Node::text(texts.iter().flat_map(|text| text.iter().copied().chain([0])).collect::<Vec<u8>>())
 }
 
-fn mapped_bytes(thread: &Thread) -> u64 {
-    thread.space().regions().iter().map(Region::len).sum()
+fn descriptor_info(process: &Process, fd: i32) -> Option<Node> {
+    let slot = process.state().descriptors.slot(fd).ok()?.clone();
+    let position = slot.description.file.seek(std::io::SeekFrom::Current(0)).unwrap_or(0);
+    let flags = slot.description.flags.get() | if slot.closes_on_exec { libc::O_CLOEXEC } else { 0 };
+    Some(Node::text(format!("pos:\t{position}\nflags:\t0{flags:o}\n")))
 }
 
 fn mapping(region: &Region) -> String {
@@ -97,48 +132,6 @@ fn mapping(region: &Region) -> String {
         (if region.is_shared { 's' } else { 'p' }, if ino == 0 { "00:00" } else { "08:01" });
     let Region { range, offset, .. } = region;
     format!("{:08x}-{:08x} {rights}{sharing} {offset:08x} {device} {ino} {name}\n", range.start, range.end)
-}
-
-fn state(thread: &Thread) -> &'static str {
-    match thread.system.running.get() == thread.tid() {
-        true => "R (running)",
-        false if thread.process.is_stopped.get() => "T (stopped)",
-        false => "S (sleeping)",
-    }
-}
-
-fn stat(thread: &Thread) -> Node {
-    let (process, threads) = (&thread.process, thread.process.threads().len());
-    let inherited = process.state();
-    let who = format!("{} ({}) {:.1} {}", thread.tid(), thread.name(), state(thread), process.parent.get());
-    let [used, started] = [process.cpu_ns.get(), process.started_ns].map(|ns| ns / TICK_NS);
-    let memory = format!("{} {RESIDENT_PAGES} {} 0 0 {}", mapped_bytes(thread), u64::MAX, STACK_TOP - PAGE);
-    let (group, session, rest) = (inherited.group, inherited.session, " 0".repeat(24));
-    Node::text(format!(
-        "{who} {group} {session} 0 -1 0 0 0 0 0 {used} 0 0 0 20 0 {threads} 0 {started} {memory}{rest}\n"
-    ))
-}
-
-fn status(thread: &Thread) -> Node {
-    let (process, credentials) = (&thread.process, thread.process.state().credentials.clone());
-    let ids = |[real, effective, saved]: [u32; 3]| format!("{real}\t{effective}\t{saved}\t{effective}");
-    let kib = |bytes: u64| format!("{:8} kB", bytes >> 10);
-    let rows = [
-        ("Name", thread.name()),
-        ("State", state(thread).into()),
-        ("Tgid", process.pid.to_string()),
-        ("Pid", thread.tid().to_string()),
-        ("PPid", process.parent.get().to_string()),
-        ("TracerPid", "0".into()),
-        ("Uid", ids(credentials.uids)),
-        ("Gid", ids(credentials.gids)),
-        ("VmSize", kib(mapped_bytes(thread))),
-        ("VmHWM", kib(RESIDENT_PAGES * PAGE)),
-        ("VmRSS", kib(RESIDENT_PAGES * PAGE)),
-        ("Threads", process.threads().len().to_string()),
-        ("Cpus_allowed_list", format!("0-{}", thread.system.hardware.cores - 1)),
-    ];
-    Node::text(rows.map(|(name, value)| format!("{name}:\t{value}\n")).concat())
 }
 
 fn limits(thread: &Thread) -> Node {

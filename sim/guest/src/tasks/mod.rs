@@ -4,19 +4,24 @@
 //! |---|---|
 //! | `system` | what the programs of one machine share, for one life of it |
 //! | `process`, `thread` | their state, their birth and their death |
+//! | `settings`, `pidfd` | what they can set about themselves; descriptors for processes |
 //! | `signals` | sending and taking signals |
 //! | `futex` | who waits on which word |
 //! | `schedule` | where the seed preempts and stalls threads |
 
 mod futex;
+mod pidfd;
 mod process;
 mod schedule;
+mod settings;
 mod signals;
 mod system;
 mod thread;
 
 pub(crate) use futex::FutexKey;
+pub(crate) use pidfd::PidFd;
 pub(crate) use process::{Credentials, Inherited, Process, Program};
+pub(crate) use settings::{Controls, Priorities};
 pub(crate) use signals::{Action, Disposition, SignalFd, UNBLOCKABLE};
 pub(crate) use system::{Hardware, Segment, System};
 pub(crate) use thread::{Restart, Thread};

@@ -1,12 +1,12 @@
 //! A process: what its threads share, and how it ends.
 
 use super::signals::{Action, Pending};
-use super::{System, Thread};
+use super::{Controls, System, Thread};
 use crate::abi::{OrErrno, Result, SignalInfo};
 use crate::exit::Exit;
-use crate::files::{Description, Descriptors, Directory, File};
+use crate::files::{Contests, Description, Descriptors, Directory, File};
 use crate::memory::STACK_BYTES;
-use crate::time::{ClockId, Timer};
+use crate::time::{ClockId, CpuClock, Timer};
 use crate::waiters::Waiters;
 use libc::*;
 use std::cell::{Cell, RefCell, RefMut};
@@ -39,6 +39,8 @@ pub(crate) struct Program {
 pub(crate) struct Inherited {
     pub(crate) program: Rc<Program>,
     pub(crate) descriptors: Descriptors,
+    /// Shared, as the descriptions are.
+    pub(crate) contests: Rc<Contests>,
     pub(crate) directory: Rc<Directory>,
     pub(crate) umask: u32,
     pub(crate) credentials: Credentials,
@@ -47,6 +49,7 @@ pub(crate) struct Inherited {
     pub(crate) actions: [Action; 65],
     pub(crate) group: i32,
     pub(crate) session: i32,
+    pub(crate) controls: Controls,
 }
 
 impl Inherited {
@@ -60,6 +63,7 @@ impl Inherited {
         Inherited {
             program: Rc::default(),
             descriptors: Descriptors::default(),
+            contests: Rc::default(),
             directory: Rc::new(Directory { opened_as: "/".into(), ..Directory::default() }),
             umask: 0o022,
             credentials: Credentials { uids: [uid; 3], gids: [gid; 3], groups: Vec::new() },
@@ -67,6 +71,7 @@ impl Inherited {
             actions: [Action::default(); 65],
             group: pid,
             session: pid,
+            controls: Controls::default(),
         }
     }
 }
@@ -82,14 +87,28 @@ pub(crate) struct Process {
     pub(crate) has_exited: Cell<bool>,
     /// Its parent waits in `vfork`.
     pub(crate) holds_parent: Cell<bool>,
+    /// The thread that has made or adopted it, at whose end it gets its `parent_death_signal`.
+    pub(crate) parent_thread: Cell<i32>,
     pub(crate) parent_death_signal: Cell<i32>,
+    /// What its parent gets when it ends.
+    pub(crate) exit_signal: Cell<i32>,
+    /// It adopts the orphans among its descendants.
+    pub(crate) is_subreaper: Cell<bool>,
+    pub(crate) has_executed: Cell<bool>,
+    /// The name of its first thread, once it has exited.
+    pub(crate) last_name: RefCell<String>,
+    pub(crate) exit_waiters: Waiters,
     /// What `wait` has yet to report.
     pub(crate) news: Cell<Option<SignalInfo>>,
     /// Woken by news of a child, and by a blocked signal.
     pub(crate) waiters: Waiters,
     /// POSIX timers by their ids, and below zero those of `setitimer`.
     pub(crate) timers: RefCell<BTreeMap<i32, Timer>>,
-    pub(crate) cpu_ns: Cell<u64>,
+    /// For each timer, the expirations that its latest signal stood for beside its own.
+    pub(crate) overruns: RefCell<BTreeMap<i32, i32>>,
+    pub(crate) cpu_ns: Rc<CpuClock>,
+    /// That of the children that it has waited for, and of theirs.
+    pub(crate) children_cpu_ns: Cell<u64>,
     /// When the disk was last told of stores to its mappings.
     pub(crate) announced_ns: Cell<u64>,
     /// Tells the scenario of its end.
@@ -108,11 +127,19 @@ impl Process {
             is_stopped: Cell::new(false),
             has_exited: Cell::new(false),
             holds_parent: Cell::new(false),
+            parent_thread: Cell::new(INIT),
             parent_death_signal: Cell::new(0),
+            exit_signal: Cell::new(SIGCHLD),
+            is_subreaper: Cell::new(false),
+            has_executed: Cell::new(false),
+            last_name: RefCell::default(),
+            exit_waiters: Waiters::default(),
             news: Cell::new(None),
             waiters: Waiters::default(),
             timers: RefCell::default(),
-            cpu_ns: Cell::new(0),
+            overruns: RefCell::default(),
+            cpu_ns: Rc::default(),
+            children_cpu_ns: Cell::new(0),
             announced_ns: Cell::new(0),
             on_exit: Cell::new(None),
         });
@@ -200,18 +227,14 @@ impl Process {
         if self.has_exited.replace(true) {
             return;
         }
+        self.last_name.replace(self.threads().first().map(|thread| thread.name()).unwrap_or_default());
         self.threads().iter().for_each(|thread| thread.end());
         self.close_where(|_, _| true);
         self.state().directory = Rc::default();
         self.timers.take();
         self.release_parent();
-        for orphan in self.system.processes_where(|child| child.parent.get() == self.pid) {
-            orphan.parent.set(INIT);
-            match orphan.parent_death_signal.get() {
-                _ if orphan.has_exited.get() => orphan.reap(),
-                signal => orphan.signal(SignalInfo::of_kernel(signal), None),
-            }
-        }
+        self.leave_orphans();
+        self.exit_waiters.wake();
         if !kernel::afterlife::is_dead() {
             self.system.world.record(
                 self.system.machine.number(),
@@ -226,6 +249,35 @@ impl Process {
         let _ = self.on_exit.take().map(|scenario| scenario.send(exit));
     }
 
+    pub(crate) fn has_no_parent(&self) -> bool {
+        self.parent.get() == INIT
+    }
+
+    pub(crate) fn children(&self) -> Vec<Rc<Process>> {
+        self.system.processes_where(|child| child.parent.get() == self.pid)
+    }
+
+    /// Its children go to the nearest subreaper among its ancestors.
+    fn leave_orphans(&self) {
+        let parent_of = |process: &Process| self.system.process(process.parent.get()).ok();
+        let heir = std::iter::successors(parent_of(self), |it| parent_of(it))
+            .find(|it| it.is_subreaper.get() && !it.has_exited.get())
+            .map_or(INIT, |it| it.pid);
+        for orphan in self.children() {
+            orphan.parent.set(heir);
+            orphan.exit_signal.set(SIGCHLD);
+            match orphan.news.get().filter(|_| orphan.has_exited.get()) {
+                Some(news) => orphan.tell_parent(news.code, news.value as i32),
+                None => orphan.lose_parent_thread(heir),
+            }
+        }
+    }
+
+    pub(crate) fn lose_parent_thread(&self, next: i32) {
+        self.parent_thread.set(next);
+        self.signal(SignalInfo::of_kernel(self.parent_death_signal.get()), None);
+    }
+
     /// It has ended, stopped or gone on; `code` is a `CLD_*`.
     pub(super) fn tell_parent(&self, code: i32, status: i32) {
         let news =
@@ -233,15 +285,16 @@ impl Process {
         self.news.set(Some(news));
         let parent = self.system.process(self.parent.get()).ok();
         let action = parent.as_ref().map(|parent| parent.state().actions[SIGCHLD as usize]);
-        if self.has_exited.get()
-            && action.is_none_or(|action| action.handler == SIG_IGN as u64 || action.has(SA_NOCLDWAIT))
-        {
+        let number = if self.has_exited.get() { self.exit_signal.get() } else { SIGCHLD };
+        let is_unwanted =
+            |it: Action| number == SIGCHLD && (it.handler == SIG_IGN as u64 || it.has(SA_NOCLDWAIT));
+        if self.has_exited.get() && action.is_none_or(is_unwanted) {
             self.reap();
         }
         if let Some((parent, action)) = parent.zip(action) {
             parent.waiters.wake();
             if self.has_exited.get() || !action.has(SA_NOCLDSTOP) {
-                parent.signal(news, None);
+                parent.signal(SignalInfo { number, ..news }, None);
             }
         }
     }

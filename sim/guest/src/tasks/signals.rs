@@ -46,10 +46,18 @@ impl Pending {
         self.0.borrow().iter().fold(0, |mask, signal| mask | bit(signal.number))
     }
 
+    pub(crate) fn is_full(&self) -> bool {
+        self.0.borrow().len() >= MOST_QUEUED
+    }
+
     fn add(&self, signal: SignalInfo) {
-        let queues = signal.number >= FIRST_REAL_TIME
-            && signal.code != SI_TIMER
-            && self.0.borrow().len() < MOST_QUEUED;
+        // A timer has one signal at most under way, which counts the expirations that it stands for.
+        let is_same_timer = |it: &&mut SignalInfo| it.timer().is_some() && it.timer() == signal.timer();
+        if let Some(waiting) = self.0.borrow_mut().iter_mut().find(is_same_timer) {
+            return waiting
+                .set_overruns(waiting.overruns().saturating_add(signal.overruns()).saturating_add(1));
+        }
+        let queues = (signal.number >= FIRST_REAL_TIME || signal.code == SI_TIMER) && !self.is_full();
         if queues || self.mask() & bit(signal.number) == 0 {
             self.0.borrow_mut().push(signal);
         }
@@ -62,7 +70,7 @@ impl Pending {
         pending.iter().position(|signal| signal.number == lowest).map(|index| pending.remove(index))
     }
 
-    pub(crate) fn discard(&self, number: i32) {
+    fn discard(&self, number: i32) {
         self.0.borrow_mut().retain(|signal| signal.number != number);
     }
 }
@@ -85,6 +93,12 @@ impl Process {
         if number == 0 || self.has_exited.get() {
             return;
         }
+        let undone: &[i32] = match number {
+            SIGCONT => &[SIGTSTP, SIGTTIN, SIGTTOU],
+            SIGSTOP | SIGTSTP | SIGTTIN | SIGTTOU => &[SIGCONT],
+            _ => &[],
+        };
+        undone.iter().for_each(|number| self.discard(*number));
         if number == SIGCONT && self.is_stopped.take() {
             threads.iter().for_each(|thread| thread.waker().wake());
             self.tell_parent(CLD_CONTINUED, SIGCONT);
@@ -109,8 +123,15 @@ impl Process {
         }
     }
 
+    /// Forgets a pending signal, in all threads.
+    pub(crate) fn discard(&self, number: i32) {
+        self.pending.discard(number);
+        self.threads().iter().for_each(|thread| thread.pending.discard(number));
+    }
+
     pub(crate) fn stop(&self, signal: i32) {
         if !self.is_stopped.replace(true) {
+            self.state().contests.call_off();
             self.tell_parent(CLD_STOPPED, signal);
         }
     }
@@ -126,7 +147,9 @@ impl Thread {
     }
 
     pub(crate) fn take_signal(&self, mask: u64) -> Option<SignalInfo> {
-        self.pending.take(mask).or_else(|| self.process.pending.take(mask))
+        let signal = self.pending.take(mask).or_else(|| self.process.pending.take(mask))?;
+        self.process.overruns.borrow_mut().extend(signal.timer().map(|id| (id, signal.overruns())));
+        Some(signal)
     }
 
     pub(crate) fn set_mask(&self, mask: u64) -> u64 {
@@ -135,7 +158,7 @@ impl Thread {
 
     /// A signal with this thread as its sender.
     pub(crate) fn own_signal(&self, number: i32, code: i32) -> SignalInfo {
-        SignalInfo::sent(number, code, self.process.pid, self.process.owner()[0])
+        SignalInfo::sent(number, code, self.process.pid, self.process.state().credentials.uids[0])
     }
 }
 
@@ -159,10 +182,11 @@ impl File for SignalFd {
     fn read(&self, len: u64) -> Result<Vec<u8>> {
         const SIZE: usize = size_of::<signalfd_siginfo>();
         fail_if(len < SIZE as u64, EINVAL)?;
-        let encode = |SignalInfo { number, code, source, value }| {
+        let encode = |signal @ SignalInfo { number, code, source, value }| {
+            let (sender, timer) = signal.timer().map_or((source, 0), |id| (0, id));
             Record::of([number, 0, code])
-                .and(source)
-                .up_to(40)
+                .and(sender)
+                .and([0, timer, 0, signal.overruns(), 0])
                 .and([value as u32; 2])
                 .and(value)
                 .up_to(SIZE)

@@ -160,6 +160,7 @@ impl System {
             id: self.next_id(),
             flags: Cell::new(flags & !only_at_opening),
             file: Box::new(file),
+            owner: Default::default(),
         })
     }
 

@@ -1,11 +1,11 @@
 //! A thread: saved registers, and a future that runs them.
 
 use super::signals::Pending;
-use super::{FutexKey, Process, System};
+use super::{FutexKey, Priorities, Process, System};
 use crate::abi::{Registers, Result, Stop};
 use crate::host::Memory;
 use crate::memory::Space;
-use crate::time::Deadline;
+use crate::time::{CpuClock, Deadline};
 use libc::{FUTEX_OWNER_DIED, FUTEX_TID_MASK, FUTEX_WAITERS};
 use parking_lot::Mutex;
 use std::cell::{Cell, RefCell};
@@ -56,7 +56,8 @@ pub(crate) struct Thread {
     pub(crate) label: Arc<Mutex<Label>>,
     pub(crate) clear_tid_at: Cell<u64>,
     pub(crate) robust_list: Cell<u64>,
-    pub(crate) cpu_ns: Cell<u64>,
+    pub(crate) cpu_ns: Rc<CpuClock>,
+    pub(crate) priorities: Cell<Priorities>,
     /// How many of its latest calls have only yielded.
     pub(crate) yields: Cell<u32>,
     has_ended: Cell<bool>,
@@ -78,7 +79,8 @@ impl Thread {
             label: Arc::default(),
             clear_tid_at: Cell::new(0),
             robust_list: Cell::new(0),
-            cpu_ns: Cell::new(0),
+            cpu_ns: Rc::default(),
+            priorities: Cell::default(),
             yields: Cell::new(0),
             has_ended: Cell::new(false),
             waker: RefCell::new(Waker::noop().clone()),
@@ -146,8 +148,17 @@ impl Thread {
     /// Keeps the machine's processor busy.
     pub(crate) fn charge(&self, ns: u64) {
         kernel::processor::work(ns);
-        self.cpu_ns.update(|used| used.saturating_add(ns));
-        self.process.cpu_ns.update(|used| used.saturating_add(ns));
+        self.count_cpu(ns);
+    }
+
+    pub(crate) fn count_cpu(&self, ns: u64) {
+        self.cpu_ns.advance(ns);
+        self.process.cpu_ns.advance(ns);
+    }
+
+    /// The cores that it may run on, as a mask.
+    pub(crate) fn cores(&self) -> u64 {
+        u64::MAX >> (64 - self.system.hardware.cores) & !self.priorities.get().avoided_cores
     }
 
     /// Tries `attempt` until it gives something, a signal comes, or the deadline passes, which gives `None`. Before

@@ -9,17 +9,6 @@ use std::fs;
 use std::sync::Arc;
 use std::time::Duration;
 
-macro_rules! families {
-    ($($guest:ident: $($area:ident),+;)+) => {
-        $(mod $guest {
-            $(#[test]
-            fn $area() {
-                super::is_as_on_linux(stringify!($guest), stringify!($area), 2);
-            })+
-        })+
-    };
-}
-
 families! {
     paths: bad_flags, names, modes, reopening;
     descriptors: bad_arguments, only_a_path, size_limit, locks;

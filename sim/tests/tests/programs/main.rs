@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `linux` | their system calls give what Linux's give |
 //! | `files` | the same for each family of calls on files and memory, and what only a simulation shows of them |
+//! | `calls` | the same for sockets, processes, signals and timers |
 //! | `seeds` | one seed, one history; another seed, another |
 //! | `limits` | what cannot be simulated ends the run, and nothing reaches the host |
 //! | `faults` | faults by time and by state |
@@ -11,6 +12,19 @@
 
 #![allow(clippy::disallowed_methods, reason = "guests are real files")]
 
+/// A test for each area of each guest, which compares it with Linux.
+macro_rules! families {
+    ($($guest:ident: $($area:ident),+;)+) => {
+        $(mod $guest {
+            $(#[test]
+            fn $area() {
+                super::is_as_on_linux(stringify!($guest), stringify!($area), 2);
+            })+
+        })+
+    };
+}
+
+mod calls;
 mod faults;
 mod files;
 mod limits;
