@@ -256,7 +256,9 @@ jobs:
           fi
           status=0
           PATH="$tools/bin:$PATH" cargo semver-checks --all-features --baseline-rev "$baseline" \
-            -p seedstorm -p seedstorm-rt -p seedstorm-kernel -p seedstorm-check -p seedstorm-macros || status=$?
+            -p seedstorm -p seedstorm-rt -p seedstorm-kernel -p seedstorm-check -p seedstorm-macros \
+            -p seedstorm-guest -p seedstorm-plan -p seedstorm-template -p seedstorm-workloads -p seedstorm-system \
+            -p seedstorm-runner -p seedstorm-load -p seedstorm-reports || status=$?
           if [ "$status" -ne 0 ] && [ -z "$released" ]; then
             echo "::warning title=The public API has changed::See the log of this job. Nothing is released yet."
             status=0

@@ -17,7 +17,7 @@ use std::path::Path;
 use std::process::Command;
 
 /// Package, its directory, and which of our packages it may import, by their keys in the workspace's dependencies.
-const EDGES: [(&str, &str, &[&str]); 33] = [
+const EDGES: [(&str, &str, &[&str]); 34] = [
     ("check", "sim/check", &[]),
     ("seedstorm-console", "sim/console", &[]),
     ("seedstorm-template", "sim/template", &[]),
@@ -109,6 +109,7 @@ const EDGES: [(&str, &str, &[&str]); 33] = [
         ],
     ),
     ("compat", "tests/compat", &[]),
+    ("frozen", "tests/frozen", &[]),
     ("programs", "tests/programs", &ALL),
 ];
 /// What the packages at the top may import; each of them a beginning of this list.
@@ -232,17 +233,16 @@ fn loadgen_after_storm_compiles_no_dependency_again() {
 }
 
 #[test]
-fn the_released_program_is_never_edited() {
+fn the_released_programs_are_never_edited() {
     fn contents(path: &Path) -> Vec<u8> {
         let Ok(entries) = fs::read_dir(path) else { return fs::read(path).unwrap() };
         let paths: BTreeSet<_> = entries.map(|entry| entry.unwrap().path()).collect();
         paths.iter().flat_map(|path| contents(path)).collect()
     }
-    let checksum = crc32c::crc32c(&contents(&root().join("tests/compat")));
-    assert_eq!(
-        checksum, 0xFD84_D947,
-        "tests/compat is frozen: undo the change, and mend the library instead"
-    );
+    for (folder, expected) in [("tests/compat", 0xFD84_D947), ("tests/frozen", 0x825B_05BE)] {
+        let checksum = crc32c::crc32c(&contents(&root().join(folder)));
+        assert_eq!(checksum, expected, "{folder} is frozen: undo the change, and mend the product instead");
+    }
 }
 
 /// Door around the façade, and the door to use.
