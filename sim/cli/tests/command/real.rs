@@ -100,6 +100,30 @@ fn a_lost_write_fails_the_run_and_a_secret_stays_hidden() {
 }
 
 #[test]
+fn idle_clients_leave_room_for_the_final_read() {
+    // Like PostgreSQL, it takes only so many connections.
+    let server = r#"import socketserver, threading
+members, slots = [], threading.Semaphore(5)
+class Handler(socketserver.StreamRequestHandler):
+    def handle(self):
+        if not slots.acquire(blocking=False): return
+        try:
+            while line := self.rfile.readline():
+                words = [self.rfile.readline() for _ in range(2 * int(line[1:]))]
+                members.extend(words[5:])
+                found = [] if words[5:] else members[:]
+                self.wfile.write(b"*%d\r\n:" % len(found) + b":".join(found) if found else b"*0\r\n")
+        finally: slots.release()
+socketserver.ThreadingTCPServer.request_queue_size = 1024
+socketserver.ThreadingTCPServer(("", 6379), Handler).serve_forever()"#;
+    let file = "machine = [{ name = 'db', command = ['python3', 'server.py'] }]\n\
+                workload = { kind = 'set', protocol = 'resp' }";
+    let sandbox = Sandbox::new();
+    sandbox.write("server.py", server);
+    sandbox.passes(file, &["at 200ms pause db for 500ms"]);
+}
+
+#[test]
 fn a_link_is_cut_or_slow_between_the_machines_that_are_named() {
     // The first peer numbers its datagrams, and the others print which have come, and whether they took long.
     let script = r#"import itertools, socket, sys, time

@@ -1,6 +1,6 @@
 //! A client's connection and its values, and what the steps of a request come to.
 
-use super::{Run, Target};
+use super::{Client, Run, Target};
 use crate::protocol::{Connection, Failure, Reply};
 use crate::reply::{brief, decode_base64, select, text, truth};
 use crate::request::Step;
@@ -18,6 +18,13 @@ pub(super) struct Session {
     pub(super) last_reply: String,
     /// Operations in a row that no machine has served.
     pub(super) setbacks: u32,
+}
+
+impl Client {
+    /// Closes its connection. Its next operation opens another to the same machine.
+    pub fn hang_up(&mut self) {
+        self.session.connection = None;
+    }
 }
 
 impl Session {
