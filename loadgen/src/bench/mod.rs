@@ -256,8 +256,9 @@ impl Bench {
 fn each_cpu_second(report: &LoadReport) -> Option<f64> {
     let step = report.steps.last()?;
     let end = SETTLE_SECONDS + step.duration_seconds;
-    let is_within =
-        |second: &&LoadSecond| second.at_seconds > SETTLE_SECONDS && second.at_seconds + 1.0 <= end;
+    let is_within = |second: &&LoadSecond| {
+        !second.warm_up && second.at_seconds > SETTLE_SECONDS && second.at_seconds + 1.0 <= end
+    };
     let answered: Vec<f64> = report.seconds.iter().filter(is_within).map(|second| second.ok as f64).collect();
     let mean = answered.iter().sum::<f64>() / answered.len() as f64;
     (step.client_cpus > 0.0 && mean.is_finite()).then(|| mean / step.client_cpus)

@@ -3,7 +3,7 @@
 //! Only valid steps count: where the generator gave up before the cluster did, the knee has no upper bound.
 
 use crate::format::{plural, rate};
-use crate::model::{Knee, KneeRule, LoadReport};
+use crate::model::{Knee, KneeRule, LoadReport, LoadStep};
 use crate::repeats::{Passes, at_rate, highest_passing, valid};
 
 /// Share of the arrivals that must succeed.
@@ -40,7 +40,7 @@ impl Knee {
 pub fn knees(load: &LoadReport) -> Vec<Knee> {
     let found = [
         (KneeRule::Slo, threshold(load, |step| step.carried)),
-        (KneeRule::Goodput, threshold(load, |step| step.ok as f64 >= GOODPUT * step.offered as f64)),
+        (KneeRule::Goodput, threshold(load, has_goodput)),
         (KneeRule::Kneedle, kneedle(&p99_curve(load)).map_or([None; 3], |rates| rates.map(Some))),
     ];
     let knees = found.into_iter().map(|(rule, [low_rps, rps, high_rps])| {
@@ -48,6 +48,13 @@ pub fn knees(load: &LoadReport) -> Vec<Knee> {
         Knee { rule, rps, low_rps, high_rps, repeats }
     });
     knees.collect()
+}
+
+/// Successes that came at a lower rate do not make up for the one that was offered.
+fn has_goodput(step: &LoadStep) -> bool {
+    // A rate and a time need not make a whole number of arrivals.
+    let has_the_rate = (step.ok + 1) as f64 >= GOODPUT * step.target_rps * step.duration_seconds;
+    step.ok as f64 >= GOODPUT * step.offered as f64 && (step.carried || has_the_rate)
 }
 
 /// The rates that have a valid step, ascending.
@@ -96,7 +103,7 @@ fn kneedle(curve: &[(f64, f64)]) -> Option<[f64; 3]> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{LatencySummary, LoadStep, Report, Validity};
+    use crate::model::{LatencySummary, Report, Validity};
     use crate::terminal::{Options, screen};
 
     /// Steps of 1,000 arrivals as (rate, p99 in ms, successes); they are carried below 10 ms.
@@ -110,6 +117,15 @@ mod tests {
             ..LoadStep::default()
         });
         LoadReport { steps: steps.collect(), ..LoadReport::default() }
+    }
+
+    #[test]
+    fn late_successes_are_no_goodput() {
+        let mut load = load(&[(100.0, 2, 1_000), (200.0, 20, 1_000), (300.0, 900, 1_000)]);
+        for step in &mut load.steps {
+            step.duration_seconds = 1_000.0 / step.target_rps.min(200.0);
+        }
+        assert_eq!(knees(&load)[1].text(), "200/s, interval 200 to 300/s (1 valid step)");
     }
 
     #[test]

@@ -13,6 +13,7 @@ pub(super) fn merge(shards: &[Vec<StepBreakdown>]) -> Option<Vec<StepBreakdown>>
 
 fn step(parts: &[&StepBreakdown]) -> Option<StepBreakdown> {
     let mut all = StepBreakdown::default();
+    all.offered_seconds = parts.iter().filter_map(|part| part.offered_seconds).reduce(f64::max);
     let rows = || parts.iter().flat_map(|part| &part.requests);
     for row in rows() {
         if all.requests.iter().all(|known| known.name != row.name) {

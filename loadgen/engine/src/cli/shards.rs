@@ -160,7 +160,7 @@ fn step(parts: &[&LoadStep]) -> Option<LoadStep> {
     let missed: Vec<String> = missed.map(of_shard).collect();
     Some(LoadStep {
         target_rps: parts[0].target_rps,
-        duration_seconds: parts[0].duration_seconds,
+        duration_seconds: parts.iter().map(|part| part.duration_seconds).fold(0.0, f64::max),
         offered: sum(|part| part.offered),
         sent: sum(|part| part.sent),
         sent_on_time: sum(|part| part.sent_on_time),
@@ -275,6 +275,13 @@ mod tests {
         assert_eq!((step.carried, step.missed.as_deref()), (false, Some("shard 2: too slow")));
         let step = merged(part("2/2", &[1], late));
         assert_eq!((step.carried, step.validity), (false, Validity::Invalid("shard 2: late".to_owned())));
+    }
+
+    #[test]
+    fn the_successes_of_all_took_as_long_as_those_of_the_last() {
+        let took = |shard, seconds: f64| part(shard, &[1], |step| step.duration_seconds = seconds);
+        let report = merge(vec![took("1/2", 10.0), took("2/2", 15.0)]).expect("both shards");
+        assert_eq!(report.load.expect("a load").steps[0].duration_seconds, 15.0);
     }
 
     #[test]

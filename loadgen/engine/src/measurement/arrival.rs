@@ -185,6 +185,7 @@ impl<'a> Arrival<'a> {
         let answer = Answered { partition, due, end, ok: outcome.result.is_ok() };
         self.took.intended += answer.latency();
         self.took.service += end.saturating_duration_since(sent);
+        self.took.end = Some(end);
         if is_first {
             self.took.first_byte = Some(outcome.first_byte.unwrap_or(end).saturating_duration_since(sent));
         }

@@ -8,6 +8,7 @@
 //! | `recorder`, `tally` | what came of all of them |
 //! | `rows` | the names under which requests are counted |
 //! | `probe`, `cpu` | how the generator itself was doing |
+//! | `throughput` | how fast the target completed the arrivals, and whether it kept up: pure |
 //! | `slo` | what users are promised: pure |
 //! | `step` | may a step's figures be used, and did the target sustain it: pure |
 
@@ -21,6 +22,7 @@ mod rows;
 mod slo;
 pub mod step;
 mod tally;
+mod throughput;
 
 pub use arrival::Arrival;
 pub(crate) use arrival::{Extent, Outcome, Told};
@@ -31,3 +33,4 @@ pub(crate) use rows::Kind;
 pub use slo::Slo;
 pub(crate) use slo::{Measured, breach};
 pub(crate) use tally::{RequestTally, SeriesTally, StepTally, VALUES, values};
+pub(crate) use throughput::Window;

@@ -111,9 +111,8 @@ impl Limit {
     fn measure(&self, Measured { offered, ok, latencies }: &Measured<'_>) -> Option<f64> {
         match self.percentile {
             None => (*offered > 0).then(|| offered.saturating_sub(*ok) as f64 / *offered as f64),
-            Some(percentile) => {
-                (!latencies.is_empty()).then(|| latencies.value_at_percentile(percentile) as f64)
-            }
+            // How quickly something fails says nothing about how long it takes.
+            Some(percentile) => (*ok > 0).then(|| latencies.value_at_percentile(percentile) as f64),
         }
     }
 }
@@ -128,7 +127,8 @@ pub(crate) fn breach(result: &LimitResult) -> Option<String> {
     let figure =
         text.rsplit_once('<').and_then(|(left, _)| left.rsplit(':').next()).unwrap_or_default().trim();
     (!result.held).then(|| match result.found {
-        None => format!("nothing to measure (limit `{text}`)"),
+        None if result.is_share => format!("nothing to measure (limit `{text}`)"),
+        None => format!("nothing to measure without a success (limit `{text}`)"),
         Some(share) if result.is_share => format!("{:.3} % errors (limit `{text}`)", share * 100.0),
         Some(us) => format!("intended {figure} is {:.1} ms (limit `{text}`)", us / 1e3),
     })
@@ -150,7 +150,8 @@ impl Slo {
                 above.map_or(intended.max_us, |point| point.1) as f64
             }
         };
-        self.of_all().filter_map(|limit| breach(&limit.result(Some(found(limit))))).collect()
+        let measured = |limit: &Limit| (ok > 0 || limit.percentile.is_none()).then(|| found(limit));
+        self.of_all().filter_map(|limit| breach(&limit.result(measured(limit)))).collect()
     }
 
     /// How each limit fared. `request` gives what came of the requests of a name.
@@ -236,7 +237,19 @@ mod tests {
         );
         let slo: Slo = "max<1s".parse().expect("a limit");
         assert_eq!(slo.to_string(), "no errors, max<1s");
-        assert!(!slo.limits_errors() && slo.breaches(1, 0, &latency(1)).is_empty());
+        assert!(!slo.limits_errors() && slo.breaches(2, 1, &latency(1)).is_empty());
+    }
+
+    #[test]
+    fn a_latency_limit_needs_a_success() {
+        let (slo, mut seen) = ("p95<2s,pay:p95<2s".parse::<Slo>().expect("limits"), latencies());
+        record(&mut seen, Duration::from_millis(1));
+        for (ok, found) in [(0, None), (1, Some(1_000.0))] {
+            let measured = || Measured { offered: 9, ok, latencies: &seen };
+            let results = slo.results(&measured(), |_| Some(measured()));
+            assert_eq!(Vec::from_iter(results.iter().map(|it| (it.found, it.held))), [(found, ok > 0); 2]);
+            assert_eq!(slo.breaches(9, ok, &summary(&seen)).is_empty(), ok > 0);
+        }
     }
 
     #[test]
@@ -251,7 +264,7 @@ mod tests {
             [
                 "intended p97.5 is 98.0 ms (limit `GET /a?b=1,2:p97.5<50ms`)",
                 "2.000 % errors (limit `pay:errors<1%`)",
-                "nothing to measure (limit `gone:max<1s`)"
+                "nothing to measure without a success (limit `gone:max<1s`)"
             ]
         );
         assert!(!slo.limits_errors() && slo.limits_errors_of("pay") && slo.overall().is_empty());

@@ -76,6 +76,8 @@ pub fn judge(facts: &StepFacts) -> Verdict {
 pub(crate) struct Findings {
     /// Each limit that was broken.
     pub(crate) breaches: Vec<String>,
+    /// The rate at which the target completed arrivals, if its backlog was growing.
+    pub(crate) behind_at_rps: Option<f64>,
     /// Failures of requests that have an error limit of their own.
     pub(crate) limited_failures: u64,
     /// Arrivals for which the generator had no socket.
@@ -165,6 +167,9 @@ fn target_miss(facts: &StepFacts, findings: Findings) -> Option<String> {
             share(facts.sent_on_time, facts.offered)
         ));
     }
+    if let Some(rps) = findings.behind_at_rps {
+        reasons.push(format!("the target completed only {rps:.1}/s, so its backlog kept growing"));
+    }
     if facts.ok + findings.limited_failures < facts.offered && !facts.slo.limits_errors() {
         let failed = facts.offered - facts.ok;
         let why = facts
@@ -224,6 +229,13 @@ mod tests {
             }
             _ => false,
         }
+    }
+
+    #[test]
+    fn a_target_that_answers_everything_ever_later_has_missed_the_step() {
+        let verdict = judge_with(&good(), Findings { behind_at_rps: Some(200.0), ..Findings::default() });
+        let reason = "the target completed only 200.0/s, so its backlog kept growing";
+        assert_eq!((verdict.carried, verdict.missed.as_deref()), (false, Some(reason)));
     }
 
     #[test]

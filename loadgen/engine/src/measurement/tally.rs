@@ -1,6 +1,7 @@
 //! Counts and latencies of a step, a second, a request and a series. Pure.
 
 use super::latency::{Latencies, Waits, add, latencies};
+use super::throughput::Completions;
 use crate::connection::Failure;
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicU64;
@@ -17,6 +18,7 @@ pub(crate) struct StepTally {
     pub(crate) service: Waits,
     pub(crate) queue: Latencies,
     pub(crate) first_byte: Latencies,
+    pub(crate) completions: Completions,
     /// By row, as far as any was sent.
     pub(crate) requests: Vec<RequestTally>,
 }
@@ -33,6 +35,7 @@ impl Default for StepTally {
             service: Waits::default(),
             queue: latencies(),
             first_byte: latencies(),
+            completions: Completions::default(),
             requests: Vec::new(),
         }
     }
@@ -56,6 +59,7 @@ impl StepTally {
         self.service.add(&other.service);
         add(&mut self.queue, &other.queue);
         add(&mut self.first_byte, &other.first_byte);
+        self.completions.add(other.completions);
         for (row, one) in other.requests.into_iter().enumerate() {
             let all = self.request(row);
             all.sent += one.sent;

@@ -4,7 +4,7 @@ use crate::connection::Failure;
 use crate::generator::Paced;
 use crate::measurement::latency::{Latencies, summary, to_text};
 use crate::measurement::step::{Findings, StepFacts, judge_with};
-use crate::measurement::{Measured, RequestTally, StepTally, breach};
+use crate::measurement::{Measured, RequestTally, StepTally, Window, breach};
 use crate::options::Plan;
 use crate::os;
 use reports::histograms::ExactLatencies;
@@ -16,6 +16,8 @@ use std::time::Duration;
 pub(super) struct Surroundings {
     /// 0 for a closed loop.
     pub(super) rate: f64,
+    pub(super) window: Window,
+    /// How much of the window has passed.
     pub(super) measured: Duration,
     /// Of the rows.
     pub(super) names: Vec<String>,
@@ -36,12 +38,14 @@ pub(super) fn conclude_step(
 ) -> (LoadStep, StepBreakdown) {
     tally.requests.resize_with(around.names.len(), RequestTally::default);
     let (intended, service) = (tally.intended.counted(), tally.service.counted());
-    let breakdown = breakdown(
+    let throughput = tally.completions.throughput(&around.window, tally.ok, around.measured);
+    let mut breakdown = breakdown(
         plan,
         &around.names,
         &tally,
         &Measured { offered: paced.offered, ok: tally.ok, latencies: &intended },
     );
+    breakdown.offered_seconds = Some(around.measured.as_secs_f64());
     let exact = || ExactLatencies {
         intended: to_text(&intended),
         service: to_text(&service),
@@ -54,7 +58,7 @@ pub(super) fn conclude_step(
     failures.insert(Failure::NeverSent, paced.offered.saturating_sub(paced.shed + tally.sent));
     let mut step = LoadStep {
         target_rps: around.rate,
-        duration_seconds: around.measured.as_secs_f64(),
+        duration_seconds: throughput.seconds,
         offered: paced.offered,
         sent: tally.sent,
         // A closed loop has no schedule to be late for.
@@ -74,6 +78,7 @@ pub(super) fn conclude_step(
     let limited = breakdown.requests.iter().filter(|request| plan.slo.limits_errors_of(&request.name));
     let findings = Findings {
         breaches: breakdown.limits.iter().filter_map(breach).collect(),
+        behind_at_rps: throughput.has_fallen_behind.then(|| step.ok as f64 / throughput.seconds),
         limited_failures: limited.map(|request| request.sent.saturating_sub(request.ok)).sum(),
         out_of_sockets: failures.get(&Failure::OutOfSockets).copied().unwrap_or_default(),
         users_wanted: (around.users < plan.users).then_some(plan.users),

@@ -6,9 +6,9 @@ use super::{Hooks, limits};
 use crate::LoadError;
 use crate::generator::{Emission, Executor, Order, Source};
 use crate::live::progress::{Interval, Progress};
-use crate::measurement::Recorder;
 use crate::measurement::cpu::Snapshot;
 use crate::measurement::latency::summary;
+use crate::measurement::{Recorder, Window};
 use crate::options::Plan;
 use crate::schedule::Schedule;
 use reports::model::{LoadResults, LoadSecond, LoadStep, StepBreakdown, Validity};
@@ -115,6 +115,9 @@ impl<'a> Load<'a> {
     ) -> Result<Option<(LoadStep, StepBreakdown)>, LoadError> {
         let start = self.start_of(number, schedule);
         self.measured = start + schedule.settle()..start + schedule.length();
+        let is_closed_loop = self.plan.options.concurrency.is_some();
+        let window = Window { time: self.measured.clone(), is_closed_loop };
+        self.recorder.open_step(&window);
         self.emission.is_cut_short.store(false, Ordering::Relaxed);
         self.source.begin(Order { step: number, schedule: schedule.clone(), start })?;
         self.watch_until(self.measured.start)?;
@@ -136,6 +139,7 @@ impl<'a> Load<'a> {
         let stolen = || after.as_ref()?.stolen_since(before.as_ref()?);
         let surroundings = Surroundings {
             rate,
+            window,
             measured,
             names: self.recorder.rows.names(),
             users: self.executor.users(),

@@ -145,7 +145,8 @@ fn each_request_has_its_row_and_its_limits_in_every_output() {
     let finished = run(&server, steps, &["--slo", "p97.5<1h,checkout:errors<50%"]);
     let limits: Vec<_> =
         finished.breakdown.limits.iter().map(|limit| (limit.text.as_str(), limit.held)).collect();
-    assert_eq!(limits, [("p97.5<1h", true), ("checkout:errors<50%", false), ("GET /login:p95<1h", true)]);
+    // No arrival has succeeded, though its first request has.
+    assert_eq!(limits, [("p97.5<1h", false), ("checkout:errors<50%", false), ("GET /login:p95<1h", true)]);
     let step = &finished.load.steps[0];
     let missed = step.missed.as_deref().unwrap_or_default();
     // Its failures have a limit of their own, so they are not held against the step twice.

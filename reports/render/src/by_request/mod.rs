@@ -105,7 +105,7 @@ impl<'a> StepView<'a> {
         let LoadStep { offered, ok, intended, .. } = self.step;
         let result = |limit: &SloLimit| {
             let is_share = limit.figure == SloFigure::Errors;
-            let is_measured = if is_share { *offered > 0 } else { *ok > 0 || intended.count > 0 };
+            let is_measured = if is_share { *offered > 0 } else { *ok > 0 };
             let found = is_measured.then(|| limit.figure.of(*offered, *ok, intended));
             let held = found.is_some_and(|found| found < limit.below);
             LimitResult { text: limit.text.clone(), request: None, is_share, below: limit.below, found, held }

@@ -35,6 +35,9 @@ pub struct StepBreakdown {
     /// and its `target_rps` is 0.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub concurrency: Option<u64>,
+    /// For how long arrivals were offered in the measured part. Their successes may have taken longer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub offered_seconds: Option<f64>,
 }
 
 /// The requests of one name in the measured part of a step.

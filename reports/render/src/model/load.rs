@@ -100,7 +100,7 @@ pub struct LoadFault {
 pub struct LoadStep {
     /// Rate asked for; 0 for a closed loop.
     pub target_rps: f64,
-    /// Length of the measured part.
+    /// The time that `ok` stands for: the length of the measured part, or more if successes came at a lower rate.
     pub duration_seconds: f64,
     /// Arrivals due in the measured part.
     pub offered: u64,

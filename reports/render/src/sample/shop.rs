@@ -74,7 +74,7 @@ fn sustained() -> (Report, Vec<StepBreakdown>) {
         request("checkout", 30, 1_500),
     ];
     let limits = vec![limit("p95<50ms", 50_000.0, 1_900.0), limit("checkout:p95<200ms", 200_000.0, 3_400.0)];
-    (super::bare::load(), vec![StepBreakdown { requests, limits, concurrency: None }])
+    (super::bare::load(), vec![StepBreakdown { requests, limits, ..StepBreakdown::default() }])
 }
 
 fn latencies(count: u64, p50_us: u64) -> LatencySummary {

@@ -9,6 +9,7 @@ use super::latency::record;
 use super::rows::{Kind, Rows};
 use super::step::ON_TIME;
 use super::tally::{SecondTally, SeriesTally, StepTally, values};
+use super::throughput::Window;
 use crate::connection::Failure;
 use crate::faults::{Answered, FaultLog};
 use crate::schedule::Ticket;
@@ -28,6 +29,8 @@ pub(super) struct Took {
     pub(super) service: Duration,
     /// Of the first request.
     pub(super) first_byte: Option<Duration>,
+    /// When the last request was over.
+    pub(super) end: Option<Instant>,
 }
 
 /// A latency on its way into the histograms.
@@ -39,12 +42,22 @@ enum Gathered {
 
 #[derive(Default)]
 struct Shard {
+    /// Of the step under way.
+    window: Option<Window>,
     step: StepTally,
     second: SecondTally,
     gathered: Vec<Gathered>,
 }
 
 impl Shard {
+    /// An arrival of the step under way has succeeded.
+    fn completed(&mut self, due: Instant, took: Took) {
+        let Some(window) = &self.window else { return };
+        // A flow's pauses hold up a closed loop, but are no backlog in an open one.
+        let end = took.end.filter(|_| window.is_closed_loop).unwrap_or(due + took.intended);
+        self.step.completions.record(window, due..end);
+    }
+
     /// Enters what was gathered into the histograms.
     fn enter(&mut self) {
         for latency in self.gathered.drain(..) {
@@ -100,6 +113,11 @@ impl Recorder {
             rows: Rows::new(kinds),
             faults,
         }
+    }
+
+    /// A step begins, before any of its tickets is made.
+    pub(crate) fn open_step(&self, window: &Window) {
+        self.shards.iter().for_each(|shard| shard.lock().window = Some(window.clone()));
     }
 
     /// A user begins with the ticket. `waited` is true when it had been free before the ticket came.
@@ -176,6 +194,9 @@ impl Recorder {
             } else {
                 shard.second.ok += 1;
                 shard.step.ok += u64::from(counts);
+                if !self.is_closed(ticket) {
+                    shard.completed(ticket.due, took);
+                }
             }
             let took = Took { first_byte: took.first_byte.filter(|_| result.is_ok()), ..took };
             shard.gathered.push(Gathered::Arrival { took, is_certain: is_certain(result), counts });

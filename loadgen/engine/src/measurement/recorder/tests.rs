@@ -104,6 +104,22 @@ fn an_arrival_takes_as_long_as_its_requests_without_the_pauses() {
 }
 
 #[test]
+fn the_pauses_of_a_flow_lower_the_rate_of_a_closed_loop_only() {
+    for (is_closed_loop, seconds) in [(true, 2.0), (false, 1.0)] {
+        let (recorder, due) = (recorder(1, &["a"]), Instant::now());
+        let window = Window { time: due..due + 1_000 * MS, is_closed_loop };
+        recorder.open_step(&window);
+        let mut arrival = Arrival::new(&recorder, ticket(0, true, due), true);
+        for sent in [due, due + 1_999 * MS] {
+            arrival.send(0);
+            arrival.answered(0, &outcome(sent, MS, Ok(())));
+        }
+        arrival.end();
+        assert_eq!(recorder.close_step().completions.throughput(&window, 1, 1_000 * MS).seconds, seconds);
+    }
+}
+
+#[test]
 fn the_settle_window_and_closed_steps_stay_out_of_a_step() {
     let (recorder, now) = (recorder(1, &["a"]), Instant::now());
     serve(&recorder, ticket(0, false, now), 0, MS, Ok(()));

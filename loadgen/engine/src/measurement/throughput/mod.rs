@@ -1,0 +1,142 @@
+//! How fast the target completed a step's arrivals, and whether it kept up with them. Pure.
+//!
+//! A target that is offered too much may still answer everything, only later and later. One that is merely slow also
+//! answers after the end, but no later than it did at the beginning.
+
+use std::ops::Range;
+use std::time::{Duration, Instant};
+
+/// Share by which completing the arrivals may take longer than offering them did.
+const TOLERANCE: f64 = 0.01;
+/// A smaller change of the mean latency may be the scheduler's doing.
+const LEAST_CHANGE_SECONDS: f64 = 0.05;
+/// Standard errors by which two mean latencies must differ.
+const SIGNIFICANT: f64 = 3.0;
+/// One arrival more or less is a matter of where the step happens to end.
+const LEAST_BACKLOG: f64 = 2.0;
+
+/// The measured part of a step, as it was planned.
+#[derive(Clone, Debug)]
+pub(crate) struct Window {
+    pub(crate) time: Range<Instant>,
+    pub(crate) is_closed_loop: bool,
+}
+
+/// When the successes of a step ended.
+#[derive(Default)]
+pub(crate) struct Completions {
+    /// Those that ended within the window, arrivals of the warm-up among them.
+    within: u64,
+    /// From the first end of a measured arrival to the last.
+    ends: Option<Range<Instant>>,
+    /// Of the arrivals that were due in the first quarter of the window, and in the last.
+    early: Moments,
+    late: Moments,
+    /// An arrival of the first quarter was still waiting at the end of the window.
+    has_starved: bool,
+}
+
+/// What a step's successes amount to.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Throughput {
+    /// The time that they stand for: the measured time, or more if they came at a lower rate.
+    pub(crate) seconds: f64,
+    /// The target's backlog was growing.
+    pub(crate) has_fallen_behind: bool,
+}
+
+impl Completions {
+    /// Adds a success that lasted from its due time to its end.
+    pub(crate) fn record(&mut self, Window { time: window, .. }: &Window, lasted: Range<Instant>) {
+        let Range { start: due, end } = lasted;
+        self.within += u64::from(window.contains(&end));
+        if due < window.start {
+            return;
+        }
+        self.cover(end..end);
+        let (quarter, latency) = ((window.end - window.start) / 4, end.saturating_duration_since(due));
+        if due < window.start + quarter {
+            self.early.add(Moments::of(latency));
+            self.has_starved |= end >= window.end;
+        } else if due + quarter >= window.end {
+            self.late.add(Moments::of(latency));
+        }
+    }
+
+    pub(super) fn add(&mut self, other: Self) {
+        self.within += other.within;
+        other.ends.into_iter().for_each(|ends| self.cover(ends));
+        self.early.add(other.early);
+        self.late.add(other.late);
+        self.has_starved |= other.has_starved;
+    }
+
+    fn cover(&mut self, more: Range<Instant>) {
+        let known = self.ends.take().unwrap_or(more.clone());
+        self.ends = Some(known.start.min(more.start)..known.end.max(more.end));
+    }
+
+    /// Of `ok` measured successes. `measured` is shorter than the window if the step was cut short.
+    ///
+    /// The target has shown two rates: that within the window, which a long latency lowers, and that up to the last
+    /// success, which one straggler lowers. It is credited with the higher.
+    pub(crate) fn throughput(&self, window: &Window, ok: u64, measured: Duration) -> Throughput {
+        let (is_whole, measured) = (window.time.start + measured >= window.time.end, measured.as_secs_f64());
+        let until_the_last = self.ends.as_ref().map_or(0.0, |ends| {
+            // Users that start together may also end together.
+            let from = if window.is_closed_loop { window.time.start } else { ends.start };
+            ends.end.saturating_duration_since(from).as_secs_f64()
+        });
+        let seconds = match self.within {
+            1.. if is_whole => until_the_last.min(measured * ok as f64 / self.within as f64),
+            _ => until_the_last,
+        };
+        if seconds <= measured * (1.0 + TOLERANCE) {
+            return Throughput { seconds: measured, has_fallen_behind: false };
+        }
+        let has_backlog = !window.is_closed_loop && ok as f64 * (1.0 - measured / seconds) >= LEAST_BACKLOG;
+        Throughput { seconds, has_fallen_behind: has_backlog && self.shows_a_growing_queue(measured) }
+    }
+
+    /// Later arrivals wait longer, or earlier ones if the target serves the newest first.
+    fn shows_a_growing_queue(&self, measured_seconds: f64) -> bool {
+        let Some(((early, early_error), (late, late_error))) = self.early.mean().zip(self.late.mean()) else {
+            return false;
+        };
+        // The middles of the two quarters lie three quarters apart.
+        let tolerated = (TOLERANCE * measured_seconds * 0.75).max(LEAST_CHANGE_SECONDS);
+        let least = tolerated.max(SIGNIFICANT * early_error.hypot(late_error));
+        late - early > least || self.has_starved && early - late > least
+    }
+}
+
+/// Of latencies in seconds.
+#[derive(Clone, Copy, Default)]
+struct Moments {
+    count: f64,
+    sum: f64,
+    squares: f64,
+}
+
+impl Moments {
+    fn of(latency: Duration) -> Self {
+        let seconds = latency.as_secs_f64();
+        Self { count: 1.0, sum: seconds, squares: seconds * seconds }
+    }
+
+    fn add(&mut self, other: Self) {
+        self.count += other.count;
+        self.sum += other.sum;
+        self.squares += other.squares;
+    }
+
+    /// With its standard error.
+    fn mean(self) -> Option<(f64, f64)> {
+        let mean = (self.count > 0.0).then(|| self.sum / self.count)?;
+        let variance = (self.squares / self.count - mean * mean).max(0.0);
+        Some((mean, (variance / self.count).sqrt()))
+    }
+}
+
+#[cfg(test)]
+mod tests;
