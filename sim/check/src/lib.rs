@@ -52,6 +52,7 @@ pub mod liveness;
 pub mod observation;
 pub mod oracle;
 pub mod raft;
+pub mod reply;
 pub mod rollback;
 pub mod ruin;
 pub mod tally;

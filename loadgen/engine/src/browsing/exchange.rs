@@ -1,6 +1,6 @@
 //! A request with its redirects, and its entry in the results.
 
-use super::{Jar, Message, Router};
+use super::{Jar, Message, Reader, Router};
 use crate::connection::{Answer, Connections, Failure};
 use crate::measurement::{Arrival, Outcome};
 use std::fmt;
@@ -66,7 +66,9 @@ pub(crate) struct Exchange<'a, 'u> {
 /// The end of a chain of redirects.
 pub(crate) struct Fetched {
     pub(crate) answer: Result<Answer, Refusal>,
-    pub(crate) was_redirected: bool,
+    /// The status of the first redirect to something else, such as a result or a login page. What follows it is no
+    /// answer to the request itself.
+    pub(crate) diverted_by: Option<u16>,
 }
 
 impl<'a> Exchange<'a, '_> {
@@ -78,7 +80,7 @@ impl<'a> Exchange<'a, '_> {
         redirects: Redirects,
         now: Instant,
     ) -> Fetched {
-        let mut followed = 0;
+        let (mut followed, mut diverted_by) = (0, None);
         let answer = loop {
             let bytes = message.bytes(self.jar);
             let answer = match self.connections.ask(&message.address.target, &bytes, now).await {
@@ -89,39 +91,48 @@ impl<'a> Exchange<'a, '_> {
                 break Ok(answer);
             };
             followed += 1;
+            let asked = message.path.clone();
             let next = match followed {
                 ..=REDIRECTS_MAX => self.redirect(message, &answer, &location, redirects),
                 _ => Err(format!("more than {REDIRECTS_MAX} redirects")),
             };
+            if !matches!(answer.status, 307 | 308) || resource(&asked) != resource(&message.path) {
+                diverted_by.get_or_insert(answer.status);
+            }
             if let Err(reason) = next {
                 break Err(Refusal::new(Failure::Status(answer.status), reason));
             }
         };
-        Fetched { answer, was_redirected: followed > 0 }
+        Fetched { answer, diverted_by }
     }
 
     /// Sends a request of an arrival, checks its answer, and records what came of it. `message` is an error if it could
-    /// not be made.
+    /// not be made. Without a `reader`, nobody asks whether it took effect.
     pub(crate) async fn serve(
         &mut self,
         (arrival, kind): (&mut Arrival<'_>, usize),
         message: Result<Message<'a>, Refusal>,
-        redirects: Redirects,
+        (redirects, reader): (Redirects, Option<&Reader>),
         check: impl FnOnce(&Message<'a>, &Answer, &mut Jar) -> Result<(), Refusal>,
     ) -> Result<(), Failure> {
         let sent = arrival.send(kind);
         let mut outcome = Outcome::after(sent);
         let result = match message {
             Ok(mut message) => {
-                let Fetched { answer, was_redirected } = self.fetch(&mut message, redirects, sent).await;
+                let fetched = self.fetch(&mut message, redirects, sent).await;
                 // Before the answer is checked: what that takes is not the target's.
                 outcome.time.end = Instant::now();
                 outcome.first_byte = self.connections.first_byte();
+                let answer = fetched.answer.as_ref().map_err(Refusal::clone);
                 outcome.status = answer.as_ref().ok().map(|answer| answer.status);
-                outcome.was_redirected = was_redirected;
-                answer.and_then(|answer| check(&message, &answer, self.jar))
+                let result = answer.and_then(|answer| check(&message, answer, self.jar));
+                outcome.reading = reader.map(|reader| reader.read(&fetched, result.as_ref().err()));
+                result
             }
-            Err(refusal) => Err(refusal),
+            Err(refusal) => {
+                outcome.reading = Some(refusal.failure.reading());
+                Err(refusal)
+            }
         };
         outcome.result = result.as_ref().copied().map_err(|refusal| refusal.failure);
         outcome.reason = result.as_ref().err().and_then(|refusal| refusal.reason.as_deref());
@@ -155,6 +166,12 @@ impl<'a> Exchange<'a, '_> {
         }
         Ok(())
     }
+}
+
+/// A path and its query. Servers redirect to add or drop a slash at the end of the path.
+fn resource(path: &str) -> (&str, &str) {
+    let (path, query) = path.split_once('?').unwrap_or((path, ""));
+    (path.trim_end_matches('/'), query)
 }
 
 /// Where a redirect leads.

@@ -6,6 +6,7 @@
 //! | `message` | a request before it becomes bytes |
 //! | `jar` | one user's cookies |
 //! | `exchange` | a request with its redirects, and its entry in the results |
+//! | `reader` | what its end says about the effect of a write |
 //! | `body` | files and multipart forms as bodies |
 //! | `credentials` | how they are sent, and kept out of what is shown |
 
@@ -14,6 +15,7 @@ mod credentials;
 mod exchange;
 mod jar;
 mod message;
+mod reader;
 mod router;
 
 pub(crate) use body::{Multipart, PartHead, media_type, read_body};
@@ -21,6 +23,7 @@ pub(crate) use credentials::{basic_auth, is_secret, shown_path, url_credentials,
 pub(crate) use exchange::{Exchange, Redirects, Refusal};
 pub(crate) use jar::Jar;
 pub(crate) use message::Message;
+pub(crate) use reader::Reader;
 pub(crate) use router::Router;
 
 /// Many gateways refuse a request without one.

@@ -1,6 +1,7 @@
 //! Why a request counts as failed.
 
 use super::answer::Answer;
+use check::reply::Reading;
 use reports::model::ErrorCount;
 use serde_json::Value;
 use std::fmt;
@@ -47,31 +48,27 @@ pub enum Failure {
     Grpc(u8),
 }
 
-/// The gRPC statuses by their numbers, each with its cause.
-const GRPC: [(&str, &str); 17] = [
-    ("OK", "wrong answer"),
-    ("CANCELLED", "ambiguous"),
-    ("UNKNOWN", "ambiguous"),
-    ("INVALID_ARGUMENT", "rejected"),
-    ("DEADLINE_EXCEEDED", "ambiguous"),
-    ("NOT_FOUND", "rejected"),
-    ("ALREADY_EXISTS", "rejected"),
-    ("PERMISSION_DENIED", "rejected"),
-    // Not "rejected": it is also the status for a reply that turned out too large.
-    ("RESOURCE_EXHAUSTED", "shed"),
-    ("FAILED_PRECONDITION", "rejected"),
-    ("ABORTED", "rejected"),
-    ("OUT_OF_RANGE", "rejected"),
-    ("UNIMPLEMENTED", "rejected"),
-    ("INTERNAL", "ambiguous"),
-    ("UNAVAILABLE", "ambiguous"),
-    ("DATA_LOSS", "ambiguous"),
-    ("UNAUTHENTICATED", "rejected"),
+/// The gRPC statuses by their numbers.
+const GRPC: [&str; 17] = [
+    "OK",
+    "CANCELLED",
+    "UNKNOWN",
+    "INVALID_ARGUMENT",
+    "DEADLINE_EXCEEDED",
+    "NOT_FOUND",
+    "ALREADY_EXISTS",
+    "PERMISSION_DENIED",
+    "RESOURCE_EXHAUSTED",
+    "FAILED_PRECONDITION",
+    "ABORTED",
+    "OUT_OF_RANGE",
+    "UNIMPLEMENTED",
+    "INTERNAL",
+    "UNAVAILABLE",
+    "DATA_LOSS",
+    "UNAUTHENTICATED",
 ];
-
-fn grpc(code: u8) -> (&'static str, &'static str) {
-    GRPC.get(usize::from(code)).copied().unwrap_or(("UNKNOWN", "ambiguous"))
-}
+const RESOURCE_EXHAUSTED: u8 = 8;
 
 impl Failure {
     /// Of a response whose status was not expected.
@@ -106,30 +103,36 @@ impl Failure {
     pub(crate) fn cause(self) -> &'static str {
         match self {
             Self::Shed | Self::NeverSent | Self::OutOfSockets | Self::Invalid => "generator",
-            Self::Grpc(code) => grpc(code).1,
             Self::Undecodable => "wrong answer",
             Self::Declined => "rejected",
             Self::Unknown => "ambiguous",
             Self::Connect | Self::Handshake => "unreachable",
-            Self::Status(429 | 503) => "shed",
+            Self::Status(429 | 503) | Self::Grpc(RESOURCE_EXHAUSTED) => "shed",
             Self::NotLeader(_) => "not leader",
-            Self::Status(400..500) => "rejected",
-            Self::Status(500..) | Self::Timeout | Self::Transport | Self::Unanswered => "ambiguous",
+            Self::Status(400..) | Self::Grpc(_) if !self.may_have_taken_effect() => "rejected",
+            Self::Status(400..) | Self::Grpc(_) | Self::Timeout | Self::Transport | Self::Unanswered => {
+                "ambiguous"
+            }
             Self::Status(_) | Self::TooLong | Self::Body | Self::Unexpected => "wrong answer",
         }
     }
 
     /// Could the write have taken effect all the same?
     pub(crate) fn may_have_taken_effect(self) -> bool {
-        match self {
-            Self::Connect | Self::Handshake | Self::Shed | Self::NeverSent => false,
-            Self::OutOfSockets | Self::Declined | Self::Invalid => false,
-            Self::Grpc(code) => grpc(code).1 != "rejected",
-            Self::Timeout | Self::Transport | Self::TooLong | Self::Unknown => true,
-            Self::Body | Self::Unexpected | Self::Unanswered | Self::Undecodable => true,
-            // A server that answers 5xx may have failed after its write.
-            Self::Status(status) | Self::NotLeader(status) => !(400..500).contains(&status),
-        }
+        !self.reading().is_without_effect()
+    }
+
+    /// What it says about the effect of the request. A success that was not expected acknowledges nothing.
+    pub(crate) fn reading(self) -> Reading {
+        let reading = match self {
+            Self::Connect | Self::Handshake | Self::Shed | Self::NeverSent => Reading::Refused,
+            Self::OutOfSockets | Self::Declined | Self::Invalid => Reading::Refused,
+            Self::Timeout | Self::Transport | Self::TooLong | Self::Unknown => Reading::Unknown,
+            Self::Body | Self::Unexpected | Self::Unanswered | Self::Undecodable => Reading::Unknown,
+            Self::Grpc(code) => Reading::of_grpc(code),
+            Self::Status(status) | Self::NotLeader(status) => Reading::of_http(status),
+        };
+        if reading.is_without_effect() { reading } else { Reading::Unknown }
     }
 }
 
@@ -153,7 +156,9 @@ impl fmt::Display for Failure {
             Self::Unknown => f.write_str("outcome unknown"),
             Self::Undecodable => f.write_str("undecodable body"),
             Self::Invalid => f.write_str("invalid request"),
-            Self::Grpc(code) => write!(f, "gRPC status {}", grpc(*code).0),
+            Self::Grpc(code) => {
+                write!(f, "gRPC status {}", GRPC.get(usize::from(*code)).unwrap_or(&"UNKNOWN"))
+            }
         }
     }
 }
@@ -171,6 +176,7 @@ mod tests {
             (503, r#"{"code":"no-leader"}"#, "not leader"),
             (421, "", "not leader"),
             (504, "", "ambiguous"),
+            (408, "", "ambiguous"),
             (404, "", "rejected"),
             (302, "", "wrong answer"),
         ] {

@@ -7,6 +7,7 @@ use crate::LoadError;
 use crate::connection::{Address, Answer, Connections, Failure, Target};
 use crate::measurement::values;
 use crate::options::Plan;
+use check::reply::Reading;
 use std::time::{Duration, Instant};
 
 /// Every request of the run, as the bytes that go over the wire.
@@ -117,6 +118,15 @@ fn is_our_refusal(answer: &Answer) -> bool {
     problem["code"] == "unauthorized" && problem["success"] == false
 }
 
+/// What became of a write. RaftMetrics promises that it answers 429 before it does anything.
+pub(crate) fn reading(result: Result<(), Failure>) -> Reading {
+    match result {
+        Ok(()) => Reading::Acknowledged,
+        Err(Failure::Status(429)) => Reading::Refused,
+        Err(failure) => failure.reading(),
+    }
+}
+
 /// Checks the response to a write.
 pub(crate) fn check(answer: &Answer) -> Result<(), Failure> {
     #[derive(serde::Deserialize)]
@@ -196,10 +206,10 @@ mod tests {
     #[test]
     fn only_a_definite_refusal_is_without_effect() {
         for failure in [Failure::Connect, Failure::Status(401), Failure::Status(429), Failure::Shed] {
-            assert!(!failure.may_have_taken_effect(), "{failure}");
+            assert!(reading(Err(failure)).is_without_effect(), "{failure}");
         }
         for failure in [Failure::Timeout, Failure::Transport, Failure::Status(503), Failure::Body] {
-            assert!(failure.may_have_taken_effect(), "{failure}");
+            assert_eq!(reading(Err(failure)), Reading::Unknown, "{failure}");
         }
     }
 }

@@ -101,8 +101,10 @@ impl Traffic {
             Self::Single(single) if single.follows_redirects => {
                 let mut exchange = Exchange { router: &single.router, connections, jar: &mut Jar::default() };
                 let message = Ok(single.message(seq));
-                let served = exchange
-                    .serve((arrival, 0), message, Redirects::Anywhere, |_, answer, _| single::check(answer));
+                let served =
+                    exchange.serve((arrival, 0), message, (Redirects::Anywhere, None), |_, answer, _| {
+                        single::check(answer)
+                    });
                 // The arrival has recorded it, and nothing follows.
                 let _result = Box::pin(served).await;
             }
@@ -147,13 +149,14 @@ async fn send(
         .map_err(|failure| Refusal::of_connection(failure, connections))
         .and_then(|answer| check(&answer))
         .err();
+    let result = refusal.as_ref().map_or(Ok(()), |refusal| Err(refusal.failure));
     let outcome = Outcome {
         time,
         first_byte: connections.first_byte(),
         status,
-        result: refusal.as_ref().map_or(Ok(()), |refusal| Err(refusal.failure)),
+        result,
         reason: refusal.as_ref().and_then(|refusal| refusal.reason.as_deref()),
-        was_redirected: false,
+        reading: Some(request::reading(result)),
     };
     arrival.answered(kind, &outcome);
 }

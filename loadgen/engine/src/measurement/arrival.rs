@@ -8,6 +8,7 @@ use super::recorder::{Recorder, Took};
 use crate::connection::Failure;
 use crate::faults::Answered;
 use crate::schedule::Ticket;
+use check::reply::Reading;
 use std::ops::Range;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -40,21 +41,14 @@ pub(crate) struct Outcome<'a> {
     pub(crate) result: Result<(), Failure>,
     /// For the report, so it quotes no body.
     pub(crate) reason: Option<&'a str>,
-    /// The result is that of a later request, so it says nothing about the effect of the first.
-    pub(crate) was_redirected: bool,
+    /// Whether it took effect, if anybody counts that.
+    pub(crate) reading: Option<Reading>,
 }
 
 impl Outcome<'_> {
     /// A success that took no time, to be filled in.
     pub(crate) fn after(sent: Instant) -> Self {
-        Self {
-            time: sent..sent,
-            first_byte: None,
-            status: None,
-            result: Ok(()),
-            reason: None,
-            was_redirected: false,
-        }
+        Self { time: sent..sent, first_byte: None, status: None, result: Ok(()), reason: None, reading: None }
     }
 }
 
@@ -150,10 +144,14 @@ impl<'a> Arrival<'a> {
 
     /// That request is over.
     pub(crate) fn answered(&mut self, kind: usize, outcome: &Outcome<'_>) {
-        match outcome.result {
-            Ok(()) => self.recorder.acknowledged(&self.ticket, kind),
-            Err(failure) if outcome.was_redirected || failure.may_have_taken_effect() => {}
-            Err(_) => drop(self.recorder.series[kind].without_effect.fetch_add(1, Ordering::Relaxed)),
+        let series = &self.recorder.series[kind];
+        match outcome.reading {
+            Some(Reading::Acknowledged) => self.recorder.acknowledged(&self.ticket, kind),
+            Some(reading) if reading.is_without_effect() => {
+                series.without_effect.fetch_add(1, Ordering::Relaxed);
+            }
+            Some(_) if outcome.result.is_ok() => series.has_unconfirmed.store(true, Ordering::Relaxed),
+            Some(_) | None => {}
         }
         if let Some(told) = &mut self.told {
             let took = outcome.time.end - outcome.time.start;

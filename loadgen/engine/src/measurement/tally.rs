@@ -4,7 +4,7 @@ use super::latency::{Latencies, Waits, add, latencies};
 use super::throughput::Completions;
 use crate::connection::Failure;
 use std::collections::BTreeMap;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 
 /// What became of the measured arrivals of one step.
 pub(crate) struct StepTally {
@@ -132,4 +132,6 @@ pub(crate) struct SeriesTally {
     /// By value.
     pub(crate) acknowledged: [AtomicU64; VALUES.len()],
     pub(crate) without_effect: AtomicU64,
+    /// A reply was as expected, and still did not say that the write took effect.
+    pub(crate) has_unconfirmed: AtomicBool,
 }

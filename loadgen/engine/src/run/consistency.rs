@@ -18,6 +18,8 @@ const PATIENCE: Duration = Duration::from_secs(5);
 /// Series that cannot be read until the others are left out.
 const MOST_UNREAD: usize = 3;
 const BETWEEN_TRIES: Duration = Duration::from_millis(300);
+const UNCONFIRMED: &str = "no write was acknowledged, and some are not stored; if the responses are redirected \
+    or have an `error`, say with `contains` or `json` what a success looks like";
 
 /// What came of the comparison.
 #[derive(Default)]
@@ -84,21 +86,30 @@ pub(crate) fn verify(
     let (mut judged, mut unread) = (Judged::default(), Vec::new());
     for (counter, before) in counters {
         let (name, mut written) = (counter.name(), Written { acknowledged: 0, unknown: 0, sum: 0.0 });
+        let mut has_unconfirmed = false;
         for (request, adds) in counter.writes() {
+            has_unconfirmed |= recorder.series[request].has_unconfirmed.load(Ordering::Relaxed);
             let Written { acknowledged, unknown, .. } = Written::of(&recorder.series[request]);
             written.acknowledged += acknowledged * adds;
             written.unknown += unknown * adds;
         }
         let read =
             |before: u64| executor.block_on(counter.read(plan.request_timeout)).map(|after| (before, after));
+        let is_blind = has_unconfirmed && written.acknowledged == 0;
         match before.and_then(read) {
+            // The load has seen successes, of which any number may be lost.
+            Ok((before, after))
+                if is_blind && (before..before.saturating_add(written.unknown)).contains(&after) =>
+            {
+                unread.push(format!("{name}: {UNCONFIRMED}"));
+            }
             Ok((before, after)) => {
                 add(&mut all, &written, after.saturating_sub(before));
                 judged.violations.extend(written.wrong_growth(&name, before, after));
                 all.held &= judged.violations.is_empty();
             }
             // Without an acknowledged write there is none to be lost.
-            Err(_) if written.acknowledged == 0 => {}
+            Err(_) if written.acknowledged == 0 && !is_blind => {}
             Err(reason) => unread.push(format!("{name}: {reason}")),
         }
     }

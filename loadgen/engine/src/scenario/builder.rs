@@ -193,6 +193,18 @@ impl Request {
         self
     }
 
+    /// Statuses, such as `"429"`, or parts of a response, which mean that it certainly had no effect.
+    pub fn fail(mut self, patterns: &[&str]) -> Self {
+        self.0["fail"] = patterns.into();
+        self
+    }
+
+    /// Statuses, or parts of a response, which mean that it may have had an effect or not.
+    pub fn unknown(mut self, patterns: &[&str]) -> Self {
+        self.0["unknown"] = patterns.into();
+        self
+    }
+
     /// Keeps what the response has at a JSON pointer as `${name}`.
     pub fn extract(mut self, name: &str, pointer: &str) -> Self {
         self.0["extract"][name] = pointer.into();

@@ -3,7 +3,7 @@
 use super::extraction::{Extraction, Response, pointer};
 use super::file::{Entry, Fault};
 use super::names::Names;
-use crate::browsing::{Jar, Refusal};
+use crate::browsing::{Jar, Reader, Refusal};
 use crate::connection::{Answer, Failure};
 use seedstorm_template::{Context, Place, Template};
 use serde_json::Value;
@@ -19,6 +19,7 @@ pub(super) struct Expected {
     json: Vec<(String, Wanted)>,
     /// The number of a name, and where its value is.
     pub(super) extract: Vec<(usize, Extraction)>,
+    pub(super) reader: Reader,
 }
 
 #[derive(Debug)]
@@ -50,7 +51,12 @@ impl Expected {
         };
         let contains = entry.contains.as_ref().map(contains).transpose()?;
         let statuses = entry.status.as_ref().map(statuses).transpose()?.unwrap_or_default();
-        Ok(Self { statuses, contains, json, extract })
+        let reader = Reader {
+            fail: patterns(entry.fail.as_ref())?,
+            unknown: patterns(entry.unknown.as_ref())?,
+            checks_the_body: contains.is_some() || !json.is_empty(),
+        };
+        Ok(Self { statuses, contains, json, extract, reader })
     }
 
     pub(super) fn templates(&self) -> impl Iterator<Item = &Template> {
@@ -123,6 +129,18 @@ fn is_equal(one: &Value, other: &Value) -> bool {
         }
         _ => one == other,
     }
+}
+
+/// `429` or `[503, "not leader"]`
+fn patterns(written: Option<&Spanned<Value>>) -> Result<Vec<String>, Fault> {
+    let Some(written) = written else { return Ok(Vec::new()) };
+    let one = |value: &Value| (value.is_string() || value.is_u64()).then(|| Response::spelling(value));
+    let patterns: Option<Vec<String>> = match written.get_ref() {
+        Value::Array(all) => all.iter().map(one).collect(),
+        value => one(value).map(|pattern| vec![pattern]),
+    };
+    let forms = "expected statuses or parts of a response, as 429 or [503, \"not leader\"]";
+    patterns.ok_or_else(|| Fault::at(written, forms))
 }
 
 /// `200` or `[200, 404]`

@@ -118,6 +118,10 @@ pub(super) struct Entry {
     /// What the response's JSON has, by pointer.
     #[serde(default)]
     pub(super) json: BTreeMap<String, Spanned<Value>>,
+    /// Statuses, or parts of a response, which mean that it certainly had no effect.
+    pub(super) fail: Option<Spanned<Value>>,
+    /// The same, which mean that it may have had one or not.
+    pub(super) unknown: Option<Spanned<Value>>,
     /// Names of what is kept of the response, and where it is.
     #[serde(default)]
     pub(super) extract: BTreeMap<String, Spanned<Value>>,

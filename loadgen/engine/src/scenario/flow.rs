@@ -82,7 +82,8 @@ impl Flow {
                 found.into_iter().for_each(|(name, value)| visit.set(name, value));
                 Ok(())
             };
-            match exchange.serve((arrival, first_kind + number), message, call.redirects, check).await {
+            let handling = session.handling(number);
+            match exchange.serve((arrival, first_kind + number), message, handling, check).await {
                 Ok(()) if number + 1 == self.steps.start + self.once => memory = Some(visit.memory()),
                 Ok(()) => {}
                 // The service has forgotten the user, or sends it to a page where the step's check fails.

@@ -6,7 +6,7 @@ use super::flow::{Flow, Logins};
 use super::redact::redact;
 use super::verify::Counter;
 use super::visit::Visit;
-use crate::browsing::{Exchange, Jar, Message, Refusal, Router};
+use crate::browsing::{Exchange, Jar, Message, Reader, Redirects, Refusal, Router};
 use crate::connection::{Answer, Connections, prepare};
 use crate::measurement::{Arrival, Kind};
 use parking_lot::Mutex;
@@ -102,7 +102,15 @@ impl Session {
         };
         let mut exchange = Exchange { router: &self.router, connections, jar: &mut self.jar() };
         // The arrival has recorded it, and nothing follows.
-        let _result = exchange.serve((arrival, first_kind + number), message, call.redirects, check).await;
+        let _result =
+            exchange.serve((arrival, first_kind + number), message, self.handling(number), check).await;
+    }
+
+    /// Which redirects a request of the load follows, and how its effect is read if a `[[verify]]` counts it.
+    pub(super) fn handling(&self, number: usize) -> (Redirects, Option<&Reader>) {
+        let Scenario { load, verify, .. } = &*self.scenario;
+        let is_counted = verify.iter().any(|verify| verify.counts(number));
+        (load[number].redirects, is_counted.then_some(&load[number].expected.reader))
     }
 
     /// Each request once, as it is sent.

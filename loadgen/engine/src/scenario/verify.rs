@@ -75,6 +75,11 @@ impl Verify {
         Ok(Self { call, pointer: pointer(count.get_ref(), count)?, missing: entry.missing, writes })
     }
 
+    /// Does this request of the load make it grow?
+    pub(super) fn counts(&self, request: usize) -> bool {
+        self.writes.iter().any(|(number, _)| *number == request)
+    }
+
     /// The number in the body of a response that was expected.
     fn number(&self, body: &Value) -> Result<u64, String> {
         // Some services write 80 as 80.0.
@@ -131,15 +136,15 @@ impl<'a> Counter<'a> {
         loop {
             let mut exchange = Exchange { router: self.router, connections, jar: &mut jar };
             let fetched = exchange.fetch(&mut request.clone(), call.redirects, Instant::now()).await;
-            let checked = fetched
-                .answer
-                .and_then(|answer| call.expected.check(&answer, &jar, &mut unused).map(|_| answer));
+            let answer = fetched.answer.as_ref().map_err(Refusal::clone);
+            let checked =
+                answer.and_then(|answer| call.expected.check(answer, &jar, &mut unused).map(|_| answer));
             let refusal = match checked {
-                Ok(answer) => return Ok(Response::new(&answer, &jar).json()?.clone()),
+                Ok(answer) => return Ok(Response::new(answer, &jar).json()?.clone()),
                 Err(refusal) => refusal,
             };
             // What is no GET may change the number that it reads.
-            let may_have_changed = fetched.was_redirected || refusal.failure.may_have_taken_effect();
+            let may_have_changed = !call.expected.reader.read(&fetched, Some(&refusal)).is_without_effect();
             if Instant::now() >= give_up || (call.method != "GET" && may_have_changed) {
                 return Err(refusal);
             }

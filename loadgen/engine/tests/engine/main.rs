@@ -13,6 +13,7 @@ mod requests;
 mod server;
 mod shop;
 mod usage;
+mod verify;
 
 use clap::Parser;
 use reports::model::{LoadReport, RequestFigures, StepBreakdown};

@@ -2,8 +2,9 @@
 
 use super::wire::LARGEST_REPLY;
 use super::{Failure, Message, Reply, Settings};
-use crate::reply::{brief, parse};
+use crate::reply::{brief, parse, text};
 use bytes::Bytes;
+use check::reply::Reading;
 use http::{Request, StatusCode};
 use rt::http::{Client, ClientOptions, RequestError};
 use serde_json::Value;
@@ -89,21 +90,16 @@ impl Http {
 }
 
 fn check_status(message: &Message<'_>, status: StatusCode, body: &[u8]) -> Result<(), Failure> {
-    if message
-        .spec
-        .status
-        .as_ref()
-        .map_or(status.is_success(), |expected| expected.0.contains(&status.as_u16()))
-    {
-        return Ok(());
+    let is_listed = message.spec.status.as_ref().map(|expected| expected.0.contains(&status.as_u16()));
+    let (usual, text) = match (is_listed, Reading::of_http(status.as_u16())) {
+        // What the body of a success says is checked with that of the other protocols.
+        (Some(true), _) | (None, Reading::Acknowledged) => (Reading::Acknowledged, String::new()),
+        (_, Reading::Acknowledged) => (Reading::Unknown, format!("{status}: {}", text(&parse(body)))),
+        (_, usual) => (usual, format!("{status}: {}", text(&parse(body)))),
+    };
+    match message.spec.overrides().apply(usual, status.as_str(), &text) {
+        Reading::Acknowledged => Ok(()),
+        reading if body.is_empty() => Err(Failure::of(reading, status.to_string())),
+        reading => Err(Failure::of(reading, format!("{status}: {}", brief(&parse(body))))),
     }
-    let text =
-        if body.is_empty() { status.to_string() } else { format!("{status}: {}", brief(&parse(body))) };
-    Err(match status.as_u16() {
-        404 | 410 => Failure::Missing(text),
-        409 | 412 | 423 => Failure::Declined(text),
-        // 408 and 499 are what gateways make of a call that was cancelled half-way.
-        307 | 308 | 400..=407 | 411..=498 => Failure::Refused(text),
-        _ => message.error(status.as_str(), text),
-    })
 }

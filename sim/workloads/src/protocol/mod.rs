@@ -4,9 +4,11 @@ mod http;
 mod nats;
 mod postgres;
 mod resp;
+mod statements;
 mod wire;
 
 use crate::spec::{Protocol, StepSpec};
+use check::reply::Reading;
 use rt::time::timeout;
 use serde_json::Value;
 use std::net::{IpAddr, SocketAddr};
@@ -36,13 +38,15 @@ pub(crate) struct Message<'a> {
 pub(crate) struct Reply {
     /// `None` for a bare acknowledgement, such as that of COMMIT, or an empty body.
     pub(crate) value: Option<Value>,
+    /// PostgreSQL: the rows of a statement before the one whose count is the value.
+    pub(crate) earlier_rows: Option<Value>,
     /// NATS: the subject on which a delivered message is acknowledged.
     pub(crate) reply_to: Option<String>,
 }
 
 impl From<Value> for Reply {
     fn from(value: Value) -> Self {
-        Reply { value: Some(value), reply_to: None }
+        Reply { value: Some(value), ..Reply::default() }
     }
 }
 
@@ -62,6 +66,16 @@ pub(crate) enum Failure {
 }
 
 impl Failure {
+    /// Of a reply that is no acknowledgement.
+    pub(crate) fn of(reading: Reading, text: String) -> Self {
+        match reading {
+            Reading::Declined => Failure::Declined(text),
+            Reading::Missing => Failure::Missing(text),
+            Reading::Refused => Failure::Refused(text),
+            _ => Failure::Unknown(text),
+        }
+    }
+
     fn refused(error: impl ToString) -> Self {
         Failure::Refused(error.to_string())
     }
@@ -72,15 +86,9 @@ impl Failure {
 }
 
 impl Message<'_> {
-    /// An error that the server has sent. What the protocol leaves open, the step's `fail` may settle.
-    fn error(&self, status: &str, text: String) -> Failure {
-        let matches =
-            |pattern: &str| pattern == status || pattern.parse::<u32>().is_err() && text.contains(pattern);
-        if self.spec.fail.0.iter().any(|pattern| matches(&pattern.0)) {
-            Failure::Refused(text)
-        } else {
-            Failure::Unknown(text)
-        }
+    /// An error that the server has sent, as the protocol reads it unless the step says otherwise.
+    fn error(&self, usual: Reading, code: &str, text: String) -> Failure {
+        Failure::of(self.spec.overrides().apply(usual, code, &text), text)
     }
 }
 
@@ -145,6 +153,10 @@ impl Connection {
     }
 
     /// True if what was sent last takes effect only with a commit.
+    pub(crate) fn awaits_a_commit(&self) -> bool {
+        self.is_in_transaction() && !matches!(self, Self::Postgres(postgres) if postgres.has_committed)
+    }
+
     pub(crate) fn is_in_transaction(&self) -> bool {
         match self {
             Self::Resp(resp) => resp.is_in_transaction,

@@ -3,13 +3,11 @@
 use super::{Failure, Message, Reply, Settings, Wire};
 use crate::reply::{brief, parse};
 use bytes::{BufMut, BytesMut};
+use check::reply::Reading;
 use serde_json::Value;
 use watermelon_proto::proto::error::DecoderError;
 use watermelon_proto::proto::{ClientOp, FramedEncoder, ServerOp, StreamDecoder};
 use watermelon_proto::{Connect, MessageBase, NonStandardConnect, ServerMessage, Subject};
-
-/// JetStream's error for a subject without messages.
-const NO_MESSAGE_FOUND: u32 = 10037;
 
 pub(crate) struct Nats {
     wire: Wire,
@@ -108,19 +106,22 @@ impl Nats {
             }
         };
         let value = parse(&base.payload);
-        match (status_code.map(u16::from), value.get("error")) {
-            (Some(503), _) => Err(Failure::refused("503 no responders")),
-            (Some(404), _) => Ok(Value::Null.into()),
-            (Some(status), _) => Err(asked.error(&status.to_string(), format!("status {status}"))),
-            (None, Some(error)) if error["err_code"] == NO_MESSAGE_FOUND => Ok(Value::Null.into()),
-            (None, Some(error)) if !error.is_null() => {
-                Err(asked.error(&error["err_code"].to_string(), brief(error)))
+        let failure = match (status_code.map(u16::from), &value["error"]) {
+            (Some(status), _) => {
+                let text =
+                    if status == 503 { "503 no responders".into() } else { format!("status {status}") };
+                asked.error(Reading::of_nats_status(status), &status.to_string(), text)
             }
-            _ => Ok(Reply {
-                value: Some(value),
-                reply_to: base.reply_subject.map(|subject| subject.to_string()),
-            }),
-        }
+            (None, Value::Null) => {
+                let reply_to = base.reply_subject.map(|subject| subject.to_string());
+                return Ok(Reply { reply_to, ..value.into() });
+            }
+            (None, error) => {
+                let code = error["err_code"].as_u64().unwrap_or_default();
+                asked.error(Reading::of_jetstream_error(code), &code.to_string(), brief(error))
+            }
+        };
+        if matches!(failure, Failure::Missing(_)) { Ok(Value::Null.into()) } else { Err(failure) }
     }
 
     pub(super) async fn ask(&mut self, message: &Message<'_>) -> Result<Reply, Failure> {

@@ -1,18 +1,25 @@
 //! PostgreSQL's simple queries. A reply is the list of rows, or else the number of rows that were changed.
 
+use super::statements::Statements;
 use super::{Failure, Message, Reply, Settings, Wire};
 use bytes::BytesMut;
+use check::reply::Reading;
 use fallible_iterator::FallibleIterator;
 use postgres_protocol::authentication::md5_hash;
 use postgres_protocol::authentication::sasl::{ChannelBinding, SCRAM_SHA_256, ScramSha256};
-use postgres_protocol::message::backend::{DataRowBody, ErrorResponseBody, Message as Backend};
+use postgres_protocol::message::backend::{DataRowBody, ErrorFields, Message as Backend};
 use postgres_protocol::message::frontend;
 use serde_json::Value;
 use std::io;
 
+/// The type of a function that returns nothing.
+const VOID: u32 = 2278;
+
 pub(crate) struct Postgres {
     wire: Wire,
     pub(super) is_in_transaction: bool,
+    /// The last query has committed something, though it may have begun another transaction.
+    pub(super) has_committed: bool,
 }
 
 impl From<io::Error> for Failure {
@@ -23,7 +30,7 @@ impl From<io::Error> for Failure {
 
 impl Postgres {
     pub(super) async fn open(wire: Wire, settings: &Settings) -> Result<Self, Failure> {
-        let mut postgres = Postgres { wire, is_in_transaction: false };
+        let mut postgres = Postgres { wire, is_in_transaction: false, has_committed: false };
         let [user, database] =
             [&settings.user, &settings.database].map(|name| name.as_deref().unwrap_or("postgres"));
         let password = settings.password.as_deref().unwrap_or_default().as_bytes();
@@ -50,7 +57,9 @@ impl Postgres {
                     frontend::sasl_response(scram.message(), &mut out)?;
                 }
                 (Backend::AuthenticationSaslFinal(body), Some(scram)) => scram.finish(body.data())?,
-                (Backend::ErrorResponse(body), _) => return Err(Failure::Refused(field(&body, b'M'))),
+                (Backend::ErrorResponse(body), _) => {
+                    return Err(Failure::Refused(field(body.fields(), b'M')));
+                }
                 (Backend::ReadyForQuery(_), _) => return Ok(postgres),
                 _ => {}
             }
@@ -73,31 +82,39 @@ impl Postgres {
     }
 
     pub(super) async fn ask(&mut self, message: &Message<'_>) -> Result<Reply, Failure> {
-        self.send(&message.words[0]).await?;
-        let (mut rows, mut changed, mut failure, mut has_committed) = (None, None, None, false);
+        let sql = &message.words[0];
+        self.send(sql).await?;
+        let (mut statements, mut failure) = (Statements::default(), None);
         loop {
             match self.receive().await? {
-                Backend::RowDescription(_) => rows = Some(Vec::new()),
-                Backend::DataRow(body) => rows.get_or_insert_default().push(row(&body)?),
-                Backend::CommandComplete(body) => {
-                    has_committed |= body.tag()? == "COMMIT";
-                    changed = body
-                        .tag()?
-                        .rsplit(' ')
-                        .next()
-                        .and_then(|count| count.parse::<u64>().ok())
-                        .or(changed);
+                Backend::RowDescription(body) => {
+                    let types: Vec<u32> = body.fields().map(|column| Ok(column.type_oid())).collect()?;
+                    statements.begin_rows(!types.is_empty() && types.iter().all(|it| *it == VOID));
                 }
-                Backend::ErrorResponse(body) => match error(message, &body) {
-                    known if !has_committed && !matches!(known, Failure::Unknown(_)) => failure = Some(known),
-                    open => return Err(Failure::unknown(open)),
-                },
+                Backend::DataRow(body) => statements.add_row(row(&body)?),
+                Backend::CommandComplete(body) => statements.complete(body.tag()?),
+                Backend::NoticeResponse(body) => {
+                    let text = field(body.fields(), b'M');
+                    if Reading::of_postgres_notice(&text) == Reading::Unknown {
+                        return Err(Failure::Unknown(text));
+                    }
+                }
+                Backend::ErrorResponse(body) => {
+                    let [code, text, severity] = [b'C', b'M', b'V'].map(|kind| field(body.fields(), kind));
+                    let usual = statements.reading(&code, sql, self.is_in_transaction);
+                    match message.error(usual, &code, format!("{code} {text}")) {
+                        open @ Failure::Unknown(_) => return Err(open),
+                        // The server hangs up after it.
+                        known if severity == "FATAL" => return Err(Failure::refused(known)),
+                        known => failure = Some(known),
+                    }
+                }
                 // A new connection would cost the server a process.
                 Backend::ReadyForQuery(body) if body.status() == b'E' => self.send("ROLLBACK").await?,
                 Backend::ReadyForQuery(body) => {
                     self.is_in_transaction = body.status() == b'T';
-                    let value = rows.map(Value::Array).or(changed.map(Value::from));
-                    return failure.map_or(Ok(Reply { value, reply_to: None }), Err);
+                    self.has_committed = statements.has_committed;
+                    return failure.map_or(Ok(statements.into_reply()), Err);
                 }
                 _ => {}
             }
@@ -125,19 +142,7 @@ fn row(body: &DataRowBody) -> io::Result<Value> {
     body.ranges().map(column).collect().map(Value::Array)
 }
 
-fn field(body: &ErrorResponseBody, kind: u8) -> String {
-    let found = body.fields().find(|field| Ok(field.type_() == kind)).ok().flatten();
+fn field(mut fields: ErrorFields<'_>, kind: u8) -> String {
+    let found = fields.find(|field| Ok(field.type_() == kind)).ok().flatten();
     found.map(|field| String::from_utf8_lossy(field.value_bytes()).into_owned()).unwrap_or_default()
-}
-
-/// By the class of its SQLSTATE. Errors of connections, disks and shutdowns may come after the commit.
-fn error(message: &Message<'_>, body: &ErrorResponseBody) -> Failure {
-    let code = field(body, b'C');
-    let text = format!("{code} {}", field(body, b'M'));
-    match code.get(..2) {
-        // 40003 is "statement completion unknown".
-        Some("23" | "40" | "P0") if code != "40003" => Failure::Declined(text),
-        Some("0A" | "22" | "25" | "42") => Failure::Refused(text),
-        _ => message.error(&code, text),
-    }
 }

@@ -2,27 +2,10 @@
 
 use super::{Failure, Message, Reply, Settings, Wire};
 use bytes::{Buf, BytesMut};
+use check::reply::Reading;
 use redis_protocol::resp2::types::{OwnedFrame, Resp2Frame};
 use redis_protocol::resp2::{decode::decode, encode::encode};
 use serde_json::Value;
-
-/// Errors with which Redis turns a command away before it runs it.
-const BEFORE_RUNNING: [&str; 14] = [
-    "ASK",
-    "BUSY",
-    "CLUSTERDOWN",
-    "CROSSSLOT",
-    "DENIED",
-    "EXECABORT",
-    "LOADING",
-    "MASTERDOWN",
-    "MISCONF",
-    "MOVED",
-    "NOAUTH",
-    "NOREPLICAS",
-    "READONLY",
-    "TRYAGAIN",
-];
 
 pub(crate) struct Resp {
     wire: Wire,
@@ -67,12 +50,9 @@ impl Resp {
             name == "MULTI" || self.is_in_transaction && name != "EXEC" && name != "DISCARD";
         self.send(&message.words).await?;
         match self.receive().await? {
-            OwnedFrame::Error(text) if BEFORE_RUNNING.iter().any(|it| text.split(' ').next() == Some(it)) => {
-                Err(Failure::Refused(text))
-            }
-            OwnedFrame::Error(text) => Err(message.error("", text)),
+            OwnedFrame::Error(text) => Err(message.error(Reading::of_resp_error(&text), "", text)),
             OwnedFrame::Null if name == "EXEC" => Err(Failure::Declined("a watched key has changed".into())),
-            frame => json(frame).map(Reply::from),
+            frame => confirmed(message, json(frame)?),
         }
     }
 
@@ -89,6 +69,15 @@ impl Resp {
                 heard.extend(parts.pop());
             }
         }
+    }
+}
+
+/// The reply to a wait for copies only confirms the commands before it, so it does not take the place of theirs.
+fn confirmed(Message { spec, words, .. }: &Message<'_>, reply: Value) -> Result<Reply, Failure> {
+    match Reading::of_resp_wait(words, &reply).filter(|_| !spec.checks_the_reply()) {
+        Some(Reading::Acknowledged) if !spec.uses_the_reply() => Ok(Reply::default()),
+        Some(Reading::Acknowledged) | None => Ok(reply.into()),
+        Some(_) => Err(Failure::Unknown(format!("too few copies: `{}` answers {reply}", words.join(" ")))),
     }
 }
 

@@ -1,6 +1,7 @@
 //! A request as it is written.
 
 use super::{List, Text, Time};
+use check::reply::Overrides;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
@@ -60,12 +61,30 @@ pub struct StepSpec {
     pub json: BTreeMap<String, Value>,
     /// Statuses, or parts of error messages, which mean that the request certainly had no effect.
     pub fail: List<Text>,
+    /// Statuses, or parts of replies, which mean that the request may have had an effect or not.
+    pub unknown: List<Text>,
     /// A JSON pointer to the result in the reply. `*` stands for all elements, and `#` for all keys.
     pub result: Option<String>,
     /// How the result's strings are encoded.
     pub decode: Option<Encoding>,
     /// Keeps what is at a JSON pointer for this client's later steps, as `${name}`.
     pub extract: BTreeMap<String, String>,
+}
+
+impl StepSpec {
+    pub(crate) fn overrides(&self) -> Overrides<'_, Text> {
+        Overrides::new(&self.fail.0, &self.unknown.0)
+    }
+
+    /// Does it say what a successful reply has in it?
+    pub(crate) fn checks_the_reply(&self) -> bool {
+        self.contains.is_some() || !self.json.is_empty()
+    }
+
+    /// Does it check its reply, or take something out of it?
+    pub(crate) fn uses_the_reply(&self) -> bool {
+        self.checks_the_reply() || self.result.is_some() || !self.extract.is_empty()
+    }
 }
 
 /// How a reply spells bytes.

@@ -13,6 +13,12 @@ const LONGEST: Duration = Duration::from_secs(3600);
 #[schemars(extend("type" = ["string", "integer", "boolean"]))]
 pub struct Text(pub String);
 
+impl AsRef<str> for Text {
+    fn as_ref(&self) -> &str {
+        &self.0
+    }
+}
+
 impl<'de> Deserialize<'de> for Text {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         UntaggedEnumVisitor::new()

@@ -3,6 +3,7 @@
 use super::*;
 use crate::measurement::latency::{latencies, summary};
 use crate::measurement::{Arrival, Outcome};
+use check::reply::Reading;
 use reports::model::LatencySummary;
 use std::collections::BTreeMap;
 
@@ -19,7 +20,8 @@ fn recorder(threads: usize, names: &[&str]) -> Recorder {
 
 fn outcome(sent: Instant, took: Duration, result: Result<(), Failure>) -> Outcome<'static> {
     let first_byte = Some(sent + Duration::from_micros(70));
-    Outcome { time: sent..sent + took, first_byte, status: None, result, reason: None, was_redirected: false }
+    let reading = Some(result.map_or_else(Failure::reading, |()| Reading::Acknowledged));
+    Outcome { time: sent..sent + took, first_byte, status: None, result, reason: None, reading }
 }
 
 /// An arrival of one request, which is sent a millisecond after it was due.
@@ -92,7 +94,7 @@ fn an_arrival_takes_as_long_as_its_requests_without_the_pauses() {
     arrival.answered(0, &outcome(due + 5 * MS, 10 * MS, Ok(())));
     arrival.send(1);
     let refused = outcome(due + 900 * MS, 20 * MS, Err(Failure::Status(404)));
-    arrival.answered(1, &Outcome { reason: Some("why"), was_redirected: true, ..refused });
+    arrival.answered(1, &Outcome { reason: Some("why"), reading: Some(Reading::Unknown), ..refused });
     arrival.end();
     let step = recorder.close_step();
     assert_eq!((step.sent, step.ok, step.intended.counted().max() / 1_000), (1, 0, 35));

@@ -2,9 +2,10 @@
 
 use super::{Client, Run, Target};
 use crate::protocol::{Connection, Failure, Reply};
-use crate::reply::{brief, decode_base64, select, text, truth};
+use crate::reply::{brief, decode_base64, select, text};
 use crate::request::Step;
 use crate::spec::StepSpec;
+use check::reply::Reading;
 use seedstorm_template::{Context, Random};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -66,12 +67,13 @@ impl Session {
     pub(super) async fn send(&mut self, request: &str) -> Result<Option<Value>, Failure> {
         let workload = self.run.workload.clone();
         let (mut pointed, mut last, mut may_have_effect) = (None, None, false);
+        let wants_rows = ["read", "dequeue", "txn", "watch"].contains(&request);
         for step in workload.steps(request) {
-            let reply = match self.exchange(step).await {
+            let reply = match self.exchange_for(step, wants_rows).await {
                 Err(failure) if may_have_effect => return Err(Failure::unknown(failure)),
                 reply => reply?,
             };
-            may_have_effect |= !self.connection.as_ref().is_some_and(Connection::is_in_transaction);
+            may_have_effect |= !self.connection.as_ref().is_some_and(Connection::awaits_a_commit);
             let decoded = |value| if step.spec.decode.is_some() { decode_base64(value) } else { value };
             let Some(pointer) = &step.spec.result else {
                 last = reply.map(decoded).or(last);
@@ -88,6 +90,11 @@ impl Session {
     }
 
     pub(super) async fn exchange(&mut self, step: &Step) -> Result<Option<Value>, Failure> {
+        self.exchange_for(step, false).await
+    }
+
+    /// Of several statements of SQL, whoever looks at data means the last with rows, and not a later count.
+    async fn exchange_for(&mut self, step: &Step, wants_rows: bool) -> Result<Option<Value>, Failure> {
         let (settings, counter) = (&self.run.workload.settings, self.run.count());
         let message = step.message(&mut Context {
             counter,
@@ -102,7 +109,8 @@ impl Session {
         };
         let answered = connection.exchange(&message, settings.timeout).await;
         self.connection = step.spec.listen.is_none().then_some(connection);
-        let Reply { value, reply_to } = answered?;
+        let Reply { value, earlier_rows, reply_to } = answered?;
+        let value = earlier_rows.filter(|_| wants_rows || step.spec.uses_the_reply()).or(value);
         let reply = value.as_ref().unwrap_or(&Value::Null);
         if !self.run.shared.lock().has_seen_data {
             self.last_reply = brief(reply);
@@ -121,32 +129,19 @@ fn check_expectations(spec: &StepSpec, reply: &Value) -> Result<(), Failure> {
         select(reply, pointer).first().map(text) == Some(text(expected))
     };
     // The reply's own spacing is gone by now.
-    let contains = |part: &str| text(reply).replace(' ', "").contains(&part.replace(' ', ""));
-    if spec.fail.0.iter().any(|part| part.0.parse::<u32>().is_err() && contains(&part.0)) {
-        return Err(Failure::Refused(brief(reply)));
+    let whole = text(reply);
+    let contains = |part: &str| whole.replace(' ', "").contains(&part.replace(' ', ""));
+    let usual = match spec.json.iter().all(has) && spec.contains.as_deref().is_none_or(contains) {
+        true if spec.checks_the_reply() => Reading::Acknowledged,
+        true => Reading::of_body(reply),
+        false => Reading::Unknown,
+    };
+    match spec.overrides().apply(usual, "", &whole) {
+        Reading::Acknowledged => Ok(()),
+        Reading::Unknown => Err(Failure::Unknown(format!("unexpected reply {}", brief(reply)))),
+        reading => Err(Failure::of(reading, brief(reply))),
     }
-    // Many an API reports its errors with a status of 200.
-    let has_error = ["error", "errors"].iter().any(|key| truth(&reply[key]) != Some(false));
-    if spec.json.iter().all(has)
-        && spec.contains.as_deref().map_or(!has_error || !spec.json.is_empty(), contains)
-    {
-        return Ok(());
-    }
-    Err(Failure::Unknown(format!("unexpected reply {}", brief(reply))))
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_reply_succeeds_only_if_nothing_in_it_says_otherwise() {
-        let reply = serde_json::json!({ "error": "not leader", "code": 0 });
-        let outcome = |spec: &str, reply: &Value| check_expectations(&toml::from_str(spec).unwrap(), reply);
-        assert!(matches!(outcome("", &reply), Err(Failure::Unknown(_))));
-        assert!(matches!(outcome("json.'/code' = 1", &reply), Err(Failure::Unknown(_))));
-        assert!(matches!(outcome("fail = 'not leader'", &reply), Err(Failure::Refused(_))));
-        assert_eq!(outcome("contains = '\"code\": 0'", &reply), Ok(()));
-        assert_eq!(outcome("fail = 503", &serde_json::json!({ "errors": [], "value": 503 })), Ok(()));
-    }
-}
+mod tests;
