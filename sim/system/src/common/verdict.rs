@@ -54,7 +54,6 @@ impl Review<'_> {
     }
 
     /// The lines of `history.jsonl`, from which `seedstorm check` reaches the same [`Review::findings`].
-    #[expect(dead_code, reason = "the hosts save their histories with `jepsen_lines`")]
     pub(crate) fn lines(&self, is_complete: bool) -> Vec<String> {
         jepsen_lines_for(self.history, self.checker(is_complete).as_ref())
     }

@@ -43,7 +43,7 @@ impl<H: Host> Clients<'_, H> {
     /// Tries until a round of reads succeeds. Gives the id of its first operation.
     async fn read_once(&self, serving: &Serving) -> Result<usize, Halt> {
         let (driver, backoff) = (self.driver, Backoff::new(self.driver.recovery()));
-        let complaint = loop {
+        let (complaint, first) = loop {
             driver.notes().final_reads_ns = Some(driver.host.now_ns());
             let first = driver.host.with_history(<[_]>::len);
             let complaint = match &self.source {
@@ -52,7 +52,7 @@ impl<H: Host> Clients<'_, H> {
             };
             match complaint {
                 None => return Ok(first),
-                Some(complaint) if !backoff.again().await => break complaint,
+                Some(complaint) if !backoff.again().await => break (complaint, first),
                 Some(_) => {}
             }
         };
@@ -61,6 +61,7 @@ impl<H: Host> Clients<'_, H> {
             Source::BuiltIn(run) if !serving.is_empty() => {
                 self.shortfall(&self.ask_each_machine(run).await, serving)
             }
+            Source::Own(_) if self.has_lost_a_machine(first) => Some(complaint.clone()),
             _ => None,
         };
         Err(match refusal {

@@ -2,8 +2,9 @@
 
 use super::leaders::Leaders;
 use crate::common::quoted;
-use crate::common::verdict::Found;
+use crate::common::verdict::{Found, Review};
 use crate::system::{Probe, Question, System};
+use seedstorm_workloads::journal::Entry;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 const LAST_LINES: usize = 12;
@@ -85,6 +86,13 @@ impl Notes {
         if answers(&system.machines[index].leads) {
             self.leaders.elect(index, now_ns);
         }
+    }
+
+    /// The lines of `history.jsonl`.
+    pub(crate) fn saved_history(&self, system: &System, history: &[Entry]) -> Vec<String> {
+        let Some(load) = &system.load else { return Vec::new() };
+        Review { workload: &load.workload, history, final_reads_ns: self.final_reads_ns, origin_ns: 0 }
+            .lines(self.is_complete)
     }
 
     /// The last lines that a machine has printed, to follow a sentence.

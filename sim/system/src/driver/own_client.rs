@@ -9,6 +9,7 @@ use rt::time::{Instant, sleep, timeout};
 use seedstorm_workloads::journal::Entry;
 use seedstorm_workloads::lines::{LineError, Transcript};
 use seedstorm_workloads::spec::Kind;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Between two runs; it doubles while nothing succeeds.
@@ -110,9 +111,42 @@ impl<H: Host> Clients<'_, H> {
             return Some("the client could not be started for its final call".into());
         };
         let lack = |history: &[Entry]| {
-            lacks_final_read(self.load.workload.kind, &history[first..], ended.is_success)
+            let unread = self.left_unread(&history[first..]).filter(|_| !ended.is_success);
+            let unread = unread.map(|it| {
+                let machine = it.call.node.as_ref().map(|name| format!(" on {name}")).unwrap_or_default();
+                format!(
+                    "the client's final call has failed after a `{}`{machine} without an \"ok\"",
+                    it.call.f
+                )
+            });
+            lacks_final_read(self.load.workload.kind, &history[first..], ended.is_success).or(unread)
         };
         Some(format!("{}: {}", self.driver.host.with_history(lack)?, ended.ending))
+    }
+
+    /// An operation of the final call that has failed, and was the last on its machine. A damaged one may refuse.
+    fn left_unread<'h>(&self, operations: &'h [Entry]) -> Option<&'h Entry> {
+        let (machines, host) = (&self.driver.system.machines, self.driver.host);
+        let is_damaged = |name: &String| {
+            machines.iter().position(|it| it.name == *name).is_some_and(|index| host.is_damaged(index))
+        };
+        let last = BTreeMap::from_iter(operations.iter().map(|it| (&it.call.node, it)));
+        last.into_values().find(|it| !is_ok(it) && !it.call.node.as_ref().is_some_and(is_damaged))
+    }
+
+    /// True if the final call, whose operations have the ids from `first` on, fails on a machine that it names, and
+    /// that has served the same function before. Then the mistake is not the client's.
+    pub(super) fn has_lost_a_machine(&self, first: usize) -> bool {
+        self.driver.host.with_history(|history| {
+            self.left_unread(&history[first..]).is_some_and(|Entry { call, .. }| {
+                let is_alike = |it: &Entry| (&it.call.f, &it.call.node) == (&call.f, &call.node);
+                let has_another_served =
+                    history[first..].iter().any(|it| is_ok(it) && it.call.node != call.node);
+                call.node.is_some()
+                    && has_another_served
+                    && history.iter().any(|it| is_ok(it) && is_alike(it))
+            })
+        })
     }
 }
 

@@ -112,14 +112,14 @@ impl Journal for History {
     }
 }
 
-/// Of a set: what was acknowledged, against what every final read has. `None` without such a read.
+/// Of a set: what was acknowledged, against what some final read has. `None` without such a read.
 pub(super) fn stored_writes(history: &[Entry], final_reads_ns: u64) -> Option<LoadConsistency> {
     let finals = history.iter().filter(|it| it.begin_ns >= final_reads_ns && it.call.f == "read");
     let elements = |read: &Entry| match &read.outcome {
         Outcome::Ok(Value::Array(all)) => Some(BTreeSet::from_iter(all.iter().map(Value::to_string))),
         _ => None,
     };
-    let stored = finals.filter_map(elements).reduce(|one, other| &one & &other)?;
+    let stored = finals.filter_map(elements).reduce(|one, other| &one | &other)?;
     let (mut acknowledged, mut unknown) = (BTreeSet::new(), BTreeSet::new());
     for add in history.iter().filter(|it| it.call.f == "add") {
         match add.outcome {
@@ -157,9 +157,11 @@ mod tests {
         record("add", json!(3), Outcome::Rejected("refused".into()));
         let final_reads_ns = history.now_ns();
         assert_eq!(stored_writes(&history.entries(), final_reads_ns), None);
-        record("read", Value::Null, Outcome::Ok(json!([1, 2])));
         record("read", Value::Null, Outcome::Ok(json!([2])));
         let found = stored_writes(&history.entries(), final_reads_ns);
         assert_eq!(found, Some(LoadConsistency { acknowledged: 1, unknown: 1, stored: 1, held: false }));
+        // What another machine still has is not lost.
+        record("read", Value::Null, Outcome::Ok(json!([1, 2])));
+        assert!(stored_writes(&history.entries(), final_reads_ns).is_some_and(|found| found.held));
     }
 }

@@ -16,7 +16,6 @@ use nix::sched::{CloneFlags, setns};
 use parking_lot::Mutex;
 use reports::model::{Judged, LoadReport, LoadResults, ViolationReport};
 use seedstorm_load::{Hooks, LoadError, Options, Progress, Started, Workload};
-use seedstorm_workloads::journal::jepsen_lines;
 use seedstorm_workloads::spec::Kind;
 use std::fs::File;
 use std::io;
@@ -168,8 +167,8 @@ fn save_history(real: &RealLoad, cluster: &Cluster) -> Result<(), RealError> {
     let Some(path) = real.save.as_ref().map(|directory| directory.join("history.jsonl")) else {
         return Ok(());
     };
-    let lines = jepsen_lines(&cluster.history.entries()).join("\n") + "\n";
-    std::fs::write(&path, lines).map_err(|source| RealError::Save { path, source })
+    let lines = cluster.notes.lock().saved_history(&cluster.system, &cluster.history.entries());
+    std::fs::write(&path, lines.join("\n") + "\n").map_err(|source| RealError::Save { path, source })
 }
 
 /// Adds what the engine cannot know: who led, and what the checkers say.
