@@ -14,13 +14,14 @@ impl Client {
         let (roll, key) = (self.random.below(10), self.random.below(self.run.workload.keys));
         // A read of a set takes all of it, so reads get rarer as it grows.
         let may_read_all = self.random.below(self.run.shared.lock().last_value.unsigned_abs() / 300 + 1) == 0;
-        // One is due, however, while the run waits for a read to show that the system serves.
-        let is_read_due = self.run.shared.lock().working.iter().eq(&["add"]);
+        // A run that waits for a read to show that the system serves must not depend on luck.
+        let is_read_due = self.run.is_waiting_for_a_read();
         let _recorded = match (self.run.workload.kind, roll) {
             (Kind::Register, 0..5) => self.read(Some(key)).await,
             (Kind::Register, 5..7) if self.run.workload.has("cas") => self.compare_and_set(key).await,
             (Kind::Register, _) => self.write("write", Some(key), self.run.next_value()).await,
-            (Kind::Set, 0) if may_read_all || is_read_due => self.read(None).await,
+            (Kind::Set, 0) if may_read_all => self.read(None).await,
+            (Kind::Set | Kind::Counter | Kind::Bank, _) if is_read_due => self.read(None).await,
             (Kind::Counter | Kind::Bank, 0..4) | (Kind::Availability, _) => self.read(None).await,
             (Kind::Set, _) => self.write("add", None, self.run.next_value()).await,
             (Kind::Counter, _) => self.write("add", None, 1).await,

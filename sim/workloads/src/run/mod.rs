@@ -114,6 +114,12 @@ impl Run {
         Some(format!("no `{function}` {flaw}{}", last.unwrap_or_default()))
     }
 
+    /// A write has succeeded in this round, and no read yet.
+    fn is_waiting_for_a_read(&self) -> bool {
+        let (shared, (write, read)) = (self.shared.lock(), self.main_functions());
+        shared.working.contains(write) && !shared.working.contains(read)
+    }
+
     /// From now on, [`Run::complaint`] counts only operations that begin later.
     pub fn start_over(&self) {
         let mut shared = self.shared.lock();

@@ -4,7 +4,7 @@ use super::STORE;
 use crate::{Outcome, Sandbox};
 
 /// Replicas of a set that `api-1` keeps. The second argument names what is special about them.
-const SERVER: &str = r#"import json, socket, sys, time
+const SERVER: &str = r#"import itertools, json, socket, sys, time
 index, mode, items, began = int(sys.argv[1]), sys.argv[2], [], time.monotonic()
 def read():
     age = time.monotonic() - began
@@ -21,7 +21,7 @@ def answer(method, path):
 server = socket.create_server(("", 80))
 while True:
     with server.accept()[0] as client:
-        if words := client.recv(999).decode().split():
+        if words := "".join(itertools.takewhile(str.strip, client.makefile())).split():
             status, body = answer(*words[:2])
             client.sendall(f"HTTP/1.0 {status} -\r\n\r\n{json.dumps(body)}".encode())
 "#;
