@@ -157,7 +157,10 @@ impl Thread {
     fn put_space(&self, path: &Path, status: u64) -> Result<()> {
         const INODES: u64 = 1 << 26;
         let kind = Mount::of(path).magic;
-        let [free, all] = <[u64; 2]>::from(self.tree().disk(path).space()?).map(|bytes| bytes / PAGE);
+        let disk = self.tree().disk(path);
+        let (unfilled, all) = disk.space()?;
+        let [free, all] =
+            [unfilled.min(all.saturating_sub(disk.used_bytes()?)), all].map(|bytes| bytes / PAGE);
         const FLAGS_ARE_VALID: u64 = 0x20;
         self.memory().put(
             status,

@@ -40,7 +40,8 @@ pub(super) fn room(buffers: &[Buffer]) -> u64 {
 }
 
 fn flagged_offset(offset: u64, flags: i32) -> Result<Option<u64>> {
-    fail_if(flags != 0, EOPNOTSUPP).map(|()| (offset != u64::MAX).then_some(offset))
+    // Linux too ignores this hint where a device cannot be polled.
+    fail_if(flags & !RWF_HIPRI != 0, EOPNOTSUPP).map(|()| (offset != u64::MAX).then_some(offset))
 }
 
 fn check_offset(offset: Option<u64>) -> Result<()> {

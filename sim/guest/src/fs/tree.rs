@@ -172,7 +172,7 @@ impl Tree<'_> {
                 path.as_os_str().as_bytes().rsplit(|byte| *byte == b'/').filter(|name| !name.is_empty());
             names.map(|name| path_of(name).into()).collect()
         };
-        let has_slash = path.as_os_str().as_bytes().ends_with(b"/");
+        let mut has_slash = path.as_os_str().as_bytes().ends_with(b"/");
         let (upper, owner) = (self.upper(Path::new("/"))?, self.mounts.owner);
         let mut here = Found { path: "/".into(), upper, lower: Some(Node::Directory), owner };
         let (mut ahead, mut parents, mut links) = (reversed(path), Vec::new(), 0);
@@ -190,6 +190,7 @@ impl Tree<'_> {
                     };
                     links += 1;
                     fail_if(links > MOST_LINKS, ELOOP)?;
+                    has_slash |= ahead.is_empty() && target.as_os_str().as_bytes().ends_with(b"/");
                     ahead.extend(reversed(target));
                     if target.is_absolute() {
                         here = parents.drain(..).next().unwrap_or(here);

@@ -58,6 +58,7 @@ const ENTRIES: &[(&str, Entry)] = &[
     ("/proc/stat", Text(activity)),
     ("/proc/sys/fs/file-max", Line("1048576")),
     ("/proc/sys/fs/nr_open", Line("1048576")),
+    ("/proc/sys/fs/pipe-max-size", Line("1048576")),
     ("/proc/sys/kernel/cap_last_cap", Line("40")),
     ("/proc/sys/kernel/hostname", Text(|system| system.name.clone())),
     ("/proc/sys/kernel/ngroups_max", Line("65536")),

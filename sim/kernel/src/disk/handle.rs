@@ -185,6 +185,11 @@ impl Disk {
     pub fn space(&self) -> io::Result<(u64, u64)> {
         self.0.with(|image, _| Ok(image.space()))
     }
+
+    /// What its files and directories take. It looks at each of them.
+    pub fn used_bytes(&self) -> io::Result<u64> {
+        self.0.with(|image, _| Ok(image.used_bytes()))
+    }
 }
 
 /// Shorthands.

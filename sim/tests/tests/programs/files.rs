@@ -78,3 +78,10 @@ fn the_time_zone_is_utc_by_its_file_too() {
 fn the_limit_of_open_files_can_be_set() {
     assert_eq!(output(1, sh("ulimit -Sn; ulimit -Hn").max_open_files(99)).text(), "99\n99");
 }
+
+#[test]
+fn a_file_takes_free_space() {
+    let script = "touch file; before=$(stat -fc %f .); head -c 40960 /dev/zero >file
+        echo $((before - $(stat -fc %f .)))";
+    assert_eq!(output(1, sh(script)).text(), "10");
+}

@@ -149,6 +149,10 @@ impl Image {
         (free_bytes, CAPACITY_BYTES)
     }
 
+    pub(in crate::disk) fn used_bytes(&self) -> u64 {
+        self.inodes.values().map(|inode| inode.space() as u64).sum()
+    }
+
     /// Takes space for a write; gives how much of it has room.
     fn make_room(&mut self, ino: Ino, offset: usize, len: usize) -> io::Result<usize> {
         let Some((injection, free)) = self.faults.free() else { return Ok(len) };

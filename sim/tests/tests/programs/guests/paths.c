@@ -39,6 +39,7 @@ static void names(void) {
     mkdir("directory", 0700);
     symlink("directory", "link");
     symlink("none", "dangling");
+    SHOW(symlink("file/", "slashed"), stat("slashed", &status));
     SHOW(symlink("file", "new/"));
     SHOW(link("file", "new/"));
     SHOW(mkfifo("new/", 0600));
