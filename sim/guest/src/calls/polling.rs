@@ -17,15 +17,19 @@ calls! { |thread|
         thread.with_mask(mask, thread.select(count, [read, write, urgent], timeout, Unit::Nanos)).await
     };
     epoll_create(size: Int) => fail_if(size <= 0, EINVAL).and_then(|()| thread.process.open(Epoll::default(), O_RDWR));
-    epoll_create1(flags: Flags) =>
-        fail_if(flags & !EPOLL_CLOEXEC != 0, EINVAL).and_then(|()| thread.process.open(Epoll::default(), O_RDWR | flags));
+    epoll_create1(flags: Flags) => {
+        fail_if(flags & !EPOLL_CLOEXEC != 0, EINVAL)?;
+        thread.process.open(Epoll::default(), O_RDWR | flags)
+    };
     epoll_ctl(epoll: Fd, operation: Int, fd: Fd, event: Pointer) => thread.epoll_control(epoll, operation, fd, event);
     epoll_wait(epoll: Fd, events: Pointer, most: Int, timeout_ms: Int) =>
         thread.epoll_wait(epoll, events, most, thread.after_ms(timeout_ms)).await;
     epoll_pwait(epoll: Fd, events: Pointer, most: Int, timeout_ms: Int, mask: Pointer, size: Size) =>
         thread.with_mask([mask, size], thread.epoll_wait(epoll, events, most, thread.after_ms(timeout_ms))).await;
-    epoll_pwait2(epoll: Fd, events: Pointer, most: Int, timeout: Timespec, mask: Pointer, size: Size) =>
-        thread.with_mask([mask, size], thread.epoll_wait(epoll, events, most, thread.timeout(timeout, Unit::Nanos)?)).await;
+    epoll_pwait2(epoll: Fd, events: Pointer, most: Int, timeout: Timespec, mask: Pointer, size: Size) => {
+        let deadline = thread.timeout(timeout, Unit::Nanos)?;
+        thread.with_mask([mask, size], thread.epoll_wait(epoll, events, most, deadline)).await
+    };
 }
 
 /// `EP_MAX_EVENTS`.

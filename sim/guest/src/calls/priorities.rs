@@ -47,8 +47,9 @@ fn priority_range(policy: i32) -> Result<[i32; 2]> {
 }
 
 impl Thread {
-    /// 0 names itself.
+    /// 0 names itself. Process 1 seems to exist, as it does to `kill`.
     fn named_thread(&self, tid: i32) -> Result<Rc<Thread>> {
+        fail_if(tid == 1, EPERM)?;
         self.system.thread(if tid == 0 { self.tid() } else { tid })
     }
 

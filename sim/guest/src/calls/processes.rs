@@ -32,7 +32,8 @@ calls! { |thread|
     setpgid(pid: Int, group: Int) => thread.set_group(pid, group);
     setsid() => thread.begin_session();
     set_tid_address(address: Pointer) => { thread.clear_tid_at.set(address); Ok(thread.tid()) };
-    set_robust_list(head: Pointer, len: Size) => fail_if(len != ROBUST_HEAD_BYTES, EINVAL).map(|()| thread.robust_list.set(head));
+    set_robust_list(head: Pointer, len: Size) =>
+        fail_if(len != ROBUST_HEAD_BYTES, EINVAL).map(|()| thread.robust_list.set(head));
     get_robust_list(tid: Int, head: Pointer, len: Pointer) => {
         let list = if tid == 0 { thread.robust_list.get() } else { thread.system.thread(tid)?.robust_list.get() };
         thread.memory().put(head, list).and(thread.memory().put(len, ROBUST_HEAD_BYTES))

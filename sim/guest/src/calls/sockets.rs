@@ -29,7 +29,7 @@ calls! { |thread|
     });
     getsockname(fd: Fd, address: Pointer, len: Pointer) => match thread.process.file(fd)?.downcast::<Netlink>() {
         Some(netlink) => thread.put_address(address, len, Netlink::address(netlink.port.get())),
-        None => thread.with_socket(fd, |socket| thread.put_address(address, len, encode(&socket.inner.local_address()))),
+        None => thread.with_socket(fd, |it| thread.put_address(address, len, encode(&it.inner.local_address()))),
     };
     getpeername(fd: Fd, address: Pointer, len: Pointer) =>
         thread.with_socket(fd, |socket| thread.put_address(address, len, encode(&socket.inner.peer_address()?)));

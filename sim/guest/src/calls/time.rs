@@ -37,12 +37,14 @@ calls! { |thread|
         thread.set_timer(&*thread.interval_timer(which)?, Unit::Micros, 0, 0, not_null(old, EFAULT)?);
     setitimer(which: Int, new: Pointer, old: Pointer) =>
         thread.set_timer(&*thread.interval_timer(which)?, Unit::Micros, 0, new, old);
-    timer_create(clock: Int, event: Pointer, id: Pointer) => thread.create_timer(thread.timer_source(clock)?, event, id);
+    timer_create(clock: Int, event: Pointer, id: Pointer) =>
+        thread.create_timer(thread.timer_source(clock)?, event, id);
     timer_gettime(id: Int, old: Pointer) =>
         thread.set_timer(&*thread.timer(id)?, Unit::Nanos, 0, 0, not_null(old, EFAULT)?);
     timer_settime(id: Int, flags: Flags, new: Pointer, old: Pointer) =>
         thread.set_timer(&*thread.timer(id)?, Unit::Nanos, flags, not_null(new, EINVAL)?, old);
-    timer_getoverrun(id: Int) => thread.timer(id).map(|_| thread.process.overruns.borrow().get(&id).map_or(0, |it| *it));
+    timer_getoverrun(id: Int) =>
+        thread.timer(id).map(|_| thread.process.overruns.borrow().get(&id).map_or(0, |it| *it));
     timer_delete(id: Int) => {
         thread.timer(id).map(drop)?;
         thread.process.overruns.borrow_mut().remove(&id);
