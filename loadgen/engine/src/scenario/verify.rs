@@ -156,6 +156,17 @@ impl<'a> Counter<'a> {
 #[cfg(test)]
 mod tests {
     use crate::scenario::Scenario;
+    use crate::{Request, ScenarioBuilder};
+
+    #[test]
+    fn what_overrules_a_reply_is_statuses_and_text() {
+        let request = Request::new("/").fail(&["429"]).unknown(&["202", "queued"]);
+        let scenario = ScenarioBuilder::default().request(request).build().unwrap().read().unwrap();
+        let reader = &scenario.load[0].expected.reader;
+        assert!(reader.fail == ["429"] && reader.unknown == ["202", "queued"], "{reader:?}");
+        let error = Scenario::parse("request = [{ path = '/', fail = true }]", "".as_ref()).unwrap_err();
+        assert!(format!("{error:?}").contains("expected statuses or parts"), "{error:?}");
+    }
 
     #[test]
     fn a_number_is_whole_or_not_read() {

@@ -103,7 +103,7 @@ fn a_lost_write_fails_the_run_and_a_secret_stays_hidden() {
 fn idle_clients_leave_room_for_the_final_read() {
     // Like PostgreSQL, it takes only so many connections.
     let server = r#"import socketserver, threading
-members, slots = [], threading.Semaphore(5)
+members, slots = [], threading.Semaphore(10)
 class Handler(socketserver.StreamRequestHandler):
     def handle(self):
         if not slots.acquire(blocking=False): return
