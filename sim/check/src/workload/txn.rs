@@ -129,7 +129,7 @@ impl Check<'_> {
         };
         self.found.anomalies = found.forbidden_by(level).cloned().collect();
         self.found.ruled_out = found.ruled_out();
-        if self.checker.final_reads_from.is_some() && self.found.anomalies.is_empty() {
+        if self.checker.final_reads_from.is_some() {
             let last_write =
                 all.iter().rfind(|it| it.accesses.iter().any(|it| matches!(it, Access::Write(..))));
             let mut keys: BTreeMap<u32, Committed<'_>> = BTreeMap::new();
@@ -159,24 +159,24 @@ impl Check<'_> {
     ) {
         let readers: Vec<&Op> = reads.iter().map(|(op, _)| *op).collect();
         let ending = self.ending(&readers, last_write);
-        let has = |read: usize, value: i64| match object {
-            Object::List => reads[read].1.contains(&value),
-            Object::Register => !reads[read].1.is_empty(),
+        let lacked_by = |read: usize| {
+            let seen = BTreeSet::from_iter(reads[read].1.iter().copied());
+            writes.iter().copied().filter(move |(_, value)| match object {
+                Object::List => !seen.contains(value),
+                Object::Register => seen.is_empty(),
+            })
         };
-        self.note_progress(&readers, &ending, |read| {
-            writes.iter().filter(|it| !has(read, it.1)).count() as i128
-        });
+        self.note_progress(&readers, &ending, |read| lacked_by(read).count() as i128);
         for &read in &ending.finals {
-            let is_missing =
-                |(writer, value): &&(&Op, i64)| writer.done() < readers[read].begin_ns && !has(read, *value);
-            let Some(&(writer, value)) = writes.iter().find(is_missing) else { continue };
+            let missing = lacked_by(read).find(|(writer, _)| writer.done() < readers[read].begin_ns);
+            let Some((writer, value)) = missing else { continue };
             let verb = if object == Object::List { "append" } else { "write" };
             let flaw = format!(
                 "committed, but its {verb} of {} to key {} is missing from",
                 names.value(value),
                 names.key(key)
             );
-            match ending.finals.iter().find(|other| has(**other, value)) {
+            match ending.finals.iter().find(|other| lacked_by(**other).all(|it| it.1 != value)) {
                 Some(&other) => {
                     self.report(
                         "replicas-differ",

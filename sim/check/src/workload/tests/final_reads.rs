@@ -83,6 +83,8 @@ fn counters_queues_and_transactions_end_alike() {
     ];
     assert_verdicts(Model::TotalQueue, Consistency::AtLeastOnce, &queues);
     let lists = [
+        // A loss is named, whatever else it looks like.
+        ("a txn [[:append x 1] [:append y 1]] | a txn [[:r x []] [:r y [1]]]", "G-single lost-write"),
         ("a txn [[:append x 1]] | a txn [[:r x []]], b txn [[:r x [1]]]", "replicas-differ"),
         (
             "a txn [[:append x 1]], a txn [[:append y 1]], a txn [[:r x []]] | a txn [[:r x [1]] [:r y []]]",
