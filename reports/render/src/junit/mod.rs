@@ -75,7 +75,8 @@ fn simulation_suite(report: &Report, simulation: &SimulationReport, half: &Half)
     }
     if half.verdict == HalfVerdict::Vacuous {
         let has_gaps = simulation.expected.gaps().next().is_some();
-        let name = if has_gaps { "the campaign is conclusive" } else { "every fault bit" };
+        let is_cut_short = report.interrupted || simulation.ran() < simulation.seeds_requested;
+        let name = if has_gaps || is_cut_short { "the campaign is conclusive" } else { "every fault bit" };
         suite.add_test_case(TestCase::new(name, error(&half.sentence, "Vacuous")));
     }
     suite

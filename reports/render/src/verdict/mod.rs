@@ -1,8 +1,9 @@
 //! What a report amounts to: one verdict a half, and one exit code.
 //!
 //! A half is judged on what ran. It is never called held when nothing was shown: a half that was asked
-//! for and came back empty is a fault of the harness, and a load run that was interrupted below its
-//! target has no verdict. Leaves out how a verdict looks; that is each form's own business.
+//! for and came back empty is a fault of the harness, a campaign that was stopped early is inconclusive,
+//! and a load run that was interrupted below its target has no verdict. Leaves out how a verdict looks;
+//! that is each form's own business.
 
 use crate::comparison::LoadChange;
 use crate::format::{capital, clip, count, list, plural, rate};
@@ -21,7 +22,8 @@ pub enum HalfVerdict {
     Violated,
     /// The harness failed; says nothing about the cluster.
     HarnessFault,
-    /// Everything held, but a fault never bit or a state was never reached: about that, nothing is shown.
+    /// Everything held, but a fault never bit, a state was never reached or seeds never ran: about that, nothing is
+    /// shown.
     Vacuous,
     /// No rate at or above the target was carried in all of its valid steps.
     LoadMissed,
@@ -83,11 +85,13 @@ impl Verdict {
     /// Judges `report`.
     pub fn of(report: &Report) -> Self {
         let none = || half(HalfVerdict::NotRun, "Not run.".to_owned());
+        // The load comes after the seeds.
+        let has_reached_load = report.load.as_ref().is_some_and(|load| !load.steps.is_empty());
+        let was_stopped = report.interrupted && !has_reached_load;
         Self {
-            simulation: report
-                .simulation
-                .as_ref()
-                .map_or_else(none, |simulation| judge_simulation(simulation, report.interrupted)),
+            simulation: report.simulation.as_ref().map_or_else(none, |simulation| {
+                judge_simulation(simulation, report.interrupted, was_stopped)
+            }),
             load: report.load.as_ref().map_or_else(none, |load| judge_load(load, report.interrupted)),
         }
     }
@@ -173,7 +177,8 @@ fn half(verdict: HalfVerdict, sentence: String) -> Half {
     Half { verdict, sentence }
 }
 
-fn judge_simulation(simulation: &SimulationReport, interrupted: bool) -> Half {
+/// `was_stopped` tells what the number of seeds does not, of a campaign that was to run for a time.
+fn judge_simulation(simulation: &SimulationReport, interrupted: bool, was_stopped: bool) -> Half {
     let campaign = Campaign::of(simulation);
     let ran = simulation.ran();
     let mut parts = Vec::new();
@@ -214,7 +219,10 @@ fn judge_simulation(simulation: &SimulationReport, interrupted: bool) -> Half {
         HalfVerdict::Violated
     } else if !campaign.harness_faults.is_empty() || !missing.is_empty() {
         if is_undecided && missing.is_empty() { HalfVerdict::Vacuous } else { HalfVerdict::HarnessFault }
-    } else if !interrupted && !campaign.missing.is_fine() {
+    } else if was_stopped || ran < simulation.seeds_requested {
+        parts.push("a campaign that ends early is no pass".to_owned());
+        HalfVerdict::Vacuous
+    } else if !campaign.missing.is_fine() {
         parts.push(campaign.missing.counted().text(8));
         HalfVerdict::Vacuous
     } else {

@@ -197,14 +197,22 @@ fn an_interrupted_run_is_judged_on_what_ran() {
     let mut partly = simulation(&[SeedVerdict::Held]);
     partly.seeds_requested = 100;
     let cut = verdict(Some(partly), Some(load(vec![step(500.0, true, true)])), true);
-    assert_eq!(cut.simulation.verdict, HalfVerdict::Held);
-    assert_eq!(cut.simulation.sentence, "Interrupted; 1 of 100 seeds ran; the seed passed.");
+    assert_eq!(cut.simulation.verdict, HalfVerdict::Vacuous);
+    assert_eq!(
+        cut.simulation.sentence,
+        "Interrupted; 1 of 100 seeds ran; the seed passed; a campaign that ends early is no pass."
+    );
     assert_eq!(cut.load.verdict, HalfVerdict::NotRun);
     assert_eq!(
         cut.load.sentence,
         "Interrupted. The target of 1,000/s was not reached. Highest sustained rate: 500/s."
     );
-    assert_eq!(cut.exit_code(), 0);
+    assert_eq!(cut.exit_code(), 2);
+    // One that runs for a time has asked for as many seeds as ran.
+    let timed = || Some(simulation(&[SeedVerdict::Held]));
+    assert_eq!(verdict(timed(), None, true).exit_code(), 2);
+    let later = verdict(timed(), Some(load(vec![step(500.0, true, true)])), true);
+    assert_eq!(later.simulation.verdict, HalfVerdict::Held, "only its load was interrupted");
 
     let cut = load(vec![step(500.0, true, true), step(1_000.0, false, false)]);
     assert_eq!(load_verdict(cut, true), HalfVerdict::NotRun, "the target's step did not come to its end");
