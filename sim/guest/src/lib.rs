@@ -74,7 +74,7 @@ pub use exit::{Crash, Exit};
 pub use export::copy_out;
 #[cfg(supported)]
 pub use fs::ImageError;
-pub use inputs::{fingerprint, host_files, note_read};
+pub use inputs::{fingerprint, fingerprint_of_bytes, fingerprint_where, host_files, host_lookups, note_read};
 #[cfg(supported)]
 pub use launch::{Child, Command, Output, SpawnError};
 pub use trigger::Trigger;

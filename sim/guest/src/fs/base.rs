@@ -38,6 +38,8 @@ pub(crate) struct Base {
     /// From paths on the machine to canonical ones on the host.
     pub(crate) shares: BTreeMap<PathBuf, PathBuf>,
     pub(crate) files: BTreeMap<PathBuf, Node>,
+    /// Paths on the machine that add no name to the list of any directory.
+    pub(crate) unlisted: BTreeSet<PathBuf>,
 }
 
 pub(super) fn is_kernels(path: &Path) -> bool {
@@ -55,7 +57,7 @@ impl Base {
     pub(crate) fn new(root: Root) -> Self {
         let zone = [("/etc/localtime".into(), Node::Link(UTC.into())), (UTC.into(), Node::text(utc()))];
         let files = if matches!(root, Root::Host) { zone.into() } else { BTreeMap::new() };
-        Base { root, shares: BTreeMap::new(), files }
+        Base { root, shares: BTreeMap::new(), files, unlisted: BTreeSet::new() }
     }
 
     /// Shares a program or a directory of programs if the host has it where guests do not look, such as in `/tmp`. One
@@ -97,7 +99,10 @@ impl Base {
     pub(super) fn look_up(&self, path: &Path, generated: &dyn Generated) -> Option<Node> {
         (self.files.get(path).cloned())
             .or_else(|| generated.generate(path))
-            .or_else(|| on_host::look_up(&self.on_host(path)?))
+            .or_else(|| match self.on_host(path)? {
+                real if real == path => on_host::look_up(&real),
+                real => on_host::look_up_copy(&real),
+            })
             .or_else(|| self.image(path)?.get(path))
             .or_else(|| self.fixed().any(|fixed| fixed.starts_with(path)).then_some(Node::Directory))
             .map(|node| self.backdated(path, node))
@@ -133,9 +138,11 @@ impl Base {
     /// May name more than [`Base::look_up`] finds.
     pub(super) fn list(&self, directory: &Path, generated: &dyn Generated) -> BTreeSet<OsString> {
         let mut names = self.on_host(directory).map(|real| on_host::list(&real)).unwrap_or_default();
+        names.retain(|name| !self.unlisted.contains(&directory.join(name)));
         names.extend(self.image(directory).into_iter().flat_map(|image| image.list(directory)));
+        let fixed = self.fixed().filter(|fixed| !self.unlisted.contains(*fixed));
         names.extend(
-            self.fixed().filter_map(|fixed| Some(fixed.strip_prefix(directory).ok()?.iter().next()?.into())),
+            fixed.filter_map(|fixed| Some(fixed.strip_prefix(directory).ok()?.iter().next()?.into())),
         );
         names.extend(generated.names_in(directory));
         names

@@ -3,7 +3,7 @@
 use super::node::{Content, Node};
 use crate::abi::{Fault, Result, Stop};
 use crate::host::{Blob, Identity};
-use crate::inputs::{names, note_read};
+use crate::inputs::{names, note_found, note_read};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -32,7 +32,18 @@ pub(super) fn look_up(path: &Path) -> Option<Node> {
             modified_s: modified_s(&found),
         }),
     };
+    let look = || look().inspect(|_| note_found(path));
     SEEN.with_borrow_mut(|seen| seen.entry(path.into()).or_insert_with(look).clone())
+}
+
+/// The same for what a machine has at another path. That is likely a copy, as in a checkout, and must not show the
+/// umask of whoever has made it.
+pub(super) fn look_up_copy(path: &Path) -> Option<Node> {
+    let mut node = look_up(path)?;
+    if let Node::File { mode, .. } = &mut node {
+        *mode &= !0o022;
+    }
+    Some(node)
 }
 
 fn modified_s(file: &fs::Metadata) -> u64 {

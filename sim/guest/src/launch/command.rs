@@ -28,6 +28,7 @@ pub struct Command {
     pub(super) files: BTreeMap<PathBuf, Arc<[u8]>>,
     /// A path of the host, and where it appears if not at the same place.
     pub(super) shares: Vec<(PathBuf, Option<PathBuf>)>,
+    pub(super) unlisted: Vec<PathBuf>,
     pub(super) root: Option<PathBuf>,
     pub(super) setup: Vec<Command>,
     pub(super) hardware: Hardware,
@@ -59,6 +60,7 @@ impl Command {
             secrets: Vec::new(),
             files: BTreeMap::new(),
             shares: Vec::new(),
+            unlisted: Vec::new(),
             root: None,
             setup: Vec::new(),
             hardware: Hardware {
@@ -143,6 +145,13 @@ impl Command {
     /// The same at another path of the machine.
     pub fn share_as(mut self, path: impl AsRef<Path>, on_machine: impl AsRef<Path>) -> Self {
         self.shares.push((path.as_ref().into(), Some(Path::new("/data").join(on_machine))));
+        self
+    }
+
+    /// Leaves what the host has at this canonical path of the machine out of the lists of directories, so that it
+    /// changes a run only if a program asks for it by name.
+    pub fn unlisted(mut self, on_machine: impl AsRef<Path>) -> Self {
+        self.unlisted.push(on_machine.as_ref().into());
         self
     }
 }
