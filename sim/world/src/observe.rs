@@ -206,6 +206,7 @@ impl<T> Observed<T> {
 /// Adds to a run's evidence what is known only at its end. Must be called on the simulation's thread.
 fn testify(witness: &Witness, faults: &FaultLog, sites: &[SiteCount]) {
     witness.ending().host_files = guest::host_files();
+    witness.ending().host_lookups = guest::host_lookups();
     let mut evidence = witness.evidence();
     evidence.has_programs = !witness.ending().host_files.is_empty();
     evidence.has_faults = faults.counts.values().any(|counts| counts.armed + counts.fired > 0);
@@ -221,13 +222,14 @@ fn testify(witness: &Witness, faults: &FaultLog, sites: &[SiteCount]) {
 
 /// True if the harness itself panicked, and not the program under test.
 pub fn is_harness(panic: &Panic) -> bool {
-    const OWN: [&str; 8] = [
+    const OWN: [&str; 9] = [
         "sim/world/src/",
         "sim/plan/",
         "sim/check/",
         "sim/rt/",
         "sim/kernel/",
         "sim/guest/src/",
+        "sim/workloads/src/",
         "seedstorm-",
         "madsim-",
     ];

@@ -28,7 +28,7 @@ pub(super) struct DebugRun {
 
 impl DebugRun {
     pub(super) fn run(&self, program: &Program) -> anyhow::Result<u8> {
-        let Picked { scenario, plan, replay } =
+        let Picked { scenario, plan, replay, .. } =
             Picked::of(program, self.case.as_deref(), self.seed, &self.which)?;
         let trial = stopping(&scenario, plan, self.at, self.gdb).replayed_by(replay);
         Ok(print_outcome(&scenario.run_trial(trial)?))

@@ -5,8 +5,7 @@ use crate::job::endless_bar;
 use anyhow::Context;
 use clap::Args;
 use seedstorm::campaign::explain::{explain, timeline};
-use seedstorm::campaign::failure_files::write_case;
-use seedstorm::campaign::host_files;
+use seedstorm::campaign::failure_files::write_complete_case;
 use seedstorm::campaign::shrink::shrink;
 use seedstorm::scenario::Program;
 use seedstorm_console::{print, println};
@@ -48,8 +47,7 @@ impl ExplainCase {
             let (smaller, result) = found.with_context(passes)?;
             if smaller.plan != given {
                 (plan, case) = (smaller.plan, page.with_extension("toml"));
-                write_case(&case, &plan, &result, program, &options.build)
-                    .and_then(|()| host_files::pass_on(&self.case, &case))
+                write_complete_case(&case, &plan, &result, &options)
                     .with_context(|| format!("cannot write {}", case.display()))?;
             }
         }

@@ -63,6 +63,15 @@ Ctrl-C ends the search with the smallest plan so far.
 
 Exit codes: 0 the smallest plan is written; 2 wrong usage, or the case does not fail.";
 
+const RENEW: &str = "\
+  storm renew old-case.toml                        writes renewed.toml beside it
+  storm renew old-case.toml --out old-case.toml    replaces it
+  storm renew old-case.toml --checker lost-write --for 1h --seeds 9999
+
+It tries the plan as it is, then with other seeds and with its faults at slightly other times.
+
+Exit codes: 0 a case that fails is written; 2 wrong usage, or none was found.";
+
 const EXPLAIN: &str = "\
   storm explain reports/out/failures/seed-17/smallest.toml   one screen of text
   storm explain my-case.toml --for 10m                       searches for longer
@@ -124,6 +133,7 @@ pub(super) fn epilogue(subcommand: Option<&str>, command: &str) -> String {
         Some("replay") => (REPLAY, true),
         Some("crash-points") => (CRASH_POINTS, true),
         Some("shrink") => (SHRINK, false),
+        Some("renew") => (RENEW, false),
         Some("explain") => (EXPLAIN, false),
         Some("debug") => (DEBUG, false),
         Some("check-determinism") => (DETERMINISM, false),

@@ -16,6 +16,7 @@ mod list;
 mod logs;
 mod mutants;
 mod one;
+mod renew;
 mod seeds;
 mod shrink;
 mod sweep;
@@ -51,6 +52,8 @@ enum Command {
     Replay(one::Replay),
     /// Looks for the smallest plan that fails as a case file does.
     Shrink(shrink::ShrinkCase),
+    /// Searches near the faults of an older case file for a run that fails as it did.
+    Renew(renew::RenewCase),
     /// Says why a case file fails: which fault decides, and from when on it is too late.
     Explain(explain::ExplainCase),
     /// Stops a run at an event, prints the state of every machine, and goes on step by step.
@@ -148,6 +151,7 @@ pub fn dispatch(program: &Program, matches: &ArgMatches) -> anyhow::Result<u8> {
         Command::Run(seed) => Ok(print_outcome(&seed.run(program, false)?)),
         Command::Replay(replay) => replay.run(program),
         Command::Shrink(case) => case.run(program),
+        Command::Renew(case) => case.run(program),
         Command::Explain(case) => case.run(program),
         Command::Debug(debug) => debug.run(program),
         Command::CrashPoints(points) => points.run(program),

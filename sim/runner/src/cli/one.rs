@@ -7,7 +7,8 @@ use super::worst;
 use anyhow::Context;
 use clap::Args;
 use reports::model::{BuildInfo, OperationCounts, SeedVerdict};
-use seedstorm::campaign::{failure_files, host_files};
+use seedstorm::campaign::failure_files;
+use seedstorm::campaign::record::{Comparison, Record};
 use seedstorm::scenario::{Keep, Outcome, Program, Selection, Trial};
 use seedstorm::{Plan, PlanError};
 use seedstorm_console::{eprintln, println, read_text};
@@ -64,6 +65,7 @@ pub(super) struct Picked {
     pub(super) plan: Plan,
     /// The command that runs it again.
     pub(super) replay: String,
+    record: Record,
 }
 
 impl Picked {
@@ -74,13 +76,23 @@ impl Picked {
         seed: Option<u64>,
         which: &Which,
     ) -> anyhow::Result<Self> {
+        Picked::quietly(program, case, seed, which).inspect(|picked| warn(program, &picked.record))
+    }
+
+    fn quietly(
+        program: &Program,
+        case: Option<&Path>,
+        seed: Option<u64>,
+        which: &Which,
+    ) -> anyhow::Result<Self> {
         let build = program.build_info();
         if let Some(case) = case {
-            let (scenario, plan) = read_plan(program, case)?;
-            return Ok(Picked { scenario, plan, replay: program.replay_case_line(case, &build) });
+            let (scenario, plan, record) = read_plan(program, case)?;
+            return Ok(Picked { scenario, plan, replay: program.replay_case_line(case, &build), record });
         }
         let (seed, scenario) = (seed.context("name a case file or --seed")?, which.select(program)?);
-        Ok(Picked { plan: scenario.plan(seed), replay: scenario.replay_line(seed, &build), scenario })
+        let (plan, replay) = (scenario.plan(seed), scenario.replay_line(seed, &build));
+        Ok(Picked { scenario, plan, replay, record: Record::default() })
     }
 
     pub(super) fn run(&self, keep: Keep) -> Result<Outcome, PlanError> {
@@ -89,13 +101,40 @@ impl Picked {
 }
 
 /// Reads a plan, and refuses it with file and line if it cannot be carried out.
-pub(super) fn read_plan(program: &Program, file: &Path) -> anyhow::Result<(Selection, Plan)> {
+pub(super) fn read_plan(program: &Program, file: &Path) -> anyhow::Result<(Selection, Plan, Record)> {
     let name = file.display().to_string();
     let text = read_text(file).with_context(|| format!("cannot read {name}"))?;
     let refuse = |error: PlanError| anyhow::anyhow!(error.in_file(&name, &text));
     let plan = Plan::from_toml(&text).map_err(refuse)?;
-    host_files::warning(&text).iter().for_each(|warning| eprintln!("{warning}"));
-    Ok((program.select_for(&plan).map_err(refuse)?, plan))
+    let record = Record::in_case(&text).with_context(|| name.clone())?;
+    Ok((program.select_for(&plan).map_err(refuse)?, plan, record))
+}
+
+/// Says what is known to differ from the recorded run before anything has run.
+pub(super) fn warn(program: &Program, record: &Record) {
+    record.warning(program.surroundings.as_ref()).iter().for_each(|warning| eprintln!("{warning}"));
+}
+
+/// Makes a harness fault of a replay that differs for no reason. Other differences are told.
+fn account_for(comparison: Comparison, outcome: &mut Outcome) {
+    match comparison {
+        Comparison::Other { recorded, reasons } if reasons.is_empty() => {
+            let result = &mut outcome.result;
+            (result.verdict, result.violations) = (SeedVerdict::HarnessFault, Vec::new());
+            result.harness_fault = Some(format!(
+                "This is not the recorded run, which was {recorded}, and none of its inputs differs.\n\
+                 Something escapes the simulation; `check-determinism` looks for the first event that differs."
+            ));
+        }
+        Comparison::Other { recorded, reasons } => {
+            eprintln!("warning: this is not the recorded run, which was {recorded}. What differs:");
+            reasons.iter().for_each(|reason| eprintln!("  {reason}"));
+            if recorded.starts_with("FAIL") && outcome.result.verdict == SeedVerdict::Held {
+                eprintln!("If none of that is a fix, `renew` searches for the failure again.");
+            }
+        }
+        _ => outcome.remarks.push("the same run as recorded".to_owned()),
+    }
 }
 
 impl RunSeed {
@@ -125,7 +164,10 @@ impl Replay {
     pub(super) fn run(&self, program: &Program) -> anyhow::Result<u8> {
         let build = program.build_info();
         self.warn_about_another_build(&build);
-        let picked = Picked::of(program, self.file.as_deref(), self.seed, &self.which)?;
+        let picked = Picked::quietly(program, self.file.as_deref(), self.seed, &self.which)?;
+        if !picked.record.has_run() {
+            warn(program, &picked.record);
+        }
         let keep = Keep { wall_limit: Some(*self.wall.seed_wall_limit), ..Keep::default() };
         let strace = self.trace.install(&|| Ok(picked.run(keep)?.names))?;
         let cores = self.save.clone();
@@ -134,14 +176,19 @@ impl Replay {
             strace();
             cores.into_iter().for_each(seedstorm::guest::inspect::keep_cores);
         });
-        let read = trial.host_files();
-        let outcome = picked.scenario.run_trial(trial)?;
+        let inputs = trial.inputs();
+        let mut outcome = picked.scenario.run_trial(trial)?;
+        let record = self.save.as_ref().map(|_| Record::of_run(program, &outcome, &inputs()));
+        match picked.record.compare(program, &outcome, &inputs()) {
+            Some(comparison) => account_for(comparison, &mut outcome),
+            None if picked.record.has_run() => warn(program, &picked.record),
+            None => {}
+        }
         let code = print_outcome(&outcome);
         self.copy_out.run(&picked, keep, &outcome)?;
-        let Some(directory) = &self.save else { return Ok(code) };
-        let with_host_files =
-            |files| host_files::record(&directory.join(failure_files::CASE), &read()).map(|()| files);
-        match failure_files::save(directory, &outcome, program, &build).and_then(with_host_files) {
+        let Some((directory, record)) = self.save.as_ref().zip(record) else { return Ok(code) };
+        let with_record = |files| record.write_into(&directory.join(failure_files::CASE)).map(|()| files);
+        match failure_files::save(directory, &outcome, program, &build).and_then(with_record) {
             Ok(files) => {
                 files.iter().for_each(|file| println!("saved {file}"));
                 Ok(code)

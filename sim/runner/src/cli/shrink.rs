@@ -1,13 +1,13 @@
 //! `shrink`.
 
-use super::one::read_plan;
+use super::one::{read_plan, warn};
 use crate::job::endless_bar;
 use anyhow::Context;
 use clap::Args;
 use seedstorm::Plan;
-use seedstorm::campaign::failure_files::{SMALLEST, write_case};
+use seedstorm::campaign::SweepOptions;
+use seedstorm::campaign::failure_files::{SMALLEST, write_complete_case};
 use seedstorm::campaign::shrink::shrink;
-use seedstorm::campaign::{SweepOptions, host_files};
 use seedstorm::scenario::{Program, is_open};
 use seedstorm_console::{CancelToken, println};
 use std::path::{Path, PathBuf};
@@ -27,7 +27,8 @@ pub(super) struct ShrinkCase {
 
 /// The plan of a case file, and options that run its variations on all processors until Ctrl-C.
 pub(super) fn read_case(program: &Program, file: &Path) -> anyhow::Result<(Plan, SweepOptions)> {
-    let (scenario, plan) = read_plan(program, file)?;
+    let (scenario, plan, record) = read_plan(program, file)?;
+    warn(program, &record);
     let plan = if is_open(&plan) { scenario.written_plan(plan.seed)? } else { plan };
     Ok((plan, SweepOptions { cancel: CancelToken::on_ctrl_c().flag(), ..SweepOptions::new(scenario) }))
 }
@@ -41,8 +42,7 @@ impl ShrinkCase {
         let (smallest, result) = found
             .with_context(|| format!("{} does not fail: there is nothing to shrink", self.case.display()))?;
         let file = self.out.unwrap_or_else(|| self.case.with_file_name(SMALLEST));
-        write_case(&file, &smallest.plan, &result, program, &options.build)
-            .and_then(|()| host_files::pass_on(&self.case, &file))
+        write_complete_case(&file, &smallest.plan, &result, &options)
             .with_context(|| format!("cannot write {}", file.display()))?;
         let (left, before) = (smallest.plan.faults.len(), plan.faults.len());
         println!("{}: {left} of {before} faults are left after {} runs", smallest.law, smallest.tries);

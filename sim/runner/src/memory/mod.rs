@@ -11,6 +11,7 @@ use reports::model::{Report, SeedResult};
 use reports::trend::{CaseState, KnownCase, Trend};
 use seedstorm::campaign::failure_files::{CASE, among, write_case};
 use seedstorm::campaign::host_files;
+use seedstorm::campaign::record::Record;
 use seedstorm::campaign::{SweepOptions, Task, run_all};
 use seedstorm::scenario::{Program, Selection};
 use seedstorm::{Plan, Strategy};
@@ -91,6 +92,7 @@ impl CampaignState {
             let file = directory.join(&case.file);
             match read(&options.scenario.program, &file)? {
                 Some(plan) => {
+                    warn_of_other_variables(&options.scenario.program, &file);
                     tasks.push(task(options, plan, &file));
                     indices.push(index);
                 }
@@ -221,6 +223,14 @@ fn read(program: &Program, file: &Path) -> anyhow::Result<Option<Plan>> {
     let text =
         seedstorm_console::read_text(file).with_context(|| format!("cannot read {}", file.display()))?;
     Ok(Plan::from_toml(&text).ok().filter(|plan| program.select_for(plan).is_ok()))
+}
+
+/// A campaign is about the system as it is, so its known cases run with its variables, and may pass because of that.
+fn warn_of_other_variables(program: &Program, file: &Path) {
+    let record = fs::read_to_string(file).ok().and_then(|text| Record::in_case(&text).ok());
+    for difference in record.unwrap_or_default().other_variables(program.surroundings.as_ref()) {
+        seedstorm_console::eprintln!("warning: known case {}: {difference}", file.display());
+    }
 }
 
 /// A known case leaves no files: its own says all that is needed.

@@ -5,7 +5,7 @@ use super::User;
 #[test]
 fn every_command_explains_itself() {
     let user = User::new();
-    let commands = "sweep campaign merge run replay shrink explain debug crash-points plan check-determinism mutants coverage check list";
+    let commands = "sweep campaign merge run replay shrink renew explain debug crash-points plan check-determinism mutants coverage check list";
     let mut all = user.run("--help", 0);
     for command in commands.split(' ') {
         let help = user.run(&format!("{command} --help"), 0);

@@ -35,9 +35,13 @@ fn a_removed_fsync_is_caught_and_shrinks_to_a_power_loss() {
     assert!(user.read(&format!("{directory}/timeline.html")).contains("\"listening on 0.0.0.0:80\""));
 
     let case = user.read("smallest.toml");
-    let binary = case.lines().find(|line| line.ends_with("/tickets\"")).unwrap();
-    assert!(!user.run("replay smallest.toml", 1).contains("other files"));
-    std::fs::write(user.path("smallest.toml"), case.replace(&binary[..23], "# Read 0")).unwrap();
+    assert!(user.run("replay smallest.toml", 1).contains("the same run as recorded"));
+    // As if another binary had run, and gone another way.
+    let line =
+        |words: &str| case.lines().find(|line| line.starts_with("#:") && line.contains(words)).unwrap();
+    let spoiled = |case: String, line: &str| case.replace(line, &line.replace("= \"", "= \"0"));
+    let other = [line("/tickets\" = "), line(" hash = ")].into_iter().fold(case.clone(), spoiled);
+    std::fs::write(user.path("smallest.toml"), other).unwrap();
     let warned = user.run("replay smallest.toml", 1);
     assert!(warned.matches("changed: ").count() == 1 && warned.contains("/tickets\n"), "{warned}");
 }

@@ -1,5 +1,7 @@
 //! What a failing seed leaves behind: its plan as a case file, the history, every event, and the timeline.
 
+use super::record::Record;
+use super::{SweepOptions, task};
 use crate::Plan;
 use crate::artifacts::{event_lines, write_lines};
 use crate::scenario::{Outcome, Program};
@@ -89,7 +91,23 @@ pub fn adopt(
     Ok(())
 }
 
-/// Writes a case file: the plan, under comments that say where it comes from and what it violated.
+/// Writes a case file with the [`Record`] of its run. `plan` has run with this `result`, and runs once more for that.
+///
+/// # Errors
+/// If the file cannot be written.
+pub fn write_complete_case(
+    file: &Path,
+    plan: &Plan,
+    result: &SeedResult,
+    options: &SweepOptions,
+) -> io::Result<()> {
+    write_case(file, plan, result, &options.scenario.program, &options.build)?;
+    let record = Record::can_hold(result).then(|| task::record_of(options, plan)).flatten();
+    record.map_or(Ok(()), |record| record.write_into(file))
+}
+
+/// Writes a case file: the plan, under comments that say where it comes from and what it violated, and what `program`
+/// takes from the environment.
 ///
 /// # Errors
 /// If the file cannot be written.
@@ -114,7 +132,7 @@ pub fn write_case(
     }
     let _ = writeln!(text, "# Replay: {}", comment(&program.replay_case_line(Path::new("THIS_FILE"), build)));
     text.extend(program.system_file.as_ref().and_then(|system| super::system_file::line(file, system)));
-    fs::write(file, text + &plan.to_toml())
+    fs::write(file, text + &plan.to_toml() + &Record::without_run(program).comments())
 }
 
 /// Saves plan, history, events and timeline in `directory`.

@@ -4,10 +4,11 @@
 //! |---|---|
 //! | `sweep`, `guided` | many seeds: a number of them, or as many as fit into a time |
 //! | [`shrink`] | the smallest plan that fails the same way |
+//! | [`renew`] | a plan near an older one that fails as that did |
 //! | [`explain`] | why it fails |
 //! | [`determinism`] | every seed again, in a fresh process |
 //! | [`failure_files`] | what a failing seed leaves behind |
-//! | [`host_files`], [`system_file`] | the files of the host that a case depends on |
+//! | [`record`], [`host_files`], [`system_file`] | the run that a case has recorded, and all that it depends on |
 //! | `task`, `pool`, `worker` | one run, and the process that it runs in |
 //!
 //! Seeds run in worker processes, so that one that hangs, dies or eats memory costs no other.
@@ -29,6 +30,8 @@ pub mod host_files;
 mod memory;
 mod parallel;
 mod pool;
+pub mod record;
+pub mod renew;
 pub mod shrink;
 mod sweep;
 pub mod system_file;

@@ -129,8 +129,7 @@ pub fn smallest(
     let (shrunk, result) = shrink(options, &plan, lasts, tried)?;
     let file = case.with_file_name(SMALLEST);
     let (program, build) = (&options.scenario.program, &options.build);
-    failure_files::write_case(&file, &shrunk.plan, &result, program, build).ok()?;
-    super::host_files::pass_on(case, &file).ok()?;
+    failure_files::write_complete_case(&file, &shrunk.plan, &result, options).ok()?;
     let faults = shrunk.plan.faults.iter().map(|fault| fault.kind.name().to_owned()).collect();
     let (replay, explain) = (program.replay_case_line(&file, build), program.explain_line(&file, build));
     let runner = Runner::new(options);

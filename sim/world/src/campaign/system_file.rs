@@ -13,7 +13,12 @@ pub(super) fn line(case: &Path, system: &Path) -> Option<String> {
     let common = from.components().zip(to.components()).take_while(|(one, other)| one == other).count();
     let up = from.components().skip(common).map(|_| Component::ParentDir);
     let path: PathBuf = if common > 1 { up.chain(to.components().skip(common)).collect() } else { to };
-    Some(format!("{SYSTEM}{}\n", super::host_files::quoted(path.to_str()?)))
+    Some(format!("{SYSTEM}{}\n", quoted(path.to_str()?)))
+}
+
+fn quoted(path: &str) -> String {
+    // JSON leaves one control character as it is, and TOML allows none in a comment.
+    serde_json::Value::from(path).to_string().replace('\x7f', "\\u007f")
 }
 
 fn directory_of(file: &Path) -> Option<PathBuf> {

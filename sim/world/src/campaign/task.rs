@@ -1,11 +1,12 @@
 //! One run as a campaign hands it out, and where it runs: on a thread, or in a worker process. A worker reads a [`Task`]
 //! and writes a [`SeedResult`], a line of JSON each.
 
-use super::{Limits, SweepOptions, WorkerSlot, failure_files, host_files, serve};
+use super::record::{Record, Surroundings};
+use super::{Limits, SweepOptions, WorkerSlot, failure_files, serve};
 use crate::evidence::Evidence;
 use crate::explain::Continued;
 use crate::mutants::MUTANT;
-use crate::scenario::{Keep, Selection, Target, Trial};
+use crate::scenario::{Keep, Program, Selection, Target, Trial};
 use crate::stuck::{self, Patience};
 use crate::{Plan, Run};
 use reports::model::{BuildInfo, SeedResult, SeedVerdict};
@@ -50,6 +51,9 @@ struct Order {
     #[serde(flatten)]
     task: Task,
     wall_limit: Option<Duration>,
+    /// The answer is to have the [`Record`] of the run.
+    #[serde(default)]
+    records: bool,
 }
 
 /// What comes of a task. Its JSON is a [`SeedResult`] with more keys.
@@ -67,11 +71,14 @@ pub(crate) struct Answer {
     /// The run's thread may still be there, so its process is of no more use.
     #[serde(default)]
     has_hung: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    record: Option<Record>,
 }
 
 impl From<SeedResult> for Answer {
     fn from(result: SeedResult) -> Self {
-        Answer { result, evidence: Evidence::default(), edges: Vec::new(), plan: None, has_hung: false }
+        let (evidence, edges) = Default::default();
+        Answer { result, evidence, edges, plan: None, has_hung: false, record: None }
     }
 }
 
@@ -122,24 +129,34 @@ impl Task {
 
     /// The same, with what the run has exercised.
     pub(crate) fn carry_out(self, scenario: &Selection, wall_limit: Option<Duration>) -> Answer {
-        let Task { plan, replay, timeline, continued, artifacts, build } = self;
+        Order { task: self, wall_limit, records: false }.carry_out(scenario)
+    }
+
+    /// What a worker makes of it.
+    pub fn answer(self, scenario: &Selection) -> SeedResult {
+        self.run(scenario, Some(FOR_EVER))
+    }
+}
+
+impl Order {
+    fn carry_out(self, scenario: &Selection) -> Answer {
+        let Order { task: Task { plan, replay, timeline, continued, artifacts, build }, wall_limit, records } =
+            self;
         let keep = Keep { events: artifacts.is_some(), timeline, continued, wall_limit, ..Keep::default() };
         let seed = plan.seed;
         let trial = Trial::new(plan, keep).replayed_by(replay.clone());
-        let witness = trial.witness();
+        let (witness, inputs) = (trial.witness(), trial.inputs());
         let outcome = match scenario.run_trial(trial) {
             Ok(outcome) => outcome,
             Err(error) => return harness_fault(seed, replay, format!("the plan is invalid: {error}")).into(),
         };
+        let record = || Record::of_run(&scenario.program, &outcome, &inputs());
         let keep = |directory: PathBuf| {
             let files = failure_files::keep(&directory, &outcome, &scenario.program, &build)?;
-            host_files::record(
-                &failure_files::case_of(&directory, &outcome.plan),
-                &witness.ending().host_files,
-            )
-            .map(|()| files)
+            record().write_into(&failure_files::case_of(&directory, &outcome.plan)).map(|()| files)
         };
         let artifacts = artifacts.map(keep).map(saved).unwrap_or_default();
+        let record = records.then(record);
         let plan = outcome.result.harness_fault.is_some().then_some(outcome.plan);
         let (evidence, has_hung) = (witness.take(), witness.ending().has_hung);
         Answer {
@@ -148,12 +165,8 @@ impl Task {
             edges: edges::take(),
             plan,
             has_hung,
+            record,
         }
-    }
-
-    /// What a worker makes of it.
-    pub fn answer(self, scenario: &Selection) -> SeedResult {
-        self.run(scenario, Some(FOR_EVER))
     }
 }
 
@@ -166,14 +179,15 @@ pub fn serve_tasks(
     input: impl BufRead + Send + 'static,
     output: impl Write,
 ) -> io::Result<()> {
-    serve(input, output, |Order { task, wall_limit }| task.carry_out(scenario, wall_limit.or(Some(FOR_EVER))))
+    serve(input, output, |order: Order| {
+        Order { wall_limit: order.wall_limit.or(Some(FOR_EVER)), ..order }.carry_out(scenario)
+    })
 }
 
 /// Where the tasks of one job run; `None`: on its own thread.
 pub(crate) fn slot(options: &SweepOptions) -> Option<WorkerSlot> {
     let Workers::Processes { program, limits, mutant } = options.workers.clone() else { return None };
-    let (target, system_file) =
-        (options.scenario.program.target, options.scenario.program.system_file.clone());
+    let Program { target, system_file, surroundings, .. } = options.scenario.program.clone();
     let start = move || {
         let mut command = Command::new(&program);
         match target {
@@ -185,6 +199,7 @@ pub(crate) fn slot(options: &SweepOptions) -> Option<WorkerSlot> {
         if let Some(file) = &system_file {
             command.arg("--file").arg(file);
         }
+        command.envs(surroundings.as_ref().map(Surroundings::for_worker));
         command.envs(mutant.as_ref().map(|name| (MUTANT, name)));
         command
     };
@@ -223,14 +238,38 @@ pub(super) fn run_next(
             .map_or(found.result, |reason| harness_fault(task.plan.seed, task.replay.clone(), reason));
     }
     if found.result.verdict != SeedVerdict::Held && task.artifacts.is_some() {
+        let task = replayed_from_its_case(options, task);
         // If nothing else can be had, the file is to have the faults that were drawn.
         let written = found.plan.take().map(|plan| Task { plan, ..task.clone() });
         found.result = match keep_files(options, slot, &task, &found.result) {
             Some(artifacts) => SeedResult { artifacts, ..found.result },
             None => with_plan(options, written.as_ref().unwrap_or(&task), found.result),
         };
+        if failure_files::among(&found.result.artifacts, failure_files::CASE).is_some() {
+            found.result.replay = task.replay;
+        }
     }
     Some(found)
+}
+
+/// The seed of a system file is not all of its run: only the case has its variables.
+fn replayed_from_its_case(options: &SweepOptions, task: Task) -> Task {
+    let program = &options.scenario.program;
+    let Some(directory) = task.artifacts.as_ref().filter(|_| program.system_file.is_some()) else {
+        return task;
+    };
+    Task {
+        replay: program.replay_case_line(&failure_files::case_of(directory, &task.plan), &task.build),
+        ..task
+    }
+}
+
+/// Runs a plan for its record, even after Ctrl-C, which ends a search and not the saving of what it has found. The
+/// worker makes it, because that may be another build than this process.
+pub(super) fn record_of(options: &SweepOptions, plan: &Plan) -> Option<Record> {
+    let options = SweepOptions { cancel: Default::default(), ..options.clone() };
+    let order = Order { task: Task::bare(&options, plan.clone()), wall_limit: None, records: true };
+    place(&options, &mut slot(&options), order).ok()?.record
 }
 
 /// The same for a seed of a sweep, which ends when it has lost its `patience`.
@@ -258,7 +297,8 @@ pub(crate) fn keep_files(
     failed: &SeedResult,
 ) -> Option<Vec<String>> {
     let most = failed.harness_fault.as_deref().is_some_and(stuck::is_out_of_time).then_some(SAMPLE);
-    attempt_within(options, slot, task, most).ok().map(|again| again.result.artifacts)
+    let order = Order { task: task.clone(), wall_limit: most, records: false };
+    place(options, slot, order).ok().map(|again| again.result.artifacts)
 }
 
 /// The result of a task; else why there is none, or `None` if it was cancelled.
@@ -267,19 +307,18 @@ pub(super) fn attempt(
     slot: &mut Option<WorkerSlot>,
     task: &Task,
 ) -> Result<Answer, Option<String>> {
-    attempt_within(options, slot, task, None)
+    place(options, slot, Order { task: task.clone(), wall_limit: None, records: false })
 }
 
-fn attempt_within(
+fn place(
     options: &SweepOptions,
     slot: &mut Option<WorkerSlot>,
-    task: &Task,
-    most: Option<Duration>,
+    order: Order,
 ) -> Result<Answer, Option<String>> {
-    let Some(slot) = slot else { return Ok(task.clone().carry_out(&options.scenario, most)) };
+    let Some(slot) = slot else { return Ok(order.carry_out(&options.scenario)) };
     let wall = slot.wall() - LAST_WORDS.min(slot.wall() / 10);
-    let wall_limit = Some(wall.min(most.unwrap_or(FOR_EVER)));
-    let answer: Answer = slot.run(&Order { task: task.clone(), wall_limit })?;
+    let wall_limit = Some(wall.min(order.wall_limit.unwrap_or(FOR_EVER)));
+    let answer: Answer = slot.run(&Order { wall_limit, ..order })?;
     if answer.has_hung {
         slot.retire();
     }

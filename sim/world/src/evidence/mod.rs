@@ -117,6 +117,8 @@ pub(crate) struct Ending {
     pub(crate) has_hung: bool,
     /// What its stock programs have read.
     pub(crate) host_files: Vec<PathBuf>,
+    /// What they have found when they looked it up.
+    pub(crate) host_lookups: Vec<PathBuf>,
     /// A line for each crash point that it was told to list, or to lose power at.
     pub(crate) crash_points: Vec<String>,
 }

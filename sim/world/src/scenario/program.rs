@@ -1,6 +1,7 @@
 //! A binary's scenarios, how cargo builds it, and the commands that run a failure again.
 
 use super::{Choice, Scenario, Selection};
+use crate::campaign::record::Surroundings;
 use crate::mutants::MUTANT;
 use crate::{Plan, PlanError};
 use reports::model::BuildInfo;
@@ -31,6 +32,10 @@ pub struct Program {
     /// The `seedstorm.toml` that its scenario comes from. Cargo does not build such a program: `alias` runs it, and
     /// workers and replays of seeds get the file as `--file`.
     pub system_file: Option<PathBuf>,
+    /// What that file takes from this host. Cases record it, and workers are given it.
+    pub surroundings: Option<Surroundings>,
+    /// The flags with which a case was given, and which the commands that run it again keep.
+    pub case_flags: Vec<String>,
 }
 
 /// A target of a Cargo package.
@@ -79,6 +84,8 @@ impl Program {
             default: None,
             suites: &[],
             system_file: None,
+            surroundings: None,
+            case_flags: Vec::new(),
         }
     }
 
@@ -179,7 +186,7 @@ impl Program {
     pub fn replay_case_line(&self, case: &Path, build: &BuildInfo) -> String {
         match self.target {
             Target::Test(_) => format!("SEEDSTORM_PLAN={} {}", quoted(case), self.command(build)),
-            _ => self.replay_line(&quoted(case), build),
+            _ => self.replay_line(&self.with_flags(case), build),
         }
     }
 
@@ -187,8 +194,13 @@ impl Program {
     pub fn explain_line(&self, case: &Path, build: &BuildInfo) -> String {
         match self.target {
             Target::Test(_) => format!("SEEDSTORM_EXPLAIN=1 {}", self.replay_case_line(case, build)),
-            _ => format!("{} explain {}", self.command(build), quoted(case)),
+            _ => format!("{} explain {}", self.command(build), self.with_flags(case)),
         }
+    }
+
+    fn with_flags(&self, case: &Path) -> String {
+        let words = [case].into_iter().chain(self.case_flags.iter().map(Path::new));
+        words.map(quoted).collect::<Vec<_>>().join(" ")
     }
 
     pub(super) fn replay_line(&self, what: &str, build: &BuildInfo) -> String {

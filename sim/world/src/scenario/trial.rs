@@ -3,6 +3,7 @@
 use super::open::take_choice;
 use super::results::{laws, of_run};
 use crate::campaign::Limits;
+use crate::campaign::record::Inputs;
 use crate::evidence::{ALL_OPERATIONS, Witness};
 use crate::explain::{Continued, LogLines};
 use crate::observe::{Observed, Unfinished, witnessed};
@@ -12,8 +13,8 @@ use crate::timeline::{self, Lanes};
 use crate::{Plan, Verdict};
 use reports::model::{OperationCounts, SeedResult, SeedVerdict, ViolationReport};
 use reports::recording::Recording;
-use rt::sim::Options;
 use rt::sim::trace::{Event, Origin};
+use rt::sim::{Options, SimulationError};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
@@ -78,6 +79,7 @@ pub struct Trial {
     log_lines: LogLines,
     witness: Witness,
     begin: Option<Box<dyn FnOnce() + Send>>,
+    tests_rust: bool,
 }
 
 impl Trial {
@@ -85,7 +87,8 @@ impl Trial {
     #[allow(clippy::disallowed_methods, reason = "wall time, taken outside the simulation")]
     pub fn new(plan: Plan, keep: Keep) -> Self {
         let (replay, lanes, log_lines, witness) = Default::default();
-        Trial { plan, keep, replay, began: Instant::now(), lanes, log_lines, witness, begin: None }
+        let began = Instant::now();
+        Trial { plan, keep, replay, began, lanes, log_lines, witness, begin: None, tests_rust: true }
     }
 
     /// Learns what the run exercises.
@@ -97,6 +100,15 @@ impl Trial {
     pub fn host_files(&self) -> impl Fn() -> Vec<PathBuf> + use<> {
         let witness = self.witness();
         move || witness.ending().host_files.clone()
+    }
+
+    /// The same with the files that they have only looked up.
+    pub fn inputs(&self) -> impl Fn() -> Inputs + use<> {
+        let witness = self.witness();
+        move || {
+            let ending = witness.ending();
+            Inputs { read: ending.host_files.clone(), seen: ending.host_lookups.clone() }
+        }
     }
 
     /// For what a campaign has to show, where that is known only after a run.
@@ -114,6 +126,12 @@ impl Trial {
     #[must_use]
     pub fn beginning_with(self, begin: impl FnOnce() + Send + 'static) -> Self {
         Trial { begin: Some(Box::new(begin)), ..self }
+    }
+
+    /// Says that only stock programs are under test. Whatever panics is then the harness, and no violation.
+    #[must_use]
+    pub fn of_stock_programs(self) -> Self {
+        Trial { tests_rust: false, ..self }
     }
 
     /// What is run.
@@ -156,6 +174,14 @@ impl Trial {
         let ended = self.observe(None, async move |stage: Stage| {
             stage.with_faults(faults).with_histories(kept).play(scenario).await.into()
         });
+        if let Err(Unfinished { error: SimulationError::Panicked(panic), .. }) = &ended
+            && !self.tests_rust
+            && !panic.is_abandoned()
+        {
+            let reason =
+                || format!("Seedstorm itself has panicked, which says nothing about your system: {panic}");
+            self.witness.ending().reason.get_or_insert_with(reason);
+        }
         let observed = Verdict::of_ending(ended, &self.witness);
         let operations = histories.operations(&observed.machines, self.keep.events);
         let mut result = of_run(self.plan.seed, &observed, &operations);
@@ -234,5 +260,25 @@ impl Trial {
         if ok + rejected + unknown > 0 && (evidence.scenario.is_none() || evidence.histories.is_empty()) {
             evidence.histories = [(ALL_OPERATIONS.to_owned(), ok > 0)].into();
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_panic_is_a_violation_only_where_rust_is_tested() {
+        let trial = || {
+            let plan = Plan::from_toml("scenario = 'any'\nseed = 1\nduration_ms = 0").unwrap();
+            Trial::new(plan, Keep::default())
+        };
+        // It has no place, as one in a library has none that tells whose it is.
+        let panics = async |_: Stage| -> () { std::panic::resume_unwind(Box::new("out of luck")) };
+        assert_eq!(trial().on_stage(panics).result.law, "no-panic");
+        let result = trial().of_stock_programs().on_stage(panics).result;
+        assert!(result.verdict == SeedVerdict::HarnessFault && result.violations.is_empty(), "{result:?}");
+        let fault = result.harness_fault.unwrap();
+        assert!(fault.starts_with("Seedstorm itself") && fault.contains("out of luck"), "{fault}");
     }
 }

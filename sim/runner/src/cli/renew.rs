@@ -1,0 +1,94 @@
+//! `renew`.
+
+use super::seeds::WallLimit;
+use super::shrink::read_case;
+use crate::job::endless_bar;
+use anyhow::{Context, bail};
+use clap::Args;
+use seedstorm::campaign::failure_files::write_complete_case;
+use seedstorm::campaign::record::Record;
+use seedstorm::campaign::renew::{Renewal, renew};
+use seedstorm::campaign::{Limits, SweepOptions, Workers};
+use seedstorm::scenario::Program;
+use seedstorm_console::{println, read_text};
+use std::path::PathBuf;
+use std::time::Duration;
+
+#[derive(Args)]
+pub(super) struct RenewCase {
+    /// A case file that has failed once.
+    case: PathBuf,
+    /// The checker that is to fail [default: the one that the case names, or any].
+    #[arg(long, value_name = "NAME")]
+    checker: Option<String>,
+    /// Wall time after which no other plan is begun.
+    #[arg(long = "for", value_name = "TIME", default_value = "10m", value_parser = humantime::parse_duration)]
+    lasts: Duration,
+    /// Plans that are run at most.
+    #[arg(long, default_value_t = 1000, value_parser = clap::value_parser!(u64).range(1..))]
+    seeds: u64,
+    /// Plans at a time [default: one for each processor].
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1024))]
+    jobs: Option<u16>,
+    #[command(flatten)]
+    wall: WallLimit,
+    /// The file for the new case, which may be the old one [default: renewed.toml beside it].
+    #[arg(long, value_name = "FILE")]
+    out: Option<PathBuf>,
+}
+
+impl RenewCase {
+    pub(super) fn run(self, program: &Program) -> anyhow::Result<u8> {
+        let (plan, usual) = read_case(program, &self.case)?;
+        let options = SweepOptions {
+            seeds: self.seeds,
+            lasts: Some(self.lasts),
+            jobs: self.jobs.map_or(usual.jobs, usize::from),
+            workers: Workers::here(Limits { wall: *self.wall.seed_wall_limit, ..Limits::default() }),
+            ..usual
+        };
+        let checker = self.checker.or(checker_of(&read_text(&self.case)?));
+        let bar = endless_bar("plans");
+        let Renewal { found, tries, others, .. } = renew(&options, &plan, checker.as_deref(), || bar.inc(1));
+        bar.finish_and_clear();
+        others.iter().for_each(|(words, count)| println!("{count} of {tries} runs {words}"));
+        let Some((found, result)) = found else {
+            let (what, case) = (checker.as_deref().unwrap_or("anything"), self.case.display());
+            bail!(
+                "none of {tries} runs near {case} violated {what}: the bug is fixed, or it takes more --seeds and --for"
+            );
+        };
+        let file = self.out.unwrap_or_else(|| self.case.with_file_name("renewed.toml"));
+        write_complete_case(&file, &found, &result, &options)
+            .with_context(|| format!("cannot write {}", file.display()))?;
+        match found == plan {
+            true => println!("The case fails as it is."),
+            false => println!("Found again with seed {}, after {tries} runs.", found.seed),
+        }
+        result.violations.iter().for_each(|it| println!("  violated {}: {}", it.judge, it.evidence));
+        println!("saved {}\nreplay: {}", file.display(), program.replay_case_line(&file, &options.build));
+        Ok(0)
+    }
+}
+
+/// A case without a record has its first violation in its second line: `# lost-write: …`.
+fn checker_of(case: &str) -> Option<String> {
+    let recorded = Record::in_case(case).ok().and_then(|record| record.violated().map(str::to_owned));
+    let second = case.lines().nth(1).filter(|_| case.starts_with("# Found at commit "));
+    let commented = second.and_then(|line| line.strip_prefix("# ")?.split_once(": ")).map(|(name, _)| name);
+    recorded.or(commented.filter(|name| !["Replay", "harness fault"].contains(name)).map(str::to_owned))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_older_case_names_its_checker_in_a_comment() {
+        let of =
+            |second: &str| checker_of(&format!("# Found at commit abc, debug build.\n{second}\nseed = 1\n"));
+        assert_eq!(of("# lost-write: 3 of 9: gone").as_deref(), Some("lost-write"));
+        assert_eq!([of("# Replay: storm replay THIS_FILE"), of("# harness fault: stuck")], [None, None]);
+        assert_eq!(checker_of("# Mine.\n# Note: edited"), None);
+    }
+}

@@ -1,0 +1,119 @@
+//! A replay beside the recorded run: is it the same, and if not, why.
+
+use super::files::{Inputs, Look};
+use super::{Record, Run, Surroundings, verdict};
+use crate::scenario::{Outcome, Program};
+use std::collections::BTreeSet;
+
+/// So many files are named, and the others counted.
+const MOST_FILES: usize = 12;
+
+/// What a replay is to the recorded run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Comparison {
+    /// Its events and its verdict are the same.
+    Same,
+    /// They are not.
+    Other {
+        /// The recorded verdict and hash, in words.
+        recorded: String,
+        /// The inputs that differ, a phrase each. Without any, the harness has broken its promise.
+        reasons: Vec<String>,
+    },
+}
+
+impl Record {
+    /// True if [`Record::compare`] has something to compare with.
+    pub fn has_run(&self) -> bool {
+        self.run.is_some()
+    }
+
+    /// `None` if no run was recorded, or the harness has ended this one.
+    pub fn compare(&self, program: &Program, outcome: &Outcome, inputs: &Inputs) -> Option<Comparison> {
+        let was = self.run.as_ref().filter(|_| Record::can_hold(&outcome.result))?;
+        if (was.hash.as_str(), was.verdict.as_str()) == (&outcome.result.event_hash, verdict(&outcome.result))
+        {
+            return Some(Comparison::Same);
+        }
+        let here = program.surroundings.clone().unwrap_or_default();
+        let mut reasons = was.differences(&Run::of(outcome, inputs));
+        reasons.extend(self.other_variables(Some(&here)));
+        let [read, other_read] = Look::Read.others(&self.read, &inputs.read, &here);
+        let [seen, other_seen] = Look::Seen.others(&self.seen, &inputs.only_seen(&here), &here);
+        let mut files = [self.changed_files(&here), read, seen].concat();
+        if files.is_empty() && reasons.is_empty() {
+            files = [other_read, other_seen].concat();
+        }
+        reasons.extend(shortened(files));
+        let secrets =
+            self.environment.iter().flat_map(|recorded| recorded.secrets.intersection(&here.secrets));
+        reasons
+            .extend(secrets.map(|name| format!("perhaps the secret {name}, whose value is never recorded")));
+        let violated =
+            if was.violated.is_empty() { String::new() } else { format!(" ({})", was.violated.join(", ")) };
+        Some(Comparison::Other { recorded: format!("{}{violated}, hash {}", was.verdict, was.hash), reasons })
+    }
+
+    /// What is known to differ before any run; `None` if nothing is.
+    pub fn warning(&self, here: Option<&Surroundings>) -> Option<String> {
+        let nowhere = Surroundings::default();
+        let variables = self.other_variables(here).into_iter();
+        let files = shortened(self.changed_files(here.unwrap_or(&nowhere)));
+        let lines: String = variables.chain(files).map(|line| format!("\n  {line}")).collect();
+        (!lines.is_empty()).then(|| {
+            format!("warning: this case was found with other files or variables, so the run may go another way:{lines}")
+        })
+    }
+
+    /// The variables that are not as they were recorded, a phrase each.
+    pub fn other_variables(&self, here: Option<&Surroundings>) -> Vec<String> {
+        self.environment.iter().zip(here).flat_map(|(recorded, here)| differences(recorded, here)).collect()
+    }
+
+    fn changed_files(&self, here: &Surroundings) -> Vec<String> {
+        [Look::Read.changes(&self.read, here), Look::Seen.changes(&self.seen, here)].concat()
+    }
+}
+
+impl Run {
+    fn differences(&self, now: &Run) -> Vec<String> {
+        let bug = |run: &Run| run.mutant.clone().unwrap_or_else(|| "none".to_owned());
+        let build = match self.version == now.version {
+            true => "the binary that runs it is another build".to_owned(),
+            false => format!("Seedstorm was version {}, and is {}", self.version, now.version),
+        };
+        let has_other_processor =
+            self.processor.is_some() && now.processor.is_some() && self.processor != now.processor;
+        let all = [
+            (self.plan != now.plan, "the plan was edited".to_owned()),
+            ((&self.version, &self.build) != (&now.version, &now.build) || now.build.is_empty(), build),
+            (self.mutant != now.mutant, format!("the known bug was {}, and is {}", bug(self), bug(now))),
+            (has_other_processor, "the processor is another model".to_owned()),
+        ];
+        all.into_iter().filter_map(|(differs, words)| differs.then_some(words)).collect()
+    }
+}
+
+fn differences(recorded: &Surroundings, here: &Surroundings) -> Vec<String> {
+    let (was, now) = (recorded.described(), here.described());
+    // One that only one of them has read comes with a changed file.
+    let variables = was.iter().filter_map(|(name, was)| {
+        let now = now.get(name).filter(|now| *now != was)?;
+        Some(format!("the variable {name} was {was}, and is {now}"))
+    });
+    let names: BTreeSet<&String> = recorded.searched.keys().chain(here.searched.keys()).collect();
+    let searched = names.into_iter().filter_map(|name| {
+        let [was, now] = [recorded, here].map(|it| it.searched.get(name).cloned().unwrap_or_default());
+        (was != now).then(|| format!("of {name}, programs were given {was:?}, and are given {now:?}"))
+    });
+    variables.chain(searched).collect()
+}
+
+fn shortened(mut files: Vec<String>) -> Vec<String> {
+    if let more @ 2.. = files.len().saturating_sub(MOST_FILES) {
+        files.truncate(MOST_FILES);
+        files.push(format!("and {more} more files"));
+    }
+    files
+}

@@ -1,0 +1,147 @@
+//! Searches for the failure of an older case again.
+//!
+//! Any change of a program or of the harness shifts the timing of a run, and a narrow case then passes although its bug
+//! is still there. Its faults are still the best guess, so they are tried with other seeds and at slightly other times.
+
+use super::task::{run_next, slot};
+use super::{SweepOptions, Task, WorkerSlot, in_parallel_while};
+use crate::Plan;
+use crate::plan::WorldKnobs;
+use reports::model::SeedResult;
+use rt::sim::rng::{Purpose, Rng};
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Instant;
+
+/// So many plans differ in nothing but their seed, and after them every third.
+const PLAIN: u64 = 4;
+/// Each further plan may begin its faults so much later, up to a limit: a shrunk case leaves no time to spare.
+const LEAD_MS: u64 = 50;
+const MOST_LEAD_MS: u64 = 3000;
+
+/// What a search has come to.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Renewal {
+    /// The first plan that fails, and its result.
+    pub found: Option<(Plan, SeedResult)>,
+    /// Plans that were run.
+    pub tries: u64,
+    /// The results of those that did not pass either, by what they say.
+    pub others: BTreeMap<String, u64>,
+}
+
+/// Runs `plan`, and then plans near it, until one violates `checker`, or any if none is named. `options` says how many
+/// at most, and for how long. Calls `tried` after each.
+pub fn renew(options: &SweepOptions, plan: &Plan, checker: Option<&str>, tried: impl Fn()) -> Renewal {
+    let (began, first) = (Instant::now(), AtomicU64::new(u64::MAX));
+    let fails = |result: &SeedResult| {
+        result.violations.iter().any(|found| checker.is_none_or(|name| found.judge == name))
+    };
+    let work = |slot: &mut Option<WorkerSlot>, number: u64| {
+        if first.load(Ordering::Relaxed) < number {
+            return None;
+        }
+        let varied = vary(plan, number);
+        let is_valid = options.scenario.scenario.check(&varied).is_ok();
+        let plan = if is_valid { varied } else { Plan { seed: varied.seed, ..plan.clone() } };
+        // With a replay line, a failure of stock programs counts only if it repeats.
+        let task = || Task { artifacts: None, ..Task::of_seed(options, plan.clone(), false) };
+        let result = run_next(options, began, slot, task)?.result;
+        if fails(&result) {
+            first.fetch_min(number, Ordering::Relaxed);
+        }
+        Some((number, plan, result))
+    };
+    let mut renewal = Renewal { found: None, tries: 0, others: BTreeMap::new() };
+    let done = |(number, plan, result): (u64, Plan, SeedResult)| {
+        tried();
+        renewal.tries += 1;
+        if number == first.load(Ordering::Relaxed) {
+            renewal.found = Some((plan, result));
+        } else if let Some(words) = complaint(&result).filter(|_| !fails(&result)) {
+            *renewal.others.entry(words).or_default() += 1;
+        }
+    };
+    in_parallel_while(options.jobs, 0..options.seeds, || slot(options), work, done);
+    renewal
+}
+
+fn complaint(result: &SeedResult) -> Option<String> {
+    let violated = result.violations.first().map(|found| format!("violated {}", found.judge));
+    let first_line = |fault: &String| format!("had no verdict: {}", fault.lines().next().unwrap_or_default());
+    violated.or_else(|| result.harness_fault.as_ref().map(first_line))
+}
+
+/// The plan itself is number 0. Later ones stray further, and keep its faults and their machines.
+fn vary(plan: &Plan, number: u64) -> Plan {
+    let mut plan = Plan { seed: plan.seed.wrapping_add(number), ..plan.clone() };
+    if number < PLAIN || number.is_multiple_of(3) {
+        return plan;
+    }
+    let mut rng = Rng::named(plan.seed, Purpose::Plan, "renew");
+    let lead_ms = rng.between(0, MOST_LEAD_MS.min(LEAD_MS.saturating_mul(number)));
+    plan.duration_ms += lead_ms;
+    for fault in &mut plan.faults {
+        // One that waits for its moment needs no time of its own, but that moment may be another occurrence.
+        match fault.when() {
+            Some(when) => {
+                let reach = when.nth / 4;
+                let nth = rng.between(when.nth - reach, when.nth.saturating_add(reach + 1));
+                *fault = fault.clone().aimed(&when.nth(nth));
+            }
+            None => fault.at_ms = near(&mut rng, fault.at_ms) + lead_ms,
+        }
+        fault.for_ms = near(&mut rng, fault.for_ms).max(1);
+        plan.duration_ms = plan.duration_ms.max(fault.at_ms);
+    }
+    // Shrinking leaves the usual latencies, where a drawn world's give a race more room.
+    if number % 3 == 2 {
+        let WorldKnobs { buggify, priority_changes, .. } = plan.world;
+        plan.world = WorldKnobs { buggify, priority_changes, ..WorldKnobs::of_seed(plan.seed) };
+    }
+    plan
+}
+
+/// Within a twentieth, and a few milliseconds.
+fn near(rng: &mut Rng, ms: u64) -> u64 {
+    let reach = ms / 20 + 5;
+    rng.between(ms.saturating_sub(reach), ms + reach)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Stage;
+    use crate::campaign::fixture::{idle, options, staged};
+    use std::time::Duration;
+
+    /// Fails if its machine is down at one moment.
+    async fn narrow(stage: Stage) -> Result<(), &'static str> {
+        idle(&stage, &["a"]);
+        let look = async {
+            rt::time::sleep(Duration::from_millis(1200)).await;
+            stage.world().is_running(stage.machines()["a"])
+        };
+        let (is_up, _) = tokio::join!(look, stage.inject_faults(Duration::from_secs(5)));
+        is_up.then_some(()).ok_or("nobody was there")
+    }
+
+    #[test]
+    fn a_fault_that_has_come_to_miss_is_moved_until_it_hits() {
+        let fault = "[[fault]]\nat_ms = 1000\nfor_ms = 100\nkind = 'crash'\nnodes = ['a']";
+        let plan =
+            Plan::from_toml(&format!("scenario = 'narrow'\nseed = 1\nduration_ms = 5000\n{fault}")).unwrap();
+        let search = |jobs, checker| {
+            let options = SweepOptions { jobs, seeds: 100, ..options(staged("narrow", narrow)) };
+            renew(&options, &plan, checker, || ())
+        };
+        let (found, _) = search(1, None).found.unwrap();
+        assert!(found.faults[0].kind == plan.faults[0].kind && found.faults[0].at_ms > 1050, "{found:?}");
+        assert_eq!(search(3, None).found.unwrap().0, found);
+
+        let other = search(1, Some("lost-write"));
+        assert!(other.found.is_none() && other.tries == 100, "{other:?}");
+        assert_eq!(Vec::from_iter(other.others.keys()), ["violated invariant"]);
+    }
+}
