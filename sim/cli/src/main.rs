@@ -40,6 +40,9 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 /// Exit code of a command that reached no verdict. clap uses the same one for wrong usage.
 const ERROR: u8 = 2;
 
+/// Follows the panic's own words.
+const PANICKED: &str = "harness fault: Seedstorm itself has panicked, which says nothing about your system";
+
 const EXAMPLES: &str = "\
 Examples:
   seedstorm init && seedstorm test                  your system under crashes, power losses and partitions
@@ -132,7 +135,8 @@ fn main() -> ExitCode {
     if let Some(code) = seedstorm_system::real::serve_as_helper() {
         return code;
     }
-    ExitCode::from(run().unwrap_or_else(|error| {
+    let ended = std::panic::catch_unwind(run).unwrap_or_else(|_| Err(anyhow::anyhow!(PANICKED)));
+    ExitCode::from(ended.unwrap_or_else(|error| {
         eprintln!("error: {}", error_line(&error));
         ERROR
     }))

@@ -1,11 +1,10 @@
 //! Load on the programs of a system file, and a simulated case beside it.
 
 use super::{Load, outlast};
-use crate::system::{simulate, system_file};
+use crate::system::{read_system, simulate, system_file};
 use anyhow::{Context, anyhow};
 use seedstorm_load::notation;
 use seedstorm_plan::Plan;
-use seedstorm_system::System;
 use seedstorm_system::real::{RealLoad, enter_namespaces};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -16,7 +15,7 @@ const EXAMPLES: &str = "for example `at 5s crash db-1 for 2s`, `at 5s terminate 
 
 pub(super) fn run(Load { load, fault, plan, save }: &Load) -> anyhow::Result<u8> {
     let file = system_file(load.target().map(PathBuf::from).as_ref(), plan.as_ref())?;
-    let (system, case) = (System::read(&file)?, plan.as_deref().map(read_case).transpose()?);
+    let (system, case) = (read_system(&file, plan.as_deref())?, plan.as_deref().map(read_case).transpose()?);
     let parse =
         |text: &String| notation::parse(text).map_err(|error| anyhow!("--fault: {error}; {EXAMPLES}"));
     let mut real = match &case {
@@ -38,7 +37,7 @@ pub(super) fn run(Load { load, fault, plan, save }: &Load) -> anyhow::Result<u8>
     let mut reporting = load.reporting().with_source(Some(&file));
     if let Some((path, case)) = plan.as_ref().zip(case) {
         let title = format!("{}, simulated and real", path.display());
-        reporting = reporting.beside(simulate(&file, case, title, real.checkers())?);
+        reporting = reporting.beside(simulate([&file, path], case, title, real.checkers())?);
     }
     reporting.run(&options.cancel, &[], |progress| real.run(&options, progress))
 }

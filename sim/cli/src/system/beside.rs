@@ -1,5 +1,6 @@
 //! Simulates a case for `seedstorm load --plan`.
 
+use super::locate::recorded_in;
 use anyhow::{anyhow, bail};
 use reports::model::{Judged, LoadFault, SeedVerdict};
 use seedstorm::Scenario;
@@ -7,17 +8,17 @@ use seedstorm::scenario::{Keep, Trial};
 use seedstorm_load::cli::Simulated;
 use seedstorm_load::simulated_impacts;
 use seedstorm_plan::{Fault, Plan};
-use seedstorm_system::{System, SystemScenario};
+use seedstorm_system::SystemScenario;
 use std::path::Path;
 
 /// `checkers` are those of the system in `file`.
 pub(crate) fn simulate(
-    file: &Path,
+    [file, case_file]: [&Path; 2],
     case: Plan,
     title: String,
     checkers: Vec<String>,
 ) -> anyhow::Result<Simulated> {
-    let scenario = SystemScenario::new(System::read(file)?);
+    let scenario = SystemScenario::read(file, recorded_in(case_file)?.as_ref())?;
     let planned = case.faults.clone();
     // A simulation keeps its thread on one core, and the programs of the real run must not inherit that.
     let thread = std::thread::spawn(move || {

@@ -1,9 +1,10 @@
 //! The name, the summary and the examples of each command. One without a summary is hidden.
 
-pub(super) const COMMANDS: [(&str, &str, &str); 10] = [
+pub(super) const COMMANDS: [(&str, &str, &str); 11] = [
     ("test", "Run the system of a seedstorm.toml under seeded faults, and check it", TEST),
     ("replay", "Run a case or a seed again, exactly", REPLAY),
     ("shrink", "Find the smallest case that fails the same way", SHRINK),
+    ("renew", "Search near the faults of an older case for its failure again", RENEW),
     ("explain", "Say which fault of a case decides, and when", EXPLAIN),
     ("debug", "Stop a case at an event, and go on step by step", DEBUG),
     ("plan", "Print the faults of a seed as a case file, to be edited", PLAN),
@@ -25,12 +26,14 @@ Exit codes: 0 PASS; 1 FAIL; 2 wrong usage, a harness fault, or nothing was shown
 const REPLAY: &str = "\
 Examples:
   seedstorm replay reports/out/failures/seed-17/smallest.toml
+  seedstorm replay CASE --current-env                    with this shell's variables and programs
   seedstorm replay --seed 17 --trace                     with what the programs print
   seedstorm replay --seed 17 --save DIR                  with timeline and history, even if it passes
   seedstorm replay CASE --strace --node db --from 3s     one machine's system calls
   seedstorm replay CASE --copy-out DIR --at 3.2s         every machine's files at that moment
 
-Exit codes: 0 PASS; 1 FAIL; 2 wrong usage, or no verdict.";
+Exit codes: 0 PASS; 1 FAIL; 2 wrong usage, no verdict, or another run than the recorded one although
+no input differs.";
 
 const SHRINK: &str = "\
 Examples:
@@ -38,6 +41,14 @@ Examples:
   seedstorm shrink CASE --for 10m --out lost-write.toml      searches for longer, and keeps it
 
 Exit codes: 0 the smallest case is written; 2 wrong usage, or the case does not fail.";
+
+const RENEW: &str = "\
+Examples:
+  seedstorm renew lost-write.toml                          writes renewed.toml beside it
+  seedstorm renew lost-write.toml --out lost-write.toml    replaces it
+  seedstorm renew CASE --checker lost-write --for 1h
+
+Exit codes: 0 a case that fails is written; 2 wrong usage, or none was found.";
 
 const EXPLAIN: &str = "\
 Examples:

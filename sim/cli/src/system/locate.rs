@@ -1,9 +1,11 @@
-//! Which system file a command line means.
+//! Which system file a command line means, and in which surroundings.
 
 use anyhow::{Context, ensure};
 #[cfg(stock_programs)]
+use seedstorm::campaign::record::{Record, Surroundings};
+#[cfg(stock_programs)]
 use seedstorm::campaign::system_file::named_in;
-use seedstorm_system::FILE_NAME;
+use seedstorm_system::{FILE_NAME, System};
 use std::path::{Path, PathBuf};
 
 /// Without the simulation, a case is only read to be refused.
@@ -33,4 +35,22 @@ pub(crate) fn system_file(named: Option<&PathBuf>, case: Option<&PathBuf>) -> an
     let nearby = case.ancestors().skip(1).map(|directory| directory.join(&name)).chain([name.clone()]);
     let found = recorded.into_iter().chain(nearby).find(|file| file.is_file());
     found.with_context(|| format!("cannot find the {} of this case; name it with --file", name.display()))
+}
+
+/// Those that `case` has recorded, if it has.
+#[cfg(stock_programs)]
+pub(super) fn recorded_in(case: &Path) -> anyhow::Result<Option<Surroundings>> {
+    let text =
+        seedstorm_console::read_text(case).with_context(|| format!("cannot read {}", case.display()))?;
+    Ok(Record::in_case(&text).with_context(|| case.display().to_string())?.surroundings().cloned())
+}
+
+/// The system of `file`, with the variables of `case` if there is one.
+#[cfg_attr(not(stock_programs), expect(unused_variables, reason = "a case is refused later"))]
+pub(crate) fn read_system(file: &Path, case: Option<&Path>) -> anyhow::Result<System> {
+    #[cfg(stock_programs)]
+    if let Some(recorded) = case.map(recorded_in).transpose()?.flatten() {
+        return Ok(System::read_in(file, &recorded)?);
+    }
+    Ok(System::read(file)?)
 }

@@ -11,7 +11,7 @@ mod runner;
 #[cfg(stock_programs)]
 pub(crate) use beside::simulate;
 #[cfg(target_os = "linux")]
-pub(crate) use locate::system_file;
+pub(crate) use locate::{read_system, system_file};
 #[cfg(stock_programs)]
 pub(crate) use runner::run;
 #[cfg(stock_programs)]
@@ -42,7 +42,7 @@ pub(crate) fn run(_: &clap::ArgMatches) -> anyhow::Result<u8> {
 
 #[cfg(all(not(stock_programs), target_os = "linux"))]
 pub(crate) fn simulate(
-    _: &std::path::Path,
+    _: [&std::path::Path; 2],
     _: seedstorm_plan::Plan,
     _: String,
     _: Vec<String>,

@@ -2,11 +2,12 @@
 
 use crate::Sandbox;
 
-const SUBCOMMANDS: [&str; 17] = [
+const SUBCOMMANDS: [&str; 18] = [
     "init",
     "test",
     "replay",
     "shrink",
+    "renew",
     "explain",
     "debug",
     "plan",

@@ -3,56 +3,52 @@
 use super::context::Context;
 use crate::common::tail;
 use crate::driver::Halt;
-use crate::placeholders::DATA;
 use crate::system::{Machine, Process};
 use rt::sim::machine::MachineId;
 use rt::time::timeout;
 use seedstorm::guest::inspect::RECORDS;
 use seedstorm::guest::{Command, Output, SpawnError};
-use std::path::Path;
 use std::time::Duration;
 
-/// A relative path begins in the working directory, and not in that of `seedstorm`.
-fn bare(words: &[String], directory: &Path) -> Command {
-    let program = if words[0].contains('/') { directory.join(&words[0]) } else { words[0].clone().into() };
-    Command::new(program).args(&words[1..]).current_dir(directory)
-}
-
 impl Context {
-    /// `words` in the surroundings of `process`.
+    /// `words` in the surroundings of `process`. It looks at no file of the host: a simulation refuses that.
     pub(super) fn command(&self, process: &Process, words: &[String]) -> Command {
-        let mut command = bare(words, &process.directory)
+        let places = &self.launcher.places;
+        let (directory, words) =
+            (places.path(&process.directory), Vec::from_iter(words.iter().map(|it| places.text(it))));
+        // A relative path begins in the working directory, and not in that of `seedstorm`.
+        let program =
+            if words[0].contains('/') { directory.join(&words[0]) } else { words[0].clone().into() };
+        let mut command = Command::new(program)
+            .args(&words[1..])
+            .current_dir(directory)
             .env("ANTITHESIS_SDK_LOCAL_OUTPUT", RECORDS)
             .env("ANTITHESIS_OUTPUT_DIR", RECORDS.trim_end_matches("/sdk.jsonl"))
             // Lines must come when they are printed.
             .env("PYTHONUNBUFFERED", "1");
-        if self.system.directory.parent().is_some() {
-            command = command.share(&self.system.directory);
-        }
+        let shares = places.shares.iter().filter(|share| share.is_for_images || process.image.is_none());
+        command = shares.fold(command, |command, share| command.share_as(&share.on_host, &share.place));
+        command = places.unlisted.iter().fold(command, Command::unlisted);
         command = match &process.image {
             Some(image) => command.root(image),
-            None => {
-                // Such as a script in `../common`, which is hidden if all of it lies in /tmp.
-                let named =
-                    words.iter().filter(|word| word.contains('/')).map(|word| process.directory.join(word));
-                let command = named
-                    .filter(|path| path.is_file() && !path.starts_with(DATA))
-                    .fold(command, Command::share);
-                self.launcher.env.iter().fold(command, |command, (name, value)| command.env(name, value))
-            }
+            None => places.env.iter().fold(command, |command, (name, value)| command.env(name, value)),
         };
-        let command = process.env.iter().fold(command, |command, (name, value)| command.env(name, value));
+        let command =
+            process.env.iter().fold(command, |command, (name, value)| command.env(name, places.text(value)));
         self.system.secrets.all().fold(command, Command::secret)
     }
 
     /// The same on one of the system's machines. Whichever command comes first after a restart boots it.
     pub(super) fn command_on(&self, machine: &Machine, words: &[String]) -> Command {
+        let places = &self.launcher.places;
         let command = self.command(&machine.process, words).user(machine.user, machine.user);
         let command = command
             .cores(machine.cores)
             .memory_mib(machine.memory_mib)
             .stop_signal(machine.stop_signal as i32);
-        let command = machine.files.iter().fold(command, |command, (path, text)| command.file(path, text));
+        let files =
+            machine.files.iter().flat_map(|(path, text)| places.of_file(path).map(move |path| (path, text)));
+        let command = files.fold(command, |command, (path, text)| command.file(path, places.text(text)));
         let command =
             machine.copies.iter().fold(command, |command, (place, path)| command.share_as(path, place));
         machine

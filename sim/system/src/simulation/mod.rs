@@ -3,6 +3,7 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `context`, `commands` | what the parts of a run share; how they start programs |
+//! | `surroundings` | what a case records of the environment |
 //! | `hosting` | what the driver asks for |
 //! | `machines`, `faults` | the system itself, and what is done to it |
 //! | `clients`, `history` | the workload's machines, and its record |
@@ -16,6 +17,7 @@ mod faults;
 mod history;
 mod hosting;
 mod machines;
+mod surroundings;
 mod test_commands;
 
 use crate::System;
@@ -147,8 +149,9 @@ impl Scenario for SystemScenario {
         let (plan, coverage, keep) = (trial.plan().clone(), trial.coverage(), trial.keep());
         let kept = Arc::<Shared>::default();
         let (scenario, shared) = (self.clone(), kept.clone());
-        let mut outcome =
-            trial.on_stage(async move |stage| Context::new(stage, scenario, plan, shared).play().await);
+        let mut outcome = trial
+            .of_stock_programs()
+            .on_stage(async move |stage| Context::new(stage, scenario, plan, shared).play().await);
 
         // A run that was halted may have kept the lock.
         let notes = kept.notes.try_lock().map(|mut notes| std::mem::take(&mut *notes)).unwrap_or_default();

@@ -66,7 +66,6 @@ impl Context {
         let machine = self.stage.client(async move { world.current_machine().ok() }).await.ok().flatten();
         let machine = machine.unwrap_or_else(|| self.observer());
         let list = self.command(process, &["sh".into(), "-c".into(), LIST.into(), directory.clone()]).quiet();
-        let list = if process.image.is_none() { list.share(directory) } else { list };
         let listed =
             self.execute(machine, list, LONGEST).await.map(|output| output.text()).unwrap_or_default();
         let prefixes = [&DRIVERS[..], &ENDINGS, &["first_", "anytime_"]].concat();

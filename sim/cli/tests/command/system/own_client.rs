@@ -2,6 +2,7 @@
 
 use super::{STORE, forgetful};
 use crate::Sandbox;
+use std::os::unix::fs::PermissionsExt;
 
 const WORKLOAD: &str = r#"
 [workload]
@@ -75,4 +76,20 @@ fn a_write_that_is_never_answered_is_no_recovery() {
         1,
         &["recovery", "no `add` succeeded"],
     );
+}
+
+#[test]
+fn its_command_may_have_paths_and_addresses() {
+    let sandbox = Sandbox::new();
+    sandbox.write("client.sh", format!("#!/bin/bash\n{CLIENT}"));
+    std::fs::set_permissions(sandbox.path("client.sh"), std::fs::Permissions::from_mode(0o755)).unwrap();
+    for command in [
+        r#""./client.sh", "${machines}", "http://store/items""#,
+        r#""/bin/bash", "${dir}/client.sh", "store""#,
+    ] {
+        let workload = WORKLOAD.replace(r#""bash", "client.sh", "${machines}""#, command);
+        sandbox.write("seedstorm.toml", format!("{STORE}{workload}"));
+        sandbox.line("test --seeds 1 --faults calm --seed-wall-limit 1h --out out", 0);
+        assert!(sandbox.seeds()[0].operations.ok > 5);
+    }
 }
