@@ -181,7 +181,7 @@ impl Scenario for SystemScenario {
             }
         }
         if keep.events {
-            outcome.history = seedstorm_workloads::journal::jepsen_lines(&tally.history);
+            outcome.history = notes.saved_history(&self.system, &tally.history);
         }
         outcome.remarks.extend(notes.remarks);
         Ok(outcome)
