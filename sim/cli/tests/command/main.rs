@@ -11,6 +11,7 @@ mod help;
 mod load;
 mod merge;
 mod real;
+mod reference;
 mod server;
 mod system;
 
