@@ -44,7 +44,8 @@ pub fn to_bytes_by_request(report: &Report, breakdowns: &[StepBreakdown]) -> Res
     document.test_suites.iter_mut().for_each(number_repeated_names);
     let mut bytes = Vec::new();
     document.serialize(&mut bytes)?;
-    Ok(bytes)
+    // XML has no way to write these two, and the library only takes care of control characters.
+    Ok(String::from_utf8_lossy(&bytes).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}").into_bytes())
 }
 
 /// GitLab keeps one case of each class and name, so that a repeat that passed would hide one that failed.

@@ -108,3 +108,17 @@ fn a_time_that_is_none_does_no_harm() {
     report.load.as_mut().unwrap().elapsed_seconds = f64::INFINITY;
     assert_eq!(read(&report).test_suites.len(), 2);
 }
+
+#[test]
+fn every_character_is_one_that_xml_allows() {
+    let mut report = sample::report();
+    let text: String = ('\0'..='\u{1a}').chain(['\u{fffe}', '\u{ffff}', 'ü']).collect();
+    let simulation = report.simulation.as_mut().unwrap();
+    simulation.scenario.clone_from(&text);
+    simulation.seeds[17].violations[0].evidence = text;
+    let xml = String::from_utf8(to_bytes(&report).unwrap()).unwrap();
+    // The production `Char` of XML 1.0.
+    let is_allowed = |letter: &char| matches!(letter, '\t' | '\n' | '\r' | ' '..='\u{fffd}' | '\u{10000}'..);
+    assert_eq!(xml.chars().find(|letter| !is_allowed(letter)), None);
+    assert!(xml.contains("\u{fffd}\u{fffd}ü"));
+}
