@@ -3,6 +3,7 @@
 use super::Jar;
 use crate::connection::{Address, Protocol};
 use reqwest::Url;
+use seedstorm_template::secrets::Secrets;
 use std::borrow::Cow;
 use std::io::Write;
 
@@ -46,9 +47,10 @@ impl<'a> Message<'a> {
         self.headers().any(|header| header.0 == name)
     }
 
-    /// The values of its headers, any of which may be a secret.
-    pub(crate) fn header_values(&self) -> impl Iterator<Item = &str> {
-        self.headers().map(|(_, value)| value).chain([self.cookies.as_str()])
+    /// What its answer must not be quoted with.
+    pub(crate) fn secrets(&self) -> Secrets {
+        let headers = self.headers().chain([("cookie", self.cookies.as_str())]);
+        Secrets::of_request(&self.path, headers, self.body.as_deref().unwrap_or_default())
     }
 
     /// As the server names it.

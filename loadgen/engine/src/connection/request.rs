@@ -5,6 +5,7 @@ use super::fields::{self, is, is_blank, items, line};
 use super::problem::Problem;
 use http::header::{HeaderName, HeaderValue};
 use http::{Request, Uri};
+use seedstorm_template::secrets::Secrets;
 
 /// Headers about one HTTP/1.1 connection, which no other protocol passes on.
 const HOP_BY_HOP: [&str; 5] =
@@ -73,12 +74,10 @@ fn values<'a>(request: &'a [u8], name: &'a str) -> impl Iterator<Item = &'a [u8]
     fields::values(line(request).map(|(_, lines)| lines).unwrap_or_default(), name)
 }
 
-/// A server's words without what it may have quoted from the request's header `lines`.
-pub(super) fn without_secrets(words: &str, lines: &[u8]) -> String {
-    /// Shorter values would match ordinary words.
-    const SECRET_BYTES_MIN: usize = 6;
-    let values = fields::fields(lines).filter(|(name, _)| !is(name, "host"));
-    let pieces = values.flat_map(|(_, value)| value.split(|byte| b" ;=,".contains(byte)));
-    let secrets = pieces.filter(|piece| piece.len() >= SECRET_BYTES_MIN);
-    secrets.fold(words.to_owned(), |words, secret| words.replace(&*String::from_utf8_lossy(secret), "…"))
+/// A server's words without what it may have quoted from the request.
+pub(super) fn without_secrets(words: &str, request: &Parts<'_>) -> String {
+    let fields = fields::fields(request.lines).filter(|(name, _)| !is(name, "host"));
+    let headers =
+        fields.filter_map(|(name, value)| str::from_utf8(name).ok().zip(str::from_utf8(value).ok()));
+    Secrets::of_request(&String::from_utf8_lossy(request.path), headers, request.body).hide(words)
 }

@@ -78,7 +78,7 @@ pub(super) async fn ask(
         match socket.messages.recv().await {
             Ok(Ok(body)) => break body,
             Ok(Err(problem)) => {
-                return Err(Problem { reason: without_secrets(&problem.reason, parts.lines), ..problem });
+                return Err(Problem { reason: without_secrets(&problem.reason, &parts), ..problem });
             }
             Err(RecvError::Lagged(_)) => {}
             Err(RecvError::Closed) => return Err(problem(Error::ConnectionClosed)),

@@ -2,8 +2,8 @@
 
 use super::draft::{Names, identifier};
 use super::text::{Text, component, json_escaped};
-pub(super) use crate::browsing::is_secret;
 use regex::Regex;
+pub(super) use seedstorm_template::secrets::is_secret;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
@@ -101,18 +101,4 @@ fn replace(text: &str, pattern: &Regex, mut by: impl FnMut(&str) -> Text) -> Tex
         end = found.end();
     }
     out.then(&text[end..])
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_name_tells_whether_its_value_is_a_secret() {
-        let secret = "Authorization X-API-Key apiKey user[password] newPassword client_secret access_token \
-                      authToken csrfmiddlewaretoken X-Auth key pwd JSESSIONID Cookie X-Amz-Signature";
-        let plain = "author keyword token_type max_tokens Idempotency-Key pageToken passenger user monkey id";
-        assert_eq!(secret.split_whitespace().find(|name| !is_secret(name)), None);
-        assert_eq!(plain.split_whitespace().find(|name| is_secret(name)), None);
-    }
 }

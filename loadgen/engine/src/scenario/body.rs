@@ -2,7 +2,7 @@
 
 use super::call::Setting;
 use super::file::{self, Entry, Fault};
-use crate::browsing::{Message, Multipart, PartHead, is_secret, media_type, read_body};
+use crate::browsing::{Message, Multipart, PartHead, media_type, read_body};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use seedstorm_template::{Context, Place, Template};
 use std::borrow::Cow;
@@ -65,12 +65,6 @@ impl Body {
                 texts.collect()
             }
         }
-    }
-
-    /// What was typed into fields with the name of a secret.
-    pub(super) fn secrets(&self) -> impl Iterator<Item = &str> {
-        let fields = if let Self::Form(fields) = self { &fields[..] } else { &[] };
-        fields.iter().filter(|(name, _)| is_secret(name)).flat_map(|(_, value)| value.typed())
     }
 
     /// Whether its own content type replaces a header, which may be one that all requests share.

@@ -151,11 +151,6 @@ impl Call {
         head.chain(self.basic_auth.iter().flatten()).chain(body).chain(self.expected.templates())
     }
 
-    /// What was typed into its body under the name of a secret.
-    pub(super) fn body_secrets(&self) -> impl Iterator<Item = &str> {
-        self.body.iter().flat_map(Body::secrets)
-    }
-
     /// One request, for the target whose turn it is.
     pub(super) fn message<'a>(
         &'a self,

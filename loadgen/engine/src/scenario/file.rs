@@ -158,9 +158,13 @@ impl Fault {
 
 impl File {
     pub(super) fn parse(text: &str) -> Result<Self, Fault> {
-        let file: Self = toml::from_str(text).map_err(|error| Fault {
-            at: error.span().map_or(0, |span| span.start),
-            reason: error.message().replace('\n', ", "),
+        let file: Self = toml::from_str(text).map_err(|error: toml::de::Error| {
+            let (at, mut reason) =
+                (error.span().map_or(0, |span| span.start), error.message().replace('\n', ", "));
+            if text.parse::<toml::Table>().is_err() {
+                reason.extend(seedstorm_console::pasted_by_mistake(text, at).map(|more| format!(": {more}")));
+            }
+            Fault { at, reason }
         })?;
         if file.request.is_empty() && file.flow.is_empty() {
             let reason = "no request; a scenario needs at least `[[request]]`, followed by `path = \"/\"`";

@@ -11,7 +11,6 @@
 //! | `order` | which extracted values are there when |
 //! | `source`, `builder` | where a scenario comes from: a file, or code |
 //! | `session`, `mix` | a scenario under way, and several by weight |
-//! | `redact` | hides secrets in a quoted response |
 
 use crate::LoadError;
 use crate::measurement::{Extent, Slo};
@@ -32,7 +31,6 @@ mod flow;
 mod mix;
 mod names;
 mod order;
-mod redact;
 mod session;
 mod source;
 mod verify;

@@ -3,7 +3,6 @@
 use super::Scenario;
 use super::call::Call;
 use super::flow::{Flow, Logins};
-use super::redact::redact;
 use super::verify::Counter;
 use super::visit::Visit;
 use crate::browsing::{Exchange, Jar, Message, Reader, Redirects, Refusal, Router};
@@ -23,8 +22,6 @@ const AROUND: u64 = 1 << 63;
 const SHOWN: usize = 300;
 /// Bytes that are searched for secrets first: more than is shown, so that no secret is cut in two and missed.
 const SEARCHED_BYTES: usize = 16 << 10;
-/// Shorter values would be found all over a response.
-const SECRET_BYTES_MIN: usize = 4;
 
 /// The oldest first.
 type Kept = VecDeque<(Instant, String)>;
@@ -289,10 +286,11 @@ impl Session {
     ) -> String {
         let body = answer.decoded().unwrap_or_default();
         let body = String::from_utf8_lossy(&body[..body.len().min(SEARCHED_BYTES)]);
+        let mut secrets = message.secrets();
         let values = visit.secrets().chain(jar.cookies().map(|(_, value)| value));
-        let values = values.filter(|value| value.len() >= SECRET_BYTES_MIN);
-        let typed = message.header_values().chain(call.body_secrets()).chain([self.token.as_str()]);
-        let body = redact(&body, typed.chain(values));
+        values.for_each(|value| secrets.note_header("", value));
+        secrets.note_header("token", &self.token);
+        let body = secrets.hide(&body);
         let body: String = body.chars().filter(|letter| !letter.is_control()).take(SHOWN).collect();
         format!("{} {}: {refusal}: {body}", call.method, call.path_shown)
     }

@@ -336,3 +336,18 @@ fn a_variable_may_have_a_default_and_both_escapes_are_read() {
     assert!(sent.ends_with("\r\n$7 ${HOME} ${counter}"), "{sent}");
     assert!(parse(text).is_ok_and(|scenario| scenario.unset_variables().is_empty()));
 }
+
+#[test]
+fn an_error_page_is_quoted_without_the_secrets_of_the_query() {
+    let session = session("[[request]]\npath = '/?q=shoes&key=typed&id=${env:NOT_SET_ANYWHERE:-a/b+1}'", 1);
+    assert!(session.check(0, &answer(404, "no /?q=shoes&key=typed&id=a%2Fb%2B1")).is_err());
+    let quoted = session.first_failure().expect("a failure");
+    assert!(quoted.ends_with(": no /?q=shoes&key=***&id=***") && !quoted.contains("typed"), "{quoted}");
+}
+
+#[test]
+fn a_syntax_error_names_a_character_that_does_not_show() {
+    let text = "[[request]]\npath\u{a0}= '/'";
+    let error = parse(text).expect_err("it is not TOML").in_file("x.toml", text);
+    assert!(error.contains("no-break space"), "{error}");
+}

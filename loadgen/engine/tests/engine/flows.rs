@@ -102,7 +102,7 @@ fn the_cookie_of_a_login_in_the_setup_goes_with_the_load_and_its_password_nowher
     let (_directory, file) = scenario(&text, "user,password\nann,hunter2\n");
     assert_eq!(
         refusal(&[&server.url(""), "--scenario", &file]),
-        "setup failed: POST /login: status 403: refused: [hidden]"
+        "setup failed: POST /login: status 403: refused: ***"
     );
 }
 

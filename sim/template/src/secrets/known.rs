@@ -10,6 +10,8 @@ use std::ops::Range;
 
 /// What every output shows in the place of a secret.
 pub const MASK: &str = "***";
+/// How much of a request's body is searched.
+const SEARCHED_BYTES: usize = 16 << 10;
 /// Hiding anything shorter would garble a log and protect nothing.
 const SHORTEST: usize = 4;
 /// A word of this length is no part of another by chance.
@@ -30,6 +32,27 @@ impl fmt::Debug for Secrets {
 }
 
 impl Secrets {
+    /// What an answer must not be quoted with: all that may be secret in its HTTP request.
+    pub fn of_request<'a>(
+        path: &str,
+        headers: impl Iterator<Item = (&'a str, &'a str)>,
+        body: &[u8],
+    ) -> Self {
+        let mut secrets = Self::default();
+        headers.for_each(|(name, value)| secrets.note_header(name, value));
+        let body = String::from_utf8_lossy(&body[..body.len().min(SEARCHED_BYTES)]);
+        secrets.note("", &body);
+        let query = path.split_once('?').map_or("", |(_, query)| query);
+        // In a query or a form, even a short value of `key` counts.
+        let fields =
+            [query, &body].into_iter().flat_map(|text| text.split('&')).filter_map(|it| it.split_once('='));
+        for (_, value) in fields.filter(|(name, _)| !name.contains([' ', '"']) && is_secret(name)) {
+            secrets.insert(value);
+            decodings(value).for_each(|decoded| secrets.insert(&decoded.text));
+        }
+        secrets
+    }
+
     /// A text that is a secret for certain, however short.
     pub fn insert(&mut self, secret: &str) {
         self.hidden.extend((!secret.trim().is_empty()).then(|| secret.to_owned()));
@@ -85,9 +108,9 @@ impl Secrets {
         }
     }
 
-    /// Those that [`Secrets::hide`] hides. Each comes before those that it begins with.
+    /// Those that [`Secrets::hide`] hides.
     pub fn all(&self) -> impl Iterator<Item = &String> {
-        self.hidden.iter().rev()
+        self.hidden.iter()
     }
 
     /// Whether a text holds a secret or is a part of one, so that it must not be stored.

@@ -142,7 +142,7 @@ impl<'a> Mention<'a> {
             value = word(rest[value.len()..].trim_start_matches(BLANKS), ' ');
         }
         let behind = rest[place(rest, value).end..].trim_start_matches(BLANKS);
-        let is_last = behind.is_empty() || behind.starts_with(['\r', '\n', ';', '"', '\'', '&', '|']);
+        let is_last = behind.is_empty() || behind.starts_with(['\r', '\n', ';', '"', '\'', '&', '|', '>']);
         (self.is_first() && !value.starts_with('-') || follows(self.name, value, is_last)).then_some(value)
     }
 }
@@ -151,6 +151,7 @@ impl<'a> Mention<'a> {
 pub(super) fn follows(name: &str, word: &str, is_last: bool) -> bool {
     let takes_value = match name.strip_prefix('-') {
         Some(flag) => !flag.starts_with("-no-"),
+        None if name.ends_with("requirepass") || name == "masterauth" => true,
         None => !name.contains('.') && (is_last || word.contains(|letter: char| letter.is_ascii_digit())),
     };
     takes_value && !word.starts_with('-')

@@ -4,7 +4,7 @@ use super::{Secrets, find, is_secret};
 use crate::random::texts;
 
 /// `§` is where the secret stands.
-const FORMS: [&str; 51] = [
+const FORMS: [&str; 53] = [
     r#"{"password": "§", "port": 1}"#,
     r#"{"db":{"user":"a","dbPassword":"§"},"port":1}"#,
     r#"{"passwords": ["§", "§"], "port": 1}"#,
@@ -29,6 +29,8 @@ const FORMS: [&str; 51] = [
     r#"<entry key="db.password">§</entry>"#,
     "<name>ssl.password</name>\n<value>§</value>",
     "requirepass §",
+    "redis-cli config set requirepass § appendonly yes",
+    "redis-cli auth § >/dev/null",
     "sentinel auth-pass main §",
     "machine db login ann password §",
     "CREATE USER ann WITH PASSWORD '§';",
@@ -183,6 +185,13 @@ fn echoed_headers_are_hidden() {
     }
     let text = secrets.hide("ü: 2 bad token abc123, cookie s3cret, password pw (YW5uOnB3)");
     assert_eq!(text, "ü: 2 bad token ***, cookie ***, password *** (***)");
+}
+
+#[test]
+fn what_a_request_has_sent_is_hidden_in_its_answer() {
+    let (headers, body) = ([("x-any", "Bearer abc123")], br#"{"user": "anna", "password": "sesame"}"#);
+    let secrets = Secrets::of_request("/?q=shoes&key=a%2Fb", headers.into_iter(), body);
+    assert_eq!(secrets.hide("shoes a%2Fb a/b abc123 anna sesame"), "shoes *** *** *** anna ***");
 }
 
 #[test]

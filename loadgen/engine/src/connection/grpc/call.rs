@@ -47,7 +47,7 @@ pub(super) async fn call(
         Some(status) => {
             let words =
                 if status.message().is_empty() { status.code().description() } else { status.message() };
-            Err(Problem::new(Failure::Grpc(status.code() as u8), without_secrets(words, parts.lines)))
+            Err(Problem::new(Failure::Grpc(status.code() as u8), without_secrets(words, parts)))
         }
         None if answer.status >= 300 => Ok(answer),
         None => Err(Problem::new(Failure::Undecodable, "the answer has no grpc-status, so it is not gRPC")),

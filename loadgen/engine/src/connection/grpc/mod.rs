@@ -77,7 +77,7 @@ fn misfit(method: &MethodDescriptor, error: &serde_json::Error) -> String {
     let mut error = error.to_string();
     // serde quotes a string that it did not expect, and that may be a password.
     if let Some((first, last)) = error.find('"').zip(error.rfind('"')) {
-        error.replace_range(first..=last, "…");
+        error.replace_range(first..=last, seedstorm_template::secrets::MASK);
     }
     let input = method.input();
     let fields: Vec<_> = input.fields().map(|field| field.json_name().to_owned()).collect();

@@ -89,7 +89,7 @@ async fn a_status_is_a_failure_with_the_servers_words_but_no_token() {
     );
     let late = call("DoubleAll", r#"[{"count": 1}, {"count": -1}]"#);
     assert_fails(ask_once(&target, &late).await, Failure::Grpc(11), "no d\u{e9}bts");
-    assert_fails(ask_once(&target, &stranger).await, Failure::Grpc(16), r#"who is Some("… …")"#);
+    assert_fails(ask_once(&target, &stranger).await, Failure::Grpc(16), r#"who is Some("***")"#);
 }
 
 #[tokio::test]

@@ -88,7 +88,7 @@ async fn a_close_is_a_failure_with_its_code_and_the_next_request_opens_another_s
     assert_fails(
         ask(&mut user, &target, &request("/", "leave")).await,
         Failure::Transport,
-        "code 1008 not …",
+        "code 1008 not ***",
     );
     assert_eq!((ask(&mut user, &target, &request("/", "back")).await, server.connections()), (ok("back"), 2));
     // It began so long ago that its time is nearly over.
