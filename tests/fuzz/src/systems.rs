@@ -7,6 +7,9 @@ use check::linearizability::Limits;
 use check::workload::{Checker, Model};
 use seedstorm_system::System;
 use seedstorm_system::draft::Draft;
+use seedstorm_template::lexer::{self, Piece};
+use seedstorm_template::secrets::{Secrets, find};
+use seedstorm_template::{Context, Place, Random, Template, escape};
 use seedstorm_workloads::journal::{Call, Journal};
 use seedstorm_workloads::lines::Transcript;
 use std::path::Path;
@@ -20,6 +23,8 @@ pub const TARGETS: &[Target] = &[
         seeds: || vec![Draft::example().text.into(), CLUSTER.into()],
     },
     Target { name: "compose_file", run: read_compose, seeds: || vec![COMPOSE.into()] },
+    Target { name: "placeholders", run: read_placeholders, seeds: || vec![PLACEHOLDERS.into()] },
+    Target { name: "secrets", run: find_secrets, seeds: || vec![SECRETS.into()] },
     Target { name: "client_lines", run: read_lines, seeds: histories },
     Target { name: "workload_history", run: check_history, seeds: histories },
 ];
@@ -27,6 +32,9 @@ pub const TARGETS: &[Target] = &[
 const CLUSTER: &str = include_str!("../../gallery/etcd-stale-reads/seedstorm.toml");
 const COMPOSE: &str = "x: &x {image: redis, ports: ['1:2']}\nservices:\n  a: {<<: *x, command: '--requirepass ${P:-word} $$'}\n  \
                        b: {build: ., depends_on: [a], environment: [A=b]}\n";
+const PLACEHOLDERS: &str = r#"${each db: {"a": ${host}}} $${A:-${env:B:-${$}{c}}} $${counter} ${int:1..9}"#;
+const SECRETS: &str = "{\"password\": \"a\\u00e4%2F\", \"tokens\": [\"b\"]}\nsecret: |\n  c&amp;d\nuser e on >f ~*\n\
+                       <pwd><![CDATA[g]]></pwd> redis-cli -a 'h' i://j:k@l m:n@tcp(o) ${PASS:-p}";
 
 fn histories() -> Vec<Vec<u8>> {
     let all: [&[(&str, &str)]; 6] = [
@@ -57,6 +65,32 @@ fn read_compose(bytes: &[u8]) {
     if let Ok(draft) = Draft::of_compose(Path::new("compose.yaml"), &String::from_utf8_lossy(bytes)) {
         read_system(draft.text.as_bytes());
     }
+}
+
+/// The pieces of a text are all of it, and an escaped text is sent as it is.
+fn read_placeholders(bytes: &[u8]) {
+    let text = String::from_utf8_lossy(bytes);
+    let typed = |piece: Piece<'_>| match piece {
+        Piece::Text(text) | Piece::Unclosed(text) | Piece::Escape { typed: text, .. } => text.to_owned(),
+        Piece::Placeholder(word) => format!("${{{word}}}"),
+    };
+    assert_eq!(String::from_iter(lexer::pieces(&text).map(typed)), text);
+    assert_eq!(String::from_iter(lexer::request_pieces(&text, |_| true).map(typed)), text);
+    let mut context =
+        Context { counter: 0, run: "", token: "", values: Vec::new(), random: Random::new(1, 0) };
+    let (template, mut sent) = (Template::parse(&escape(&text), &[]), String::new());
+    template.expect("it has no placeholder").write(&mut sent, Place::Plain, &mut context);
+    assert_eq!(sent, text);
+}
+
+/// What is found is a part of the text, and what is known is hidden.
+fn find_secrets(bytes: &[u8]) {
+    let (text, mut secrets) = (String::from_utf8_lossy(bytes), Secrets::default());
+    assert!(find::in_text(&text).into_iter().all(|place| text.get(place).is_some()));
+    secrets.note("", &text);
+    secrets.note_words(&Vec::from_iter(text.split(' ').map(str::to_owned)));
+    assert!(secrets.all().take(10).all(|secret| secrets.hide(secret).replace('*', "").is_empty()));
+    assert!(secrets.hide(&text) == text || secrets.is_revealed_by(&text));
 }
 
 /// Counts the operations that are not completed.

@@ -28,15 +28,17 @@ fn files(tutorial: &str) -> Vec<(&str, &str)> {
 }
 
 /// Where the tutorial finds a crate, and the published package.
-const PACKAGES: [(&str, &str); 9] = [
+const PACKAGES: [(&str, &str); 11] = [
     ("reports/render", "seedstorm-reports"),
     ("sim/check", "seedstorm-check"),
     ("sim/console", "seedstorm-console"),
+    ("sim/guest", "seedstorm-guest"),
     ("sim/kernel", "seedstorm-kernel"),
     ("sim/macros", "seedstorm-macros"),
     ("sim/plan", "seedstorm-plan"),
     ("sim/rt", "seedstorm-rt"),
     ("sim/runner", "seedstorm-runner"),
+    ("sim/template", "seedstorm-template"),
     ("sim/world", "seedstorm"),
 ];
 

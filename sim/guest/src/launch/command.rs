@@ -122,7 +122,8 @@ impl Command {
         Command { is_quiet: true, ..self }
     }
 
-    /// A text that the log shows as `***` wherever the program prints it.
+    /// A text that the log shows as `***` wherever the program prints it. A short word or a number is left
+    /// inside a longer one.
     pub fn secret(mut self, text: impl Into<String>) -> Self {
         self.secrets.extend(Some(text.into()).filter(|text| !text.is_empty()));
         self

@@ -7,6 +7,7 @@ use crate::tasks::{System, Thread};
 use crate::trigger::{self, Deed};
 use libc::{AT_FDCWD, O_RDONLY, O_WRONLY};
 use parking_lot::{Mutex, MutexGuard};
+use seedstorm_template::secrets::Secrets;
 use std::collections::VecDeque;
 use std::io::{self, Write};
 use std::rc::Rc;
@@ -26,7 +27,7 @@ pub(super) struct Printed {
     pub(super) unfinished: [Vec<u8>; 2],
     pub(super) last_lines: VecDeque<String>,
     pub(super) reader: Option<Reader>,
-    secrets: Vec<String>,
+    secrets: Secrets,
     is_quiet: bool,
 }
 
@@ -62,7 +63,7 @@ impl Streams {
         let (process, is_inherited) = (&thread.process, command.inherits_streams);
         let group = process.pid;
         self.printed().is_quiet = command.is_quiet;
-        self.printed().secrets.clone_from(&command.secrets);
+        command.secrets.iter().for_each(|secret| self.printed().secrets.insert(secret));
         match &command.input {
             Some(bytes) => {
                 let pipe = Pipe::new(thread.system.next_id());
@@ -132,7 +133,7 @@ impl Streams {
     /// Logs what is unfinished, and gives it.
     pub(super) fn finish_line(&self, system: &System, stream: usize) -> String {
         let line = plain(&std::mem::take(&mut self.printed().unfinished[stream]));
-        let line = self.printed().secrets.iter().fold(line, |line, secret| line.replace(secret, "***"));
+        let line = self.printed().secrets.hide(&line);
         if !self.printed().is_quiet {
             system.log(&line);
         }

@@ -5,6 +5,7 @@ mod checks;
 mod life_cycle;
 mod own_client;
 mod recovery;
+mod secrets;
 mod workloads;
 
 use crate::Sandbox;
