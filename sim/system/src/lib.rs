@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `spec` | the file as it is written, and its JSON Schema |
 //! | `file` | reading it: limits, variables, and errors with their lines |
-//! | `system`, `resolve`, `placeholders`, `kinds`, `secrets` | the same, validated and with everything filled in |
+//! | `system`, `resolve`, `placeholders`, `kinds`, `limits`, `secrets` | the same, validated and filled in |
 //! | [`draft`] | a first file, for `seedstorm init` |
 //! | `driver` | one run of a system, from its start to its verdict, on either of the next two hosts |
 //! | `simulation` | simulated machines, and a system as a scenario; with the feature `sim` |
@@ -23,6 +23,7 @@ pub mod draft;
 mod driver;
 mod file;
 mod kinds;
+mod limits;
 mod placeholders;
 #[cfg(all(feature = "real", target_os = "linux"))]
 pub mod real;

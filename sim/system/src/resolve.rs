@@ -1,6 +1,7 @@
 //! From the file as it is written to a [`System`]: defaults, ranges, names and placeholders.
 
 use crate::kinds;
+use crate::limits::Limits;
 use crate::placeholders::{DATA, Member, Scope};
 use crate::secrets::Secrets;
 use crate::spec::{
@@ -36,11 +37,12 @@ pub(crate) fn system(spec: &FileSpec, directory: &Path, secrets: Secrets) -> Res
     let (members, variables) = (members(&spec.machine)?, Vec::from_iter(spec.variables.keys().cloned()));
     let scope =
         Scope { members: &members, own: None, directory, variables: &variables, bytes: &Cell::new(0) };
+    let limits = Limits::default().with(&spec.limits).map_err(|it| it.within("limits"))?;
     let mut machines = Vec::new();
     for member in &members {
         let scope = Scope { own: Some(member), ..scope };
         let machine = scope
-            .machine(member, &spec.machine[member.table])
+            .machine(member, &spec.machine[member.table], limits)
             .map_err(|it| it.within(member.table).within("machine"))?;
         let leads = spec.faults.leader.as_ref().map(|probe| scope.probe(probe)).transpose();
         machines
@@ -58,6 +60,7 @@ pub(crate) fn system(spec: &FileSpec, directory: &Path, secrets: Secrets) -> Res
             .transpose()
             .map_err(|it| it.within("workload"))?,
         machines,
+        limits,
         invariants: each("invariant", &spec.invariant, |it| scope.invariants(it))?
             .into_iter()
             .flatten()
@@ -160,7 +163,7 @@ impl Scope<'_> {
         })
     }
 
-    fn machine(&self, member: &Member, spec: &MachineSpec) -> Result<Machine, Mistake> {
+    fn machine(&self, member: &Member, spec: &MachineSpec, limits: Limits) -> Result<Machine, Mistake> {
         let mut process =
             self.process(self.words("command", &spec.command)?, &spec.env, spec.image.as_ref())?;
         if let Some(directory) = &spec.directory {
@@ -207,8 +210,7 @@ impl Scope<'_> {
                 .map_err(|it| it.within("ready"))?,
             leads: None,
             user: spec.user.unwrap_or(1000),
-            cores: Mistake::unless_in("cores", spec.cores.unwrap_or(2), 1..=64)?,
-            memory_mib: Mistake::unless_in("memory_mib", spec.memory_mib.unwrap_or(4096), 16..=1 << 20)?,
+            limits: limits.with(&spec.limits())?,
             stop_signal: spec.stop_signal.unwrap_or(Signal::Terminate),
             on_exit: spec.on_exit,
             process,

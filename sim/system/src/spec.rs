@@ -26,6 +26,7 @@ pub(crate) struct FileSpec {
     pub(crate) variables: BTreeMap<String, Text>,
     /// The machines, in the order in which they start.
     pub(crate) machine: Vec<MachineSpec>,
+    pub(crate) limits: LimitsSpec,
     pub(crate) workload: Option<WorkloadSpec>,
     /// Business rules.
     pub(crate) invariant: Vec<InvariantSpec>,
@@ -64,10 +65,36 @@ pub(crate) struct MachineSpec {
     pub(crate) cores: Option<u32>,
     /// The memory that it may fill; 4096 by default.
     pub(crate) memory_mib: Option<u32>,
+    /// Its processes and threads together; 1024 by default.
+    pub(crate) max_processes: Option<u32>,
+    /// The descriptors of each process; by default 16384, which it may raise to 65536.
+    pub(crate) max_open_files: Option<u32>,
+    /// Real CPU time that a thread may use between two system calls; 20s by default.
+    pub(crate) compute_limit: Option<Time>,
+    /// Leaves cpuid and rdrand as they are, for a program that checksums its own code.
+    pub(crate) host_processor: Option<bool>,
     /// What the fault `terminate` sends.
     pub(crate) stop_signal: Option<Signal>,
     #[serde(default)]
     pub(crate) on_exit: OnExit,
+}
+
+/// The size of every machine that does not say otherwise, also of those that run clients, invariants and test commands.
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default, expecting = "a table [limits]")]
+pub(crate) struct LimitsSpec {
+    /// The processors that it is told of; 2 by default.
+    pub(crate) cores: Option<u32>,
+    /// The memory that it may fill; 4096 by default.
+    pub(crate) memory_mib: Option<u32>,
+    /// Its processes and threads together; 1024 by default.
+    pub(crate) max_processes: Option<u32>,
+    /// The descriptors of each process; by default 16384, which it may raise to 65536.
+    pub(crate) max_open_files: Option<u32>,
+    /// Real CPU time that a thread may use between two system calls; 20s by default.
+    pub(crate) compute_limit: Option<Time>,
+    /// Leaves cpuid and rdrand as they are, for a program that checksums its own code.
+    pub(crate) host_processor: Option<bool>,
 }
 
 #[derive(Clone, Copy, Deserialize, JsonSchema)]

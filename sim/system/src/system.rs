@@ -1,6 +1,7 @@
 //! A system with everything filled in. Nothing here has `Debug`: commands and environments hold secrets.
 
 use crate::file::HostVariable;
+use crate::limits::Limits;
 use crate::secrets::Secrets;
 use crate::spec::{FileSystem, OnExit, Signal, TriggerSpec, When};
 use seedstorm_workloads::Workload;
@@ -22,6 +23,8 @@ pub struct System {
     /// Where its relative paths begin.
     pub(crate) directory: PathBuf,
     pub(crate) machines: Vec<Machine>,
+    /// Of the machines of clients and invariants.
+    pub(crate) limits: Limits,
     pub(crate) load: Option<Load>,
     pub(crate) invariants: Vec<Invariant>,
     /// Its only word is the directory of the test commands.
@@ -54,8 +57,7 @@ pub(crate) struct Machine {
     pub(crate) leads: Option<Probe>,
     pub(crate) after: Vec<usize>,
     pub(crate) user: u32,
-    pub(crate) cores: u32,
-    pub(crate) memory_mib: u32,
+    pub(crate) limits: Limits,
     pub(crate) stop_signal: Signal,
     pub(crate) on_exit: OnExit,
 }

@@ -11,8 +11,13 @@ use seedstorm::guest::{Command, Output, SpawnError};
 use std::time::Duration;
 
 impl Context {
-    /// `words` in the surroundings of `process`. It looks at no file of the host: a simulation refuses that.
+    /// `words` on the machine of a client or an invariant.
     pub(super) fn command(&self, process: &Process, words: &[String]) -> Command {
+        self.system.limits.apply(self.surrounded(process, words))
+    }
+
+    /// `words` in the surroundings of `process`. It looks at no file of the host: a simulation refuses that.
+    fn surrounded(&self, process: &Process, words: &[String]) -> Command {
         let places = &self.launcher.places;
         let (directory, words) =
             (places.path(&process.directory), Vec::from_iter(words.iter().map(|it| places.text(it))));
@@ -41,11 +46,8 @@ impl Context {
     /// The same on one of the system's machines. Whichever command comes first after a restart boots it.
     pub(super) fn command_on(&self, machine: &Machine, words: &[String]) -> Command {
         let places = &self.launcher.places;
-        let command = self.command(&machine.process, words).user(machine.user, machine.user);
-        let command = command
-            .cores(machine.cores)
-            .memory_mib(machine.memory_mib)
-            .stop_signal(machine.stop_signal as i32);
+        let command = self.surrounded(&machine.process, words).user(machine.user, machine.user);
+        let command = machine.limits.apply(command).stop_signal(machine.stop_signal as i32);
         let files =
             machine.files.iter().flat_map(|(path, text)| places.of_file(path).map(move |path| (path, text)));
         let command = files.fold(command, |command, (path, text)| command.file(path, places.text(text)));
@@ -54,7 +56,7 @@ impl Context {
         machine
             .setup
             .iter()
-            .fold(command, |command, words| command.setup(self.command(&machine.process, words)))
+            .fold(command, |command, words| command.setup(self.surrounded(&machine.process, words)))
     }
 
     /// Runs a command to its end. `None` if its machine does not let it, or not within `limit`.

@@ -85,3 +85,34 @@ fn the_schema_takes_the_gallery_and_refuses_a_wrong_key() {
         assert!(!schema.is_valid(&toml::from_str(&text.replace("[variables]", "[variable]")).unwrap()));
     }
 }
+
+#[test]
+fn limits_are_set_for_one_machine_or_for_all_and_the_advice_names_their_keys() {
+    let file = r#"
+[limits]
+cores = 3
+max_open_files = 99
+
+[[machine]]
+name = "box"
+command = """set -e; test $(nproc) = 5; test $(ulimit -n) = 99; grep -qx 77 /proc/sys/kernel/threads-max
+    grep -q 'MemTotal: *65536 kB' /proc/meminfo; exec sleep 1000"""
+cores = 5
+memory_mib = 64
+max_processes = 77
+host_processor = true
+
+[[invariant]]
+name = "its machine has the common limits"
+command = "test $(nproc) = 3 && test $(ulimit -n) = 99"
+
+[faults]
+kinds = []
+duration = "1s"
+"#;
+    let sandbox = Sandbox::new();
+    sandbox.test(file, 1, 0);
+    let counts = file.replace("exec sleep 1000", "while :; do i=$((i + 1)); done");
+    let counts = counts.replace("cores = 5", "cores = 5\ncompute_limit = '100ms'");
+    sandbox.assert_says(&counts, 1, 2, &["ran for 100ms", "raise `compute_limit`"]);
+}
