@@ -20,8 +20,11 @@ absent! {
     // Parts of Linux that can be left out when it is built.
     ENOSYS: io_uring_setup, io_setup, inotify_init, inotify_init1, get_mempolicy, set_mempolicy, mbind;
     ENOSYS: perf_event_open, pkey_alloc, userfaultfd, landlock_create_ruleset;
+    ENOSYS: io_uring_enter, io_uring_register, io_destroy, io_submit, io_cancel, io_getevents, io_pgetevents;
+    ENOSYS: inotify_add_watch, inotify_rm_watch, fanotify_mark, migrate_pages, move_pages, set_mempolicy_home_node;
+    ENOSYS: pkey_free, memfd_secret, remap_file_pages, vmsplice, sysfs, uselib, ustat;
     // Go falls back to `read` and `write` only after this error.
-    EINVAL: splice;
+    EINVAL: splice, tee;
     EOPNOTSUPP: getxattr, lgetxattr, fgetxattr, setxattr, lsetxattr, fsetxattr, listxattr, llistxattr, flistxattr;
     EOPNOTSUPP: removexattr, lremovexattr, fremovexattr, name_to_handle_at;
     // A machine's clock is the nemesis's to set.
@@ -31,7 +34,7 @@ absent! {
     EPERM: sethostname, setdomainname, reboot, acct, swapon, swapoff, syslog, vhangup, iopl, ioperm, quotactl;
     EPERM: init_module, finit_module, delete_module, kexec_load, kexec_file_load, bpf, fanotify_init;
     EPERM: ptrace, kcmp, pidfd_getfd, process_vm_readv, process_vm_writev, process_madvise, open_by_handle_at;
-    EPERM: add_key, request_key, keyctl;
+    EPERM: add_key, request_key, keyctl, fspick, fsconfig, fsmount, quotactl_fd;
     // As a kernel without filters or deadlines.
     ENOSYS: seccomp, sched_getattr, sched_setattr;
 }

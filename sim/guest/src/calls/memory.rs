@@ -96,9 +96,9 @@ fn check_flags(flags: i32, file: Option<&Description>) -> Result<()> {
 }
 
 impl Thread {
-    fn shared_zeros(&self, name: &str, len: u64) -> Result<Rc<Backing>> {
+    fn shared_zeros(&self, name: &str, len: u64, takes_stores: bool) -> Result<Rc<Backing>> {
         let (blob, ino) = (Some(Blob::zeroed(page_ceil(len))?), self.system.next_id());
-        Ok(Rc::new(Backing { name: name.into(), blob, ino, on_disk: None, is_memory: true }))
+        Ok(Rc::new(Backing { name: name.into(), blob, ino, on_disk: None, is_memory: takes_stores }))
     }
 
     /// How many bytes its resource limits let it map, if what is in `replaced` goes.
@@ -128,13 +128,19 @@ impl Thread {
         }
         let is_zeros =
             |file: &Description| file.downcast::<DeviceFile>().is_some_and(|it| it.device == Device::Zero);
+        let takes_stores = file.as_ref().is_none_or(|file| file.is_writable());
         let (backing, offset) = match file.filter(|file| !is_zeros(file)) {
             Some(description) => (Some(Rc::new(description.file.backing()?)), offset),
             None => {
                 // Linux's heuristic overcommit refuses only what can never fit.
                 let is_counted = protection & PROT_WRITE != 0 && flags & MAP_NORESERVE == 0;
                 fail_if(is_counted && len > self.system.hardware.memory_bytes, ENOMEM)?;
-                (is_shared.then(|| self.shared_zeros("/dev/zero (deleted)", len)).transpose()?, 0)
+                (
+                    is_shared
+                        .then(|| self.shared_zeros("/dev/zero (deleted)", len, takes_stores))
+                        .transpose()?,
+                    0,
+                )
             }
         };
         let (grows_down, is_locked) = (flags & MAP_GROWSDOWN != 0, flags & MAP_LOCKED != 0);
@@ -220,7 +226,7 @@ impl Thread {
         let id = self.system.next_id() as i32;
         segments.insert(
             id,
-            Segment { key, len, mode: flags as u32 & 0o777, backing: self.shared_zeros(SEGMENT, len)? },
+            Segment { key, len, mode: flags as u32 & 0o777, backing: self.shared_zeros(SEGMENT, len, true)? },
         );
         Ok(id)
     }

@@ -185,12 +185,9 @@ impl Thread {
 
     pub(crate) fn open_found(&self, found: &Found, flags: i32, mode: u32) -> Result<Rc<Description>> {
         let (system, path, tree) = (&self.system, found.path.clone(), self.tree());
-        let on_disk = |file| {
-            system.describe(
-                DiskFile { file, opened_as: found.path.clone(), is_in_memory: found.is_in_memory() },
-                flags,
-            )
-        };
+        let stored =
+            |file| DiskFile { file, opened_as: found.path.clone(), is_in_memory: found.is_in_memory() };
+        let on_disk = |file| system.describe(stored(file), flags);
         if flags & O_CREAT != 0 && (!found.exists() || flags & O_EXCL != 0) {
             return tree.create(found, |disk, at| disk.open_at(at, flags, mode)).map(on_disk);
         }
@@ -205,8 +202,10 @@ impl Thread {
                 let wanted = [R_OK, W_OK, R_OK | W_OK].get((flags & O_ACCMODE) as usize).copied();
                 tree.disk(&path).access_at(found.at(), wanted.or_errno(EINVAL)?)?;
                 let mut fifos = system.fifos.borrow_mut();
-                let pipe =
-                    fifos.get(&status.id()).and_then(Weak::upgrade).unwrap_or_else(|| Pipe::named(status));
+                let pipe = match fifos.get(&status.id()).and_then(Weak::upgrade) {
+                    Some(pipe) => pipe,
+                    None => Pipe::named(stored(tree.disk(&path).open_at(found.at(), O_PATH, 0)?))?,
+                };
                 fifos.insert(status.id(), Rc::downgrade(&pipe));
                 system.describe(pipe.open(flags), flags)
             }

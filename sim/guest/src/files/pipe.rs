@@ -1,6 +1,6 @@
 //! Pipes, with a name or without.
 
-use super::{File, READABLE, WRITABLE, when};
+use super::{DiskFile, File, READABLE, WRITABLE, when};
 use crate::abi::{Result, Status, fail_if};
 use crate::waiters::Waiters;
 use libc::{EAGAIN, EPIPE, EPOLLERR, EPOLLHUP, O_ACCMODE, O_RDONLY, O_WRONLY, PIPE_BUF};
@@ -21,6 +21,8 @@ pub(crate) struct Side {
 #[derive(Default)]
 pub(crate) struct Pipe {
     status: Status,
+    /// Its inode on the disk, if it has a name.
+    inode: Option<DiskFile>,
     bytes: RefCell<VecDeque<u8>>,
     pub(crate) capacity: Cell<usize>,
     pub(crate) readers: Side,
@@ -29,11 +31,15 @@ pub(crate) struct Pipe {
 
 impl Pipe {
     pub(crate) fn new(ino: u64) -> Rc<Self> {
-        Pipe::named(Status { ino, ..Status::anonymous(libc::S_IFIFO) })
+        Pipe::with(Status { ino, ..Status::anonymous(libc::S_IFIFO) }, None)
     }
 
-    pub(crate) fn named(status: Status) -> Rc<Self> {
-        Rc::new(Pipe { status, capacity: Cell::new(65_536), ..Pipe::default() })
+    pub(crate) fn named(inode: DiskFile) -> Result<Rc<Self>> {
+        Ok(Pipe::with(inode.status()?, Some(inode)))
+    }
+
+    fn with(status: Status, inode: Option<DiskFile>) -> Rc<Self> {
+        Rc::new(Pipe { status, inode, capacity: Cell::new(65_536), ..Pipe::default() })
     }
 
     pub(crate) fn open(self: &Rc<Self>, flags: i32) -> PipeEnd {
@@ -80,11 +86,11 @@ impl Drop for PipeEnd {
 
 impl File for PipeEnd {
     fn name(&self) -> PathBuf {
-        format!("pipe:[{}]", self.pipe.status.ino).into()
+        self.pipe.inode.as_ref().map_or_else(|| format!("pipe:[{}]", self.pipe.status.ino).into(), File::name)
     }
 
     fn status(&self) -> Result<Status> {
-        Ok(self.pipe.status)
+        self.pipe.inode.as_ref().map_or(Ok(self.pipe.status), File::status)
     }
 
     fn read(&self, len: u64) -> Result<Vec<u8>> {

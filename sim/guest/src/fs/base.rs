@@ -129,7 +129,9 @@ impl Base {
         let is_its = |compiled: &OsString| {
             compiled.as_encoded_bytes().strip_prefix(name).is_some_and(|rest| rest.starts_with(b"."))
         };
-        self.on_host(&cache).is_some_and(|real| on_host::glance(&real).iter().any(is_its))
+        // Debian has this one in `/etc`, and its bytecode beside a link in the library.
+        name == b"sitecustomize" && path.starts_with("/etc")
+            || self.on_host(&cache).is_some_and(|real| on_host::glance(&real).iter().any(is_its))
             || self
                 .image(&cache)
                 .is_some_and(|image| image.list(&cache).into_iter().any(|name| is_its(&name)))

@@ -4,7 +4,7 @@
 use super::base::is_kernels;
 use super::node::{Content, Node};
 use super::tree::{Found, SHARED_MEMORY, Tree, Upper};
-use crate::abi::{OrErrno, Result, Status, fail, fail_if};
+use crate::abi::{Mount, OrErrno, Result, Status, fail, fail_if};
 use crate::export::WHITEOUT;
 use crate::inspect::{OUTPUT_DIRECTORY, RECORDS};
 use kernel::disk::{At, Caller, Disk, OpenFile, SetTime};
@@ -119,7 +119,7 @@ impl Tree<'_> {
         let is_fixed = |found: &Found| found.is_directory() && found.has_directory_below();
         fail_if(!from.exists() || !to.exists() && flags & RENAME_EXCHANGE != 0, ENOENT)?;
         fail_if(to.exists() && flags & RENAME_NOREPLACE != 0, EEXIST)?;
-        fail_if(from.is_in_memory() != to.is_in_memory() || is_fixed(from), EXDEV)?;
+        fail_if(!is_on_one_mount(from, to) || is_fixed(from), EXDEV)?;
         fail_if(is_fixed(to), if from.is_directory() { EXDEV } else { EISDIR })?;
         self.copy_up(from)?;
         if to.exists() {
@@ -131,10 +131,14 @@ impl Tree<'_> {
     }
 
     pub(crate) fn link(&self, original: &Found, link: &Found) -> Result<()> {
-        fail_if(original.is_in_memory() != link.is_in_memory(), EXDEV)?;
+        fail_if(!is_on_one_mount(original, link), EXDEV)?;
         self.copy_up(original)?;
         self.create(link, |disk, at| disk.link_at(original.at(), at))
     }
+}
+
+fn is_on_one_mount(one: &Found, other: &Found) -> bool {
+    Mount::of(&one.path).device == Mount::of(&other.path).device
 }
 
 /// Of the kernel's file systems, only `/dev/shm` and the directory of the records take files.

@@ -1,6 +1,7 @@
 //! What locks need beyond the disk's own: a place for those on other files, and who waits for whom.
 //!
-//! A lock on a file of the read-only layer, a device or a pipe is taken on an empty file in memory that stands in for it.
+//! A lock on a file of the read-only layer, a device or a pipe is taken on an empty file in memory that stands
+//! in for it.
 
 use super::Tree;
 use crate::abi::{FileId, Result};

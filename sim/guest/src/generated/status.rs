@@ -75,6 +75,8 @@ pub(super) fn status(process: &Process, thread: Option<&Thread>) -> Node {
     ];
     if let Some(thread) = thread {
         rows.extend(["VmPeak", "VmSize"].map(|name| (name, kib(mapped_bytes(thread)))));
+        let locked = thread.space().regions().iter().filter(|it| it.marks.is_locked).map(|it| it.len()).sum();
+        rows.push(("VmLck", kib(locked)));
         rows.extend(["VmHWM", "VmRSS", "RssAnon"].map(|name| (name, kib(RESIDENT_PAGES * PAGE))));
         rows.extend(["RssFile", "RssShmem", "VmSwap"].map(|name| (name, kib(0))));
     }

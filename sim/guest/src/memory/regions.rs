@@ -3,7 +3,7 @@
 use crate::host::Blob;
 use kernel::disk::Mapping;
 use std::collections::BTreeMap;
-use std::ops::Range;
+use std::ops::{Deref, Range};
 use std::path::PathBuf;
 use std::rc::Rc;
 
@@ -73,11 +73,63 @@ impl Region {
     }
 }
 
-/// By their starts. None overlap, and neighbours of one kind are joined.
+/// Those of an address space.
 #[derive(Clone, Default)]
-pub(crate) struct Regions(BTreeMap<u64, Region>);
+pub(crate) struct Regions {
+    all: Layout,
+    /// The same addresses with all neighbours joined, so that a search for room passes holes and not regions.
+    outline: Layout,
+}
+
+impl Deref for Regions {
+    type Target = Layout;
+
+    fn deref(&self) -> &Layout {
+        &self.all
+    }
+}
 
 impl Regions {
+    /// The highest place for `len` bytes within `bounds`.
+    pub(crate) fn find_room(&self, bounds: Range<u64>, len: u64, alignment: u64) -> Option<u64> {
+        let below = |end: u64| Some(end.checked_sub(len)? / alignment * alignment);
+        let mut start = below(bounds.end)?;
+        for region in self.outline.within(bounds.clone()) {
+            if region.range.end <= start {
+                break;
+            }
+            let guard = if region.marks.grows_down { GUARD_BYTES } else { 0 };
+            start = start.min(below(region.range.start.saturating_sub(guard))?);
+        }
+        (start >= bounds.start).then_some(start)
+    }
+
+    /// Replaces whatever is in its way.
+    pub(crate) fn insert(&mut self, region: Region) {
+        let marks = Marks { grows_down: region.marks.grows_down, ..Marks::default() };
+        self.outline.insert(Region { range: region.range.clone(), marks, ..Region::default() });
+        self.all.insert(region);
+    }
+
+    /// Changes what lies within `range`, but not where.
+    pub(crate) fn change(&mut self, range: Range<u64>, change: impl Fn(&mut Region)) {
+        for mut region in self.remove(range) {
+            change(&mut region);
+            self.insert(region);
+        }
+    }
+
+    pub(crate) fn remove(&mut self, range: Range<u64>) -> Vec<Region> {
+        self.outline.remove(range.clone());
+        self.all.remove(range)
+    }
+}
+
+/// Regions by their starts. None overlap, and neighbours of one kind are joined.
+#[derive(Clone, Default)]
+pub(crate) struct Layout(BTreeMap<u64, Region>);
+
+impl Layout {
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Region> {
         self.0.values()
     }
@@ -106,22 +158,7 @@ impl Regions {
             == range.end - range.start
     }
 
-    /// The highest place for `len` bytes within `bounds`.
-    pub(crate) fn find_room(&self, bounds: Range<u64>, len: u64, alignment: u64) -> Option<u64> {
-        let below = |end: u64| Some(end.checked_sub(len)? / alignment * alignment);
-        let mut start = below(bounds.end)?;
-        for region in self.within(bounds.clone()) {
-            if region.range.end <= start {
-                break;
-            }
-            let guard = if region.marks.grows_down { GUARD_BYTES } else { 0 };
-            start = start.min(below(region.range.start.saturating_sub(guard))?);
-        }
-        (start >= bounds.start).then_some(start)
-    }
-
-    /// Replaces whatever is in its way.
-    pub(crate) fn insert(&mut self, mut region: Region) {
+    fn insert(&mut self, mut region: Region) {
         self.remove(region.range.clone());
         if self.0.get(&region.range.end).is_some_and(|next| region.is_continued_by(next))
             && let Some(next) = self.0.remove(&region.range.end)
@@ -134,15 +171,7 @@ impl Regions {
         }
     }
 
-    /// Changes what lies within `range`, but not where.
-    pub(crate) fn change(&mut self, range: Range<u64>, change: impl Fn(&mut Region)) {
-        for mut region in self.remove(range) {
-            change(&mut region);
-            self.insert(region);
-        }
-    }
-
-    pub(crate) fn remove(&mut self, range: Range<u64>) -> Vec<Region> {
+    fn remove(&mut self, range: Range<u64>) -> Vec<Region> {
         self.split(range.start);
         self.split(range.end);
         let starts: Vec<u64> = self.0.range(range).map(|(start, _)| *start).collect();

@@ -75,6 +75,9 @@ impl Content {
                 Change::Write(written) if !pending.touches(range) && written.end() <= shortest => {
                     outside.push(pending);
                 }
+                Change::Write(written) if range.start <= written.offset() && written.end() <= range.end => {
+                    self.pending.push(pending);
+                }
                 Change::Write(_) => {
                     self.pending.extend(pending.part(range));
                     let sides = [range.end..shortest, 0..range.start.min(shortest)];

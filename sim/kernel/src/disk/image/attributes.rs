@@ -96,6 +96,8 @@ impl Image {
             _ => fail_if(!is_owner, EPERM)?,
         }
         self.begin_change()?;
+        // Or earlier stores to a mapping would move the time again when they are found.
+        self.collect_stores(ino);
         let now = self.wall;
         let times = &mut self.inode_mut(ino)?.times;
         for (time, set) in [(&mut times.accessed, accessed), (&mut times.modified, modified)] {

@@ -32,6 +32,7 @@ static void bad_arguments(void) {
     SHOW(sync_file_range(fd, -1, 1, 0));
     SHOW(sync_file_range(ends[0], 0, 1, 0));
     SHOW(syncfs(99));
+    SHOW(tee(fd, ends[1], 1, 0));
     SHOW(sendfile(given, fd, 0, 0));
     SHOW(sendfile(open("file", O_WRONLY | O_APPEND), given, 0, 1));
     SHOW(sendfile(fd, given, &(off_t){-1}, 1));

@@ -15,6 +15,7 @@ static void refusals(void) {
     SHOW(mmap(0, 1, RW, MAP_PRIVATE | MAP_GROWSDOWN, fd, 0));
     SHOW(mmap(0, 1, PROT_READ, MAP_PRIVATE, open("/dev/null", O_RDONLY), 0));
     SHOW(mmap(0, 1, RW, MAP_SHARED, open("/dev/zero", O_RDONLY), 0));
+    SHOW(mprotect(mmap(0, 1, PROT_READ, MAP_SHARED, open("/dev/zero", O_RDONLY), 0), 1, RW));
     SHOW(mprotect(own, PAGE, RW | PROT_GROWSDOWN));
     SHOW(mremap(own, PAGE, 0, 0));
     SHOW(mremap(own, PAGE, PAGE, 0x100));
@@ -79,6 +80,9 @@ static void effects(void) {
     char *shared = mmap(0, PAGE, RW, MAP_SHARED, fd, 0);
     futimens(fd, (struct timespec[]){{1, 0}, {1, 0}});
     SHOW(touch(shared), msync(shared, 1, MS_SYNC), fstat(fd, &status), status.st_mtime > 1);
+    shared[1] = 2;
+    futimens(fd, (struct timespec[]){{7, 0}, {7, 0}});
+    SHOW(munmap(shared, 1), close(fd), stat("file", &status), status.st_mtime);
 }
 
 // Not compared: it stores to two pages of a durable file, and syncs the first by a mapping or with `O_DSYNC`.

@@ -45,6 +45,7 @@ static void names(void) {
     SHOW(mkfifo("new/", 0600));
     SHOW(rename("file", "new/"));
     SHOW(rename("link/", "new"));
+    SHOW(link("/proc/version", "new"));
     SHOW(rmdir("link/"));
     SHOW(unlink("link/"));
     SHOW(unlink("directory/"));
@@ -69,7 +70,8 @@ static void modes(void) {
     SHOW(mkfifo("fifo", 0420), stat("fifo", &status), status.st_mode);
     SHOW(open("fifo", O_RDWR));
     SHOW(chmod("fifo", 0600), stat("fifo", &status), status.st_mode);
-    SHOW(open("fifo", O_RDWR) > 0);
+    int fifo = open("fifo", O_RDWR);
+    SHOW(fchmod(fifo, 0640), fstat(fifo, &status), status.st_mode);
     SHOW(truncate("fifo", 0));
     SHOW(chmod("/dev/null", 0666));
     SHOW(access("/dev/null", W_OK));
