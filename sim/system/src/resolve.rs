@@ -120,8 +120,10 @@ fn members(tables: &[MachineSpec]) -> Result<Vec<Member>, Mistake> {
 
 impl Scope<'_> {
     fn words(&self, key: &str, command: &CommandLine) -> Result<Vec<String>, Mistake> {
-        let is_a_whole_line =
-            |Text(word): &Text| word.contains(" -") || word.contains(' ') && !word.contains('/');
+        let is_a_whole_line = |Text(word): &Text| match word.contains('/') {
+            true => word.contains(" -") && self.existing(key, word).is_err(),
+            false => word.contains(' '),
+        };
         let word = |(index, word): (usize, &Text)| {
             self.fill(&index.to_string(), &word.0).map_err(|it| it.within(key))
         };

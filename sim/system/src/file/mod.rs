@@ -76,7 +76,7 @@ impl System {
         let spec = shape(source, &mut variables)?;
         let Some(base) = &spec.extends else { return finish(source, &spec, variables) };
 
-        let base_path = path.with_file_name(base);
+        let base_path = path.with_file_name(base.strip_prefix("${dir}/").unwrap_or(base));
         let text = read_small(&base_path).map_err(|error| source.mistake(Mistake::at("extends", error)))?;
         let base = Source { path: &base_path, text: &text };
         let base_spec = shape(base, &mut variables)?;

@@ -204,14 +204,16 @@ fn layout(system: &System, launcher: &Launcher, name: &str, process: &Process, u
     let own =
         ["PATH", "LD_LIBRARY_PATH"].into_iter().filter_map(|name| process.env.get(name).map(Into::into));
     let searched = searched.chain(own).flat_map(|list| Vec::from_iter(std::env::split_paths(&list)));
-    let words = system
-        .commands()
-        .into_iter()
-        .flatten()
-        .flat_map(|word| word.split([' ', '"', '\'']).chain([&**word]));
+    let words = system.commands().into_iter().flatten().flat_map(|word| {
+        let parts = word.split([' ', '"', '\'']).chain([&**word]).map(str::to_owned);
+        parts.chain(shlex::split(word).unwrap_or_default())
+    });
     let named = words.filter(|word| word.contains('/')).map(|word| process.directory.join(word));
     let named = named.filter(|path| path.is_file() && !path.starts_with(Path::new(DATA)));
-    let of_host = searched.filter(|path| path.is_absolute()).chain(named).filter(|_| process.image.is_none());
+    // One such as `../app` is the host's. One such as `/var/lib/app` is the machine's own.
+    let working = Some(process.directory.clone()).filter(|path| path.starts_with(&system.directory));
+    let of_host = searched.filter(|path| path.is_absolute()).chain(named).chain(working);
+    let of_host = of_host.filter(|_| process.image.is_none());
     Layout {
         shown: of_host.chain([system.directory.clone()]).collect(),
         image: process.image.clone(),
