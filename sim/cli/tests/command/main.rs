@@ -9,6 +9,7 @@ mod doctor;
 mod exec;
 mod help;
 mod load;
+mod manual;
 mod merge;
 mod real;
 mod reference;
