@@ -9,20 +9,20 @@
 //! | `driver` | one run of a system, from its start to its verdict, on either of the next two hosts |
 //! | `simulation` | simulated machines, and a system as a scenario; with the feature `sim` |
 //! | `real` | real processes under load; with the feature `real` |
-//! | `common` | what those three share |
+//! | `launcher` | what programs get of this host's environment |
 
 #![cfg_attr(
     not(all(feature = "sim", feature = "real")),
     allow(dead_code, reason = "only a run, simulated or real, reads most of a system")
 )]
 
-#[cfg(all(any(feature = "sim", feature = "real"), target_os = "linux"))]
-mod common;
 pub mod draft;
 #[cfg(all(any(feature = "sim", feature = "real"), target_os = "linux"))]
 mod driver;
 mod file;
 mod kinds;
+#[cfg(all(any(feature = "sim", feature = "real"), target_os = "linux"))]
+mod launcher;
 mod limits;
 mod placeholders;
 #[cfg(all(feature = "real", target_os = "linux"))]

@@ -8,8 +8,8 @@
 //! | `machines`, `probes`, `leaders` | the programs, questions to them, and who leads |
 //! | `clients`, `own_client` | the workload, until the system has recovered |
 //! | `final_reads`, `progress` | reading every machine, for as long as one is catching up |
-//! | `invariants` | the user's own checks |
-//! | `patience` | waiting, and trying again |
+//! | `review`, `invariants` | from a history to findings; the user's own checks |
+//! | `patience`, `quotes` | waiting, and trying again; output in messages |
 
 mod clients;
 mod final_reads;
@@ -23,8 +23,9 @@ pub(crate) mod patience;
 mod phases;
 mod probes;
 mod progress;
+mod quotes;
+mod review;
 
-use crate::common::verdict::Found;
 use crate::system::System;
 pub(crate) use host::{ClientCall, ClientEnd, Host, Output, TestCommands};
 pub(crate) use machines::{Next, ProgramEnd};
@@ -32,6 +33,8 @@ pub(crate) use notes::{Halt, Notes, Phase};
 pub(crate) use own_client::GRACE;
 use parking_lot::MutexGuard;
 pub(crate) use phases::Conclusion;
+pub(crate) use quotes::tail;
+pub(crate) use review::Found;
 use std::time::Duration;
 
 /// It has no state of its own, so a host can make one wherever it has something to report.

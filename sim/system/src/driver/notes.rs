@@ -1,8 +1,8 @@
 //! What the parts of one run share. Listeners write here too, and must not keep a simulated world alive.
 
 use super::leaders::Leaders;
-use crate::common::quoted;
-use crate::common::verdict::{Found, Review};
+use super::quotes::quoted;
+use super::review::{Found, Review};
 use crate::system::{Probe, Question, System};
 use seedstorm_workloads::journal::Entry;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

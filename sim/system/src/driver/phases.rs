@@ -2,8 +2,8 @@
 //! wrong, and not that the system is.
 
 use super::patience::until;
+use super::review::{Found, Review};
 use super::{Driver, Halt, Host, Phase, TestCommands};
-use crate::common::verdict::{Found, Review};
 use crate::system::Load;
 use futures::future::{OptionFuture, try_join, try_join3};
 use seedstorm_workloads::journal::Entry;

@@ -1,8 +1,8 @@
 //! The commands of a file as guests.
 
 use super::context::Context;
-use crate::common::tail;
 use crate::driver::Halt;
+use crate::driver::tail;
 use crate::system::{Machine, Process};
 use rt::sim::machine::MachineId;
 use rt::time::timeout;

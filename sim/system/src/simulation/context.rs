@@ -1,9 +1,9 @@
 //! What the parts of one simulated run share, and how its conclusion becomes a verdict.
 
 use super::SystemScenario;
-use crate::common::launcher::Launcher;
-use crate::common::verdict::Found;
+use crate::driver::Found;
 use crate::driver::{Conclusion, Driver, Halt, Notes, Phase};
+use crate::launcher::Launcher;
 use crate::spec::FileSystem;
 use crate::system::{OBSERVER, System};
 use parking_lot::{Mutex, MutexGuard};

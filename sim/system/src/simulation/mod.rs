@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `context`, `commands` | what the parts of a run share; how they start programs |
 //! | `surroundings` | what a case records of the environment |
-//! | `hosting` | what the driver asks for |
+//! | `outcome`, `hosting` | one run, as a campaign and as the driver ask for it |
 //! | `machines`, `faults` | the system itself, and what is done to it |
 //! | `clients`, `history` | the workload's machines, and its record |
 //! | `assertions`, `test_commands` | the checks of `[antithesis]` |
@@ -17,18 +17,18 @@ mod faults;
 mod history;
 mod hosting;
 mod machines;
+mod outcome;
 mod surroundings;
 mod test_commands;
 
 use crate::System;
-use crate::common::launcher::Launcher;
+use crate::launcher::Launcher;
 use crate::spec::OnExit;
-use context::{Context, Shared};
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::draw::{DrawInput, draw_together};
 use seedstorm::guided::Source;
 use seedstorm::plan::{CLIENTS, Group, Kind, Knob, WorldKnobs};
-use seedstorm::scenario::{Choice, Keep, Outcome, Scenario, Trial};
+use seedstorm::scenario::{Choice, Outcome, Scenario, Trial};
 use seedstorm::stage::CRASH_POINT;
 use seedstorm::{Fault, FaultProfile, Plan, PlanError, Strategy};
 use std::sync::Arc;
@@ -146,45 +146,7 @@ impl Scenario for SystemScenario {
 
     fn run(&self, trial: Trial) -> Result<Outcome, PlanError> {
         self.check(trial.plan())?;
-        let (plan, coverage, keep) = (trial.plan().clone(), trial.coverage(), trial.keep());
-        let kept = Arc::<Shared>::default();
-        let (scenario, shared) = (self.clone(), kept.clone());
-        let mut outcome = trial
-            .of_stock_programs()
-            .on_stage(async move |stage| Context::new(stage, scenario, plan, shared).play().await);
-
-        // A run that was halted may have kept the lock.
-        let notes = kept.notes.try_lock().map(|mut notes| std::mem::take(&mut *notes)).unwrap_or_default();
-        let mut tally =
-            kept.tally.try_lock().map(|mut tally| std::mem::take(&mut *tally)).unwrap_or_default();
-        let result = &mut outcome.result;
-        // Those so far are in the harness's own clients.
-        result.reached.clear();
-        if !outcome.plan.faults.is_empty() {
-            let gap = "no fault took effect in any seed: run more seeds, or choose other `kinds`";
-            tally.requirements.insert(gap.into(), result.faults.iter().any(|fault| fault.bit > 0));
-        }
-        tally.points.into_iter().for_each(|(name, reached)| coverage.point(result, name, reached));
-        tally.requirements.into_iter().for_each(|(gap, is_met)| coverage.require(gap, is_met));
-        for violation in &mut result.violations {
-            violation.window = tally.windows.remove(&violation.evidence).unwrap_or_default();
-        }
-        result.timeline.iter_mut().for_each(|timeline| history::mark_writes(timeline, &tally.history));
-        if notes.needs_control {
-            let mut calm = Plan { faults: Vec::new(), ..outcome.plan.clone() };
-            calm.knobs.retain(|knob, _| knob == CLIENT_COUNT);
-            let control =
-                self.run(Trial::new(calm, Keep { wall_limit: keep.wall_limit, ..Keep::default() }))?.result;
-            if control.harness_fault.is_some() {
-                (result.verdict, result.harness_fault) = (control.verdict, control.harness_fault);
-                (result.violations, result.law) = (control.violations, control.law);
-            }
-        }
-        if keep.events {
-            outcome.history = notes.saved_history(&self.system, &tally.history);
-        }
-        outcome.remarks.extend(notes.remarks);
-        Ok(outcome)
+        Ok(self.run_with_control(trial))
     }
 
     fn source(&self, choice: Choice) -> Option<Box<dyn Source + Send + Sync>> {

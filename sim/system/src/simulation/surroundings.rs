@@ -2,8 +2,8 @@
 //! that of the file or from the home directory, so that it holds in another checkout and for another user.
 
 use super::SystemScenario;
-use crate::common::launcher::text::moved;
-use crate::common::launcher::{Launcher, Search};
+use crate::launcher::text::moved;
+use crate::launcher::{Launcher, Search};
 use crate::{FileError, System};
 use seedstorm::campaign::record::Surroundings;
 use std::env;

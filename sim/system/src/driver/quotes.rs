@@ -1,12 +1,4 @@
-//! What the driver and its hosts share.
-//!
-//! | module | what it holds |
-//! |---|---|
-//! | `launcher` | what programs get of this host's environment |
-//! | `verdict` | from a history to findings |
-
-pub(crate) mod launcher;
-pub(crate) mod verdict;
+//! What programs have printed, for a message.
 
 use crate::secrets::Secrets;
 

@@ -1,0 +1,67 @@
+//! One simulated run, from its plan to what a campaign reports of it.
+
+use super::context::{Context, Shared, Tally};
+use super::{CLIENT_COUNT, SystemScenario, history};
+use parking_lot::Mutex;
+use reports::model::SeedResult;
+use seedstorm::Plan;
+use seedstorm::scenario::{Coverage, Keep, Outcome, Trial};
+use std::sync::Arc;
+
+/// A run that was halted may have kept the lock.
+fn salvage<T: Default>(kept: &Mutex<T>) -> T {
+    kept.try_lock().map(|mut kept| std::mem::take(&mut *kept)).unwrap_or_default()
+}
+
+impl SystemScenario {
+    /// If the driver suspects the file, the same seed runs without its faults too. A failure counts only if that works.
+    pub(super) fn run_with_control(&self, trial: Trial) -> Outcome {
+        let wall_limit = trial.keep().wall_limit;
+        let (mut outcome, needs_control) = self.simulate(trial);
+        if needs_control {
+            let mut calm = Plan { faults: Vec::new(), ..outcome.plan.clone() };
+            calm.knobs.retain(|knob, _| knob == CLIENT_COUNT);
+            let control = self.simulate(Trial::new(calm, Keep { wall_limit, ..Keep::default() })).0.result;
+            if control.harness_fault.is_some() {
+                let result = &mut outcome.result;
+                (result.verdict, result.harness_fault) = (control.verdict, control.harness_fault);
+                (result.violations, result.law) = (control.violations, control.law);
+            }
+        }
+        outcome
+    }
+
+    /// With whether it needs a control.
+    fn simulate(&self, trial: Trial) -> (Outcome, bool) {
+        let (plan, coverage, keep) = (trial.plan().clone(), trial.coverage(), trial.keep());
+        let kept = Arc::<Shared>::default();
+        let (scenario, shared) = (self.clone(), kept.clone());
+        let play = async move |stage| Context::new(stage, scenario, plan, shared).play().await;
+        let mut outcome = trial.of_stock_programs().on_stage(play);
+
+        let (notes, mut tally) = (salvage(&kept.notes), salvage(&kept.tally));
+        if keep.events {
+            outcome.history = notes.saved_history(&self.system, &tally.history);
+        }
+        if !outcome.plan.faults.is_empty() {
+            let gap = "no fault took effect in any seed: run more seeds, or choose other `kinds`";
+            tally.requirements.insert(gap.into(), outcome.result.faults.iter().any(|fault| fault.bit > 0));
+        }
+        tally.add_to(&mut outcome.result, &coverage);
+        outcome.remarks.extend(notes.remarks);
+        (outcome, notes.needs_control)
+    }
+}
+
+impl Tally {
+    fn add_to(mut self, result: &mut SeedResult, coverage: &Coverage) {
+        // Those so far are in the harness's own clients.
+        result.reached.clear();
+        self.points.into_iter().for_each(|(name, reached)| coverage.point(result, name, reached));
+        self.requirements.into_iter().for_each(|(gap, is_met)| coverage.require(gap, is_met));
+        for violation in &mut result.violations {
+            violation.window = self.windows.remove(&violation.evidence).unwrap_or_default();
+        }
+        result.timeline.iter_mut().for_each(|timeline| history::mark_writes(timeline, &self.history));
+    }
+}
