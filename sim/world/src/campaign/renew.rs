@@ -38,11 +38,14 @@ pub fn renew(options: &SweepOptions, plan: &Plan, checker: Option<&str>, tried: 
     let fails = |result: &SeedResult| {
         result.violations.iter().any(|found| checker.is_none_or(|name| found.judge == name))
     };
+    // An older case may have a knob where a plan has an aimed fault.
+    let mut tidy = plan.clone();
+    options.scenario.scenario.tidy(&mut tidy, plan);
     let work = |slot: &mut Option<WorkerSlot>, number: u64| {
         if first.load(Ordering::Relaxed) < number {
             return None;
         }
-        let varied = vary(plan, number);
+        let varied = if number == 0 { plan.clone() } else { vary(&tidy, number) };
         let is_valid = options.scenario.scenario.check(&varied).is_ok();
         let plan = if is_valid { varied } else { Plan { seed: varied.seed, ..plan.clone() } };
         // With a replay line, a failure of stock programs counts only if it repeats.
@@ -73,7 +76,7 @@ fn complaint(result: &SeedResult) -> Option<String> {
     violated.or_else(|| result.harness_fault.as_ref().map(first_line))
 }
 
-/// The plan itself is number 0. Later ones stray further, and keep its faults and their machines.
+/// Later numbers stray further. All keep the faults and their machines.
 fn vary(plan: &Plan, number: u64) -> Plan {
     let mut plan = Plan { seed: plan.seed.wrapping_add(number), ..plan.clone() };
     if number < PLAIN || number.is_multiple_of(3) {
