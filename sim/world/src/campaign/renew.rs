@@ -18,6 +18,8 @@ const PLAIN: u64 = 4;
 /// Each further plan may begin its faults so much later, up to a limit: a shrunk case leaves no time to spare.
 const LEAD_MS: u64 = 50;
 const MOST_LEAD_MS: u64 = 3000;
+/// From this plan on, an aimed fault waits for any occurrence from the first to twice its own.
+const WIDEST_AT: u64 = 32;
 
 /// What a search has come to.
 #[derive(Clone, Debug)]
@@ -89,8 +91,8 @@ fn vary(plan: &Plan, number: u64) -> Plan {
         // One that waits for its moment needs no time of its own, but that moment may be another occurrence.
         match fault.when() {
             Some(when) => {
-                let reach = when.nth / 4;
-                let nth = rng.between(when.nth - reach, when.nth.saturating_add(reach + 1));
+                let reach = 1 + when.nth.saturating_mul(number.min(WIDEST_AT)) / WIDEST_AT;
+                let nth = rng.between(when.nth.saturating_sub(reach).max(1), when.nth.saturating_add(reach));
                 *fault = fault.clone().aimed(&when.nth(nth));
             }
             None => fault.at_ms = near(&mut rng, fault.at_ms) + lead_ms,
