@@ -7,6 +7,8 @@
 //! | `outputs` | what Seedstorm itself has written there |
 //! | `text` | paths within commands |
 
+#![allow(clippy::disallowed_methods, reason = "it looks at the host before any run begins")]
+
 mod outputs;
 mod places;
 mod search;
