@@ -34,7 +34,7 @@ mod simulation;
 mod spec;
 mod system;
 
-pub use file::{FILE_NAME, FileError};
+pub use file::{FILE_NAME, FileError, HostVariable};
 #[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 pub use simulation::SystemScenario;
 pub use spec::schema;
