@@ -75,9 +75,10 @@ impl Notes {
         last.drain(..last.len().saturating_sub(LAST_LINES));
         let Some(index) = system.machines.iter().position(|it| it.name == machine) else { return };
         let answers = |probe: &Option<Probe>| match probe.as_ref().map(|probe| &probe.question) {
-            Some(Question::Log(text)) => {
-                line.to_lowercase().contains(&system.secrets.hide(text).to_lowercase())
-            }
+            // A password is masked only where it is a whole word, which it need not be in the line.
+            Some(Question::Log(text)) => [text, &system.secrets.hide(text)]
+                .iter()
+                .any(|text| line.to_lowercase().contains(&text.to_lowercase())),
             _ => false,
         };
         if answers(&system.machines[index].ready) {

@@ -189,6 +189,12 @@ fn no_output_has_a_secret() {
     assert!(!sandbox.read("out/index.html").contains("invariant <b>"));
 }
 
+#[test]
+fn a_probe_finds_a_word_that_begins_with_a_password() {
+    let file = shell("echo postgresql is ready", &format!("env.DB_PASSWORD = 'postgres'{TRUE}"));
+    Sandbox::new().test(&file.replace("'up'", "'postgres'"), 1, 0);
+}
+
 fn assertion(kind: &str, message: &str, [hit, must_hit, condition]: [bool; 3]) -> String {
     let record = serde_json::json!({ "antithesis_assert": {
         "assert_type": kind, "message": message, "hit": hit, "must_hit": must_hit, "condition": condition,
