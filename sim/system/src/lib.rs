@@ -3,8 +3,8 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `spec` | the file as it is written, and its JSON Schema |
-//! | `file` | reading it: limits, variables, and errors with their lines |
-//! | `system`, `resolve`, `placeholders`, `kinds`, `limits`, `secrets` | the same, validated and filled in |
+//! | `file` | reading it: limits, variables, secrets, and errors with their lines |
+//! | `system`, `resolve`, `placeholders`, `kinds`, `limits` | the same, validated and filled in |
 //! | [`draft`] | a first file, for `seedstorm init` |
 //! | `driver` | one run of a system, from its start to its verdict, on either of the next two hosts |
 //! | `simulation` | simulated machines, and a system as a scenario; with the feature `sim` |
@@ -28,14 +28,13 @@ mod placeholders;
 #[cfg(all(feature = "real", target_os = "linux"))]
 pub mod real;
 mod resolve;
-mod secrets;
 #[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 mod simulation;
 mod spec;
 mod system;
 
-pub use file::{FILE_NAME, FileError, HostVariable};
+pub use file::{FILE_NAME, FileError};
 #[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 pub use simulation::SystemScenario;
 pub use spec::schema;
-pub use system::System;
+pub use system::{HostVariable, System};

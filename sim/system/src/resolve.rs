@@ -3,12 +3,12 @@
 use crate::kinds;
 use crate::limits::Limits;
 use crate::placeholders::{DATA, Member, Scope};
-use crate::secrets::Secrets;
 use crate::spec::{
     AntithesisSpec, FaultsSpec, FileSpec, Files, InvariantSpec, MachineSpec, ProbeSpec, Setup, Signal,
     TriggerSpec,
 };
 use crate::system::{Faults, Invariant, Load, Machine, OBSERVER, Probe, Process, Question, System};
+use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::Workload;
 use seedstorm_workloads::spec::{CommandLine, Mistake, Text, WorkloadSpec};
 use std::cell::Cell;

@@ -1,9 +1,8 @@
 //! A system with everything filled in. Nothing here has `Debug`: commands and environments hold secrets.
 
-use crate::file::HostVariable;
 use crate::limits::Limits;
-use crate::secrets::Secrets;
 use crate::spec::{FileSystem, OnExit, Signal, TriggerSpec, When};
+use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::Workload;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -32,6 +31,18 @@ pub struct System {
     pub(crate) ignored_assertions: Vec<String>,
     pub(crate) faults: Faults,
     pub(crate) secrets: Secrets,
+}
+
+/// A variable of the environment that a file has read with `${env:NAME}`. It has no `Debug`: it may be a secret.
+#[derive(Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct HostVariable {
+    /// As in the environment.
+    pub name: String,
+    /// `None` if it was unset, so that the file's default applied.
+    pub value: Option<String>,
+    /// The value is a secret, holds one or is part of one. It must be neither stored nor shown.
+    pub is_secret: bool,
 }
 
 /// A command with its surroundings.

@@ -1,6 +1,7 @@
 //! Reading a system file.
 
 mod error;
+mod secrets;
 #[cfg(test)]
 mod tests;
 mod variables;
@@ -15,7 +16,6 @@ use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::path::Path;
 use toml::de::{DeTable, Deserializer};
-pub use variables::HostVariable;
 use variables::Variables;
 
 /// What commands look for if no file is named.

@@ -1,26 +1,15 @@
 //! `[variables]` and `${env:NAME}`. They are replaced in every string of a file, before anything else reads it.
 
 use crate::placeholders::{self, MOST_BYTES};
-use crate::secrets::Secrets;
+use crate::system::HostVariable;
 use seedstorm_template::lexer::{self, Piece};
+use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::spec::Mistake;
 use std::collections::BTreeMap;
 use std::env::VarError;
 use toml::de::{DeTable, DeValue};
 
 const MOST_DEPTH: usize = 16;
-
-/// A variable of the environment that a file has read with `${env:NAME}`. It has no `Debug`: it may be a secret.
-#[derive(Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct HostVariable {
-    /// As in the environment.
-    pub name: String,
-    /// `None` if it was unset, so that the file's default applied.
-    pub value: Option<String>,
-    /// The value is a secret, holds one or is part of one. It must be neither stored nor shown.
-    pub is_secret: bool,
-}
 
 #[derive(Default)]
 pub(super) struct Variables {

@@ -1,9 +1,9 @@
 //! The record of the workload's operations, in real time.
 
-use crate::secrets::Secrets;
 use check::history::Outcome;
 use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 use reports::model::LoadConsistency;
+use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::Ending;
 use seedstorm_workloads::journal::{Call, Entry, Journal};
 use seedstorm_workloads::spec::Kind;

@@ -6,10 +6,10 @@
 use super::context::{Context, Tally};
 use super::machines::deaths_and_time;
 use crate::driver::Halt;
-use crate::secrets::Secrets;
 use crate::system::Question;
 use seedstorm::Finding;
 use seedstorm::guest::inspect;
+use seedstorm_template::secrets::Secrets;
 use serde::Deserialize;
 use serde_json::Value;
 

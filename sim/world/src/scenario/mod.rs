@@ -71,7 +71,7 @@ use reports::model::Expected;
 use rt::sim::trace::Event;
 pub use selection::Selection;
 pub use staged::Staged;
-pub use trial::{Coverage, Keep, Outcome, Trial};
+pub use trial::{Coverage, Inputs, Keep, Outcome, Trial};
 
 /// A system, its clients, and what must hold. Campaigns, shrinking, explanations and the debugger work on any of them.
 pub trait Scenario: Send + Sync {

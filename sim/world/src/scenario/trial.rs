@@ -3,7 +3,6 @@
 use super::open::take_choice;
 use super::results::{laws, of_run};
 use crate::campaign::Limits;
-use crate::campaign::record::Inputs;
 use crate::evidence::{ALL_OPERATIONS, Witness};
 use crate::explain::{Continued, LogLines};
 use crate::observe::{Observed, Unfinished, witnessed};
@@ -15,6 +14,7 @@ use reports::model::{OperationCounts, SeedResult, SeedVerdict, ViolationReport};
 use reports::recording::Recording;
 use rt::sim::trace::{Event, Origin};
 use rt::sim::{Options, SimulationError};
+use std::path::PathBuf;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
@@ -67,6 +67,16 @@ impl Coverage {
     pub fn require(&self, gap: String, is_met: bool) {
         *self.0.evidence().requirements.entry(gap).or_default() |= is_met;
     }
+}
+
+/// The paths of the host that the stock programs of a run have met.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Inputs {
+    /// The files that they have read, and the directories that they have listed.
+    pub read: Vec<PathBuf>,
+    /// All that they have looked up and found.
+    pub seen: Vec<PathBuf>,
 }
 
 /// A plan that is to be run, for [`super::Scenario::run`].

@@ -1,6 +1,7 @@
 //! The host's files in a record. A program may read thousands, so a directory with many of them gets one line.
 
 use super::{Surroundings, digest, hex};
+use crate::scenario::Inputs;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -12,16 +13,6 @@ const OWN: &str = "${dir}";
 
 /// By [`Surroundings::name_of`], what each was like.
 pub(super) type Files = BTreeMap<String, String>;
-
-/// The paths of the host that the stock programs of a run have met.
-#[derive(Clone, Debug, Default)]
-#[non_exhaustive]
-pub struct Inputs {
-    /// The files that they have read, and the directories that they have listed.
-    pub read: Vec<PathBuf>,
-    /// All that they have looked up and found.
-    pub seen: Vec<PathBuf>,
-}
 
 impl Inputs {
     /// Without those that follow from others: what was read, and the directories on the way.

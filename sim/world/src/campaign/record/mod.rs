@@ -15,9 +15,9 @@ mod surroundings;
 mod tests;
 
 use crate::mutants::MUTANT;
+pub use crate::scenario::Inputs;
 use crate::scenario::{Outcome, Program};
 pub use compare::Comparison;
-pub use files::Inputs;
 use files::{Files, Look};
 use reports::model::{SeedResult, SeedVerdict};
 use serde::{Deserialize, Serialize};

@@ -1,8 +1,8 @@
 //! Where a system has passwords and tokens: its commands, environments and files, once they are filled in.
 
-use crate::file::read_small;
+use super::read_small;
 use crate::system::System;
-pub(crate) use seedstorm_template::secrets::Secrets;
+use seedstorm_template::secrets::Secrets;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
