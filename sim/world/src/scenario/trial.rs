@@ -15,7 +15,6 @@ use reports::recording::Recording;
 use rt::sim::trace::{Event, Origin};
 use rt::sim::{Options, SimulationError};
 use std::path::PathBuf;
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 /// What to keep of a run.

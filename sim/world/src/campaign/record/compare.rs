@@ -1,8 +1,8 @@
 //! A replay beside the recorded run: is it the same, and if not, why.
 
-use super::files::{Inputs, Look};
+use super::files::Look;
 use super::{Record, Run, Surroundings, verdict};
-use crate::scenario::{Outcome, Program};
+use crate::scenario::{Inputs, Outcome, Program};
 use std::collections::BTreeSet;
 
 /// So many files are named, and the others counted.
