@@ -8,7 +8,7 @@ mod variables;
 
 use crate::resolve;
 use crate::spec::FileSpec;
-use crate::system::System;
+use crate::system::{HostVariable, System};
 pub use error::FileError;
 use error::Source;
 use seedstorm_workloads::spec::Mistake;

@@ -1,7 +1,6 @@
 //! `[variables]` and `${env:NAME}`. They are replaced in every string of a file, before anything else reads it.
 
 use crate::placeholders::{self, MOST_BYTES};
-use crate::system::HostVariable;
 use seedstorm_template::lexer::{self, Piece};
 use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::spec::Mistake;
