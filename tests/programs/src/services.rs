@@ -47,10 +47,12 @@ pub(crate) async fn nginx(stage: Stage) -> anyhow::Result<()> {
 }
 
 pub(crate) async fn shell(stage: Stage) -> anyhow::Result<()> {
+    /// curl 7.88 exits with 0 if the connection ends within a `100 Continue`, so only the status acknowledges.
     fn archive(key: &str) -> Request {
         Request::Run(script(&format!(
             "cd $(mktemp -d); {{ echo {key}; date; shuf -i 1-500; }} | sort | tee list | sha256sum >sum
-             sleep 0.1 & wait; tar cz list sum | curl -fsS -T - http://web/{key}"
+             sleep 0.1 & wait
+             tar cz list sum | curl -fsS -w '%{{http_code}}' -T - http://web/{key} | grep '20[14]'"
         )))
     }
     place_nginx(&stage);
