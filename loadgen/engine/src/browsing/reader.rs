@@ -5,6 +5,9 @@ use super::exchange::{Fetched, Refusal};
 use crate::connection::Failure;
 use check::reply::{Overrides, Reading};
 
+/// A body without one of these has nothing against its write, and need not be parsed.
+const TELLING_KEYS: [&str; 4] = ["\"error", "\"ok\"", "\"success\"", "\"status\""];
+
 /// How the replies to one request are read.
 #[derive(Debug, Default)]
 pub(crate) struct Reader {
@@ -24,8 +27,8 @@ impl Reader {
             None if self.checks_the_body => Reading::Acknowledged,
             _ if fetched.diverted_by.is_some() => Reading::Unknown,
             Some(refusal) => refusal.failure.reading(),
-            None if !body.contains("\"error") => Reading::Acknowledged,
-            None => Reading::of_body(&serde_json::from_str(&body).unwrap_or_default()),
+            None if !TELLING_KEYS.iter().any(|key| body.contains(key)) => Reading::Acknowledged,
+            None => Reading::of_write(&serde_json::from_str(&body).unwrap_or_default()),
         };
         let (code, text) = match (refusal, fetched.diverted_by.or(answer.map(|answer| answer.status))) {
             (Some(refusal @ Refusal { failure: Failure::Grpc(code), .. }), _) => {

@@ -80,6 +80,17 @@ impl Reading {
         if is_empty(&body["error"]) && is_empty(&body["errors"]) { Self::Acknowledged } else { Self::Unknown }
     }
 
+    /// The same for a write that has no condition. To a `cas` or a lock, `"ok": false` would be a plain no.
+    pub fn of_write(body: &Value) -> Self {
+        let says_no = ["ok", "success"].iter().any(|key| body[key] == false || body[key] == 0);
+        let status = body["status"].as_str().unwrap_or_default().to_lowercase();
+        if says_no || ["error", "fail", "failed"].contains(&&*status) {
+            Self::Unknown
+        } else {
+            Self::of_body(body)
+        }
+    }
+
     /// Of a gRPC status. `RESOURCE_EXHAUSTED` (8) and, in tonic, `OUT_OF_RANGE` (11) also stand for a reply that
     /// turned out too large, and `UNAVAILABLE` (14) for a connection that broke.
     pub fn of_grpc(code: u8) -> Self {

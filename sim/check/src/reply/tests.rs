@@ -37,6 +37,17 @@ fn an_error_in_a_successful_body_is_unknown() {
 }
 
 #[test]
+fn a_write_whose_body_says_no_is_unknown() {
+    for body in [json!({ "success": false }), json!({ "ok": 0 }), json!({ "status": "FAIL" })] {
+        assert_eq!((Reading::of_write(&body), Reading::of_body(&body)), (Unknown, Acknowledged), "{body}");
+    }
+    assert_eq!(Reading::of_write(&json!({ "ok": true, "error": "late" })), Unknown);
+    for body in [json!({ "success": true, "status": "paid" }), json!(false), json!(0), json!(null)] {
+        assert_eq!(Reading::of_write(&body), Acknowledged, "{body}");
+    }
+}
+
+#[test]
 fn a_wait_confirms_only_as_many_copies_as_were_asked_for() {
     for (command, reply, expected) in [
         ("WAIT 1 10", json!(0), Some(Unknown)),

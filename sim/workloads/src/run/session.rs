@@ -10,6 +10,9 @@ use seedstorm_template::{Context, Random};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
+/// The requests that change something without a condition.
+const WRITES: [&str; 7] = ["add", "append", "commit", "enqueue", "grant", "transfer", "write"];
+
 pub(super) struct Session {
     run: Run,
     target: usize,
@@ -67,9 +70,8 @@ impl Session {
     pub(super) async fn send(&mut self, request: &str) -> Result<Option<Value>, Failure> {
         let workload = self.run.workload.clone();
         let (mut pointed, mut last, mut may_have_effect) = (None, None, false);
-        let wants_rows = ["read", "dequeue", "txn", "watch"].contains(&request);
         for step in workload.steps(request) {
-            let reply = match self.exchange_for(step, wants_rows).await {
+            let reply = match self.exchange_for(step, request).await {
                 Err(failure) if may_have_effect => return Err(Failure::unknown(failure)),
                 reply => reply?,
             };
@@ -90,11 +92,12 @@ impl Session {
     }
 
     pub(super) async fn exchange(&mut self, step: &Step) -> Result<Option<Value>, Failure> {
-        self.exchange_for(step, false).await
+        self.exchange_for(step, "setup").await
     }
 
     /// Of several statements of SQL, whoever looks at data means the last with rows, and not a later count.
-    async fn exchange_for(&mut self, step: &Step, wants_rows: bool) -> Result<Option<Value>, Failure> {
+    async fn exchange_for(&mut self, step: &Step, request: &str) -> Result<Option<Value>, Failure> {
+        let wants_rows = ["read", "dequeue", "txn", "watch"].contains(&request);
         let (settings, counter) = (&self.run.workload.settings, self.run.count());
         let message = step.message(&mut Context {
             counter,
@@ -115,7 +118,7 @@ impl Session {
         if !self.run.shared.lock().has_seen_data {
             self.last_reply = brief(reply);
         }
-        check_expectations(&step.spec, reply)?;
+        check_expectations(&step.spec, reply, WRITES.contains(&request))?;
         self.values.extend(reply_to.map(|subject| ("reply".to_owned(), subject)));
         for (name, pointer) in &step.spec.extract {
             self.values.extend(select(reply, pointer).last().map(|found| (name.clone(), text(found))));
@@ -124,7 +127,7 @@ impl Session {
     }
 }
 
-fn check_expectations(spec: &StepSpec, reply: &Value) -> Result<(), Failure> {
+fn check_expectations(spec: &StepSpec, reply: &Value, is_write: bool) -> Result<(), Failure> {
     let has = |(pointer, expected): (&String, &Value)| {
         select(reply, pointer).first().map(text) == Some(text(expected))
     };
@@ -133,6 +136,7 @@ fn check_expectations(spec: &StepSpec, reply: &Value) -> Result<(), Failure> {
     let contains = |part: &str| whole.replace(' ', "").contains(&part.replace(' ', ""));
     let usual = match spec.json.iter().all(has) && spec.contains.as_deref().is_none_or(contains) {
         true if spec.checks_the_reply() => Reading::Acknowledged,
+        true if is_write => Reading::of_write(reply),
         true => Reading::of_body(reply),
         false => Reading::Unknown,
     };
@@ -197,7 +201,8 @@ mod tests {
     #[test]
     fn a_reply_succeeds_only_if_nothing_in_it_says_otherwise() {
         let reply = json!({ "error": "not leader", "code": 0 });
-        let outcome = |spec: &str, reply: &Value| check_expectations(&toml::from_str(spec).unwrap(), reply);
+        let outcome =
+            |spec: &str, reply: &Value| check_expectations(&toml::from_str(spec).unwrap(), reply, true);
         assert!(matches!(outcome("", &reply), Err(Failure::Unknown(_))));
         assert!(matches!(outcome("json.'/code' = 1", &reply), Err(Failure::Unknown(_))));
         assert!(matches!(outcome("fail = 'not leader'", &reply), Err(Failure::Refused(_))));

@@ -54,6 +54,21 @@ fn assert_catches(kind: &str, requests: &str, anomaly: &str) -> Sandbox {
 }
 
 #[test]
+fn a_write_that_says_it_has_failed_is_not_lost() {
+    let sandbox = Sandbox::new();
+    let refusing =
+        "def put(value): return {'success': value % 3 > 0 and not append(0, value)}\nclass Handler";
+    sandbox.write("server.py", SERVER.replace("class Handler", refusing));
+    let file = format!(
+        "faults = {{ kinds = [], duration = '1s' }}\n\
+         machine = [{{ name = 'db', command = ['python3', 'server.py', 'sound'] }}]\n\
+         [workload]\nkind = 'set'\nprotocol = 'http'\nadd = '/put/${{value}}'\nread = {LIST}"
+    );
+    sandbox.test(&file, 1, 0);
+    assert!(sandbox.seeds()[0].operations.unknown > 0);
+}
+
+#[test]
 fn register() {
     let requests = "read = '/r/${key}'\nwrite = '/w/${key}/${value}'\ncas = '/cas/${key}/${old}/${value}'";
     assert_catches("register", requests, "linearizability");
