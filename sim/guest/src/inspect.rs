@@ -1,9 +1,11 @@
 //! Ways to look at the guests of a run. Call them on the simulation's thread, before programs start. None of them
 //! changes the run.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::rc::Rc;
+use std::time::Duration;
 
 type Listener = Rc<dyn Fn(&Line<'_>)>;
 
@@ -20,6 +22,7 @@ thread_local! {
     static OUTPUT: RefCell<Vec<Listener>> = const { RefCell::new(Vec::new()) };
     static CALLS: RefCell<Option<Listener>> = const { RefCell::new(None) };
     static CORES: RefCell<Option<PathBuf>> = const { RefCell::new(None) };
+    static METERS: RefCell<BTreeMap<String, Rc<Meter>>> = const { RefCell::new(BTreeMap::new()) };
 }
 
 /// A line about a program. `Display` shows it with its time and its machine.
@@ -38,6 +41,43 @@ impl std::fmt::Display for Line<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{:11.6} {} {}", self.at_ns as f64 / 1e9, self.machine, self.text)
     }
+}
+
+/// What the programs of a machine have used, in all its lives together.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Usage {
+    /// The name of the machine.
+    pub machine: String,
+    /// Its system calls. The seed alone decides their number.
+    pub calls: u64,
+    /// An estimate of the host's CPU time for its code and its calls. It varies, so no run may depend on it.
+    pub cpu: Duration,
+}
+
+/// The counts behind a [`Usage`].
+#[derive(Default)]
+pub(crate) struct Meter {
+    pub(crate) calls: Cell<u64>,
+    /// Of the real processes, in whole ticks.
+    pub(crate) cpu: Cell<Duration>,
+}
+
+pub(crate) fn meter(machine: &str) -> Rc<Meter> {
+    METERS.with_borrow_mut(|meters| meters.entry(machine.into()).or_default().clone())
+}
+
+/// What each machine that has run a program has used so far, in the order of their names. Call it at any time.
+pub fn usage() -> Vec<Usage> {
+    /// The harness's part of a typical call. Timing each would add to it.
+    const CALL_NS: u64 = 4_000;
+    let read = |(machine, meter): (&String, &Rc<Meter>)| Usage {
+        machine: machine.clone(),
+        calls: meter.calls.get(),
+        cpu: meter.cpu.get() + Duration::from_nanos(meter.calls.get() * CALL_NS),
+    };
+    let all = METERS.try_with(|meters| Some(meters.try_borrow().ok()?.iter().map(read).collect()));
+    all.ok().flatten().unwrap_or_default()
 }
 
 /// Calls `listen` with each line of standard output and standard error, and with the reports of crashes.

@@ -157,6 +157,7 @@ impl Thread {
             return Err(Stop::Fault(Fault::Unmodelled(format!("32-bit call {}", trap.value as u32))));
         }
         let (number, arguments) = (u64::from(trap.value as u32), self.registers.borrow().arguments());
+        self.system.meter.calls.update(|calls| calls + 1);
         self.maybe_preempt(number).await;
         if self.has_signal() {
             return self.repeat_call().or(Ok(()));

@@ -7,7 +7,8 @@ use crate::abi::{Fault, FileId, OrErrno, Result, Stop, fail_if};
 use crate::exit::Exit;
 use crate::files::{Description, File, InTransit, Pipe};
 use crate::fs::{Base, Mounts};
-use crate::inspect::{self, Line};
+use crate::host::TICK;
+use crate::inspect::{self, Line, Meter};
 use crate::memory::Backing;
 use crate::time::Clock;
 use kernel::World;
@@ -66,6 +67,7 @@ pub(crate) struct System {
     pub(crate) in_transit: Rc<InTransit>,
     /// A system call has failed with `EIO` or `ENOSPC`.
     pub(crate) met_disk_error: Cell<bool>,
+    pub(crate) meter: Rc<Meter>,
     /// CPU time of its guests on the host. No seed decides it.
     ticks: Cell<u64>,
     last_pid: Cell<i32>,
@@ -99,6 +101,7 @@ impl System {
         let system = Rc::new(System {
             machine,
             life,
+            meter: inspect::meter(&name),
             name,
             address,
             hardware,
@@ -183,6 +186,7 @@ impl System {
     pub(crate) fn tick(&self) -> Result<()> {
         const TICKS_BETWEEN_CHECKS: u64 = 8;
         self.ticks.update(|ticks| ticks + 1);
+        self.meter.cpu.update(|cpu| cpu + TICK);
         if !self.ticks.get().is_multiple_of(TICKS_BETWEEN_CHECKS) {
             return Ok(());
         }
