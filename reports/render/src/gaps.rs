@@ -3,6 +3,7 @@
 //! A gap is a sentence. In `report.json` it is an expected state that no seed reaches, marked by a prefix, so the
 //! report's keys are the same with and without gaps.
 
+use crate::marks::is_mark;
 use crate::model::{Expected, SeedResult};
 
 const PREFIX: &str = "no evidence: ";
@@ -28,14 +29,14 @@ impl Expected {
 
     /// The states that are coverage points.
     pub(crate) fn points(&self) -> impl Iterator<Item = &String> + Clone {
-        self.states.iter().filter(|state| !state.starts_with(PREFIX))
+        self.states.iter().filter(|state| !state.starts_with(PREFIX) && !is_mark(state))
     }
 
     /// Combines it with that of another shard of the campaign.
     pub(crate) fn merged(mut self, other: &Expected) -> Expected {
         self.states.retain(|state| !state.starts_with(PREFIX) || other.states.contains(state));
-        let declared: Vec<String> =
-            other.points().filter(|point| !self.states.contains(point)).cloned().collect();
+        let is_new = |state: &&String| !state.starts_with(PREFIX) && !self.states.contains(state);
+        let declared: Vec<String> = other.states.iter().filter(is_new).cloned().collect();
         self.states.extend(declared);
         self.places.extend(other.places.clone());
         self

@@ -9,6 +9,7 @@
 //! | [`model`] | the data; its JSON form is `report.json` |
 //! | [`verdict`] | what the data amounts to, and the exit code |
 //! | [`causes`] | failures that seem to have one cause |
+//! | [`marks`] | facts about runs that the model has no field for |
 //! | `by_request` | what all formats say of a step's requests, limits and errors |
 //! | `repeats` | what counts of a rate that was driven several times |
 //! | [`knee`] | where a load bends, by three rules |
@@ -50,6 +51,7 @@ pub mod html;
 pub mod json;
 pub mod junit;
 pub mod markdown;
+pub mod marks;
 pub mod mutants;
 pub mod recording;
 pub mod sarif;

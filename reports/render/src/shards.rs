@@ -115,6 +115,7 @@ fn merged(parts: Vec<Part>, kept: usize) -> Report {
         ..first.report.build.clone()
     };
     let requested = parts.iter().map(|part| part.simulation.seeds_requested).sum();
+    let expected: Vec<_> = parts.iter().map(|part| (part.shard.number, &part.simulation.expected)).collect();
     let mut simulation = SimulationReport {
         scenario: first.simulation.scenario.clone(),
         first_seed: first.simulation.first_seed,
@@ -124,7 +125,8 @@ fn merged(parts: Vec<Part>, kept: usize) -> Report {
         profile: first.simulation.profile.clone(),
         expected: parts
             .iter()
-            .fold(first.simulation.expected.clone(), |all, part| all.merged(&part.simulation.expected)),
+            .fold(first.simulation.expected.clone(), |all, part| all.merged(&part.simulation.expected))
+            .with_notes_of(&expected),
         memory: memory(&parts),
         missing_shards: missing(&parts),
         ..SimulationReport::default()

@@ -3,6 +3,7 @@
 //! Leaves out judgement, which is [`crate::verdict`].
 
 use crate::format::{NONE, count, micros, micros_f64};
+use crate::marks::is_mark;
 use crate::model::{
     FoldedFault, LatencySummary, LoadFault, LoadReport, LoadStep, NewLeader, OperationCounts, SeedResult,
     SeedVerdict, SimulationReport, Validity,
@@ -109,7 +110,7 @@ impl Campaign {
             events: all.events,
             elections: all.elections,
             faults: all.faults.into_iter().map(fault).collect(),
-            states: all.reached.into_iter().map(state).collect(),
+            states: all.reached.into_iter().filter(|(name, _)| !is_mark(name)).map(state).collect(),
             missing: Missing::default(),
         };
         campaign.missing = campaign.missing(simulation);

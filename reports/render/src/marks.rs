@@ -1,0 +1,181 @@
+//! Facts about a run or a campaign that the model has no field for.
+//!
+//! In `report.json` they are keys of [`SeedResult::reached`] and entries of [`Expected::states`] with a prefix, so the
+//! report's keys are the same with and without them, and they add up over folded seeds and shards. They are no coverage
+//! points: whoever wants those asks [`SeedResult::points`] or [`is_mark`].
+
+use crate::model::{Expected, SeedResult};
+
+const PREFIX: &str = "(seedstorm) ";
+
+/// What a mark says.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Topic {
+    Age,
+    Needs,
+    SetAside,
+    Note,
+}
+
+impl Topic {
+    fn word(self) -> &'static str {
+        match self {
+            Topic::Age => "age: ",
+            Topic::Needs => "needs: ",
+            Topic::SetAside => "set aside: ",
+            Topic::Note => "note: ",
+        }
+    }
+
+    pub(crate) fn key(self, value: &str) -> String {
+        format!("{PREFIX}{}{value}", self.word())
+    }
+
+    /// The value, if `key` is a mark of this topic.
+    pub(crate) fn value(self, key: &str) -> Option<&str> {
+        key.strip_prefix(PREFIX)?.strip_prefix(self.word())
+    }
+}
+
+/// Whether a key of [`SeedResult::reached`] is a mark, and not a coverage point.
+pub fn is_mark(key: &str) -> bool {
+    key.starts_with(PREFIX)
+}
+
+/// How old the system was when a run's faults began.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Age {
+    /// It had just started for the first time.
+    FirstStart,
+    /// It had served for a while, and its data was on its disks.
+    GrownUp,
+    /// It was grown up, and had survived earlier faults.
+    Survivor,
+}
+
+impl Age {
+    pub(crate) const ALL: [Age; 3] = [Age::FirstStart, Age::GrownUp, Age::Survivor];
+
+    pub(crate) fn word(self) -> &'static str {
+        match self {
+            Age::FirstStart => "first start",
+            Age::GrownUp => "grown up",
+            Age::Survivor => "survivor",
+        }
+    }
+}
+
+/// What a failure needed, as found by running its smallest plan at another age a few times.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Needs {
+    /// The same faults passed on a grown-up system.
+    FirstStart,
+    /// The same faults passed on a system that had just started.
+    GrownUp,
+    /// It failed only with earlier faults, from which the system had seemed to recover.
+    EarlierFaults,
+    /// It fails both ways.
+    AnyAge,
+}
+
+impl Needs {
+    const ALL: [Needs; 4] = [Needs::FirstStart, Needs::GrownUp, Needs::EarlierFaults, Needs::AnyAge];
+
+    fn word(self) -> &'static str {
+        match self {
+            Needs::FirstStart => "first start",
+            Needs::GrownUp => "grown up",
+            Needs::EarlierFaults => "earlier faults",
+            Needs::AnyAge => "any age",
+        }
+    }
+}
+
+impl SeedResult {
+    /// The coverage points of [`SeedResult::reached`], without marks.
+    pub fn points(&self) -> impl Iterator<Item = (&String, &u64)> {
+        self.reached.iter().filter(|(key, _)| !is_mark(key))
+    }
+
+    /// How old the system was when the faults began, if the run says so.
+    pub fn age(&self) -> Option<Age> {
+        let word = self.marks(Topic::Age).next()?;
+        Age::ALL.into_iter().find(|age| age.word() == word)
+    }
+
+    /// Replaces [`SeedResult::age`].
+    pub fn set_age(&mut self, age: Age) {
+        self.set_mark(Topic::Age, age.word());
+    }
+
+    /// What the failure needed, if that was tried.
+    pub fn needs(&self) -> Option<Needs> {
+        let word = self.marks(Topic::Needs).next()?;
+        Needs::ALL.into_iter().find(|needs| needs.word() == word)
+    }
+
+    /// Replaces [`SeedResult::needs`].
+    pub fn set_needs(&mut self, needs: Needs) {
+        self.set_mark(Topic::Needs, needs.word());
+    }
+
+    /// The names of the `[[known]]` entries that have set a finding of this run aside.
+    pub fn set_aside(&self) -> Vec<String> {
+        self.marks(Topic::SetAside).map(str::to_owned).collect()
+    }
+
+    /// Adds to [`SeedResult::set_aside`].
+    pub fn add_set_aside(&mut self, entry: &str) {
+        self.reached.insert(Topic::SetAside.key(entry), 1);
+    }
+
+    pub(crate) fn marks(&self, topic: Topic) -> impl Iterator<Item = &str> {
+        self.reached.keys().filter_map(move |key| topic.value(key))
+    }
+
+    pub(crate) fn set_mark(&mut self, topic: Topic, value: &str) {
+        self.reached.retain(|key, _| topic.value(key).is_none());
+        self.reached.insert(topic.key(value), 1);
+    }
+}
+
+impl Expected {
+    /// Adds a sentence about the campaign that does not change its verdict.
+    pub fn add_note(&mut self, sentence: &str) {
+        self.add_mark(Topic::Note, sentence);
+    }
+
+    /// The sentences of [`Expected::add_note`].
+    pub fn notes(&self) -> impl Iterator<Item = &str> {
+        self.marks(Topic::Note)
+    }
+
+    pub(crate) fn marks(&self, topic: Topic) -> impl Iterator<Item = &str> {
+        self.states.iter().filter_map(move |state| topic.value(state))
+    }
+
+    pub(crate) fn add_mark(&mut self, topic: Topic, value: &str) {
+        let key = topic.key(value);
+        if !self.states.contains(&key) {
+            self.states.push(key);
+        }
+    }
+
+    /// Replaces the notes by those of a campaign's shards. A note may count what its shard did, so it says whose it is.
+    pub(crate) fn with_notes_of(mut self, shards: &[(u64, &Expected)]) -> Expected {
+        self.states.retain(|state| Topic::Note.value(state).is_none());
+        for note in shards.iter().flat_map(|(_, expected)| expected.notes()) {
+            let having = shards.iter().filter(|(_, expected)| expected.notes().any(|other| other == note));
+            let numbers: Vec<u64> = having.map(|(number, _)| *number).collect();
+            self.add_note(&match numbers[..] {
+                _ if shards.len() == 1 => note.to_owned(),
+                _ if numbers.len() == shards.len() => format!("In each shard: {note}"),
+                [number] => format!("In shard {number}: {note}"),
+                _ => format!("In each of the shards {}: {note}", crate::format::list(&numbers, usize::MAX)),
+            });
+        }
+        self
+    }
+}
