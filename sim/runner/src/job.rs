@@ -1,7 +1,8 @@
 //! A campaign with progress bars, and its report.
 
+use crate::progress::timed_bar;
+pub use crate::progress::{bar, endless_bar};
 use crate::report_files::{finish, prepare};
-use indicatif::{HumanDuration, ProgressBar, ProgressDrawTarget, ProgressStyle};
 use reports::model::{DetectionScore, Report, SeedResult, SeedVerdict, SimulationReport};
 use reports::verdict::Verdict;
 use seedstorm::campaign::shrink::shrink_failures;
@@ -9,7 +10,6 @@ use seedstorm::campaign::{self, SweepOptions, failure_files, sweep};
 use seedstorm::scenario::results::laws;
 use seedstorm_console::{CancelToken, eprintln};
 use std::collections::BTreeSet;
-use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant, SystemTime};
@@ -71,11 +71,11 @@ pub(crate) fn simulate_until(
 
 fn sweep_with_progress(options: &SweepOptions, is_last: impl Fn(&SeedResult) -> bool) -> SimulationReport {
     let mut has_stopped = false;
-    let bar = if options.lasts.is_some() { endless_bar("seeds") } else { bar(options.seeds) };
-    let (mut violated, mut faults, mut invariants) = (0, 0, BTreeSet::new());
+    let bar = options.lasts.map_or_else(|| bar(options.seeds), |lasts| timed_bar("seeds", lasts));
+    let (mut violated, mut faults, mut known, mut invariants) = (0, 0, 0, BTreeSet::new());
     let mut done = |result: &SeedResult| {
         match result.verdict {
-            SeedVerdict::Held => {}
+            SeedVerdict::Held => known += u64::from(!result.set_aside().is_empty()),
             SeedVerdict::Violated => violated += 1,
             SeedVerdict::HarnessFault => faults += 1,
         }
@@ -90,10 +90,8 @@ fn sweep_with_progress(options: &SweepOptions, is_last: impl Fn(&SeedResult) -> 
             // A hidden bar would keep it to itself, and a job may be killed before its report.
             if bar.is_hidden() { eprintln!("{news}") } else { bar.println(news) }
         }
-        let left = options
-            .lasts
-            .map(|lasts| format!(", {:#} left", HumanDuration(lasts.saturating_sub(bar.elapsed()))));
-        bar.set_message(format!("{violated} failed, {faults} without result{}", left.unwrap_or_default()));
+        let known = if known > 0 { format!(", {known} known") } else { String::new() };
+        bar.set_message(format!("{violated} failed, {faults} without result{known}"));
         bar.inc(1);
         has_stopped |= is_last(result) && !options.cancel.swap(true, Ordering::Relaxed);
     };
@@ -133,31 +131,8 @@ fn shrink_with_progress(options: &SweepOptions, report: &mut SimulationReport) {
     if report.seeds.iter().all(|seed| laws(seed).is_empty()) {
         return;
     }
-    let bar = endless_bar("plans");
+    let bar = timed_bar("plans", SHRINKING);
     bar.set_message("shrinking failures");
     shrink_failures(options, report, SHRINKING, || bar.inc(1));
     bar.finish_and_clear();
-}
-
-/// A bar for this many seeds; silent where nobody looks.
-pub fn bar(seeds: u64) -> ProgressBar {
-    let template = "{msg:32} [{bar:40}] {pos}/{len} seeds, {per_sec}, {eta} left";
-    // A template that did not parse would still count.
-    let style = ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar());
-    let target = if std::io::stderr().is_terminal() {
-        ProgressDrawTarget::stderr()
-    } else {
-        ProgressDrawTarget::hidden()
-    };
-    let bar = ProgressBar::with_draw_target(Some(seeds), target).with_style(style.progress_chars("=> "));
-    bar.enable_steady_tick(Duration::from_millis(250));
-    bar
-}
-
-/// A bar for as many seeds or plans as there will be.
-pub fn endless_bar(what: &str) -> ProgressBar {
-    let template = format!("{{msg:32}} {{spinner}} {{pos}} {what} in {{elapsed}}, {{per_sec}}");
-    // A template that did not parse would still count.
-    let style = ProgressStyle::with_template(&template).unwrap_or_else(|_| ProgressStyle::default_spinner());
-    bar(0).with_style(style)
 }

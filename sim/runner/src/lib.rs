@@ -8,7 +8,7 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `cli` | the commands, and how a program adds its own |
-//! | `job` | a campaign with progress bars, and its report |
+//! | `job`, `progress` | a campaign and its report; bars, or lines in a log |
 //! | `memory` | what campaigns leave to the next one, and bisection |
 //! | `queue` | campaigns whose workers are on any number of machines |
 //! | `mutants` | known bugs, put back and hunted |
@@ -41,6 +41,8 @@ pub mod memory;
 pub mod merge;
 #[cfg(feature = "sim")]
 pub mod mutants;
+#[cfg(feature = "sim")]
+mod progress;
 #[cfg(feature = "sim")]
 pub mod queue;
 pub mod report_files;

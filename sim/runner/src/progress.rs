@@ -1,0 +1,155 @@
+//! How far a long command has come: a bar in a terminal, and a plain line now and then in a log.
+
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use seedstorm_console::eprintln;
+use std::io::IsTerminal;
+use std::time::Duration;
+
+/// Between two lines in a log. A command that takes less prints none.
+const INTERVAL: Duration = Duration::from_secs(15);
+
+/// When the work ends.
+#[derive(Clone, Copy)]
+enum End {
+    /// After so many pieces.
+    Count(u64),
+    /// After this time, or sooner.
+    Time(Duration),
+    Unknown,
+}
+
+/// What a bar counts, and up to where.
+struct Work {
+    /// `seeds`, `plans` or `runs`.
+    pieces: String,
+    end: End,
+}
+
+/// A bar for this many seeds. In a log it is a line every 15 seconds.
+pub fn bar(seeds: u64) -> ProgressBar {
+    Work { pieces: "seeds".into(), end: End::Count(seeds) }.show()
+}
+
+/// A bar for as many seeds or plans as there will be.
+pub fn endless_bar(what: &str) -> ProgressBar {
+    Work { pieces: what.into(), end: End::Unknown }.show()
+}
+
+/// A bar for as many seeds or plans as fit into a time.
+pub(crate) fn timed_bar(what: &str, lasts: Duration) -> ProgressBar {
+    Work { pieces: what.into(), end: End::Time(lasts) }.show()
+}
+
+impl Work {
+    fn show(self) -> ProgressBar {
+        if std::io::stderr().is_terminal() {
+            return self.drawn();
+        }
+        let bar = ProgressBar::hidden();
+        self.log(&bar, INTERVAL, |line| eprintln!("{line}"));
+        bar
+    }
+
+    fn drawn(&self) -> ProgressBar {
+        let pieces = &self.pieces;
+        let (length, template) = match self.end {
+            End::Count(all) => {
+                (all, format!("{{msg:32}} [{{bar:40}}] {{pos}}/{{len}} {pieces}, {{per_sec}}, {{eta}} left"))
+            }
+            _ => (0, format!("{{msg:32}} {{spinner}} {{pos}} {pieces} in {{elapsed}}, {{per_sec}}{{left}}")),
+        };
+        // A template that did not parse would still count.
+        let mut style =
+            ProgressStyle::with_template(&template).unwrap_or_else(|_| ProgressStyle::default_bar());
+        if let End::Time(lasts) = self.end {
+            let left = move |state: &indicatif::ProgressState, text: &mut dyn std::fmt::Write| {
+                let _ = write!(text, ", {} left", rounded(lasts.saturating_sub(state.elapsed())));
+            };
+            style = style.with_key("left", left);
+        }
+        let bar = ProgressBar::with_draw_target(Some(length), ProgressDrawTarget::stderr());
+        bar.set_style(style.progress_chars("=> "));
+        bar.enable_steady_tick(Duration::from_millis(250));
+        bar
+    }
+
+    /// From a timer, because a seed may take minutes. It ends with the bar.
+    fn log(self, bar: &ProgressBar, interval: Duration, say: impl Fn(String) + Send + 'static) {
+        let bar = bar.downgrade();
+        // Without a thread there are no such lines, and the work goes on.
+        let _ = std::thread::Builder::new().name("progress".into()).spawn(move || {
+            loop {
+                std::thread::sleep(interval);
+                let Some(bar) = bar.upgrade().filter(|bar| !bar.is_finished()) else { return };
+                say(self.line(bar.position(), bar.elapsed(), &bar.message()));
+            }
+        });
+    }
+
+    fn line(&self, done: u64, elapsed: Duration, message: &str) -> String {
+        let all = if let End::Count(all) = self.end { format!(" of {all}") } else { String::new() };
+        let mut parts = vec![format!("{done}{all} {} done in {}", self.pieces, rounded(elapsed))];
+        match message {
+            "" if done == 0 => parts.push("the system is starting".into()),
+            "" => {}
+            message => parts.push(message.into()),
+        }
+        match self.end {
+            End::Count(all) if done > 0 => {
+                let left = elapsed.as_secs_f64() * all.saturating_sub(done) as f64 / done as f64;
+                let left = Duration::try_from_secs_f64(left).unwrap_or(Duration::MAX);
+                parts.push(format!("about {} left", rounded(left)));
+            }
+            End::Time(lasts) if elapsed < lasts => parts.push(format!("{} left", rounded(lasts - elapsed))),
+            End::Time(_) => parts.push("the last runs are ending".into()),
+            End::Count(_) | End::Unknown => {}
+        }
+        format!("progress: {}", parts.join("; "))
+    }
+}
+
+/// `45s`, `3m 20s` or `2h 5m`.
+fn rounded(time: Duration) -> String {
+    match time.as_secs() {
+        seconds @ ..60 => format!("{seconds}s"),
+        seconds @ ..3600 => format!("{}m {}s", seconds / 60, seconds % 60),
+        seconds => format!("{}h {}m", seconds / 3600, seconds / 60 % 60),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn seeds(end: End) -> Work {
+        Work { pieces: "seeds".into(), end }
+    }
+
+    #[test]
+    fn a_line_says_how_far_it_is_and_what_is_left() {
+        let line = |end, done, seconds, message| seeds(end).line(done, Duration::from_secs(seconds), message);
+        let minute = End::Time(Duration::from_secs(60));
+        assert_eq!(
+            line(End::Count(100), 0, 15, ""),
+            "progress: 0 of 100 seeds done in 15s; the system is starting"
+        );
+        assert_eq!(
+            line(End::Count(100), 20, 50, "1 failed"),
+            "progress: 20 of 100 seeds done in 50s; 1 failed; about 3m 20s left"
+        );
+        assert_eq!(line(minute, 7, 15, "1 failed"), "progress: 7 seeds done in 15s; 1 failed; 45s left");
+        assert_eq!(line(minute, 7, 7500, ""), "progress: 7 seeds done in 2h 5m; the last runs are ending");
+        assert!(line(End::Count(u64::MAX), 1, 15, "").ends_with("m left"));
+    }
+
+    #[test]
+    fn lines_come_while_no_seed_ends_and_stop_with_the_bar() {
+        let (bar, (say, lines)) = (ProgressBar::hidden(), std::sync::mpsc::sync_channel(0));
+        seeds(End::Count(9)).log(&bar, Duration::from_millis(1), move |line| say.send(line).unwrap());
+        assert!(lines.iter().take(2).all(|line| line.ends_with("the system is starting")));
+        bar.inc(1);
+        assert!(lines.iter().take(2).any(|line| line.starts_with("progress: 1 of 9 seeds")));
+        bar.finish_and_clear();
+        assert!(lines.iter().count() <= 1, "only one that was under way");
+    }
+}
