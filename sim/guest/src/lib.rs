@@ -74,7 +74,9 @@ pub use exit::{Crash, Exit};
 pub use export::copy_out;
 #[cfg(supported)]
 pub use fs::ImageError;
+#[cfg(supported)]
+pub use host::{FrozenGuests, keep_to_one_core};
 pub use inputs::{fingerprint, fingerprint_of_bytes, fingerprint_where, host_files, host_lookups, note_read};
 #[cfg(supported)]
-pub use launch::{Child, Command, Output, SpawnError};
+pub use launch::{Child, Command, Output, SpawnError, load_image};
 pub use trigger::Trigger;

@@ -35,13 +35,23 @@ static void require(long result, enum failure failure) {
     if (result < 0) CALL(exit_group, failure);
 }
 
+// The harness that has executed the stub. Forks are its children too, also those for a branch of that harness.
+static long parent;
+
 // What a child does not inherit.
 static void attach(long mailbox) {
     require(CALL(mmap, MAILBOX_BASE, MAILBOX_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_FIXED, mailbox),
             NO_MAILBOX);
+    if (!parent) parent = MAILBOX->harness_pid;
+    if (parent != MAILBOX->harness_pid) {
+        // It is killed with the branch's group.
+        require(CALL(setpgid, 0, MAILBOX->harness_pid), ORPHANED);
+        // Yama lets only ancestors reach its memory. Without Yama this fails.
+        CALL(prctl, PR_SET_PTRACER, MAILBOX->harness_pid);
+    }
     require(CALL(prctl, PR_SET_PDEATHSIG, SIGKILL), ORPHANED);
     // The harness may have died before the line above.
-    require(CALL(getppid, 0) == MAILBOX->harness_pid ? 0 : -1, ORPHANED);
+    require(CALL(getppid, 0) == parent ? 0 : -1, ORPHANED);
     static const long ticks[4] = {0, TICK_US, 0, TICK_US};
     require(CALL(setitimer, ITIMER_PROF, ADDRESS(ticks)), NO_SIGNALS);
 }

@@ -22,8 +22,9 @@ impl World {
     pub async fn wait_for_disk(&self) {
         let Ok(machine) = self.current_machine() else { return };
         let delay = {
-            let (min, max) = (self.options.disk_delay_min, self.options.disk_delay_max);
-            self.state().disk_rng.duration(min, max)
+            let mut state = self.state();
+            let (min, max) = state.disk_delays;
+            state.disk_rng.duration(min, max)
         };
         Sleep::new(self.clock.now_instant() + delay).await;
         self.hold_disk_work(machine).await;

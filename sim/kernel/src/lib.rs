@@ -28,6 +28,13 @@ mod bypass;
 pub mod clock;
 pub mod disk;
 pub mod edges;
+#[cfg(all(
+    target_os = "linux",
+    target_arch = "x86_64",
+    target_env = "gnu",
+    not(target_feature = "crt-static")
+))]
+pub mod fork;
 mod host;
 pub mod injection;
 mod interject;
@@ -43,6 +50,7 @@ pub mod profile;
 mod progress;
 pub mod recording;
 mod refusal;
+mod reseeding;
 pub mod rng;
 mod running;
 mod simulation;
@@ -176,6 +184,8 @@ pub struct World {
     tasks: Mutex<tasks::Tasks>,
     /// How many further processes were started.
     processes: AtomicU32,
+    /// How often another seed has taken over.
+    reseedings: AtomicU32,
     threads: Arc<threads::Threads>,
     /// False where system calls cannot be intercepted.
     intercepts: bool,
@@ -197,16 +207,11 @@ pub(crate) struct State {
     node_rng: Rng,
     /// What is still to come.
     reseed: Option<Reseed>,
-}
-
-impl State {
-    /// Everything that is drawn in here comes from another seed now.
-    fn draw_from(&mut self, seed: u64) {
-        self.reseed = None;
-        self.net.draw_from(seed);
-        self.sites.draw_from(seed);
-        (self.disk_rng, self.node_rng) = (Rng::new(seed, Purpose::Disk), Rng::new(seed, Purpose::Node));
-    }
+    /// It has come.
+    is_reseeded: bool,
+    short_io_chance: f64,
+    /// The least and the largest duration of a piece of blocking disk work.
+    disk_delays: (Duration, Duration),
 }
 
 impl World {
@@ -229,11 +234,15 @@ impl World {
                 disk_rng: Rng::new(seed, Purpose::Disk),
                 node_rng: Rng::new(seed, Purpose::Node),
                 reseed: options.reseed,
+                is_reseeded: false,
+                short_io_chance: options.short_io_chance,
+                disk_delays: (options.disk_delay_min, options.disk_delay_max),
             }),
             trace: Mutex::new(Trace::new(options.keep_events)),
             recording: Mutex::default(),
             tasks: Mutex::default(),
             processes: AtomicU32::new(0),
+            reseedings: AtomicU32::new(0),
             threads: Arc::new(threads::Threads::new(seed)),
             intercepts,
             readable: Mutex::default(),
@@ -298,7 +307,8 @@ impl World {
         if let Some(Reseed { at_ns, seed }) = state.reseed
             && at_ns <= self.now_ns()
         {
-            state.draw_from(seed);
+            (state.reseed, state.is_reseeded) = (None, true);
+            self.draw_from(&mut state, seed);
         }
         state
     }

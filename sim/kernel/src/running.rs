@@ -4,23 +4,20 @@ use super::SimulationError;
 use super::stuck::Diagnosis;
 use super::watchdog::{Pulse, TICK, Watchdog};
 use parking_lot::Mutex;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::mpsc::{Receiver, RecvTimeoutError};
+use std::sync::{Arc, MutexGuard};
 use std::time::{Duration, Instant};
 
 /// Looks of the watchdog in which a simulation that is out of time may end by itself.
 const GRACE_TICKS: u32 = 10;
 
 /// Where a simulation leaves its result, before it takes its world apart.
-pub(crate) type Ended<T> = Arc<Mutex<Option<Result<T, SimulationError>>>>;
+pub(crate) type Outcome<T> = Mutex<Option<Result<T, SimulationError>>>;
 
 /// A simulation under way on a thread of its own, see [`super::Simulation::start`]. It goes on if this is
 /// dropped.
 pub struct Running<T> {
-    result: Ended<T>,
-    /// Hangs up when the thread is done.
-    done: Receiver<()>,
+    result: Arc<Outcome<T>>,
     pulse: Arc<Pulse>,
     limit: Duration,
     began: Instant,
@@ -41,8 +38,9 @@ pub struct Failure {
 
 impl<T> Running<T> {
     #[allow(clippy::disallowed_methods, reason = "the limit is one of wall time")]
-    pub(super) fn new(result: Ended<T>, done: Receiver<()>, pulse: Arc<Pulse>, limit: Duration) -> Self {
-        Running { result, done, pulse, limit, began: Instant::now() }
+    pub(super) fn new(result: Arc<Outcome<T>>, pulse: Arc<Pulse>, limit: Duration) -> Self {
+        *pulse.wall_limit.lock() = limit;
+        Running { result, pulse, limit, began: Instant::now() }
     }
 
     /// Waits for its end.
@@ -60,21 +58,20 @@ impl<T> Running<T> {
     pub fn wait_diagnosed(self) -> Result<T, Failure> {
         let failure =
             |error, diagnosis: Option<Diagnosis>| Failure { error, diagnosis: diagnosis.map(Box::new) };
-        let mut watchdog = Watchdog::default();
-        let mut passed = None;
-        while passed.is_none() && !self.ends_within(TICK.min(self.limit.saturating_sub(self.began.elapsed())))
-        {
-            passed =
-                watchdog.look(&self.pulse).or((self.began.elapsed() >= self.limit).then_some(self.limit));
+        let (mut watchdog, mut is_over) = (Watchdog::default(), self.pulse.end.hold());
+        let (mut allowance, mut began, mut passed) = (self.pulse.allowance(), self.began, None);
+        while passed.is_none() && !*is_over {
+            let left = self.limit.saturating_mul(allowance.times).saturating_sub(began.elapsed());
+            is_over = self.pulse.end.wait(is_over, TICK.min(left));
+            if allowance != self.pulse.allowance() {
+                (allowance, began) = (self.pulse.allowance(), began + began.elapsed());
+            }
+            let is_late = began.elapsed() >= self.limit.saturating_mul(allowance.times);
+            passed = watchdog.look(&self.pulse).or(is_late.then_some(self.limit)).filter(|_| !*is_over);
         }
         // What the destructors of killed processes do afterwards changes nothing.
         let result = self.result.lock().take();
-        let mut has_ended = passed.is_none();
-        if passed == Some(self.limit) {
-            self.pulse.is_out_of_time.store(true, Ordering::Relaxed);
-            has_ended =
-                (0..GRACE_TICKS).any(|_| watchdog.look(&self.pulse).is_none() && self.ends_within(TICK));
-        }
+        let has_ended = *is_over || passed == Some(self.limit) && self.ends_when_told(is_over, &mut watchdog);
         let earlier = self.pulse.diagnosis.lock().take();
         let halted = if has_ended { None } else { watchdog.halt(&self.pulse) };
         match (result, passed) {
@@ -85,8 +82,15 @@ impl<T> Running<T> {
         }
     }
 
-    fn ends_within(&self, time: Duration) -> bool {
-        self.done.recv_timeout(time) != Err(RecvTimeoutError::Timeout)
+    /// Tells it that it is out of time, and gives it a moment to end by itself.
+    fn ends_when_told(&self, mut is_over: MutexGuard<'_, bool>, watchdog: &mut Watchdog) -> bool {
+        self.pulse.is_out_of_time.store(true, Ordering::Relaxed);
+        for _ in 0..GRACE_TICKS {
+            if watchdog.look(&self.pulse).is_none() {
+                is_over = self.pulse.end.wait(is_over, TICK);
+            }
+        }
+        *is_over
     }
 }
 

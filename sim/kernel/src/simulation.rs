@@ -2,7 +2,7 @@
 
 use crate::host::{dispatch, interrupt};
 use crate::panics::{self, Panic};
-use crate::running::{Ended, Running};
+use crate::running::{Outcome, Running};
 use crate::stuck::{Cause, Diagnosis};
 use crate::tasks::{Birth, Task};
 use crate::timer::Sleep;
@@ -12,6 +12,7 @@ use crate::{CURRENT, FOR_EVER, Options, World, budget, bypass, turn, wheel};
 use std::future::{Future, poll_fn};
 use std::pin::pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::task::Poll;
 use std::time::Duration;
 
@@ -71,13 +72,14 @@ impl Simulation {
         T: Send + 'static,
     {
         let limit = options.wall_limit;
-        let (result, pulse) = (Ended::default(), Arc::<Pulse>::default());
+        let (result, pulse) = (Arc::<Outcome<T>>::default(), Arc::<Pulse>::default());
+        pulse.result.get_or_init(|| result.clone());
         let (left, shown) = (result.clone(), pulse.clone());
-        let (hang_up, done) = std::sync::mpsc::channel();
+        let running = Running::new(result, pulse, limit);
         let simulation = move || {
-            let _hang_up: std::sync::mpsc::Sender<()> = hang_up;
+            let last_word = LastWord(shown);
             crate::profile::begin_run();
-            if let Err(panic) = panics::kept(|| simulate(seed, options, main, &shown, &left)) {
+            if let Err(panic) = panics::kept(|| simulate(seed, options, main, &last_word.0, &left)) {
                 left.lock().get_or_insert(Err(SimulationError::Panicked(panic)));
             }
         };
@@ -87,11 +89,25 @@ impl Simulation {
             .name(format!("seed-{seed}"))
             .spawn(simulation)
             .map_err(|error| SimulationError::NoThread(error.to_string()))?;
-        Ok(Running::new(result, done, pulse, limit))
+        Ok(running)
     }
 }
 
-fn simulate<F, Fut, T>(seed: u64, options: Options, main: F, pulse: &Arc<Pulse>, result: &Ended<T>)
+/// Says that the thread of a simulation is done, however it ends.
+struct LastWord(Arc<Pulse>);
+
+impl Drop for LastWord {
+    #[allow(clippy::disallowed_methods, reason = "the simulation is over")]
+    fn drop(&mut self) {
+        self.0.end.announce();
+        // It is the first thread of a copy, and guests find the descriptors of the process only while that lives.
+        while self.0.is_copy.load(Ordering::Relaxed) {
+            std::thread::park();
+        }
+    }
+}
+
+fn simulate<F, Fut, T>(seed: u64, options: Options, main: F, pulse: &Arc<Pulse>, result: &Outcome<T>)
 where
     F: FnOnce(Arc<World>) -> Fut,
     Fut: Future<Output = T>,
@@ -146,7 +162,7 @@ async fn supervise<T>(world: &World, main: impl Future<Output = T>) -> Result<T,
     let output = ended.map_err(|cause| {
         *world.pulse.diagnosis.lock() = Some(Diagnosis::of(world, &cause));
         match cause {
-            Cause::WallLimit => SimulationError::Hung(world.options.wall_limit),
+            Cause::WallLimit => SimulationError::Hung(*world.pulse.wall_limit.lock()),
             _ => SimulationError::Endless(
                 limit.unwrap_or_else(|| Duration::from_secs(world.clock.elapsed().as_secs())),
             ),

@@ -65,6 +65,10 @@ impl Threads {
         self.waiters.load(Relaxed) > 0
     }
 
+    pub(crate) fn has_started_any(&self) -> bool {
+        self.pool.lock().started > 0
+    }
+
     fn put(&self, paused: Paused) {
         let _nobodys = nobodys();
         self.pool.lock().paused.push(paused);

@@ -6,8 +6,9 @@ use crate::stuck::{Cause, Diagnosis};
 use crate::trace::Here;
 use crate::{World, panics};
 use parking_lot::Mutex;
-use std::sync::Weak;
+use std::any::Any;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, Condvar, MutexGuard, OnceLock, PoisonError, Weak};
 use std::time::Duration;
 
 /// How often the watchdog looks.
@@ -50,9 +51,47 @@ pub(crate) struct Pulse {
     /// For a thread that is about to be halted.
     cause: Mutex<Option<Cause>>,
     pub(crate) diagnosis: Mutex<Option<Diagnosis>>,
+    pub(crate) end: End,
+    pub(crate) wall_limit: Mutex<Duration>,
+    allowance: Mutex<Option<Allowance>>,
+    /// Where it leaves its result, for whoever adopts a copy.
+    pub(crate) result: OnceLock<Arc<dyn Any + Send + Sync>>,
+    /// It runs in a forked process.
+    pub(crate) is_copy: AtomicBool,
+}
+
+/// How many times its limit of wall time a run may take, counted from a moment of simulated time.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Allowance {
+    pub(crate) times: u32,
+    from_ns: u64,
+}
+
+/// Whether the thread of a simulation is done. The watchdog holds this whenever it is awake, so whoever else holds it
+/// can fork. std's lock, unlike parking_lot's, keeps no list of waiters that a copy would inherit.
+#[derive(Default)]
+pub(crate) struct End(std::sync::Mutex<bool>, Condvar);
+
+impl End {
+    pub(crate) fn hold(&self) -> MutexGuard<'_, bool> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn wait<'a>(&self, held: MutexGuard<'a, bool>, most: Duration) -> MutexGuard<'a, bool> {
+        self.1.wait_timeout_while(held, most, |is_over| !*is_over).unwrap_or_else(PoisonError::into_inner).0
+    }
+
+    pub(crate) fn announce(&self) {
+        *self.hold() = true;
+        self.1.notify_all();
+    }
 }
 
 impl Pulse {
+    pub(crate) fn allowance(&self) -> Allowance {
+        self.allowance.lock().unwrap_or(Allowance { times: 1, from_ns: 0 })
+    }
+
     #[inline]
     pub(crate) fn begin_turn(&self, here: Here) {
         // Only the thread that runs writes, so this needs no atomic addition.
@@ -82,6 +121,12 @@ impl World {
     /// stuck: 4 s unless this is called, and three times as long for the scenario's own tasks.
     pub fn set_turn_limit(&self, limit: Duration) {
         *self.pulse.turn_limit.lock() = Some(limit);
+    }
+
+    /// Lets the run take so many times its [limit of wall time](crate::Options::wall_limit) from now on, whatever it
+    /// has taken so far. No run depends on it.
+    pub fn allow_wall_time(&self, times: u32) {
+        crate::outside(|| *self.pulse.allowance.lock() = Some(Allowance { times, from_ns: self.now_ns() }));
     }
 }
 

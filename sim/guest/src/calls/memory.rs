@@ -97,7 +97,7 @@ fn check_flags(flags: i32, file: Option<&Description>) -> Result<()> {
 
 impl Thread {
     fn shared_zeros(&self, name: &str, len: u64, takes_stores: bool) -> Result<Rc<Backing>> {
-        let (blob, ino) = (Some(Blob::zeroed(page_ceil(len))?), self.system.next_id());
+        let (blob, ino) = (Some(Blob::shared(page_ceil(len))?), self.system.next_id());
         Ok(Rc::new(Backing { name: name.into(), blob, ino, on_disk: None, is_memory: takes_stores }))
     }
 

@@ -14,6 +14,9 @@ const MOST_SHARERS: usize = 16;
 /// ends with its process. Any failure here costs only speed.
 pub(super) fn pin() -> Option<UnixDatagram> {
     let (allowed, current) = (sched_getaffinity(None).ok()?, sched_getcpu());
+    if allowed.count() == 1 {
+        return None;
+    }
     let cores = (current..CpuSet::MAX_CPU).chain(0..current).filter(|core| allowed.is_set(*core));
     let mut seats = (0..MOST_SHARERS).flat_map(|seat| cores.clone().map(move |core| (core, seat)));
     let claim = seats.find_map(|(core, seat)| {

@@ -27,10 +27,19 @@ pub(crate) struct Blob {
     pub(crate) identity: Option<Identity>,
 }
 
+/// The name of the memory files that change while a world runs, so that each branch needs copies of them. Those of the
+/// kernel's disks begin with it too.
+pub(super) const CHANGING: &str = "seedstorm-file";
+
+/// One that does not change once it is filled.
 pub(crate) fn memory_file() -> io::Result<File> {
+    named_memory_file("seedstorm")
+}
+
+pub(super) fn named_memory_file(name: &str) -> io::Result<File> {
     // Linux knows the flag from 6.3 on, and can be set to demand it.
-    let file = memfd_create("seedstorm", MemfdFlags::CLOEXEC | MemfdFlags::EXEC);
-    Ok(file.or_else(|_| memfd_create("seedstorm", MemfdFlags::CLOEXEC))?.into())
+    let file = memfd_create(name, MemfdFlags::CLOEXEC | MemfdFlags::EXEC);
+    Ok(file.or_else(|_| memfd_create(name, MemfdFlags::CLOEXEC))?.into())
 }
 
 impl Blob {
@@ -38,8 +47,17 @@ impl Blob {
         Blob { file: Arc::new(file), offset: 0, len, identity: None }
     }
 
-    pub(crate) fn zeroed(len: u64) -> Result<Self> {
-        let file = memory_file().and_then(|file| file.set_len(len).map(|()| file));
+    /// Memory that guests share, and store to.
+    pub(crate) fn shared(len: u64) -> Result<Self> {
+        Blob::sized(named_memory_file(CHANGING), len)
+    }
+
+    pub(super) fn zeroed(len: u64) -> Result<Self> {
+        Blob::sized(memory_file(), len)
+    }
+
+    fn sized(file: io::Result<File>, len: u64) -> Result<Self> {
+        let file = file.and_then(|file| file.set_len(len).map(|()| file));
         Ok(Blob::whole(file.map_err(Stop::host("create shared memory"))?, len))
     }
 

@@ -114,6 +114,16 @@ impl Mailbox {
         Ok((child, blob))
     }
 
+    /// One for the copy of a guest in a branch.
+    pub(super) fn for_branch(&mut self) -> Result<(Self, Blob)> {
+        let (mut copy, blob) = self.for_child()?;
+        let harness_pid = copy.letter().harness_pid;
+        // SAFETY: both are whole letters of plain data, in different mappings.
+        unsafe { std::ptr::copy_nonoverlapping(self.letter(), copy.letter(), 1) };
+        (copy.letter().harness_pid, copy.letter().errand_count) = (harness_pid, 0);
+        Ok((copy, blob))
+    }
+
     fn handshake(&self) -> &Handshake {
         // SAFETY: the mapping lives as long as `self`, and both sides access these words atomically.
         unsafe { &*self.0.cast() }

@@ -4,6 +4,8 @@
 //! |---|---|
 //! | `mailbox` | the memory that a process shares with the harness, and how the two take turns |
 //! | `process` | a process: started, forked, run up to its next trap, killed |
+//! | `launcher` | the stub's executable, and how a process finds the harness's descriptors |
+//! | `branch`, `changing` | copies of all processes for a forked harness, and of the memory that they share |
 //! | `memory` | copies from and to its memory |
 //! | `blob` | bytes that it can map |
 //! | `affinity` | one core for a simulation and all its guests |
@@ -12,12 +14,16 @@
 
 mod affinity;
 mod blob;
+mod branch;
+mod changing;
 mod handover;
+mod launcher;
 mod mailbox;
 mod memory;
 mod process;
 
 pub(crate) use blob::{Blob, Identity, memory_file};
+pub use branch::{FrozenGuests, keep_to_one_core};
 pub(crate) use mailbox::{Clocks, STUB_BASE};
 pub(crate) use memory::Memory;
 pub(crate) use process::{HostProcess, TICK};

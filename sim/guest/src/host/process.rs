@@ -1,37 +1,44 @@
 //! A real process that holds one address space. It has no descriptors and one real thread, on which the threads of the
 //! guest take turns.
 
+use super::launcher::Launcher;
 use super::mailbox::{Clocks, Errand, ErrandKind, MOST_ERRANDS, Mailbox, Request};
 use super::{Blob, Memory, affinity, handover};
 use crate::abi::{Fault, PAGE, Registers, Result, SignalInfo, Stop, fail};
-use rustix::process::{Pid, Resource, Rlimit, Signal, WaitId, WaitIdOptions};
-use std::cell::RefCell;
+use rustix::process::{Pid, Signal, WaitId, WaitIdOptions};
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
 use std::os::fd::AsRawFd;
 use std::os::unix::net::UnixDatagram;
-use std::path::PathBuf;
 use std::process::Command;
-use std::sync::{Arc, OnceLock};
+use std::rc::{Rc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// A process gets `SIGPROF` whenever it has used this much CPU time.
 pub(crate) const TICK: Duration = Duration::from_millis(4);
 
 thread_local! {
-    static CHILDREN: RefCell<Children> = RefCell::new(Children { pids: Vec::new(), _core: affinity::pin() });
+    static LIVE: RefCell<Live> = RefCell::new(Live { processes: BTreeMap::new(), _core: affinity::pin() });
 }
 
-/// The live processes of this thread's simulation. One that panics drops nothing, and would leave zombies.
-struct Children {
-    pids: Vec<Pid>,
+/// The processes of this thread's simulation, by their addresses. One that panics drops nothing, and would leave zombies.
+struct Live {
+    processes: BTreeMap<*const HostProcess, Weak<HostProcess>>,
     _core: Option<UnixDatagram>,
 }
 
-impl Drop for Children {
+impl Drop for Live {
     fn drop(&mut self) {
-        self.pids.drain(..).for_each(kill);
+        self.processes.values().filter_map(Weak::upgrade).for_each(|process| process.end());
     }
+}
+
+/// The processes of this thread's simulation.
+pub(super) fn all() -> Vec<Rc<HostProcess>> {
+    LIVE.with_borrow(|live| live.processes.values().filter_map(Weak::upgrade).collect())
 }
 
 /// Errors mean that it is gone already.
@@ -40,42 +47,10 @@ fn kill(pid: Pid) {
     let _ = rustix::io::retry_on_intr(|| rustix::process::waitid(WaitId::Pid(pid), WaitIdOptions::EXITED));
 }
 
-/// The stub's executable, and the directory in which other processes find the harness's descriptors.
-struct Launcher {
-    stub: File,
-    descriptors: PathBuf,
-}
-
-impl Launcher {
-    fn get() -> Result<&'static Launcher> {
-        const HWCAP2_FSGSBASE: u64 = 2;
-        static LAUNCHER: OnceLock<Launcher> = OnceLock::new();
-        if let Some(launcher) = LAUNCHER.get() {
-            return Ok(launcher);
-        }
-        let unsupported = |lack| Stop::Fault(Fault::Unsupported(lack));
-        // SAFETY: it only reads the auxiliary vector.
-        if unsafe { libc::getauxval(libc::AT_HWCAP2) } & HWCAP2_FSGSBASE == 0 {
-            return Err(unsupported("the FSGSBASE instructions are off; they need Linux 5.9"));
-        }
-        let descriptors =
-            fs::canonicalize("/proc/self/fd").map_err(|_| unsupported("/proc is not mounted"))?;
-        // Each file that a guest maps, or reads from the host, takes a descriptor. Without this, fewer fit.
-        let most = rustix::process::getrlimit(Resource::Nofile).maximum;
-        let _ = rustix::process::setrlimit(Resource::Nofile, Rlimit { current: most, maximum: most });
-        let written = Blob::of(include_bytes!(concat!(env!("OUT_DIR"), "/stub")))?;
-        let stub = File::open(descriptors.join(written.file.as_raw_fd().to_string()));
-        let stub = stub.map_err(Stop::host("open /proc/self/fd"))?;
-        Ok(LAUNCHER.get_or_init(|| Launcher { stub, descriptors }))
-    }
-
-    fn path_of(&self, file: &File) -> String {
-        format!("{}/{}", self.descriptors.display(), file.as_raw_fd())
-    }
-}
-
 pub(crate) struct HostProcess {
-    pid: Pid,
+    pid: Cell<Pid>,
+    /// False for one that a branch has inherited, and for its forks: they are children of the branch's original.
+    is_child: Cell<bool>,
     mailbox: RefCell<Mailbox>,
     /// The errands that wait for its next turn, each with the file that has to stay open until then.
     errands: RefCell<Vec<Option<Arc<File>>>>,
@@ -85,38 +60,69 @@ pub(crate) struct HostProcess {
 
 impl HostProcess {
     /// A process with nothing but the stub in it.
-    pub(crate) fn start() -> Result<Self> {
-        let (launcher, (mailbox, shared)) = (Launcher::get()?, Mailbox::new()?);
+    pub(crate) fn start() -> Result<Rc<Self>> {
+        let (stub, (mailbox, shared)) = (Launcher::get()?.stub()?, Mailbox::new()?);
         // Pins this thread first, so that the child inherits its core.
-        CHILDREN.with(|_| ());
-        let spawn = |input| Command::new(launcher.path_of(&launcher.stub)).env_clear().stdin(input).spawn();
+        LIVE.with(|_| ());
+        let spawn = |input| Command::new(stub).env_clear().stdin(input).spawn();
         let child =
             shared.file.try_clone().and_then(spawn).map_err(Stop::host("execute a file in memory"))?;
-        let mut process = HostProcess::adopt(Pid::from_child(&child), mailbox, Vec::new())?;
+        let mut process = HostProcess::adopt(Pid::from_child(&child), true, mailbox, Vec::new())?;
         let mut first = Registers::default();
         process.mailbox.get_mut().store(&mut first)?;
         process.pristine = first.extended;
-        Ok(process)
+        Ok(process.listed())
     }
 
-    pub(crate) fn fork(&self) -> Result<Self> {
+    pub(crate) fn fork(&self) -> Result<Rc<Self>> {
         let (mailbox, shared) = self.mailbox.borrow_mut().for_child()?;
-        self.queue(ErrandKind::Fork, 0, &[], Some(&shared.file))?;
-        let forked = self.take_turns(Request::Report).map_err(of_host("fork"))?;
-        let Some(pid) = Pid::from_raw(forked as i32) else { return fail(libc::EAGAIN) };
-        HostProcess::adopt(pid, mailbox, self.pristine.clone())
+        let pid = self.fork_with(&shared)?;
+        HostProcess::adopt(pid, self.is_child.get(), mailbox, self.pristine.clone()).map(HostProcess::listed)
     }
 
-    fn adopt(pid: Pid, mailbox: Mailbox, pristine: Vec<u8>) -> Result<Self> {
-        CHILDREN.with_borrow_mut(|children| children.pids.push(pid));
-        let process =
-            HostProcess { pid, mailbox: RefCell::new(mailbox), errands: RefCell::default(), pristine };
+    /// In a forked harness: leaves the real process to the original, and stands for a copy of it from now on.
+    pub(super) fn become_copy(&self) -> Result<()> {
+        let (mailbox, shared) = self.mailbox.borrow_mut().for_branch()?;
+        self.pid.set(self.fork_with(&shared)?);
+        self.is_child.set(false);
+        self.mailbox.replace(mailbox);
+        self.await_turn(&mut self.mailbox.borrow_mut())
+    }
+
+    fn fork_with(&self, mailbox: &Blob) -> Result<Pid> {
+        self.queue(ErrandKind::Fork, 0, &[], Some(&mailbox.file))?;
+        let forked = self.take_turns(Request::Report).map_err(of_host("fork"))?;
+        Pid::from_raw(forked as i32).map_or_else(|| fail(libc::EAGAIN), Ok)
+    }
+
+    fn adopt(pid: Pid, is_child: bool, mailbox: Mailbox, pristine: Vec<u8>) -> Result<Self> {
+        let (pid, is_child, mailbox) = (pid.into(), is_child.into(), mailbox.into());
+        let process = HostProcess { pid, is_child, mailbox, errands: RefCell::default(), pristine };
         process.await_turn(&mut process.mailbox.borrow_mut())?;
         Ok(process)
     }
 
+    fn listed(self) -> Rc<Self> {
+        let process = Rc::new(self);
+        LIVE.with_borrow_mut(|live| live.processes.insert(Rc::as_ptr(&process), Rc::downgrade(&process)));
+        process
+    }
+
+    fn end(&self) {
+        if self.is_child.get() {
+            return kill(self.pid.get());
+        }
+        // Its parent takes a kill for the end of the whole branch. If it cannot be told, it ends with that.
+        self.errands.take();
+        if self.mailbox.try_borrow_mut().is_ok() && self.change(libc::SYS_exit_group, &[0]).is_ok() {
+            let mut mailbox = self.mailbox.borrow_mut();
+            mailbox.letter().errand_count = 1;
+            mailbox.send(Request::Report, 0);
+        }
+    }
+
     pub(crate) fn memory(&self) -> Memory {
-        Memory(self.pid.as_raw_pid())
+        Memory(self.pid.get().as_raw_pid())
     }
 
     pub(crate) fn pristine_state(&self) -> Vec<u8> {
@@ -125,9 +131,13 @@ impl HostProcess {
 
     fn await_turn(&self, mailbox: &mut Mailbox) -> Result<()> {
         while !mailbox.receive() {
+            // The parent of any other ends the branch when that dies.
+            if !self.is_child.get() {
+                continue;
+            }
             // It stays a zombie until it is dropped, so that its number cannot pass to another process.
             let peek = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
-            let ended = rustix::process::waitid(WaitId::Pid(self.pid), peek)
+            let ended = rustix::process::waitid(WaitId::Pid(self.pid.get()), peek)
                 .map_err(Stop::host("wait for a guest"))?;
             let Some(ended) = ended else { continue };
             return Err(Stop::Fault(match ended.exit_status() {
@@ -169,7 +179,7 @@ impl HostProcess {
             (Errand { kind: kind as u64, number, ..Errand::default() }, self.errands.borrow_mut());
         errand.arguments[..arguments.len()].copy_from_slice(arguments);
         if let Some(file) = file {
-            let path = Launcher::get()?.path_of(file);
+            let path = Launcher::get()?.path_of(file.as_raw_fd())?;
             errand.file[..path.len()].copy_from_slice(path.as_bytes());
         }
         self.mailbox.borrow_mut().letter().errands[errands.len()] = errand;
@@ -258,7 +268,11 @@ impl HostProcess {
     }
 
     fn report(&self, name: &str) -> String {
-        fs::read_to_string(format!("/proc/{}/{name}", self.pid.as_raw_pid())).unwrap_or_default()
+        fs::read_to_string(self.in_proc(name)).unwrap_or_default()
+    }
+
+    pub(super) fn in_proc(&self, name: &str) -> String {
+        format!("/proc/{}/{name}", self.pid.get().as_raw_pid())
     }
 }
 
@@ -272,8 +286,8 @@ fn of_host(action: &'static str) -> impl Fn(Stop) -> Stop {
 impl Drop for HostProcess {
     fn drop(&mut self) {
         // Once the list is gone, so is every process that was on it.
-        if CHILDREN.try_with(|children| children.borrow_mut().pids.retain(|pid| *pid != self.pid)).is_ok() {
-            kernel::outside(|| kill(self.pid));
+        if LIVE.try_with(|live| live.borrow_mut().processes.remove(&std::ptr::from_ref(self))).is_ok() {
+            kernel::outside(|| self.end());
         }
     }
 }

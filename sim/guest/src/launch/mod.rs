@@ -16,4 +16,4 @@ mod streams;
 
 pub use child::{Child, Output};
 pub use command::Command;
-pub use spawn::SpawnError;
+pub use spawn::{SpawnError, load_image};

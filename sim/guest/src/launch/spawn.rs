@@ -225,6 +225,12 @@ impl Command {
     }
 }
 
+/// Loads the image at `path` for all simulations of this process and of its forks, which would each load it otherwise.
+/// If that fails, the first program that needs it says why.
+pub fn load_image(path: &Path) {
+    let _ = open_root(path);
+}
+
 fn open_root(path: &Path) -> Result<Root, ImageError> {
     let path = path.canonicalize()?;
     if path.is_dir() {

@@ -1,6 +1,6 @@
 //! What a program says about memory that it has mapped: advice and locks. And regions that grow by themselves.
 
-use super::regions::{GUARD_BYTES, Region};
+use super::regions::{GUARD_BYTES, Marks, Region};
 use super::space::{LOWEST, Space};
 use crate::abi::{Result, fail, fail_if, page_floor};
 use libc::*;
@@ -17,22 +17,26 @@ impl Space {
             match advice {
                 MADV_DONTNEED | MADV_REMOVE | MADV_COLD | MADV_PAGEOUT => region.marks.is_locked,
                 MADV_FREE => region.marks.is_locked || !is_anonymous,
+                MADV_WIPEONFORK => !is_anonymous,
                 MADV_POPULATE_READ => region.protection & PROT_READ == 0,
                 MADV_POPULATE_WRITE => region.protection & PROT_WRITE == 0,
                 _ => false,
             }
         };
         fail_if(len > 0 && self.regions().within(range.clone()).any(refuses), EINVAL)?;
-        let pass_on = || self.host.call(SYS_madvise, &[address, len, advice as u64]).map(drop);
+        // The host must not know of these: it would apply them to the copies in a branch too.
+        let mark = |change: &dyn Fn(&mut Marks)| {
+            self.regions.borrow_mut().change(range, |region| change(&mut region.marks));
+            Ok(())
+        };
         match advice {
             // Whether freed pages keep their contents would depend on the host's memory pressure.
             MADV_DONTNEED | MADV_DONTNEED_LOCKED | MADV_FREE => {
                 self.host.change(SYS_madvise, &[address, len, MADV_DONTNEED as u64])
             }
-            MADV_REMOVE | MADV_WIPEONFORK | MADV_KEEPONFORK => pass_on(),
-            MADV_DONTFORK | MADV_DOFORK => pass_on().map(|()| {
-                self.regions.borrow_mut().change(range, |it| it.marks.stays_behind = advice == MADV_DONTFORK);
-            }),
+            MADV_REMOVE => self.host.call(SYS_madvise, &[address, len, advice as u64]).map(drop),
+            MADV_WIPEONFORK | MADV_KEEPONFORK => mark(&|marks| marks.is_wiped = advice == MADV_WIPEONFORK),
+            MADV_DONTFORK | MADV_DOFORK => mark(&|marks| marks.stays_behind = advice == MADV_DONTFORK),
             // The rest is about speed and core files.
             _ => Ok(()),
         }

@@ -40,6 +40,8 @@ pub(crate) struct Marks {
     pub(crate) is_locked: bool,
     /// A forked child does not get it.
     pub(crate) stays_behind: bool,
+    /// A forked child gets zeros.
+    pub(crate) is_wiped: bool,
 }
 
 /// Linux's `stack_guard_gap`: so much stays free below a region that grows down.

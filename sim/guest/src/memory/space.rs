@@ -19,7 +19,7 @@ const HUGE_PAGE: u64 = 2 << 20;
 pub(crate) struct Space {
     /// Unique on its machine, and no inode's number.
     pub(crate) id: u64,
-    pub(crate) host: HostProcess,
+    pub(crate) host: Rc<HostProcess>,
     pub(super) regions: RefCell<Regions>,
     /// `MCL_FUTURE`.
     pub(crate) locks_new: Cell<bool>,
@@ -54,15 +54,23 @@ impl Space {
     }
 
     pub(crate) fn fork(&self, id: u64) -> Result<Self> {
-        let mut regions = self.regions().clone();
+        let (host, mut regions) = (self.host.fork()?, self.regions().clone());
         for region in self.regions().iter() {
+            let pages = [region.range.start, region.len()];
             if region.marks.stays_behind {
                 regions.remove(region.range.clone());
-            } else if region.marks.is_locked {
+                host.change(SYS_munmap, &pages)?;
+                continue;
+            }
+            if region.marks.is_wiped {
+                host.change(SYS_madvise, &[pages[0], pages[1], MADV_DONTNEED as u64])?;
+            }
+            if region.marks.is_locked {
                 regions.change(region.range.clone(), |region| region.marks.is_locked = false);
             }
         }
-        let (host, heap, locks_new) = (self.host.fork()?, self.heap.clone(), Cell::new(false));
+        host.flush()?;
+        let (heap, locks_new) = (self.heap.clone(), Cell::new(false));
         Ok(Space { id, host, regions: RefCell::new(regions), heap, locks_new, ..*self })
     }
 

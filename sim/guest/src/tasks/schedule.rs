@@ -1,9 +1,10 @@
-//! Where the seed takes the processor from a thread. Each life of a machine draws settings of its own: some bugs need
-//! many switches, others one long stall, and others a thread that is left alone.
+//! Where the seed takes the processor from a thread. Each life of a machine draws settings of its own, and new ones when
+//! another seed takes over: some bugs need many switches, others one long stall, and others a thread that is left alone.
 
 use kernel::World;
 use kernel::rng::{Purpose, Rng};
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, RefCell, RefMut};
+use std::sync::Arc;
 
 /// A stall lasts from 8 µs to 16 ms, and each power of two is as likely as any other.
 const STALL_EXPONENTS: (u64, u64) = (13, 23);
@@ -16,43 +17,65 @@ const CALLS: usize = 512;
 const FIRST_VISIT: u32 = 8;
 
 pub(crate) struct Schedule {
-    rng: RefCell<Rng>,
+    world: Arc<World>,
+    settings: RefCell<Settings>,
+    visits: [Cell<u32>; CALLS],
+}
+
+struct Settings {
+    /// [`World::reseedings`] when they were drawn.
+    reseedings: u32,
+    rng: Rng,
     switch_chance: f64,
     stall_chance: f64,
     /// The n-th visit to a call is stalled with a further chance of this over n. Otherwise nearly all stalls would go
     /// to the event loop, and few to the rare calls around which races hide.
     rarity_weight: f64,
-    visits: [Cell<u32>; CALLS],
     nap_ns: u64,
 }
 
-impl Schedule {
-    pub(super) fn draw(world: &World) -> Self {
+impl Settings {
+    fn draw(world: &World) -> Self {
         let mut seed = [0; 8];
         world.fill_random(&mut seed);
         let mut rng = Rng::new(u64::from_le_bytes(seed), Purpose::Schedule);
         let switch_chance = [0.25, 0.06, 0.015][rng.below(3) as usize];
         let (stall_chance, rarity_weight) =
             [(0.0, 0.0), (0.0002, 2.0), (0.002, 1.0), (0.01, 0.5)][rng.below(4) as usize];
-        let visits = [const { Cell::new(FIRST_VISIT) }; CALLS];
         let nap_ns = [NAP_NS, 1_000_000, 2_000_000, 4_000_000][rng.below(4) as usize];
-        Schedule { rng: RefCell::new(rng), switch_chance, stall_chance, rarity_weight, visits, nap_ns }
+        Settings { reseedings: world.reseedings(), rng, switch_chance, stall_chance, rarity_weight, nap_ns }
+    }
+}
+
+impl Schedule {
+    pub(super) fn draw(world: &Arc<World>) -> Self {
+        let visits = [const { Cell::new(FIRST_VISIT) }; CALLS];
+        Schedule { world: world.clone(), settings: Settings::draw(world).into(), visits }
+    }
+
+    fn settings(&self) -> RefMut<'_, Settings> {
+        let mut settings = self.settings.borrow_mut();
+        if settings.reseedings != self.world.reseedings() {
+            *settings = Settings::draw(&self.world);
+        }
+        settings
     }
 
     /// How long a sleep lasts. Go's runtime polls in naps of 3 and 20 µs, which make up a third of a Go server's
     /// calls. In most lives a nap takes as long as on a kernel with coarse timers.
     pub(crate) fn sleep_ns(&self, asked_ns: u64) -> u64 {
-        if (1..NAP_NS).contains(&asked_ns) { self.nap_ns } else { asked_ns }
+        if (1..NAP_NS).contains(&asked_ns) { self.settings().nap_ns } else { asked_ns }
     }
 
     /// For how long a thread stands still at this call: 0 if it only lets others go first, `None` if it runs on.
     pub(crate) fn preemption_ns(&self, call: u64) -> Option<u64> {
-        let (mut rng, visits) = (self.rng.borrow_mut(), &self.visits[call as usize % CALLS]);
+        let Settings { rng, switch_chance, stall_chance, rarity_weight, .. } = &mut *self.settings();
+        let visits = &self.visits[call as usize % CALLS];
         let visit = visits.replace(visits.get().saturating_add(1));
-        if rng.chance(self.stall_chance + self.rarity_weight / f64::from(visit)) {
+        if rng.chance(*stall_chance + *rarity_weight / f64::from(visit)) {
             let least = 1 << rng.between(STALL_EXPONENTS.0, STALL_EXPONENTS.1);
             return Some(least + rng.below(least));
         }
-        rng.chance(self.switch_chance).then_some(0)
+        rng.chance(*switch_chance).then_some(0)
     }
 }

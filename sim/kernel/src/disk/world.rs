@@ -48,6 +48,14 @@ impl World {
         self.state().machines[machine.index()].disk.lock().restore(snapshot.clone());
     }
 
+    /// Makes all that was written so far durable on every disk, as half a minute of waiting would. A disk that stalls,
+    /// and one whose [model](DiskModel) promises nothing without a sync, stay as they are.
+    pub fn write_back_disks(&self) {
+        for machine in &self.state().machines {
+            machine.disk.lock().write_back_all(self.now_ns());
+        }
+    }
+
     /// Chooses what survives a power loss on every machine, also on those that are added later.
     pub fn set_disk_model(&self, model: DiskModel) {
         let machines = {

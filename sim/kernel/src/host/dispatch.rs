@@ -52,12 +52,8 @@ impl Dispatch {
         if std::env::var("LD_PRELOAD").is_ok_and(|libraries| libraries.contains("vgpreload")) {
             return Err(io::Error::other("running under Valgrind"));
         }
-        let (_, restorer) = *HANDLER.get_or_init(|| (answer, install_handler()));
-        let selector = INTERCEPTS.with(Cell::as_ptr);
-        // SAFETY: the selector is this thread's own, and lives as long as the thread.
-        if unsafe { libc::prctl(PR_SET_SYSCALL_USER_DISPATCH, 1usize, restorer, RESTORER_BYTES, selector) } != 0 {
-            return Err(io::Error::last_os_error());
-        }
+        HANDLER.get_or_init(|| (answer, install_handler()));
+        renew()?;
         let mut memory = Box::new_uninit_slice(SIGNAL_STACK_BYTES);
         let stack = libc::stack_t { ss_sp: memory.as_mut_ptr().cast(), ss_flags: 0, ss_size: memory.len() };
         let mut stack_before = stack;
@@ -65,6 +61,14 @@ impl Dispatch {
         unsafe { libc::sigaltstack(&raw const stack, &raw mut stack_before) };
         Ok(Dispatch { _signal_stack: memory, stack_before })
     }
+}
+
+/// Tells Linux of this thread's selector, which it forgets in a forked child.
+pub(crate) fn renew() -> io::Result<()> {
+    let (restorer, selector) = (HANDLER.get().map_or(0, |(_, restorer)| *restorer), INTERCEPTS.with(Cell::as_ptr));
+    // SAFETY: the selector is this thread's own, and lives as long as the thread.
+    let status = unsafe { libc::prctl(PR_SET_SYSCALL_USER_DISPATCH, 1usize, restorer, RESTORER_BYTES, selector) };
+    if status == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
 }
 
 impl Drop for Dispatch {

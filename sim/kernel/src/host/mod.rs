@@ -6,6 +6,7 @@
 //! | `dispatch` | turns a thread's system calls into calls of a function |
 //! | `calls` | sorts those calls by what they would do |
 //! | `detour` | redirects functions that cannot be defined a second time |
+//! | `fork` | copies this process |
 //! | `interrupt` | samples and halts another thread |
 //! | `unwind` | survives a panic within a panic |
 //! | `stack` | backtraces that can be taken in a signal handler |
@@ -28,6 +29,7 @@ by_target! {
         mod calls;
         pub(crate) mod detour;
         pub(crate) mod dispatch;
+        pub(crate) mod fork;
         pub(crate) mod interrupt;
         pub(crate) mod unwind;
     } else {

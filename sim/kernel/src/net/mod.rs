@@ -159,6 +159,11 @@ impl Net {
             (stream(CALM), stream(FAULTS), stream(SHORT_IO));
     }
 
+    /// That of the links without one of their own.
+    pub(crate) fn set_usual_latency(&mut self, latency: Latency) {
+        self.draws.latency = latency;
+    }
+
     /// What stands across a way.
     fn barrier(&self, way: LinkId) -> Option<Barrier> {
         if way.0 == way.1 { None } else { self.link_states.get(&way)?.barrier() }

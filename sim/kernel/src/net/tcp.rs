@@ -14,12 +14,10 @@ use tokio::io::ReadBuf;
 impl World {
     /// A read or write of at most `possible` bytes: all of them, or fewer if the world wants it so.
     pub(super) fn amount(&self, possible: usize) -> usize {
-        let chance = self.options.short_io_chance;
-        if chance > 0.0 && possible > 1 {
-            let rng = &mut self.state().net.short_io;
-            if rng.chance(chance) {
-                return usize::try_from(rng.between(1, possible as u64 - 1)).unwrap_or(possible);
-            }
+        let state = &mut *self.state();
+        let (chance, rng) = (state.short_io_chance, &mut state.net.short_io);
+        if chance > 0.0 && possible > 1 && rng.chance(chance) {
+            return usize::try_from(rng.between(1, possible as u64 - 1)).unwrap_or(possible);
         }
         possible
     }

@@ -184,6 +184,18 @@ impl Image {
     /// `sync(2)`.
     pub(in crate::disk) fn sync_all(&mut self) {
         self.operation();
+        self.flush();
+    }
+
+    /// Does now what the file system would do in the background within half a minute.
+    pub(in crate::disk) fn write_back_all(&mut self, now_ns: u64) {
+        self.advance(now_ns);
+        if self.is_ordered() && self.stall().is_none() {
+            self.flush();
+        }
+    }
+
+    fn flush(&mut self) {
         self.commit();
         for ino in self.busy_where(|_| true) {
             self.write_back(ino);

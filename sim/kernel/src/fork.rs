@@ -1,0 +1,67 @@
+//! Forks a running simulation. The original stands still for good, and each copy goes on from that moment.
+//!
+//! A copy has only the simulation's thread. So a world whose blocking tasks have threads cannot be forked, and somebody
+//! new has to wait for the result: see [`Orphan`]. Stock programs are processes of their own, which the crate `guest`
+//! copies.
+
+use crate::World;
+use crate::host::{dispatch, interrupt};
+use crate::running::{Outcome, Running};
+use crate::watchdog::Pulse;
+use std::io;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, MutexGuard};
+use std::time::Duration;
+
+pub use crate::host::fork::{Side, adopt_orphans, copy_process, end_all_copies, end_copy, reap};
+
+/// A world cannot be forked, because parts of it run on other threads.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("its blocking tasks run on real threads")]
+pub struct HasThreads;
+
+/// A simulation that stands still. Nobody watches it, so its wall time does not run out.
+pub struct Frozen<'a> {
+    world: &'a World,
+    _watchdog: MutexGuard<'a, bool>,
+}
+
+/// The simulation of a copy, for which nobody waits yet.
+pub struct Orphan(Arc<Pulse>);
+
+impl World {
+    /// Stops the thread that waits for this world. Call it, and use the result, within [`crate::outside`].
+    ///
+    /// # Errors
+    /// [`HasThreads`].
+    pub fn freeze(&self) -> Result<Frozen<'_>, HasThreads> {
+        if self.threads.has_started_any() {
+            return Err(HasThreads);
+        }
+        Ok(Frozen { world: self, _watchdog: self.pulse.end.hold() })
+    }
+}
+
+impl Frozen<'_> {
+    /// Lets the world go on, in a process that [`copy_process`] has just made.
+    ///
+    /// # Errors
+    /// If its system calls cannot be intercepted again.
+    pub fn go_on_in_copy(self) -> io::Result<Orphan> {
+        let pulse = self.world.pulse.clone();
+        if self.world.intercepts {
+            dispatch::renew()?;
+        }
+        pulse.runs_on(interrupt::Thread::current());
+        pulse.is_copy.store(true, Relaxed);
+        Ok(Orphan(pulse))
+    }
+}
+
+impl Orphan {
+    /// Takes the place of the original's [`Running`], on a new thread. `None` if the result is no `T`.
+    pub fn adopt<T: Send + 'static>(self, wall_limit: Duration) -> Option<Running<T>> {
+        let result = self.0.result.get()?.clone().downcast::<Outcome<T>>().ok()?;
+        Some(Running::new(result, self.0, wall_limit))
+    }
+}
