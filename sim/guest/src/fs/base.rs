@@ -3,6 +3,7 @@
 use super::image::Image;
 use super::node::{Generated, Node};
 use super::on_host;
+use super::questions::Question;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -64,7 +65,7 @@ impl Base {
     /// in a `bin` directory brings its whole installation.
     pub(crate) fn reveal(&mut self, path: &Path) {
         let is_hidden = |path: &&Path| path.parent().is_some_and(|parent| is_in(parent, &STATE));
-        let (Root::Host, Ok(real)) = (&self.root, path.canonicalize()) else { return };
+        let (Root::Host, Ok(real)) = (&self.root, on_host::resolve(path)) else { return };
         for path in [path, &real] {
             let bin = path.ancestors().take(2).find(|it| it.ends_with("bin") || it.ends_with("sbin"));
             let shared = bin.and_then(Path::parent).into_iter().chain([path]).find(is_hidden);
@@ -139,10 +140,14 @@ impl Base {
 
     /// May name more than [`Base::look_up`] finds.
     pub(super) fn list(&self, directory: &Path, generated: &dyn Generated) -> BTreeSet<OsString> {
-        let mut names = self.on_host(directory).map(|real| on_host::list(&real)).unwrap_or_default();
+        let mut names =
+            self.on_host(directory).map(|real| on_host::list(&real, directory)).unwrap_or_default();
         names.retain(|name| !self.unlisted.contains(&directory.join(name)));
         names.extend(self.image(directory).into_iter().flat_map(|image| image.list(directory)));
-        let fixed = self.fixed().filter(|fixed| !self.unlisted.contains(*fixed));
+        let fixed = self.fixed().filter(|fixed| fixed.starts_with(directory)).filter(|fixed| {
+            Question::note(|| Question::IsUnlisted(fixed.into()));
+            !self.unlisted.contains(*fixed)
+        });
         names.extend(
             fixed.filter_map(|fixed| Some(fixed.strip_prefix(directory).ok()?.iter().next()?.into())),
         );

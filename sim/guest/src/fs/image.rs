@@ -2,6 +2,7 @@
 //! and nothing is unpacked on the host.
 
 use super::node::{Content, Node};
+use super::questions::Question;
 use crate::abi::page_ceil;
 use crate::host::{Blob, Identity, memory_file};
 use parking_lot::Mutex;
@@ -170,6 +171,7 @@ pub(crate) struct Image {
 impl Image {
     pub(crate) fn open(path: &Path) -> Result<Arc<Image>, ImageError> {
         static OPENED: Mutex<BTreeMap<Identity, Arc<Image>>> = Mutex::new(BTreeMap::new());
+        Question::note(|| Question::Bytes(path.into()));
         let (file, mut opened) = (File::open(path)?, OPENED.lock());
         let identity = Identity::of(&file.metadata()?, 0);
         if let Some(image) = opened.get(&identity) {

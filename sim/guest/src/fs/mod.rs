@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `node` | what lies in the read-only layer |
 //! | `on_host` | the one place that reads the host's files |
+//! | `questions` | all that a set-up has asked of the host |
 //! | `image` | OCI and Docker archives |
 //! | `base` | the read-only layer: a root, shared paths and given files |
 //! | `tree` | both layers as one: from a path to a file |
@@ -17,6 +18,7 @@ mod image;
 mod locks;
 mod node;
 mod on_host;
+mod questions;
 mod tree;
 
 pub(crate) use base::{Base, NEWEST_FILE_S, Root};
@@ -26,4 +28,6 @@ pub(crate) use image::Image;
 pub use image::ImageError;
 pub(crate) use locks::LockRequest;
 pub(crate) use node::{Content, Device, Generated, Node};
+pub(crate) use on_host::resolve;
+pub(crate) use questions::{Answers, Question};
 pub(crate) use tree::{Found, Mounts, Tree, path_of};

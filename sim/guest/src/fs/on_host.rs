@@ -1,6 +1,7 @@
 //! The one place where guests reach the host's files, which are only ever read.
 
 use super::node::{Content, Node};
+use super::questions::Question;
 use crate::abi::{Fault, Result, Stop};
 use crate::host::{Blob, Identity};
 use crate::inputs::{names, note_found, note_read};
@@ -10,7 +11,7 @@ use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io;
 use std::os::unix::fs::MetadataExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::{Arc, Weak};
 
@@ -21,9 +22,9 @@ thread_local! {
     static OPEN: RefCell<BTreeMap<OsString, Weak<File>>> = const { RefCell::new(BTreeMap::new()) };
 }
 
-/// Sockets, pipes and devices of the host do not exist for guests.
-pub(super) fn look_up(path: &Path) -> Option<Node> {
-    let look = || match fs::symlink_metadata(path).ok()? {
+/// What is at a path now. Sockets, pipes and devices of the host do not exist for guests.
+pub(super) fn inspect(path: &Path) -> Option<Node> {
+    match fs::symlink_metadata(path).ok()? {
         found if found.is_dir() => Some(Node::Directory),
         found if found.is_symlink() => fs::read_link(path).ok().map(Node::Link),
         found => found.is_file().then(|| Node::File {
@@ -31,8 +32,15 @@ pub(super) fn look_up(path: &Path) -> Option<Node> {
             mode: found.mode(),
             modified_s: modified_s(&found),
         }),
+    }
+}
+
+/// The same as it was at the first look.
+pub(super) fn look_up(path: &Path) -> Option<Node> {
+    let look = || {
+        Question::note(|| Question::Entry(path.into()));
+        inspect(path).inspect(|_| note_found(path))
     };
-    let look = || look().inspect(|_| note_found(path));
     SEEN.with_borrow_mut(|seen| seen.entry(path.into()).or_insert_with(look).clone())
 }
 
@@ -50,18 +58,29 @@ fn modified_s(file: &fs::Metadata) -> u64 {
     file.mtime().try_into().unwrap_or(0)
 }
 
-pub(super) fn list(directory: &Path) -> BTreeSet<OsString> {
+/// The canonical form of a path that a command names.
+pub(crate) fn resolve(path: &Path) -> io::Result<PathBuf> {
+    Question::note(|| Question::Resolved(path.into()));
+    path.canonicalize()
+}
+
+pub(super) fn list(directory: &Path, on_machine: &Path) -> BTreeSet<OsString> {
+    Question::note(|| Question::Names { on_host: directory.into(), on_machine: Some(on_machine.into()) });
     names(directory).inspect(|_| note_read(directory)).unwrap_or_default()
 }
 
 /// The names in a directory that no guest has asked for, as they were at the first look.
 pub(super) fn glance(directory: &Path) -> Rc<BTreeSet<OsString>> {
-    let read = || Rc::new(names(directory).unwrap_or_default());
+    let read = || {
+        Question::note(|| Question::Names { on_host: directory.into(), on_machine: None });
+        Rc::new(names(directory).unwrap_or_default())
+    };
     GLANCED.with_borrow_mut(|glanced| glanced.entry(directory.into()).or_insert_with(read).clone())
 }
 
 pub(super) fn open(path: &Path) -> Result<Blob> {
     note_read(path);
+    Question::note(|| Question::Bytes(path.into()));
     let known = OPEN.with_borrow(|open| open.get(path.as_os_str())?.upgrade());
     let file =
         known.map_or_else(|| File::open(path).map(Arc::new), Ok).map_err(|error| match error.kind() {

@@ -165,7 +165,8 @@ impl Command {
     }
 
     /// Adds a command that prepares an empty disk, such as `initdb`. It runs without faults and without other machines,
-    /// once in a process; each seed starts from a copy of the disk that it has left.
+    /// and each seed starts from a copy of the disk that it has left. That disk is kept in the user's cache for as long
+    /// as nothing changes that the command depends on; `SEEDSTORM_CACHE` names another directory, or is `off`.
     pub fn setup(mut self, command: impl Into<Command>) -> Self {
         self.setup.push(command.into());
         self

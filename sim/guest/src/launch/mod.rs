@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `command` | what to run, and on what kind of machine |
 //! | `spawn` | from that to a first thread |
-//! | `setup` | disks that are prepared once |
+//! | `setup` | disks that are prepared once, and kept |
 //! | `streams` | standard input and output |
 //! | `child` | a program that runs |
 

@@ -4,7 +4,7 @@ use super::streams::Streams;
 use super::{Child, Command, Output};
 use crate::abi::{Fault, Stop};
 use crate::exit::Exit;
-use crate::fs::{Base, Content, Image, ImageError, Node, Root};
+use crate::fs::{Base, Content, Image, ImageError, Node, Question, Root, resolve};
 use crate::inputs;
 use crate::memory::Space;
 use crate::tasks::{Inherited, Process, System, Thread};
@@ -170,7 +170,7 @@ impl Command {
         };
         let base = &thread.system.mounts.base;
         for (path, on_machine) in &self.shares {
-            let real = path.canonicalize().map_err(|error| SpawnError::Path(path.clone(), error))?;
+            let real = resolve(path).map_err(|error| SpawnError::Path(path.clone(), error))?;
             let place = on_machine.as_deref().map_or_else(|| real.clone(), canonical);
             base.borrow_mut().shares.insert(place, real);
         }
@@ -202,16 +202,15 @@ impl Command {
         let base = &thread.system.mounts.base;
         let sees_host = matches!(base.borrow().root, Root::Host);
         let directories: Vec<PathBuf> = if self.is_bare_name() {
-            let own = env::var_os("PATH")
-                .filter(|_| sees_host && !self.environment.contains_key(OsStr::new("PATH")));
+            let is_inherited = sees_host && !self.environment.contains_key(OsStr::new("PATH"));
+            if is_inherited {
+                Question::note(|| Question::SearchPath);
+            }
+            let own = env::var_os("PATH").filter(|_| is_inherited);
             own.iter().flat_map(env::split_paths).chain(env::split_paths(search)).collect()
         } else {
-            env::current_dir()
-                .ok()
-                .filter(|_| sees_host)
-                .into_iter()
-                .chain([self.directory.clone()])
-                .collect()
+            let own = (sees_host && self.program.is_relative()).then(|| resolve(".".as_ref()).ok());
+            own.flatten().into_iter().chain([self.directory.clone()]).collect()
         };
         let mut candidates =
             directories.iter().map(|directory| directory.join(&self.program).components().collect());
@@ -232,7 +231,7 @@ pub fn load_image(path: &Path) {
 }
 
 fn open_root(path: &Path) -> Result<Root, ImageError> {
-    let path = path.canonicalize()?;
+    let path = resolve(path)?;
     if path.is_dir() {
         return Ok(Root::Directory(path));
     } else if !path.is_file() {

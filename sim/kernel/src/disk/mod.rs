@@ -7,7 +7,7 @@
 //! | `pages`, `cache` | the bytes of a file, and the memory that another process can map |
 //! | `content` | one file: its durable image, its live one, the writes between them, its bad sectors |
 //! | `inode`, `journal`, `locks` | inodes, their changes that are not durable, advisory locks |
-//! | `snapshot` | a copy of all files |
+//! | `snapshot`, `snapshot_bytes` | a copy of all files, also for another process |
 //! | `fault` | what can be injected, and what is in force |
 //! | `image` | the whole disk: the system calls, writeback, the crash point |
 //! | `view`, `file`, `handle` | the disk and its open files as one incarnation of a machine sees them |
@@ -40,6 +40,7 @@ mod locks;
 mod model;
 mod pages;
 mod snapshot;
+mod snapshot_bytes;
 mod stat;
 mod view;
 mod world;

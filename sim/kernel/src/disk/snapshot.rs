@@ -1,5 +1,6 @@
 //! A copy of all files of a disk.
 
+use super::content::Content;
 use super::inode::{Body, Ino, Inode, ROOT};
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -21,6 +22,14 @@ pub enum SnapshotEntry {
     Symlink(OsString),
     /// The name of a pipe.
     Fifo,
+}
+
+/// A file of a snapshot: written at once and synced, so it has no holes.
+pub(super) fn durable_file(bytes: &[u8]) -> Body {
+    let mut content = Box::<Content>::default();
+    content.write(0, bytes, 0);
+    content.sync();
+    Body::File(content)
 }
 
 impl Snapshot {

@@ -6,6 +6,7 @@ mod life_cycle;
 mod own_client;
 mod recovery;
 mod secrets;
+mod setups;
 mod workloads;
 
 use crate::Sandbox;

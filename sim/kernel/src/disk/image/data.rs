@@ -16,7 +16,7 @@ use std::time::Duration;
 /// Room on a disk that nothing limits.
 const CAPACITY_BYTES: u64 = 1 << 40;
 /// The largest file: a simulated disk is kept in memory.
-const FILE_BYTES: u64 = 1 << 32;
+pub(in crate::disk) const FILE_BYTES: u64 = 1 << 32;
 
 /// Where `len` bytes from `offset` on begin, if a file can hold them.
 fn place(offset: u64, len: u64) -> io::Result<usize> {

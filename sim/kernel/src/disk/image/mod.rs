@@ -23,6 +23,8 @@ mod recovery;
 mod rename;
 mod resolve;
 
+pub(super) use data::FILE_BYTES;
+
 use super::caller::Access;
 use super::content::Content;
 use super::counters::Counters;

@@ -1,10 +1,9 @@
 //! A disk that starts afresh: from what a power loss left, or from a back-up.
 
 use super::{Image, NEVER};
-use crate::disk::content::Content;
 use crate::disk::inode::{Body, Directory, Ino, Inode, ROOT};
 use crate::disk::locks::Locks;
-use crate::disk::snapshot::Snapshot;
+use crate::disk::snapshot::{Snapshot, durable_file};
 use crate::rng::Rng;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -67,12 +66,7 @@ impl Image {
     pub(in crate::disk) fn copy(&self) -> Snapshot {
         let copies = self.inodes.iter().filter(|(_, inode)| inode.links > 0).filter_map(|(ino, inode)| {
             let body = match &inode.body {
-                Body::File(content) => {
-                    let mut copy = Box::<Content>::default();
-                    copy.write(0, &content.live().to_vec(), 0);
-                    copy.sync();
-                    Body::File(copy)
-                }
+                Body::File(content) => durable_file(&content.live().to_vec()),
                 Body::Directory(directory) => {
                     Body::Directory(Directory { durable: directory.entries.clone(), ..Directory::default() })
                 }
