@@ -1,17 +1,20 @@
 // The memory that a guest's process shares with the harness. src/host/mailbox.rs mirrors it.
+#pragma once
 #include <asm/unistd.h>
 #include <stdint.h>
 
 #define STUB_BASE 0x6f0000000000ul
 #define MAILBOX_BASE (STUB_BASE + 0x100000)
-#define MAILBOX_BYTES 0x8000
+#define MAILBOX_BYTES 0xb000
+// `struct mailbox`, which the desk follows.
+#define LETTER_BYTES 0x1000
 // The rest is the signal stack, so the harness reads and edits a trapped thread's registers in place.
-#define HEADER_BYTES 0x1000
+#define HEADER_BYTES 0x4000
 
 enum side { STUB, HARNESS };
 // What follows the errands.
 enum request { RUN, REPORT };
-enum errand_kind { SYSTEM_CALL, MAP_BLOB, POKE, FORK };
+enum errand_kind { SYSTEM_CALL, MAP_BLOB, POKE, FORK, HINT };
 
 struct errand {
     uint64_t kind, number, arguments[6];
@@ -21,6 +24,8 @@ struct errand {
 struct clocks {
     uint64_t monotonic_ns, wall_ns;
     uint64_t reads, wall_reads;
+    // Those that the stub has answered.
+    uint64_t calls;
 };
 
 struct mailbox {

@@ -1,9 +1,14 @@
 // The one program that the host's kernel ever executes for a guest. The harness maps the guest's code beside it. A
-// seccomp filter turns each system call of that code into a signal, whose handler hands the turn to the harness.
-#include "mailbox.h"
+// seccomp filter turns each system call of that code into a signal, whose handler answers a few calls by itself and
+// hands the turn to the harness for all others.
+#include "local.h"
 #include <stddef.h>
 
+#include <asm/sigcontext.h>
 #include <asm/signal.h>
+#include <asm/siginfo.h>
+#include <asm/ucontext.h>
+#include <linux/audit.h>
 #include <linux/fcntl.h>
 #include <linux/filter.h>
 #include <linux/futex.h>
@@ -28,7 +33,10 @@ __attribute__((used, aligned(16))) static char own_stack[2048];
 __asm__(".text\n"
         ".globl _start\n"
         "_start:    lea own_stack+2048(%rip), %rsp; call set_up\n"
-        "on_signal: lea own_stack+2048(%rip), %rsp; call obey\n");
+        // A fault in `try_copy` makes it give false. The mask of signals is the same, so its frame can be left behind.
+        "on_signal: lea copying(%rip), %rax; sub 168(%rdx), %rax; jz copied\n"
+        "           lea own_stack+2048(%rip), %rsp; call obey\n");
+_Static_assert(offsetof(struct ucontext, uc_mcontext.rip) == 168, "on_signal looks there");
 __attribute__((visibility("hidden"))) void on_signal(int);
 
 static void require(long result, enum failure failure) {
@@ -92,17 +100,27 @@ static long do_errands(void) {
         case MAP_BLOB: result = map_blob(errand); break;
         case POKE: *(volatile uint8_t *)errand->arguments[0] = errand->number; break;
         case FORK: result = fork_process(errand); break;
+        case HINT: system_call(errand->number, errand->arguments); break;
         default: result = system_call(errand->number, errand->arguments);
         }
     }
     return result;
 }
 
-__attribute__((used, noreturn)) static void obey(int number, uint64_t signal, uint64_t frame) {
-    (void)number;
+// False if the harness has to answer.
+static int answer(const siginfo_t *signal, struct sigcontext *thread) {
+    if (signal->si_signo != SIGSYS || signal->si_arch != AUDIT_ARCH_X86_64) return 0;
+    const uint64_t arguments[6] = {thread->rdi, thread->rsi, thread->rdx, thread->r10, thread->r8, thread->r9};
+    const struct local_call *call = answer_locally(signal->si_syscall, ADDRESS(signal->si_call_addr), arguments);
+    if (call) thread->rax = call->result;
+    else excerpt_operands(signal->si_syscall, arguments);
+    return call != 0;
+}
+
+static void hand_over(void) {
     uint64_t fs_base, gs_base;
     __asm__ volatile("rdfsbase %0; rdgsbase %1" : "=r"(fs_base), "=r"(gs_base));
-    MAILBOX->signal = signal, MAILBOX->frame = frame, MAILBOX->fs_base = fs_base, MAILBOX->gs_base = gs_base;
+    MAILBOX->fs_base = fs_base, MAILBOX->gs_base = gs_base;
     uint32_t request;
     do {
         await_request();
@@ -111,6 +129,17 @@ __attribute__((used, noreturn)) static void obey(int number, uint64_t signal, ui
     } while (request != RUN || MAILBOX->result < 0);
     if (MAILBOX->fs_base != fs_base) __asm__ volatile("wrfsbase %0" : : "r"(MAILBOX->fs_base));
     if (MAILBOX->gs_base != gs_base) __asm__ volatile("wrgsbase %0" : : "r"(MAILBOX->gs_base));
+}
+
+__attribute__((used, noreturn)) static void obey(int number, const siginfo_t *signal, struct ucontext *frame) {
+    static volatile int is_in_stub;
+    (void)number;
+    // A fault of the stub's own, whose frame has taken the place of the guest's.
+    if (is_in_stub) CALL(kill, CALL(getpid, 0), SIGKILL);
+    is_in_stub = 1;
+    MAILBOX->signal = ADDRESS(signal), MAILBOX->frame = ADDRESS(frame), DESK->excerpt_count = 0;
+    if (!answer(signal, &frame->uc_mcontext)) hand_over();
+    is_in_stub = 0;
     __asm__ volatile("mov %0, %%rsp; syscall" : : "r"(frame), "a"(__NR_rt_sigreturn) : "memory");
     __builtin_unreachable();
 }
@@ -118,8 +147,10 @@ __attribute__((used, noreturn)) static void obey(int number, uint64_t signal, ui
 static void catch_signals(void) {
     static const unsigned char caught[] = {SIGSYS, SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGTRAP, SIGPROF};
     stack_t stack = {.ss_sp = (char *)MAILBOX + HEADER_BYTES, .ss_size = MAILBOX_BYTES - HEADER_BYTES};
-    struct sigaction action = {
-        .sa_handler = on_signal, .sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESTORER, .sa_mask = ~0ul};
+    // `try_copy` may fault within the handler.
+    struct sigaction action = {.sa_handler = on_signal,
+                               .sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESTORER | SA_NODEFER,
+                               .sa_mask = ~(1ul << (SIGSEGV - 1) | 1ul << (SIGBUS - 1))};
     // All others stay blocked: Ctrl-C in a terminal is for the harness to handle.
     uint64_t blocked = ~0ul;
     require(CALL(sigaltstack, ADDRESS(&stack)), NO_SIGNALS);

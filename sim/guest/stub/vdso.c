@@ -3,8 +3,9 @@
 #include <linux/time.h>
 
 #define SECOND_NS 1000000000ul
-// As READ_NS in src/host/mailbox.rs.
+// As in src/host/mailbox.rs.
 #define READ_NS 100
+#define TRAP_NS 1000
 // Then a read traps, so that a thread which waits by watching the clock lets the others run.
 #define READS_IN_A_ROW 256
 
@@ -15,7 +16,8 @@ int __vdso_clock_gettime(int clock, struct timespec *time) {
                        clock == CLOCK_BOOTTIME;
     if (!(is_wall || is_monotonic) || clocks->reads >= READS_IN_A_ROW) return CALL(clock_gettime, clock, ADDRESS(time));
     clocks->wall_reads += is_wall;
-    uint64_t now_ns = (is_wall ? clocks->wall_ns : clocks->monotonic_ns) + ++clocks->reads * READ_NS;
+    uint64_t spent_ns = ++clocks->reads * READ_NS + clocks->calls * TRAP_NS;
+    uint64_t now_ns = (is_wall ? clocks->wall_ns : clocks->monotonic_ns) + spent_ns;
     time->tv_sec = now_ns / SECOND_NS;
     time->tv_nsec = now_ns % SECOND_NS;
     return 0;

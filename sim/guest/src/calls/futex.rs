@@ -31,7 +31,7 @@ calls! { |thread|
     };
 }
 
-const ANY: u32 = u32::MAX;
+pub(super) const ANY: u32 = u32::MAX;
 
 impl Thread {
     async fn futex_wait(

@@ -7,7 +7,7 @@ use crate::host::Blob;
 use crate::memory::{Backing, Marks, Region};
 use crate::tasks::{Segment, Thread};
 use libc::*;
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 use std::rc::Rc;
 
 calls! { |thread|
@@ -66,6 +66,9 @@ calls! { |thread|
     shmctl(id: Int, command: Int, status: Pointer) => thread.control_segment(id, command, status);
 }
 
+/// Go and the JVM reserve their heaps, and then map pieces of such lengths into them, which they soon fill. Huge pages
+/// save most of the page faults there. Anything else may be sparse, and would only take more memory.
+const HEAP_PIECES: RangeInclusive<u64> = 2 << 20..=128 << 20;
 const SEGMENT: &str = "/SYSV00000000 (deleted)";
 
 /// True for a System V segment that is attached at `address`.
@@ -150,7 +153,15 @@ impl Thread {
             self.check_locked(region.len(), &region.range, EAGAIN)?;
         }
         fail_if(region.len() > self.room(region.is_data(), region.range.clone()), ENOMEM)?;
-        self.space().map(region)
+        let is_heap = flags & (MAP_FIXED | MAP_NORESERVE | MAP_STACK | MAP_GROWSDOWN) == MAP_FIXED
+            && region.backing.is_none()
+            && protection & PROT_WRITE != 0
+            && HEAP_PIECES.contains(&len);
+        let start = self.space().map(region)?;
+        if is_heap {
+            self.space().host.prefer_huge_pages(start, len)?;
+        }
+        Ok(start)
     }
 
     /// True if a region has grown to the address of a fault.

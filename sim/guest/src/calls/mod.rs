@@ -3,7 +3,7 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `table`, `strace` | how a call is declared, and how it is shown |
-//! | `run` | the life of a thread: run, trap, answer |
+//! | `run`, `local` | the life of a thread: run, trap, answer; calls that the stub answers |
 //! | `processes`, `exec`, `identity`, `machine` | processes, programs, users, and what they learn of their machine |
 //! | `prctl`, `priorities` | what a process sets about itself |
 //! | `signals`, `handlers`, `futex`, `time` | signals and their frames, futexes, clocks and timers |
@@ -27,6 +27,7 @@ mod futex;
 mod handlers;
 mod identity;
 mod io;
+mod local;
 mod locks;
 mod machine;
 mod memory;

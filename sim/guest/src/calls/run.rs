@@ -3,7 +3,7 @@
 use super::by_number;
 use crate::abi::{Fault, Result, SECOND_NS, SignalInfo, Stop};
 use crate::cpu::{self, Probe, Sources, Spin};
-use crate::host::TICK;
+use crate::host::{Clocks, HostProcess, TICK, TRAP_NS};
 use crate::tasks::{Restart, System, Thread};
 use crate::time::ClockId;
 use crate::{crash, inspect, trigger};
@@ -12,8 +12,6 @@ use libc::{EINTR, REG_RAX, REG_RIP, SIGPROF, SIGSYS};
 use std::rc::Rc;
 use syscalls::Sysno;
 
-/// What a trap costs in simulated time. Computing between two of them costs nothing.
-const TRAP_NS: u64 = 1_000;
 /// Traps after which a thread lets the rest of the world run.
 const TIME_SLICE: u32 = 64;
 /// Of the release of Linux that a machine claims to run.
@@ -58,11 +56,12 @@ impl Thread {
 
     async fn live(&self) -> Result<()> {
         loop {
-            for _ in 0..TIME_SLICE {
+            let mut traps_left = TIME_SLICE;
+            while traps_left > 0 {
                 self.enforce_cpu_limit();
                 self.deliver_signals().await?;
                 self.announce_stores();
-                match self.run()? {
+                match self.run(&mut traps_left)? {
                     Trap::Signal(signal) if signal.number == SIGSYS => self.system_call(signal).await?,
                     Trap::Signal(signal) => self.fault(signal)?,
                     Trap::Spin(spin) => self.park(&spin).await,
@@ -72,32 +71,42 @@ impl Thread {
         }
     }
 
-    /// Runs the guest's code. Ticks of real CPU time interrupt it, and must leave no trace.
-    fn run(&self) -> Result<Trap> {
-        let (space, mut registers) = (self.space.borrow(), self.registers.borrow_mut());
-        let (mut clocks, limit, mut ticks) =
-            (self.system.clock.lend(), self.system.hardware.compute_limit, 0u32);
-        let trap = loop {
-            let signal = space.host.run(&mut registers, &mut clocks)?;
+    /// Runs the guest's code up to a trap that the stub does not answer, and pays for all traps on the way.
+    fn run(&self, traps_left: &mut u32) -> Result<Trap> {
+        let (space, mut clocks) = (self.space.borrow(), self.system.clock.lend());
+        *traps_left -= 1;
+        space.host.promise(|promises| self.promise(promises, space.id, *traps_left));
+        let trap = self.await_trap(&space.host, &mut clocks);
+        self.system.clock.take_back(&clocks);
+        self.charge(clocks.spent_ns().saturating_add(TRAP_NS));
+        *traps_left = traps_left.saturating_sub(clocks.calls as u32);
+        self.catch_up(&space.host, space.id, clocks.calls)?;
+        trap.inspect(|_| space.host.use_excerpts())
+    }
+
+    /// Ticks of real CPU time interrupt the guest's code, and must leave no trace.
+    fn await_trap(&self, host: &HostProcess, clocks: &mut Clocks) -> Result<Trap> {
+        let (mut registers, limit) = (self.registers.borrow_mut(), self.system.hardware.compute_limit);
+        let (mut ticks, mut calls) = (0u32, 0);
+        loop {
+            let signal = host.run(&mut registers, clocks)?;
             if signal.number != SIGPROF {
-                break Trap::Signal(signal);
+                return Ok(Trap::Signal(signal));
             }
             self.system.tick()?;
-            ticks += 1;
+            // Since its last call, whoever has answered that.
+            ticks = if std::mem::replace(&mut calls, clocks.calls) == clocks.calls { ticks + 1 } else { 1 };
             let is_last_chance = TICK * ticks > limit;
             if is_last_chance || ticks > 1 && ticks.is_power_of_two() {
                 let steps = MOST_STEPS.min(u64::from(ticks) * STEPS_PER_TICK);
-                match cpu::probe(&space.host, &mut registers, &mut clocks, steps)? {
-                    Probe::Trapped(signal) => break Trap::Signal(signal),
-                    Probe::Spins(spin) => break Trap::Spin(spin),
+                match cpu::probe(host, &mut registers, clocks, steps)? {
+                    Probe::Trapped(signal) => return Ok(Trap::Signal(signal)),
+                    Probe::Spins(spin) => return Ok(Trap::Spin(spin)),
                     Probe::Computes if is_last_chance => return Err(Stop::Fault(Fault::Spins { limit })),
                     Probe::Computes => {}
                 }
             }
-        };
-        self.system.clock.take_back(&clocks);
-        self.charge(clocks.spent_ns().saturating_add(TRAP_NS));
-        Ok(trap)
+        }
     }
 
     /// `RLIMIT_CPU`: a warning each second beyond the soft limit, and the end at the hard one.
@@ -143,9 +152,12 @@ impl Thread {
         self.force(SignalInfo { value: 0, ..signal })
     }
 
+    pub(super) fn has_rivals(&self) -> bool {
+        self.system.threads.borrow().len() > 1
+    }
+
     async fn maybe_preempt(&self, call: u64) {
-        let has_rivals = self.system.threads.borrow().len() > 1;
-        match has_rivals.then(|| self.system.schedule.preemption_ns(call)).flatten() {
+        match self.has_rivals().then(|| self.system.schedule.preemption_ns(call)).flatten() {
             Some(0) => yield_now().await,
             Some(stall_ns) => self.system.clock.sleep(stall_ns).await,
             None => {}
@@ -185,6 +197,7 @@ impl Thread {
         self.system.world.trace().witness([number, trap.source, result.unwrap_or(0)]);
         if let Some(result) = result {
             self.registers.borrow_mut()[REG_RAX] = result;
+            self.note_habit(number, arguments, result.cast_signed());
         }
         if trigger::take_fired() {
             yield_now().await;

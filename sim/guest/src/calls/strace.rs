@@ -158,6 +158,18 @@ impl Thread {
         outcome
     }
 
+    /// Shows a call that the stub has answered.
+    pub(super) fn trace_answered(
+        &self,
+        number: u64,
+        arguments: [u64; 6],
+        outcome: &Result,
+        listen: &dyn Fn(&Line<'_>),
+    ) {
+        let call = self.show_call(number, arguments);
+        listen(&self.system.line(&format!("[{}] {call} = {}", self.tid(), outcome_text(outcome))));
+    }
+
     pub(super) fn trace_signal(&self, signal: i32) {
         if let Some(listen) = inspect::call_listener() {
             listen(&self.system.line(&format!("[{}] --- {} ---", self.tid(), signal_name(signal))));

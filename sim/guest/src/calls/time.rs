@@ -64,6 +64,11 @@ fn not_null(address: u64, errno: i32) -> Result {
     fail_if(address == 0, errno).map(|()| address)
 }
 
+/// Gives the old setting.
+fn arm(timer: &Timer, unit: Unit, flags: i32, [interval, value]: [[u64; 2]; 2]) -> Result<[u64; 2]> {
+    Ok(timer.set_ns([unit.decode(interval)?, unit.decode(value)?], flags & TIMER_ABSTIME != 0))
+}
+
 /// A thread that does nothing but yield oversleeps more and more, up to this.
 const LONGEST_YIELD_NS: u64 = 1_000_000;
 
@@ -214,12 +219,18 @@ impl Thread {
     /// Either address may be null.
     fn set_timer(&self, timer: &Timer, unit: Unit, flags: i32, new: u64, old: u64) -> Result<()> {
         let before = match self.memory().get_optional::<[[u64; 2]; 2]>(new)? {
-            Some([interval, value]) => {
-                timer.set_ns([unit.decode(interval)?, unit.decode(value)?], flags & TIMER_ABSTIME != 0)
-            }
+            Some(setting) => arm(timer, unit, flags, setting)?,
             None => timer.get_ns(),
         };
         self.memory().put_optional(old, before.map(|ns| unit.encode(ns)))
+    }
+
+    /// `timerfd_settime` with arguments that the stub has checked.
+    pub(super) fn arm_timerfd(&self, fd: i32, flags: i32, setting: [[u64; 2]; 2]) -> Result<()> {
+        let description = self.process.file(fd)?;
+        let file = description.downcast::<TimerFd>().or_errno(EINVAL)?;
+        file.forget_expirations();
+        arm(&file.timer, Unit::Nanos, flags, setting).map(drop)
     }
 
     fn set_timerfd(&self, fd: i32, flags: i32, new: u64, old: u64) -> Result<()> {

@@ -5,7 +5,7 @@
 //! is the same however often it went round before.
 
 use super::{address_part, decode, fetch};
-use crate::abi::{Registers, Result, SignalInfo, Stop};
+use crate::abi::{PAGE, Registers, Result, SignalInfo, Stop};
 use crate::host::{Clocks, HostProcess, Memory};
 use iced_x86::{InstructionInfoFactory, Mnemonic, OpAccess};
 use libc::{REG_EFL, REG_RIP};
@@ -39,7 +39,19 @@ impl Spin {
 type Places = BTreeSet<(u64, u64)>;
 
 fn contents(places: &Places, memory: Memory) -> Vec<u8> {
-    places.iter().flat_map(|(address, len)| memory.read::<u8>(*address, *len).unwrap_or_default()).collect()
+    let (places, mut all) = (Vec::from_iter(places.iter().copied()), Vec::new());
+    // A page is readable as a whole or not at all, so one read serves all places that lie within it.
+    let page_of = |&(address, len): &(u64, u64)| (address % PAGE + len <= PAGE).then_some(address / PAGE);
+    for group in places.chunk_by(|one, next| page_of(one).is_some() && page_of(one) == page_of(next)) {
+        let start = group[0].0;
+        let span = group.iter().map(|(address, len)| address - start + len).max().unwrap_or(0);
+        if let Ok(bytes) = memory.read::<u8>(start, span) {
+            all.extend(
+                group.iter().flat_map(|(address, len)| &bytes[(address - start) as usize..][..*len as usize]),
+            );
+        }
+    }
+    all
 }
 
 /// Looks for a cycle of about `steps` instructions at most.
@@ -73,6 +85,10 @@ impl Stepper<'_> {
         let (first, known) = (self.state(), self.places.len());
         let mut least = first.clone();
         self.step_until(steps, |stepper| {
+            // States are ordered by their general registers first.
+            if stepper.registers.general > least.0 && stepper.registers.general != first.0 {
+                return false;
+            }
             let state = stepper.state();
             let is_back = state == first;
             least = state.min(std::mem::take(&mut least));
@@ -81,7 +97,7 @@ impl Stepper<'_> {
         if self.places.len() != known {
             return Err(Ok(Probe::Computes));
         }
-        self.step_until(steps, |stepper| stepper.state() == least)?;
+        self.step_until(steps, |stepper| stepper.registers.general == least.0 && stepper.state() == least)?;
         Ok(Spin {
             contents: contents(&self.places, self.host.memory()),
             places: std::mem::take(&mut self.places),

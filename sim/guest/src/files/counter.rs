@@ -54,6 +54,10 @@ impl File for EventFd {
         Some(when(self.count.get() > 0, READABLE) | when(self.count.get() < u64::MAX - 1, WRITABLE))
     }
 
+    fn is_drained(&self) -> bool {
+        self.count.get() == 0
+    }
+
     fn watch(&self, events: i32, waker: &Waker) {
         self.readers.add(waker);
         if events & WRITABLE != 0 {
@@ -93,6 +97,10 @@ impl File for TimerFd {
 
     fn events(&self) -> Option<i32> {
         self.expirations.events().map(|events| events & READABLE)
+    }
+
+    fn is_drained(&self) -> bool {
+        self.expirations.is_drained()
     }
 
     fn watch(&self, _: i32, waker: &Waker) {

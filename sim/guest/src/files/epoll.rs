@@ -140,6 +140,11 @@ impl Epoll {
         Sleeper(&self.candidates.sleepers)
     }
 
+    /// True only if it has nothing to report.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.candidates.list.lock().is_empty()
+    }
+
     fn is_within(&self, file: &Description) -> bool {
         let holds = |entry: &Entry| {
             !entry.is_removed && entry.description.upgrade().is_some_and(|it| self.is_within(&it))

@@ -90,6 +90,11 @@ pub(crate) trait File: Any {
         None
     }
 
+    /// True only if a read of eight bytes or more would fail with `EAGAIN`, given that an earlier one has succeeded.
+    fn is_drained(&self) -> bool {
+        false
+    }
+
     /// Wakes `waker` once, when one of `events` may have happened.
     fn watch(&self, _events: i32, _waker: &Waker) {}
 

@@ -125,6 +125,10 @@ impl File for PipeEnd {
         Some(when(self.reads, reading) | when(self.writes, writing))
     }
 
+    fn is_drained(&self) -> bool {
+        self.pipe.bytes.borrow().is_empty() && self.pipe.writers.open.get() > 0
+    }
+
     fn watch(&self, _: i32, waker: &Waker) {
         self.sides().for_each(|(own, _)| own.waiters.add(waker));
     }

@@ -240,6 +240,10 @@ impl File for Socket {
         Some(when(ready.readable, READABLE) | when(ready.writable, WRITABLE) | ends)
     }
 
+    fn is_drained(&self) -> bool {
+        self.events().is_some_and(|events| events & !WRITABLE == 0)
+    }
+
     fn watch(&self, events: i32, waker: &Waker) {
         if events & WRITABLE != 0 {
             self.inner.wake_at_edge(Direction::Write, waker);

@@ -1,7 +1,8 @@
 //! The memory that a guest's process shares with the harness, laid out as in `stub/mailbox.h`.
 
 use super::Blob;
-use crate::abi::{Fault, Registers, Result, SignalInfo, Stop, field};
+use super::desk::{Desk, forget_excerpts};
+use crate::abi::{Fault, PAGE, Registers, Result, SignalInfo, Stop, field};
 use rustix::thread::futex;
 use std::io;
 use std::ops::Range;
@@ -11,10 +12,15 @@ use std::sync::atomic::{AtomicU32, Ordering::SeqCst};
 /// Guests may map everything below this address.
 pub(crate) const STUB_BASE: u64 = 0x6f00_0000_0000;
 const MAILBOX_BASE: u64 = STUB_BASE + 0x10_0000;
-const MAILBOX_BYTES: usize = 0x8000;
-const HEADER_BYTES: usize = 0x1000;
+const MAILBOX_BYTES: usize = 0xb000;
+/// The handshake and the letter, which the desk follows.
+const LETTER_BYTES: usize = 0x1000;
+/// The rest is the signal stack.
+const HEADER_BYTES: usize = 0x4000;
 /// What reading a clock costs in simulated time.
 const READ_NS: u64 = 100;
+/// What a trap costs in simulated time. Computing between two of them costs nothing.
+pub(crate) const TRAP_NS: u64 = 1_000;
 const STUB: u32 = 0;
 const HARNESS: u32 = 1;
 
@@ -33,6 +39,8 @@ pub(super) enum ErrandKind {
     MapBlob,
     Poke,
     Fork,
+    /// A system call that may fail.
+    Hint,
 }
 
 /// Something that only the process itself can do to its address space.
@@ -45,7 +53,8 @@ pub(super) struct Errand {
     pub(super) file: [u8; 32],
 }
 
-const _: () = assert!(size_of::<Handshake>() + size_of::<Letter>() <= HEADER_BYTES);
+const _: () = assert!(size_of::<Handshake>() + size_of::<Letter>() <= LETTER_BYTES);
+const _: () = assert!(LETTER_BYTES + size_of::<Desk>() <= HEADER_BYTES);
 
 /// What the vDSO reads, and how often it did.
 #[derive(Clone, Copy, Default)]
@@ -55,11 +64,13 @@ pub(crate) struct Clocks {
     pub(crate) wall_ns: u64,
     pub(crate) reads: u64,
     pub(crate) wall_reads: u64,
+    /// Those that the stub has answered.
+    pub(crate) calls: u64,
 }
 
 impl Clocks {
     pub(crate) fn spent_ns(&self) -> u64 {
-        self.reads.saturating_mul(READ_NS)
+        self.reads.saturating_mul(READ_NS).saturating_add(self.calls.saturating_mul(TRAP_NS))
     }
 }
 
@@ -107,8 +118,7 @@ impl Mailbox {
     /// One for a forked child, which returns through a copy of its parent's signal frame.
     pub(super) fn for_child(&mut self) -> Result<(Self, Blob)> {
         let (mut child, blob) = Mailbox::new()?;
-        let used = self.frame()?.0.start / HEADER_BYTES * HEADER_BYTES;
-        let used = used.saturating_sub(HEADER_BYTES);
+        let used = self.frame()?.0.start.saturating_sub(PAGE as usize);
         child.stack()[used..].copy_from_slice(&self.stack()[used..]);
         child.letter().frame = self.letter().frame;
         Ok((child, blob))
@@ -134,6 +144,11 @@ impl Mailbox {
         unsafe { &mut *self.0.add(size_of::<Handshake>()).cast() }
     }
 
+    pub(super) fn desk(&mut self) -> &mut Desk {
+        // SAFETY: as in `letter`.
+        unsafe { &mut *self.0.add(LETTER_BYTES).cast() }
+    }
+
     fn stack(&mut self) -> &mut [u8] {
         // SAFETY: as in `letter`.
         unsafe { std::slice::from_raw_parts_mut(self.0.add(HEADER_BYTES), MAILBOX_BYTES - HEADER_BYTES) }
@@ -141,6 +156,7 @@ impl Mailbox {
 
     /// Each side yields its core so many times before it sleeps.
     pub(super) fn send(&mut self, request: Request, yields: u32) {
+        forget_excerpts();
         let shared = self.handshake();
         shared.yields.store(yields, SeqCst);
         shared.request.store(request as u32, SeqCst);
@@ -218,6 +234,7 @@ fn damaged() -> Stop {
 
 impl Drop for Mailbox {
     fn drop(&mut self) {
+        forget_excerpts();
         // SAFETY: nothing borrows the mapping any more.
         unsafe { libc::munmap(self.0.cast(), MAILBOX_BYTES) };
     }

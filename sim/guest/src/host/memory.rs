@@ -1,5 +1,6 @@
 //! Copies from and to the memory of a guest. A bad address is the guest's `EFAULT`.
 
+use super::desk::{forget_excerpts, read_excerpt};
 use crate::abi::{PAGE, Record, Result, Stop, fail, fail_if};
 use bytemuck::Pod;
 use std::io;
@@ -21,6 +22,9 @@ fn outcome(copied: isize, wanted: usize) -> Result<()> {
 
 impl Memory {
     pub(crate) fn read_into(self, address: u64, bytes: &mut [u8]) -> Result<()> {
+        if bytes.is_empty() || read_excerpt(self.0, address, bytes) {
+            return Ok(());
+        }
         let (own, guests) = (vector(bytes.as_mut_ptr() as u64, bytes.len()), vector(address, bytes.len()));
         // SAFETY: in this process the kernel writes only to `bytes`.
         outcome(
@@ -33,6 +37,7 @@ impl Memory {
         if bytes.is_empty() {
             return Ok(());
         }
+        forget_excerpts();
         let (own, guests) = (vector(bytes.as_ptr() as u64, bytes.len()), vector(address, bytes.len()));
         // SAFETY: in this process the kernel reads only `bytes`.
         outcome(

@@ -1,6 +1,7 @@
 //! A real process that holds one address space. It has no descriptors and one real thread, on which the threads of the
 //! guest take turns.
 
+use super::desk::{LocalCall, Promises};
 use super::launcher::Launcher;
 use super::mailbox::{Clocks, Errand, ErrandKind, MOST_ERRANDS, Mailbox, Request};
 use super::{Blob, Memory, affinity, handover};
@@ -242,6 +243,31 @@ impl HostProcess {
             }
             None => self.change(libc::SYS_mmap, &arguments(flags | libc::MAP_ANONYMOUS, 0)),
         }
+    }
+
+    /// Asks the host for huge pages. Whether it has any changes only the speed of a run.
+    pub(crate) fn prefer_huge_pages(&self, address: u64, len: u64) -> Result<()> {
+        self.queue(
+            ErrandKind::Hint,
+            libc::SYS_madvise as u64,
+            &[address, len, libc::MADV_HUGEPAGE as u64],
+            None,
+        )
+    }
+
+    /// Says which calls of the next thread the stub may answer.
+    pub(crate) fn promise(&self, fill_in: impl FnOnce(&mut Promises)) {
+        fill_in(&mut self.mailbox.borrow_mut().desk().promises);
+    }
+
+    /// An entry of the journal, whose length is [`Clocks::calls`].
+    pub(crate) fn local_call(&self, index: u64) -> Option<LocalCall> {
+        self.mailbox.borrow_mut().desk().journal.get(index as usize).copied()
+    }
+
+    /// Lets reads of its memory use what the stub has copied at its last trap, for as long as that is right.
+    pub(crate) fn use_excerpts(&self) {
+        self.mailbox.borrow_mut().desk().offer_excerpts(self.pid.get().as_raw_pid());
     }
 
     /// Runs a thread until a real signal stops it.

@@ -5,8 +5,14 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::task::Waker;
 
-/// An address space and an address, or a shared object and an offset.
-pub(crate) type FutexKey = (u64, u64);
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum FutexKey {
+    /// An address space and an address.
+    Private(u64, u64),
+    /// A shared object and an offset.
+    Shared(u64, u64),
+}
+
 /// A futex, and a ticket for its queue.
 type Place = (FutexKey, u64);
 
@@ -76,6 +82,23 @@ impl Futexes {
         let woken = self.take(key, most, bitset);
         woken.iter().for_each(|waiter| waiter.waker.wake_by_ref());
         woken.len()
+    }
+
+    /// Shows the address of each waiter in a space. `None` if anybody waits in shared memory, which may be mapped there.
+    pub(crate) fn with_words_in<T>(
+        &self,
+        space_id: u64,
+        look: impl FnOnce(&mut dyn Iterator<Item = u64>) -> T,
+    ) -> Option<T> {
+        let waiters = self.waiters.borrow();
+        if matches!(waiters.last_key_value(), Some(((FutexKey::Shared(..), _), _))) {
+            return None;
+        }
+        let from_here = waiters.range((FutexKey::Private(space_id, 0), 0)..);
+        Some(look(&mut from_here.map_while(|((key, _), _)| match *key {
+            FutexKey::Private(id, address) if id == space_id => Some(address),
+            _ => None,
+        })))
     }
 
     pub(crate) fn requeue(&self, from: FutexKey, to: FutexKey, most: usize) -> usize {

@@ -15,6 +15,19 @@ const NAP_NS: u64 = 50_000;
 const CALLS: usize = 512;
 /// Where the count of a call's visits begins, so that its first one is not always stalled.
 const FIRST_VISIT: u32 = 8;
+/// One before the call, and one after it.
+const VISITS_A_CALL: u32 = 2;
+/// Visits that are drawn before they happen.
+const MOST_AHEAD: u32 = 64;
+
+/// What is drawn for the next visits to a call. The stub may answer a call only if nobody is preempted at it.
+#[derive(Clone, Copy, Default)]
+struct Ahead {
+    /// Visits without a preemption.
+    calm: u32,
+    /// The preemption that follows them.
+    then_ns: Option<u32>,
+}
 
 pub(crate) struct Schedule {
     world: Arc<World>,
@@ -32,6 +45,8 @@ struct Settings {
     /// to the event loop, and few to the rare calls around which races hide.
     rarity_weight: f64,
     nap_ns: u64,
+    /// By the number of the call.
+    ahead: Vec<Ahead>,
 }
 
 impl Settings {
@@ -43,7 +58,8 @@ impl Settings {
         let (stall_chance, rarity_weight) =
             [(0.0, 0.0), (0.0002, 2.0), (0.002, 1.0), (0.01, 0.5)][rng.below(4) as usize];
         let nap_ns = [NAP_NS, 1_000_000, 2_000_000, 4_000_000][rng.below(4) as usize];
-        Settings { reseedings: world.reseedings(), rng, switch_chance, stall_chance, rarity_weight, nap_ns }
+        let (reseedings, ahead) = (world.reseedings(), vec![Ahead::default(); CALLS]);
+        Settings { reseedings, rng, switch_chance, stall_chance, rarity_weight, nap_ns, ahead }
     }
 }
 
@@ -69,12 +85,40 @@ impl Schedule {
 
     /// For how long a thread stands still at this call: 0 if it only lets others go first, `None` if it runs on.
     pub(crate) fn preemption_ns(&self, call: u64) -> Option<u64> {
-        let Settings { rng, switch_chance, stall_chance, rarity_weight, .. } = &mut *self.settings();
+        let mut settings = self.settings();
+        let ahead = &mut settings.ahead[call as usize % CALLS];
+        if ahead.calm > 0 {
+            ahead.calm -= 1;
+            return None;
+        }
+        ahead.then_ns.take().or_else(|| self.draw_visit(&mut settings, call)).map(u64::from)
+    }
+
+    /// How many of the next calls with this number pass without a preemption, as far as it looks ahead.
+    pub(crate) fn calm_calls(&self, call: u64) -> u32 {
+        let mut settings = self.settings();
+        let mut ahead = settings.ahead[call as usize % CALLS];
+        while ahead.then_ns.is_none() && ahead.calm < MOST_AHEAD {
+            ahead.then_ns = self.draw_visit(&mut settings, call);
+            ahead.calm += u32::from(ahead.then_ns.is_none());
+        }
+        settings.ahead[call as usize % CALLS] = ahead;
+        ahead.calm / VISITS_A_CALL
+    }
+
+    /// One of those has been made.
+    pub(crate) fn pass_calm_call(&self, call: u64) {
+        let calm = &mut self.settings().ahead[call as usize % CALLS].calm;
+        *calm = calm.saturating_sub(VISITS_A_CALL);
+    }
+
+    fn draw_visit(&self, settings: &mut Settings, call: u64) -> Option<u32> {
+        let Settings { rng, switch_chance, stall_chance, rarity_weight, .. } = settings;
         let visits = &self.visits[call as usize % CALLS];
         let visit = visits.replace(visits.get().saturating_add(1));
         if rng.chance(*stall_chance + *rarity_weight / f64::from(visit)) {
             let least = 1 << rng.between(STALL_EXPONENTS.0, STALL_EXPONENTS.1);
-            return Some(least + rng.below(least));
+            return Some((least + rng.below(least)) as u32);
         }
         rng.chance(*switch_chance).then_some(0)
     }

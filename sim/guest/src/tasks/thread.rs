@@ -3,7 +3,7 @@
 use super::signals::Pending;
 use super::{FutexKey, Priorities, Process, System};
 use crate::abi::{Registers, Result, Stop};
-use crate::host::Memory;
+use crate::host::{Memory, forget_excerpts};
 use crate::memory::Space;
 use crate::time::{CpuClock, Deadline};
 use libc::{FUTEX_OWNER_DIED, FUTEX_TID_MASK, FUTEX_WAITERS};
@@ -45,6 +45,16 @@ pub(crate) struct SignalState {
     pub(crate) interrupted: RefCell<BTreeMap<u64, Vec<u8>>>,
 }
 
+/// The descriptors for which a thread's next calls are worth answering in the stub.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Habits {
+    /// An epoll that it has asked without waiting.
+    pub(crate) polled: Option<i32>,
+    /// One that it has read without waiting, and the id of its description.
+    pub(crate) read: Option<(i32, u64)>,
+    pub(crate) timer: Option<i32>,
+}
+
 pub(crate) struct Thread {
     pub(crate) system: Rc<System>,
     pub(crate) process: Rc<Process>,
@@ -60,6 +70,7 @@ pub(crate) struct Thread {
     pub(crate) priorities: Cell<Priorities>,
     /// How many of its latest calls have only yielded.
     pub(crate) yields: Cell<u32>,
+    pub(crate) habits: Cell<Habits>,
     has_ended: Cell<bool>,
     waker: RefCell<Waker>,
     /// Kept here and not in its task, so that what it holds is closed at the very moment of its death.
@@ -82,6 +93,7 @@ impl Thread {
             cpu_ns: Rc::default(),
             priorities: Cell::default(),
             yields: Cell::new(0),
+            habits: Cell::default(),
             has_ended: Cell::new(false),
             waker: RefCell::new(Waker::noop().clone()),
             life: Cell::new(None),
@@ -110,7 +122,10 @@ impl Thread {
         let Some(mut life) = self.life.take() else { return Poll::Ready(()) };
         self.waker.borrow_mut().clone_from(cx.waker());
         self.system.running.set(self.tid());
-        if !self.process.is_stopped.get() && (life.as_mut().poll(cx).is_ready() || self.has_ended()) {
+        let is_over =
+            !self.process.is_stopped.get() && (life.as_mut().poll(cx).is_ready() || self.has_ended());
+        forget_excerpts();
+        if is_over {
             return Poll::Ready(());
         }
         self.life.set(Some(life));
@@ -190,8 +205,8 @@ impl Thread {
         let regions = space.regions();
         let shared = regions.at(address).filter(|region| region.is_shared);
         shared
-            .and_then(|it| Some((it.backing.as_ref()?.ino, it.offset_of(address))))
-            .unwrap_or((space.id, address))
+            .and_then(|it| Some(FutexKey::Shared(it.backing.as_ref()?.ino, it.offset_of(address))))
+            .unwrap_or(FutexKey::Private(space.id, address))
     }
 
     /// Ends all other threads of its process and takes the place of the first, as `execve` does.

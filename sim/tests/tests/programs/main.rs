@@ -5,6 +5,7 @@
 //! | `linux` | their system calls give what Linux's give |
 //! | `files` | the same for each family of calls on files and memory, and what only a simulation shows of them |
 //! | `calls` | the same for sockets, processes, signals and timers |
+//! | `local` | the same for the calls that the stub answers, and their time and their preemptions |
 //! | `seeds` | one seed, one history; another seed, another |
 //! | `limits` | what cannot be simulated ends the run, and nothing reaches the host |
 //! | `faults` | faults by time and by state |
@@ -29,6 +30,7 @@ mod faults;
 mod files;
 mod limits;
 mod linux;
+mod local;
 mod roots;
 mod seeds;
 

@@ -33,7 +33,7 @@ static void *raise_flag(void *nothing) {
 
 static void *increment(void *nothing) {
     long seen = total;
-    getppid();
+    given[0] ? gettid() : getppid();
     total = seen + 1;
     return 0;
 }
@@ -66,6 +66,22 @@ static void watch_clock(void) {
     start(raise_flag);
     while (!flag) total += time(0) > 0;
     printf("%ld", total);
+}
+
+static void *raise_flag_soon(void *nothing) {
+    usleep(2000);
+    flag = 1;
+    return 0;
+}
+
+// Prints how many calls it has made meanwhile, and in how many microseconds.
+static void ask_on(void) {
+    struct timespec from, to;
+    clock_gettime(CLOCK_MONOTONIC, &from);
+    start(raise_flag_soon);
+    while (!flag || total < 100) total += gettid() > 0;
+    clock_gettime(CLOCK_MONOTONIC, &to);
+    printf("%ld %ld", total, (to.tv_sec - from.tv_sec) * 1000000 + (to.tv_nsec - from.tv_nsec) / 1000);
 }
 
 static void entropy(void) {
@@ -137,6 +153,7 @@ int main(int words, char **arguments) {
     OFFER(count);
     OFFER(compute);
     OFFER(watch_clock);
+    OFFER(ask_on);
     OFFER(entropy);
     OFFER(processor);
     OFFER(crash);
