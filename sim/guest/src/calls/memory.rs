@@ -147,7 +147,7 @@ impl Thread {
             }
         };
         let (grows_down, is_locked) = (flags & MAP_GROWSDOWN != 0, flags & MAP_LOCKED != 0);
-        let marks = Marks { grows_down, is_locked, stays_behind: false };
+        let marks = Marks { grows_down, is_locked, ..Marks::default() };
         let region = Region { range, protection: protection & 7, is_shared, backing, offset, marks };
         if is_locked || self.space().locks_new.get() {
             self.check_locked(region.len(), &region.range, EAGAIN)?;

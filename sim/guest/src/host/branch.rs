@@ -135,7 +135,7 @@ impl Mapping {
 
     /// Has the copy of a guest map the copy of the file.
     fn renew(&self, guest: &HostProcess, copies: &BTreeMap<u64, Arc<File>>) -> Result<()> {
-        let lost = || Stop::host("copy shared memory")(io::ErrorKind::NotFound.into());
+        let lost = || Stop::host("copy shared memory")(io::ErrorKind::NotFound);
         let file = Some((copies.get(&self.inode).ok_or_else(lost)?, self.offset));
         let flags = if self.is_shared { MAP_SHARED } else { MAP_PRIVATE };
         if self.own_pages.is_empty() {
