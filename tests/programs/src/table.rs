@@ -60,6 +60,8 @@ impl Table {
         command
             .args(["run", "--scenario", name, "--seed", &seed.to_string(), "--seed-wall-limit", "10m"])
             .current_dir("/");
+        // A set-up must repeat too.
+        command.env("SEEDSTORM_CACHE", "off");
         user.map(|id| command.uid(id).gid(id));
         usage::run(&mut command).context("cannot start a fresh process")
     }
