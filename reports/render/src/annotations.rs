@@ -1,10 +1,10 @@
 //! Workflow commands that GitHub shows beside the code: `::error file=…,line=…::…`, a line each.
 //!
-//! GitHub shows ten errors and ten warnings of a step, so that what says the same of the same place comes once.
+//! GitHub shows ten errors and ten warnings of a step, so that what says the same of one place or cause comes once.
 
 use crate::findings::{Located, located};
 use crate::format::plural;
-use crate::model::Report;
+use crate::model::{Report, SimulationReport};
 use crate::verdict::{HalfVerdict, Verdict};
 
 /// Errors, and warnings, that are shown of a step.
@@ -16,17 +16,23 @@ pub fn lines(report: &Report) -> String {
         return String::new();
     }
     let found = report.simulation.as_ref().map(located).unwrap_or_default();
-    let mut groups: Vec<(&Located<'_>, usize)> = Vec::new();
-    for finding in &found {
-        let same =
-            |(first, _): &(&Located<'_>, usize)| first.rule == finding.rule && first.place == finding.place;
-        match groups.iter().position(same) {
+    let mut groups: Vec<(&(Option<usize>, Located<'_>), usize)> = Vec::new();
+    for entry @ (cause, finding) in &found {
+        // Each seed of a cause has a case file of its own, or none.
+        let same = groups.iter().position(|((own, first), _)| {
+            let is_one_cause = own.is_some() && own == cause;
+            let is_one_place = first.place == finding.place && (first.place.is_some() || cause.is_none());
+            first.rule == finding.rule && (is_one_cause || is_one_place)
+        });
+        match same {
             Some(group) => groups[group].1 += 1,
-            None => groups.push((finding, 0)),
+            None => groups.push((entry, 0)),
         }
     }
-    let (errors, warnings): (Vec<_>, Vec<_>) =
-        groups.into_iter().partition(|(first, _)| first.seed.is_some());
+    let (errors, warnings): (Vec<_>, Vec<_>) = groups
+        .into_iter()
+        .map(|((_, first), more)| (first, more))
+        .partition(|(first, _)| first.seed.is_some());
     let shown = errors.into_iter().take(MOST).chain(warnings.into_iter().take(MOST));
     let verdict = Verdict::of(report);
     let halves = [("simulation", &verdict.simulation), ("load", &verdict.load)];
@@ -38,7 +44,10 @@ pub fn lines(report: &Report) -> String {
         let title = property(&format!("{name}: {}", half.verdict.label()));
         format!("::warning title={title}::{}\n", data(&half.sentence))
     });
-    halves.chain(shown.map(|(first, more)| line(first, more))).collect()
+    let idle =
+        report.simulation.iter().flat_map(SimulationReport::remarks).filter(|remark| remark.is_warning);
+    let idle = idle.take(MOST).map(|remark| format!("::warning title=known::{}\n", data(&remark.text)));
+    halves.chain(shown.map(|(first, more)| line(first, more))).chain(idle).collect()
 }
 
 fn line(finding: &Located<'_>, more: usize) -> String {

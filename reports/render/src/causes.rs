@@ -2,16 +2,20 @@
 //! part from a run that holds at the same kind of fault.
 //!
 //! Known is what the smallest cases say ([`SmallestCase`]). A seed without one belongs to the first cause whose law it
-//! breaks and whose faults its own plan has, too. A guess: two bugs may look alike.
+//! breaks and whose faults its own plan has, too, if it is of the age that the cause needs. A guess: two bugs may look alike.
 
+use crate::marks::{Needs, Topic};
 use crate::model::{SeedResult, SeedVerdict, SimulationReport, SmallestCase};
 use crate::totals::failing;
 use std::collections::BTreeSet;
 
+/// In the evidence of a program's end, what precedes the reason that it has printed. That is a part of the law.
+pub const LAST_WORDS: &str = "\nIts reason seems to be: ";
+
 /// Seeds that did not hold, for one reason as it seems.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Cause<'a> {
-    /// The seed with the smallest case; the first seed if there is none.
+    /// The seed with the smallest case; if there is none, the first one with files, or else the first.
     pub shown: &'a SeedResult,
     /// The other seeds.
     pub others: Vec<&'a SeedResult>,
@@ -21,7 +25,7 @@ pub struct Cause<'a> {
 /// their first seeds.
 pub fn causes(simulation: &SimulationReport) -> Vec<Cause<'_>> {
     let mut seeds: Vec<(usize, &SeedResult)> = failing(simulation).into_iter().enumerate().collect();
-    seeds.sort_by_key(|(_, seed)| seed.smallest.is_none());
+    seeds.sort_by_key(|(_, seed)| (seed.smallest.is_none(), seed.artifacts.is_empty()));
     let mut causes: Vec<(usize, Cause<'_>)> = Vec::new();
     for (place, seed) in seeds {
         match causes.iter_mut().find(|(_, cause)| cause.explains(seed)) {
@@ -32,6 +36,7 @@ pub fn causes(simulation: &SimulationReport) -> Vec<Cause<'_>> {
             None => causes.push((place, Cause { shown: seed, others: Vec::new() })),
         }
     }
+    causes.iter_mut().for_each(|(_, cause)| cause.others.sort_by_key(|seed| seed.seed));
     causes.sort_by_key(|(first, _)| *first);
     causes.into_iter().map(|(_, cause)| cause).collect()
 }
@@ -46,6 +51,29 @@ impl<'a> Cause<'a> {
     /// All of its seeds, that with the smallest case first.
     pub fn seeds(&self) -> Vec<u64> {
         std::iter::once(&self.shown).chain(&self.others).map(|seed| seed.seed).collect()
+    }
+
+    /// What it needed, if that was tried with one of its seeds.
+    pub fn needs(&self) -> Option<Needs> {
+        std::iter::once(&self.shown).chain(&self.others).find_map(|seed| seed.needs())
+    }
+
+    pub(crate) fn needs_text(&self) -> Option<&'static str> {
+        self.needs().map(Needs::sentence)
+    }
+
+    /// The `[[known]]` entries that set it aside, in TOML; `None` unless it is of a system file.
+    pub fn entry(&self) -> Option<String> {
+        let Some(wide) = self.shown.marks(Topic::WideOffer).next() else {
+            return self.shown.marks(Topic::Offer).next().map(str::to_owned);
+        };
+        let has_met =
+            |seed: &SeedResult, kind: &str| seed.faults.iter().any(|it| it.kind == kind && it.bit > 0);
+        let fits_all =
+            |kind: &&str| has_met(self.shown, kind) && self.others.iter().all(|it| has_met(it, kind));
+        let kind = self.shown.smallest.as_ref().and_then(|case| case.decided_by.as_deref()).filter(fits_all);
+        let fault = kind.map(|kind| format!("\nfault = {kind:?}")).unwrap_or_default();
+        Some(wide.replace("\nreason = ", &format!("{fault}\nreason = ")))
     }
 
     /// `3 more seeds fail the same way: 18, 61 and 1 more`, if there are others.
@@ -72,7 +100,13 @@ impl<'a> Cause<'a> {
         if law(seed).is_none() || law(seed) != law(self.shown) {
             return false;
         }
+        let has_what_it_needs = match (self.needs(), seed.needs(), seed.age()) {
+            (Some(own), Some(other), _) => own == other,
+            (Some(own), None, Some(age)) => own.is_met_at(age),
+            _ => true,
+        };
         match (&self.shown.smallest, &seed.smallest) {
+            _ if !has_what_it_needs => false,
             (Some(own), Some(other)) => kinds(own) == kinds(other) && own.decided_by == other.decided_by,
             (Some(own), None) => {
                 kinds(own).into_iter().all(|kind| seed.faults.iter().any(|fault| fault.kind == kind))

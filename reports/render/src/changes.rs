@@ -107,6 +107,12 @@ fn judges(now: &SimulationReport, before: &SimulationReport) -> Vec<String> {
         if found > 0 {
             return format!("- still failing: {judge} in {here}, in {there} before\n");
         }
+        if let known @ 1.. = Campaign::of(now).known {
+            let known = plural(known, "seed");
+            return format!(
+                "- fixed or set aside: {judge}, in {there} before; known findings are in {known}\n"
+            );
+        }
         let needed = before.ran().saturating_mul(3).div_ceil(found_before);
         if clean_seeds(now) >= needed {
             format!("- fixed, with 95 % confidence: {judge}, in {there} before and in {here}\n")

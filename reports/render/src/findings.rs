@@ -4,10 +4,10 @@
 //! state that a large campaign never reached points at its mark.
 
 use crate::by_request::{decisive, found_text};
-use crate::causes::causes;
+use crate::causes::{Cause, causes};
 use crate::format::clip;
 use crate::model::{CodePlace, LoadReport, SeedResult, SeedVerdict, SimulationReport, StepBreakdown};
-use crate::totals::{Campaign, failing};
+use crate::totals::Campaign;
 use crate::verdict::{Half, HalfVerdict};
 
 /// What is found by no judge has these names.
@@ -29,17 +29,30 @@ pub(crate) struct Located<'a> {
     pub seed: Option<&'a SeedResult>,
 }
 
-/// Everything, in the order in which it matters.
-pub(crate) fn located(simulation: &SimulationReport) -> Vec<Located<'_>> {
-    let mut found: Vec<Located<'_>> = failing(simulation).into_iter().flat_map(of_seed).collect();
-    found.extend(never_reached(simulation));
+/// Everything, in the order in which it matters, each with the number of its cause.
+pub(crate) fn located(simulation: &SimulationReport) -> Vec<(Option<usize>, Located<'_>)> {
+    let mut found = Vec::new();
+    for (number, cause) in causes(simulation).into_iter().enumerate() {
+        let all = of_shown(&cause).into_iter().chain(cause.others.into_iter().flat_map(of_seed));
+        found.extend(all.map(|finding| (Some(number), finding)));
+    }
+    found.extend(never_reached(simulation).into_iter().map(|finding| (None, finding)));
+    found
+}
+
+/// The findings of the seed that stands for a cause. The first says what that needed.
+fn of_shown<'a>(cause: &Cause<'a>) -> Vec<Located<'a>> {
+    let mut found = of_seed(cause.shown);
+    if let Some((first, needs)) = found.first_mut().zip(cause.needs_text()) {
+        first.text += &format!("\n{needs}");
+    }
     found
 }
 
 /// The same with one entry per cause: the first finding of the seed that stands for it.
 pub(crate) fn by_cause(simulation: &SimulationReport) -> Vec<Located<'_>> {
     let firsts = causes(simulation).into_iter().filter_map(|cause| {
-        let mut first = of_seed(cause.shown).into_iter().next()?;
+        let mut first = of_shown(&cause).into_iter().next()?;
         first.text.extend(cause.others_text(10).map(|others| format!("\n{others}.")));
         Some(first)
     });

@@ -10,6 +10,7 @@
 //! | [`verdict`] | what the data amounts to, and the exit code |
 //! | [`causes`] | failures that seem to have one cause |
 //! | [`marks`] | facts about runs that the model has no field for |
+//! | `known` | what all formats say of findings that are set aside, and of ages and notes |
 //! | `by_request` | what all formats say of a step's requests, limits and errors |
 //! | `repeats` | what counts of a rate that was driven several times |
 //! | [`knee`] | where a load bends, by three rules |
@@ -67,6 +68,7 @@ mod format;
 mod gaps;
 pub mod histograms;
 pub mod journey;
+mod known;
 mod repeats;
 mod score;
 pub mod shards;

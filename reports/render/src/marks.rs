@@ -14,6 +14,14 @@ pub(crate) enum Topic {
     Age,
     Needs,
     SetAside,
+    /// Once in each run that has any [`Topic::SetAside`], so that folded runs can be counted.
+    HasKnown,
+    CutShort,
+    /// An entry of the system file.
+    Known,
+    /// An entry to paste, and one that may be narrowed by a kind of fault.
+    Offer,
+    WideOffer,
     Note,
 }
 
@@ -23,6 +31,11 @@ impl Topic {
             Topic::Age => "age: ",
             Topic::Needs => "needs: ",
             Topic::SetAside => "set aside: ",
+            Topic::HasKnown => "has known findings",
+            Topic::CutShort => "cut short: ",
+            Topic::Known => "known: ",
+            Topic::Offer => "entry: ",
+            Topic::WideOffer => "wide entry: ",
             Topic::Note => "note: ",
         }
     }
@@ -40,6 +53,11 @@ impl Topic {
 /// Whether a key of [`SeedResult::reached`] is a mark, and not a coverage point.
 pub fn is_mark(key: &str) -> bool {
     key.starts_with(PREFIX)
+}
+
+/// What stands among [`Expected::states`] for a `[[known]]` entry of the system file. Its name is one line.
+pub fn known_entry(name: &str, reason: &str) -> String {
+    Topic::Known.key(&format!("{name}\n{reason}"))
 }
 
 /// How old the system was when a run's faults began.
@@ -91,6 +109,30 @@ impl Needs {
             Needs::AnyAge => "any age",
         }
     }
+
+    /// What was tried, and no more.
+    pub(crate) fn sentence(self) -> &'static str {
+        match self {
+            Needs::FirstStart => "It failed at the first start; the same faults passed on a grown-up system.",
+            Needs::GrownUp => {
+                "It failed on a grown-up system; the same faults passed on one that had just started."
+            }
+            Needs::EarlierFaults => {
+                "It failed only after earlier faults, from which the system had seemed to recover."
+            }
+            Needs::AnyAge => "It fails both at the first start and on a grown-up system.",
+        }
+    }
+
+    /// Whether a run of this age has what is needed.
+    pub fn is_met_at(self, age: Age) -> bool {
+        match self {
+            Needs::FirstStart => age == Age::FirstStart,
+            Needs::GrownUp => age != Age::FirstStart,
+            Needs::EarlierFaults => age == Age::Survivor,
+            Needs::AnyAge => true,
+        }
+    }
 }
 
 impl SeedResult {
@@ -129,6 +171,18 @@ impl SeedResult {
     /// Adds to [`SeedResult::set_aside`].
     pub fn add_set_aside(&mut self, entry: &str) {
         self.reached.insert(Topic::SetAside.key(entry), 1);
+        self.set_mark(Topic::HasKnown, "");
+    }
+
+    /// Says why a finding that was set aside has kept the run from some of its checks.
+    pub fn set_cut_short(&mut self, why: &str) {
+        self.set_mark(Topic::CutShort, why);
+    }
+
+    /// Keeps the `[[known]]` entries that would set this failure aside, in TOML. If they are wide, a report adds the
+    /// kind of fault that decides.
+    pub fn offer_entry(&mut self, entry: &str, is_wide: bool) {
+        self.set_mark(if is_wide { Topic::WideOffer } else { Topic::Offer }, entry);
     }
 
     pub(crate) fn marks(&self, topic: Topic) -> impl Iterator<Item = &str> {

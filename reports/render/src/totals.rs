@@ -3,7 +3,7 @@
 //! Leaves out judgement, which is [`crate::verdict`].
 
 use crate::format::{NONE, count, micros, micros_f64};
-use crate::marks::is_mark;
+use crate::marks::{Topic, is_mark};
 use crate::model::{
     FoldedFault, LatencySummary, LoadFault, LoadReport, LoadStep, NewLeader, OperationCounts, SeedResult,
     SeedVerdict, SimulationReport, Validity,
@@ -12,9 +12,12 @@ use crate::model::{
 /// A campaign in figures.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Campaign {
-    /// Seeds that held.
+    /// Seeds that held, with nothing set aside.
     pub held: u64,
-    /// Of these: those that are only summed up.
+    /// Seeds whose findings are all set aside, and those of them that were cut short by one.
+    pub known: u64,
+    pub cut_short: u64,
+    /// Of both: those that are only summed up.
     pub folded: u64,
     pub violated: Vec<u64>,
     pub harness_faults: Vec<u64>,
@@ -100,8 +103,11 @@ impl Campaign {
             FaultTotal { kind, armed, fired, bit, seeds }
         };
         let state = |(name, (reached, seeds))| StateTotal { name, reached, seeds };
+        let known = simulation.held_with(Topic::HasKnown);
         let mut campaign = Self {
-            held: with(SeedVerdict::Held).len() as u64 + folded,
+            held: (with(SeedVerdict::Held).len() as u64 + folded).saturating_sub(known),
+            known,
+            cut_short: simulation.held_with(Topic::CutShort),
             folded,
             violated: with(SeedVerdict::Violated),
             harness_faults: with(SeedVerdict::HarnessFault),

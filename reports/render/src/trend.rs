@@ -115,6 +115,10 @@ impl KnownCase {
 
     /// Takes in a run of it at `commit`, as [`KnownCase::became`] does. A new failure brings its reason.
     pub fn ran(&mut self, result: &SeedResult, commit: &str) -> Option<String> {
+        // What is set aside is not fixed.
+        if result.is_set_aside() {
+            return None;
+        }
         if result.verdict == SeedVerdict::Held {
             return self.became(CaseState::Fixed, commit);
         }

@@ -75,7 +75,7 @@ fn sweep_with_progress(options: &SweepOptions, is_last: impl Fn(&SeedResult) -> 
     let (mut violated, mut faults, mut known, mut invariants) = (0, 0, 0, BTreeSet::new());
     let mut done = |result: &SeedResult| {
         match result.verdict {
-            SeedVerdict::Held => known += u64::from(!result.set_aside().is_empty()),
+            SeedVerdict::Held => known += u64::from(result.is_set_aside()),
             SeedVerdict::Violated => violated += 1,
             SeedVerdict::HarnessFault => faults += 1,
         }

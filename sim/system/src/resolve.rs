@@ -68,6 +68,7 @@ pub(crate) fn system(spec: &FileSpec, directory: &Path, secrets: Secrets) -> Res
         tests: scope.tests(&spec.antithesis).map_err(|it| it.within("antithesis"))?,
         ignored_assertions: spec.antithesis.ignore.0.clone(),
         faults: scope.faults(&spec.faults).map_err(|it| it.within("faults"))?,
+        known: Vec::new(),
         secrets,
     };
     if !is_plain(&system.name) {
@@ -77,6 +78,7 @@ pub(crate) fn system(spec: &FileSpec, directory: &Path, secrets: Secrets) -> Res
     // A trigger sees the lines of a log as they are shown.
     let lines = system.faults.triggers.iter_mut().filter_map(|(trigger, _)| trigger.log.as_mut());
     lines.for_each(|text| *text = system.secrets.hide(text));
+    system.add_known(&spec.known)?;
     Ok(system)
 }
 

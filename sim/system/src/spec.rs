@@ -32,6 +32,8 @@ pub(crate) struct FileSpec {
     pub(crate) invariant: Vec<InvariantSpec>,
     pub(crate) antithesis: AntithesisSpec,
     pub(crate) faults: FaultsSpec,
+    /// Findings that are reported apart, and do not fail a campaign.
+    pub(crate) known: Vec<KnownSpec>,
 }
 
 /// A machine that runs one program, or several alike.
@@ -200,6 +202,24 @@ pub(crate) enum When {
     /// At the end, when the system has recovered.
     #[default]
     Finally,
+}
+
+/// Sets aside each finding that all of its keys fit. A report prints the entry for each of its failures.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, expecting = "a table [[known]]")]
+pub(crate) struct KnownSpec {
+    /// As the report names it, such as "no-stop" or "lost-write".
+    pub(crate) checker: String,
+    /// A part of a line that the finding's machine has printed since a fault last stopped it.
+    pub(crate) log: Option<String>,
+    /// A part of the finding's text.
+    pub(crate) evidence: Option<String>,
+    /// The machines that the finding may be about.
+    pub(crate) machine: Option<String>,
+    /// A kind of fault that must have taken effect in the run.
+    pub(crate) fault: Option<String>,
+    /// Why it is accepted, such as a link to its issue.
+    pub(crate) reason: String,
 }
 
 /// Test commands with the prefixes of Antithesis, such as parallel_driver_, and the assertions of its SDKs.

@@ -1,5 +1,6 @@
 //! A system with everything filled in. Nothing here has `Debug`: commands and environments hold secrets.
 
+use crate::known::Known;
 use crate::limits::Limits;
 use crate::spec::{FileSystem, OnExit, Signal, TriggerSpec, When};
 use seedstorm_template::secrets::Secrets;
@@ -30,6 +31,7 @@ pub struct System {
     pub(crate) tests: Option<Process>,
     pub(crate) ignored_assertions: Vec<String>,
     pub(crate) faults: Faults,
+    pub(crate) known: Vec<Known>,
     pub(crate) secrets: Secrets,
 }
 

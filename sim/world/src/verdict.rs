@@ -2,6 +2,7 @@
 
 use check::Violation;
 use check::linearizability::Judgement;
+use reports::causes::LAST_WORDS;
 use rt::sim::sites::Broken;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -27,7 +28,7 @@ impl Finding {
     }
 
     /// The broken law, in words that are the same in every run that breaks it: its judge, and the place in the code
-    /// that the evidence names, or else that of the check.
+    /// that the evidence names, or else that of the check. A program that ends with a reason has that in their place.
     /// A law without a judge is its evidence, but for what has a number in it.
     ///
     /// ```
@@ -37,6 +38,9 @@ impl Finding {
     /// assert_eq!(Finding::from("job 17 was done twice".to_owned()).law(), "job was done twice");
     /// ```
     pub fn law(&self) -> String {
+        if let Some((judge, (_, words))) = self.judge.as_ref().zip(self.evidence.rsplit_once(LAST_WORDS)) {
+            return format!("{judge}: {words}");
+        }
         match (&self.judge, self.location()) {
             (None, _) => without_numbers(&self.evidence),
             (Some(judge), Some(location)) => format!("{judge} at {location}"),

@@ -28,18 +28,26 @@ pub(super) fn panel(simulation: &SimulationReport, campaign: &Campaign) -> Marku
         return html! {};
     }
     let mut key = vec![(Mark::Box("good"), "passed"), (Mark::Box("bad"), "failed")];
+    if campaign.known > 0 {
+        key.push((Mark::Box("quiet"), "set aside as known"));
+    }
     if !campaign.harness_faults.is_empty() {
         key.push((Mark::Box("warn"), "harness fault"));
     }
     // What a passing seed went through, to compare failures with.
-    let passing =
-        simulation.seeds.iter().find(|seed| seed.verdict == SeedVerdict::Held && seed.timeline.is_some());
+    let passing = simulation
+        .seeds
+        .iter()
+        .find(|seed| seed.verdict == SeedVerdict::Held && !seed.is_set_aside() && seed.timeline.is_some());
     html! {
         div.panel {
             h3 { "Seeds" }
             p.remark { "One square per seed, in order. Hover over one for its hash and replay command." }
             @if campaign.folded > 0 {
-                p.remark { (count(campaign.folded)) " more seeds passed; they count in the totals but have no square." }
+                p.remark {
+                    (count(campaign.folded)) " more seeds passed" @if campaign.known > 0 { " or were set aside" }
+                    "; they count in the totals but have no square."
+                }
             }
             (legend(&key))
             div class={ "seeds " (size(simulation.seeds.len())) } role="group" aria-label=(summary) {
@@ -61,6 +69,7 @@ fn size(seeds: usize) -> &'static str {
 
 fn cell(seed: &SeedResult, detailed: bool, linked: &[u64]) -> Markup {
     let (tone, word) = match seed.verdict {
+        SeedVerdict::Held if seed.is_set_aside() => (Tone::Quiet, "set aside as known"),
         SeedVerdict::Held => (Tone::Good, "passed"),
         SeedVerdict::Violated => (Tone::Bad, "failed"),
         SeedVerdict::HarnessFault => (Tone::Warn, "harness fault"),

@@ -1,11 +1,11 @@
 //! The campaign: its totals, then the panels on failures, seeds and faults.
 
 use super::header::section_title;
-use super::parts::{Tone, tile};
+use super::parts::{Tone, sign, tile};
 use super::timeline::{Embedded, Exists};
 use super::{faults, seeds, violations};
 use crate::extremes::Extremes;
-use crate::format::{count, duration, list, percent, plural, rate};
+use crate::format::{capital, count, duration, list, percent, plural, rate};
 use crate::model::SimulationReport;
 use crate::totals::Campaign;
 use crate::verdict::Half;
@@ -29,11 +29,29 @@ pub(super) fn section(
                 @if simulation.ran() < simulation.seeds_requested {
                     " " (count(simulation.seeds_requested)) " seeds were requested."
                 }
+                @if let Some(ages) = simulation.ages_text() { " " (capital(&ages)) "." }
             }
             (figures(simulation, &campaign))
+            (remarks(simulation))
             (violations::panel(simulation, embedded, exists))
             (seeds::panel(simulation, &campaign))
             (faults::panel(&campaign, &Extremes::of(simulation)))
+        }
+    }
+}
+
+fn remarks(simulation: &SimulationReport) -> Markup {
+    let remarks = simulation.remarks();
+    html! {
+        @if !remarks.is_empty() {
+            div.panel id="notes" {
+                h3 { "Notes" }
+                ul.notes {
+                    @for remark in &remarks {
+                        li { (sign(if remark.is_warning { Tone::Warn } else { Tone::Quiet })) span { (remark.text) } }
+                    }
+                }
+            }
         }
     }
 }
@@ -53,6 +71,10 @@ fn figures(simulation: &SimulationReport, campaign: &Campaign) -> Markup {
             (tile("Seeds passed", &count(held), &format!("of {}", count(ran)), tone(held as usize, Tone::Good)))
             (tile("Failed", &count(campaign.violated.len() as u64), &named(&campaign.violated),
                 tone(campaign.violated.len(), Tone::Bad)))
+            @if campaign.known > 0 {
+                (tile("Set aside", &count(campaign.known), &format!("{} cut short", count(campaign.cut_short)),
+                    Tone::Quiet))
+            }
             @if !campaign.harness_faults.is_empty() {
                 (tile("Without result", &count(campaign.harness_faults.len() as u64),
                     &named(&campaign.harness_faults), Tone::Warn))

@@ -6,6 +6,7 @@ use super::timeline::{self, Embedded, Exists};
 use super::window;
 use crate::causes::{Cause, causes};
 use crate::format::{capital, instant, list, plural};
+use crate::known::PASTE;
 use crate::model::{SeedResult, SeedVerdict, SimulationReport, ViolationReport};
 use maud::{Markup, html};
 use std::collections::BTreeSet;
@@ -83,6 +84,7 @@ fn card(cause: &Cause<'_>, embedded: Option<Embedded<'_>>, exists: Exists<'_>) -
                 }
             }
             @if seed.violations.is_empty() && seed.harness_fault.is_none() { p { "No reason was given." } }
+            @if let Some(text) = cause.needs_text() { p.remark { (text) } }
             @if let Some(embedded) = embedded { (embedded.frame()) }
             (timeline::faults(seed))
             @if let Some(case) = &seed.smallest {
@@ -90,6 +92,7 @@ fn card(cause: &Cause<'_>, embedded: Option<Embedded<'_>>, exists: Exists<'_>) -
                 (command("Explain the failure", &case.explain))
             }
             (command("Replay", &seed.replay))
+            @if let Some(entry) = cause.entry() { (command(PASTE, &entry)) }
             @if !seed.artifacts.is_empty() {
                 p.label { "Saved files" }
                 ul.files { @for path in &seed.artifacts { li { (artifact(path, timeline)) } } }

@@ -45,6 +45,11 @@ pub(super) fn load_suite(
         case.set_classname("load.consistency");
         suite.add_test_case(case);
     }
+    if let Some(text) = load.judged.set_aside_text() {
+        let mut case = TestCase::new("known findings", super::skipped(&text));
+        case.set_classname("load.judge");
+        suite.add_test_case(case);
+    }
     for judge in load.judged.names() {
         let status = match load.judged.found_by(judge).as_slice() {
             [] => TestCaseStatus::success(),

@@ -7,11 +7,14 @@
 
 mod load;
 
+use crate::causes::causes;
 use crate::format::instant;
+use crate::known::PASTE;
+use crate::marks::Topic;
 use crate::model::{Report, SeedResult, SeedVerdict, SimulationReport, StepBreakdown};
 use crate::verdict::{Half, HalfVerdict, Verdict};
 use quick_junit::{NonSuccessKind, Property, Report as Document, TestCase, TestCaseStatus, TestSuite};
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 use thiserror::Error;
 
@@ -65,8 +68,24 @@ fn number_repeated_names(suite: &mut TestSuite) {
 fn simulation_suite(report: &Report, simulation: &SimulationReport, half: &Half) -> TestSuite {
     let mut suite = suite("simulation", report, simulation.elapsed_seconds);
     suite.add_property(Property::new("scenario", simulation.scenario.as_str()));
+    let causes = causes(simulation);
+    // By address: in a guided campaign, runs may share their seed.
+    let mut of_cause = HashMap::new();
+    for cause in &causes {
+        let entry = cause.entry().map(|entry| format!("{PASTE}:\n{entry}"));
+        let own = Vec::from_iter(cause.needs_text().map(str::to_owned).into_iter().chain(entry));
+        of_cause.insert(std::ptr::from_ref(cause.shown), own);
+        let same = vec![format!("It fails the same way as seed {}.", cause.shown.seed)];
+        of_cause.extend(cause.others.iter().map(|seed| (std::ptr::from_ref(*seed), same.clone())));
+    }
     for seed in &simulation.seeds {
-        suite.add_test_case(seed_case(&simulation.scenario, seed));
+        let cause = of_cause.remove(&std::ptr::from_ref(seed)).unwrap_or_default();
+        suite.add_test_case(seed_case(&simulation.scenario, seed, cause));
+    }
+    let remarks = simulation.remarks().into_iter().map(|remark| remark.text);
+    let remarks = Vec::from_iter(simulation.ages_text().into_iter().chain(remarks));
+    if !remarks.is_empty() {
+        suite.set_system_out(remarks.join("\n"));
     }
     if simulation.seeds.is_empty() && half.verdict == HalfVerdict::HarnessFault {
         suite.add_test_case(TestCase::new("seeds ran", error(&half.sentence, "HarnessFault")));
@@ -77,27 +96,35 @@ fn simulation_suite(report: &Report, simulation: &SimulationReport, half: &Half)
     if half.verdict == HalfVerdict::Vacuous {
         let has_gaps = simulation.expected.gaps().next().is_some();
         let is_cut_short = report.interrupted || simulation.ran() < simulation.seeds_requested;
-        let name = if has_gaps || is_cut_short { "the campaign is conclusive" } else { "every fault bit" };
+        let is_all_known = simulation.held_with(Topic::CutShort) == simulation.ran();
+        let name = if has_gaps || is_cut_short || is_all_known {
+            "the campaign is conclusive"
+        } else {
+            "every fault bit"
+        };
         suite.add_test_case(TestCase::new(name, error(&half.sentence, "Vacuous")));
     }
     suite
 }
 
-fn seed_case(scenario: &str, seed: &SeedResult) -> TestCase {
+fn seed_case(scenario: &str, seed: &SeedResult, of_cause: Vec<String>) -> TestCase {
     let status = match seed.verdict {
+        SeedVerdict::Held if seed.is_set_aside() => {
+            skipped(&format!("set aside as known: {}", seed.set_aside().join("; ")))
+        }
         SeedVerdict::Held => TestCaseStatus::success(),
         SeedVerdict::Violated => {
             let first = seed.violations.first();
             let message = first.map_or("failed", |violation| violation.evidence.as_str());
             let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
             status.set_type(first.map_or("violated", |violation| violation.judge.as_str()));
-            status.set_message(message).set_description(failure_text(seed));
+            status.set_message(message).set_description(failure_text(seed, of_cause));
             status
         }
         SeedVerdict::HarnessFault => {
             let reason = seed.harness_fault.as_deref().unwrap_or("no reason given");
             let mut status = error(reason, "HarnessFault");
-            status.set_description(failure_text(seed));
+            status.set_description(failure_text(seed, of_cause));
             status
         }
     };
@@ -108,8 +135,8 @@ fn seed_case(scenario: &str, seed: &SeedResult) -> TestCase {
     case
 }
 
-/// Evidence of every violation, the files, and the way back.
-fn failure_text(seed: &SeedResult) -> String {
+/// Evidence of every violation, the files, what is known of the cause, and the way back.
+fn failure_text(seed: &SeedResult, of_cause: Vec<String>) -> String {
     let mut lines = Vec::new();
     for violation in &seed.violations {
         let at = violation.at_seconds.map(|at| format!(" at {}", instant(at))).unwrap_or_default();
@@ -118,6 +145,7 @@ fn failure_text(seed: &SeedResult) -> String {
     lines.extend(seed.harness_fault.iter().map(|reason| format!("harness fault: {reason}")));
     lines.extend(seed.artifacts.iter().map(|path| format!("saved: {path}")));
     lines.extend(seed.smallest.iter().map(|case| format!("{}: {}", case.text(), case.replay)));
+    lines.extend(of_cause);
     lines.push(format!("replay: {}", seed.replay));
     lines.join("\n")
 }

@@ -12,6 +12,7 @@ use crate::changes::{changes, clean_seeds, is_comparable};
 use crate::extremes::Extremes;
 use crate::findings::MOST_LETTERS;
 use crate::format::{capital, clip, count, duration, instant, list, plural, rate};
+use crate::known::PASTE;
 use crate::model::{Report, SeedResult, SimulationReport, StepBreakdown, ViolationReport};
 use crate::totals::{Campaign, highest_carried, is_closed_loop};
 use crate::verdict::{HalfVerdict, Verdict};
@@ -64,6 +65,12 @@ fn verdicts(report: &Report, before: Option<&Report>) -> String {
         report.simulation.as_ref().filter(|_| verdict.simulation.verdict == HalfVerdict::Held)
     {
         out += &proven(simulation);
+    }
+    if let Some(simulation) = &report.simulation {
+        let remarks = simulation.remarks().into_iter().map(|remark| remark.text);
+        out.extend(
+            simulation.ages_text().into_iter().chain(remarks).map(|text| format!("- {}\n", cell(&text))),
+        );
     }
     let comparable = before.filter(|before| is_comparable(report, before));
     out += &figures(report, comparable);
@@ -220,7 +227,9 @@ fn failing_seeds(simulation: &SimulationReport) -> String {
             out += &format!("\n<details>\n<summary>{more}</summary>\n");
         }
         out += &failing_seed(cause.shown);
+        out.extend(cause.needs_text().map(|text| format!("\n{text}\n")));
         out += &cause.others_text(100).map_or_else(String::new, |text| format!("\n{text}.\n"));
+        out.extend(cause.entry().map(|entry| format!("\n{PASTE}:\n\n{}", fenced("toml", &entry))));
     }
     let rest: Vec<u64> = causes.iter().skip(MOST_SEEDS).flat_map(Cause::seeds).collect();
     if !rest.is_empty() {

@@ -11,7 +11,7 @@ const MOST_PER_JUDGE: usize = 5;
 pub struct Judged {
     /// Answered operations in the history that they saw.
     pub operations: u64,
-    /// Judges that saw it.
+    /// Judges that saw it; and a [mark](crate::marks) for what was set aside.
     pub judges: Vec<String>,
     /// The first violations of each law.
     pub violations: Vec<ViolationReport>,
@@ -36,7 +36,12 @@ impl Judged {
     /// Judges that have a verdict.
     pub(crate) fn names(&self) -> std::collections::BTreeSet<&str> {
         let objecting = self.violations.iter().map(|found| &found.judge);
-        self.judges.iter().chain(objecting).map(String::as_str).collect()
+        self.judges
+            .iter()
+            .filter(|judge| !crate::marks::is_mark(judge))
+            .chain(objecting)
+            .map(String::as_str)
+            .collect()
     }
 
     /// The evidence of one judge.

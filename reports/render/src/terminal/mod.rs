@@ -7,6 +7,7 @@
 
 use crate::causes::{Cause, causes};
 use crate::format::{clip, count, duration, instant, list, plural, rate};
+use crate::known::{PASTE, Remark};
 use crate::model::{Report, SeedResult, SeedVerdict, SimulationReport, StepBreakdown};
 use crate::totals::Campaign;
 use crate::verdict::{Half, HalfVerdict, Verdict};
@@ -24,6 +25,8 @@ pub const DUE: &str = "Latency counts from the moment a request was due.";
 const WIDTH: usize = 100;
 /// Causes of failures that are spelled out.
 const MOST_CAUSES: usize = 3;
+/// With those that get a line each.
+const MOST_NAMED_CAUSES: usize = 10;
 /// Lines of evidence for one of them.
 const MOST_EVIDENCE: usize = 3;
 /// Lines of the diagnosis of a run that did not end.
@@ -113,6 +116,7 @@ fn simulation_lines(simulation: &SimulationReport, paint: Paint) -> Vec<String> 
     lines.extend(time_line(&campaign, simulation));
     lines.extend(operation_line(&campaign));
     lines.push(fault_line(&campaign));
+    lines.extend(simulation.ages_text().map(|text| format!("  {text}")));
     lines.extend(memory_line(simulation));
     lines.extend(state_line(&campaign));
     let toothless = campaign.toothless();
@@ -129,15 +133,32 @@ fn simulation_lines(simulation: &SimulationReport, paint: Paint) -> Vec<String> 
         let text = format!("never reached: {}", plain(&list(&unreached, 6)));
         lines.push(format!("  {}", paint.colour(Colour::Yellow, &clip(&text, WIDTH - 2))));
     }
+    lines.extend(simulation.remarks().iter().flat_map(|remark| remark_lines(remark, paint)));
     let causes = causes(simulation);
     for cause in causes.iter().take(MOST_CAUSES) {
         lines.extend(one_cause(cause, paint));
     }
-    let rest: Vec<u64> = causes.iter().skip(MOST_CAUSES).flat_map(Cause::seeds).collect();
+    let mut rest = Vec::new();
+    for (number, cause) in causes.iter().enumerate().skip(MOST_CAUSES) {
+        if cause.shown.law.is_empty() || number >= MOST_NAMED_CAUSES {
+            rest.extend(cause.seeds());
+        } else {
+            let text = format!("  another cause, in seed {}: {}", list(&cause.seeds(), 2), cause.shown.law);
+            lines.push(clip(&plain(&text), WIDTH));
+        }
+    }
     if !rest.is_empty() {
         lines.push(clip(&format!("  more failures: seeds {}", list(&rest, 8)), WIDTH));
     }
     lines
+}
+
+fn remark_lines(Remark { text, is_warning }: &Remark, paint: Paint) -> Vec<String> {
+    let line = |(index, line): (usize, String)| {
+        let line = if *is_warning { paint.colour(Colour::Yellow, &line) } else { line };
+        format!("{}{line}", if index == 0 { "  " } else { "    " })
+    };
+    wrap(text, WIDTH - 4, 6).into_iter().enumerate().map(line).collect()
 }
 
 /// Simulated time and what happened in it, as far as it was measured.
@@ -207,10 +228,15 @@ fn one_cause(cause: &Cause<'_>, paint: Paint) -> Vec<String> {
     if let Some(case) = &cause.shown.smallest {
         lines.push(clip(&format!("    {}", plain(&case.text())), WIDTH));
     }
+    lines.extend(cause.needs_text().map(|text| format!("    {text}")));
     let commands = cause.shown.smallest.iter().map(|case| &case.replay).chain([&cause.shown.replay]);
     let commands = commands.filter(|command| !command.is_empty());
     lines.extend(commands.map(|command| format!("    {}", paint.bold(command))));
     lines.extend(cause.others_text(8).map(|text| clip(&format!("    {text}"), WIDTH)));
+    if let Some(entry) = cause.entry() {
+        lines.push(format!("    {}", paint.dim(&format!("{PASTE}:"))));
+        lines.extend(entry.lines().map(|line| format!("      {}", plain(line)).trim_end().to_owned()));
+    }
     lines
 }
 

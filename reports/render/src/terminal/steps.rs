@@ -146,7 +146,9 @@ fn judge_lines(load: &LoadReport, paint: Paint) -> Vec<String> {
                 .extend(super::wrap(&plain(evidence), WIDTH - 4, 4).iter().map(|line| format!("    {line}")));
         }
     }
-    if lines.is_empty() && !judged.judges.is_empty() {
+    if let Some(text) = judged.set_aside_text() {
+        lines.extend(super::wrap(&text, WIDTH - 2, 6).iter().map(|line| format!("  {line}")));
+    } else if lines.is_empty() && !judged.judges.is_empty() {
         let held = paint.colour(Colour::Green, "PASS:");
         let (checkers, operations) =
             (plural(judged.judges.len() as u64, "checker"), count(judged.operations));

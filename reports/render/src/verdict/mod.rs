@@ -137,6 +137,9 @@ pub fn correctness(load: &LoadReport) -> Option<Half> {
     if is_broken || !load.judged.violations.is_empty() || load.unchecked.is_some() {
         return Some(judge_load(load, false));
     }
+    if let Some(text) = load.judged.set_aside_text() {
+        return Some(half(HalfVerdict::Held, format!("{text} Nothing else was found.")));
+    }
     let mut parts = Vec::new();
     if let Some(found) = &load.consistency {
         parts.push(format!("every acknowledged write is stored ({})", count(found.acknowledged)));
@@ -161,6 +164,9 @@ pub(crate) fn writes(load: &LoadReport) -> Half {
         (Some(found), ..) => {
             let all = count(found.acknowledged);
             (HalfVerdict::Held, format!("No acknowledged write was lost: all {all} are stored."))
+        }
+        _ if load.judged.set_aside_text().is_some() => {
+            (HalfVerdict::NotRun, load.judged.set_aside_text().unwrap_or_default())
         }
         _ if load.judged.judges.is_empty() => {
             (HalfVerdict::NotRun, "Whether acknowledged writes survived was not checked.".to_owned())
@@ -199,6 +205,9 @@ fn judge_simulation(simulation: &SimulationReport, interrupted: bool, was_stoppe
         (true, _) => format!("all {} seeds passed", count(ran)),
         (false, _) => format!("{} of {} seeds passed", count(held), count(ran)),
     });
+    if campaign.known > 0 {
+        parts.push(format!("{} set aside as known", count(campaign.known)));
+    }
     if !campaign.violated.is_empty() {
         let number = count(campaign.violated.len() as u64);
         parts.push(format!("{number} failed ({})", list(&campaign.violated, 5)));
@@ -222,6 +231,9 @@ fn judge_simulation(simulation: &SimulationReport, interrupted: bool, was_stoppe
     } else if was_stopped || ran < simulation.seeds_requested {
         parts.push("a campaign that ends early is no pass".to_owned());
         HalfVerdict::Vacuous
+    } else if campaign.cut_short == ran && simulation.shard.is_none() {
+        parts.push("known findings cut every run short, so none was checked to its end".to_owned());
+        HalfVerdict::Vacuous
     } else if !campaign.missing.is_fine() {
         parts.push(campaign.missing.counted().text(8));
         HalfVerdict::Vacuous
@@ -232,6 +244,12 @@ fn judge_simulation(simulation: &SimulationReport, interrupted: bool, was_stoppe
 }
 
 fn judge_load(load: &LoadReport, interrupted: bool) -> Half {
+    let mut half = judge_what_is_not_known(load, interrupted);
+    half.sentence.extend(load.judged.set_aside_text().map(|text| format!(" {text}")));
+    half
+}
+
+fn judge_what_is_not_known(load: &LoadReport, interrupted: bool) -> Half {
     let lead = match (interrupted, load.aborted) {
         (true, _) => "Interrupted. ",
         (false, true) => "Aborted on an SLO breach. ",

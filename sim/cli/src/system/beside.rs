@@ -31,7 +31,8 @@ pub(crate) fn simulate(
         bail!("the simulation of this case has no verdict: {fault}");
     }
     // A run that did not pass may have ended before every checker looked.
-    let judges = if result.verdict == SeedVerdict::Held { checkers } else { Vec::new() };
+    let judges =
+        if result.verdict == SeedVerdict::Held && !result.is_set_aside() { checkers } else { Vec::new() };
     let faults = in_order(result.timeline.as_ref().map(simulated_impacts).unwrap_or_default(), planned);
     Ok(Simulated {
         title,

@@ -1,6 +1,6 @@
 //! `explain`.
 
-use super::shrink::read_case;
+use super::shrink::{read_case, set_aside};
 use crate::job::endless_bar;
 use anyhow::Context;
 use clap::Args;
@@ -36,8 +36,11 @@ impl ExplainCase {
     pub(super) fn run(self, program: &Program) -> anyhow::Result<u8> {
         let (given, options) = read_case(program, &self.case)?;
         let bar = endless_bar("runs");
-        let passes =
-            || format!("{} does not fail, or not in time: there is nothing to explain", self.case.display());
+        let passes = || {
+            let why = set_aside(&options, &given);
+            let why = why.as_deref().unwrap_or("does not fail, or not in time: there is nothing to explain");
+            format!("{} {why}", self.case.display())
+        };
         let page = self.timeline.unwrap_or_else(|| self.case.with_file_name("explained.html"));
         let (mut plan, mut case, mut left) = (given.clone(), self.case.clone(), self.lasts);
         if !self.no_shrink {

@@ -129,7 +129,8 @@ fn account_for(comparison: Comparison, outcome: &mut Outcome) {
         Comparison::Other { recorded, reasons } => {
             eprintln!("warning: this is not the recorded run, which was {recorded}. What differs:");
             reasons.iter().for_each(|reason| eprintln!("  {reason}"));
-            if recorded.starts_with("FAIL") && outcome.result.verdict == SeedVerdict::Held {
+            let has_passed = outcome.result.verdict == SeedVerdict::Held && !outcome.result.is_set_aside();
+            if recorded.starts_with("FAIL") && has_passed {
                 eprintln!("If none of that is a fix, `renew` searches for the failure again.");
             }
         }
@@ -218,6 +219,7 @@ impl Replay {
 /// Prints the outcome of a run, and returns its exit code.
 pub fn print_outcome(Outcome { result, remarks, .. }: &Outcome) -> u8 {
     let (word, code) = match result.verdict {
+        SeedVerdict::Held if result.is_set_aside() => ("SET ASIDE: all of its findings are known", 0),
         SeedVerdict::Held => ("PASS", 0),
         SeedVerdict::Violated => ("FAIL", 1),
         SeedVerdict::HarnessFault if result.is_undecided() => ("INCONCLUSIVE", 2),

@@ -13,6 +13,10 @@ impl<H: Host> Clients<'_, H> {
         let mut progress = Progress::new(driver.recovery());
         for round in 0.. {
             let first = self.read_once(serving).await?;
+            // What the others lack may be on the machine that is down.
+            if driver.servers_down().0 > 0 {
+                return Ok(());
+            }
             let step = driver.host.with_history(|history| {
                 match driver.review(self.load, history).may_be_lagging() {
                     true => progress.after(&history[first..], began.elapsed()),
@@ -90,7 +94,7 @@ impl<H: Host> Clients<'_, H> {
     /// `None` if as many machines answer as did before the faults, but for those that are damaged.
     fn shortfall(&self, answers: &Answers, serving: &Serving) -> Option<String> {
         let (driver, machines) = (self.driver, &self.driver.system.machines);
-        let damaged = self.load.targets.iter().filter(|index| driver.host.is_damaged(**index));
+        let damaged = self.load.targets.iter().filter(|index| driver.may_refuse(**index));
         let damaged = Vec::from_iter(damaged.map(|index| &machines[*index].name));
         let served = answers.values().filter(|answer| answer.is_ok()).count();
         if served >= serving.len().saturating_sub(damaged.len()).max(1) {

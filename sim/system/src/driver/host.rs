@@ -1,6 +1,6 @@
 //! What the driver asks of the machines, whether they are simulated or real. Nothing here decides a verdict.
 
-use super::{Halt, Notes};
+use super::{FaultRecord, Halt, Notes};
 use crate::system::{Invariant, Process, System};
 use parking_lot::MutexGuard;
 use seedstorm_workloads::Run;
@@ -11,7 +11,7 @@ use std::time::Duration;
 
 /// Machines go by their index in the system. A host passes what they print to [`Notes::hear`], and the end of a program
 /// to [`super::Driver::after_exit`].
-pub(crate) trait Host {
+pub(crate) trait Host: FaultRecord {
     /// Whether it repeats a run without its faults if [`Notes::needs_control`] asks for that.
     const CAN_RUN_CONTROL: bool;
 

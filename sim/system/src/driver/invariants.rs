@@ -21,7 +21,7 @@ impl<H: Host> Driver<'_, H> {
     /// False if it cannot tell.
     async fn check_invariant(&self, invariant: &Invariant) -> Result<bool, Halt> {
         let Invariant { name, machine, .. } = invariant;
-        if machine.is_some_and(|index| self.host.is_damaged(index)) {
+        if machine.is_some_and(|index| self.may_refuse(index)) {
             return Ok(true);
         }
         let is_under_faults = self.phase() == Phase::Faults;
@@ -39,10 +39,15 @@ impl<H: Host> Driver<'_, H> {
             // What a shell exits with if it cannot run a program.
             Some(126 | 127) => Err(Halt::Inconclusive(evidence)),
             _ => {
-                if is_under_faults && self.host.has_had_faults() {
+                if self.is_any_down() {
+                    evidence += "\nA machine is down because of a known finding.";
+                }
+                if is_under_faults && self.host.has_had_faults() || self.is_any_down() {
                     evidence += "\nIf it only could not reach the system, let it exit with 75.";
                 }
-                Err(self.violation(&invariant.checker(), evidence))
+                self.unless_known(self.violation_on(*machine, &invariant.checker(), evidence))?;
+                self.notes().has_checked = true;
+                Ok(true)
             }
         }
     }

@@ -75,13 +75,25 @@ impl<H: Host> Driver<'_, H> {
             0 => self.violation("no-stop", format!("{name} ended by itself: {how}")),
             _ => self.violation("no-stop", format!("{name} was restarted, and then ended by itself: {how}")),
         };
+        let Err(halt) = self.unless_known(self.blame(index, halt, end.has_crashed)) else {
+            return self.after_known_exit(index);
+        };
         self.notes().halt(halt);
         Next::Leave
     }
 
     pub(super) async fn wait_until_all_are_ready(&self) -> Result<(), Halt> {
         let sound = (0..self.system.machines.len()).filter(|index| !self.host.is_damaged(*index));
-        try_join_all(sound.map(|index| self.wait_until_ready(index))).await.map(drop)
+        // One that is known to fail goes down only afterwards, so that it excuses none of those that fail with it.
+        let wait = async |index| match self.wait_until_ready(index).await {
+            Ok(()) => Ok(None),
+            Err(halt) => self.unless_known(halt).map(|()| Some(index)),
+        };
+        try_join_all(sound.map(wait)).await?.into_iter().flatten().for_each(|index| self.take_down(index));
+        match self.servers_down() {
+            (down, all) if down == all => Err(Halt::Inconclusive("no machine is left to serve".into())),
+            _ => Ok(()),
+        }
     }
 
     async fn wait_until_ready(&self, index: usize) -> Result<(), Halt> {
@@ -90,6 +102,7 @@ impl<H: Host> Driver<'_, H> {
         let reason = loop {
             let is_finished = self.notes().finished.contains(&index);
             let answer = match &machine.ready {
+                _ if self.is_down(index) => return Ok(()),
                 // A job that has finished has no way to say so again.
                 probe if is_finished && (was_up || probe.is_none()) => return Ok(()),
                 Some(probe) => self.ask(index, probe).await,
@@ -101,16 +114,18 @@ impl<H: Host> Driver<'_, H> {
             };
             match answer {
                 Ok(_) => return Ok(()),
+                Err(_) if self.is_down(index) => return Ok(()),
                 Err(reason) if !backoff.again().await => break format!("{reason}{}", self.last_lines(name)),
                 Err(_) => {}
             }
         };
-        Err(match was_up {
+        let halt = match was_up {
             false => self
                 .suspect("starts-again", format!("{name} did not become ready within {limit:?}: {reason}")),
             true => {
                 self.violation("starts-again", format!("{name} is not ready again after {limit:?}: {reason}"))
             }
-        })
+        };
+        Err(self.blame(index, halt, false))
     }
 }

@@ -9,12 +9,15 @@
 //! | `clients`, `own_client` | the workload, until the system has recovered |
 //! | `final_reads`, `progress` | reading every machine, for as long as one is catching up |
 //! | `review`, `invariants` | from a history to findings; the user's own checks |
+//! | `aside`, `last_words` | known findings, and going on after one; why a program says it has ended |
 //! | `patience`, `quotes` | waiting, and trying again; output in messages |
 
+mod aside;
 mod clients;
 mod final_reads;
 mod host;
 mod invariants;
+mod last_words;
 mod leaders;
 mod machines;
 mod notes;
@@ -27,6 +30,9 @@ mod quotes;
 mod review;
 
 use crate::system::System;
+pub(crate) use aside::FaultRecord;
+#[cfg(feature = "sim")]
+pub(crate) use aside::Scene;
 pub(crate) use host::{ClientCall, ClientEnd, Host, Output, TestCommands};
 pub(crate) use machines::{Next, ProgramEnd};
 pub(crate) use notes::{Halt, Notes, Phase};
@@ -66,14 +72,22 @@ impl<'a, H: Host> Driver<'a, H> {
     }
 
     pub(crate) fn violation(&self, checker: &str, evidence: String) -> Halt {
+        self.violation_on(None, checker, evidence)
+    }
+
+    fn violation_on(&self, machine: Option<usize>, checker: &str, evidence: String) -> Halt {
         let at_ns = self.host.now_ns().saturating_sub(self.host.origin_ns());
-        Halt::Violation(Found { checker: checker.to_owned(), at_ns, evidence, window: Vec::new() })
+        let found = Found { checker: checker.to_owned(), at_ns, evidence, ..Found::default() };
+        Halt::Violation(self.weigh(found, machine))
     }
 
     /// Something has failed that was never seen to work, so the mistake may be the file's. It is a violation only if
     /// the same run works without faults.
     pub(crate) fn suspect(&self, checker: &str, evidence: String) -> Halt {
-        if !self.host.has_had_faults() {
+        if checker != "no-stop" && self.is_any_down() {
+            // It will be excused, and needs no control.
+            return self.violation(checker, evidence);
+        } else if !self.host.has_had_faults() {
             return Halt::Inconclusive(format!("without any fault, {evidence}"));
         } else if !H::CAN_RUN_CONTROL {
             return Halt::Inconclusive(evidence);

@@ -1,5 +1,6 @@
 //! What the parts of one run share. Listeners write here too, and must not keep a simulated world alive.
 
+use super::aside::Aside;
 use super::leaders::Leaders;
 use super::quotes::quoted;
 use super::review::{Found, Review};
@@ -8,6 +9,15 @@ use seedstorm_workloads::journal::Entry;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 const LAST_LINES: usize = 12;
+/// Lines that are kept of a machine: a stack trace may stand between its reason for ending and its end.
+const KEPT_LINES: usize = 200;
+
+struct Line {
+    text: String,
+    at_ns: u64,
+    /// The deaths of its machine until then; `None` if the program has been started again since.
+    deaths: Option<u32>,
+}
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Phase {
@@ -48,7 +58,12 @@ pub(crate) struct Notes {
     pub(super) daemons: BTreeMap<usize, u32>,
     /// Jobs that have run to their end.
     pub(super) finished: BTreeSet<usize>,
-    logs: BTreeMap<String, VecDeque<String>>,
+    logs: BTreeMap<String, VecDeque<Line>>,
+
+    pub(crate) aside: Aside,
+    /// By the evidence of a violation, the entry that would set it aside, and whether that names only checkers of the
+    /// history.
+    pub(crate) offers: BTreeMap<String, (String, bool)>,
 
     /// Starts of the user's own clients, and how many of those clients will start again.
     pub(super) client_runs: u64,
@@ -71,8 +86,9 @@ impl Notes {
     /// A line, with its secrets hidden, that a machine has printed after so many deaths.
     pub(crate) fn hear(&mut self, system: &System, machine: &str, line: &str, deaths: u32, now_ns: u64) {
         let last = self.logs.entry(machine.to_owned()).or_default();
-        last.push_back(line.to_owned());
-        last.drain(..last.len().saturating_sub(LAST_LINES));
+        last.push_back(Line { text: format!("{line:.2000}"), at_ns: now_ns, deaths: Some(deaths) });
+        last.drain(..last.len().saturating_sub(KEPT_LINES));
+        self.aside.hear(system, machine, line, deaths);
         let Some(index) = system.machines.iter().position(|it| it.name == machine) else { return };
         let answers = |probe: &Option<Probe>| match probe.as_ref().map(|probe| &probe.question) {
             // A password is masked only where it is a whole word, which it need not be in the line.
@@ -96,10 +112,24 @@ impl Notes {
             .lines(self.is_complete)
     }
 
+    /// What a machine has printed after so many deaths, and when; the newest line first.
+    pub(super) fn lines_of_life(&self, machine: &str, deaths: u32) -> impl Iterator<Item = (&str, u64)> {
+        let lines = self.logs.get(machine).into_iter().flatten().rev();
+        lines.take_while(move |line| line.deaths == Some(deaths)).map(|line| (&*line.text, line.at_ns))
+    }
+
+    /// What a machine has printed so far is not of its next start.
+    pub(super) fn end_life(&mut self, machine: &str) {
+        self.logs.get_mut(machine).into_iter().flatten().for_each(|line| line.deaths = None);
+    }
+
     /// The last lines that a machine has printed, to follow a sentence.
     pub(crate) fn last_lines(&self, machine: &str) -> String {
         match self.logs.get(machine) {
-            Some(lines) => format!("\nThe last lines of {machine}:{}", quoted(lines)),
+            Some(lines) => {
+                let last = lines.iter().skip(lines.len().saturating_sub(LAST_LINES));
+                format!("\nThe last lines of {machine}:{}", quoted(last.map(|line| &line.text)))
+            }
             None => format!("\n{machine} has printed nothing."),
         }
     }

@@ -126,9 +126,9 @@ impl<H: Host> Clients<'_, H> {
 
     /// An operation of the final call that has failed, and was the last on its machine. A damaged one may refuse.
     fn left_unread<'h>(&self, operations: &'h [Entry]) -> Option<&'h Entry> {
-        let (machines, host) = (&self.driver.system.machines, self.driver.host);
+        let (machines, driver) = (&self.driver.system.machines, self.driver);
         let is_damaged = |name: &String| {
-            machines.iter().position(|it| it.name == *name).is_some_and(|index| host.is_damaged(index))
+            machines.iter().position(|it| it.name == *name).is_some_and(|index| driver.may_refuse(index))
         };
         let last = BTreeMap::from_iter(operations.iter().map(|it| (&it.call.node, it)));
         last.into_values().find(|it| !is_ok(it) && !it.call.node.as_ref().is_some_and(is_damaged))

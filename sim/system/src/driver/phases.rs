@@ -7,6 +7,7 @@ use super::{Driver, Halt, Host, Phase, TestCommands};
 use crate::system::Load;
 use futures::future::{OptionFuture, try_join, try_join3};
 use seedstorm_workloads::journal::Entry;
+use std::collections::BTreeSet;
 
 /// The verdict of a run, with its secrets hidden. It is a pass if it has neither violations nor `inconclusive`.
 #[derive(Default)]
@@ -38,7 +39,7 @@ impl<H: Host> Driver<'_, H> {
             ended = self.go_through_the_phases() => ended,
         };
         // What a phase has met after a halt is its consequence.
-        let last = ended.err().filter(|_| !is_halted());
+        let last = ended.err().filter(|_| !is_halted()).and_then(|halt| self.unless_excused(halt));
         self.conclude(last)
     }
 
@@ -62,7 +63,12 @@ impl<H: Host> Driver<'_, H> {
             self.notes().phase = Phase::Recovery;
             self.wait_until_all_are_ready().await
         };
-        let drive = async { OptionFuture::from(tests.as_ref().map(TestCommands::drive)).await.transpose() };
+        let drive = async {
+            let Some(Err(halt)) = OptionFuture::from(tests.as_ref().map(TestCommands::drive)).await else {
+                return Ok(());
+            };
+            self.unless_known(halt).map(|()| self.cut_short("the test commands ended with the known one"))
+        };
         let ordeal = try_join3(faults, self.watch_invariants(), drive);
         match &clients {
             Some(clients) => {
@@ -79,7 +85,17 @@ impl<H: Host> Driver<'_, H> {
             None => drop(ordeal.await?),
         }
 
-        OptionFuture::from(tests.as_ref().map(TestCommands::conclude)).await.transpose()?;
+        if self.servers_down().0 > 0 {
+            self.cut_short("a machine that should serve stayed down, so lost writes were not looked for");
+        }
+        // The last test command counts on all machines, and on drivers that have come to their end.
+        if let Some(tests) = &tests {
+            if self.is_any_down() {
+                self.cut_short("a machine stayed down");
+            } else if self.notes().aside.cut_short.is_none() {
+                tests.conclude().await.or_else(|halt| self.unless_known(halt))?;
+            }
+        }
         self.check_invariants_finally().await?;
         if clients.is_none() && !self.notes().has_checked {
             let reason = "the machines ran, but no operation succeeded: add a [workload] or an [[invariant]]";
@@ -120,11 +136,17 @@ impl<H: Host> Driver<'_, H> {
         let load = self.system.load.as_ref().filter(|_| has_served && conclusion.inconclusive.is_none());
         let check = |load| self.host.with_history(|history| self.review(load, history).findings(is_complete));
         let (found, undecided) = load.map(check).unwrap_or_default();
+        let weighed = Vec::from_iter(found.into_iter().map(|found| self.weigh(found, None)));
+        let mut found = Vec::from_iter(weighed.into_iter().filter_map(|it| self.notes().aside.sift(it)));
+        // One bug often shows as several kinds of anomalies.
+        let entries = BTreeSet::from_iter(found.iter().map(|found| &*found.entry));
+        let of_history = Vec::from_iter(entries).join("\n\n");
+        found.iter_mut().for_each(|found| found.entry.clone_from(&of_history));
         conclusion.violations.extend(found);
         last.into_iter().for_each(|halt| conclusion.take(halt));
         if conclusion.has_failed_closed {
             self.notes().remarks.insert("the damaged machine refuses to serve".to_owned());
-        } else {
+        } else if self.notes().aside.cut_short.is_none() {
             conclusion.inconclusive = conclusion.inconclusive.or(undecided);
         }
 
@@ -133,6 +155,8 @@ impl<H: Host> Driver<'_, H> {
             window.iter_mut().map(|operation| &mut operation.text).chain([evidence])
         });
         texts.chain(inconclusive).for_each(|text| *text = self.system.secrets.hide(text));
+        let offer = |it: &Found| (it.evidence.clone(), (it.entry.clone(), it.entry == of_history));
+        self.notes().offers.extend(conclusion.violations.iter().map(offer));
         conclusion
     }
 }

@@ -22,11 +22,16 @@ pub(crate) struct Review<'a> {
 }
 
 /// A violation, with the operations to draw.
+#[derive(Default)]
 pub(crate) struct Found {
     pub(crate) checker: String,
     pub(crate) at_ns: u64,
     pub(crate) evidence: String,
     pub(crate) window: Vec<WindowOperation>,
+    /// The indices of the `[[known]]` entries that set it aside.
+    pub(crate) known: Vec<usize>,
+    /// An entry that would, in TOML.
+    pub(crate) entry: String,
 }
 
 impl Review<'_> {
@@ -86,7 +91,7 @@ impl Review<'_> {
                 *moment = moment.saturating_sub(self.origin_ns);
             }
             let at_ns = at_ns.saturating_sub(self.origin_ns);
-            all.push(Found { checker: checker.to_owned(), at_ns, evidence, window });
+            all.push(Found { checker: checker.to_owned(), at_ns, evidence, window, ..Found::default() });
         };
         for evidence in &search.evidence {
             let window = evidence.core.iter().map(|it| drawn(&history[it.id as usize], None)).collect();

@@ -90,6 +90,7 @@ impl System {
             return Err(source.mistake(Mistake::at(name, cause).within("variables")));
         }
         let mut system = finish(base, &base_spec, variables)?;
+        system.add_known(&spec.known).map_err(|mistake| source.mistake(mistake))?;
         system.files.extend(path.canonicalize());
         Ok(system)
     }
@@ -99,11 +100,12 @@ fn shape(source: Source<'_>, variables: &mut Variables) -> Result<FileSpec, File
     let mut table = DeTable::parse(source.text).map_err(|error| source.malformed(&error))?;
     let mut keys = table.get_ref().keys().map(|key| &**key.get_ref());
     if table.get_ref().contains_key("extends")
-        && let Some(key) = keys.find(|key| !["extends", "variables"].contains(key))
+        && let Some(key) = keys.find(|key| !["extends", "variables", "known"].contains(key))
     {
-        return Err(
-            source.mistake(Mistake::at(key, "a file that `extends` another can only set [variables]"))
-        );
+        return Err(source.mistake(Mistake::at(
+            key,
+            "a file that `extends` another can only set [variables] and [[known]]",
+        )));
     }
     variables.apply(table.get_mut()).map_err(|mistake| source.mistake(mistake))?;
     FileSpec::deserialize(Deserializer::from(table)).map_err(|error| source.syntax(&error))

@@ -5,7 +5,9 @@ use super::cluster::{CLIENTS, Cluster, USUAL_USER};
 use super::faults::LEADER;
 use super::history::most_operations;
 use crate::driver::patience::until;
-use crate::driver::{ClientCall, ClientEnd, Conclusion, Driver, Halt, Host, Notes, Output, Phase};
+use crate::driver::{
+    ClientCall, ClientEnd, Conclusion, Driver, FaultRecord, Halt, Host, Notes, Output, Phase,
+};
 use crate::system::{Invariant, Load, Process, System};
 use futures::future::{join, join_all};
 use parking_lot::MutexGuard;
@@ -91,6 +93,15 @@ impl RealHost<'_> {
             }
         };
         join(join_all(self.faults.iter().map(inject)), guard_memory).await.0.into_iter().collect()
+    }
+}
+
+/// Whether a real fault has changed anything cannot be seen, so each one counts from the moment when it is due.
+impl FaultRecord for RealHost<'_> {
+    fn has_taken_effect(&self, kind: &str) -> bool {
+        let elapsed_ms = self.now_ns().saturating_sub(self.origin_ns()) / 1_000_000;
+        self.has_load_begun.get()
+            && self.faults.iter().any(|it| it.kind.name() == kind && it.at_ms <= elapsed_ms)
     }
 }
 

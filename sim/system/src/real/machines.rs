@@ -219,6 +219,7 @@ impl Cluster {
         state.exit = state.exit.filter(|_| state.is_daemon);
         if next == Next::Restart {
             let _ = node.host.signal_all(Some(Signal::SIGKILL));
+            self.notes.lock().aside.carry_over(&self.system.machines[index].name, node.log.deaths());
             node.log.count_death();
             state.restart_at = Some(Instant::now() + RESTART);
         }

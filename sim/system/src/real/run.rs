@@ -152,15 +152,32 @@ pub(super) fn run(
         }
         (None, Ok(Conclusion { violations, inconclusive, .. })) => {
             let reason = violations.into_iter().next().map(|found| found.evidence).or(inconclusive);
+            let reason =
+                reason.or_else(|| cluster.notes.lock().aside.remarks(&cluster.system).into_iter().next());
             return Err(LoadError::Nodes(format!("the load did not begin: {}", reason.unwrap_or_default())));
         }
     };
     cluster.notes.lock().remarks.iter().for_each(|remark| progress.note(remark));
+    about_known(cluster, &conclusion).iter().for_each(|remark| progress.note(remark));
     let final_reads_ns = conclusion.final_reads_ns.filter(|_| load.workload.kind == Kind::Set);
     results.load.consistency =
         final_reads_ns.and_then(|moment| stored_writes(&cluster.history.entries(), moment));
     complete(&mut results.load, &hooks, real, conclusion);
     Ok(results)
+}
+
+/// What was set aside, the entries that set nothing aside, and the entry for the failure.
+fn about_known(Cluster { notes, system, .. }: &Cluster, conclusion: &Conclusion) -> Vec<String> {
+    let aside = &notes.lock().aside;
+    let (mut remarks, used) = (aside.remarks(system), aside.entries(system));
+    let idle = system.known.iter().filter(|entry| used.iter().all(|it| it.name != entry.name));
+    remarks.extend(
+        idle.map(|entry| format!("this [[known]] entry matched nothing in this run: {}", entry.name)),
+    );
+    let offer =
+        |found: &Found| format!("to set this failure aside, add to the system file:\n{}", found.entry);
+    remarks.extend(conclusion.violations.first().map(offer));
+    remarks
 }
 
 fn save_history(real: &RealLoad, cluster: &Cluster) -> Result<(), RealError> {
@@ -187,7 +204,7 @@ fn complete(
             .during(cluster.history.origin_ns(), *end_ns, |index| system.machines[index].name.clone());
     seedstorm_load::time_elections(&mut report.faults, &report.detail.leaderships);
 
-    let violation = |Found { checker, at_ns, evidence, window }| ViolationReport {
+    let violation = |Found { checker, at_ns, evidence, window, .. }| ViolationReport {
         judge: checker,
         at_seconds: Some(at_ns as f64 / 1e9),
         evidence,
@@ -196,10 +213,18 @@ fn complete(
     };
     let violations: Vec<ViolationReport> = violations.into_iter().map(violation).collect();
     // A run that did not pass may have ended before every checker looked: then only those that object have a verdict.
-    let has_passed = violations.is_empty() && inconclusive.is_none();
+    let aside = std::mem::take(&mut cluster.notes.lock().aside);
+    let cut_short = aside.cut_short.as_ref().map(|why| format!("a known finding cut the run short: {why}"));
+    let inconclusive = inconclusive.or(cut_short);
+    let has_passed = violations.is_empty() && inconclusive.is_none() && aside.findings.is_empty();
     let judges = if has_passed { real.checkers() } else { Vec::new() };
     let operations =
         cluster.history.entries().iter().filter(|it| matches!(it.outcome, Outcome::Ok(_))).count();
     report.unchecked = inconclusive.filter(|_| violations.is_empty());
     report.judged = Judged { operations: operations as u64, judges, violations };
+    aside.entries(system).iter().for_each(|entry| report.judged.add_set_aside(&entry.name, &entry.reason));
+    // The count of stored writes repeats what the checker of the history has found.
+    if report.judged.violations.is_empty() && aside.findings.iter().any(|it| it.checker == "lost-write") {
+        report.consistency = None;
+    }
 }

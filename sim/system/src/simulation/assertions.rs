@@ -5,11 +5,10 @@
 
 use super::context::{Context, Tally};
 use super::machines::deaths_and_time;
-use crate::driver::Halt;
-use crate::system::Question;
+use crate::driver::{Halt, Notes, Scene};
+use crate::system::{Question, System};
 use seedstorm::Finding;
 use seedstorm::guest::inspect;
-use seedstorm_template::secrets::Secrets;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -41,7 +40,8 @@ enum Kind {
 }
 
 impl Assertion {
-    fn note(&self, tally: &mut Tally, secrets: &Secrets, machine: &str, at_ns: u64) {
+    fn note(&self, tally: &mut Tally, notes: &Notes, system: &System, life: (&str, u32), at_ns: u64) {
+        let (secrets, machine) = (&system.secrets, life.0);
         let (word, is_reached, is_broken) = match self.assert_type {
             Kind::Always => ("always", true, !self.condition),
             Kind::Sometimes => ("sometimes", self.condition, false),
@@ -54,11 +54,7 @@ impl Assertion {
         {
             *tally.points.entry(name.clone()).or_default() += u64::from(self.hit && is_reached);
         }
-        let is_new = || {
-            tally.assertions.len() < MOST_ASSERTIONS
-                && tally.assertions.iter().all(|it| it.judge.as_ref() != Some(&name))
-        };
-        if self.hit && is_broken && is_new() {
+        if self.hit && is_broken {
             let place = self.location["file"]
                 .as_str()
                 .map(|file| format!("{}:{}", file.escape_debug(), self.location["begin_line"]));
@@ -67,7 +63,17 @@ impl Assertion {
                 "the assertion{at} failed on {machine}. Details: {:.1000}",
                 secrets.hide(&self.details.to_string())
             );
-            tally.assertions.push(Finding { place, ..Finding::of(&name, Some(at_ns), evidence) });
+            let scene =
+                Scene { checker: &name, evidence: &evidence, machine: Some(life), logs: Some(vec![life]) };
+            let entries = notes.aside.candidates(system, &scene);
+            // A failure that is known must not stand for a later one that is not.
+            let is_new =
+                tally.assertions.iter().all(|it| it.0.judge.as_ref() != Some(&name) || it.1 != entries);
+            if is_new && tally.assertions.len() < MOST_ASSERTIONS {
+                tally
+                    .assertions
+                    .push((Finding { place, ..Finding::of(&name, Some(at_ns), evidence) }, entries));
+            }
         }
     }
 }
@@ -86,7 +92,8 @@ impl Context {
                     if system.ignored_assertions.iter().any(|part| assertion.message.contains(part)) => {}
                 Ok(assertion) => {
                     notes.has_checked |= assertion.hit;
-                    assertion.note(&mut shared.tally.lock(), &system.secrets, &machine, at_ns);
+                    let life = (&*machine, deaths_and_time(&machine).0);
+                    assertion.note(&mut shared.tally.lock(), notes, &system, life, at_ns);
                 }
                 Err(error) if String::from_utf8_lossy(line).contains("antithesis_assert") => {
                     let reason = format!("{machine} wrote an assertion that cannot be read: {error}");

@@ -38,8 +38,8 @@ pub(super) struct Shared {
 /// What a campaign and its report want of a run, beside its verdict.
 #[derive(Default)]
 pub(super) struct Tally {
-    /// Those of an Antithesis SDK that have failed.
-    pub(super) assertions: Vec<Finding>,
+    /// Those of an Antithesis SDK that have failed, each with the `[[known]]` entries that may fit it.
+    pub(super) assertions: Vec<(Finding, Vec<usize>)>,
     /// By the evidence of a finding, the operations to draw.
     pub(super) windows: BTreeMap<String, Vec<WindowOperation>>,
     /// What some seed of a campaign must reach, and how often this one has.
@@ -80,10 +80,10 @@ impl Context {
         let Conclusion { violations, inconclusive, has_failed_closed, .. } = Driver::new(&self).run().await;
         self.require_a_recovery(has_failed_closed);
         self.require_triggers();
+        let mut findings = self.unknown_assertions();
         let tally = &mut *self.shared.tally.lock();
         tally.history = self.operations.history();
-        let mut findings = std::mem::take(&mut tally.assertions);
-        for Found { checker, at_ns, evidence, window } in violations {
+        for Found { checker, at_ns, evidence, window, .. } in violations {
             tally.windows.insert(evidence.clone(), window);
             findings.push(Finding::of(&checker, Some(at_ns), evidence));
         }

@@ -16,6 +16,7 @@ mod context;
 mod faults;
 mod history;
 mod hosting;
+mod known;
 mod machines;
 mod outcome;
 mod surroundings;

@@ -48,6 +48,7 @@ impl SystemScenario {
             tally.requirements.insert(gap.into(), outcome.result.faults.iter().any(|fault| fault.bit > 0));
         }
         tally.add_to(&mut outcome.result, &coverage);
+        super::known::report(&self.system, &notes, &mut outcome, &coverage);
         outcome.remarks.extend(notes.remarks);
         (outcome, notes.needs_control)
     }

@@ -2,6 +2,7 @@
 
 mod cases;
 mod checks;
+mod known;
 mod life_cycle;
 mod own_client;
 mod recovery;

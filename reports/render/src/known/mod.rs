@@ -1,0 +1,104 @@
+//! What all forms say of `[[known]]` entries, and of a campaign beside its verdict.
+
+use crate::format::{count, list, plural};
+use crate::marks::{Age, Topic};
+use crate::model::{Judged, SeedResult, SeedVerdict, SimulationReport};
+use std::collections::BTreeMap;
+
+/// What stands above an entry to paste.
+pub(crate) const PASTE: &str = "To set it aside, add this to the system file";
+
+/// A sentence about a campaign that does not change its verdict.
+pub(crate) struct Remark {
+    pub text: String,
+    /// Somebody should do something about it.
+    pub is_warning: bool,
+}
+
+impl SeedResult {
+    /// It has findings, and all of them are set aside.
+    pub fn is_set_aside(&self) -> bool {
+        self.verdict == SeedVerdict::Held && self.marks(Topic::SetAside).next().is_some()
+    }
+}
+
+impl SimulationReport {
+    /// By value, the runs that have a mark of this topic, folded ones too.
+    fn runs_with(&self, topic: Topic, counts: impl Fn(&SeedResult) -> bool) -> BTreeMap<&str, u64> {
+        let folded = self.folded.iter().flat_map(|folded| &folded.reached);
+        let folded = folded.filter_map(|(key, (_, seeds))| Some((topic.value(key)?, *seeds)));
+        let whole = self.seeds.iter().filter(|seed| counts(seed)).flat_map(|seed| seed.marks(topic));
+        let mut runs = BTreeMap::new();
+        for (value, seeds) in folded.chain(whole.map(|value| (value, 1))) {
+            *runs.entry(value).or_default() += seeds;
+        }
+        runs
+    }
+
+    /// Of the runs that did not fail, those that have a mark of this topic. A run has one of it at most.
+    pub(crate) fn held_with(&self, topic: Topic) -> u64 {
+        self.runs_with(topic, |seed| seed.verdict == SeedVerdict::Held).values().sum()
+    }
+
+    /// The names of the file's entries, with their reasons.
+    pub(crate) fn known_entries(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.expected.marks(Topic::Known).filter_map(|entry| entry.split_once('\n'))
+    }
+
+    /// `runs: 3 began at the first start, 20 on a grown-up system, 5 after earlier faults`.
+    pub(crate) fn ages_text(&self) -> Option<String> {
+        let runs = self.runs_with(Topic::Age, |_| true);
+        let [first, grown, survivor] = Age::ALL.map(|age| count(runs.get(age.word()).copied().unwrap_or(0)));
+        (!runs.is_empty()).then(|| {
+            format!("runs: {first} began at the first start, {grown} on a grown-up system, {survivor} after earlier faults")
+        })
+    }
+
+    /// What each entry has set aside, what that has left unchecked, and the campaign's notes.
+    pub(crate) fn remarks(&self) -> Vec<Remark> {
+        let runs = self.runs_with(Topic::SetAside, |_| true);
+        let entry = |(name, reason): (&str, &str)| {
+            let text = match runs.get(name) {
+                Some(runs) => {
+                    let has_it = |seed: &&SeedResult| seed.marks(Topic::SetAside).any(|other| other == name);
+                    let seeds =
+                        Vec::from_iter(self.seeds.iter().filter(has_it).map(|seed| seed.seed).take(3));
+                    let word = if *runs == 1 { "" } else { "such as " };
+                    let seeds = if seeds.is_empty() {
+                        String::new()
+                    } else {
+                        format!(" ({word}seed {})", list(&seeds, 3))
+                    };
+                    format!("Set aside as known in {}{seeds}: {name}. Reason: {reason}", plural(*runs, "run"))
+                }
+                None if self.shard.is_some() => format!("A known entry matched no run of this shard: {name}"),
+                None => format!(
+                    "A known entry matched no run; remove it if its bug is fixed: {name}. Reason: {reason}"
+                ),
+            };
+            Remark { text, is_warning: !runs.contains_key(name) && self.shard.is_none() }
+        };
+        let cut_short = self.runs_with(Topic::CutShort, |seed| seed.verdict == SeedVerdict::Held);
+        let cut_short = cut_short
+            .into_iter()
+            .map(|(why, runs)| format!("Known findings cut {} short: {why}.", plural(runs, "run")));
+        let others = cut_short.chain(self.expected.notes().map(str::to_owned));
+        self.known_entries().map(entry).chain(others.map(|text| Remark { text, is_warning: false })).collect()
+    }
+}
+
+impl Judged {
+    /// Notes that a `[[known]]` entry has set a finding aside. It stands among the judges as a mark.
+    pub fn add_set_aside(&mut self, entry: &str, reason: &str) {
+        self.judges.push(Topic::SetAside.key(&format!("{entry} ({reason})")));
+    }
+
+    /// `Set aside as known: …`, if anything was.
+    pub(crate) fn set_aside_text(&self) -> Option<String> {
+        let entries = Vec::from_iter(self.judges.iter().filter_map(|judge| Topic::SetAside.value(judge)));
+        (!entries.is_empty()).then(|| format!("Set aside as known: {}.", entries.join("; ")))
+    }
+}
+
+#[cfg(test)]
+mod tests;

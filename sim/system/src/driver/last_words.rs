@@ -1,0 +1,102 @@
+//! The words by which a program says why it gives up, without what differs from run to run. Pure, and a guess.
+
+/// Sentences at the end of a log among which the reason is looked for. What comes after a reason is a farewell.
+const SENTENCES: usize = 6;
+const MOST_LETTERS: usize = 100;
+/// What marks a reason, the surest first.
+const SIGNS: [&[&str]; 2] = [
+    &["panic", "fatal", "assert", "exception", "error:", "corrupt"],
+    &["error", "fail", "cannot", "can't", "could not", "unable", "invalid"],
+];
+
+/// A part of one of `lines`, the newest of which comes first. Without any sign it is of the newest, if `takes_any`.
+pub(super) fn reason<'a>(lines: impl Iterator<Item = &'a str>, takes_any: bool) -> Option<&'a str> {
+    // The frames of a stack trace are indented, or a single word.
+    let lines = Vec::from_iter(lines.filter(|line| !line.starts_with([' ', '\t'])));
+    let sentences = lines.iter().filter_map(|line| Some((line.to_lowercase(), steady_part(line)?)));
+    let sentences = Vec::from_iter(sentences.filter(|(_, part)| part.contains(' ')).take(SENTENCES));
+    let marked =
+        |signs: &[&str]| sentences.iter().find(|(line, _)| signs.iter().any(|sign| line.contains(sign)));
+    let any = || lines.iter().find_map(|line| steady_part(line)).filter(|_| takes_any);
+    SIGNS.into_iter().find_map(marked).map(|(_, part)| *part).or_else(any)
+}
+
+/// The longest stretch of a line without numbers, paths, names of threads and quoted values.
+pub(super) fn steady_part(line: &str) -> Option<&str> {
+    let (mut longest, mut from, mut at) = ("", 0, 0);
+    let is_break = |letter: char| letter == '"' || letter.is_control();
+    for piece in line.split_inclusive(|letter| letter == ' ' || is_break(letter)) {
+        let word = piece.trim_end_matches(|letter| letter == ' ' || is_break(letter));
+        let is_steady = !varies(word);
+        let stretch = if is_steady { line[from..at + word.len()].trim() } else { "" };
+        if stretch.len() > longest.len() {
+            longest = stretch;
+        }
+        at += piece.len();
+        if !is_steady || piece.ends_with(is_break) {
+            from = at;
+        }
+    }
+    let end = longest.char_indices().nth(MOST_LETTERS).map_or(longest.len(), |(end, _)| end);
+    Some(longest[..end].trim_end()).filter(|part| part.chars().filter(|it| it.is_alphabetic()).count() >= 4)
+}
+
+fn varies(word: &str) -> bool {
+    // A place in the sources has a number and is the same in every run.
+    let is_place = [".rs:", ".go:", ".c:", ".cc:", ".cpp:"].iter().any(|end| word.contains(end));
+    !is_place && (word.contains(|it: char| it.is_ascii_digit() || "/[]".contains(it)) || word.contains("***"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn of(log: &str, takes_any: bool) -> Option<&str> {
+        reason(log.lines().rev(), takes_any)
+    }
+
+    #[test]
+    fn the_reason_is_found_behind_stack_traces_and_farewells() {
+        let java = "[main] ERROR Unable to load database on disk\n\
+            Caused by: java.io.IOException: No snapshot found, but there are log entries.\n\
+            \tat org.apache.zookeeper.server.ZKDatabase.loadDataBase(ZKDatabase.java:285)\n\t... 4 more\n\
+            [main] INFO org.apache.zookeeper.audit.ZKAuditProvider - ZooKeeper audit is disabled.\n\
+            [main] ERROR org.apache.zookeeper.util.ServiceUtils - Exiting JVM with code 1";
+        let go = "panic: wal: max entry size limit exceeded, recBytes: 908\n\ngoroutine 1 [running]:\n\
+            go.uber.org/zap.(*Logger).Panic(0xc0001, {0x11, 0x2})\n\tgo.uber.org/zap/logger.go:227 +0x52";
+        let json = r#"{"level":"fatal","ts":"2026-01-01","msg":"cannot open the backend","path":"/data/db"}"#;
+        let rust =
+            "thread 'main' (17) panicked at src/log.rs:17:5:\nindex 7 is gone\nnote: run with a backtrace";
+        let redis = "1:M 29 Dec 2026 10:00:00.100 # Bad file format reading the append only file a.1.aof";
+        for (log, expected) in [
+            (java, "Caused by: java.io.IOException: No snapshot found, but there are log entries."),
+            (go, "panic: wal: max entry size limit exceeded, recBytes:"),
+            (json, "cannot open the backend"),
+            (rust, "panicked at src/log.rs:17:5:"),
+            (redis, "# Bad file format reading the append only file"),
+            ("starting up\nboom", "boom"),
+        ] {
+            assert_eq!(of(log, true), Some(expected));
+        }
+    }
+
+    #[test]
+    fn an_ordinary_line_or_an_old_error_is_no_reason() {
+        assert_eq!(of("serving a request", false), None);
+        assert_eq!(
+            of(&format!("an error long ago\n{}", "serving a request\n".repeat(SENTENCES)), false),
+            None
+        );
+        assert_eq!(of("12:00 7 ok", true), None);
+    }
+
+    #[test]
+    fn a_steady_part_is_a_part_of_its_line() {
+        let long = format!("é{}", "\u{a0}é ".repeat(99));
+        for line in ["", "\"\"", "\u{1b}[31mrød fejl\u{85}på disken\u{1b}[0m", &long] {
+            assert!(
+                steady_part(line).is_none_or(|part| line.contains(part) && !part.contains(char::is_control))
+            );
+        }
+    }
+}
