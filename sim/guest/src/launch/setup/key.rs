@@ -29,8 +29,11 @@ impl fmt::Display for Key {
     }
 }
 
-/// `None` where the build or the processor cannot be told.
+/// `None` where an input cannot be told: the build, the processor, or what comes from the harness's standard input.
 pub(super) fn of(recipe: &Recipe) -> Option<Key> {
+    if recipe.steps.iter().any(|step| step.inherits_streams) {
+        return None;
+    }
     let (mut hash, unlisted) = (Xxh3::new(), recipe.unlisted());
     (build()?, env::var_os(MUTANT), processor()?, &recipe.machine).hash(&mut hash);
     recipe.steps.iter().for_each(|step| add_step(step, &unlisted, &mut hash));
