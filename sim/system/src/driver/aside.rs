@@ -161,13 +161,13 @@ impl<H: Host> Driver<'_, H> {
             found.evidence.extend(is_stop.then(|| format!("{LAST_WORDS}{words}")));
         }
         let entry = self.system.offer(&found.checker, &keys);
-        Halt::Violation(Found { entry, ..self.weigh(found, Some(index)) })
+        Halt::Violation(Found { entry, ..self.weigh(*found, Some(index)) }.into())
     }
 
     /// `Ok` if it is a known finding, which is then kept.
     pub(super) fn unless_known(&self, halt: Halt) -> Result<(), Halt> {
         let Halt::Violation(found) = halt else { return Err(halt) };
-        self.notes().aside.sift(found).map_or(Ok(()), |found| Err(Halt::Violation(found)))
+        self.notes().aside.sift(*found).map_or(Ok(()), |found| Err(Halt::Violation(found.into())))
     }
 
     /// What follows a known end of a program. It gets one more start, if the file expects it to survive being killed.
@@ -220,9 +220,10 @@ impl<H: Host> Driver<'_, H> {
     pub(super) fn unless_excused(&self, last: Halt) -> Option<Halt> {
         let why = match self.unless_known(last) {
             Ok(()) => "the known finding left nothing to go on with".to_owned(),
-            Err(Halt::Violation(Found { checker, .. }))
-                if self.is_any_down() && ["starts-again", "recovery"].contains(&&*checker) =>
+            Err(Halt::Violation(found))
+                if self.is_any_down() && ["starts-again", "recovery"].contains(&&*found.checker) =>
             {
+                let checker = found.checker;
                 format!("a machine stayed down, which may be why `{checker}` failed too; that is not counted")
             }
             Err(Halt::Inconclusive(_)) if self.is_any_down() => "a machine stayed down".to_owned(),

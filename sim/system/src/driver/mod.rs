@@ -78,7 +78,7 @@ impl<'a, H: Host> Driver<'a, H> {
     fn violation_on(&self, machine: Option<usize>, checker: &str, evidence: String) -> Halt {
         let at_ns = self.host.now_ns().saturating_sub(self.host.origin_ns());
         let found = Found { checker: checker.to_owned(), at_ns, evidence, ..Found::default() };
-        Halt::Violation(self.weigh(found, machine))
+        Halt::Violation(self.weigh(found, machine).into())
     }
 
     /// Something has failed that was never seen to work, so the mistake may be the file's. It is a violation only if

@@ -32,7 +32,7 @@ pub(crate) enum Phase {
 
 /// Why a run ends before its final checks.
 pub(crate) enum Halt {
-    Violation(Found),
+    Violation(Box<Found>),
     /// The file or the client is wrong, or the system never worked: nothing was tested.
     Inconclusive(String),
     /// A machine whose disk was damaged refuses to serve, and no other can.

@@ -24,7 +24,7 @@ pub(crate) struct Conclusion {
 impl Conclusion {
     fn take(&mut self, halt: Halt) {
         match halt {
-            Halt::Violation(found) => self.violations.push(found),
+            Halt::Violation(found) => self.violations.push(*found),
             Halt::Inconclusive(reason) => drop(self.inconclusive.get_or_insert(reason)),
             Halt::FailedClosed => self.has_failed_closed = true,
         }
