@@ -13,6 +13,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
+#[cfg(target_os = "linux")]
 pub use crate::host::fork::{Side, adopt_orphans, copy_process, end_all_copies, end_copy, reap};
 
 /// A world cannot be forked, because parts of it run on other threads.
@@ -30,7 +31,7 @@ pub struct Frozen<'a> {
 pub struct Orphan(Arc<Pulse>);
 
 impl World {
-    /// Stops the thread that waits for this world. Call it, and use the result, within [`crate::outside`].
+    /// Stops the thread that waits for this world, which there must be. Call it, and use the result, within [`crate::outside`].
     ///
     /// # Errors
     /// [`HasThreads`].
@@ -38,12 +39,17 @@ impl World {
         if self.threads.has_started_any() {
             return Err(HasThreads);
         }
-        Ok(Frozen { world: self, _watchdog: self.pulse.end.hold() })
+        let mut held = self.pulse.end.hold();
+        // Until it watches, that thread may be anywhere, and hold any lock.
+        while !self.pulse.is_watched.load(Relaxed) {
+            held = self.pulse.end.wait(held, Duration::from_millis(1));
+        }
+        Ok(Frozen { world: self, _watchdog: held })
     }
 }
 
 impl Frozen<'_> {
-    /// Lets the world go on, in a process that [`copy_process`] has just made.
+    /// Lets the world go on, in a process that `copy_process` has just made.
     ///
     /// # Errors
     /// If its system calls cannot be intercepted again.
@@ -53,6 +59,7 @@ impl Frozen<'_> {
             dispatch::renew()?;
         }
         pulse.runs_on(interrupt::Thread::current());
+        pulse.is_watched.store(false, Relaxed);
         pulse.is_copy.store(true, Relaxed);
         Ok(Orphan(pulse))
     }

@@ -28,12 +28,6 @@ mod bypass;
 pub mod clock;
 pub mod disk;
 pub mod edges;
-#[cfg(all(
-    target_os = "linux",
-    target_arch = "x86_64",
-    target_env = "gnu",
-    not(target_feature = "crt-static")
-))]
 pub mod fork;
 mod host;
 pub mod injection;

@@ -59,6 +59,7 @@ impl<T> Running<T> {
         let failure =
             |error, diagnosis: Option<Diagnosis>| Failure { error, diagnosis: diagnosis.map(Box::new) };
         let (mut watchdog, mut is_over) = (Watchdog::default(), self.pulse.end.hold());
+        self.pulse.is_watched.store(true, Ordering::Relaxed);
         let (mut allowance, mut began, mut passed) = (self.pulse.allowance(), self.began, None);
         while passed.is_none() && !*is_over {
             let left = self.limit.saturating_mul(allowance.times).saturating_sub(began.elapsed());

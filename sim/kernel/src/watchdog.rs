@@ -52,6 +52,8 @@ pub(crate) struct Pulse {
     cause: Mutex<Option<Cause>>,
     pub(crate) diagnosis: Mutex<Option<Diagnosis>>,
     pub(crate) end: End,
+    /// Somebody waits for it.
+    pub(crate) is_watched: AtomicBool,
     pub(crate) wall_limit: Mutex<Duration>,
     allowance: Mutex<Option<Allowance>>,
     /// Where it leaves its result, for whoever adopts a copy.

@@ -8,6 +8,7 @@ mod error;
 mod fault;
 mod group;
 mod knobs;
+mod past;
 mod when;
 #[cfg(feature = "sim")]
 mod world;
@@ -17,6 +18,7 @@ pub use error::{Key, PlanError};
 pub use fault::{Blocked, Family, FaultKind, Folder, Hostility, Kind, KindInfo, Lie, Limited, Order, Shape};
 pub use group::Group;
 pub use knobs::{Knob, Values};
+pub use past::Past;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};

@@ -22,6 +22,7 @@ pub struct Workload {
     pub clients: u8,
     /// Operations a second at most, of all of them together.
     pub rate: u32,
+    pub(crate) is_rate_chosen: bool,
     pub(crate) keys: u64,
     pub(crate) settings: Settings,
     pub(crate) requests: BTreeMap<&'static str, Vec<Step>>,
@@ -93,6 +94,7 @@ impl Workload {
             checker: spec.kind.model().map(|model| checker(model, spec)).transpose()?,
             clients,
             rate: Mistake::unless_in("rate", spec.rate.unwrap_or(50), 1..=10_000)?,
+            is_rate_chosen: spec.rate.is_some(),
             keys: Mistake::unless_in(
                 "keys",
                 spec.keys.map_or(5, u64::from),
@@ -244,6 +246,11 @@ impl Workload {
         let numbers = ttl.map(|seconds| ("ttl", seconds)).into_iter().chain([("keys", self.keys)]);
         self.values.extend(numbers.map(|(name, number)| (name.to_owned(), number.to_string())));
         Ok(())
+    }
+
+    /// False if its [rate](Workload::rate) is only the default.
+    pub fn is_rate_chosen(&self) -> bool {
+        self.is_rate_chosen
     }
 
     pub(crate) fn has(&self, request: &str) -> bool {

@@ -24,6 +24,7 @@
 //! | [`shrink`] | the smallest plan that still fails |
 //! | [`explain`] | why it fails: the fault that decides, and when |
 //! | [`scenario`] | the [`Scenario`] trait: what campaigns and the runner need to know about a system |
+//! | `script` | a plan as far as a run has read it, so that a fork of the run can go on with another |
 //! | [`timeline`] | what the timeline of a run shows, and what a scenario adds to it |
 //! | [`campaign`] | many runs of a scenario in worker processes: sweeps, shrinking, explanations, failure files |
 //! | [`mutants`] | known bugs, put back: what is found, and how soon |
@@ -50,6 +51,7 @@ pub mod prelude;
 pub mod record;
 pub mod run;
 pub mod scenario;
+mod script;
 pub mod shrink;
 pub mod stage;
 mod stuck;

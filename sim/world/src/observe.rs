@@ -7,12 +7,13 @@ use crate::nemesis::FaultLog;
 use crate::stage::Stage;
 use crate::stuck;
 use crate::verdict::Finding;
+use guest::inspect::Usage;
 use parking_lot::Mutex;
 use rt::profile::SectionTimes;
 use rt::sim::recording::Recording;
 use rt::sim::sites::{Broken, Kind, SiteCount};
 use rt::sim::trace::{Event, Origin};
-use rt::sim::{Failure, Options, Panic, Simulation, SimulationError, post_mortem};
+use rt::sim::{Failure, Options, Panic, Running, Simulation, SimulationError, post_mortem};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -99,23 +100,50 @@ where
     Fut: Future<Output = T>,
     T: Send + 'static,
 {
-    let left = Arc::<Mutex<Option<Observed<()>>>>::default();
-    let (leave, inside, wall_limit) = (left.clone(), witness.clone(), options.wall_limit);
+    let (remains, wall_limit) = (Remains::default(), options.wall_limit);
+    let running = start(seed, options, witness.clone(), remains.clone(), scenario)?;
+    await_end(running, wall_limit, &witness, &remains)
+}
+
+/// What a run that does not come to its end leaves at the last moment.
+pub(crate) type Remains = Arc<Mutex<Option<(Observed<()>, Vec<Usage>)>>>;
+
+pub(crate) fn start<F, Fut, T>(
+    seed: u64,
+    options: Options,
+    witness: Witness,
+    remains: Remains,
+    scenario: F,
+) -> Result<Running<Observed<T>>, Unfinished>
+where
+    F: FnOnce(Stage) -> Fut + Send + 'static,
+    Fut: Future<Output = T>,
+    T: Send + 'static,
+{
     let running = Simulation::start(seed, options, move |world| async move {
-        let stage = Stage::new(seed, world, inside);
+        let stage = Stage::new(seed, world, witness);
         let seen = stage.clone();
-        post_mortem(move || *leave.lock() = Some(Observed::now((), &seen)));
+        post_mortem(move || *remains.lock() = Some((Observed::now((), &seen), guest::inspect::usage())));
         let output = scenario(stage.clone()).await;
         Observed::now(output, &stage)
     });
-    let running = running.map_err(|error| Unfinished { error, until_then: Box::default() })?;
+    running.map_err(|error| Unfinished { error, until_then: Box::default() })
+}
+
+pub(crate) fn await_end<T>(
+    running: Running<Observed<T>>,
+    wall_limit: Duration,
+    witness: &Witness,
+    remains: &Remains,
+) -> Result<Observed<T>, Unfinished> {
     running.wait_diagnosed().map_err(|Failure { error, diagnosis, .. }| {
-        let mut ending = witness.ending();
+        let (mut ending, (until_then, usage)) = (witness.ending(), remains.lock().take().unzip());
+        let usage = usage.unwrap_or_default();
         ending.has_hung = matches!(error, SimulationError::Hung(_));
-        ending.reason = diagnosis.as_ref().map(|diagnosis| stuck::reason(&error, diagnosis, wall_limit));
+        ending.reason =
+            diagnosis.as_ref().map(|diagnosis| stuck::reason(&error, diagnosis, wall_limit, usage));
         let events = diagnosis.as_ref().map_or(&[][..], |diagnosis| diagnosis.events());
-        let until_then =
-            left.lock().take().unwrap_or_else(|| Observed::from_outside(events, &ending.machines));
+        let until_then = until_then.unwrap_or_else(|| Observed::from_outside(events, &ending.machines));
         Unfinished { error, until_then: Box::new(until_then) }
     })
 }

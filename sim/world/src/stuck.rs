@@ -3,6 +3,7 @@
 //! Such a run has no result, so it is a [`Verdict::Fault`](crate::Verdict::Fault). Its reason begins with what tells it
 //! from other faults, also in a report that was read back.
 
+use guest::inspect::Usage;
 use parking_lot::Mutex;
 use rt::sim::SimulationError;
 use rt::sim::stuck::Diagnosis;
@@ -16,9 +17,42 @@ const MOST_SEEDS: u32 = 3;
 const MOST_WALL: Duration = Duration::from_secs(30);
 
 /// Why a run gave no result: a summary on the first line, then the whole diagnosis.
-pub(crate) fn reason(error: &SimulationError, diagnosis: &Diagnosis, wall_limit: Duration) -> String {
-    let prefix = if *error == SimulationError::Hung(wall_limit) { OUT_OF_TIME } else { STUCK };
-    format!("{prefix}{diagnosis}\n({error})")
+pub(crate) fn reason(
+    error: &SimulationError,
+    diagnosis: &Diagnosis,
+    wall_limit: Duration,
+    usage: Vec<Usage>,
+) -> String {
+    let reason = format!("{diagnosis}\n({error})");
+    if *error != SimulationError::Hung(wall_limit) {
+        return format!("{STUCK}{reason}");
+    }
+    let (summary, details) = reason.split_once('\n').unwrap_or((&reason, ""));
+    format!("{OUT_OF_TIME}{summary}\n{}{details}", where_the_time_went(usage).unwrap_or_default())
+}
+
+/// Two lines on the stock programs of a slow run, if it has any.
+fn where_the_time_went(mut usage: Vec<Usage>) -> Option<String> {
+    /// Its own code has taken most of a machine's time if a call stands for more than this.
+    const COMPUTES: Duration = Duration::from_micros(100);
+    usage.sort_by_key(|machine| std::cmp::Reverse(machine.cpu));
+    let (busiest, all) = (usage.first()?, usage.iter().map(|machine| machine.cpu).sum::<Duration>());
+    let share = |it: &Usage| format!("{} ({:.0} %)", it.machine, 100.0 * it.cpu.div_duration_f64(all));
+    let shares = Vec::from_iter(usage.iter().take(3).map(share)).join(", ");
+    let what = match busiest.cpu.as_secs_f64() > COMPUTES.as_secs_f64() * busiest.calls as f64 {
+        true => {
+            "mostly computes: make that cheaper for the test, such as its password hashing or its compiler"
+                .to_owned()
+        }
+        false => {
+            format!("has made {} system calls: let it poll less often, or with fewer threads", busiest.calls)
+        }
+    };
+    Some(format!(
+        "The CPU went to {shares}. {} {what}.\nOr lower the workload's `rate` or `clients`, shorten `duration` in \
+         [faults], or raise `--seed-wall-limit`.\n",
+        busiest.machine
+    ))
 }
 
 /// The summary of a run that was stuck, which every replay repeats. One that ran out of wall time has none.

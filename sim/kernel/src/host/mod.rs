@@ -11,8 +11,10 @@
 //! | `unwind` | survives a panic within a panic |
 //! | `stack` | backtraces that can be taken in a signal handler |
 //!
-//! All but `stack` need x86-64 Linux with glibc. Elsewhere `portable` stands in, and nothing is intercepted.
+//! All but `fork` and `stack` need x86-64 Linux with glibc. Elsewhere `portable` stands in, and nothing is intercepted.
 
+#[cfg(target_os = "linux")]
+pub(crate) mod fork;
 pub(crate) mod stack;
 
 use std::time::Duration;
@@ -29,7 +31,6 @@ by_target! {
         mod calls;
         pub(crate) mod detour;
         pub(crate) mod dispatch;
-        pub(crate) mod fork;
         pub(crate) mod interrupt;
         pub(crate) mod unwind;
     } else {

@@ -15,6 +15,10 @@ pub(crate) mod dispatch {
         }
     }
 
+    pub(crate) fn renew() -> std::io::Result<()> {
+        Ok(())
+    }
+
     pub(crate) fn intercept(_: bool) -> bool {
         false
     }

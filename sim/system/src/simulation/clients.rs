@@ -1,28 +1,40 @@
 //! Clients on simulated machines of their own, whose links faults hit.
 
 use super::context::Context;
+use super::rate::Pace;
 use crate::driver::{ClientCall, ClientEnd, GRACE, Halt, Phase};
 use futures::channel::oneshot;
 use parking_lot::Mutex;
 use rt::sim::machine::MachineId;
+use rt::sim::rng::{Purpose, Rng};
 use rt::time::{Instant, sleep_until, timeout};
 use seedstorm::guest::Command;
 use seedstorm_workloads::Client;
 use seedstorm_workloads::lines::Transcript;
 use std::pin::pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 impl Context {
     /// A built-in client, until the final phase.
-    pub(super) async fn repeat(self, mut client: Client, number: u32, pace: Duration) {
-        let (mut rng, mut began) = (self.stage.rng(number), Instant::now());
+    pub(super) async fn repeat(self, mut client: Client, number: u32, pace: Arc<Pace>) {
+        // Shrinking takes clients away, and leaves the pace of the others as it was.
+        let clients = self.system.load.as_ref().map_or(1, |load| load.workload.clients);
+        let (mut seed, mut rng, mut began) = (self.stage.seed(), self.stage.rng(number), Instant::now());
         loop {
-            sleep_until(began + rng.duration(Duration::ZERO, 2 * pace.max(client.backoff()))).await;
+            let pause = (Duration::from_secs(clients.into()) / pace.rate.load(Relaxed)).max(client.backoff());
+            sleep_until(began + rng.duration(Duration::ZERO, 2 * pause)).await;
             began = Instant::now();
             if self.phase() == Phase::Final {
                 return;
             }
+            if seed != self.stage.seed_in_force() {
+                seed = self.stage.seed_in_force();
+                rng = Rng::numbered(seed, Purpose::Workload, number);
+                client.draw_from(seed);
+            }
+            pace.operations.fetch_add(1, Relaxed);
             client.act().await;
         }
     }

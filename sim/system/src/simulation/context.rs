@@ -10,7 +10,8 @@ use parking_lot::{Mutex, MutexGuard};
 use reports::model::WindowOperation;
 use rt::sim::machine::MachineId;
 use rt::task::{AbortHandle, JoinHandle};
-use seedstorm::{DiskModel, Finding, Plan, Recorder, Stage, Verdict};
+use seedstorm::plan::Values;
+use seedstorm::{DiskModel, Finding, Recorder, Stage, Verdict};
 use seedstorm_workloads::journal::{Call, Entry};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -21,7 +22,8 @@ pub(super) struct Context {
     pub(super) stage: Stage,
     pub(super) system: Arc<System>,
     pub(super) launcher: Arc<Launcher>,
-    pub(super) plan: Arc<Plan>,
+    /// Of the plan. The rest of that is the stage's, since a fork goes on with another.
+    pub(super) knobs: Arc<Values>,
     /// The workload's operations; the runs of invariants and test commands.
     pub(super) operations: Recorder<Call, Value>,
     pub(super) checks: Recorder<String, ()>,
@@ -46,6 +48,8 @@ pub(super) struct Tally {
     pub(super) points: BTreeMap<String, u64>,
     pub(super) requirements: BTreeMap<String, bool>,
     pub(super) history: Vec<Entry>,
+    /// If it is not that of the workload.
+    pub(super) rate: Option<u32>,
 }
 
 /// A task ends with whoever waits for it.
@@ -58,12 +62,12 @@ impl Drop for Abort {
 }
 
 impl Context {
-    pub(super) fn new(stage: Stage, scenario: SystemScenario, plan: Plan, shared: Arc<Shared>) -> Self {
+    pub(super) fn new(stage: Stage, scenario: SystemScenario, knobs: Values, shared: Arc<Shared>) -> Self {
         let (SystemScenario { system, launcher, .. }, operations, checks) =
             (scenario, stage.recorder(), stage.recorder());
         stage.keep_history(&operations);
         stage.keep_history(&checks);
-        Context { stage, system, launcher, plan: plan.into(), operations, checks, shared }
+        Context { stage, system, launcher, knobs: knobs.into(), operations, checks, shared }
     }
 
     pub(super) async fn play(self) -> Verdict {

@@ -6,10 +6,8 @@ use crate::System;
 use crate::driver::Phase;
 use crate::spec::{TriggerSpec, TriggeredFault};
 use seedstorm::plan::{Cue, Group, When};
-use seedstorm::stage::FaultSource;
 use seedstorm::{Fault, FaultKind, Nemesis, Plan};
 use std::sync::Arc;
-use std::time::Duration;
 
 /// The text of a trigger, and what it waits for.
 fn cue(TriggerSpec { write, sync, rename, log, .. }: &TriggerSpec) -> Option<(&str, Cue)> {
@@ -57,8 +55,10 @@ impl Context {
 
     /// Returns when the last one has ended and every machine runs.
     pub(super) async fn carry_out_the_plan(&self) {
-        let stage = self.stage.clone().with_faults(FaultSource::plan(self.planned_faults()));
-        stage.inject_faults_throughout(Duration::from_millis(self.plan.duration_ms)).await;
+        // Triggers that have stayed knobs are known from the start.
+        let (stage, mut of_knobs) = (&self.stage, Plan { faults: Vec::new(), ..self.stage.plan() });
+        of_knobs.spell_out(&triggers(&self.system));
+        stage.follow_plan(of_knobs.faults, self.system.faults.at_start).await;
         let spans = stage.nemesis().fault_log().spans;
         for (name, machine) in stage.machines() {
             // As an operator would, for a store that has stopped writing.
@@ -70,7 +70,7 @@ impl Context {
     }
 
     fn planned_faults(&self) -> Vec<Fault> {
-        let mut plan = Plan::clone(&self.plan);
+        let mut plan = self.stage.plan();
         plan.spell_out(&triggers(&self.system));
         plan.faults
     }

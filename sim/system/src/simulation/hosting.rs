@@ -2,6 +2,7 @@
 
 use super::CLIENT_COUNT;
 use super::context::Context;
+use super::rate::Pace;
 use crate::driver::{ClientCall, ClientEnd, Halt, Host, Notes, Output, Phase, TestCommands};
 use crate::system::{Invariant, Process, System};
 use check::history::Outcome;
@@ -12,6 +13,7 @@ use seedstorm::guest::{self, Command, Exit};
 use seedstorm::plan::Group;
 use seedstorm_workloads::journal::Entry;
 use seedstorm_workloads::{Client, Run};
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -77,20 +79,29 @@ impl Host for Context {
     }
 
     fn new_run(&self) -> Option<Run> {
-        self.system.new_run(self.plan.seed, Arc::new(self.clone()))
+        self.system.new_run(self.stage.seed(), Arc::new(self.clone()))
     }
 
     fn clients(&self) -> u32 {
         let usual = self.system.load.as_ref().map_or(0, |load| load.workload.clients.into());
-        self.plan.knobs.get(CLIENT_COUNT).map_or(usual, |count| *count as u32)
+        self.knobs.get(CLIENT_COUNT).map_or(usual, |count| *count as u32)
     }
 
     async fn run_clients(&self, run: &Run) {
         let Some(load) = &self.system.load else { return };
-        // Shrinking takes clients away, and leaves the pace of the others as it was.
-        let pace = Duration::from_secs(load.workload.clients.into()) / load.workload.rate;
-        let start = |number| self.stage.client(self.clone().repeat(Client::new(run, number), number, pace));
-        join_all((1..=self.clients()).map(start)).await;
+        let pace = Arc::new(Pace { rate: load.workload.rate.into(), ..Pace::default() });
+        let start =
+            |number| self.stage.client(self.clone().repeat(Client::new(run, number), number, pace.clone()));
+        let find_a_rate = async {
+            let rate =
+                OptionFuture::from((!load.workload.is_rate_chosen()).then(|| self.find_a_rate(&pace))).await;
+            self.shared.tally.lock().rate = rate.flatten();
+        };
+        let mut clients = pin!(join_all((1..=self.clients()).map(start)));
+        rt::select! {
+            _ = &mut clients => {}
+            () = find_a_rate => drop(clients.await),
+        }
     }
 
     async fn call_client(&self, call: ClientCall<'_>, stop: impl Future<Output = ()>) -> Option<ClientEnd> {
@@ -117,10 +128,10 @@ impl Host for Context {
     }
 
     fn has_had_faults(&self) -> bool {
-        let has_strikes = self.plan.knobs.keys().any(|knob| knob != CLIENT_COUNT);
-        let has_begun = self.system.faults.at_start || self.phase() >= Phase::Faults;
+        // Asking for the nemesis any earlier would appoint the stage's own.
+        let has_begun = self.phase() >= Phase::Faults;
         let was_stopped = self.stage.machines().into_values().any(|id| self.stage.world().deaths(id) > 0);
-        was_stopped || has_begun && (has_strikes || !self.plan.faults.is_empty())
+        was_stopped || has_begun && self.stage.nemesis().fault_log().counts.values().any(|it| it.fired > 0)
     }
 
     fn require(&self, gap: String, is_met: bool) {

@@ -2,11 +2,12 @@
 //!
 //! | module | what it holds |
 //! |---|---|
+//! | `pasts` | what comes before the faults of a seed |
 //! | `context`, `commands` | what the parts of a run share; how they start programs |
 //! | `surroundings` | what a case records of the environment |
 //! | `outcome`, `hosting` | one run, as a campaign and as the driver ask for it |
 //! | `machines`, `faults` | the system itself, and what is done to it |
-//! | `clients`, `history` | the workload's machines, and its record |
+//! | `clients`, `rate`, `history` | the workload's machines, their pace, and its record |
 //! | `assertions`, `test_commands` | the checks of `[antithesis]` |
 
 mod assertions;
@@ -19,6 +20,8 @@ mod hosting;
 mod known;
 mod machines;
 mod outcome;
+mod pasts;
+mod rate;
 mod surroundings;
 mod test_commands;
 
@@ -28,7 +31,7 @@ use crate::spec::OnExit;
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::draw::{DrawInput, draw_together};
 use seedstorm::guided::Source;
-use seedstorm::plan::{CLIENTS, Group, Kind, Knob, WorldKnobs};
+use seedstorm::plan::{CLIENTS, Group, Kind, Knob, Past, WorldKnobs};
 use seedstorm::scenario::{Choice, Outcome, Scenario, Trial};
 use seedstorm::stage::CRASH_POINT;
 use seedstorm::{Fault, FaultProfile, Plan, PlanError, Strategy};
@@ -46,7 +49,7 @@ pub struct SystemScenario {
     name: &'static str,
     system: Arc<System>,
     launcher: Arc<Launcher>,
-    /// The number of clients, then one for each trigger.
+    /// The number of clients first.
     knobs: Vec<Knob>,
 }
 
@@ -57,7 +60,17 @@ impl SystemScenario {
         let clients = Knob { name: CLIENT_COUNT, low, high: 100, about: "Clients that run at once" };
         let about = "The occurrence at which this trigger fires";
         let trigger = |index| Knob { name: Plan::trigger_knob(index).leak(), low: 1, high: 1_000_000, about };
-        let knobs = [clients].into_iter().chain((0..system.faults.triggers.len()).map(trigger)).collect();
+        let rate = Knob {
+            name: rate::RATE,
+            low: 1,
+            high: 10_000,
+            about: "Operations a second, if the file names none",
+        };
+        let past =
+            Past::KNOBS.map(|name| Knob { name, low: 0, high: u64::MAX, about: "The past that runs share" });
+        let triggers = (0..system.faults.triggers.len()).map(trigger);
+        let past = past.into_iter().filter(|_| !system.faults.at_start);
+        let knobs = [clients, rate].into_iter().chain(triggers).chain(past).collect();
         SystemScenario {
             name: system.name.clone().leak(),
             launcher: Launcher::new(&system).into(),
@@ -88,6 +101,10 @@ impl SystemScenario {
             max_faults: (plan.duration_ms * 8 / 10_000).max(2),
             kinds,
         }
+    }
+
+    fn all_kinds(&self, choice: Choice) -> Vec<&'static str> {
+        choice.faults.map_or_else(|| self.system.faults.groups.concat(), survivable)
     }
 
     /// Each entry of the file weighs the same, whether it is one kind or thirteen.
@@ -132,7 +149,16 @@ impl Scenario for SystemScenario {
         };
         plan.faults.retain(|fault| fault.at_ms <= plan.duration_ms);
         faults::spell_out(&self.system, &mut plan);
-        plan
+        self.with_past(plan, choice)
+    }
+
+    fn branches(&self) -> bool {
+        true
+    }
+
+    fn prepare_to_branch(&self) {
+        let images = self.system.machines.iter().filter_map(|machine| machine.process.image.as_ref());
+        images.for_each(|image| seedstorm::guest::load_image(image));
     }
 
     fn check(&self, plan: &Plan) -> Result<(), PlanError> {
@@ -183,7 +209,7 @@ impl Source for Varied {
     }
 
     fn kinds(&self) -> Vec<&'static str> {
-        self.1.faults.map_or_else(|| self.0.system.faults.groups.concat(), survivable)
+        self.0.all_kinds(self.1)
     }
 
     fn faults(&self, plan: &Plan, kinds: Vec<&'static str>) -> Vec<Fault> {

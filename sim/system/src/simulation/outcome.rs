@@ -1,12 +1,14 @@
 //! One simulated run, from its plan to what a campaign reports of it.
 
 use super::context::{Context, Shared, Tally};
+use super::rate::RATE;
 use super::{CLIENT_COUNT, SystemScenario, history};
 use parking_lot::Mutex;
 use reports::model::SeedResult;
 use seedstorm::Plan;
+use seedstorm::plan::Past;
+use seedstorm::scenario::results::age_of;
 use seedstorm::scenario::{Coverage, Keep, Outcome, Trial};
-use std::sync::Arc;
 
 /// A run that was halted may have kept the lock.
 fn salvage<T: Default>(kept: &Mutex<T>) -> T {
@@ -20,7 +22,9 @@ impl SystemScenario {
         let (mut outcome, needs_control) = self.simulate(trial);
         if needs_control {
             let mut calm = Plan { faults: Vec::new(), ..outcome.plan.clone() };
-            calm.knobs.retain(|knob, _| knob == CLIENT_COUNT);
+            calm.knobs.retain(|knob, _| {
+                knob == CLIENT_COUNT || knob == RATE || Past::KNOBS.contains(&knob.as_str())
+            });
             let control = self.simulate(Trial::new(calm, Keep { wall_limit, ..Keep::default() })).0.result;
             if control.harness_fault.is_some() {
                 let result = &mut outcome.result;
@@ -33,11 +37,11 @@ impl SystemScenario {
 
     /// With whether it needs a control.
     fn simulate(&self, trial: Trial) -> (Outcome, bool) {
-        let (plan, coverage, keep) = (trial.plan().clone(), trial.coverage(), trial.keep());
-        let kept = Arc::<Shared>::default();
+        let (knobs, coverage, keep) = (trial.plan().knobs.clone(), trial.coverage(), trial.keep());
+        let kept = trial.shared::<Shared>();
         let (scenario, shared) = (self.clone(), kept.clone());
-        let play = async move |stage| Context::new(stage, scenario, plan, shared).play().await;
-        let mut outcome = trial.of_stock_programs().on_stage(play);
+        let play = async move |stage| Context::new(stage, scenario, knobs, shared).play().await;
+        let mut outcome = trial.of_stock_programs().following_its_plan().on_stage(play);
 
         let (notes, mut tally) = (salvage(&kept.notes), salvage(&kept.tally));
         if keep.events {
@@ -47,7 +51,16 @@ impl SystemScenario {
             let gap = "no fault took effect in any seed: run more seeds, or choose other `kinds`";
             tally.requirements.insert(gap.into(), outcome.result.faults.iter().any(|fault| fault.bit > 0));
         }
+        if let Some(rate) = tally.rate {
+            outcome.plan.knobs.insert(RATE.into(), rate.into());
+            outcome.remarks.push(format!("the clients were slowed down to {rate} operations a second"));
+            coverage.note(
+                "The system is heavy, so its clients were slowed down. Each case has its `rate`; to choose one, set it in \
+                 [workload].",
+            );
+        }
         tally.add_to(&mut outcome.result, &coverage);
+        age_of(&outcome.plan).into_iter().for_each(|age| outcome.result.set_age(age));
         super::known::report(&self.system, &notes, &mut outcome, &coverage);
         outcome.remarks.extend(notes.remarks);
         (outcome, notes.needs_control)

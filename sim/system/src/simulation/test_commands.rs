@@ -19,7 +19,7 @@ use futures::future::{try_join, try_join_all};
 use rt::sim::machine::MachineId;
 use rt::sim::rng::{Purpose, Rng};
 use rt::time::sleep;
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, RefCell, RefMut};
 use std::time::Duration;
 
 const DRIVERS: [&str; 3] = ["parallel_driver_", "serial_driver_", "singleton_driver_"];
@@ -38,7 +38,8 @@ pub(super) struct Template<'a> {
     machine: MachineId,
     /// Their paths.
     commands: Vec<String>,
-    rng: RefCell<Rng>,
+    /// With the seed that it is a stream of.
+    rng: RefCell<Option<(u64, Rng)>>,
     has_killed: Cell<bool>,
 }
 
@@ -82,9 +83,9 @@ impl Context {
                 prefixes.join(", ")
             ))
         };
-        let chosen = *templates.get(self.plan.seed as usize % templates.len().max(1)).ok_or_else(none)?;
+        let chosen = *templates.get(self.stage.seed() as usize % templates.len().max(1)).ok_or_else(none)?;
         let commands = all.into_iter().filter(|path| split(path).0 == chosen).map(str::to_owned).collect();
-        let rng = Rng::named(self.plan.seed, Purpose::Workload, "test commands").into();
+        let rng = None.into();
         let template = Template { context: self, process, machine, commands, rng, has_killed: false.into() };
         if let Some(first) = template.pick(&["first_"]) {
             template.run(first).await?;
@@ -94,14 +95,22 @@ impl Context {
 }
 
 impl Template<'_> {
+    fn rng(&self) -> RefMut<'_, Rng> {
+        let seed = self.context.stage.seed_in_force();
+        RefMut::map(self.rng.borrow_mut(), |known| {
+            known.take_if(|(of, _)| *of != seed);
+            &mut known.get_or_insert_with(|| (seed, Rng::named(seed, Purpose::Workload, "test commands"))).1
+        })
+    }
+
     fn pick(&self, prefixes: &[&str]) -> Option<&str> {
         let fitting: Vec<&String> = self.commands.iter().filter(|path| has_prefix(path, prefixes)).collect();
-        self.rng.borrow_mut().pick(&fitting).map(|path| path.as_str())
+        self.rng().pick(&fitting).map(|path| path.as_str())
     }
 
     async fn run(&self, path: &str) -> Result<(), Halt> {
         let (context, title) = (self.context, title(path));
-        let pause = self.rng.borrow_mut().duration(Duration::ZERO, LONGEST_PAUSE);
+        let pause = self.rng().duration(Duration::ZERO, LONGEST_PAUSE);
         sleep(pause).await;
         match context
             .run_check(&title, self.machine, context.command(self.process, &[path.into()]), LONGEST)
@@ -132,11 +141,7 @@ impl Template<'_> {
     /// Runs commands with these prefixes until the faults have ended.
     async fn repeat(&self, prefixes: &[&str]) -> Result<(), Halt> {
         while let Some(command) = self.pick(prefixes) {
-            let more = if has_prefix(command, &DRIVERS[..1]) {
-                self.rng.borrow_mut().below(MOST_PARALLEL)
-            } else {
-                0
-            };
+            let more = if has_prefix(command, &DRIVERS[..1]) { self.rng().below(MOST_PARALLEL) } else { 0 };
             try_join_all(
                 (0..more).filter_map(|_| self.pick(&DRIVERS[..1])).chain([command]).map(|it| self.run(it)),
             )

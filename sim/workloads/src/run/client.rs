@@ -60,6 +60,11 @@ impl Client {
         }
     }
 
+    /// Chooses its operations by another seed from now on.
+    pub fn draw_from(&mut self, seed: u64) {
+        self.random = Random::new(seed, self.process.into());
+    }
+
     /// How long to wait at least before the next operation. It grows while the system is out of service, where each try
     /// costs a connection and shows nothing.
     pub fn backoff(&self) -> Duration {

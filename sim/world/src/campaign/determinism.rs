@@ -1,7 +1,8 @@
 //! One seed, one history: seeds of a sweep run again, each in a fresh process. [`crate::determinism`] compares them.
 
+use super::attempt::attempt;
 use super::failure_files::{EVENTS, among};
-use super::task::{attempt, slot};
+use super::task::slot;
 use super::{Limits, SweepOptions, Task, WorkerSlot, Workers, sweep};
 use crate::Plan;
 use crate::determinism::{Checked, Rerun, check_in_fresh_processes};

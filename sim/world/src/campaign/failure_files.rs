@@ -1,7 +1,7 @@
 //! What a failing seed leaves behind: its plan as a case file, the history, every event, and the timeline.
 
 use super::record::Record;
-use super::{SweepOptions, task};
+use super::{SweepOptions, attempt};
 use crate::Plan;
 use crate::artifacts::{event_lines, write_lines};
 use crate::scenario::{Outcome, Program};
@@ -101,9 +101,14 @@ pub fn write_complete_case(
     result: &SeedResult,
     options: &SweepOptions,
 ) -> io::Result<()> {
-    write_case(file, plan, result, &options.scenario.program, &options.build)?;
-    let record = Record::can_hold(result).then(|| task::record_of(options, plan)).flatten();
-    record.map_or(Ok(()), |record| record.write_into(file))
+    let write = |plan| write_case(file, plan, result, &options.scenario.program, &options.build);
+    write(plan)?;
+    let Some((record, as_run)) =
+        Record::can_hold(result).then(|| attempt::record_of(options, plan)).flatten()
+    else {
+        return Ok(());
+    };
+    write(&as_run).and_then(|()| record.write_into(file))
 }
 
 /// Writes a case file: the plan, under comments that say where it comes from and what it violated, and what `program`

@@ -1,6 +1,8 @@
 //! A guided sweep: generations of plans, as [`crate::guided`] makes them.
 
-use super::task::{Answer, run_seed, slot};
+use super::attempt::run_seed;
+use super::order::Answer;
+use super::task::slot;
 use super::{SweepOptions, Task, WorkerSlot, failure_files, in_parallel_while};
 use crate::Plan;
 use crate::guided::{Guided, Met, Planned, Source};
@@ -27,7 +29,8 @@ pub(super) fn run(
         let worker = || idle.lock().pop().unwrap_or_else(|| slot(options));
         let work = |slot: &mut Option<WorkerSlot>, number: u64| {
             let planned = &generation[usize::try_from(number).unwrap_or(usize::MAX)];
-            let result = run_seed(options, limits, slot, || task_of(options, planned, ran + number))?;
+            let result =
+                run_seed(options, limits, slot, &|_| true, || task_of(options, planned, ran + number))?;
             Some((number, &planned.plan, result))
         };
         let mut all_met = BTreeMap::new();
@@ -70,7 +73,7 @@ fn task_of(options: &SweepOptions, planned: &Planned, number: u64) -> Task {
 
 fn met(result: &SeedResult) -> Met {
     let bitten = result.faults.iter().filter(|fault| fault.bit > 0).map(|fault| fault.kind.clone()).collect();
-    Met { marks: result.reached.clone(), bitten }
+    Met { marks: result.points().map(|(name, count)| (name.clone(), *count)).collect(), bitten }
 }
 
 #[cfg(test)]

@@ -13,6 +13,12 @@ pub fn resident_bytes(pid: u32) -> u64 {
     kib.map_or(0, |kib: u64| kib * 1024)
 }
 
+/// Why a run that holds `bytes` has to end, if it has.
+pub(super) fn too_much(bytes: u64, limit_bytes: u64) -> Option<String> {
+    let (has, may) = (bytes / MIB, limit_bytes / MIB);
+    (bytes > limit_bytes).then(|| format!("memory limit: it used {has} MiB, the limit is {may} MiB"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -9,7 +9,8 @@
 //! | [`determinism`] | every seed again, in a fresh process |
 //! | [`failure_files`] | what a failing seed leaves behind |
 //! | [`record`], [`host_files`], [`system_file`] | the run that a case has recorded, and all that it depends on |
-//! | `task`, `pool`, `worker` | one run, and the process that it runs in |
+//! | `task`, `order`, `attempt` | one run: what is asked, what a worker answers, and when that can be reported |
+//! | `pool`, `worker`, `snapshots` | the process that it runs in, and the forks that spare it a beginning |
 //!
 //! Seeds run in worker processes, so that one that hangs, dies or eats memory costs no other.
 //!
@@ -20,6 +21,7 @@
 //! decides: both are a line of JSON.
 #![allow(clippy::disallowed_methods, reason = "runs around simulations, in processes and threads of its own")]
 
+mod attempt;
 pub mod determinism;
 pub mod explain;
 pub mod failure_files;
@@ -28,24 +30,29 @@ pub(crate) mod fixture;
 mod guided;
 pub mod host_files;
 mod memory;
+mod order;
 mod parallel;
 mod pool;
 pub mod record;
 pub mod renew;
 pub mod shrink;
+#[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+mod snapshots;
 mod sweep;
 pub mod system_file;
 mod task;
 mod worker;
 
+pub(crate) use attempt::keep_files;
 pub use memory::{MIB, resident_bytes};
+pub(crate) use order::Answer;
 pub use parallel::{in_parallel, in_parallel_while};
 pub use pool::WorkerSlot;
 use std::time::Duration;
 pub(crate) use sweep::sweep_with_evidence;
 pub use sweep::{SweepOptions, report, run_all, sweep, sweep_plans};
-pub(crate) use task::{Answer, WORKER, keep_files, slot};
 pub use task::{Task, Workers, serve_tasks};
+pub(crate) use task::{WORKER, slot};
 pub use worker::serve;
 
 /// Begins a line that is an answer: a worker's program may say other things, too.

@@ -1,6 +1,6 @@
 //! A slot for a worker process: started when it is needed, watched while it works, replaced when it dies.
 
-use super::memory::{MIB, resident_bytes};
+use super::memory::{resident_bytes, too_much};
 use super::{ANSWER, Limits};
 use parking_lot::Mutex;
 use serde::Serialize;
@@ -15,6 +15,8 @@ use std::time::{Duration, Instant};
 
 /// Pause between two looks at a worker's memory.
 const LOOK: Duration = Duration::from_millis(20);
+/// How long a worker has to end by itself.
+const FAREWELL: Duration = Duration::from_secs(5);
 /// Last lines of a worker's standard error that are kept.
 const LAST_WORDS: usize = 8;
 /// A worker that has served this many seeds makes room for a fresh one: what leaks stays small.
@@ -25,7 +27,8 @@ const PURGE_DELAY: &str = "MIMALLOC_PURGE_DELAY";
 /// A worker process and what is known of it.
 struct Worker {
     child: Child,
-    input: ChildStdin,
+    /// `None` only while it is dropped.
+    input: Option<ChildStdin>,
     answers: Receiver<String>,
     last_words: Arc<Mutex<VecDeque<String>>>,
     served: u32,
@@ -64,9 +67,9 @@ impl WorkerSlot {
         self.limits.wall = wall;
     }
 
-    /// The wall time that the next task may take.
-    pub(super) fn wall(&self) -> Duration {
-        self.limits.wall
+    /// What the next task may use.
+    pub(super) fn limits(&self) -> Limits {
+        self.limits
     }
 
     /// Ends the worker; the next task gets a fresh one.
@@ -79,11 +82,19 @@ impl WorkerSlot {
     /// # Errors
     /// Why it gave no result, in a sentence: it took too long, too much memory, or died. `None`: cancelled.
     pub fn run<A: DeserializeOwned>(&mut self, task: &impl Serialize) -> Result<A, Option<String>> {
+        self.run_within(task, self.limits.wall)
+    }
+
+    pub(super) fn run_within<A: DeserializeOwned>(
+        &mut self,
+        task: &impl Serialize,
+        wall: Duration,
+    ) -> Result<A, Option<String>> {
         let mut worker = match self.worker.take() {
             Some(worker) => worker,
             None => Worker::start((self.start)()).map_err(|e| Some(format!("no worker process: {e}")))?,
         };
-        match self.watch(&mut worker, task) {
+        match self.watch(&mut worker, task, wall) {
             Ok(result) => {
                 worker.served += 1;
                 self.last_bytes = resident_bytes(worker.child.id());
@@ -104,6 +115,7 @@ impl WorkerSlot {
         &mut self,
         worker: &mut Worker,
         task: &impl Serialize,
+        wall: Duration,
     ) -> Result<A, Option<String>> {
         let began = Instant::now();
         worker.send(task).map_err(|error| Some(worker.death(&format!("took no task: {error}"))))?;
@@ -119,10 +131,8 @@ impl WorkerSlot {
             }
             let memory = resident_bytes(worker.child.id());
             self.peak_bytes = self.peak_bytes.max(memory);
-            let Limits { wall, memory_bytes } = self.limits;
-            if memory > memory_bytes {
-                let (has, may) = (memory / MIB, memory_bytes / MIB);
-                return Err(Some(format!("memory limit: it used {has} MiB, the limit is {may} MiB")));
+            if let Some(reason) = too_much(memory, self.limits.memory_bytes) {
+                return Err(Some(reason));
             }
             if began.elapsed() > wall {
                 return Err(Some(format!("wall time limit: it did not end within {wall:?}")));
@@ -161,14 +171,13 @@ impl Worker {
         let last_words: Arc<Mutex<VecDeque<String>>> = Arc::default();
         let heard = last_words.clone();
         std::thread::spawn(move || listen(errors, &heard));
-        Ok(Worker { child, input, answers, last_words, served: 0 })
+        Ok(Worker { child, input: Some(input), answers, last_words, served: 0 })
     }
 
     fn send(&mut self, task: &impl Serialize) -> io::Result<()> {
         let mut line = serde_json::to_vec(task)?;
         line.push(b'\n');
-        self.input.write_all(&line)?;
-        self.input.flush()
+        self.input.iter_mut().try_for_each(|input| input.write_all(&line).and_then(|()| input.flush()))
     }
 
     /// How a worker that is gone ended.
@@ -187,6 +196,12 @@ impl Worker {
 
 impl Drop for Worker {
     fn drop(&mut self) {
+        // At the end of its input it ends its forks and waits for them, so that none outlives the campaign.
+        self.input = None;
+        let began = Instant::now();
+        while began.elapsed() < FAREWELL && self.child.try_wait().is_ok_and(|status| status.is_none()) {
+            std::thread::sleep(Duration::from_millis(1));
+        }
         // It may be gone already.
         let _ = self.child.kill();
         let _ = self.child.wait();

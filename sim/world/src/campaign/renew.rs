@@ -3,7 +3,8 @@
 //! Any change of a program or of the harness shifts the timing of a run, and a narrow case then passes although its bug
 //! is still there. Its faults are still the best guess, so they are tried with other seeds and at slightly other times.
 
-use super::task::{run_next, slot};
+use super::attempt::run_next;
+use super::task::slot;
 use super::{SweepOptions, Task, WorkerSlot, in_parallel_while};
 use crate::Plan;
 use crate::plan::WorldKnobs;

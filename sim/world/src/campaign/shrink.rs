@@ -1,7 +1,8 @@
 //! Minimizes a failing seed's plan, using a campaign's workers; see [`crate::shrink`].
 
+use super::attempt::run_next;
 use super::failure_files::{self, CASE, SMALLEST};
-use super::task::{run_next, slot};
+use super::task::slot;
 use super::{SweepOptions, Task, WorkerSlot, Workers};
 use crate::Plan;
 use crate::explain::{Continued, deciding_fault};

@@ -1,6 +1,8 @@
 //! Many seeds: a number of them, or as many as fit into a time.
 
-use super::task::{Answer, run_next, run_seed, slot};
+use super::attempt::{run_next, run_seed};
+use super::order::Answer;
+use super::task::slot;
 use super::{Limits, Task, WorkerSlot, Workers, guided, in_parallel_while, resident_bytes};
 use crate::evidence::Evidence;
 use crate::scenario::{Selection, location};
@@ -81,6 +83,7 @@ pub fn sweep_plans(options: &SweepOptions, done: impl FnMut(&Plan, &SeedResult))
     let patience = if has_system_file { Patience::once_started() } else { Patience::default() };
     let (mut report, evidence) = sweep_with_evidence(options, &patience, done);
     report.expected.states.extend(evidence.declared.iter().cloned());
+    evidence.notes.iter().for_each(|note| report.expected.add_note(note));
     // A seed that failed may have ended before its faults, and says more than a gap does.
     if report.seeds.iter().all(|seed| seed.verdict == SeedVerdict::Held) {
         evidence.gaps().iter().for_each(|gap| report.expected.add_gap(gap));
@@ -126,7 +129,7 @@ pub(crate) fn sweep_with_evidence(
         let run = |slot: &mut Option<WorkerSlot>, number: u64| {
             let offset = options.shard.map_or(number, |shard| shard.offset(number));
             let plan = options.scenario.plan(options.first_seed.wrapping_add(offset));
-            let result = run_seed(options, (began, patience), slot, || {
+            let result = run_seed(options, (began, patience), slot, &|_| true, || {
                 Task::of_seed(options, plan.clone(), offset == 0)
             })?;
             Some((plan, result))

@@ -23,6 +23,8 @@ pub fn serve<T: DeserializeOwned, A: Serialize>(
             }
         }
         // The campaign is gone. Nobody would stop a seed that hangs.
+        #[cfg(target_os = "linux")]
+        rt::sim::fork::end_all_copies();
         std::process::exit(0);
     });
     for line in tasks {

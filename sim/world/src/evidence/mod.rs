@@ -34,6 +34,9 @@ pub(crate) struct Evidence {
     /// Gaps in the scenario's own words, and whether each is closed.
     #[serde(default)]
     pub(crate) requirements: BTreeMap<String, bool>,
+    /// Sentences about how it was run, which change no verdict.
+    #[serde(default)]
+    pub(crate) notes: BTreeSet<String>,
     pub(crate) allows_no_faults: bool,
     pub(crate) allows_no_success: bool,
     /// The type name of the scenario's future, which has the path of its function in it.
@@ -62,6 +65,7 @@ impl Evidence {
         self.scenario = self.scenario.take().or(other.scenario);
         self.entered.extend(other.entered);
         self.declared.extend(other.declared);
+        self.notes.extend(other.notes);
         for (gap, is_met) in other.requirements {
             *self.requirements.entry(gap).or_default() |= is_met;
         }

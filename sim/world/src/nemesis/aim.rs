@@ -77,6 +77,15 @@ impl Watch {
         self.waiting.lock().take_if(is_last).map(|(_, act)| act)
     }
 
+    /// Occurrences that it still waits for.
+    pub(crate) fn left(&self) -> u64 {
+        self.waiting.lock().as_ref().map_or(0, |(left, _)| *left)
+    }
+
+    pub(crate) fn set_left(&self, occurrences: u64) {
+        self.waiting.lock().iter_mut().for_each(|(left, _)| *left = occurrences);
+    }
+
     /// Its moment has not come, and counts no more.
     pub(crate) fn call_off(&self) {
         self.waiting.lock().take();
@@ -86,14 +95,15 @@ impl Watch {
 /// A fault that waits for a stock program beside the other faults.
 pub(super) struct Ambush {
     watch: Watch,
+    /// Where the load has no end.
     until: Instant,
     struck: oneshot::Receiver<Option<JoinHandle<()>>>,
 }
 
 impl Ambush {
     /// Waits for the moment while there is time. Gives the rest of the fault, if it has begun.
-    pub(super) async fn end(self) -> Option<JoinHandle<()>> {
-        let struck = time::timeout_at(self.until, self.struck).await;
+    pub(super) async fn end(self, load_ends: Option<Instant>) -> Option<JoinHandle<()>> {
+        let struck = time::timeout_at(load_ends.unwrap_or(self.until), self.struck).await;
         self.watch.call_off();
         struck.ok()?.ok()?
     }
@@ -110,14 +120,13 @@ impl Nemesis {
         self.state().lanes = lanes;
     }
 
-    /// `None` unless the fault waits for a stock program.
-    pub(super) fn lie_in_wait(&self, fault: &Fault, load_ends: Option<Instant>) -> Option<Ambush> {
+    /// `None` unless the fault waits for a stock program. Its time counts from `start_ns`.
+    pub(super) fn lie_in_wait(&self, fault: &Fault, start_ns: u64) -> Option<Ambush> {
         let ((tell, struck), nemesis, aimed) = (oneshot::channel(), self.clone(), fault.clone());
         let act = move |there: &str, what: &str| drop(tell.send(nemesis.strike(&aimed, there, what)));
-        let watch = Watch::of(fault, self.world.now_ns(), act)?;
+        let watch = Watch::of(fault, start_ns, act)?;
         self.watched(watch.on.as_deref()).iter().for_each(|(name, machine)| watch.extend_to(name, *machine));
-        let until =
-            load_ends.unwrap_or_else(|| Instant::now() + Duration::from_millis(fault.at_ms) + PATIENCE);
+        let until = Instant::now() + Duration::from_millis(fault.at_ms) + PATIENCE;
         Some(Ambush { watch, until, struck })
     }
 

@@ -2,8 +2,10 @@
 //! run is the same until a fault's time, whether that fault is changed, dropped or added.
 
 use super::Nemesis;
+use super::aim::Ambush;
 use super::clients::means_clients;
 use crate::plan::{Fault, THERE};
+use crate::script::Stretch;
 use rt::time::{self, Instant};
 use std::future::poll_fn;
 use std::pin::{Pin, pin};
@@ -19,6 +21,28 @@ impl UnderWay<'_> {
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         self.0.retain_mut(|fault| fault.as_mut().poll(cx).is_pending());
         if self.0.is_empty() { Poll::Ready(()) } else { Poll::Pending }
+    }
+
+    async fn go_on_until(&mut self, moment: Instant) {
+        let mut due = pin!(time::sleep_until(moment));
+        poll_fn(|cx| {
+            let _ = self.poll(cx);
+            due.as_mut().poll(cx)
+        })
+        .await;
+    }
+
+    /// Waits for them, for the end of the load, and for the faults that may still strike until then.
+    async fn end(mut self, ambushes: Vec<Ambush>, start: Instant, load_ends: Option<Instant>) {
+        poll_fn(|cx| self.poll(cx)).await;
+        time::sleep_until(load_ends.unwrap_or(start)).await;
+        let mut struck = Vec::new();
+        for ambush in ambushes {
+            struck.extend(ambush.end(load_ends).await);
+        }
+        for fault in struck {
+            let _ = fault.await;
+        }
     }
 }
 
@@ -55,31 +79,51 @@ impl Nemesis {
     pub(crate) async fn carry_out_under_load(&self, faults: &[Fault], load_ends: Option<Instant>) {
         let start = Instant::now();
         rt::sim::edges::count_from(self.world.now_ns());
-        let (mut timed, mut ambushes) = (Vec::new(), Vec::new());
-        for fault in faults.iter().filter(|fault| !fault.when().is_some_and(|when| when.whole_run)) {
+        let (mut ambushes, nemesis) = (Vec::new(), self.clone());
+        let timed = self.take_up(faults, self.world.now_ns(), &mut ambushes);
+        // A task, so that faults end even if the caller stops waiting. Its end wakes the caller, which is a turn: so
+        // it is the one to wait for the end of the load.
+        let task = rt::task::spawn(async move {
+            let mut under_way = UnderWay::default();
+            nemesis.inject_in_order(timed, &mut under_way, start, load_ends).await;
+            under_way.end(ambushes, start, load_ends).await;
+        });
+        // A task of ours only stops with the whole simulation.
+        let _ = task.await;
+    }
+
+    /// The same for a plan that is `read` a stretch at a time, each at its beginning.
+    pub(crate) async fn carry_out_as_read(&self, mut read: impl FnMut() -> Stretch + Send + 'static) {
+        let (start, start_ns, nemesis) = (Instant::now(), self.world.now_ns(), self.clone());
+        let at = move |ms| start + Duration::from_millis(ms);
+        let task = rt::task::spawn(async move {
+            let (mut under_way, mut ambushes) = (UnderWay::default(), Vec::new());
+            loop {
+                let Stretch { faults, until_ms, duration_ms } = read();
+                let (timed, load_ends) =
+                    (nemesis.take_up(&faults, start_ns, &mut ambushes), Some(at(duration_ms)));
+                nemesis.inject_in_order(timed, &mut under_way, start, load_ends).await;
+                if duration_ms < until_ms {
+                    return under_way.end(ambushes, start, load_ends).await;
+                }
+                under_way.go_on_until(at(until_ms)).await;
+            }
+        });
+        let _ = task.await;
+    }
+
+    /// Has those lie in wait that wait for a stock program, and gives the others in their order.
+    fn take_up(&self, faults: &[Fault], start_ns: u64, ambushes: &mut Vec<Ambush>) -> Vec<Fault> {
+        let mut timed = Vec::new();
+        for fault in faults.iter().filter(|fault| !fault.is_for_the_whole_run()) {
             self.count_as_planned(fault);
-            match self.lie_in_wait(fault, load_ends) {
+            match self.lie_in_wait(fault, start_ns) {
                 Some(ambush) => ambushes.push(ambush),
                 None => timed.push(fault.clone()),
             }
         }
         timed.sort_by_key(|fault| fault.at_ms);
-        let nemesis = self.clone();
-        // A task, so that faults end even if the caller stops waiting. Its end wakes the caller, which is a turn: so
-        // it is the one to wait for the end of the load.
-        let task = rt::task::spawn(async move {
-            nemesis.inject_in_order(timed, start, load_ends).await;
-            time::sleep_until(load_ends.unwrap_or(start)).await;
-            let mut struck = Vec::new();
-            for ambush in ambushes {
-                struck.extend(ambush.end().await);
-            }
-            for fault in struck {
-                let _ = fault.await;
-            }
-        });
-        // A task of ours only stops with the whole simulation.
-        let _ = task.await;
+        timed
     }
 
     fn count_as_planned(&self, fault: &Fault) {
@@ -93,21 +137,20 @@ impl Nemesis {
         self.state().fault_log.counts.entry(fault.kind.name()).or_default().armed += 1;
     }
 
-    async fn inject_in_order(&self, faults: Vec<Fault>, start: Instant, load_ends: Option<Instant>) {
-        let mut under_way = UnderWay::default();
+    async fn inject_in_order<'a>(
+        &'a self,
+        faults: Vec<Fault>,
+        under_way: &mut UnderWay<'a>,
+        start: Instant,
+        load_ends: Option<Instant>,
+    ) {
         for fault in faults {
-            let mut due = pin!(time::sleep_until(start + Duration::from_millis(fault.at_ms)));
-            poll_fn(|cx| {
-                let _ = under_way.poll(cx);
-                due.as_mut().poll(cx)
-            })
-            .await;
+            under_way.go_on_until(start + Duration::from_millis(fault.at_ms)).await;
             under_way.0.push(Box::pin(async move {
                 if let Some(fault) = self.wait_for_point(fault, load_ends).await {
                     self.carry_out_one(&fault).await;
                 }
             }));
         }
-        poll_fn(|cx| under_way.poll(cx)).await;
     }
 }

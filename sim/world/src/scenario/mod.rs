@@ -7,7 +7,7 @@
 //! |---|---|
 //! | `program` | a binary's scenarios, and the commands that run them again |
 //! | `selection` | one of them, with the faults and the strategy of a campaign |
-//! | `trial` | one run of a plan, and what it leaves |
+//! | `trial`, `ties` | one run of a plan, and what it leaves |
 //! | `staged` | an `async fn(Stage)` as a scenario |
 //! | `open` | its plans, whose faults are drawn while they run |
 //! | [`results`] | what was observed, in the terms of a report |
@@ -60,6 +60,7 @@ mod program;
 pub mod results;
 mod selection;
 mod staged;
+mod ties;
 mod trial;
 
 use crate::guided::Source;
@@ -71,6 +72,7 @@ use reports::model::Expected;
 use rt::sim::trace::Event;
 pub use selection::Selection;
 pub use staged::Staged;
+pub(crate) use ties::Ties;
 pub use trial::{Coverage, Inputs, Keep, Outcome, Trial};
 
 /// A system, its clients, and what must hold. Campaigns, shrinking, explanations and the debugger work on any of them.
@@ -92,6 +94,15 @@ pub trait Scenario: Send + Sync {
     /// # Errors
     /// As [`Scenario::check`].
     fn run(&self, trial: Trial) -> Result<Outcome, PlanError>;
+
+    /// Whether campaigns may fork its runs instead of repeating their beginnings. That pays for stock programs. Its
+    /// trials must be [`Trial::forkable`], and what a run leaves must come back through the trial alone.
+    fn branches(&self) -> bool {
+        false
+    }
+
+    /// Loads what all its runs need, in a process that is about to fork for each of them.
+    fn prepare_to_branch(&self) {}
 
     /// What it is for, in a phrase.
     fn about(&self) -> &'static str {

@@ -4,7 +4,8 @@ use super::location;
 use crate::nemesis::{Counts, FaultLog};
 use crate::observe::Observed;
 use crate::timeline::Operation;
-use crate::{FaultKind, Finding, Run, Verdict, stuck};
+use crate::{FaultKind, Finding, Plan, Run, Verdict, stuck};
+use reports::marks::Age;
 use reports::model::{FaultCount, OperationCounts, SeedResult, SeedVerdict, ViolationReport};
 use reports::recording::OperationKind;
 pub use reports::trend::INVARIANT;
@@ -62,6 +63,16 @@ pub(crate) fn findings(result: &SeedResult) -> Vec<Finding> {
 /// The invariants that a run violated, see [`Finding::law`]; for a stuck run, the task that it is stuck in.
 pub fn laws(result: &SeedResult) -> Vec<String> {
     findings(result).iter().map(Finding::law).collect()
+}
+
+/// How old a system is when the faults of a plan begin; `None` if it has none.
+pub fn age_of(plan: &Plan) -> Option<Age> {
+    let grown = plan.past().filter(|past| past.written_back_ms.is_some_and(|ms| ms <= plan.calm_ms()));
+    plan.faults.first().map(|_| match grown {
+        None => Age::FirstStart,
+        Some(past) if plan.calm_ms() < past.branch_ms => Age::Survivor,
+        Some(_) => Age::GrownUp,
+    })
 }
 
 /// The result of a run whose output is its whole verdict.

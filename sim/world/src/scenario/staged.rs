@@ -20,6 +20,7 @@ pub struct Staged {
     about: &'static str,
     faults: FaultSource,
     body: Body,
+    branches: bool,
 }
 
 impl Staged {
@@ -36,13 +37,19 @@ impl Staged {
             let body = body.lock().clone();
             Box::pin(async move { stage.play(body).await.into() })
         };
-        Staged { name, about: "", faults, body: Arc::new(start) }
+        Staged { name, about: "", faults, body: Arc::new(start), branches: false }
     }
 
     /// Says what it is for.
     #[must_use]
     pub fn about(self, about: &'static str) -> Self {
         Staged { about, ..self }
+    }
+
+    /// Lets campaigns fork its runs; see [`Scenario::branches`].
+    #[must_use]
+    pub fn forkable(self) -> Self {
+        Staged { branches: true, ..self }
     }
 }
 
@@ -53,6 +60,10 @@ impl Scenario for Staged {
 
     fn about(&self) -> &'static str {
         self.about
+    }
+
+    fn branches(&self) -> bool {
+        self.branches
     }
 
     fn plan(&self, seed: u64, choice: Choice) -> Plan {
@@ -70,7 +81,7 @@ impl Scenario for Staged {
 
     fn run(&self, trial: Trial) -> Result<Outcome, PlanError> {
         self.check(trial.plan())?;
-        let body = self.body.clone();
+        let (body, trial) = (self.body.clone(), if self.branches { trial.forkable() } else { trial });
         Ok(trial.on_stage_drawing(&self.faults, move |stage| body(stage)))
     }
 

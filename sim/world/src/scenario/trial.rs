@@ -2,19 +2,22 @@
 
 use super::open::take_choice;
 use super::results::{laws, of_run};
+use super::ties::Ties;
 use crate::campaign::Limits;
 use crate::evidence::{ALL_OPERATIONS, Witness};
-use crate::explain::{Continued, LogLines};
-use crate::observe::{Observed, Unfinished, witnessed};
-use crate::record::Histories;
+use crate::explain::Continued;
+use crate::observe::{Observed, Unfinished, await_end, start};
+use crate::script::Course;
 use crate::stage::{FaultSource, Stage};
 use crate::timeline::{self, Lanes};
 use crate::{Plan, Verdict};
 use reports::model::{OperationCounts, SeedResult, SeedVerdict, ViolationReport};
 use reports::recording::Recording;
+use rt::sim::fork::Orphan;
 use rt::sim::trace::{Event, Origin};
 use rt::sim::{Options, SimulationError};
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// What to keep of a run.
@@ -62,6 +65,11 @@ impl Coverage {
         self.0.evidence().declared.insert(name);
     }
 
+    /// A sentence for the campaign's report that does not change its verdict. Runs with the same one count once.
+    pub fn note(&self, sentence: &str) {
+        self.0.evidence().notes.insert(sentence.to_owned());
+    }
+
     /// Unless some run has met it, the campaign is inconclusive, and says `gap`.
     pub fn require(&self, gap: String, is_met: bool) {
         *self.0.evidence().requirements.entry(gap).or_default() |= is_met;
@@ -84,25 +92,81 @@ pub struct Trial {
     keep: Keep,
     replay: String,
     began: Instant,
-    lanes: Lanes,
-    log_lines: LogLines,
-    witness: Witness,
+    ties: Ties,
+    /// The run that it waits for, in place of starting one.
+    orphan: Option<Orphan>,
+    forks: Forks,
     begin: Option<Box<dyn FnOnce() + Send>>,
     tests_rust: bool,
+}
+
+/// What a fork of a run may go on with.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Forks {
+    None,
+    SamePlan,
+    OtherPlans,
+}
+
+impl Keep {
+    pub(crate) fn course_of(self, plan: Plan) -> Course {
+        Course { plan, reseed: self.continued.map(Into::into), keeps_events: self.events }
+    }
 }
 
 impl Trial {
     /// A run of `plan` that keeps this much.
     #[allow(clippy::disallowed_methods, reason = "wall time, taken outside the simulation")]
     pub fn new(plan: Plan, keep: Keep) -> Self {
-        let (replay, lanes, log_lines, witness) = Default::default();
-        let began = Instant::now();
-        Trial { plan, keep, replay, began, lanes, log_lines, witness, begin: None, tests_rust: true }
+        let (ties, replay, began) = (Ties::new(keep.course_of(plan.clone())), String::new(), Instant::now());
+        Trial {
+            plan,
+            keep,
+            replay,
+            began,
+            ties,
+            orphan: None,
+            forks: Forks::None,
+            begin: None,
+            tests_rust: true,
+        }
+    }
+
+    pub(crate) fn ties(&self) -> Ties {
+        self.ties.clone()
+    }
+
+    /// Makes it the trial of a fork, which is running already.
+    pub(crate) fn adopting(self, orphan: Orphan, ties: Ties) -> Self {
+        Trial { orphan: Some(orphan), ties, ..self }
+    }
+
+    /// Lets the run be forked at any moment, to go on with the same plan; see [`super::Scenario::branches`].
+    #[must_use]
+    pub fn forkable(self) -> Self {
+        Trial { forks: Forks::SamePlan, ..self }
+    }
+
+    /// Lets it be forked to go on with other plans too, and gives it the [past](crate::plan::Past) of its plan. The
+    /// scenario calls [`Stage::follow_plan`], and takes nothing but knobs from [`Trial::plan`] into the run.
+    #[must_use]
+    pub fn following_its_plan(self) -> Self {
+        Trial { forks: Forks::OtherPlans, ..self }
+    }
+
+    /// A value for the run to write to, and for the scenario to read afterwards. In a fork it is the one that the run has
+    /// had so far.
+    ///
+    /// # Panics
+    /// If it was asked for with another type before.
+    pub fn shared<T: Default + Send + Sync + 'static>(&self) -> Arc<T> {
+        let shared = self.ties.shared.get_or_init(|| Arc::new(T::default())).clone();
+        shared.downcast().unwrap_or_else(|_| panic!("a trial shares values of one type only"))
     }
 
     /// Learns what the run exercises.
     pub(crate) fn witness(&self) -> Witness {
-        self.witness.clone()
+        self.ties.witness.clone()
     }
 
     /// A function that tells, after the run, which files of the host its stock programs have read.
@@ -155,7 +219,7 @@ impl Trial {
 
     /// What the scenario adds to the timeline; the same as [`Stage::timeline`] inside the run.
     pub fn lanes(&self) -> &Lanes {
-        &self.lanes
+        &self.ties.lanes
     }
 
     /// Runs `scenario`, whose [`Stage::inject_faults`] carries out the faults of the plan, and makes an outcome of its
@@ -177,8 +241,9 @@ impl Trial {
         V: Into<Verdict>,
     {
         let drawn = take_choice(&mut self.plan).map(|choice| usual.chosen_by(choice));
-        let source = drawn.clone().unwrap_or_else(|| FaultSource::replaying(&self.plan));
-        let (faults, histories) = (source.clone(), Histories::default());
+        let source = || drawn.clone().unwrap_or_else(|| FaultSource::replaying(&self.plan));
+        let source = self.ties.source.get_or_init(source).clone();
+        let (faults, histories) = (source.clone(), self.ties.histories.clone());
         let kept = histories.clone();
         let ended = self.observe(None, async move |stage: Stage| {
             stage.with_faults(faults).with_histories(kept).play(scenario).await.into()
@@ -189,22 +254,22 @@ impl Trial {
         {
             let reason =
                 || format!("Seedstorm itself has panicked, which says nothing about your system: {panic}");
-            self.witness.ending().reason.get_or_insert_with(reason);
+            self.ties.witness.ending().reason.get_or_insert_with(reason);
         }
-        let observed = Verdict::of_ending(ended, &self.witness);
+        let observed = Verdict::of_ending(ended, &self.ties.witness);
         let operations = histories.operations(&observed.machines, self.keep.events);
         let mut result = of_run(self.plan.seed, &observed, &operations);
         if self.keep.timeline || self.keep.events || result.verdict != SeedVerdict::Held {
-            result.timeline = Some(timeline::summary(&observed, &self.lanes, &operations));
+            result.timeline = Some(timeline::summary(&observed, &self.ties.lanes, &operations));
         }
         self.finish(&mut result);
         let (history, recording) = match self.keep.events {
-            true => (histories.lines(), timeline::record(&observed, &self.lanes, &operations, &[])),
+            true => (histories.lines(), timeline::record(&observed, &self.ties.lanes, &operations, &[])),
             false => Default::default(),
         };
         let plan = if drawn.is_some() { source.written_into(self.plan) } else { self.plan };
         let Observed { events, machines: names, .. } = observed;
-        let remarks = std::mem::take(&mut self.witness.ending().crash_points);
+        let remarks = std::mem::take(&mut self.ties.witness.ending().crash_points);
         Outcome { result, plan, history, events, names, recording, remarks }
     }
 
@@ -224,23 +289,30 @@ impl Trial {
         T: Send + 'static,
     {
         let Keep { events, profile, continued, wall_limit, .. } = self.keep;
-        let options = Options {
-            keep_events: events,
-            profile,
-            wall_limit: wall_limit.unwrap_or(Limits::default().wall),
-            simulated_limit,
-            reseed: continued.map(Into::into),
-            ..self.plan.world.options()
-        };
-        let (begin, lanes, log_lines) = (self.begin.take(), self.lanes.clone(), self.log_lines.clone());
-        let plan = self.plan.clone();
-        witnessed(self.plan.seed, options, self.witness(), async move |stage| {
+        let wall_limit = wall_limit.unwrap_or(Limits::default().wall);
+        let Ties { script, lanes, log_lines, witness, remains, .. } = self.ties();
+        if let Some(orphan) = self.orphan.take() {
+            let error = SimulationError::NoThread("it was forked from the run of another scenario".into());
+            let running = orphan.adopt(wall_limit).ok_or(Unfinished { error, until_then: Box::default() })?;
+            return await_end(running, wall_limit, &witness, &remains);
+        }
+        let (begin, plan, forks) = (self.begin.take(), self.plan.clone(), self.forks);
+        let (seed, world) = if forks == Forks::OtherPlans { plan.start() } else { (plan.seed, plan.world) };
+        if forks == Forks::OtherPlans {
+            script.rewind();
+        }
+        let reseed = continued.map(Into::into);
+        let options =
+            Options { keep_events: events, profile, wall_limit, simulated_limit, reseed, ..world.options() };
+        let running = start(seed, options, witness.clone(), remains.clone(), async move |stage| {
             let _listening = continued.map(|_| log_lines.listen());
             if let Some(begin) = begin {
                 begin();
             }
-            scenario(stage.with_lanes(lanes).with_aims_of(plan)).await
-        })
+            let stage = stage.with_lanes(lanes).with_aims_of(plan);
+            scenario(if forks == Forks::None { stage } else { stage.with_script(script, wall_limit) }).await
+        })?;
+        await_end(running, wall_limit, &witness, &remains)
     }
 
     /// Completes a result whose violations are known: their order, the replay command, the wall time, and the
@@ -251,11 +323,11 @@ impl Trial {
         result.violations.sort_by(|one, other| at(one).total_cmp(&at(other)));
         result.replay.clone_from(&self.replay);
         if let Some((fault, diagnosed)) =
-            result.harness_fault.as_mut().zip(self.witness.ending().reason.clone())
+            result.harness_fault.as_mut().zip(self.ties.witness.ending().reason.clone())
         {
             *fault = diagnosed;
         }
-        result.logged = self.log_lines.take();
+        result.logged = self.ties.log_lines.take();
         result.law = laws(result).into_iter().next().unwrap_or_default();
         self.count_operations(result);
         // The checkers' work is part of the time that a seed takes.
@@ -265,7 +337,7 @@ impl Trial {
     /// A scenario that builds its outcome itself may check its histories anywhere, so its own count speaks for them.
     fn count_operations(&self, result: &SeedResult) {
         let OperationCounts { ok, rejected, unknown } = result.operations;
-        let mut evidence = self.witness.evidence();
+        let mut evidence = self.ties.witness.evidence();
         if ok + rejected + unknown > 0 && (evidence.scenario.is_none() || evidence.histories.is_empty()) {
             evidence.histories = [(ALL_OPERATIONS.to_owned(), ok > 0)].into();
         }

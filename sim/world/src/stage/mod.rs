@@ -7,6 +7,7 @@ mod disks;
 mod faults;
 #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 mod programs;
+mod scripted;
 mod source;
 mod triggers;
 mod whole_run;
@@ -26,6 +27,7 @@ use rt::sim::World;
 use rt::sim::machine::MachineId;
 use rt::sim::rng::{Purpose, Rng};
 use rt::task::JoinHandle;
+pub(crate) use scripted::BOOT_TIMES;
 use serde::Serialize;
 pub use source::FaultSource;
 pub(crate) use source::ROUNDS;
@@ -59,6 +61,7 @@ struct State {
     histories: Histories,
     lanes: Lanes,
     whole_run: whole_run::WholeRun,
+    scripted: Option<scripted::Scripted>,
     /// The client on which [`Stage::output`] runs programs.
     shell: Option<MachineId>,
 }

@@ -17,6 +17,10 @@ pub(super) struct WholeRun {
     stand_ins: Vec<Nemesis>,
 }
 
+fn nth(fault: &Fault) -> u64 {
+    fault.when().map_or(0, |when| when.nth)
+}
+
 impl WholeRun {
     /// Adds what the stage's nemesis does not know.
     pub(super) fn add_to(&self, log: &mut FaultLog) {
@@ -49,21 +53,34 @@ impl Stage {
     pub(super) fn wait_in_the_whole_run(&self, faults: &[Fault]) {
         let known: Vec<Fault> =
             self.state().whole_run.watches.iter().map(|(fault, _)| fault.clone()).collect();
-        let is_new =
-            |fault: &&Fault| fault.when().is_some_and(|when| when.whole_run) && !known.contains(fault);
+        let is_new = |fault: &&Fault| fault.is_for_the_whole_run() && !known.contains(fault);
         for fault in faults.iter().filter(is_new) {
             // The state holds the watch, which must not hold the state in turn.
             let (state, rest) =
                 (Arc::downgrade(&self.state), Stage { state: Arc::default(), ..self.clone() });
-            let aimed = fault.clone();
+            let place = self.state().whole_run.watches.len();
             let act = move |there: &str, what: &str| {
                 if let Some(state) = state.upgrade() {
+                    let aimed = state.lock().whole_run.watches[place].0.clone();
                     Stage { state, ..rest }.strike(&aimed, there, what);
                 }
             };
             let Some(watch) = Watch::of(fault, 0, act) else { continue };
             self.machines().iter().for_each(|(name, machine)| watch.extend_to(name, *machine));
             self.state().whole_run.watches.push((fault.clone(), watch));
+        }
+    }
+
+    /// For each of those faults, how often its cue has come.
+    pub(super) fn cues_seen(&self) -> Vec<u64> {
+        self.state().whole_run.watches.iter().map(|(fault, watch)| nth(fault) - watch.left()).collect()
+    }
+
+    /// Puts these in their place, which differ only in the occurrence that they wait for. That has not come yet.
+    pub(super) fn aim_anew<'a>(&self, faults: impl Iterator<Item = &'a Fault>) {
+        for ((old, watch), new) in self.state().whole_run.watches.iter_mut().zip(faults) {
+            watch.set_left(nth(new) - (nth(old) - watch.left()));
+            old.clone_from(new);
         }
     }
 

@@ -1,0 +1,202 @@
+//! A task until its result can be reported: it is run, a failure is run again, and that second run leaves the files.
+
+use super::order::{Answer, Order, Room, saved};
+use super::record::Record;
+use super::task::{FOR_EVER, slot};
+use super::{SweepOptions, Task, WorkerSlot, failure_files};
+use crate::stage::BOOT_TIMES;
+use crate::stuck::{self, Patience};
+use crate::{Plan, Run};
+use reports::model::{SeedResult, SeedVerdict};
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+/// A worker gives a run up this long before it would be killed, to say what the run was doing.
+const LAST_WORDS: Duration = Duration::from_secs(3);
+/// Of a run that used up its wall time, events are kept for this long: all of them would fit into no memory.
+const SAMPLE: Duration = Duration::from_secs(2);
+
+const UNFAITHFUL: &str = "A run that went on from a snapshot did not replay from the start, which is a bug of \
+    Seedstorm. Its result is that of the replay. SEEDSTORM_SNAPSHOTS=off runs every seed from the start.";
+
+/// Says of a failure whether its second run has to begin at the start, and not at a snapshot.
+pub(super) type IsNew<'a> = &'a (dyn Fn(&SeedResult) -> bool + Sync);
+
+/// The result of the next task; `None` when there are to be no more.
+pub(super) fn run_next(
+    options: &SweepOptions,
+    began: Instant,
+    slot: &mut Option<WorkerSlot>,
+    task: impl FnOnce() -> Task,
+) -> Option<Answer> {
+    (!is_over(options, began)).then(|| run(options, slot, &task(), &|_| true))?
+}
+
+/// The same for a seed of a sweep, which ends when it has lost its `patience`.
+pub(super) fn run_seed(
+    options: &SweepOptions,
+    (began, patience): (Instant, &Patience),
+    slot: &mut Option<WorkerSlot>,
+    is_new: IsNew<'_>,
+    task: impl FnOnce() -> Task,
+) -> Option<Answer> {
+    let start = Instant::now();
+    let answer =
+        (!patience.is_over() && !is_over(options, began)).then(|| run(options, slot, &task(), is_new))??;
+    if !answer.result.faults.is_empty() {
+        patience.note_start();
+    }
+    patience.note(answer.result.harness_fault.as_deref(), start.elapsed());
+    Some(answer)
+}
+
+pub(super) fn is_over(options: &SweepOptions, began: Instant) -> bool {
+    options.lasts.is_some_and(|lasts| began.elapsed() >= lasts) || options.cancel.load(Ordering::Relaxed)
+}
+
+/// `None` if it was cancelled in the middle: it shows nothing then.
+fn run(
+    options: &SweepOptions,
+    slot: &mut Option<WorkerSlot>,
+    task: &Task,
+    is_new: IsNew<'_>,
+) -> Option<Answer> {
+    match place(options, slot, Order::of(Task { artifacts: None, ..task.clone() })) {
+        Ok(found) if found.result.verdict == SeedVerdict::Held => Some(found),
+        Ok(found) => {
+            let from_start = is_new(&found.result);
+            run_again(options, slot, task, found, from_start)
+        }
+        Err(reason) => Some(with_plan(options, task, task.harness_fault(reason?)).into()),
+    }
+}
+
+/// Sees that a failure of stock programs repeats, and has any failure leave its files. One run does both.
+pub(super) fn run_again(
+    options: &SweepOptions,
+    slot: &mut Option<WorkerSlot>,
+    task: &Task,
+    mut found: Answer,
+    from_start: bool,
+) -> Option<Answer> {
+    let named = replayed_from_its_case(options, task.clone());
+    let mut kept =
+        named.artifacts.is_some().then(|| record(options, slot, &named, &found.result, from_start)).flatten();
+    // A plan that shrinking only tries has no replay line, and is reported to nobody.
+    if found.evidence.has_programs && found.result.verdict == SeedVerdict::Violated && !task.replay.is_empty()
+    {
+        let unrepeated =
+            |first: &Answer, again: &Answer| Run::from(&first.result).unrepeated(&Run::from(&again.result));
+        found.is_replayed =
+            kept.as_ref().is_some_and(|kept| !kept.is_branch && unrepeated(&found, kept).is_none());
+        // Keeping every event may have exceeded the limits, so a run without them has the last word.
+        if kept.as_ref().is_none_or(|kept| unrepeated(&found, kept).is_some()) {
+            let reason = match attempt(options, slot, &Task { artifacts: None, ..task.clone() }) {
+                Ok(again) if unrepeated(&found, &again).is_none() => None,
+                Ok(mut again) if found.is_branch => {
+                    again.evidence.notes.insert(UNFAITHFUL.to_owned());
+                    let has_held = again.result.verdict == SeedVerdict::Held;
+                    return if has_held { Some(again) } else { run_again(options, slot, task, again, true) };
+                }
+                Ok(again) => unrepeated(&found, &again),
+                Err(reason) => Some(format!("a failure could not be replayed: {}", reason?)),
+            };
+            found.is_replayed = true;
+            if reason.is_none() && kept.as_ref().is_some_and(|kept| kept.is_branch) {
+                kept = record(options, slot, &named, &found.result, true);
+            }
+            found.result = reason.map_or(found.result, |reason| task.harness_fault(reason));
+        }
+    }
+    // If nothing else can be had, the file is to have the faults that were drawn.
+    let written = found.plan.take().map(|plan| Task { plan, ..named.clone() });
+    found.result = match kept {
+        Some(kept) => SeedResult { artifacts: kept.result.artifacts, ..found.result },
+        None => with_plan(options, written.as_ref().unwrap_or(&named), found.result),
+    };
+    if failure_files::among(&found.result.artifacts, failure_files::CASE).is_some() {
+        found.result.replay = named.replay;
+    }
+    Some(found)
+}
+
+/// The seed of a system file is not all of its run: only the case has its variables.
+fn replayed_from_its_case(options: &SweepOptions, task: Task) -> Task {
+    let program = &options.scenario.program;
+    let Some(directory) = task.artifacts.as_ref().filter(|_| program.system_file.is_some()) else {
+        return task;
+    };
+    Task {
+        replay: program.replay_case_line(&failure_files::case_of(directory, &task.plan), &task.build),
+        ..task
+    }
+}
+
+/// Runs a plan from the start for its record, even after Ctrl-C, which ends a search and not the saving of what it has
+/// found. The worker makes it, because that may be another build than this process. Gives the plan as it was run, too.
+pub(super) fn record_of(options: &SweepOptions, plan: &Plan) -> Option<(Record, Plan)> {
+    let options = SweepOptions { cancel: Default::default(), ..options.clone() };
+    let order = Order { records: true, from_start: true, ..Order::of(Task::bare(&options, plan.clone())) };
+    let answer = place(&options, &mut slot(&options), order).ok()?;
+    answer.record.zip(answer.plan)
+}
+
+/// Runs a task once more, for the files of the failure that it had. `None` if keeping every event exceeds the limits;
+/// the verdict stands all the same.
+pub(crate) fn keep_files(
+    options: &SweepOptions,
+    slot: &mut Option<WorkerSlot>,
+    task: &Task,
+    failed: &SeedResult,
+) -> Option<Vec<String>> {
+    record(options, slot, task, failed, true).map(|again| again.result.artifacts)
+}
+
+fn record(
+    options: &SweepOptions,
+    slot: &mut Option<WorkerSlot>,
+    task: &Task,
+    failed: &SeedResult,
+    from_start: bool,
+) -> Option<Answer> {
+    let wall_limit = failed.harness_fault.as_deref().is_some_and(stuck::is_out_of_time).then_some(SAMPLE);
+    place(options, slot, Order { wall_limit, from_start, ..Order::of(task.clone()) }).ok()
+}
+
+/// The result of a task that is run from the start; else why there is none, or `None` if it was cancelled.
+pub(super) fn attempt(
+    options: &SweepOptions,
+    slot: &mut Option<WorkerSlot>,
+    task: &Task,
+) -> Result<Answer, Option<String>> {
+    place(options, slot, Order { from_start: true, ..Order::of(task.clone()) })
+}
+
+pub(super) fn place(
+    options: &SweepOptions,
+    slot: &mut Option<WorkerSlot>,
+    order: Order,
+) -> Result<Answer, Option<String>> {
+    let Some(slot) = slot else { return Ok(order.carry_out(&options.scenario)) };
+    let (limits, branches) = (slot.limits(), options.scenario.scenario.branches());
+    // A fork watches its own time, so the worker is killed only when that has failed too.
+    let (wall, most) = match branches {
+        true => (limits.wall, limits.wall.saturating_mul(3 * BOOT_TIMES).saturating_add(LAST_WORDS)),
+        false => (limits.wall - LAST_WORDS.min(limits.wall / 10), limits.wall),
+    };
+    let wall_limit = Some(wall.min(order.wall_limit.unwrap_or(FOR_EVER)));
+    let room = branches.then_some(Room { memory_bytes: limits.memory_bytes, jobs: options.jobs });
+    let answer: Answer = slot.run_within(&Order { wall_limit, room, ..order }, most)?;
+    if answer.has_hung {
+        slot.retire();
+    }
+    Ok(answer)
+}
+
+/// The result with the plan as its only file, where nothing else can be had.
+fn with_plan(options: &SweepOptions, task: &Task, result: SeedResult) -> SeedResult {
+    let Some(directory) = task.artifacts.as_ref() else { return result };
+    let file =
+        failure_files::keep_plan(directory, &task.plan, &result, &options.scenario.program, &task.build);
+    SeedResult { artifacts: saved(file.map(|file| vec![file])), ..result }
+}
