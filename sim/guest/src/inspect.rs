@@ -1,6 +1,7 @@
 //! Ways to look at the guests of a run. Call them on the simulation's thread, before programs start. None of them
 //! changes the run.
 
+use kernel::task::release_counter;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -96,6 +97,7 @@ pub fn on_record(listen: impl Fn(&[u8]) + 'static) {
 }
 
 pub(crate) fn record(line: &[u8]) {
+    release_counter();
     RECORD.with_borrow(|listener| listener.iter().for_each(|listen| listen(line)));
 }
 
@@ -105,12 +107,13 @@ pub fn keep_cores(directory: PathBuf) {
 }
 
 pub(crate) fn output(line: &Line<'_>) {
+    release_counter();
     tracing::info!(target: "program", "{}: {}", line.machine, line.text);
     OUTPUT.with_borrow(|listeners| listeners.iter().for_each(|listen| listen(line)));
 }
 
 pub(crate) fn call_listener() -> Option<Listener> {
-    CALLS.with_borrow(Clone::clone)
+    CALLS.with_borrow(Clone::clone).inspect(|_| release_counter())
 }
 
 pub(crate) fn core_directory() -> Option<PathBuf> {

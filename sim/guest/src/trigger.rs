@@ -127,6 +127,7 @@ pub(crate) fn observe(machine: MachineId, deed: Deed, subjects: impl FnOnce() ->
             return true;
         }
         trigger.nth = trigger.nth.saturating_sub(1);
+        kernel::task::release_counter();
         let stays = trigger.nth > 0 || act(format!("{deed} {}", subjects.join(" to ")).trim_end());
         HAS_FIRED.set(HAS_FIRED.get() || !stays);
         stays

@@ -10,17 +10,17 @@
 #define TEXT_BYTES 256
 #define MOST_BUFFERS (MOST_EXCERPTS - 2)
 
-// False if `from` is not readable: `on_signal` then goes on at `copied`. It runs just below the guest's signal frame,
-// because Linux would put the frame of that fault over the guest's if the stack pointer were elsewhere.
-__attribute__((visibility("hidden"))) int try_copy(void *to, uint64_t from, uint64_t len, uint64_t stack);
-__attribute__((used)) static uint64_t stack_of_copier;
+// False if `from` is not readable: the handler of that fault then goes on at `copied`.
+__attribute__((visibility("hidden"))) int try_copy(void *to, uint64_t from, uint64_t len);
+__attribute__((visibility("hidden"))) extern const char copying[], copied[];
 __asm__(".text\n"
-        "try_copy: mov %rsp, stack_of_copier(%rip); mov %rcx, %rsp; mov %rdx, %rcx; mov $1, %eax\n"
-        "copying:  rep movsb\n"
-        "copied:   mov stack_of_copier(%rip), %rsp; ret\n");
+        ".globl try_copy, copying, copied\n"
+        "try_copy: mov %rdx, %rcx; xor %eax, %eax\n"
+        "copying:  rep movsb; inc %eax\n"
+        "copied:   ret\n");
 
 static int copy_in(void *to, uint64_t from, uint64_t len) {
-    return from && from < STUB_BASE && try_copy(to, from, len, MAILBOX->frame - 16);
+    return from && from < STUB_BASE && try_copy(to, from, len);
 }
 
 static uint64_t excerpted_bytes;

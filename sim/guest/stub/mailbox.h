@@ -37,6 +37,8 @@ struct mailbox {
     uint64_t frame, signal;
     uint64_t fs_base, gs_base;
     struct clocks clocks;
+    // Those that have interrupted the stub itself, and that the harness has not counted yet.
+    uint64_t ticks;
     int64_t harness_pid;
     uint64_t errand_count;
     struct errand errands[40];

@@ -2,12 +2,9 @@
 // seccomp filter turns each system call of that code into a signal, whose handler answers a few calls by itself and
 // hands the turn to the harness for all others.
 #include "local.h"
-#include <stddef.h>
+#include "resume.h"
 
-#include <asm/sigcontext.h>
-#include <asm/signal.h>
 #include <asm/siginfo.h>
-#include <asm/ucontext.h>
 #include <linux/audit.h>
 #include <linux/fcntl.h>
 #include <linux/filter.h>
@@ -27,17 +24,17 @@
 // Exit codes, which src/host/process.rs puts into words.
 enum failure { ORPHANED = 1, NO_MAILBOX, NO_SIGNALS, NO_TSC_TRAP, NO_SECCOMP };
 
-// Private memory: on the shared signal stack, a forked child would overwrite its parent's frames.
-__attribute__((used, aligned(16))) static char own_stack[2048];
+// Private memory: on the shared stack, a forked child would overwrite its parent's frames. Linux takes it for a part of
+// the signal stack, so the frames of signals that interrupt the stub go here, and not over the guest's.
+__attribute__((used, aligned(16))) static char own_stack[0x8000];
+__attribute__((visibility("hidden"))) extern const char code_end[];
+static uint64_t own_ticks;
 
 __asm__(".text\n"
-        ".globl _start\n"
-        "_start:    lea own_stack+2048(%rip), %rsp; call set_up\n"
-        // A fault in `try_copy` makes it give false. The mask of signals is the same, so its frame can be left behind.
-        "on_signal: lea copying(%rip), %rax; sub 168(%rdx), %rax; jz copied\n"
-        "           lea own_stack+2048(%rip), %rsp; call obey\n");
-_Static_assert(offsetof(struct ucontext, uc_mcontext.rip) == 168, "on_signal looks there");
-__attribute__((visibility("hidden"))) void on_signal(int);
+        ".globl _start, obey_on_own_stack\n"
+        "_start:            lea own_stack+0x8000(%rip), %rsp; call set_up\n"
+        "obey_on_own_stack: lea own_stack+0x8000(%rip), %rsp; call obey\n");
+__attribute__((visibility("hidden"), noreturn)) void obey_on_own_stack(const siginfo_t *, struct ucontext *);
 
 static void require(long result, enum failure failure) {
     if (result < 0) CALL(exit_group, failure);
@@ -121,6 +118,7 @@ static void hand_over(void) {
     uint64_t fs_base, gs_base;
     __asm__ volatile("rdfsbase %0; rdgsbase %1" : "=r"(fs_base), "=r"(gs_base));
     MAILBOX->fs_base = fs_base, MAILBOX->gs_base = gs_base;
+    MAILBOX->ticks += __atomic_exchange_n(&own_ticks, 0, __ATOMIC_RELAXED);
     uint32_t request;
     do {
         await_request();
@@ -131,26 +129,28 @@ static void hand_over(void) {
     if (MAILBOX->gs_base != gs_base) __asm__ volatile("wrgsbase %0" : : "r"(MAILBOX->gs_base));
 }
 
-__attribute__((used, noreturn)) static void obey(int number, const siginfo_t *signal, struct ucontext *frame) {
-    static volatile int is_in_stub;
-    (void)number;
-    // A fault of the stub's own, whose frame has taken the place of the guest's.
-    if (is_in_stub) CALL(kill, CALL(getpid, 0), SIGKILL);
-    is_in_stub = 1;
+__attribute__((used, noreturn)) static void obey(const siginfo_t *signal, struct ucontext *frame) {
     MAILBOX->signal = ADDRESS(signal), MAILBOX->frame = ADDRESS(frame), DESK->excerpt_count = 0;
     if (!answer(signal, &frame->uc_mcontext)) hand_over();
-    is_in_stub = 0;
-    __asm__ volatile("mov %0, %%rsp; syscall" : : "r"(frame), "a"(__NR_rt_sigreturn) : "memory");
-    __builtin_unreachable();
+    resume(&frame->uc_mcontext);
+}
+
+__attribute__((noreturn)) static void on_signal(int number, const siginfo_t *signal, struct ucontext *frame) {
+    const uint64_t at = frame->uc_mcontext.rip;
+    // The stub's only invalid instruction makes the first frame.
+    if (at < STUB_BASE || at >= ADDRESS(code_end) || number == SIGILL) obey_on_own_stack(signal, frame);
+    if (number == SIGPROF) __atomic_add_fetch(&own_ticks, 1, __ATOMIC_RELAXED);
+    else if (at == ADDRESS(copying)) frame->uc_mcontext.rip = ADDRESS(copied);
+    else if (at >= ADDRESS(resume) && at < ADDRESS(resumed)) return_through(MAILBOX->frame);
+    else CALL(kill, CALL(getpid, 0), SIGKILL);
+    return_through(ADDRESS(frame));
 }
 
 static void catch_signals(void) {
     static const unsigned char caught[] = {SIGSYS, SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGTRAP, SIGPROF};
-    stack_t stack = {.ss_sp = (char *)MAILBOX + HEADER_BYTES, .ss_size = MAILBOX_BYTES - HEADER_BYTES};
-    // `try_copy` may fault within the handler.
-    struct sigaction action = {.sa_handler = on_signal,
-                               .sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESTORER | SA_NODEFER,
-                               .sa_mask = ~(1ul << (SIGSEGV - 1) | 1ul << (SIGBUS - 1))};
+    stack_t stack = {.ss_sp = own_stack, .ss_size = MAILBOX_BASE + MAILBOX_BYTES - ADDRESS(own_stack)};
+    struct sigaction action = {.sa_handler = (__sighandler_t)ADDRESS(on_signal),
+                               .sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESTORER | SA_NODEFER | SA_RESTART};
     // All others stay blocked: Ctrl-C in a terminal is for the harness to handle.
     uint64_t blocked = ~0ul;
     require(CALL(sigaltstack, ADDRESS(&stack)), NO_SIGNALS);
@@ -183,6 +183,8 @@ __attribute__((used, noreturn)) static void set_up(void) {
     require(CALL(prctl, PR_SET_TSC, PR_TSC_SIGSEGV), NO_TSC_TRAP);
     trap_foreign_calls();
     catch_signals();
-    // The first signal frame, which the harness fills with the registers of the guest's first thread.
-    __builtin_trap();
+    // The first signal frame, which the harness fills with the registers of the guest's first thread. It goes to
+    // the top of the signal stack only if the stack pointer is elsewhere.
+    __asm__ volatile("xor %esp, %esp; ud2");
+    __builtin_unreachable();
 }

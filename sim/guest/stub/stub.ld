@@ -7,7 +7,7 @@ PHDRS {
 }
 SECTIONS {
     . = 0x6f0000000000 + SIZEOF_HEADERS;
-    .text : { *(.text .text.* .rodata .rodata.*) } :code
+    .text : { *(.text .text.* .rodata .rodata.*) code_end = .; } :code
     . = ALIGN(4096);
     .data : { *(.data .data.* .bss .bss.*) } :data
     /DISCARD/ : { *(.note.* .comment) }

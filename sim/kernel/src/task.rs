@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll};
 
+pub use super::host::counter::{release_counter, trap_counter};
 pub use super::trace::Erased;
 
 /// Starts a task beside the current one, on the same machine. `origin` is where the source asks for it.

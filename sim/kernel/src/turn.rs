@@ -1,6 +1,6 @@
 //! A task's turn: what happens around each poll of its future, and around its destructors.
 
-use crate::host::dispatch;
+use crate::host::{counter, dispatch};
 use crate::machine::MachineId;
 use crate::priorities::Rank;
 use crate::profile::nobodys;
@@ -114,6 +114,9 @@ impl Running {
     #[inline]
     fn begin(task: &Task) -> Self {
         crate::with_current(|world| world.pulse.begin_turn(task.here));
+        if task.describe.get().is_none() {
+            counter::release_counter();
+        }
         // It stays on between turns, where a timer may wake a blocking task.
         dispatch::intercept(true);
         Running { outer: trace::enter(task.here), _memory: task.here.turn() }

@@ -76,6 +76,7 @@ impl Thread {
         let (space, mut clocks) = (self.space.borrow(), self.system.clock.lend());
         *traps_left -= 1;
         space.host.promise(|promises| self.promise(promises, space.id, *traps_left));
+        kernel::task::trap_counter();
         let trap = self.await_trap(&space.host, &mut clocks);
         self.system.clock.take_back(&clocks);
         self.charge(clocks.spent_ns().saturating_add(TRAP_NS));
@@ -90,6 +91,7 @@ impl Thread {
         let (mut ticks, mut calls) = (0u32, 0);
         loop {
             let signal = host.run(&mut registers, clocks)?;
+            (0..host.take_ticks()).try_for_each(|_| self.system.tick())?;
             if signal.number != SIGPROF {
                 return Ok(Trap::Signal(signal));
             }

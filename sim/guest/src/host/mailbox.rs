@@ -92,6 +92,7 @@ pub(super) struct Letter {
     fs_base: u64,
     gs_base: u64,
     pub(super) clocks: Clocks,
+    pub(super) ticks: u64,
     harness_pid: i64,
     pub(super) errand_count: usize,
     pub(super) errands: [Errand; MOST_ERRANDS],

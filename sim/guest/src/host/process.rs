@@ -280,6 +280,11 @@ impl HostProcess {
         mailbox.store(registers)
     }
 
+    /// The ticks that have interrupted the stub, and so stopped no thread, since they were last taken.
+    pub(crate) fn take_ticks(&self) -> u8 {
+        std::mem::take(&mut self.mailbox.borrow_mut().letter().ticks).try_into().unwrap_or(u8::MAX)
+    }
+
     /// An upper bound of [`HostProcess::own_bytes`] that is cheap to get.
     pub(crate) fn resident_bytes(&self) -> u64 {
         self.report("statm").split(' ').nth(1).and_then(|pages| pages.parse().ok()).unwrap_or(0) * PAGE

@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `dispatch` | turns a thread's system calls into calls of a function |
 //! | `calls` | sorts those calls by what they would do |
+//! | `counter` | traps `rdtsc` while only guests run |
 //! | `detour` | redirects functions that cannot be defined a second time |
 //! | `fork` | copies this process |
 //! | `interrupt` | samples and halts another thread |
@@ -29,13 +30,14 @@ macro_rules! by_target {
 by_target! {
     if all(target_os = "linux", target_arch = "x86_64", target_env = "gnu", not(target_feature = "crt-static")) {
         mod calls;
+        pub(crate) mod counter;
         pub(crate) mod detour;
         pub(crate) mod dispatch;
         pub(crate) mod interrupt;
         pub(crate) mod unwind;
     } else {
         mod portable;
-        pub(crate) use portable::{detour, dispatch, interrupt, unwind};
+        pub(crate) use portable::{counter, detour, dispatch, interrupt, unwind};
     }
 }
 

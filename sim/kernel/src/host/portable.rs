@@ -1,5 +1,13 @@
 //! Stands in for the modules that need x86-64 Linux with glibc: nothing is intercepted, and no thread is interrupted.
 
+pub(crate) mod counter {
+    /// No guests run on this platform.
+    pub fn trap_counter() {}
+
+    /// No guests run on this platform.
+    pub fn release_counter() {}
+}
+
 pub(crate) mod detour {
     pub(crate) fn substitute(_: crate::host::Substitutes) {}
 }

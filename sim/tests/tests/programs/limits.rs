@@ -122,3 +122,21 @@ fn a_machine_that_stops_leaves_no_process() {
         assert_eq!(children(), 0);
     });
 }
+
+/// The harness's thread may trap `rdtsc` as its guests do. A real program would die of that.
+#[test]
+fn real_programs_start_beside_a_guest() {
+    fn use_the_host() {
+        rt::sim::outside(|| assert!(std::process::Command::new("true").status().unwrap().success()));
+    }
+    let (ended, _) = play(1, async |stage| {
+        inspect::on_output(|_| use_the_host());
+        stage.program("box", sh("echo one; while :; do sleep 0.01; done"));
+        for _ in 0..3 {
+            rt::time::sleep(Duration::from_millis(15)).await;
+            use_the_host();
+        }
+        stage.output(sh("echo two")).await.text()
+    });
+    assert_eq!(ended, "two");
+}
