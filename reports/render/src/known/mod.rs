@@ -1,6 +1,6 @@
 //! What all forms say of `[[known]]` entries, and of a campaign beside its verdict.
 
-use crate::format::{count, list, plural};
+use crate::format::{count, plural};
 use crate::marks::{Age, Topic};
 use crate::model::{Judged, SeedResult, SeedVerdict, SimulationReport};
 use std::collections::BTreeMap;
@@ -54,22 +54,24 @@ impl SimulationReport {
         })
     }
 
+    /// `9 runs (such as seed 3), of which 2 failed for another reason`.
+    fn runs_text(&self, entry: &str, runs: u64) -> String {
+        let seeds = self.seeds.iter().filter(|seed| seed.marks(Topic::SetAside).any(|name| name == entry));
+        let example = seeds.clone().min_by_key(|seed| !seed.is_set_aside());
+        let failed = seeds.filter(|seed| seed.verdict == SeedVerdict::Violated).count() as u64;
+        let (mut text, such_as) = (plural(runs, "run"), if runs > 1 { "such as " } else { "" });
+        text.extend(example.map(|seed| format!(" ({such_as}seed {})", seed.seed)));
+        text.extend((failed > 0).then(|| format!(", of which {} failed for another reason", count(failed))));
+        text
+    }
+
     /// What each entry has set aside, what that has left unchecked, and the campaign's notes.
     pub(crate) fn remarks(&self) -> Vec<Remark> {
         let runs = self.runs_with(Topic::SetAside, |_| true);
         let entry = |(name, reason): (&str, &str)| {
             let text = match runs.get(name) {
                 Some(runs) => {
-                    let has_it = |seed: &&SeedResult| seed.marks(Topic::SetAside).any(|other| other == name);
-                    let seeds =
-                        Vec::from_iter(self.seeds.iter().filter(has_it).map(|seed| seed.seed).take(3));
-                    let word = if *runs == 1 { "" } else { "such as " };
-                    let seeds = if seeds.is_empty() {
-                        String::new()
-                    } else {
-                        format!(" ({word}seed {})", list(&seeds, 3))
-                    };
-                    format!("Set aside as known in {}{seeds}: {name}. Reason: {reason}", plural(*runs, "run"))
+                    format!("Set aside as known in {}: {name}. Reason: {reason}", self.runs_text(name, *runs))
                 }
                 None if self.shard.is_some() => format!("A known entry matched no run of this shard: {name}"),
                 None => format!(

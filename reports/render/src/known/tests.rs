@@ -108,6 +108,15 @@ fn every_form_says_ages_notes_and_entries_and_none_shows_a_mark() {
 }
 
 #[test]
+fn a_run_with_another_finding_fails_and_its_entry_has_matched() {
+    let mut seed = failed(0, Age::GrownUp, None);
+    seed.add_set_aside("no-stop");
+    let report = report([seed]);
+    assert_eq!(Verdict::of(&report).simulation.sentence, "0 of 1 seeds passed; 1 failed (0).");
+    assert!(forms(&report)[0].contains("in 1 run (seed 0), of which 1 failed for another reason"));
+}
+
+#[test]
 fn a_campaign_is_inconclusive_if_every_run_was_cut_short() {
     let verdict = |seeds| Verdict::of(&report(seeds)).overall();
     assert_eq!(verdict([known(0, true), known(1, true)]), HalfVerdict::Vacuous);

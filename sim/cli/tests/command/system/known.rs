@@ -68,9 +68,16 @@ fn a_printed_entry_sets_its_cause_aside_in_every_seed_and_on_every_machine() {
     let again =
         sandbox.run(&["test", "--seeds", "4", "--jobs", "1", "--seed-wall-limit", "1h", "--out", "out"]);
     let seeds = sandbox.seeds();
-    assert!(failed.iter().all(|seed| seeds[seed.seed as usize].is_set_aside()), "{again:?}");
+    assert!(
+        seeds.iter().all(|seed| seed.is_set_aside() == failed.iter().any(|it| it.seed == seed.seed)),
+        "{again:?}"
+    );
     // A machine that stays down is never read, so only a seed without a crash can show anything.
-    assert_eq!(again.code, Some(if failed.len() == 4 { 2 } else { 0 }), "{again:?}");
+    assert_eq!(
+        again.code,
+        Some(if seeds.iter().all(|seed| seed.is_set_aside()) { 2 } else { 0 }),
+        "{again:?}"
+    );
     assert!(
         again.stdout.contains("Set aside as known in") && !again.stdout.contains("coverage"),
         "{again:?}"
