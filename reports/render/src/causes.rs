@@ -1,13 +1,13 @@
 //! One cause, one entry: failures that break the same law by the same check, need the same kinds of faults, and
-//! part from a run that holds at the same kind of fault.
+//! part from a run that holds at the same kind of fault. A power loss is a crash too, and a program that ends with the
+//! same words has the same cause, whatever the faults were.
 //!
 //! Known is what the smallest cases say ([`SmallestCase`]). A seed without one belongs to the first cause whose law it
 //! breaks and whose faults its own plan has, too, if it is of the age that the cause needs. A guess: two bugs may look alike.
 
-use crate::marks::{Needs, Topic};
+use crate::marks::{Age, Needs, Topic};
 use crate::model::{SeedResult, SeedVerdict, SimulationReport, SmallestCase};
 use crate::totals::failing;
-use std::collections::BTreeSet;
 
 /// In the evidence of a program's end, what precedes the reason that it has printed. That is a part of the law.
 pub const LAST_WORDS: &str = "\nIts reason seems to be: ";
@@ -105,15 +105,48 @@ impl<'a> Cause<'a> {
             (Some(own), None, Some(age)) => own.is_met_at(age),
             _ => true,
         };
-        match (&self.shown.smallest, &seed.smallest) {
-            _ if !has_what_it_needs => false,
-            (Some(own), Some(other)) => kinds(own) == kinds(other) && own.decided_by == other.decided_by,
-            (Some(own), None) => {
-                kinds(own).into_iter().all(|kind| seed.faults.iter().any(|fault| fault.kind == kind))
-            }
-            (None, _) => true,
-        }
+        let has_said_why = seed.violations.first().is_some_and(|found| found.evidence.contains(LAST_WORDS));
+        let had = Vec::from_iter(seed.faults.iter().map(|fault| fault.kind.as_str()));
+        let is_like = |own: &SmallestCase| match &seed.smallest {
+            Some(other) => includes(own, other) || includes(other, own),
+            None => has_all(&had, own),
+        };
+        let mut cases = std::iter::once(&self.shown).chain(&self.others).map_while(|it| it.smallest.as_ref());
+        has_what_it_needs && (has_said_why || self.shown.smallest.is_none() || cases.any(is_like))
     }
+}
+
+/// Whether a fault of the kind `had` does to a system what one of the kind `needed` does, and perhaps more.
+pub fn stands_for(had: &str, needed: &str) -> bool {
+    const STOPS: [&[&str]; 3] = [
+        &["terminate", "rolling_terminate"],
+        &["crash", "rolling_restart"],
+        &["power_loss", "power_loss_at_write"],
+    ];
+    const CUTS: [&str; 5] = ["cut_symmetric", "cut_one_way", "isolate", "bridge", "majorities_ring"];
+    let [hard, least] = [had, needed].map(|kind| STOPS.iter().position(|alike| alike.contains(&kind)));
+    had == needed || least.is_some() && hard >= least || CUTS.contains(&had) && CUTS.contains(&needed)
+}
+
+/// Whether a run with faults of these kinds has all that the smallest case of `known` needs.
+pub fn could_meet(known: &SeedResult, kinds: &[&str], age: Option<Age>) -> bool {
+    let is_of_its_age = known.needs().zip(age).is_none_or(|(needs, age)| needs.is_met_at(age));
+    is_of_its_age && known.smallest.as_ref().is_none_or(|case| has_all(kinds, case))
+}
+
+fn has_all(had: &[&str], case: &SmallestCase) -> bool {
+    case.faults.iter().all(|needed| had.iter().any(|had| stands_for(had, needed)))
+}
+
+/// Whether a case has the faults of another, perhaps harder, and no others.
+fn includes(case: &SmallestCase, other: &SmallestCase) -> bool {
+    let had = Vec::from_iter(case.faults.iter().map(String::as_str));
+    let is_decided_alike = match (&case.decided_by, &other.decided_by) {
+        (Some(had), Some(needed)) => stands_for(had, needed),
+        (one, other) => one == other,
+    };
+    let has_no_others = had.iter().all(|had| other.faults.iter().any(|needed| stands_for(had, needed)));
+    is_decided_alike && has_no_others && has_all(&had, other)
 }
 
 fn fail(seeds: usize) -> &'static str {
@@ -128,10 +161,6 @@ fn law(seed: &SeedResult) -> Option<&str> {
     }
     let judge = seed.violations.first().filter(|_| seed.verdict == SeedVerdict::Violated)?;
     Some(if seed.law.is_empty() { judge.judge.as_str() } else { seed.law.as_str() })
-}
-
-fn kinds(case: &SmallestCase) -> BTreeSet<&str> {
-    case.faults.iter().map(String::as_str).collect()
 }
 
 #[cfg(test)]

@@ -5,8 +5,7 @@ pub use crate::progress::{bar, endless_bar};
 use crate::report_files::{finish, prepare};
 use reports::model::{DetectionScore, Report, SeedResult, SeedVerdict, SimulationReport};
 use reports::verdict::Verdict;
-use seedstorm::campaign::shrink::shrink_failures;
-use seedstorm::campaign::{self, SweepOptions, failure_files, sweep};
+use seedstorm::campaign::{self, Campaign, SweepOptions, failure_files};
 use seedstorm::scenario::results::laws;
 use seedstorm_console::{CancelToken, eprintln};
 use std::collections::BTreeSet;
@@ -62,18 +61,29 @@ pub(crate) fn simulate_until(
     let began = SystemTime::now();
     // It also ends seeds that are under way.
     let options = SweepOptions { cancel: cancel.clone().flag(), ..options.clone() };
-    let mut simulation = sweep_with_progress(&options, is_last);
+    let campaign = if shrink { Campaign::new(&options).learning() } else { Campaign::new(&options) };
+    let mut simulation = sweep_with_progress(&campaign, &options, is_last);
     if shrink {
-        shrink_with_progress(&options, &mut simulation);
+        let bar = endless_bar("runs");
+        bar.set_message("looking into failures");
+        campaign.look_behind(&mut simulation, || bar.inc(1));
+        bar.finish_and_clear();
+        shrink_with_progress(&campaign, &mut simulation);
     }
+    campaign.replay_what_is_shown(&mut simulation);
+    drop(campaign);
     Report { interrupted: cancel.is_cancelled(), ..campaign::report(options.build, began, simulation) }
 }
 
-fn sweep_with_progress(options: &SweepOptions, is_last: impl Fn(&SeedResult) -> bool) -> SimulationReport {
+fn sweep_with_progress(
+    campaign: &Campaign<'_>,
+    options: &SweepOptions,
+    is_last: impl Fn(&SeedResult) -> bool,
+) -> SimulationReport {
     let mut has_stopped = false;
     let bar = options.lasts.map_or_else(|| bar(options.seeds), |lasts| timed_bar("seeds", lasts));
     let (mut violated, mut faults, mut known, mut invariants) = (0, 0, 0, BTreeSet::new());
-    let mut done = |result: &SeedResult| {
+    let done = |_: &_, result: &SeedResult| {
         match result.verdict {
             SeedVerdict::Held => known += u64::from(result.is_set_aside()),
             SeedVerdict::Violated => violated += 1,
@@ -95,7 +105,7 @@ fn sweep_with_progress(options: &SweepOptions, is_last: impl Fn(&SeedResult) -> 
         bar.inc(1);
         has_stopped |= is_last(result) && !options.cancel.swap(true, Ordering::Relaxed);
     };
-    let mut report = sweep(options, &mut done);
+    let mut report = campaign.sweep(done);
     if has_stopped {
         // That was not Ctrl-C, so shrinking may go ahead.
         options.cancel.store(false, Ordering::Relaxed);
@@ -117,7 +127,7 @@ pub fn shrink_merged(options: &SweepOptions, mut report: Report) -> Report {
         failure_files::adopt(directory, &plan, seed, &options.scenario.program, &options.build)
     });
     match adopted {
-        Ok(()) => shrink_with_progress(options, simulation),
+        Ok(()) => shrink_with_progress(&Campaign::new(options), simulation),
         Err(error) => {
             eprintln!("warning: nothing is shrunk: cannot write to {}: {error}", directory.display())
         }
@@ -127,12 +137,12 @@ pub fn shrink_merged(options: &SweepOptions, mut report: Report) -> Report {
 }
 
 /// Looks for the smallest cases of what a sweep has found, with a bar on standard error.
-fn shrink_with_progress(options: &SweepOptions, report: &mut SimulationReport) {
+fn shrink_with_progress(campaign: &Campaign<'_>, report: &mut SimulationReport) {
     if report.seeds.iter().all(|seed| laws(seed).is_empty()) {
         return;
     }
     let bar = timed_bar("plans", SHRINKING);
     bar.set_message("shrinking failures");
-    shrink_failures(options, report, SHRINKING, || bar.inc(1));
+    campaign.shrink(report, SHRINKING, || bar.inc(1));
     bar.finish_and_clear();
 }

@@ -1,7 +1,7 @@
 //! Explains why a case fails, using a campaign's workers; see [`crate::explain`].
 
 use super::SweepOptions;
-use super::shrink::Runner;
+use super::crew::Runner;
 use crate::explain::{Account, Continued, Explain, Explanation, Recording, Runs};
 use crate::scenario::results::findings;
 use crate::scenario::{Keep, Outcome, Selection};

@@ -3,6 +3,9 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `sweep`, `guided` | many seeds: a number of them, or as many as fit into a time |
+//! | `phases` | a whole [`Campaign`], which gets past the failures that it knows |
+//! | `dossier`, `triage` | their causes, and what each of them needs |
+//! | `crew`, `dealer` | its workers, and which of them runs which seed |
 //! | [`shrink`] | the smallest plan that fails the same way |
 //! | [`renew`] | a plan near an older one that fails as that did |
 //! | [`explain`] | why it fails |
@@ -22,7 +25,10 @@
 #![allow(clippy::disallowed_methods, reason = "runs around simulations, in processes and threads of its own")]
 
 mod attempt;
+mod crew;
+mod dealer;
 pub mod determinism;
+mod dossier;
 pub mod explain;
 pub mod failure_files;
 #[cfg(test)]
@@ -32,6 +38,7 @@ pub mod host_files;
 mod memory;
 mod order;
 mod parallel;
+mod phases;
 mod pool;
 pub mod record;
 pub mod renew;
@@ -41,15 +48,16 @@ mod snapshots;
 mod sweep;
 pub mod system_file;
 mod task;
+mod triage;
 mod worker;
 
 pub(crate) use attempt::keep_files;
 pub use memory::{MIB, resident_bytes};
 pub(crate) use order::Answer;
 pub use parallel::{in_parallel, in_parallel_while};
+pub use phases::Campaign;
 pub use pool::WorkerSlot;
 use std::time::Duration;
-pub(crate) use sweep::sweep_with_evidence;
 pub use sweep::{SweepOptions, report, run_all, sweep, sweep_plans};
 pub use task::{Task, Workers, serve_tasks};
 pub(crate) use task::{WORKER, slot};

@@ -3,6 +3,7 @@
 use super::memory::{resident_bytes, too_much};
 use super::{ANSWER, Limits};
 use parking_lot::Mutex;
+use reports::model::MemoryUse;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::collections::VecDeque;
@@ -70,6 +71,12 @@ impl WorkerSlot {
     /// What the next task may use.
     pub(super) fn limits(&self) -> Limits {
         self.limits
+    }
+
+    pub(super) fn add_to(&self, memory: &mut MemoryUse) {
+        memory.worker_peak_bytes = memory.worker_peak_bytes.max(self.peak_bytes);
+        memory.worker_last_bytes = memory.worker_last_bytes.max(self.last_bytes);
+        memory.worker_deaths += self.deaths;
     }
 
     /// Ends the worker; the next task gets a fresh one.

@@ -1,20 +1,17 @@
 //! Minimizes a failing seed's plan, using a campaign's workers; see [`crate::shrink`].
 
-use super::attempt::run_next;
+use super::SweepOptions;
+use super::crew::{Crew, Runner};
 use super::failure_files::{self, CASE, SMALLEST};
-use super::task::slot;
-use super::{SweepOptions, Task, WorkerSlot, Workers};
 use crate::Plan;
-use crate::explain::{Continued, deciding_fault};
+use crate::explain::deciding_fault;
 use crate::scenario::results::laws;
 use crate::shrink::{Shrink, Shrunk};
-use parking_lot::Mutex;
 use reports::causes::causes;
 use reports::model::{SeedResult, SeedVerdict, SimulationReport, SmallestCase};
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
-use std::sync::OnceLock;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
@@ -31,14 +28,25 @@ pub fn shrink(
     lasts: Duration,
     tried: impl Fn() + Sync,
 ) -> Option<(Shrunk, SeedResult)> {
-    let runner = Runner::new(options);
+    shrink_with(&Runner::new(options), plan, lasts, tried)
+}
+
+fn shrink_with(
+    runner: &Runner<'_>,
+    plan: &Plan,
+    lasts: Duration,
+    tried: impl Fn() + Sync,
+) -> Option<(Shrunk, SeedResult)> {
+    let options = runner.options;
     let scenario = options.scenario.program.select_for(plan).ok()?.scenario;
     let (check, counts) = (|plan: &Plan| scenario.check(plan), scenario.counts());
     let (jobs, cancel) = (options.jobs, options.cancel.clone());
     let search = Shrink { jobs, lasts, counts: &counts, check: &check, cancel, ..Shrink::default() };
-    let attempt = |plan: &Plan| {
+    let attempt = |other: &Plan| {
         tried();
-        runner.run(plan, None, lasts).as_ref().map(laws).unwrap_or_default()
+        // Without the result of the plan itself there would be nothing to show for the time.
+        let lasts = if other == plan && scenario.branches() { Duration::MAX } else { lasts };
+        runner.run(other, None, lasts).as_ref().map(laws).unwrap_or_default()
     };
     let mut shrunk = search.run(plan, attempt)?;
     scenario.tidy(&mut shrunk.plan, plan);
@@ -46,39 +54,11 @@ pub fn shrink(
     Some((shrunk, result))
 }
 
-/// Runs one plan after the other, as many side by side as are asked for. Its worker processes stay for the next ones.
-pub(super) struct Runner<'a> {
-    options: &'a SweepOptions,
-    began: Instant,
-    idle: Mutex<Vec<Option<WorkerSlot>>>,
-    /// Wall time for a plan, known since the first one has run: what takes far longer is no smaller plan.
-    longest: OnceLock<Duration>,
-}
-
-impl<'a> Runner<'a> {
-    pub(super) fn new(options: &'a SweepOptions) -> Self {
-        Runner { options, began: Instant::now(), idle: Mutex::default(), longest: OnceLock::new() }
-    }
-
-    /// The result of a plan; `None` if the search was ended. `lasts` is the time for all plans.
-    pub(super) fn run(
-        &self,
-        plan: &Plan,
-        continued: Option<Continued>,
-        lasts: Duration,
-    ) -> Option<SeedResult> {
-        let mut worker = self.idle.lock().pop().unwrap_or_else(|| slot(self.options));
-        if let (Some(worker), Workers::Processes { limits, .. }) = (&mut worker, &self.options.workers) {
-            let longest = self.longest.get().map_or(limits.wall, |longest| limits.wall.min(*longest));
-            worker.limit_wall(longest.min(lasts.saturating_sub(self.began.elapsed())));
-        }
-        let task = || Task { continued, ..Task::bare(self.options, plan.clone()) };
-        let began = Instant::now();
-        let result = run_next(self.options, began, &mut worker, task).map(|answer| answer.result);
-        self.idle.lock().push(worker);
-        self.longest.get_or_init(|| began.elapsed() * 5 + Duration::from_secs(5));
-        result
-    }
+/// Where the search for a seed begins, if not at its case file.
+pub(super) struct Start {
+    pub(super) plan: Plan,
+    /// The job that has its snapshots.
+    pub(super) job: usize,
 }
 
 /// Looks for the smallest case of each cause that a sweep has found, in `lasts` altogether.
@@ -88,16 +68,33 @@ pub fn shrink_failures(
     lasts: Duration,
     tried: impl Fn() + Sync,
 ) {
+    shrink_each_cause(options, &Crew::new(options), report, |_| None, lasts, tried);
+}
+
+/// A seed that has a [`Start`] gets that as its smallest case at least, whatever the time.
+pub(super) fn shrink_each_cause(
+    options: &SweepOptions,
+    crew: &Crew,
+    report: &mut SimulationReport,
+    start: impl Fn(u64) -> Option<Start>,
+    lasts: Duration,
+    tried: impl Fn() + Sync,
+) {
     let (began, mut done) = (Instant::now(), BTreeSet::new());
     while !options.cancel.load(Ordering::Relaxed) {
-        let waiting = waiting(report, &done);
-        let left = lasts.saturating_sub(began.elapsed());
-        let Some(index) = waiting.first().copied().filter(|_| left >= SHORTEST) else { return };
+        let is_open = |index: &usize| !done.contains(index) && !laws(&report.seeds[*index]).is_empty();
+        let started =
+            (0..report.seeds.len()).filter(is_open).filter(|it| start(report.seeds[*it].seed).is_some());
+        let (started, left) = (Vec::from_iter(started), lasts.saturating_sub(began.elapsed()));
+        let waiting = if started.is_empty() && left >= SHORTEST { waiting(report, &done) } else { started };
+        let Some(index) = waiting.first().copied() else { return };
         done.insert(index);
         // With a case that is known to be small, others may turn out to have another cause.
         let share = left / u32::try_from(waiting.len() + 1).unwrap_or(u32::MAX);
         let seed = &mut report.seeds[index];
-        if let Some((file, case)) = smallest(options, seed, share.max(SHORTEST), &tried) {
+        if let Some((file, case)) =
+            smallest_from(options, crew, seed, start(seed.seed), share.max(SHORTEST), &tried)
+        {
             seed.artifacts.insert(0, file.display().to_string());
             seed.smallest = Some(case);
         }
@@ -119,6 +116,17 @@ pub fn smallest(
     lasts: Duration,
     tried: impl Fn() + Sync,
 ) -> Option<(PathBuf, SmallestCase)> {
+    smallest_from(options, &Crew::new(options), seed, None, lasts, tried)
+}
+
+fn smallest_from(
+    options: &SweepOptions,
+    crew: &Crew,
+    seed: &SeedResult,
+    start: Option<Start>,
+    lasts: Duration,
+    tried: impl Fn() + Sync,
+) -> Option<(PathBuf, SmallestCase)> {
     // A stuck run lasts until it is found out, and so does each smaller one that is stuck too.
     let is_too_slow = seed.wall_seconds * FEWEST_TRIES > lasts.as_secs_f64();
     if seed.verdict == SeedVerdict::HarnessFault && is_too_slow {
@@ -127,13 +135,14 @@ pub fn smallest(
     let case = failure_files::among(&seed.artifacts, CASE)?;
     // A scenario whose faults are all scripted leaves a plan without a length.
     let plan = Plan::from_toml(&fs::read_to_string(case).ok()?).ok().filter(|plan| plan.duration_ms > 0)?;
-    let (shrunk, result) = shrink(options, &plan, lasts, tried)?;
+    let start = start.unwrap_or_else(|| Start { plan: plan.clone(), job: 0 });
+    let (shrunk, result) = shrink_with(&Runner::with(options, crew, start.job), &start.plan, lasts, tried)?;
     let file = case.with_file_name(SMALLEST);
     let (program, build) = (&options.scenario.program, &options.build);
     failure_files::write_complete_case(&file, &shrunk.plan, &result, options).ok()?;
     let faults = shrunk.plan.faults.iter().map(|fault| fault.kind.name().to_owned()).collect();
     let (replay, explain) = (program.replay_case_line(&file, build), program.explain_line(&file, build));
-    let runner = Runner::new(options);
+    let runner = Runner::with(options, crew, start.job);
     let passes =
         |plan: &Plan| runner.run(plan, None, lasts).is_some_and(|run| run.verdict == SeedVerdict::Held);
     let decided_by = deciding_fault(&shrunk.plan, passes).map(|(fault, _)| fault.kind.name().to_owned());

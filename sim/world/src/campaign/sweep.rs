@@ -1,9 +1,9 @@
 //! Many seeds: a number of them, or as many as fit into a time.
 
-use super::attempt::{run_next, run_seed};
+use super::attempt::run_next;
 use super::order::Answer;
 use super::task::slot;
-use super::{Limits, Task, WorkerSlot, Workers, guided, in_parallel_while, resident_bytes};
+use super::{Campaign, Limits, Task, WorkerSlot, Workers, guided, in_parallel_while, resident_bytes};
 use crate::evidence::Evidence;
 use crate::scenario::{Selection, location};
 use crate::stuck::Patience;
@@ -15,7 +15,7 @@ use reports::shards::{KEPT_SEEDS, Shard};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 
 /// Which seeds, and how.
@@ -79,75 +79,82 @@ pub fn sweep(options: &SweepOptions, mut done: impl FnMut(&SeedResult)) -> Simul
 
 /// Like [`sweep`], but `done` also gets the plan: a guided campaign runs plans that no seed draws.
 pub fn sweep_plans(options: &SweepOptions, done: impl FnMut(&Plan, &SeedResult)) -> SimulationReport {
-    let has_system_file = options.scenario.program.system_file.is_some();
-    let patience = if has_system_file { Patience::once_started() } else { Patience::default() };
-    let (mut report, evidence) = sweep_with_evidence(options, &patience, done);
-    report.expected.states.extend(evidence.declared.iter().cloned());
-    evidence.notes.iter().for_each(|note| report.expected.add_note(note));
-    // A seed that failed may have ended before its faults, and says more than a gap does.
-    if report.seeds.iter().all(|seed| seed.verdict == SeedVerdict::Held) {
-        evidence.gaps().iter().for_each(|gap| report.expected.add_gap(gap));
-    }
-    if report.expected.places.is_empty() {
-        let place = |site| (rt::sim::sites::Site::name(site).to_owned(), location::of_site(site));
-        report.expected.places = evidence.points().into_iter().map(place).collect();
-    }
+    let campaign = Campaign::new(options);
+    let mut report = campaign.sweep(done);
+    campaign.replay_what_is_shown(&mut report);
     report
 }
 
-/// The report as far as the seeds make it, and what they have exercised.
-pub(crate) fn sweep_with_evidence(
-    options: &SweepOptions,
-    patience: &Patience,
-    mut done: impl FnMut(&Plan, &SeedResult),
-) -> (SimulationReport, Evidence) {
-    let (began, Selection { scenario, choice, .. }) = (Instant::now(), &options.scenario);
-    let mut report = SimulationReport {
-        scenario: scenario.name().into(),
-        first_seed: options.first_seed,
-        seeds_requested: options.seeds,
-        shard: options.shard,
-        jobs: options.jobs,
-        profile: options.scenario.profile(),
-        expected: scenario.expected(*choice),
-        ..SimulationReport::default()
-    };
-    let (mut memory, mut all_evidence) = (MemoryUse::default(), Evidence::default());
-    let most = options.lasts.map_or(options.seeds, |_| u64::MAX);
-    let mut take = |plan: &Plan, Answer { result, evidence, .. }| {
-        all_evidence.add(evidence);
-        let own = resident_bytes(std::process::id());
-        memory.own_peak_bytes = memory.own_peak_bytes.max(own);
-        memory.own_last_bytes = own;
-        done(plan, &result);
-        report.add(result, KEPT_SEEDS);
-    };
-    let source = (choice.strategy == Strategy::Guided).then(|| scenario.source(*choice)).flatten();
-    let slots = if let Some(source) = source {
-        guided::run(options, source, (began, patience), most, take)
-    } else {
-        let run = |slot: &mut Option<WorkerSlot>, number: u64| {
-            let offset = options.shard.map_or(number, |shard| shard.offset(number));
-            let plan = options.scenario.plan(options.first_seed.wrapping_add(offset));
-            let result = run_seed(options, (began, patience), slot, &|_| true, || {
-                Task::of_seed(options, plan.clone(), offset == 0)
-            })?;
-            Some((plan, result))
+impl Campaign<'_> {
+    /// Runs its seeds, as [`sweep_plans`] does.
+    pub fn sweep(&self, done: impl FnMut(&Plan, &SeedResult)) -> SimulationReport {
+        let has_system_file = self.options.scenario.program.system_file.is_some();
+        let patience = if has_system_file { Patience::once_started() } else { Patience::default() };
+        let (mut report, evidence) = self.sweep_with_evidence(&patience, done);
+        report.expected.states.extend(evidence.declared.iter().cloned());
+        evidence.notes.iter().for_each(|note| report.expected.add_note(note));
+        // A seed that failed may have ended before its faults, and says more than a gap does.
+        if report.seeds.iter().all(|seed| seed.verdict == SeedVerdict::Held) {
+            evidence.gaps().iter().for_each(|gap| report.expected.add_gap(gap));
+        }
+        if report.expected.places.is_empty() {
+            let place = |site| (rt::sim::sites::Site::name(site).to_owned(), location::of_site(site));
+            report.expected.places = evidence.points().into_iter().map(place).collect();
+        }
+        report
+    }
+
+    /// The report as far as the seeds make it, and what they have exercised.
+    pub(crate) fn sweep_with_evidence(
+        &self,
+        patience: &Patience,
+        mut done: impl FnMut(&Plan, &SeedResult),
+    ) -> (SimulationReport, Evidence) {
+        let options = self.options;
+        let (began, Selection { scenario, choice, .. }) = (Instant::now(), &options.scenario);
+        let mut report = SimulationReport {
+            scenario: scenario.name().into(),
+            first_seed: options.first_seed,
+            seeds_requested: options.seeds,
+            shard: options.shard,
+            jobs: options.jobs,
+            profile: options.scenario.profile(),
+            expected: scenario.expected(*choice),
+            ..SimulationReport::default()
         };
-        in_parallel_while(options.jobs, 0..most, || slot(options), run, |(plan, result)| take(&plan, result))
-    };
-    for slot in slots.into_iter().flatten() {
-        memory.worker_peak_bytes = memory.worker_peak_bytes.max(slot.peak_bytes);
-        memory.worker_last_bytes = memory.worker_last_bytes.max(slot.last_bytes);
-        memory.worker_deaths += slot.deaths;
+        let (mut memory, mut all_evidence) = (MemoryUse::default(), Evidence::default());
+        let most = options.lasts.map_or(options.seeds, |_| u64::MAX);
+        let take = |plan: &Plan, Answer { result, evidence, .. }| {
+            all_evidence.add(evidence);
+            let own = resident_bytes(std::process::id());
+            memory.own_peak_bytes = memory.own_peak_bytes.max(own);
+            memory.own_last_bytes = own;
+            done(plan, &result);
+            report.add(result, KEPT_SEEDS);
+        };
+        let source = (choice.strategy == Strategy::Guided).then(|| scenario.source(*choice)).flatten();
+        if let Some(source) = source {
+            let slots = guided::run(options, source, (began, patience), most, take);
+            slots.iter().flatten().for_each(|slot| slot.add_to(&mut memory));
+        } else {
+            self.run_seeds((began, patience), most, take);
+            self.crew.add_to(&mut memory);
+        }
+        if let avoided @ 1.. = self.avoided.load(Ordering::Relaxed) {
+            let count =
+                if avoided == 1 { "One seed was".to_owned() } else { format!("{avoided} seeds were") };
+            report.expected.add_note(&format!(
+                "{count} left out for having the faults of a cause that was known already."
+            ));
+        }
+        report.seeds.sort_by_key(|result| result.seed);
+        if options.lasts.is_some() {
+            report.seeds_requested = report.ran();
+        }
+        report.memory = Some(memory);
+        report.elapsed_seconds = began.elapsed().as_secs_f64();
+        (report, all_evidence)
     }
-    report.seeds.sort_by_key(|result| result.seed);
-    if options.lasts.is_some() {
-        report.seeds_requested = report.ran();
-    }
-    report.memory = Some(memory);
-    report.elapsed_seconds = began.elapsed().as_secs_f64();
-    (report, all_evidence)
 }
 
 /// The report of a campaign that began at `began` and has just ended.

@@ -122,4 +122,9 @@ impl Shrink<'_> {
         let search = Search::new(self, plan.clone(), attempt);
         search.begin().map(Search::finish)
     }
+
+    /// Only leaves out faults, and the time after the last one. What is left has the same history for as long as it can.
+    pub(crate) fn essence(&self, plan: &Plan, attempt: impl Fn(&Plan) -> Vec<String> + Sync) -> Option<Plan> {
+        Search::new(self, plan.clone(), attempt).begin().map(Search::essence)
+    }
 }

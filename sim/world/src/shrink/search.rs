@@ -45,13 +45,24 @@ impl<'a, F: Fn(&Plan) -> Vec<String> + Sync> Search<'a, F> {
         }
     }
 
-    /// What saves most comes first: the time may not suffice for all of it.
-    fn go_round(&mut self) {
+    pub(super) fn essence(mut self) -> Plan {
+        self.leave_out_faults();
+        self.take(steps::ending_sooner);
+        self.plan
+    }
+
+    fn leave_out_faults(&mut self) {
         let mut neighbours = self.plan.faults.len();
         while neighbours > 0 {
             self.take(|plan| steps::without(plan, neighbours));
             neighbours /= 2;
         }
+    }
+
+    /// What saves most comes first: the time may not suffice for all of it.
+    fn go_round(&mut self) {
+        self.leave_out_faults();
+        self.take(steps::with_a_shorter_past);
         let counts = self.shrink.counts;
         self.take(|plan| steps::all_as_usual(plan, counts));
         self.take(steps::earlier);

@@ -1,6 +1,6 @@
 //! What may be smaller in a plan, in the order in which it is tried.
 
-use crate::plan::{Fault, Knob, Plan, PlanError, WorldKnobs};
+use crate::plan::{Fault, Knob, Past, Plan, PlanError, WorldKnobs};
 use serde_json::{Map, Value};
 
 /// A smaller plan.
@@ -12,6 +12,9 @@ pub(super) struct Candidate {
 
 /// Gaps and lengths that nobody would shorten by hand.
 const SHORT_MS: u64 = 50;
+
+/// Ages that are tried for a system that has grown up.
+const SHORT_PASTS_MS: [u64; 2] = [200, 2000];
 
 /// Other seeds that a plan is tried with before what it lacks is taken for needed.
 const OTHER_SEEDS: u64 = 4;
@@ -69,7 +72,8 @@ pub(super) fn earlier(plan: &Plan) -> Vec<Candidate> {
     for (place, moment_ms) in moments.enumerate() {
         let is_before = |at_ms: &u64| *at_ms < moment_ms;
         let before_ms = plan.faults.iter().map(|fault| fault.at_ms).filter(is_before).max().unwrap_or(0);
-        let gap_ms = moment_ms - before_ms;
+        // Faults stay out of the past, which is what their runs share.
+        let gap_ms = moment_ms.saturating_sub(before_ms.max(plan.past().map_or(0, |past| past.branch_ms)));
         for less_ms in [gap_ms.saturating_sub(SHORT_MS), gap_ms / 2] {
             if gap_ms > SHORT_MS {
                 candidates.push(Candidate { place, plan: moved(plan, moment_ms, less_ms) });
@@ -77,6 +81,30 @@ pub(super) fn earlier(plan: &Plan) -> Vec<Candidate> {
         }
     }
     candidates
+}
+
+/// With a load that ends when the last fault begins.
+pub(super) fn ending_sooner(plan: &Plan) -> Vec<Candidate> {
+    let last_ms = plan.faults.iter().map(|fault| fault.at_ms).max();
+    let is_timed = plan.faults.iter().all(|fault| fault.when().is_none());
+    let sooner = |ms: u64| Candidate { place: 0, plan: Plan { duration_ms: ms.max(1), ..plan.clone() } };
+    last_ms.filter(|_| is_timed).map(sooner).into_iter().collect()
+}
+
+/// With a system that has served for less time. It stays grown up: one that has just started may fail in the same way for
+/// another reason.
+pub(super) fn with_a_shorter_past(plan: &Plan) -> Vec<Candidate> {
+    let is_own = |past: &Past| plan.faults.iter().any(|fault| fault.at_ms >= past.branch_ms);
+    let has_earlier_faults = |past: &Past| plan.calm_ms() < past.branch_ms && is_own(past);
+    let Some(past) = plan.past().filter(|past| past.written_back_ms.is_some() && !has_earlier_faults(past))
+    else {
+        return Vec::new();
+    };
+    let shorter = SHORT_PASTS_MS.into_iter().filter(|ms| *ms < past.branch_ms);
+    let plans = shorter.map(|age_ms| plan.after(Past::grown(past.boot_seed, age_ms)));
+    let with_seeds =
+        |plan: Plan| [plan.seed, 0].map(|seed| Candidate { place: 0, plan: Plan { seed, ..plan.clone() } });
+    plans.flat_map(with_seeds).collect()
 }
 
 /// What begins at `from_ms` or later begins earlier, and so does the end.
@@ -153,10 +181,15 @@ fn smaller(name: &str, value: &Value) -> Vec<Value> {
     }
 }
 
+/// Knobs that have steps of their own.
+fn stays(name: &str, counts: &[Knob]) -> bool {
+    counts.iter().any(|knob| knob.name == name) || Past::KNOBS.contains(&name)
+}
+
 /// With nothing that is not as usual, in this history and in others.
 pub(super) fn all_as_usual(plan: &Plan, counts: &[Knob]) -> Vec<Candidate> {
     let mut usual = Plan { world: WorldKnobs::default(), ..plan.clone() };
-    usual.knobs.retain(|name, _| counts.iter().any(|knob| knob.name == name));
+    usual.knobs.retain(|name, _| stays(name, counts));
     if usual == *plan {
         return Vec::new();
     }
@@ -176,8 +209,7 @@ pub(super) fn as_usual(plan: &Plan, counts: &[Knob]) -> Vec<Candidate> {
         WorldKnobs { priority_changes: usual.priority_changes, ..world },
     ];
     let worlds = worlds.into_iter().map(|world| Plan { world, ..plan.clone() });
-    let is_count = |name: &String| counts.iter().any(|knob| knob.name == name);
-    let others: Vec<&String> = plan.knobs.keys().filter(|name| !is_count(name)).collect();
+    let others: Vec<&String> = plan.knobs.keys().filter(|name| !stays(name, counts)).collect();
     let without = |names: &[&String]| {
         let mut plan = plan.clone();
         plan.knobs.retain(|name, _| !names.contains(&name));

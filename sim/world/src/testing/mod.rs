@@ -265,7 +265,8 @@ fn sweep(
     mut done: impl FnMut(&SeedResult),
 ) -> (SimulationReport, Evidence) {
     if options.seeds > 1 {
-        return campaign::sweep_with_evidence(options, &Patience::none(), |_, result| done(result));
+        return campaign::Campaign::new(options)
+            .sweep_with_evidence(&Patience::none(), |_, result| done(result));
     }
     let task =
         given.unwrap_or_else(|| Task::of_seed(options, options.scenario.plan(options.first_seed), true));

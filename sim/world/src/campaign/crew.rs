@@ -1,0 +1,79 @@
+//! The workers of a campaign. They stay from its seeds to its last search, and so do their snapshots.
+
+use super::attempt::run_next;
+use super::task::slot;
+use super::{SweepOptions, Task, WorkerSlot, Workers};
+use crate::Plan;
+use crate::explain::Continued;
+use parking_lot::{Mutex, MutexGuard};
+use reports::model::{MemoryUse, SeedResult};
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
+
+/// A slot for each job. Clones share them.
+#[derive(Clone)]
+pub(super) struct Crew(Arc<[Mutex<Option<WorkerSlot>>]>);
+
+impl Crew {
+    pub(super) fn new(options: &SweepOptions) -> Self {
+        Crew((0..options.jobs.max(1)).map(|_| Mutex::new(slot(options))).collect())
+    }
+
+    /// That of this job if it is free, or else another.
+    pub(super) fn take(&self, job: usize) -> MutexGuard<'_, Option<WorkerSlot>> {
+        let mut in_turn = self.0.iter().cycle().skip(job).take(self.0.len());
+        in_turn.find_map(Mutex::try_lock).unwrap_or_else(|| self.0[job % self.0.len()].lock())
+    }
+
+    pub(super) fn add_to(&self, memory: &mut MemoryUse) {
+        self.0.iter().for_each(|slot| slot.lock().iter().for_each(|slot| slot.add_to(memory)));
+    }
+}
+
+/// Runs the plans of a search, as many side by side as are asked for.
+pub(super) struct Runner<'a> {
+    pub(super) options: &'a SweepOptions,
+    crew: Crew,
+    /// The job whose snapshots fit best.
+    job: usize,
+    began: Instant,
+    /// Wall time for a plan, known since the first one has run: what takes far longer is no smaller plan.
+    longest: OnceLock<Duration>,
+}
+
+impl<'a> Runner<'a> {
+    pub(super) fn new(options: &'a SweepOptions) -> Self {
+        Runner::with(options, &Crew::new(options), 0)
+    }
+
+    pub(super) fn with(options: &'a SweepOptions, crew: &Crew, job: usize) -> Self {
+        Runner { options, crew: crew.clone(), job, began: Instant::now(), longest: OnceLock::new() }
+    }
+
+    /// The result of a plan; `None` if the search was ended. `lasts` is the time for all plans.
+    pub(super) fn run(
+        &self,
+        plan: &Plan,
+        continued: Option<Continued>,
+        lasts: Duration,
+    ) -> Option<SeedResult> {
+        let mut worker = self.crew.take(self.job);
+        let limit = |worker: &mut Option<WorkerSlot>, most: Duration| {
+            if let (Some(worker), Workers::Processes { limits, .. }) = (worker, &self.options.workers) {
+                worker.limit_wall(limits.wall.min(most));
+            }
+        };
+        let longest = self.longest.get().copied().unwrap_or(Duration::MAX);
+        limit(&mut worker, longest.min(lasts.saturating_sub(self.began.elapsed())));
+        let task = || Task { continued, ..Task::bare(self.options, plan.clone()) };
+        let began = Instant::now();
+        let result =
+            run_next(&SweepOptions { lasts: None, ..self.options.clone() }, began, &mut worker, task);
+        limit(&mut worker, Duration::MAX);
+        // One branch says nothing about the next, which may have to boot.
+        if !self.options.scenario.scenario.branches() {
+            self.longest.get_or_init(|| began.elapsed() * 5 + Duration::from_secs(5));
+        }
+        result.map(|answer| answer.result)
+    }
+}

@@ -1,0 +1,158 @@
+//! What a campaign knows about the causes of its failures while it runs, and how it keeps away from them.
+//!
+//! Failures are grouped as the report will group them. A finding that `[[known]]` has set aside counts as one too.
+
+use super::triage::Essence;
+use crate::Plan;
+use crate::scenario::Selection;
+use crate::scenario::results::{age_of, laws};
+use reports::causes::{causes, could_meet, stands_for};
+use reports::model::{SeedResult, SeedVerdict, SimulationReport, SmallestCase, ViolationReport};
+use std::collections::BTreeMap;
+
+/// Failures that are kept, and those that are looked into.
+const MOST_FAILURES: usize = 2000;
+const MOST_EXAMINED: usize = 12;
+/// A cause is avoided while it has ended more than one run in so many.
+const BEARABLE: u64 = 50;
+/// It cannot be avoided unless, of so many seeds, one in so many is free of it.
+const SAMPLED_SEEDS: (u64, usize) = (100, 5);
+
+/// A run that has failed.
+#[derive(Clone)]
+pub(super) struct Failure {
+    pub(super) plan: Plan,
+    /// The job that has run it.
+    pub(super) job: usize,
+    pub(super) result: SeedResult,
+    pub(super) essence: Option<Essence>,
+}
+
+#[derive(Default)]
+pub(super) struct Dossier {
+    runs: u64,
+    failures: BTreeMap<u64, Failure>,
+    /// For each failure that was looked into, whether most seeds are free of its faults.
+    examined: BTreeMap<u64, bool>,
+    /// Those that can be avoided, each with the number of failures of its cause.
+    avoidable: Vec<(SeedResult, u64)>,
+    /// The first failure of each cause that is still to be looked into.
+    waiting: Vec<u64>,
+}
+
+/// What a run has broken or has had set aside, the first one first.
+pub(super) fn findings(result: &SeedResult) -> Vec<String> {
+    let broken = if result.verdict == SeedVerdict::Violated { laws(result) } else { Vec::new() };
+    broken.into_iter().chain(result.set_aside().iter().map(|entry| format!("known: {entry}"))).collect()
+}
+
+/// No more than grouping needs; `None` if it has found nothing.
+fn as_failure(result: &SeedResult) -> Option<SeedResult> {
+    let law = findings(result).into_iter().next()?;
+    let first = result.violations.first().cloned().unwrap_or_default();
+    let violations = vec![ViolationReport { window: Vec::new(), ..first }];
+    let SeedResult { seed, wall_seconds, ref faults, ref reached, .. } = *result;
+    let (verdict, faults, reached) = (SeedVerdict::Violated, faults.clone(), reached.clone());
+    Some(SeedResult {
+        seed,
+        verdict,
+        law,
+        violations,
+        wall_seconds,
+        faults,
+        reached,
+        ..SeedResult::default()
+    })
+}
+
+impl Dossier {
+    /// Notes a run. A failure replaces an earlier one of the same seed.
+    pub(super) fn add(&mut self, plan: &Plan, job: usize, result: &SeedResult) {
+        self.runs += 1;
+        if let Some(result) = as_failure(result).filter(|_| self.failures.len() < MOST_FAILURES) {
+            self.failures.insert(plan.seed, Failure { plan: plan.clone(), job, result, essence: None });
+            self.regroup();
+        }
+    }
+
+    pub(super) fn get(&self, seed: u64) -> Option<&Failure> {
+        self.failures.get(&seed)
+    }
+
+    /// The first failure that no cause explains.
+    pub(super) fn unexplained(&self) -> Option<&Failure> {
+        self.get(*self.waiting.first()?).filter(|_| self.examined.len() < MOST_EXAMINED)
+    }
+
+    /// Notes what a failure needs, if that could be found out.
+    pub(super) fn learn(&mut self, seed: u64, essence: Option<Essence>, scenario: &Selection) {
+        let Some(Failure { result, essence: known, .. }) = self.failures.get_mut(&seed) else { return };
+        if let Some(Essence { plan, needs }) = &essence {
+            let faults = Vec::from_iter(plan.faults.iter().map(|fault| fault.kind.name().to_owned()));
+            result.smallest = Some(SmallestCase { faults, ..SmallestCase::default() });
+            needs.iter().for_each(|needs| result.set_needs(*needs));
+        }
+        *known = essence;
+        let (seeds, one_in) = SAMPLED_SEEDS;
+        let free = (0..seeds).filter(|seed| !is_prone(&scenario.plan(*seed), result)).count();
+        self.examined.insert(seed, known.is_some() && free * one_in >= seeds as usize);
+        self.regroup();
+    }
+
+    fn as_report(&self) -> SimulationReport {
+        SimulationReport {
+            seeds: self.failures.values().map(|it| it.result.clone()).collect(),
+            ..Default::default()
+        }
+    }
+
+    fn regroup(&mut self) {
+        let report = self.as_report();
+        (self.avoidable, self.waiting) = Default::default();
+        for cause in causes(&report) {
+            let seeds = cause.seeds();
+            let avoidable = seeds.iter().filter(|seed| self.examined.get(seed) == Some(&true));
+            self.avoidable
+                .extend(avoidable.map(|seed| (self.failures[seed].result.clone(), seeds.len() as u64)));
+            self.waiting.extend(
+                seeds.iter().min().filter(|_| !seeds.iter().any(|it| self.examined.contains_key(it))),
+            );
+        }
+    }
+
+    /// Whether a cause that is known explains this failure.
+    pub(super) fn explains(&self, result: &SeedResult) -> bool {
+        let Some(failure) = as_failure(result) else { return true };
+        let mut report = self.as_report();
+        report.seeds.retain(|other| self.examined.contains_key(&other.seed));
+        report.seeds.push(failure);
+        causes(&report).iter().any(|cause| cause.others.iter().any(|other| other.seed == result.seed))
+    }
+
+    /// Whether the plan could meet a cause that has had its share of runs.
+    pub(super) fn avoids(&self, plan: &Plan) -> bool {
+        self.avoidable
+            .iter()
+            .any(|(known, failures)| failures * BEARABLE > self.runs && is_prone(plan, known))
+    }
+
+    /// The plans of the failures that only repeat a cause, without the faults that end in the known ones.
+    pub(super) fn second_tries(&self) -> Vec<Plan> {
+        let without_causes = |failure: &Failure| {
+            let mut plan = failure.plan.clone();
+            for known in self.examined.keys().map(|seed| &self.failures[seed].result) {
+                let last = known.smallest.as_ref().and_then(|case| case.faults.last());
+                if let Some(last) = last.filter(|_| is_prone(&plan, known)) {
+                    plan.faults.retain(|fault| !stands_for(fault.kind.name(), last));
+                }
+            }
+            Some(plan).filter(|plan| !plan.faults.is_empty() && *plan != failure.plan)
+        };
+        let repeats = self.failures.values().filter(|it| !self.examined.contains_key(&it.plan.seed));
+        repeats.filter_map(without_causes).collect()
+    }
+}
+
+fn is_prone(plan: &Plan, known: &SeedResult) -> bool {
+    could_meet(known, &Vec::from_iter(plan.faults.iter().map(|fault| fault.kind.name())), age_of(plan))
+}

@@ -1,0 +1,182 @@
+//! A whole campaign: its seeds, what lies behind the failures that it knows, and the smallest case of each cause.
+
+use super::attempt::{is_over, run_again, run_next, run_seed};
+use super::crew::{Crew, Runner};
+use super::dealer::Dealer;
+use super::dossier::{Dossier, findings};
+use super::order::Answer;
+use super::{SweepOptions, Task, shrink, triage};
+use crate::Plan;
+use crate::evidence::Evidence;
+use crate::plan::Past;
+use crate::stuck::Patience;
+use parking_lot::Mutex;
+use reports::causes::causes;
+use reports::model::{SeedResult, SeedVerdict, SimulationReport};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+
+/// A campaign from its first seed to its report. It keeps its workers for all of that.
+pub struct Campaign<'a> {
+    pub(super) options: &'a SweepOptions,
+    pub(super) crew: Crew,
+    /// Empty unless it learns.
+    dossier: Mutex<Dossier>,
+    learns: bool,
+    /// The laws of failures that were replayed from the start.
+    replayed: Mutex<BTreeSet<String>>,
+    /// Failures that only branches have had so far, by their seeds.
+    unreplayed: Mutex<BTreeMap<u64, Plan>>,
+    pub(super) avoided: AtomicU64,
+}
+
+impl<'a> Campaign<'a> {
+    /// One that runs every seed, and does nothing else by itself.
+    pub fn new(options: &'a SweepOptions) -> Self {
+        let (dossier, replayed, unreplayed, avoided) = Default::default();
+        Campaign { options, crew: Crew::new(options), dossier, learns: false, replayed, unreplayed, avoided }
+    }
+
+    /// Has it find out what each cause needs, if its scenario [branches](crate::Scenario::branches). A campaign that runs
+    /// for a time does so at once, and then leaves out most seeds that could meet the cause again. For one with a number
+    /// of seeds, see [`Campaign::look_behind`].
+    #[must_use]
+    pub fn learning(self) -> Self {
+        Campaign { learns: self.options.scenario.scenario.branches(), ..self }
+    }
+
+    /// Runs up to `most` of the seeds, and hands each to `done`.
+    pub(super) fn run_seeds(
+        &self,
+        limits: (Instant, &Patience),
+        most: u64,
+        mut done: impl FnMut(&Plan, Answer),
+    ) {
+        let options = self.options;
+        let offset = |number| options.shard.map_or(number, |shard| shard.offset(number));
+        let seed = |number| options.first_seed.wrapping_add(offset(number));
+        let size = if options.scenario.scenario.branches() { Past::FAMILY } else { 1 };
+        let dealer = Dealer::new(0..most, options.jobs, |number| seed(number) / size);
+        let learns_at_once = self.learns && options.lasts.is_some();
+        let has_news = || learns_at_once && self.dossier.lock().unexplained().is_some();
+        let is_new = |result: &SeedResult| self.replayed.lock().insert(result.law.clone());
+        let work = |job, number| {
+            let plan = options.scenario.plan(seed(number));
+            if learns_at_once && self.dossier.lock().avoids(&plan) {
+                self.avoided.fetch_add(1, Ordering::Relaxed);
+                return Some(None);
+            }
+            let task = || Task::of_seed(options, plan.clone(), offset(number) == 0);
+            let answer = run_seed(options, limits, &mut self.crew.take(job), &is_new, task)?;
+            self.note(&plan, job, &answer);
+            Some(Some((plan, answer)))
+        };
+        loop {
+            dealer.deal(|| !has_news(), work, |ran| ran.into_iter().for_each(|(plan, it)| done(&plan, it)));
+            if !has_news() || is_over(options, limits.0) {
+                return;
+            }
+            self.examine(&|| ());
+        }
+    }
+
+    fn note(&self, plan: &Plan, job: usize, answer: &Answer) {
+        if self.learns {
+            self.dossier.lock().add(plan, job, &answer.result);
+        }
+        let mut unreplayed = self.unreplayed.lock();
+        unreplayed.remove(&plan.seed);
+        if answer.result.verdict == SeedVerdict::Violated && answer.is_branch && !answer.is_replayed {
+            unreplayed.insert(plan.seed, plan.clone());
+        }
+    }
+
+    /// Looks into the failures that no cause explains, the lowest seed first.
+    fn examine(&self, tried: &(impl Fn() + Sync)) {
+        while !self.options.cancel.load(Ordering::Relaxed) {
+            let Some(failure) = self.dossier.lock().unexplained().cloned() else { return };
+            let essence =
+                triage::examine(&Runner::with(self.options, &self.crew, failure.job), &failure, tried);
+            self.dossier.lock().learn(failure.plan.seed, essence, &self.options.scenario);
+        }
+    }
+
+    /// Finds out what each cause needs. Then, in a campaign with a number of seeds, each seed that has only met a cause
+    /// again is run without the faults for that. A failure that no cause explains takes the place of the seed's first one.
+    pub fn look_behind(&self, report: &mut SimulationReport, tried: impl Fn() + Sync) {
+        let options = self.options;
+        self.examine(&tried);
+        let mut plans = self.dossier.lock().second_tries();
+        // Only its case file can replay such a run.
+        plans.retain(|_| options.lasts.is_none() && options.artifacts.is_some());
+        let (plan, mut failed) = (|number: u64| &plans[number as usize], BTreeMap::new());
+        let work = |job, number| {
+            tried();
+            Some((
+                number,
+                job,
+                Runner::with(options, &self.crew, job).run(plan(number), None, Duration::MAX)?,
+            ))
+        };
+        let dealer =
+            Dealer::new(0..plans.len() as u64, options.jobs, |number| plan(number).seed / Past::FAMILY);
+        dealer.deal(
+            || true,
+            work,
+            |(number, job, result)| {
+                failed.extend((result.verdict == SeedVerdict::Violated).then_some((number, (job, result))));
+            },
+        );
+        for (number, (job, result)) in failed {
+            let entry = report.seeds.iter_mut().find(|entry| entry.seed == result.seed);
+            let Some(entry) = entry.filter(|_| !self.dossier.lock().explains(&result)) else { continue };
+            let task = || Task::of_seed(options, plan(number).clone(), false);
+            let Some(answer) = run_next(options, Instant::now(), &mut self.crew.take(job), task) else {
+                break;
+            };
+            self.note(plan(number), job, &answer);
+            *entry = answer.result;
+            self.examine(&tried);
+        }
+        if !plans.is_empty() {
+            let count =
+                if plans.len() == 1 { "One seed".to_owned() } else { format!("{} seeds", plans.len()) };
+            report.expected.add_note(&format!(
+                "{count} met a cause that was known already, and ran again without its faults to look behind it."
+            ));
+        }
+        let dossier = self.dossier.lock();
+        for entry in report.seeds.iter_mut().filter(|entry| !findings(entry).is_empty()) {
+            let needs = dossier.get(entry.seed).and_then(|failure| failure.essence.as_ref()?.needs);
+            needs.into_iter().for_each(|needs| entry.set_needs(needs));
+        }
+    }
+
+    /// Looks for the smallest case of each cause, in `lasts` altogether.
+    pub fn shrink(&self, report: &mut SimulationReport, lasts: Duration, tried: impl Fn() + Sync) {
+        let start = |seed| {
+            let dossier = self.dossier.lock();
+            let failure = dossier.get(seed)?;
+            Some(shrink::Start { job: failure.job, plan: failure.essence.as_ref()?.plan.clone() })
+        };
+        shrink::shrink_each_cause(self.options, &self.crew, report, start, lasts, tried);
+    }
+
+    /// Replays from the start each failure that the report shows, unless that has been done.
+    pub fn replay_what_is_shown(&self, report: &mut SimulationReport) {
+        loop {
+            let mut shown = causes(report).into_iter().map(|cause| cause.shown.seed);
+            let Some(plan) = shown.find_map(|seed| self.unreplayed.lock().remove(&seed)) else { return };
+            let Some(entry) = report.seeds.iter_mut().find(|entry| entry.seed == plan.seed) else { return };
+            let evidence = Evidence { has_programs: true, ..Evidence::default() };
+            let found = Answer { evidence, is_branch: true, ..Answer::from(entry.clone()) };
+            let task = Task { replay: entry.replay.clone(), ..Task::bare(self.options, plan) };
+            let Some(again) = run_again(self.options, &mut self.crew.take(0), &task, found, true) else {
+                return;
+            };
+            *entry = again.result;
+            again.evidence.notes.iter().for_each(|note| report.expected.add_note(note));
+        }
+    }
+}
