@@ -35,7 +35,7 @@ enum StoredBody<'a> {
     Fifo,
 }
 
-/// From 1970. A program may date a file before that, which serde's form of a `SystemTime` refuses.
+/// From 1970. A file may be dated before that, which serde's form of a `SystemTime` refuses.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 enum Time {
     After(Duration),

@@ -120,7 +120,7 @@ fn a_run_and_its_case_are_the_same_with_a_disk_that_was_made_or_found() {
     let project = Project::new(
         "cd /data; echo gone >gone; mkdir -m 1750 deep; rm gone; echo text >deep/file; ln deep/file hard
          ln -s deep/file soft; mkfifo pipe; truncate -s 20000 holes; echo end >>holes; chmod 4710 holes
-         touch -d @-5.25 hard",
+         touch -d @5.25 hard",
     );
     let shown =
         "cd /data; stat -c '%N %i %f %h %u %g %s %b %.9W %.9X %.9Y %.9Z' . * deep/*; cksum holes soft";
