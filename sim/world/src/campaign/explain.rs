@@ -81,7 +81,7 @@ fn account(result: SeedResult) -> Option<Account> {
     let findings = findings(&result);
     (result.verdict != SeedVerdict::HarnessFault || !findings.is_empty()).then(|| Account {
         findings,
-        reached: result.reached,
+        reached: result.points().map(|(name, count)| (name.clone(), *count)).collect(),
         logged: result.logged,
         lasted_ns: nanoseconds(result.simulated_seconds),
     })
