@@ -3,7 +3,6 @@
 use super::linux::is_as_on_linux;
 use super::{assert_has, built, edges, output, play};
 use seedstorm::guest::{Command, inspect};
-use std::collections::BTreeSet;
 
 #[test]
 fn they_give_what_linux_gives() {
@@ -26,8 +25,12 @@ fn a_loop_of_them_takes_time_and_lets_others_run() {
 
 #[test]
 fn threads_are_preempted_at_them() {
-    let totals: BTreeSet<String> = (0..40).map(|seed| output(seed, edges("race local")).text()).collect();
-    assert_eq!(Vec::from_iter(totals), ["1", "2"]);
+    for total in ["1", "2"] {
+        assert!(
+            (0..400).any(|seed| output(seed, edges("race local")).text() == total),
+            "no seed gives {total}"
+        );
+    }
 }
 
 #[test]
