@@ -67,8 +67,9 @@ impl<'a> Cause<'a> {
         let Some(wide) = self.shown.marks(Topic::WideOffer).next() else {
             return self.shown.marks(Topic::Offer).next().map(str::to_owned);
         };
-        let has_met =
-            |seed: &SeedResult, kind: &str| seed.faults.iter().any(|it| it.kind == kind && it.bit > 0);
+        let has_met = |seed: &SeedResult, kind: &str| {
+            seed.faults.iter().any(|it| is_alike(&it.kind, kind) && it.bit > 0)
+        };
         let fits_all =
             |kind: &&str| has_met(self.shown, kind) && self.others.iter().all(|it| has_met(it, kind));
         let kind = self.shown.smallest.as_ref().and_then(|case| case.decided_by.as_deref()).filter(fits_all);
@@ -126,6 +127,11 @@ pub fn stands_for(had: &str, needed: &str) -> bool {
     const CUTS: [&str; 5] = ["cut_symmetric", "cut_one_way", "isolate", "bridge", "majorities_ring"];
     let [hard, least] = [had, needed].map(|kind| STOPS.iter().position(|alike| alike.contains(&kind)));
     had == needed || least.is_some() && hard >= least || CUTS.contains(&had) && CUTS.contains(&needed)
+}
+
+/// Whether two kinds of faults differ only in whom they hit, or when.
+pub fn is_alike(one: &str, other: &str) -> bool {
+    stands_for(one, other) && stands_for(other, one)
 }
 
 /// Whether a run with faults of these kinds has all that the smallest case of `known` needs.

@@ -160,7 +160,10 @@ impl Trend {
         // Shards have every nth seed: where one is missing, the others reach to the end all the same.
         let covered =
             if simulation.missing_shards.is_empty() { simulation.ran() } else { simulation.seeds_requested };
-        self.next_seed = simulation.first_seed.wrapping_add(covered);
+        // A campaign that runs for a time may have left seeds out.
+        let reached =
+            simulation.seeds.iter().map(|it| it.seed.wrapping_sub(simulation.first_seed).saturating_add(1));
+        self.next_seed = simulation.first_seed.wrapping_add(reached.fold(covered, u64::max));
         self.campaigns.push(PastCampaign {
             build: report.build.clone(),
             started_at: report.started_at.clone(),

@@ -48,7 +48,7 @@ enum Own {
 fn scenarios() -> Result<Vec<Arc<dyn Scenario>>, String> {
     macro_rules! all {
         ($($name:literal, $body:path, $about:literal;)+) => {
-            vec![$(Arc::new(Staged::new($name, FAULTS.parse()?, $body).about($about))),+]
+            vec![$(Arc::new(Staged::new($name, FAULTS.parse()?, $body).about($about).forkable())),+]
         };
     }
     Ok(all! {

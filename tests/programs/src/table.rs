@@ -1,14 +1,15 @@
-//! `table`: each seed of each program twice, in fresh processes, with all cores busy.
+//! `table`: each seed of each program twice, in fresh processes, with all cores busy; and forks of one run.
 
 use crate::installed::is_installed;
 use crate::usage::{self, Finished};
 use anyhow::{Context, ensure};
-use seedstorm::Scenario;
-use seedstorm::campaign::in_parallel_while;
-use seedstorm::scenario::{Choice, Program};
+use seedstorm::campaign::determinism::check_forks;
+use seedstorm::campaign::{Limits, SweepOptions, Workers, in_parallel_while};
+use seedstorm::scenario::{Choice, Program, Selection};
 use seedstorm_console::{eprintln, println};
 use std::os::unix::process::CommandExt;
 use std::process::Command;
+use std::time::Duration;
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -25,6 +26,9 @@ pub(crate) struct Table {
     /// Seeds for each.
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..))]
     seeds: u64,
+    /// Moments at which the first seed of each is forked. Each fork has to replay from the start.
+    #[arg(long, default_value_t = 5)]
+    forks: u64,
     /// The user of each second run, who must be able to read this binary and the programs.
     #[arg(long, value_name = "UID")]
     again_as: Option<u32>,
@@ -50,9 +54,10 @@ impl Table {
             chosen.iter().map(|scenario| scenario.name()).filter(|name| !is_installed(name)).collect();
         ensure!(missing.is_empty(), "install them first: .ci/programs {}", missing.join(" "));
         println!(
-            "| program | what runs | repeat | pass | hit by faults | CPU s a run | MiB |\n|---|---|--:|--:|--:|--:|--:|"
+            "| program | what runs | repeat | forks | pass | hit by faults | CPU s a run | MiB |\n|---|---|--:|--:|--:|--:|--:|--:|"
         );
-        chosen.iter().try_fold(0, |code, scenario| Ok(code | u8::from(!self.row(&**scenario)?)))
+        let select = |scenario| Selection::new(program.clone(), scenario, Choice::default());
+        chosen.into_iter().map(select).try_fold(0, |code, chosen| Ok(code | u8::from(!self.row(&chosen)?)))
     }
 
     fn run_seed(name: &str, seed: u64, user: Option<u32>) -> anyhow::Result<Finished> {
@@ -67,7 +72,8 @@ impl Table {
     }
 
     /// True if all is well.
-    fn row(&self, scenario: &dyn Scenario) -> anyhow::Result<bool> {
+    fn row(&self, chosen: &Selection) -> anyhow::Result<bool> {
+        let scenario = &chosen.scenario;
         let (name, seeds, bar, mut pairs) =
             (scenario.name(), self.seeds, seedstorm_runner::job::bar(self.seeds), Vec::new());
         let twice = |seed| {
@@ -94,7 +100,17 @@ impl Table {
             (hit, peak_mib) = (hit + u64::from(has_faults(&first)), peak_mib.max(first.peak_mib));
         }
         let (about, each_s) = (scenario.about(), cpu_s / (2 * seeds) as f64);
-        println!("| {name} | {about} | {repeated}/{seeds} | {passed} | {hit} | {each_s:.2} | {peak_mib} |");
-        Ok(repeated == seeds && passed == seeds && hit > 0)
+        let workers = Workers::here(Limits { wall: Duration::from_secs(600), ..Limits::default() });
+        let forks =
+            check_forks(&SweepOptions { workers, ..SweepOptions::new(chosen.clone()) }, 0, self.forks);
+        let forks = forks.inspect_err(|reason| eprintln!("{name}: {reason}")).ok();
+        let forked = forks.map_or("none".to_owned(), |forks| forks.to_string());
+        println!(
+            "| {name} | {about} | {repeated}/{seeds} | {forked} | {passed} | {hit} | {each_s:.2} | {peak_mib} |"
+        );
+        Ok(repeated == seeds
+            && passed == seeds
+            && hit > 0
+            && forks.is_some_and(|forks| forks >= self.forks.min(1)))
     }
 }

@@ -9,7 +9,7 @@ use anyhow::ensure;
 use clap::Args;
 use reports::model::{SeedResult, SeedVerdict};
 use seedstorm::Plan;
-use seedstorm::campaign::{SweepOptions, Task, failure_files, run_all};
+use seedstorm::campaign::{SweepOptions, Task, failure_files, run_all, run_all_counting};
 use seedstorm::scenario::{Keep, Program};
 use seedstorm::stage::CRASH_POINT;
 use seedstorm_console::{CancelToken, println};
@@ -17,8 +17,6 @@ use std::path::PathBuf;
 
 /// Failing points that are printed, and leave their files.
 const SHOWN: usize = 3;
-/// Points for each worker between two moves of the progress bar.
-const BATCH: usize = 16;
 
 #[derive(Args)]
 pub(super) struct CrashPoints {
@@ -109,12 +107,9 @@ impl CrashPoints {
 
 /// Results by index, without files. After Ctrl-C some are missing.
 fn try_all(options: &SweepOptions, tasks: &[Task]) -> Vec<(usize, SeedResult)> {
-    let (bar, size, mut results) = (bar(tasks.len() as u64), BATCH * options.jobs, Vec::new());
-    for (first, batch) in (0..).step_by(size).zip(tasks.chunks(size)) {
-        let batch: Vec<Task> = batch.iter().map(|task| Task { artifacts: None, ..task.clone() }).collect();
-        results.extend(run_all(options, &batch).into_iter().map(|(index, result)| (first + index, result)));
-        bar.set_position(results.len() as u64);
-    }
+    let bar = bar(tasks.len() as u64);
+    let tasks = Vec::from_iter(tasks.iter().map(|task| Task { artifacts: None, ..task.clone() }));
+    let results = run_all_counting(options, &tasks, || bar.inc(1));
     bar.finish_and_clear();
-    results
+    results.into_iter().collect()
 }

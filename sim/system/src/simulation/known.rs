@@ -3,6 +3,7 @@
 use super::context::Context;
 use crate::System;
 use crate::driver::{Driver, FaultRecord, Found, Notes};
+use reports::causes::is_alike;
 use reports::marks::known_entry;
 use seedstorm::Finding;
 use seedstorm::scenario::{Coverage, Outcome};
@@ -11,7 +12,13 @@ impl FaultRecord for Context {
     fn has_taken_effect(&self, kind: &str) -> bool {
         // Asking for the nemesis before all machines are placed would appoint the stage's own.
         self.stage.machines().len() >= self.system.machines.len()
-            && self.stage.nemesis().fault_log().counts.get(kind).is_some_and(|count| count.bit > 0)
+            && self
+                .stage
+                .nemesis()
+                .fault_log()
+                .counts
+                .iter()
+                .any(|(had, it)| is_alike(had, kind) && it.bit > 0)
     }
 }
 

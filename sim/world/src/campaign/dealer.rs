@@ -19,7 +19,7 @@ struct State {
 
 impl<F: Fn(u64) -> u64 + Sync> Dealer<F> {
     pub(super) fn new(numbers: Range<u64>, jobs: usize, family: F) -> Self {
-        let jobs = u64::try_from(jobs.max(1)).unwrap_or(u64::MAX).min(numbers.end - numbers.start);
+        let jobs = u64::try_from(jobs).unwrap_or(u64::MAX).min(numbers.end - numbers.start).max(1);
         Dealer { family, state: State { left: numbers, hands: vec![VecDeque::new(); jobs as usize] }.into() }
     }
 
@@ -64,15 +64,15 @@ mod tests {
 
     #[test]
     fn every_number_is_dealt_once_however_many_jobs_there_are() {
-        for jobs in [1, 3, 200] {
+        for (jobs, count) in [(1, 100), (3, 100), (200, 100), (2, 0)] {
             let mut dealt = Vec::new();
-            Dealer::new(0..100, jobs, |number| number / 25).deal(
+            Dealer::new(0..count, jobs, |number| number / 25).deal(
                 || true,
                 |_, it| Some(it),
                 |it| dealt.push(it),
             );
             dealt.sort_unstable();
-            assert_eq!(dealt, Vec::from_iter(0..100));
+            assert_eq!(dealt, Vec::from_iter(0..count));
         }
     }
 }

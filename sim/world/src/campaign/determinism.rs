@@ -1,11 +1,13 @@
 //! One seed, one history: seeds of a sweep run again, each in a fresh process. [`crate::determinism`] compares them.
 
-use super::attempt::attempt;
+use super::attempt::{attempt, place};
 use super::failure_files::{EVENTS, among};
-use super::task::slot;
+use super::order::Order;
+use super::task::{slot, slot_with};
 use super::{Limits, SweepOptions, Task, WorkerSlot, Workers, sweep};
 use crate::Plan;
 use crate::determinism::{Checked, Rerun, check_in_fresh_processes};
+use crate::explain::Continued;
 use reports::model::{OperationCounts, SeedResult, SeedVerdict};
 
 /// A seed, and what must be equal in all of its runs; or why its run has no result.
@@ -32,6 +34,33 @@ pub fn check_again(
     };
     let again = Again { options: SweepOptions { workers, ..options.clone() }, plan };
     check_in_fresh_processes(first, options.jobs, &again, done)
+}
+
+/// Forks the run of a seed at so many moments, lets each fork go on with another seed, and runs the same from the start.
+/// Gives how many did go on from a snapshot.
+///
+/// # Errors
+/// In words: one of them has gone another way from the start, has no result, or could not be forked.
+pub fn check_forks(options: &SweepOptions, seed: u64, moments: u64) -> Result<u64, String> {
+    let (mut worker, task) = (slot(options), Task::bare(options, options.scenario.plan(seed)));
+    let mut run = |continued, from_start| {
+        let order = Order { from_start, ..Order::of(Task { continued, ..task.clone() }) };
+        place(options, &mut worker, order)
+            .map_err(|reason| reason.unwrap_or_else(|| "it was cancelled".into()))
+    };
+    let lasts_ns = (run(None, true)?.result.simulated_seconds * 1e9) as u64;
+    (1..=moments).try_fold(0, |forks, number| {
+        let from_ns = lasts_ns / (moments + 1) * number;
+        let continued = Some(Continued { from_ns, seed: seed.wrapping_add(number) });
+        let (fork, whole) = (run(continued, false)?, run(continued, true)?);
+        fork.evidence.notes.first().map_or(Ok(()), |obstacle| Err(obstacle.clone()))?;
+        match (swept(&fork.result).1?, swept(&whole.result).1?) {
+            (forked, replayed) if forked == replayed => Ok(forks + u64::from(fork.is_branch)),
+            (forked, replayed) => {
+                Err(format!("the fork at {from_ns} ns gave {forked}, and its replay {replayed}"))
+            }
+        }
+    })
 }
 
 /// What a later run of this seed is compared with.
@@ -66,6 +95,11 @@ impl Again<'_> {
             .map_err(|reason| reason.unwrap_or_else(|| "it was cancelled".into()))
     }
 
+    /// A set-up has to repeat too, so its disk does not come from the cache.
+    fn fresh_slot(&self) -> Option<WorkerSlot> {
+        slot_with(&self.options, &[("SEEDSTORM_CACHE", "off")])
+    }
+
     fn task(&self, seed: u64) -> Task {
         Task::bare(&self.options, (self.plan)(seed))
     }
@@ -82,15 +116,15 @@ impl Again<'_> {
 
 impl Rerun for Again<'_> {
     fn fingerprint_in_fresh_process(&self, seed: u64) -> Result<String, String> {
-        swept(&self.run(&mut slot(&self.options), &self.task(seed))?).1
+        swept(&self.run(&mut self.fresh_slot(), &self.task(seed))?).1
     }
 
     fn events_in_fresh_process(&self, seed: u64) -> Result<Vec<String>, String> {
-        self.events(&mut slot(&self.options), seed)
+        self.events(&mut self.fresh_slot(), seed)
     }
 
     fn events_in_used_process(&self, seed: u64) -> Result<Vec<String>, String> {
-        let mut worker = slot(&self.options);
+        let mut worker = self.fresh_slot();
         self.run(&mut worker, &self.task(seed))?;
         self.events(&mut worker, seed)
     }

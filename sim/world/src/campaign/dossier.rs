@@ -4,7 +4,6 @@
 
 use super::triage::Essence;
 use crate::Plan;
-use crate::scenario::Selection;
 use crate::scenario::results::{age_of, laws};
 use reports::causes::{causes, could_meet, stands_for};
 use reports::model::{SeedResult, SeedVerdict, SimulationReport, SmallestCase, ViolationReport};
@@ -84,8 +83,8 @@ impl Dossier {
         self.get(*self.waiting.first()?).filter(|_| self.examined.len() < MOST_EXAMINED)
     }
 
-    /// Notes what a failure needs, if that could be found out.
-    pub(super) fn learn(&mut self, seed: u64, essence: Option<Essence>, scenario: &Selection) {
+    /// Notes what a failure needs, if that could be found out. `drawn` gives the plans of seeds.
+    pub(super) fn learn(&mut self, seed: u64, essence: Option<Essence>, drawn: impl Fn(u64) -> Plan) {
         let Some(Failure { result, essence: known, .. }) = self.failures.get_mut(&seed) else { return };
         if let Some(Essence { plan, needs }) = &essence {
             let faults = Vec::from_iter(plan.faults.iter().map(|fault| fault.kind.name().to_owned()));
@@ -94,7 +93,7 @@ impl Dossier {
         }
         *known = essence;
         let (seeds, one_in) = SAMPLED_SEEDS;
-        let free = (0..seeds).filter(|seed| !is_prone(&scenario.plan(*seed), result)).count();
+        let free = (0..seeds).filter(|seed| !is_prone(&drawn(*seed), result)).count();
         self.examined.insert(seed, known.is_some() && free * one_in >= seeds as usize);
         self.regroup();
     }
@@ -155,4 +154,58 @@ impl Dossier {
 
 fn is_prone(plan: &Plan, known: &SeedResult) -> bool {
     could_meet(known, &Vec::from_iter(plan.faults.iter().map(|fault| fault.kind.name())), age_of(plan))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::draw::DrawInput;
+    use crate::guided::Source;
+    use reports::model::FaultCount;
+
+    fn plan(seed: u64, kinds: &[&'static str]) -> Plan {
+        let (machines, kinds) = (vec!["a".into(), "b".into()], kinds.to_vec());
+        DrawInput { machines, clients: vec![], selectors: vec![], duration_ms: 900, max_faults: 2, kinds }
+            .plan(seed)
+    }
+
+    fn failed(plan: &Plan) -> SeedResult {
+        let count =
+            |fault: &crate::Fault| FaultCount { kind: fault.kind.name().into(), ..FaultCount::default() };
+        let violations = vec![ViolationReport { judge: "lost-write".into(), ..ViolationReport::default() }];
+        let (verdict, faults) = (SeedVerdict::Violated, plan.faults.iter().map(count).collect());
+        SeedResult { seed: plan.seed, verdict, violations, faults, ..SeedResult::default() }
+    }
+
+    fn knowing_of_crashes(drawn: impl Fn(u64) -> Plan) -> Dossier {
+        let (mut dossier, first) = (Dossier::default(), plan(0, &["crash"]));
+        dossier.add(&first, 0, &failed(&first));
+        assert_eq!(dossier.unexplained().map(|failure| failure.plan.seed), Some(0));
+        dossier.learn(0, Some(Essence { plan: first, needs: None }), drawn);
+        dossier
+    }
+
+    #[test]
+    fn a_known_cause_is_avoided_until_it_has_had_no_more_than_its_share() {
+        let mut dossier = knowing_of_crashes(|seed| plan(seed, &[["crash"], ["pause"]][seed as usize % 2]));
+        let [crash, power_loss, pause] =
+            [(1, "crash"), (2, "power_loss"), (3, "pause")].map(|(seed, kind)| plan(seed, &[kind]));
+        assert_eq!([&crash, &power_loss, &pause].map(|plan| dossier.avoids(plan)), [true, true, false]);
+        assert_eq!(
+            [&crash, &power_loss, &pause].map(|plan| dossier.explains(&failed(plan))),
+            [true, true, false]
+        );
+
+        (1..BEARABLE).for_each(|_| dossier.add(&pause, 0, &SeedResult::default()));
+        assert!(!dossier.avoids(&crash));
+        dossier.add(&crash, 0, &failed(&crash));
+        assert!(dossier.avoids(&crash) && dossier.unexplained().is_none());
+        dossier.add(&pause, 0, &failed(&pause));
+        assert_eq!(dossier.unexplained().map(|failure| failure.plan.seed), Some(3));
+    }
+
+    #[test]
+    fn a_cause_that_every_seed_could_meet_is_not_avoided() {
+        assert!(!knowing_of_crashes(|seed| plan(seed, &["crash"])).avoids(&plan(1, &["crash"])));
+    }
 }

@@ -58,7 +58,7 @@ pub use parallel::{in_parallel, in_parallel_while};
 pub use phases::Campaign;
 pub use pool::WorkerSlot;
 use std::time::Duration;
-pub use sweep::{SweepOptions, report, run_all, sweep, sweep_plans};
+pub use sweep::{SweepOptions, report, run_all, run_all_counting, sweep, sweep_plans};
 pub use task::{Task, Workers, serve_tasks};
 pub(crate) use task::{WORKER, slot};
 pub use worker::serve;

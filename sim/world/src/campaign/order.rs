@@ -54,6 +54,9 @@ pub(crate) struct Answer {
     pub(super) has_hung: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) record: Option<Record>,
+    /// When a fault that waits in the whole run has struck, such as a crash point.
+    #[serde(default)]
+    pub(super) struck_ns: Option<u64>,
     /// It has gone on from a snapshot.
     #[serde(default)]
     pub(super) is_branch: bool,
@@ -102,8 +105,17 @@ impl Order {
         let record = self.records.then(record);
         let plan = (self.records || outcome.result.harness_fault.is_some()).then_some(outcome.plan);
         let (evidence, has_hung) = (witness.take(), witness.ending().has_hung);
-        let result = SeedResult { artifacts, ..outcome.result };
-        Answer { result, evidence, edges: edges::take(), plan, has_hung, record, ..Answer::default() }
+        let (result, struck_ns) = (SeedResult { artifacts, ..outcome.result }, witness.ending().struck_ns);
+        Answer {
+            result,
+            evidence,
+            edges: edges::take(),
+            plan,
+            has_hung,
+            record,
+            struck_ns,
+            ..Answer::default()
+        }
     }
 }
 

@@ -98,7 +98,7 @@ impl<'a> Campaign<'a> {
             let Some(failure) = self.dossier.lock().unexplained().cloned() else { return };
             let essence =
                 triage::examine(&Runner::with(self.options, &self.crew, failure.job), &failure, tried);
-            self.dossier.lock().learn(failure.plan.seed, essence, &self.options.scenario);
+            self.dossier.lock().learn(failure.plan.seed, essence, |seed| self.options.scenario.plan(seed));
         }
     }
 

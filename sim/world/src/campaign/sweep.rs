@@ -172,6 +172,15 @@ pub fn report(build: BuildInfo, began: SystemTime, simulation: SimulationReport)
 
 /// Runs these tasks. Returns their results by index; those that were cancelled have none.
 pub fn run_all(options: &SweepOptions, tasks: &[Task]) -> BTreeMap<usize, SeedResult> {
+    run_all_counting(options, tasks, || ())
+}
+
+/// The same, and calls `done` after each.
+pub fn run_all_counting(
+    options: &SweepOptions,
+    tasks: &[Task],
+    done: impl Fn(),
+) -> BTreeMap<usize, SeedResult> {
     let options = SweepOptions { lasts: None, ..options.clone() };
     let run = |slot: &mut Option<WorkerSlot>, number: u64| {
         let index = usize::try_from(number).unwrap_or(usize::MAX);
@@ -185,6 +194,7 @@ pub fn run_all(options: &SweepOptions, tasks: &[Task]) -> BTreeMap<usize, SeedRe
         run,
         |(index, result)| {
             results.insert(index, result);
+            done();
         },
     );
     results

@@ -117,6 +117,11 @@ pub fn serve_tasks(
 
 /// Where the tasks of one job run; `None`: on its own thread.
 pub(crate) fn slot(options: &SweepOptions) -> Option<WorkerSlot> {
+    slot_with(options, &[])
+}
+
+/// The same with further variables for its workers.
+pub(super) fn slot_with(options: &SweepOptions, variables: &'static [(&str, &str)]) -> Option<WorkerSlot> {
     let Workers::Processes { program, limits, mutant } = options.workers.clone() else { return None };
     let Program { target, system_file, surroundings, .. } = options.scenario.program.clone();
     let start = move || {
@@ -132,6 +137,7 @@ pub(crate) fn slot(options: &SweepOptions) -> Option<WorkerSlot> {
         }
         command.envs(surroundings.as_ref().map(Surroundings::for_worker));
         command.envs(mutant.as_ref().map(|name| (MUTANT, name)));
+        command.envs(variables.iter().copied());
         command
     };
     Some(WorkerSlot::new(start, limits, options.cancel.clone()))

@@ -105,7 +105,7 @@ impl Stage {
             // A beat is a little longer than its sleep.
             now_ns: here.now_ns + (BEAT + Duration::from_millis(2)).as_nanos() as u64,
             read_ms: here.read_ms.saturating_add(unread_ms),
-            seen: here.seen.iter().map(|seen| seen + 1).collect(),
+            seen: here.seen.clone(),
         };
         if let Some(course) = script.pass(&self.world, &here, &next) {
             self.world.set_reseed(course.reseed);

@@ -99,6 +99,7 @@ impl Stage {
     }
 
     fn strike(&self, fault: &Fault, there: &str, what: &str) {
+        self.witness.ending().struck_ns.get_or_insert(self.world.now_ns());
         if let Some(when) = fault.when().filter(|when| when.cue == Cue::Change("*".into())) {
             self.remark_on_crash_point(when.nth, what);
         }

@@ -132,7 +132,7 @@ fn a_trigger_is_an_aimed_fault_in_the_plan_and_its_knob_means_the_same() {
     let sandbox = Sandbox::new();
     let file = moving("[[faults.trigger]]\nkind = 'crash'\nrename = '*/b'\namong = 1");
     sandbox.assert_says(&file, 1, 1, &["was restarted"]);
-    let plan = sandbox.line("plan --seed 1", 0);
+    let plan = sandbox.line("plan --seed 0", 0);
     let (head, fault) = plan.split_once("[[fault]]").unwrap();
     assert!(
         fault.contains("[fault.when]\nrename = \"*/b\"\non = \"a\"") && !head.contains("trigger"),

@@ -1,6 +1,7 @@
 //! `seedstorm init` and `test`, on the built-in example and on programs in sh and Python.
 
 mod cases;
+mod causes;
 mod checks;
 mod known;
 mod life_cycle;
@@ -8,6 +9,7 @@ mod own_client;
 mod recovery;
 mod secrets;
 mod setups;
+mod snapshots;
 mod workloads;
 
 use crate::Sandbox;

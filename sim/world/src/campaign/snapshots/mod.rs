@@ -107,7 +107,7 @@ impl Snapshots {
                 }
                 (End::Snapshot { .. }, None) => return Err(io::Error::other("a run has stopped unasked")),
                 (End::Done(answer), course) => {
-                    course.into_iter().for_each(|course| self.store.note_run(course));
+                    course.into_iter().for_each(|course| self.store.note_run(course, answer.struck_ns));
                     return Ok(Answer { is_branch: from.is_some(), ..*answer });
                 }
             }

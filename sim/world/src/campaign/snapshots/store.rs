@@ -30,7 +30,8 @@ pub(super) struct Snapshot<H> {
 pub(super) struct Store<H> {
     /// The one that was used last is last. Using one uses its ancestors after it, so the first has no descendants.
     all: Vec<Snapshot<H>>,
-    recent: VecDeque<Course>,
+    /// Each with the time at which a fault that waits in the whole run has struck.
+    recent: VecDeque<(Course, Option<u64>)>,
     made: Id,
     pub(super) budget_bytes: u64,
 }
@@ -75,7 +76,12 @@ impl<H> Store<H> {
         let shared = course.plan.past().map(|past| [0, course.plan.calm_ms(), past.branch_ms].map(at_ms));
         let mut stops = Vec::from_iter(shared.into_iter().flatten().map(|before| (before, Duration::ZERO)));
         if line.len() < MOST_SNAPSHOTS && line.iter().map(|it| it.bytes).sum::<u64>() < self.budget_bytes {
-            let mut likely = Vec::from_iter(self.recent.iter().filter_map(|other| other.parting(course)));
+            // A run cannot tell that an occurrence is about to come, but an earlier run has shown when it does.
+            let by_time = |(other, struck_ns): &(Course, Option<u64>)| {
+                let Parting { ms, ns, .. } = other.parting(course)?;
+                Some(Parting { ms, ns: ns.min(struck_ns.unwrap_or(ns)), ..Parting::NEVER })
+            };
+            let mut likely = Vec::from_iter(self.recent.iter().filter_map(by_time));
             likely.extend((!likely.is_empty()).then(|| at_ms(0)));
             likely.extend(course.reseed.map(|reseed| Parting { ns: reseed.at_ns, ..Parting::NEVER }));
             let worth = (fork_cost * WORTH_FORKS).mul_f64(DEEPER.powi(line.len() as i32));
@@ -88,8 +94,8 @@ impl<H> Store<H> {
             .collect()
     }
 
-    pub(super) fn note_run(&mut self, course: Course) {
-        self.recent.push_front(course);
+    pub(super) fn note_run(&mut self, course: Course, struck_ns: Option<u64>) {
+        self.recent.push_front((course, struck_ns));
         self.recent.truncate(RECENT);
     }
 
@@ -163,7 +169,7 @@ mod tests {
         }
         store.budget_bytes = 20;
         let from = store.best_for(&course(199));
-        store.note_run(course(199));
+        store.note_run(course(199), None);
         assert!(store.stops_for(&course(199), from, Duration::ZERO).is_empty());
     }
 }

@@ -1,0 +1,124 @@
+//! A campaign says what each failure needed, gets past those that it knows, and bears a heavy system.
+
+use crate::Sandbox;
+use reports::causes::causes;
+use reports::marks::Needs;
+use std::collections::BTreeMap;
+
+const TRUE: &str = "[[invariant]]\nname = 'true'\ncommand = 'true'\n";
+
+fn file(kinds: &str, script: &str) -> String {
+    format!(
+        "faults = {{ kinds = [{kinds}], duration = '1s', recovery = '3s' }}\n\
+         [[machine]]\nname = 'box'\nready.log = 'is up'\ncommand = '''cd /data\n{script}'''\n{TRUE}"
+    )
+}
+
+impl Sandbox {
+    /// The screen of a campaign that fails, and what each cause needs, by its law.
+    #[track_caller]
+    fn causes(&self, seeds: &str, jobs: u32) -> (String, BTreeMap<String, Option<Needs>>) {
+        let screen = self.line(&format!("test {seeds} --jobs {jobs} --seed-wall-limit 1h --out out"), 1);
+        let report = self.report("out/report.json").simulation.unwrap();
+        let causes = causes(&report);
+        let by_law = BTreeMap::from_iter(causes.iter().map(|cause| (cause.shown.law.clone(), cause.needs())));
+        assert_eq!(by_law.len(), causes.len(), "{screen}");
+        (Vec::from_iter(screen.split_whitespace()).join(" "), by_law)
+    }
+}
+
+#[test]
+fn a_failure_of_the_first_start_does_not_hide_one_of_a_grown_up_system() {
+    let sandbox = Sandbox::new();
+    let script = "
+        if [ -e born ] && [ ! -s id ]; then echo 'fatal: the id is empty'; exit 1; fi
+        if [ -e old ]; then echo 'fatal: the log is too long'; exit 1; fi
+        if [ ! -e born ]; then : > born; sync; echo 7 > id; (sleep 4.5; : > old; sync) & fi
+        echo is up; exec sleep 9999";
+    sandbox.write("seedstorm.toml", file("'power_loss'", script));
+    let (screen, causes) = sandbox.causes("--seeds 25", 1);
+    let expected = [("the id is empty", Needs::FirstStart), ("the log is too long", Needs::GrownUp)];
+    assert_eq!(
+        causes,
+        expected.map(|(words, needs)| (format!("no-stop: fatal: {words}"), Some(needs))).into(),
+        "{screen}"
+    );
+    for seed in sandbox.seeds().iter().filter_map(|seed| seed.smallest.as_ref()) {
+        let case = seed.replay.rsplit(' ').next().unwrap();
+        assert!(sandbox.line(&format!("replay {case}"), 1).contains("the same run as recorded"));
+    }
+}
+
+#[test]
+fn a_seed_that_repeats_a_cause_runs_again_without_it_whatever_the_jobs() {
+    let sandbox = Sandbox::new();
+    // A pause does its harm late, so any crash of the same seed hides it.
+    let script = "
+        if [ -e born ]; then echo 'fatal: it cannot start again'; exit 1; fi; : > born; echo is up
+        last=$(date +%s%3N)
+        while sleep 0.2; now=$(date +%s%3N); [ $((now - last)) -lt 400 ]; do last=$now; done
+        sleep 2; echo 'fatal: it has overslept'; exit 1";
+    let file = file("'crash', 'pause'", script).replace("'1s'", "'5s'");
+    sandbox.write("seedstorm.toml", file);
+    sandbox.line("test --seeds 25 --no-shrink --seed-wall-limit 1h --out out", 1);
+    let has_both = |seed: &u64| {
+        let plan = sandbox.line(&format!("plan --seed {seed}"), 0);
+        plan.contains("\"crash\"") && plan.contains("\"pause\"")
+    };
+    let crashed = sandbox.seeds().into_iter().filter(|seed| seed.law.ends_with("start again"));
+    let crashed = Vec::from_iter(crashed.map(|seed| seed.seed));
+    let hiding = crashed.windows(2).filter(|pair| pair[0] + 1 == pair[1] && has_both(&pair[1]));
+    let found = hiding.map(|pair| format!("--first-seed {} --seeds 2", pair[0])).find_map(|seeds| {
+        let (screen, causes) = sandbox.causes(&seeds, 1);
+        (causes.len() == 2).then_some((seeds, screen, causes))
+    });
+    let (seeds, screen, causes) = found.expect("no second run has found the hidden failure");
+    assert!(
+        causes.contains_key("no-stop: fatal: it has overslept") && screen.contains("ran again"),
+        "{screen}"
+    );
+    assert_eq!(sandbox.causes(&seeds, 2).1, causes);
+}
+
+#[test]
+fn a_heavy_system_gets_a_lower_rate_unless_its_file_names_one() {
+    let sandbox = Sandbox::new();
+    let server = "
+import http.server, os
+class Handler(http.server.BaseHTTPRequestHandler):
+    items = []
+    def reply(self, text):
+        self.send_response(200); self.send_header('Content-Length', len(text)); self.end_headers()
+        self.wfile.write(text.encode())
+    def do_GET(self): self.reply(str(self.items))
+    def do_PUT(self):
+        for _ in range(1000): os.stat('/data')
+        self.items.append(int(self.path[1:])); self.reply('')
+    def log_message(self, *_): pass
+http.server.HTTPServer(('', 80), Handler).serve_forever()";
+    sandbox.write("server.py", server);
+    let file = "faults = { kinds = ['pause'], duration = '3s' }\n\
+        [[machine]]\nname = 'box'\ncommand = ['/usr/bin/python3', 'server.py']\nready.tcp = 80\n\
+        [workload]\nkind = 'set'\nprotocol = 'http'\nadd = 'PUT /${value}'\nread = '/'\n";
+    sandbox.write("seedstorm.toml", file);
+    sandbox.write("calm.toml", "scenario = 'box'\nseed = 0\nduration_ms = 3000\n");
+    assert!(sandbox.line("replay calm.toml --save saved", 0).contains("slowed down"));
+    let rate = seedstorm::Plan::from_toml(&sandbox.read("saved/case.toml")).unwrap().knobs["rate"];
+    assert!((2..=15).contains(&rate), "{rate}");
+    assert!(sandbox.line("replay saved/case.toml", 0).contains("the same run as recorded"));
+
+    sandbox.write("seedstorm.toml", format!("{file}rate = 20\n"));
+    assert!(!sandbox.line("replay calm.toml", 0).contains("slowed down"));
+}
+
+#[test]
+fn a_run_that_is_out_of_time_names_the_busy_machine() {
+    let sandbox = Sandbox::new();
+    let idle = "[[machine]]\nname = 'idle'\ncommand = 'sleep 9999'\n";
+    let file = file("'slow_link'", "echo is up; while :; do : > a; done").replace("'1s'", "'1h'");
+    sandbox.write("seedstorm.toml", format!("{file}{idle}"));
+    let screen = sandbox.line("test --seeds 1 --no-shrink --seed-wall-limit 600ms --out out", 2);
+    let fault = sandbox.seeds()[0].harness_fault.clone().unwrap();
+    assert!(fault.contains("The CPU went to box (") && fault.contains("--seed-wall-limit"), "{screen}");
+    assert!(screen.contains("The CPU went to box"), "{screen}");
+}
