@@ -183,7 +183,8 @@ impl Explain {
         let search = Search { explain: self, began, plan, runs, law, accounts: Mutex::new(vec![account]) };
         let recording = runs.record(plan).unwrap_or_default();
         let divergence = search.divergence(&recording);
-        let point_of_no_return = search.point_of_no_return(lasted_ns, &recording);
+        let guess_ns = divergence.as_ref().map(|(_, divergence)| divergence.with.at_ns);
+        let point_of_no_return = search.point_of_no_return(lasted_ns, guess_ns, &recording);
         // Last: signs only get clearer with more runs, while a point that lacks one is no answer.
         if let Some((holding, divergence)) = &divergence {
             search.compare(holding, divergence.with.at_ns);

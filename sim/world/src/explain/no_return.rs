@@ -29,15 +29,17 @@ pub struct PointOfNoReturn {
 }
 
 impl Search<'_> {
-    /// Looks for it between the beginning and the end of a run that lasted for `lasted_ns`.
+    /// Looks for it between the beginning and the end of a run that lasted for `lasted_ns`. Most often it is the
+    /// moment of the deciding fault, which is the `guess_ns`.
     pub(super) fn point_of_no_return(
         &self,
         lasted_ns: u64,
+        guess_ns: Option<u64>,
         recording: &Recording,
     ) -> Option<PointOfNoReturn> {
         let continuations = self.explain.continuations;
         let is_lost = |at_ns, tried| self.is_lost(at_ns, tried);
-        let (open_ns, at_ns) = bisect(lasted_ns, continuations, is_lost)?;
+        let (open_ns, at_ns) = bisect(lasted_ns, guess_ns, continuations, is_lost)?;
         let first = recording.events.partition_point(|event| event.at_ns < open_ns.unwrap_or(0));
         let between = recording.rare(first, at_ns, AROUND, self.runs);
         Some(PointOfNoReturn { at_ns, open_ns, continuations, between })
@@ -76,12 +78,15 @@ impl Search<'_> {
 /// continuations by their numbers.
 fn bisect(
     lasted_ns: u64,
+    guess_ns: Option<u64>,
     all: u64,
     mut is_lost: impl FnMut(u64, Range<u64>) -> Option<bool>,
 ) -> Option<(Option<u64>, u64)> {
     // Moments from which nothing has held so far, and how many continuations each has had.
     let mut suspects = BTreeMap::from([(0, 0), (lasted_ns, 0)]);
     let (mut open_ns, mut few) = (None, FEW.min(all));
+    // Just before the guess, and just after it.
+    let mut guesses = guess_ns.into_iter().flat_map(|ns| [ns, ns + 1]);
     loop {
         let (&first_ns, &tried) = suspects.first_key_value()?;
         let from_ns = open_ns.unwrap_or(0);
@@ -90,7 +95,10 @@ fn bisect(
             true if tried >= all => return Some((open_ns, first_ns)),
             true => (first_ns, tried..all),
             false if (1..few).contains(&tried) => (first_ns, tried..few),
-            false => (from_ns.midpoint(first_ns), 0..few),
+            false => match guesses.find(|ns| from_ns < *ns && *ns < first_ns) {
+                Some(ns) => (ns, 0..all.min(FEW * FEW)),
+                None => (from_ns.midpoint(first_ns), 0..few),
+            },
         };
         match is_lost(at_ns, numbers.clone()) {
             Some(true) => drop(suspects.insert(at_ns, numbers.end)),
@@ -117,11 +125,15 @@ mod tests {
 
     /// What is found in a run of a million, and after how many runs.
     fn found(holds: impl Fn(u64, u64) -> bool) -> ((Option<u64>, u64), u64) {
+        found_with(None, holds)
+    }
+
+    fn found_with(guess_ns: Option<u64>, holds: impl Fn(u64, u64) -> bool) -> ((Option<u64>, u64), u64) {
         let mut runs = 0;
         let is_lost = |at_ns, numbers: Range<u64>| {
             Some(!numbers.inspect(|_| runs += 1).any(|number| holds(at_ns, number)))
         };
-        (bisect(1_000_000, 50, is_lost).unwrap(), runs)
+        (bisect(1_000_000, guess_ns, 50, is_lost).unwrap(), runs)
     }
 
     #[test]
@@ -133,6 +145,17 @@ mod tests {
     }
 
     #[test]
+    fn a_right_guess_spares_the_search_and_a_wrong_one_does_not_mislead() {
+        let seldom = |at_ns, number| at_ns <= 300_000 && number % 10 == 9;
+        assert_eq!(found_with(Some(300_000), seldom), ((Some(300_000), 300_001), 60));
+        assert!(found(seldom).1 > 120);
+        for guess_ns in [100_000, 800_000] {
+            let ((_, at_ns), _) = found_with(Some(guess_ns), seldom);
+            assert!((300_001..301_002).contains(&at_ns), "{at_ns}");
+        }
+    }
+
+    #[test]
     fn one_continuation_in_fifty_keeps_a_moment_open() {
         let ((_, at_ns), _) = found(|at_ns, number| at_ns < 300_000 || at_ns < 700_000 && number == 49);
         assert!((700_000..701_000).contains(&at_ns), "{at_ns}");
@@ -141,6 +164,6 @@ mod tests {
     #[test]
     fn a_moment_that_few_continuations_have_tried_is_no_answer() {
         let without_time = |at_ns, numbers: Range<u64>| (numbers.start == 0).then_some(at_ns > 5000);
-        assert_eq!(bisect(1_000_000, 50, without_time), None);
+        assert_eq!(bisect(1_000_000, None, 50, without_time), None);
     }
 }
