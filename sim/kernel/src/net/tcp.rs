@@ -1,6 +1,6 @@
 //! What a TCP socket does with its connection: sending, receiving, and the ways to end it.
 
-use super::connection::{Connection, Content};
+use super::connection::{Connection, Content, SEGMENT_BYTES};
 use super::endpoint::{Endpoint, EndpointState, Progress, Role, fail};
 use super::readiness::Readiness;
 use super::{TIME_WAIT, TimeWait};
@@ -12,12 +12,13 @@ use std::time::Duration;
 use tokio::io::ReadBuf;
 
 impl World {
-    /// A read or write of at most `possible` bytes: all of them, or fewer if the world wants it so.
-    pub(super) fn amount(&self, possible: usize) -> usize {
-        let state = &mut *self.state();
+    /// A read or write of at most `possible` bytes: all of them, or fewer if the world wants it so. Stock programs count
+    /// on Linux never to cut what fits into one segment, as Erlang does with the six bytes of a reply from `epmd`.
+    pub(super) fn amount(&self, endpoint: &Endpoint, possible: usize) -> usize {
+        let (state, least) = (&mut *self.state(), if endpoint.is_of_program() { SEGMENT_BYTES } else { 1 });
         let (chance, rng) = (state.short_io_chance, &mut state.net.short_io);
-        if chance > 0.0 && possible > 1 && rng.chance(chance) {
-            return usize::try_from(rng.between(1, possible as u64 - 1)).unwrap_or(possible);
+        if chance > 0.0 && possible > least && rng.chance(chance) {
+            return usize::try_from(rng.between(least as u64, possible as u64 - 1)).unwrap_or(possible);
         }
         possible
     }
@@ -46,7 +47,7 @@ impl World {
             return Ok(0);
         }
         let mut out = end.connection.pipes[end.side].lock();
-        let count = self.amount(out.room_bytes().min(bytes.len()));
+        let count = self.amount(endpoint, out.room_bytes().min(bytes.len()));
         if count == 0 {
             return fail(libc::EAGAIN);
         }
@@ -75,7 +76,7 @@ impl World {
             let mut incoming = pipe.lock();
             let possible = incoming.inbox.len().min(buffer.remaining());
             if !incoming.inbox.is_empty() {
-                let count = if peek { possible } else { self.amount(possible) };
+                let count = if peek { possible } else { self.amount(endpoint, possible) };
                 incoming.inbox.copy_to(buffer, count);
                 if peek || count == 0 {
                     return Ok(count);

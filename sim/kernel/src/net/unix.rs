@@ -184,7 +184,7 @@ impl World {
             return fail(libc::EPIPE);
         };
         let possible = state.settings.send_buffer_bytes().saturating_sub(inbox.len()).min(bytes.len());
-        let count = if endpoint.is_of_program() { possible } else { self.amount(possible) };
+        let count = if endpoint.is_of_program() { possible } else { self.amount(endpoint, possible) };
         if count == 0 {
             return fail(libc::EAGAIN);
         }
@@ -212,7 +212,7 @@ impl World {
             return if state.read_shut { Ok(0) } else { fail(libc::EAGAIN) };
         }
         let possible = before.min(buffer.remaining());
-        let count = if peek || endpoint.is_of_program() { possible } else { self.amount(possible) };
+        let count = if peek || endpoint.is_of_program() { possible } else { self.amount(endpoint, possible) };
         end.inbox.copy_to(buffer, count);
         if !peek {
             end.inbox.consume(count);

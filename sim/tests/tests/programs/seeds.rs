@@ -105,3 +105,17 @@ fn a_failure_that_does_not_repeat_is_reported_as_that() {
     let report = sweep(&SweepOptions { seeds: 1, workers: Workers::Threads, ..options }, |_| ());
     assert_has(report.seeds[0].harness_fault.as_ref().unwrap(), &["did not repeat"]);
 }
+
+#[test]
+fn a_short_read_or_write_never_cuts_one_segment() {
+    let script = "
+import socket
+server = socket.create_server(('127.0.0.1', 80))
+one, (other, _) = socket.create_connection(('127.0.0.1', 80)), server.accept()
+print({(one.send(b'x' * 6), len(other.recv(99))) for _ in range(50)})
+one.setblocking(False)
+sent = [one.send(b'x' * 2000) for _ in range(50)]
+print(1448 <= min(sent) < 2000)";
+    let said = output(1, Command::new("/usr/bin/python3").args(["-c", script])).text();
+    assert_eq!(said.trim(), "{(6, 6)}\nTrue");
+}
