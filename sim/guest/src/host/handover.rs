@@ -12,8 +12,9 @@ const BATCH: u64 = 4;
 /// A batch that takes longer may have waited for somebody else.
 const SLOW: Duration = Duration::from_micros(900);
 /// Round trips without yields after a slow batch. The pause doubles if the next slow one comes within `SOON`.
+/// A third party makes nearly every batch slow, and a guest that computes only one now and then.
 const PAUSES: (u32, u32) = (16, 1 << 16);
-const SOON: u64 = 64;
+const SOON: u64 = 12;
 
 #[derive(Default)]
 struct Pace {

@@ -4,7 +4,7 @@ use super::Stage;
 use guest::{Child, Command, Exit, Output, SpawnError};
 use rt::net::TcpStream;
 use rt::sim::machine::MachineId;
-use rt::time::{sleep, timeout};
+use rt::time::{Instant, sleep, timeout};
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,6 +12,10 @@ use std::time::Duration;
 
 /// How long a program that has given up over its disk stays down.
 const RESTART: Duration = Duration::from_secs(1);
+/// A program that ends within this time of its start is in a crash loop, and waits no longer than this for the next.
+const BRIEF_LIFE: Duration = Duration::from_secs(10);
+/// Longer than faults usually keep away what a program needs.
+const LONG_LOOP: Duration = Duration::from_secs(20);
 /// Between two looks at whether a daemon is still there.
 const DAEMON_GLANCE: Duration = Duration::from_millis(200);
 const LISTENS_WITHIN: Duration = Duration::from_secs(60);
@@ -120,7 +124,9 @@ impl Stage {
         is_finished: Arc<AtomicBool>,
     ) -> io::Result<()> {
         let (ending, machine) = (self.world.listen_for_the_end()?, self.world.current_machine()?);
+        let mut looping_since = Instant::now();
         while ending.times() == 0 && !is_finished.load(Ordering::Relaxed) {
+            let started = Instant::now();
             let mut child = match command.spawn() {
                 Ok(child) => child,
                 Err(SpawnError::Machine(_)) => {
@@ -151,7 +157,12 @@ impl Stage {
             is_finished.store(next == AfterExit::Finish, Ordering::Relaxed);
             if next == AfterExit::Restart {
                 child.kill();
-                sleep(RESTART).await;
+                if started.elapsed() > BRIEF_LIFE {
+                    looping_since = Instant::now();
+                }
+                // As supervisors do. A heavy program that starts every second would use up the run's wall time.
+                sleep((looping_since.elapsed().saturating_sub(LONG_LOOP) / 3).clamp(RESTART, BRIEF_LIFE))
+                    .await;
                 continue;
             }
             if next == AfterExit::Fail {

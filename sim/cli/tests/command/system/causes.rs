@@ -122,3 +122,19 @@ fn a_run_that_is_out_of_time_names_the_busy_machine() {
     assert!(fault.contains("The CPU went to box (") && fault.contains("--seed-wall-limit"), "{screen}");
     assert!(screen.contains("The CPU went to box"), "{screen}");
 }
+
+#[test]
+fn a_long_crash_loop_is_restarted_less_and_less_often() {
+    let sandbox = Sandbox::new();
+    let looping =
+        "[[machine]]\nname = 'loop'\non_exit = 'restart'\ncommand = 'echo starts; sleep 0.01; exit 1'\n";
+    sandbox.write("seedstorm.toml", file("'crash'", "echo is up; exec sleep 9999") + looping);
+    sandbox.write("calm.toml", "scenario = 'box'\nseed = 0\nduration_ms = 120000\n");
+    sandbox.run(&["replay", "calm.toml", "--save", "saved"]);
+    let log = sandbox.read("saved/output.log");
+    let starts = log.lines().filter(|line| line.ends_with("loop starts"));
+    let seconds =
+        Vec::from_iter(starts.map(|line| line.split_whitespace().next().unwrap().parse::<f64>().unwrap()));
+    let pauses = Vec::from_iter(seconds.windows(2).map(|pair| (pair[1] - pair[0]) as u32));
+    assert!(pauses.is_sorted() && pauses[19] == 1 && pauses.last() == Some(&10), "{pauses:?}");
+}
