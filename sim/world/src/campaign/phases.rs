@@ -17,10 +17,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
+/// A campaign that runs for a time may look into its failures for so much longer.
+const OVERTIME: Duration = Duration::from_secs(60);
+
 /// A campaign from its first seed to its report. It keeps its workers for all of that.
 pub struct Campaign<'a> {
     pub(super) options: &'a SweepOptions,
     pub(super) crew: Crew,
+    began: Instant,
     /// Empty unless it learns.
     dossier: Mutex<Dossier>,
     learns: bool,
@@ -35,7 +39,16 @@ impl<'a> Campaign<'a> {
     /// One that runs every seed, and does nothing else by itself.
     pub fn new(options: &'a SweepOptions) -> Self {
         let (dossier, replayed, unreplayed, avoided) = Default::default();
-        Campaign { options, crew: Crew::new(options), dossier, learns: false, replayed, unreplayed, avoided }
+        Campaign {
+            options,
+            crew: Crew::new(options),
+            began: Instant::now(),
+            dossier,
+            learns: false,
+            replayed,
+            unreplayed,
+            avoided,
+        }
     }
 
     /// Has it find out what each cause needs, if its scenario [branches](crate::Scenario::branches). A campaign that runs
@@ -94,10 +107,16 @@ impl<'a> Campaign<'a> {
 
     /// Looks into the failures that no cause explains, the lowest seed first.
     fn examine(&self, tried: &(impl Fn() + Sync)) {
-        while !self.options.cancel.load(Ordering::Relaxed) {
+        let lasts = self.options.lasts.map_or(Duration::MAX, |lasts| lasts.saturating_add(OVERTIME));
+        let left = || lasts.saturating_sub(self.began.elapsed());
+        while !self.options.cancel.load(Ordering::Relaxed) && !left().is_zero() {
             let Some(failure) = self.dossier.lock().unexplained().cloned() else { return };
-            let essence =
-                triage::examine(&Runner::with(self.options, &self.crew, failure.job), &failure, tried);
+            let essence = triage::examine(
+                &Runner::with(self.options, &self.crew, failure.job),
+                &failure,
+                left(),
+                tried,
+            );
             self.dossier.lock().learn(failure.plan.seed, essence, |seed| self.options.scenario.plan(seed));
         }
     }

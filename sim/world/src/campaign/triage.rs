@@ -1,6 +1,6 @@
 //! What a failure needs: which of its faults, and a system of which age.
 //!
-//! It is bounded in runs and not in time, so its answer is the same on every machine, with any number of jobs.
+//! It is bounded in runs. Unless its time is limited too, its answer is the same on every machine, with any number of jobs.
 
 use super::crew::Runner;
 use super::dossier::{Failure, findings};
@@ -10,7 +10,7 @@ use crate::plan::Past;
 use crate::scenario::results::age_of;
 use crate::shrink::Shrink;
 use reports::marks::{Age, Needs};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// For leaving out faults.
 const MOST_TRIES: u64 = 30;
@@ -29,9 +29,14 @@ pub(super) struct Essence {
     pub(super) needs: Option<Needs>,
 }
 
-/// Calls `tried` for each plan that is run.
-pub(super) fn examine(runner: &Runner<'_>, failure: &Failure, tried: impl Fn() + Sync) -> Option<Essence> {
-    let (options, law) = (runner.options, &failure.result.law);
+/// Begins no run after `lasts`. Calls `tried` for each plan that is run.
+pub(super) fn examine(
+    runner: &Runner<'_>,
+    failure: &Failure,
+    lasts: Duration,
+    tried: impl Fn() + Sync,
+) -> Option<Essence> {
+    let (options, law, began) = (runner.options, &failure.result.law, Instant::now());
     let attempt = |plan: &Plan| {
         if *plan == failure.plan {
             return vec![law.clone()];
@@ -41,11 +46,10 @@ pub(super) fn examine(runner: &Runner<'_>, failure: &Failure, tried: impl Fn() +
     };
     let check = |plan: &Plan| options.scenario.scenario.check(plan);
     let (jobs, cancel) = (options.jobs, options.cancel.clone());
-    let search =
-        Shrink { jobs, lasts: Duration::MAX, tries: MOST_TRIES, check: &check, cancel, ..Shrink::default() };
+    let search = Shrink { jobs, lasts, tries: MOST_TRIES, check: &check, cancel, ..Shrink::default() };
     let plan = search.essence(&failure.plan, attempt)?;
     let fails = |plan: &Plan| {
-        check(plan).ok()?;
+        check(plan).ok().filter(|()| began.elapsed() < lasts)?;
         tried();
         let result = runner.run(plan, None, Duration::MAX).filter(|result| result.harness_fault.is_none())?;
         Some(findings(&result).contains(law))
