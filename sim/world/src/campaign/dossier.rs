@@ -5,7 +5,8 @@
 use super::triage::Essence;
 use crate::Plan;
 use crate::scenario::results::{age_of, laws};
-use reports::causes::{causes, could_meet, stands_for};
+use reports::causes::{Cause, causes, could_meet, stands_for};
+use reports::marks::{Age, Needs};
 use reports::model::{SeedResult, SeedVerdict, SimulationReport, SmallestCase, ViolationReport};
 use std::collections::BTreeMap;
 
@@ -16,6 +17,9 @@ const MOST_EXAMINED: usize = 12;
 const BEARABLE: u64 = 50;
 /// It cannot be avoided unless, of so many seeds, one in so many is free of it.
 const SAMPLED_SEEDS: (u64, usize) = (100, 5);
+
+/// Failures that all began at the first start need that, if chance would do this less often.
+const UNLIKELY: f64 = 1.0 / 16.0;
 
 /// A run that has failed.
 #[derive(Clone)]
@@ -30,6 +34,7 @@ pub(super) struct Failure {
 #[derive(Default)]
 pub(super) struct Dossier {
     runs: u64,
+    first_starts: u64,
     failures: BTreeMap<u64, Failure>,
     /// For each failure that was looked into, whether most seeds are free of its faults.
     examined: BTreeMap<u64, bool>,
@@ -68,6 +73,7 @@ impl Dossier {
     /// Notes a run. A failure replaces an earlier one of the same seed.
     pub(super) fn add(&mut self, plan: &Plan, job: usize, result: &SeedResult) {
         self.runs += 1;
+        self.first_starts += u64::from(result.age() == Some(Age::FirstStart));
         if let Some(result) = as_failure(result).filter(|_| self.failures.len() < MOST_FAILURES) {
             self.failures.insert(plan.seed, Failure { plan: plan.clone(), job, result, essence: None });
             self.regroup();
@@ -86,7 +92,7 @@ impl Dossier {
     /// Notes what a failure needs, if that could be found out. `drawn` gives the plans of seeds.
     pub(super) fn learn(&mut self, seed: u64, essence: Option<Essence>, drawn: impl Fn(u64) -> Plan) {
         let Some(Failure { result, essence: known, .. }) = self.failures.get_mut(&seed) else { return };
-        if let Some(Essence { plan, needs }) = &essence {
+        if let Some(Essence { plan, needs, .. }) = &essence {
             let faults = Vec::from_iter(plan.faults.iter().map(|fault| fault.kind.name().to_owned()));
             result.smallest = Some(SmallestCase { faults, ..SmallestCase::default() });
             needs.iter().for_each(|needs| result.set_needs(*needs));
@@ -110,12 +116,38 @@ impl Dossier {
         (self.avoidable, self.waiting) = Default::default();
         for cause in causes(&report) {
             let seeds = cause.seeds();
-            let avoidable = seeds.iter().filter(|seed| self.examined.get(seed) == Some(&true));
-            self.avoidable
-                .extend(avoidable.map(|seed| (self.failures[seed].result.clone(), seeds.len() as u64)));
+            for seed in &seeds {
+                self.count_in(*seed, &cause);
+            }
             self.waiting.extend(
                 seeds.iter().min().filter(|_| !seeds.iter().any(|it| self.examined.contains_key(it))),
             );
+        }
+    }
+
+    /// Adds what all failures of its cause show to what is known of one. One that comes by chance keeps faults that only
+    /// shift its timing, and is too rare for a few runs to tell its age.
+    fn count_in(&mut self, seed: u64, cause: &Cause<'_>) {
+        let Some(Failure { result, essence: Some(essence), .. }) = self.failures.get_mut(&seed) else {
+            return;
+        };
+        let all = Vec::from_iter(cause.others.iter().chain([&cause.shown]));
+        let by_chance = (self.first_starts as f64 / self.runs as f64).powi(all.len() as i32);
+        let are_young = all.iter().all(|other| other.age() == Some(Age::FirstStart));
+        if essence.needs.is_none() && essence.has_passed_at_another_age && are_young && by_chance < UNLIKELY {
+            essence.needs = Some(Needs::FirstStart);
+            result.set_needs(Needs::FirstStart);
+        }
+        if self.examined.get(&seed) == Some(&true) {
+            let is_common = |kind: &String| {
+                all.iter().all(|other| other.faults.iter().any(|had| stands_for(&had.kind, kind)))
+            };
+            let mut common = result.clone();
+            // Without any fault it would be every seed's.
+            if let Some(case) = common.smallest.as_mut().filter(|case| case.faults.iter().any(is_common)) {
+                case.faults.retain(is_common);
+            }
+            self.avoidable.push((common, all.len() as u64));
         }
     }
 
@@ -181,7 +213,7 @@ mod tests {
         let (mut dossier, first) = (Dossier::default(), plan(0, &["crash"]));
         dossier.add(&first, 0, &failed(&first));
         assert_eq!(dossier.unexplained().map(|failure| failure.plan.seed), Some(0));
-        dossier.learn(0, Some(Essence { plan: first, needs: None }), drawn);
+        dossier.learn(0, Some(Essence { plan: first, needs: None, has_passed_at_another_age: true }), drawn);
         dossier
     }
 
@@ -202,6 +234,28 @@ mod tests {
         assert!(dossier.avoids(&crash) && dossier.unexplained().is_none());
         dossier.add(&pause, 0, &failed(&pause));
         assert_eq!(dossier.unexplained().map(|failure| failure.plan.seed), Some(3));
+    }
+
+    #[test]
+    fn further_failures_of_a_cause_show_its_age_and_which_faults_it_does_without() {
+        let young = |plan: &Plan| {
+            let mut result = failed(plan);
+            result.violations[0].evidence = format!("{}no snapshot", reports::causes::LAST_WORDS);
+            result.set_age(Age::FirstStart);
+            result
+        };
+        let (mut dossier, mut first, crash) = (Dossier::default(), plan(0, &["crash"]), plan(1, &["crash"]));
+        first.faults.extend(plan(0, &["pause"]).faults);
+        (0..10).for_each(|_| dossier.add(&crash, 0, &SeedResult::default()));
+        dossier.add(&first, 0, &young(&first));
+        let essence = Essence { plan: first, needs: None, has_passed_at_another_age: true };
+        dossier.learn(0, Some(essence), |seed| plan(seed, &["isolate"]));
+        let needs = |dossier: &Dossier| dossier.get(0).unwrap().result.needs();
+        assert_eq!((dossier.avoids(&crash), needs(&dossier)), (false, None));
+
+        dossier.add(&crash, 0, &young(&crash));
+        assert_eq!((dossier.avoids(&crash), needs(&dossier)), (true, Some(Needs::FirstStart)));
+        assert!(!dossier.avoids(&crash.after(crate::plan::Past::grown(0, 5000))));
     }
 
     #[test]

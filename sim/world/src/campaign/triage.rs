@@ -10,6 +10,7 @@ use crate::plan::Past;
 use crate::scenario::results::age_of;
 use crate::shrink::Shrink;
 use reports::marks::{Age, Needs};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 /// For leaving out faults.
@@ -27,6 +28,8 @@ const GROWN_MS: u64 = 5000;
 pub(super) struct Essence {
     pub(super) plan: Plan,
     pub(super) needs: Option<Needs>,
+    /// Its faults were tried there, and did not fail in this way.
+    pub(super) has_passed_at_another_age: bool,
 }
 
 /// Begins no run after `lasts`. Calls `tried` for each plan that is run.
@@ -48,13 +51,17 @@ pub(super) fn examine(
     let (jobs, cancel) = (options.jobs, options.cancel.clone());
     let search = Shrink { jobs, lasts, tries: MOST_TRIES, check: &check, cancel, ..Shrink::default() };
     let plan = search.essence(&failure.plan, attempt)?;
+    let (age, has_passed) = (age_of(&plan), AtomicBool::new(false));
     let fails = |plan: &Plan| {
         check(plan).ok().filter(|()| began.elapsed() < lasts)?;
         tried();
         let result = runner.run(plan, None, Duration::MAX).filter(|result| result.harness_fault.is_none())?;
-        Some(findings(&result).contains(law))
+        let fails = findings(&result).contains(law);
+        has_passed.fetch_or(!fails && age_of(plan) != age, Ordering::Relaxed);
+        Some(fails)
     };
-    Some(Essence { needs: needs(&plan, jobs, fails), plan })
+    let needs = needs(&plan, jobs, fails);
+    Some(Essence { plan, needs, has_passed_at_another_age: has_passed.into_inner() })
 }
 
 /// Runs the same faults on a young and on a grown-up system, with one seed after the other. `fails` is `None` where a run
