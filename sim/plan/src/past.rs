@@ -109,7 +109,7 @@ mod tests {
     fn faults_move_with_the_past_and_a_case_file_keeps_it() {
         let past = Past::grown(25, 5000);
         let grown = Plan::from_toml(&plan(&[100, 400]).after(past).to_toml()).unwrap();
-        assert_eq!((grown.past(), past.written_back_ms), (Some(past), Some(2000)));
+        assert_eq!((grown.past(), past.written_back_ms), (Some(past), Some(2500)));
         assert_eq!(times(&grown), [5100, 5400, 0, 5900]);
         assert_eq!(grown.start(), (25, WorldKnobs::default()));
 

@@ -1,3 +1,5 @@
+//! Known findings, ages and notes in every form of a report.
+
 use crate::causes::causes;
 use crate::marks::{Age, Needs, known_entry};
 use crate::model::{

@@ -30,7 +30,7 @@ pub(super) struct Seeds {
 
 #[derive(Args)]
 pub(super) struct WallLimit {
-    /// The wall time after which a seed is given up. The boot of a system file gets five times as much.
+    /// The wall time after which a seed is given up.
     #[arg(long, value_name = "TIME", default_value_t = Limits::default().wall.into())]
     pub(super) seed_wall_limit: humantime::Duration,
 }

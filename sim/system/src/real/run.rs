@@ -150,12 +150,7 @@ pub(super) fn run(
         (_, Err(Abort::Interrupted)) => {
             return Err(LoadError::Nodes("interrupted before the load began".into()));
         }
-        (None, Ok(Conclusion { violations, inconclusive, .. })) => {
-            let reason = violations.into_iter().next().map(|found| found.evidence).or(inconclusive);
-            let reason =
-                reason.or_else(|| cluster.notes.lock().aside.remarks(&cluster.system).into_iter().next());
-            return Err(LoadError::Nodes(format!("the load did not begin: {}", reason.unwrap_or_default())));
-        }
+        (None, Ok(conclusion)) => return Err(why_it_did_not_begin(cluster, conclusion)),
     };
     cluster.notes.lock().remarks.iter().for_each(|remark| progress.note(remark));
     about_known(cluster, &conclusion).iter().for_each(|remark| progress.note(remark));
@@ -164,6 +159,15 @@ pub(super) fn run(
         final_reads_ns.and_then(|moment| stored_writes(&cluster.history.entries(), moment));
     complete(&mut results.load, &hooks, real, conclusion);
     Ok(results)
+}
+
+fn why_it_did_not_begin(
+    cluster: &Cluster,
+    Conclusion { violations, inconclusive, .. }: Conclusion,
+) -> LoadError {
+    let reason = violations.into_iter().next().map(|found| found.evidence).or(inconclusive);
+    let reason = reason.or_else(|| cluster.notes.lock().aside.remarks(&cluster.system).into_iter().next());
+    LoadError::Nodes(format!("the load did not begin: {}", reason.unwrap_or_default()))
 }
 
 /// What was set aside, the entries that set nothing aside, and the entry for the failure.

@@ -59,9 +59,9 @@ pub use phases::Campaign;
 pub use pool::WorkerSlot;
 use std::time::Duration;
 pub use sweep::{SweepOptions, report, run_all, run_all_counting, sweep, sweep_plans};
-pub use task::{Task, Workers, serve_tasks};
+pub use task::{Task, Workers};
 pub(crate) use task::{WORKER, slot};
-pub use worker::serve;
+pub use worker::{serve, serve_tasks};
 
 /// Begins a line that is an answer: a worker's program may say other things, too.
 const ANSWER: &str = "seedstorm-answer ";

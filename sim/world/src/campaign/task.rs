@@ -3,14 +3,13 @@
 
 use super::order::{Answer, Order};
 use super::record::Surroundings;
-use super::{Limits, SweepOptions, WorkerSlot, serve};
+use super::{Limits, SweepOptions, WorkerSlot};
 use crate::Plan;
 use crate::explain::Continued;
 use crate::mutants::MUTANT;
 use crate::scenario::{Program, Selection, Target};
 use reports::model::{BuildInfo, SeedResult};
 use serde::{Deserialize, Serialize};
-use std::io::{self, BufRead, Write};
 use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
@@ -92,27 +91,6 @@ impl Task {
     pub fn answer(self, scenario: &Selection) -> SeedResult {
         self.run(scenario, Some(FOR_EVER))
     }
-}
-
-/// Makes this process a worker until its input ends, which it does when the campaign is over or dead.
-///
-/// # Errors
-/// If a line is no task, or the campaign is gone.
-pub fn serve_tasks(
-    scenario: &Selection,
-    input: impl BufRead + Send + 'static,
-    output: impl Write,
-) -> io::Result<()> {
-    #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
-    let mut snapshots = super::snapshots::Snapshots::default();
-    serve(input, output, |order: Order| {
-        let order = Order { wall_limit: order.wall_limit.or(Some(FOR_EVER)), ..order };
-        #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
-        if let Some(room) = order.room {
-            return snapshots.carry_out(scenario, &order, room);
-        }
-        order.carry_out(scenario)
-    })
 }
 
 /// Where the tasks of one job run; `None`: on its own thread.

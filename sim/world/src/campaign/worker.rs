@@ -2,9 +2,33 @@
 //! does when the campaign is over or dead.
 
 use super::ANSWER;
+use super::order::Order;
+use super::task::FOR_EVER;
+use crate::scenario::Selection;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::io::{self, BufRead, ErrorKind, Write};
+
+/// Makes this process a worker until its input ends, which it does when the campaign is over or dead.
+///
+/// # Errors
+/// If a line is no task, or the campaign is gone.
+pub fn serve_tasks(
+    scenario: &Selection,
+    input: impl BufRead + Send + 'static,
+    output: impl Write,
+) -> io::Result<()> {
+    #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+    let mut snapshots = super::snapshots::Snapshots::default();
+    serve(input, output, |order: Order| {
+        let order = Order { wall_limit: order.wall_limit.or(Some(FOR_EVER)), ..order };
+        #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+        if let Some(room) = order.room {
+            return snapshots.carry_out(scenario, &order, room);
+        }
+        order.carry_out(scenario)
+    })
+}
 
 /// Answers each task that comes with what `work` makes of it, until the input ends.
 ///

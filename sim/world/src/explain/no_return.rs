@@ -147,7 +147,7 @@ mod tests {
     #[test]
     fn a_right_guess_spares_the_search_and_a_wrong_one_does_not_mislead() {
         let seldom = |at_ns, number| at_ns <= 300_000 && number % 10 == 9;
-        assert_eq!(found_with(Some(300_000), seldom), ((Some(300_000), 300_001), 60));
+        assert_eq!(found_with(Some(300_000), seldom), ((Some(300_000), 300_001), 70));
         assert!(found(seldom).1 > 120);
         for guess_ns in [100_000, 800_000] {
             let ((_, at_ns), _) = found_with(Some(guess_ns), seldom);

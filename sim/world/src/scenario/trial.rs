@@ -304,13 +304,15 @@ impl Trial {
         let reseed = continued.map(Into::into);
         let options =
             Options { keep_events: events, profile, wall_limit, simulated_limit, reseed, ..world.options() };
+        let began = self.began;
+        let time_used = Arc::new(move || began.elapsed().div_duration_f64(wall_limit));
         let running = start(seed, options, witness.clone(), remains.clone(), async move |stage| {
             let _listening = continued.map(|_| log_lines.listen());
             if let Some(begin) = begin {
                 begin();
             }
             let stage = stage.with_lanes(lanes).with_aims_of(plan);
-            scenario(if forks == Forks::None { stage } else { stage.with_script(script, wall_limit) }).await
+            scenario(if forks == Forks::None { stage } else { stage.with_script(script, time_used) }).await
         })?;
         await_end(running, wall_limit, &witness, &remains)
     }

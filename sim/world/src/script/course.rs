@@ -142,7 +142,7 @@ mod tests {
 
         let grown = after(whole.clone(), Past::grown(0, 5000));
         assert_eq!(ms(&grown, &after(course(2, &[100]), Past::grown(0, 5000))), Some(5000));
-        assert_eq!(ms(&grown, &after(course(1, &[]), Past::grown(0, 9000))), Some(2000));
+        assert_eq!(ms(&grown, &after(course(1, &[]), Past::grown(0, 9000))), Some(2500));
         assert_eq!(ms(&grown, &after(whole.clone(), Past::young(0))), Some(0));
         assert_eq!(ms(&grown, &after(whole, Past::grown(25, 5000))), None);
     }

@@ -3,32 +3,29 @@
 use super::Stage;
 use crate::plan::{Fault, Plan};
 use crate::script::{BEAT, Position, STRETCH_MS, Script, Stretch};
-use std::time::{Duration, Instant};
+use std::sync::Arc;
+use std::time::Duration;
 
 /// So many times its limit of wall time a run may take for its boot and its past, and at most as many for its faults.
 pub(crate) const BOOT_TIMES: u32 = 5;
 /// Faults are expected to start a system again this often.
-const RESTARTS: u32 = 4;
+const RESTARTS: f64 = 4.0;
 
-/// The script of a stage, and what its boot has cost.
+/// Tells which part of its limit of wall time a run has used.
+pub(crate) type TimeUsed = Arc<dyn Fn() -> f64 + Send + Sync>;
+
 #[derive(Clone)]
 pub(super) struct Scripted {
     script: Script,
-    began: Instant,
-    wall_limit: Duration,
-}
-
-#[allow(clippy::disallowed_methods, reason = "wall time, which only limits depend on")]
-fn wall_time() -> Instant {
-    rt::sim::outside(Instant::now)
+    time_used: TimeUsed,
 }
 
 impl Stage {
-    pub(crate) fn with_script(self, script: Script, wall_limit: Duration) -> Self {
+    pub(crate) fn with_script(self, script: Script, time_used: TimeUsed) -> Self {
         if script.read_ms() == 0 {
             self.world.allow_wall_time(BOOT_TIMES);
         }
-        self.state().scripted = Some(Scripted { script: script.clone(), began: wall_time(), wall_limit });
+        self.state().scripted = Some(Scripted { script: script.clone(), time_used });
         let stage = self.clone();
         // Also where nobody wants a snapshot: a run must not know whether it is forked.
         rt::task::spawn(async move {
@@ -61,9 +58,8 @@ impl Stage {
     /// Carries out the plan: its past, its faults, and `more` of them at once. Returns when the load is over, the last
     /// fault has ended and everything runs again. `is_booting` says that the machines have only just been started.
     pub async fn follow_plan(&self, mut more: Vec<Fault>, is_booting: bool) {
-        let (Scripted { script, began, wall_limit }, stage) = (self.scripted(), self.clone());
-        let boots =
-            (wall_time().duration_since(began) * RESTARTS).div_duration_f64(wall_limit).round() as u32;
+        let (Scripted { script, time_used }, stage) = (self.scripted(), self.clone());
+        let boots = (rt::sim::outside(&*time_used) * RESTARTS).round() as u32;
         let times = if is_booting { BOOT_TIMES } else { boots.saturating_add(1).min(BOOT_TIMES) };
         let read = move || {
             stage.offer_a_stop(&script, STRETCH_MS);
