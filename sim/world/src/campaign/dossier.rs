@@ -21,6 +21,9 @@ const SAMPLED_SEEDS: (u64, usize) = (100, 5);
 /// Failures that all began at the first start need that, if chance would do this less often.
 const UNLIKELY: f64 = 1.0 / 16.0;
 
+/// Until so many have run, each that passes may change how likely that is.
+const EARLY_RUNS: u64 = 200;
+
 /// A run that has failed.
 #[derive(Clone)]
 pub(super) struct Failure {
@@ -76,6 +79,8 @@ impl Dossier {
         self.first_starts += u64::from(result.age() == Some(Age::FirstStart));
         if let Some(result) = as_failure(result).filter(|_| self.failures.len() < MOST_FAILURES) {
             self.failures.insert(plan.seed, Failure { plan: plan.clone(), job, result, essence: None });
+            self.regroup();
+        } else if self.runs <= EARLY_RUNS && !self.examined.is_empty() {
             self.regroup();
         }
     }
@@ -246,7 +251,7 @@ mod tests {
         };
         let (mut dossier, mut first, crash) = (Dossier::default(), plan(0, &["crash"]), plan(1, &["crash"]));
         first.faults.extend(plan(0, &["pause"]).faults);
-        (0..10).for_each(|_| dossier.add(&crash, 0, &SeedResult::default()));
+        (0..3).for_each(|_| dossier.add(&crash, 0, &SeedResult::default()));
         dossier.add(&first, 0, &young(&first));
         let essence = Essence { plan: first, needs: None, has_passed_at_another_age: true };
         dossier.learn(0, Some(essence), |seed| plan(seed, &["isolate"]));
@@ -254,6 +259,8 @@ mod tests {
         assert_eq!((dossier.avoids(&crash), needs(&dossier)), (false, None));
 
         dossier.add(&crash, 0, &young(&crash));
+        assert_eq!((dossier.avoids(&crash), needs(&dossier)), (true, None));
+        (0..4).for_each(|_| dossier.add(&crash, 0, &SeedResult::default()));
         assert_eq!((dossier.avoids(&crash), needs(&dossier)), (true, Some(Needs::FirstStart)));
         assert!(!dossier.avoids(&crash.after(crate::plan::Past::grown(0, 5000))));
     }
