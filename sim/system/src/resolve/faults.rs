@@ -1,0 +1,48 @@
+//! What is drawn, and the triggers.
+
+use super::tables::each;
+use crate::kinds;
+use crate::placeholders::Scope;
+use crate::spec::{FaultsSpec, TriggerSpec};
+use crate::system::Faults;
+use seedstorm_workloads::spec::Mistake;
+use std::time::Duration;
+
+impl Scope<'_> {
+    pub(super) fn faults(&self, spec: &FaultsSpec) -> Result<Faults, Mistake> {
+        let entries =
+            |key, names: &[String]| each(key, names, |name| kinds::named(name, spec.leader.is_some()));
+        kinds::check_the_switch()?;
+        let asked = spec.kinds.as_ref().map(|names| entries("kinds", &names.0)).transpose()?;
+        let left_out = entries("without", spec.without.as_ref().map_or(&[], |names| &names.0))?;
+        let kinds::Mix { groups, shares, without } = kinds::Mix::of(asked, &left_out, spec.leader.is_some());
+        let trigger = |trigger: &TriggerSpec| {
+            if [&trigger.write, &trigger.sync, &trigger.rename, &trigger.log].into_iter().flatten().count()
+                != 1
+            {
+                return Err(Mistake::at("", "a trigger has one of write, sync, rename and log"));
+            }
+            Mistake::unless_in("among", trigger.among.unwrap_or(1), 1..=1_000_000)?;
+            let machines = trigger.machine.as_ref().map(|name| self.find("machine", name)).transpose()?;
+            if machines.iter().flatten().any(|index| self.members[*index].is_external) {
+                return Err(Mistake::at(
+                    "machine",
+                    "no fault stops an `external` machine; name one of your own",
+                ));
+            }
+            Ok((trigger.clone(), machines.unwrap_or_else(|| self.own_machines())))
+        };
+        Ok(Faults {
+            groups,
+            shares,
+            without,
+            is_plain: spec.kinds.is_none(),
+            duration: spec.duration.map_or(Duration::from_secs(10), |time| time.0),
+            has_duration: spec.duration.is_some(),
+            recovery: spec.recovery.map_or(Duration::from_secs(60), |time| time.0),
+            at_start: spec.at_start,
+            file_system: spec.file_system,
+            triggers: each("trigger", &spec.trigger, trigger)?,
+        })
+    }
+}

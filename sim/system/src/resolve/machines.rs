@@ -1,0 +1,105 @@
+//! A machine, and the questions to it.
+
+use super::tables::each;
+use crate::limits::Limits;
+use crate::placeholders::{DATA, Member, Scope};
+use crate::spec::{Files, MachineSpec, ProbeSpec, Setup, Signal};
+use crate::system::{Machine, Probe, Question};
+use seedstorm_workloads::spec::{Mistake, Text};
+use std::collections::BTreeMap;
+use std::path::Path;
+
+impl Scope<'_> {
+    pub(super) fn machine(
+        &self,
+        member: &Member,
+        spec: &MachineSpec,
+        limits: Limits,
+    ) -> Result<Machine, Mistake> {
+        let mut process =
+            self.process(self.words("command", &spec.command)?, &spec.env, spec.image.as_ref())?;
+        if let Some(directory) = &spec.directory {
+            process.directory.push(self.fill("directory", directory)?);
+        }
+        let (mut files, mut copies) = (BTreeMap::new(), BTreeMap::new());
+        match &spec.files {
+            Some(Files::Written(all)) => {
+                for (path, text) in all {
+                    let fill = |text| self.fill(path, text).map_err(|it| it.within("files"));
+                    // A relative one is wanted in the working directory or in `${data}`, so both have it.
+                    for directory in [&process.directory, Path::new(DATA)] {
+                        files.insert(directory.join(fill(path)?), fill(text)?);
+                    }
+                }
+            }
+            Some(Files::Copied(all)) => {
+                for path in each("files", all, |path| self.existing("", path))? {
+                    copies.insert(Path::new(DATA).join(path.file_name().unwrap_or_default()), path);
+                }
+            }
+            None => {}
+        }
+        let after = each("after", &spec.after.0, |name| self.find("", name))?.concat();
+        if after.iter().any(|index| self.members[*index].table >= member.table) {
+            return Err(Mistake::at("after", "`after` can only name machines that stand above this one"));
+        }
+        Ok(Machine {
+            name: member.name.clone(),
+            group: member.group.clone(),
+            host: member.host,
+            setup: match &spec.setup {
+                Some(Setup::One(command)) => vec![self.words("setup", command)?],
+                Some(Setup::Many(commands)) => {
+                    each("setup", commands, |command| self.words("setup", command))?
+                }
+                None => Vec::new(),
+            },
+            ready: spec
+                .ready
+                .as_ref()
+                .map(|probe| self.probe(probe))
+                .transpose()
+                .map_err(|it| it.within("ready"))?,
+            leads: None,
+            user: spec.user.unwrap_or(1000),
+            limits: limits.with(&spec.limits())?,
+            stop_signal: spec.stop_signal.unwrap_or(Signal::Terminate),
+            on_exit: spec.on_exit,
+            is_external: spec.external,
+            process,
+            files,
+            copies,
+            after,
+        })
+    }
+
+    pub(super) fn probe(&self, spec: &ProbeSpec) -> Result<Probe, Mistake> {
+        let text = |key, text: &Option<String>| self.fill(key, text.as_deref().unwrap_or_default());
+        let question = match (spec.tcp, &spec.http, &spec.log, &spec.command, spec.setup_complete) {
+            (None, ..) if spec.send.is_some() => return Err(Mistake::at("send", "`send` needs `tcp`")),
+            (Some(port), None, None, None, false) => Question::Tcp {
+                port: Mistake::unless_in("tcp", port, 1..=u16::MAX)?,
+                send: text("send", &spec.send)?,
+            },
+            (None, Some(Text(url)), None, None, false) => {
+                let (port, path) = url.split_once('/').unwrap_or((url, ""));
+                let port = port
+                    .parse()
+                    .map_err(|_| Mistake::at("http", "expected a port and a path, as in \"8080/health\""))?;
+                Question::Http { port, path: format!("/{}", self.fill("http", path)?) }
+            }
+            (None, None, Some(_), None, false) if spec.contains.is_none() => {
+                Question::Log(text("log", &spec.log)?)
+            }
+            (None, None, None, Some(command), false) => Question::Command(self.words("command", command)?),
+            (None, None, None, None, true) if spec.contains.is_none() => Question::SetupComplete,
+            _ => {
+                return Err(Mistake::at(
+                    "",
+                    "a probe has one of tcp, http or command, perhaps with contains; or log or setup_complete alone",
+                ));
+            }
+        };
+        Ok(Probe { question, contains: text("contains", &spec.contains)? })
+    }
+}

@@ -1,0 +1,45 @@
+//! The names and addresses of the machines.
+
+use super::tables::{PLAIN, is_plain};
+use crate::placeholders::Member;
+use crate::spec::MachineSpec;
+use crate::system::OBSERVER;
+use seedstorm_workloads::spec::Mistake;
+
+const MOST_MACHINES: u32 = 100;
+
+pub(super) fn members(tables: &[MachineSpec]) -> Result<Vec<Member>, Mistake> {
+    let mut members: Vec<Member> = Vec::new();
+    for (table, MachineSpec { name: group, count, external, .. }) in tables.iter().enumerate() {
+        let refuse = |key, cause: &str| Err(Mistake::at(key, cause).within(table).within("machine"));
+        if !(1..=MOST_MACHINES - members.len() as u32).contains(&count.unwrap_or(1)) {
+            return refuse(
+                "count",
+                &format!("`count` is at least 1, and a system has {MOST_MACHINES} machines at most"),
+            );
+        }
+        for index in 1..=count.unwrap_or(1) {
+            let name = if count.is_some() { format!("{group}-{index}") } else { group.clone() };
+            let is_client = name.strip_prefix("client-").is_some_and(|number| number.parse::<u8>().is_ok());
+            if !is_plain(group) {
+                return refuse("name", PLAIN);
+            } else if is_client || [OBSERVER, "localhost"].contains(&&*name) {
+                return refuse("name", &format!("Seedstorm needs the name `{name}` itself; choose another"));
+            } else if members.iter().any(|it| it.name == name || it.group == *group && it.table != table) {
+                return refuse("name", &format!("there are two machines called `{name}`"));
+            }
+            // As a stage numbers them.
+            let host = [10, 0, 0, members.len() as u8 + 1].into();
+            members.push(Member { name, group: group.clone(), table, index, host, is_external: *external });
+        }
+    }
+    let cause = "there is no [[machine]]; `seedstorm init` in an empty directory writes an example";
+    if members.is_empty() {
+        return Err(Mistake::at("machine", cause));
+    }
+    if members.iter().all(|member| member.is_external) {
+        let cause = "every machine is `external`, so none is tested; take the key off those that are yours";
+        return Err(Mistake::at("external", cause).within(0).within("machine"));
+    }
+    Ok(members)
+}

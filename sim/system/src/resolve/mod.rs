@@ -1,0 +1,69 @@
+//! From the file as it is written to a [`System`]: defaults, ranges, names and placeholders.
+
+mod checks;
+mod commands;
+mod faults;
+mod machines;
+mod members;
+mod tables;
+mod workloads;
+
+use crate::limits::Limits;
+use crate::placeholders::Scope;
+use crate::spec::FileSpec;
+use crate::system::{Machine, System};
+use members::members;
+use seedstorm_template::secrets::Secrets;
+use seedstorm_workloads::spec::Mistake;
+use std::cell::Cell;
+use std::path::Path;
+use tables::{PLAIN, each, is_plain};
+
+pub(crate) fn system(spec: &FileSpec, directory: &Path, secrets: Secrets) -> Result<System, Mistake> {
+    let (members, variables) = (members(&spec.machine)?, Vec::from_iter(spec.variables.keys().cloned()));
+    let scope =
+        Scope { members: &members, own: None, directory, variables: &variables, bytes: &Cell::new(0) };
+    let limits = Limits::default().with(&spec.limits).map_err(|it| it.within("limits"))?;
+    let mut machines = Vec::new();
+    for member in &members {
+        let scope = Scope { own: Some(member), ..scope };
+        let machine = scope
+            .machine(member, &spec.machine[member.table], limits)
+            .map_err(|it| it.within(member.table).within("machine"))?;
+        let leads = spec.faults.leader.as_ref().map(|probe| scope.probe(probe)).transpose();
+        machines
+            .push(Machine { leads: leads.map_err(|it| it.within("leader").within("faults"))?, ..machine });
+    }
+    let mut system = System {
+        name: spec.name.clone().unwrap_or_else(|| members[scope.own_machines()[0]].group.clone()),
+        files: Vec::new(),
+        variables: Vec::new(),
+        directory: directory.to_owned(),
+        load: spec
+            .workload
+            .as_ref()
+            .map(|it| scope.load(it, &mut machines))
+            .transpose()
+            .map_err(|it| it.within("workload"))?,
+        machines,
+        limits,
+        invariants: each("invariant", &spec.invariant, |it| scope.invariants(it))?
+            .into_iter()
+            .flatten()
+            .collect(),
+        tests: scope.tests(&spec.antithesis).map_err(|it| it.within("antithesis"))?,
+        ignored_assertions: spec.antithesis.ignore.0.clone(),
+        faults: scope.faults(&spec.faults).map_err(|it| it.within("faults"))?,
+        known: Vec::new(),
+        secrets,
+    };
+    if !is_plain(&system.name) {
+        return Err(Mistake::at("name", PLAIN));
+    }
+    system.secrets = system.gather_secrets();
+    // A trigger sees the lines of a log as they are shown.
+    let lines = system.faults.triggers.iter_mut().filter_map(|(trigger, _)| trigger.log.as_mut());
+    lines.for_each(|text| *text = system.secrets.hide(text));
+    system.add_known(&spec.known)?;
+    Ok(system)
+}

@@ -1,0 +1,155 @@
+//! `[[machine]]` and `[limits]`.
+
+use schemars::JsonSchema;
+use seedstorm_workloads::spec::{CommandLine, List, Text, Time};
+use serde::{Deserialize, Deserializer};
+use serde_untagged::UntaggedEnumVisitor;
+use std::collections::BTreeMap;
+
+/// A machine that runs one program, or several alike.
+#[derive(Clone, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, expecting = "a table [[machine]]")]
+pub(crate) struct MachineSpec {
+    /// Its host name. With `count`, they are NAME-1, NAME-2 and so on.
+    pub(crate) name: String,
+    /// How many there are.
+    pub(crate) count: Option<u32>,
+    /// Runs in the foreground, and again after each crash or power loss.
+    pub(crate) command: CommandLine,
+    /// When it is up. By default, once it accepts the workload's connections.
+    pub(crate) ready: Option<ProbeSpec>,
+    /// Earlier machines that must be ready before its first start.
+    #[serde(default)]
+    pub(crate) after: List<String>,
+    /// Its environment.
+    #[serde(default)]
+    pub(crate) env: BTreeMap<String, Text>,
+    /// Prepares its empty disk, alone and without faults, as initdb does.
+    pub(crate) setup: Option<Setup>,
+    pub(crate) files: Option<Files>,
+    /// A directory or an OCI archive as its root.
+    pub(crate) image: Option<String>,
+    /// Its working directory: that of this file, or /data in an image.
+    pub(crate) directory: Option<String>,
+    /// Its user id; 1000 by default.
+    pub(crate) user: Option<u32>,
+    /// The processors that it is told of; 2 by default.
+    pub(crate) cores: Option<u32>,
+    /// The memory that it may fill; 4096 by default.
+    pub(crate) memory_mib: Option<u32>,
+    /// Its processes and threads together; 1024 by default.
+    pub(crate) max_processes: Option<u32>,
+    /// The descriptors of each process; by default 16384, which it may raise to 65536.
+    pub(crate) max_open_files: Option<u32>,
+    /// Real CPU time that a thread may use between two system calls; 20s by default.
+    pub(crate) compute_limit: Option<Time>,
+    /// Leaves cpuid and rdrand as they are, for a program that checksums its own code.
+    pub(crate) host_processor: Option<bool>,
+    /// What the fault `terminate` sends.
+    pub(crate) stop_signal: Option<Signal>,
+    #[serde(default)]
+    pub(crate) on_exit: OnExit,
+    /// Somebody else's service. It never stops, but calls to it hang, lose their reply, or get 429, 500 and 503.
+    #[serde(default)]
+    pub(crate) external: bool,
+}
+
+/// The size of every machine that does not say otherwise, also of those that run clients, invariants and test commands.
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default, expecting = "a table [limits]")]
+pub(crate) struct LimitsSpec {
+    /// The processors that it is told of; 2 by default.
+    pub(crate) cores: Option<u32>,
+    /// The memory that it may fill; 4096 by default.
+    pub(crate) memory_mib: Option<u32>,
+    /// Its processes and threads together; 1024 by default.
+    pub(crate) max_processes: Option<u32>,
+    /// The descriptors of each process; by default 16384, which it may raise to 65536.
+    pub(crate) max_open_files: Option<u32>,
+    /// Real CPU time that a thread may use between two system calls; 20s by default.
+    pub(crate) compute_limit: Option<Time>,
+    /// Leaves cpuid and rdrand as they are, for a program that checksums its own code.
+    pub(crate) host_processor: Option<bool>,
+}
+
+#[derive(Clone, Copy, Deserialize, JsonSchema)]
+pub(crate) enum Signal {
+    #[serde(rename = "SIGINT")]
+    Interrupt = 2,
+    #[serde(rename = "SIGQUIT")]
+    Quit = 3,
+    #[serde(rename = "SIGTERM")]
+    Terminate = 15,
+}
+
+/// What it means if the program ends by itself.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum OnExit {
+    /// A violation.
+    #[default]
+    Fail,
+    /// It counts on a supervisor, and is started again a second later.
+    Restart,
+    /// It is a job that ends with 0.
+    Done,
+}
+
+/// One command, or a list of commands.
+#[derive(Clone, JsonSchema)]
+#[schemars(untagged)]
+pub(crate) enum Setup {
+    One(CommandLine),
+    Many(Vec<CommandLine>),
+}
+
+impl<'de> Deserialize<'de> for Setup {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let value = serde_json::Value::deserialize(deserializer)?;
+        let has_many = value.as_array().is_some_and(|parts| parts.iter().any(serde_json::Value::is_array));
+        let setup = if has_many {
+            Vec::deserialize(value).map(Setup::Many)
+        } else {
+            CommandLine::deserialize(value).map(Setup::One)
+        };
+        setup.map_err(serde::de::Error::custom)
+    }
+}
+
+/// Paths on the machine with their contents; or files beside this one, to be shown in ${data} too.
+#[derive(Clone, JsonSchema)]
+#[schemars(untagged)]
+pub(crate) enum Files {
+    Written(BTreeMap<String, String>),
+    Copied(Vec<String>),
+}
+
+impl<'de> Deserialize<'de> for Files {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        UntaggedEnumVisitor::new()
+            .expecting("a table such as { \"app.conf\" = \"its contents\" }, or a list of paths")
+            .map(|files| files.deserialize().map(Files::Written))
+            .seq(|paths| paths.deserialize().map(Files::Copied))
+            .deserialize(deserializer)
+    }
+}
+
+/// A question to a machine: one of tcp, http, log, command and setup_complete.
+#[derive(Clone, Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default, expecting = "a table such as { tcp = 6379 }")]
+pub(crate) struct ProbeSpec {
+    /// A port that accepts a connection.
+    pub(crate) tcp: Option<u16>,
+    /// What to send over that connection.
+    pub(crate) send: Option<String>,
+    /// "PORT/PATH", where a GET is answered with 2xx.
+    pub(crate) http: Option<Text>,
+    /// Text that the program has printed since it started.
+    pub(crate) log: Option<String>,
+    /// Runs on the machine, and exits with 0.
+    pub(crate) command: Option<CommandLine>,
+    /// The program has called setup_complete of an Antithesis SDK.
+    pub(crate) setup_complete: bool,
+    /// Text that the answer or the output must contain.
+    pub(crate) contains: Option<String>,
+}
