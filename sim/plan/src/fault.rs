@@ -289,6 +289,15 @@ kinds! {
         FailedSync "failed_sync" Disk [node] { node: String }
         /// Processes are killed, and start again with the same process ids, as in a container.
         ContainerRestart "container_restart" Process [node] { node: String }
+
+        /// The program is asked to end, and starts in its next version.
+        Upgrade "upgrade" Version [node] { node: String }
+        /// The programs are asked to end, and start in their next versions when all have ended.
+        FullUpgrade "full_upgrade" Version [nodes] { nodes: Vec<String> }
+        /// A program that was upgraded is asked to end, and starts in its first version.
+        Downgrade "downgrade" Version [node] { node: String }
+        /// An operator carries out the `[[operation]]` of this name. It lasts as long as it takes.
+        Operation "operation" Version [node] { name: String, node: String }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::context::Context;
 use crate::driver::{Driver, Next, Phase, ProgramEnd};
-use seedstorm::guest::{Exit, inspect};
+use seedstorm::guest::{Command, Exit, inspect};
 use seedstorm::plan::Kind;
 use seedstorm::stage::AfterExit;
 
@@ -39,25 +39,35 @@ impl Context {
             .any(|offset| of(Kind::Crash).any(|crash| (offset.from_ns..=offset.to_ns).contains(&crash.to_ns)))
     }
 
+    /// What the machine runs when it starts now.
+    fn next_start(&self, index: usize) -> Option<Command> {
+        let machine = &self.system.machines[index];
+        Some(self.command_on(machine, &machine.process.words))
+    }
+
     pub(super) fn start_machine(&self, index: usize) {
         let machine = &self.system.machines[index];
-        let (command, context) = (self.command_on(machine, &machine.process.words), self.clone());
-        self.stage.supervised(&machine.name, command, move |child, exit| {
-            let end = ProgramEnd {
-                is_success: exit.success(),
-                has_crashed: matches!(exit, Exit::Crashed(_)),
-                has_company: child.has_company(),
-                // After a disk error, the stage restarts it without asking.
-                is_excused: !matches!(exit, Exit::Crashed(_)) && context.may_refuse_its_clock(index),
-                ending: child.epitaph(exit),
-            };
-            match Driver::new(&context).after_exit(index, end) {
-                Next::Leave => AfterExit::Leave,
-                Next::Watch => AfterExit::Watch,
-                Next::Restart => AfterExit::Restart,
-                Next::Finish => AfterExit::Finish,
-            }
-        });
+        let (starter, context) = (self.clone(), self.clone());
+        self.stage.supervised_in_turn(
+            &machine.name,
+            move || starter.next_start(index),
+            move |child, exit| {
+                let end = ProgramEnd {
+                    is_success: exit.success(),
+                    has_crashed: matches!(exit, Exit::Crashed(_)),
+                    has_company: child.has_company(),
+                    // After a disk error, the stage restarts it without asking.
+                    is_excused: !matches!(exit, Exit::Crashed(_)) && context.may_refuse_its_clock(index),
+                    ending: child.epitaph(exit),
+                };
+                match Driver::new(&context).after_exit(index, end) {
+                    Next::Leave => AfterExit::Leave,
+                    Next::Watch => AfterExit::Watch,
+                    Next::Restart => AfterExit::Restart,
+                    Next::Finish => AfterExit::Finish,
+                }
+            },
+        );
         if index + 1 == self.system.machines.len() {
             self.appoint_nemesis();
             self.observer();

@@ -1,7 +1,7 @@
 //! An explanation as a text of one screen.
 
 use super::{Divergence, Explanation, Moment, PointOfNoReturn, Sign, SignKind};
-use crate::plan::{Fault, FaultKind, LaterKind};
+use crate::plan::{Fault, FaultKind, LaterKind, NOBODY};
 use std::fmt;
 
 /// Lines of the evidence.
@@ -51,6 +51,8 @@ fn hit(kind: &FaultKind) -> String {
             return format!("{status} from {node}, {when} its call {nth} takes effect");
         }
         Some(LaterKind::ClientCrash { node, nth }) => return format!("of {node} in its call {nth}"),
+        Some(LaterKind::Operation { name, node }) if node == NOBODY => return format!("{name:?}"),
+        Some(LaterKind::Operation { name, node }) => return format!("{name:?} on {node}"),
         Some(LaterKind::Preemption { node, stalled_in, .. }) if !stalled_in.is_empty() => {
             return format!("of {node} in {}", stalled_in.join(", ").replace(char::is_control, " "));
         }

@@ -1,7 +1,13 @@
 //! What only a scenario can do, because it knows what its machines run.
 
-use crate::plan::FaultKind;
+use super::Nemesis;
+use crate::plan::{FaultKind, LaterKind};
 use rt::sim::machine::MachineId;
+use std::pin::Pin;
+use std::time::Duration;
+
+/// What an operator does. It ends with whether that has changed anything.
+pub type Operating = Pin<Box<dyn Future<Output = bool> + Send>>;
 
 /// Helps the [`super::Nemesis`] with faults that need a program. Every part may be left out: the fault then
 /// does not fire.
@@ -35,6 +41,13 @@ pub trait FaultHooks: Send + Sync {
     /// The older version on `machine` has been stopped; its own is started next.
     fn own_again(&self, machine: &str) {
         let _ = machine;
+    }
+
+    /// Carries out an upgrade, a downgrade or an operation, which names its machines and no selectors. A program that it
+    /// restarts stays down for `pause`.
+    fn operate(&self, nemesis: &Nemesis, kind: &LaterKind, pause: Duration) -> Option<Operating> {
+        let _ = (nemesis, kind, pause);
+        None
     }
 }
 

@@ -9,6 +9,7 @@ mod disk;
 mod external;
 mod hooks;
 mod network;
+mod operator;
 mod passing;
 mod preemption;
 mod process;
@@ -22,7 +23,7 @@ use crate::plan::{CLIENTS, Family, Fault, FaultKind, Group, Kind, When};
 use crate::timeline::Lanes;
 pub(crate) use aim::Watch;
 pub(crate) use clients::client_name;
-pub use hooks::{FaultHooks, NoHooks};
+pub use hooks::{FaultHooks, NoHooks, Operating};
 use parking_lot::{Mutex, MutexGuard};
 pub(crate) use preemption::{Stalled, with_stalls};
 use rt::sim::World;
@@ -303,6 +304,7 @@ impl Nemesis {
                 Family::Network => self.disturb_calls(&later, pause).await,
                 Family::Clock => self.let_time_pass(&later, pause).await,
                 Family::Processor => self.preempt(&later, pause).await,
+                Family::Version => self.operate(fault, pause).await,
                 _ => self.hit_a_call(&later, pause).await,
             }
         } else {
@@ -343,7 +345,7 @@ impl Nemesis {
         }
         let FaultSpan { kind, from_ns, .. } = begun;
         let counts = state.fault_log.counts.entry(kind).or_default();
-        counts.fired += u64::from(!effect.hit.is_empty());
+        counts.fired += u64::from(effect.bit || !effect.hit.is_empty());
         counts.bit += u64::from(effect.bit);
         if !effect.bit && !effect.injections.is_empty() {
             state.open.push((kind, effect.injections));

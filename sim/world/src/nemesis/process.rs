@@ -28,7 +28,16 @@ impl Nemesis {
     }
 
     /// Asks processes to end, and starts them again some time after all have.
-    async fn terminate(&self, mut machines: Vec<MachineId>, pause: Duration) -> Effect {
+    async fn terminate(&self, machines: Vec<MachineId>, pause: Duration) -> Effect {
+        self.terminate_and(machines, pause, || {}).await
+    }
+
+    pub(super) async fn terminate_and(
+        &self,
+        mut machines: Vec<MachineId>,
+        pause: Duration,
+        meanwhile: impl FnOnce(),
+    ) -> Effect {
         machines.sort_unstable();
         machines.dedup();
         let asked_ns = self.world.now_ns();
@@ -40,6 +49,7 @@ impl Nemesis {
         for &machine in &machines {
             self.wait_for_end(machine, asked_ns).await;
         }
+        meanwhile();
         time::sleep(pause).await;
         machines.iter().for_each(|machine| self.let_go(*machine));
         Effect { hit: machines, bit, away: true, ..Effect::default() }

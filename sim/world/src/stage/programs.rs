@@ -75,8 +75,21 @@ impl Stage {
         command: impl Into<Command>,
         decide: impl Fn(&Child, &Exit) -> AfterExit + Clone + Send + Sync + 'static,
     ) -> MachineId {
-        let (stage, command, is_finished) = (self.clone(), command.into(), Arc::<AtomicBool>::default());
-        let life = move || stage.clone().keep_running(command.clone(), decide.clone(), is_finished.clone());
+        let command = command.into();
+        self.supervised_in_turn(name, move || Some(command.clone()), decide)
+    }
+
+    /// As [`Stage::supervised`], where `next` gives the command of each start, such as that of another version. With
+    /// `None` the machine is up without a program, until it is restarted.
+    #[track_caller]
+    pub fn supervised_in_turn(
+        &self,
+        name: &str,
+        next: impl Fn() -> Option<Command> + Clone + Send + Sync + 'static,
+        decide: impl Fn(&Child, &Exit) -> AfterExit + Clone + Send + Sync + 'static,
+    ) -> MachineId {
+        let (stage, is_finished) = (self.clone(), Arc::<AtomicBool>::default());
+        let life = move || stage.clone().keep_running(next.clone(), decide.clone(), is_finished.clone());
         self.machine(name, life)
     }
 
@@ -120,13 +133,17 @@ impl Stage {
     /// One life of the machine.
     async fn keep_running(
         self,
-        command: Command,
+        next_command: impl Fn() -> Option<Command>,
         decide: impl Fn(&Child, &Exit) -> AfterExit,
         is_finished: Arc<AtomicBool>,
     ) -> io::Result<()> {
         let (ending, machine) = (self.world.listen_for_the_end()?, self.world.current_machine()?);
         let mut looping_since = Instant::now();
         while ending.times() == 0 && !is_finished.load(Ordering::Relaxed) {
+            let Some(command) = next_command() else {
+                ending.asked().await;
+                break;
+            };
             let started = Instant::now();
             let mut child = match command.spawn() {
                 Ok(child) => child,
