@@ -128,10 +128,15 @@ pub fn stands_for(had: &str, needed: &str) -> bool {
     let stop = match had {
         "container_restart" => "crash",
         "failed_sync" => "power_loss",
+        "upgrade" | "full_upgrade" | "downgrade" => "terminate",
         other => other,
     };
     let [hard, least] = [stop, needed].map(|kind| STOPS.iter().position(|alike| alike.contains(&kind)));
-    had == needed || least.is_some() && hard >= least || CUTS.contains(&had) && CUTS.contains(&needed)
+    let are_among = |kinds: &[&str]| kinds.contains(&had) && kinds.contains(&needed);
+    had == needed
+        || least.is_some() && hard >= least
+        || are_among(&CUTS)
+        || are_among(&["upgrade", "full_upgrade"])
 }
 
 /// Whether two kinds of faults differ only in whom they hit, or when.

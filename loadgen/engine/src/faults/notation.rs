@@ -1,6 +1,6 @@
 //! Faults as they are written on the command line: `at 10s crash @leader for 2s`.
 
-use seedstorm_plan::{Fault, FaultKind, Shape};
+use seedstorm_plan::{Fault, FaultKind, LaterKind, NOBODY, Shape};
 use std::time::Duration;
 
 /// Length of a fault that does not say it.
@@ -63,6 +63,13 @@ fn kind_of(name: &str, sides: Vec<Vec<String>>, by_ms: i64) -> Option<FaultKind>
         ("crash", None) => FaultKind::Crash { nodes: first },
         ("power_loss", None) => FaultKind::PowerLoss { nodes: first },
         ("terminate", None) => FaultKind::Terminate { nodes: first },
+        ("upgrade", None) => LaterKind::Upgrade { node: one(first)? }.into(),
+        ("full_upgrade", None) => LaterKind::FullUpgrade { nodes: first }.into(),
+        ("downgrade", None) => LaterKind::Downgrade { node: one(first)? }.into(),
+        ("operation", node) => {
+            let node = node.map_or(Some(NOBODY.into()), one)?;
+            LaterKind::Operation { name: one(first)?, node }.into()
+        }
         ("pause", None) => FaultKind::Pause { node: one(first)? },
         ("isolate", None) => FaultKind::Isolate { node: one(first)? },
         ("cut_symmetric", Some(right)) => FaultKind::CutSymmetric { left: first, right },

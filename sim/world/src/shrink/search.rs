@@ -57,6 +57,7 @@ impl<'a, F: Fn(&Plan) -> Vec<String> + Sync> Search<'a, F> {
             self.take(|plan| steps::without(plan, neighbours));
             neighbours /= 2;
         }
+        self.take(steps::in_the_same_version);
     }
 
     /// What saves most comes first: the time may not suffice for all of it.

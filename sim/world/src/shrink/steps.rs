@@ -1,6 +1,6 @@
 //! What may be smaller in a plan, in the order in which it is tried.
 
-use crate::plan::{Fault, Knob, Past, Plan, PlanError, WorldKnobs};
+use crate::plan::{Fault, FaultKind, Kind, Knob, Past, Plan, PlanError, WorldKnobs};
 use crate::stackless::from_any_stack;
 use serde_json::{Map, Value};
 
@@ -138,6 +138,26 @@ pub(super) fn fewer(plan: &Plan, counts: &[Knob]) -> Vec<Candidate> {
     candidates
 }
 
+/// With a plain restart in place of a change of version, so that one which stays is needed.
+pub(super) fn in_the_same_version(plan: &Plan) -> Vec<Candidate> {
+    let changes = [Kind::Upgrade, Kind::FullUpgrade, Kind::Downgrade];
+    let restart = |(place, fault): (usize, &Fault)| {
+        let plain = fault.unaimed();
+        let nodes = plain.kind.machines().into_iter().map(str::to_owned).collect();
+        let restart = Fault { kind: FaultKind::Terminate { nodes }, ..plain };
+        let mut plan = plan.clone();
+        plan.faults[place] =
+            fault.when().map_or_else(|| restart.clone(), |when| restart.clone().aimed(&when));
+        Candidate { place, plan }
+    };
+    plan.faults
+        .iter()
+        .enumerate()
+        .filter(|(_, fault)| changes.contains(&fault.kind.kind()))
+        .map(restart)
+        .collect()
+}
+
 /// With shorter and weaker faults, and such that hit fewer machines.
 pub(super) fn weaker(plan: &Plan) -> Vec<Candidate> {
     with_other_fields(plan, smaller)
@@ -162,7 +182,9 @@ fn with_other_fields(plan: &Plan, other: impl Fn(&str, &Value) -> Vec<Value>) ->
             Candidate { place: number * MOST_FIELDS, plan }
         }));
         let fields = fields(fault);
-        for (field, (name, value)) in fields.iter().enumerate() {
+        // With fewer machines versions would be mixed, which the system may not promise to survive.
+        let may_change = |name: &str| name != "nodes" || fault.kind.kind() != Kind::FullUpgrade;
+        for (field, (name, value)) in fields.iter().enumerate().filter(|(_, (name, _))| may_change(name)) {
             let weaker = other(name, value).into_iter().filter_map(|value| {
                 let mut fields = fields.clone();
                 fields.insert(name.clone(), value);
