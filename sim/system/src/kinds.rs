@@ -24,16 +24,20 @@ pub(crate) enum Technique {
     Preemption,
     /// Failed writes and full disks.
     Disk,
+    Upgrades,
+    Operations,
 }
 
 impl Technique {
-    const ALL: [Technique; 6] = [
+    const ALL: [Technique; 8] = [
         Technique::Swarm,
         Technique::Sites,
         Technique::Calls,
         Technique::Time,
         Technique::Preemption,
         Technique::Disk,
+        Technique::Upgrades,
+        Technique::Operations,
     ];
 
     pub(crate) fn name(self) -> &'static str {
@@ -44,15 +48,24 @@ impl Technique {
             Technique::Time => "time",
             Technique::Preemption => "preemption",
             Technique::Disk => "disk",
+            Technique::Upgrades => "upgrades",
+            Technique::Operations => "operations",
         }
     }
 
+    /// It draws what only some files have.
+    pub(crate) fn is_maintenance(self) -> bool {
+        matches!(self, Technique::Upgrades | Technique::Operations)
+    }
+
     /// The one that draws a kind which the swarm does not.
-    fn of(kind: Kind) -> Technique {
+    pub(crate) fn of(kind: Kind) -> Technique {
         match kind.family() {
             Family::Network => Technique::Calls,
             Family::Clock => Technique::Time,
             Family::Processor => Technique::Preemption,
+            Family::Version if kind == Kind::Operation => Technique::Operations,
+            Family::Version => Technique::Upgrades,
             _ => Technique::Sites,
         }
     }
@@ -102,14 +115,42 @@ pub(crate) struct Mix {
     pub(crate) without: Vec<&'static str>,
 }
 
+/// A file's upgrade and operations are drawn beside its `kinds`, unless those are none or choose among them.
+pub(crate) fn with_maintenance(
+    asked: Option<Vec<Entry>>,
+    own: &[Technique],
+) -> Result<Option<Vec<Entry>>, Mistake> {
+    let Some(mut asked) = asked else { return Ok(None) };
+    let technique =
+        |entry: &Entry| if let Entry::Share(share) = entry { Some(share.technique) } else { None };
+    let chosen = Vec::from_iter(asked.iter().filter_map(technique).filter(|it| it.is_maintenance()));
+    match chosen.iter().find(|technique| !own.contains(technique)) {
+        Some(Technique::Upgrades) => return Err(Mistake::at("", "no [[machine]] has an `upgrade` to draw")),
+        Some(_) => return Err(Mistake::at("", "there is no [[operation]] to draw")),
+        None if chosen.is_empty() && !asked.is_empty() => {
+            asked.extend(
+                own.iter().map(|technique| Entry::Share(Share { technique: *technique, only: None })),
+            );
+        }
+        None => {}
+    }
+    Ok(Some(asked))
+}
+
 impl Mix {
     /// `asked` is `None` for a plain file.
-    pub(crate) fn of(asked: Option<Vec<Entry>>, left_out: &[Entry], has_leader: bool) -> Mix {
+    pub(crate) fn of(
+        asked: Option<Vec<Entry>>,
+        left_out: &[Entry],
+        has_leader: bool,
+        maintenance: &[Technique],
+    ) -> Mix {
         let whole = |technique| Share { technique, only: None };
         let is_plain = asked.is_none();
         let asked = asked.unwrap_or_else(|| {
             let usual = USUAL.into_iter().filter_map(|name| named(name, has_leader).ok());
-            usual.chain(Technique::ALL[1..].iter().copied().map(whole).map(Entry::Share)).collect()
+            let others = Technique::ALL[1..].iter().filter(|it| !it.is_maintenance()).chain(maintenance);
+            usual.chain(others.copied().map(whole).map(Entry::Share)).collect()
         });
         let mut mix = Mix { groups: Vec::new(), shares: Vec::new(), without: Vec::new() };
         for entry in asked {
@@ -153,7 +194,14 @@ impl Mix {
 pub(crate) fn named(name: &str, has_leader: bool) -> Result<Entry, Mistake> {
     let is_possible = |kind: &Kind| has_leader || kind.family() != Family::Leader;
     let groups = || Group::ALL.iter().filter_map(|group| Some((group.entry()?, *group)));
-    let techniques = [Technique::Sites, Technique::Calls, Technique::Time, Technique::Preemption];
+    let techniques = [
+        Technique::Sites,
+        Technique::Calls,
+        Technique::Time,
+        Technique::Preemption,
+        Technique::Upgrades,
+        Technique::Operations,
+    ];
     // The others need hooks that only a scenario in Rust has.
     let is_offered = |kind: &Kind| {
         kind.is_later() || Group::Endless.has(*kind) || groups().any(|(_, group)| group.has(*kind))

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `spec` | the file as it is written, and its JSON Schema |
 //! | `file` | reading it: limits, variables, secrets, and errors with their lines |
-//! | `system`, `resolve`, `placeholders`, `kinds`, `limits` | the same, validated and filled in |
+//! | `system`, `operations`, `resolve`, `placeholders`, `kinds`, `limits` | the same, validated and filled in |
 //! | `known` | findings that are set aside, and the entries that reports offer |
 //! | [`draft`] | a first file, for `seedstorm init` |
 //! | `driver` | one run of a system, from its start to its verdict, on either of the next two hosts |
@@ -26,6 +26,7 @@ mod known;
 #[cfg(all(any(feature = "sim", feature = "real"), target_os = "linux"))]
 mod launcher;
 mod limits;
+mod operations;
 mod placeholders;
 #[cfg(all(feature = "real", target_os = "linux"))]
 pub mod real;

@@ -21,6 +21,7 @@ pub(crate) struct Member {
     pub(crate) index: u32,
     pub(crate) host: IpAddr,
     pub(crate) is_external: bool,
+    pub(crate) is_spare: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -124,7 +125,10 @@ impl Scope<'_> {
 
     /// `text` for each machine of a group, or of all that are not `external`, with commas between.
     fn each(&self, key: &str, group: &str, text: &str) -> Result<String, Mistake> {
-        let chosen = if group.is_empty() { self.own_machines() } else { self.find(key, group)? };
+        let mut chosen = if group.is_empty() { self.own_machines() } else { self.find(key, group)? };
+        // A spare is no member, unless the text is its own or asks for it by name.
+        let is_meant = |it: &Member| it.name == group || self.own.is_some_and(|own| own.name == it.name);
+        chosen.retain(|index| !self.members[*index].is_spare || is_meant(&self.members[*index]));
         let texts = chosen
             .into_iter()
             .map(|index| Scope { own: Some(&self.members[index]), ..*self }.fill(key, text));

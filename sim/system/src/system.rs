@@ -2,9 +2,12 @@
 
 use crate::known::Known;
 use crate::limits::Limits;
+use crate::operations::Operation;
 use crate::spec::{FileSystem, OnExit, Signal, TriggerSpec, When};
+use seedstorm_plan::LaterKind;
 use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::Workload;
+use seedstorm_workloads::spec::unknown;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -27,6 +30,7 @@ pub struct System {
     pub(crate) limits: Limits,
     pub(crate) load: Option<Load>,
     pub(crate) invariants: Vec<Invariant>,
+    pub(crate) operations: Vec<Operation>,
     /// Its only word is the directory of the test commands.
     pub(crate) tests: Option<Process>,
     pub(crate) ignored_assertions: Vec<String>,
@@ -56,6 +60,31 @@ pub(crate) struct Process {
     pub(crate) directory: PathBuf,
 }
 
+/// What a machine's command gets at some of its starts.
+#[derive(Clone, Default)]
+pub(crate) struct Addition {
+    pub(crate) words: Vec<String>,
+    pub(crate) env: BTreeMap<String, String>,
+}
+
+impl Process {
+    pub(crate) fn with(&self, addition: Addition) -> Process {
+        let mut process = self.clone();
+        // To `sh -c`, more words would be the name and the parameters of the script.
+        match &mut process.words[..] {
+            [shell, flag, script] if shell == "sh" && flag == "-c" => {
+                let quoted = addition.words.iter().map(|word| format!(" '{}'", word.replace('\'', "'\\''")));
+                if !addition.words.is_empty() {
+                    *script = script.trim_end().to_owned() + &String::from_iter(quoted);
+                }
+            }
+            _ => process.words.extend(addition.words),
+        }
+        process.env.extend(addition.env);
+        process
+    }
+}
+
 pub(crate) struct Machine {
     pub(crate) name: String,
     /// The name of its `[[machine]]`.
@@ -75,6 +104,11 @@ pub(crate) struct Machine {
     pub(crate) on_exit: OnExit,
     /// Somebody else's service: faults hit only the way to it.
     pub(crate) is_external: bool,
+    /// It does not run until an operation starts it.
+    pub(crate) is_spare: bool,
+    /// The same machine after its upgrade, and whether that can be undone.
+    pub(crate) next: Option<Box<Machine>>,
+    pub(crate) may_go_back: bool,
 }
 
 #[derive(Clone)]
@@ -127,10 +161,42 @@ pub(crate) struct Faults {
 }
 
 impl System {
+    /// Every machine in each of its versions.
+    pub(crate) fn versions(&self) -> impl Iterator<Item = &Machine> {
+        self.machines.iter().chain(self.machines.iter().filter_map(|machine| machine.next.as_deref()))
+    }
+
+    /// The machine of this name, or those of this group.
+    pub(crate) fn named(&self, name: &str) -> Vec<usize> {
+        let is_meant = |machine: &Machine| machine.name == name || machine.group == name;
+        (0..self.machines.len()).filter(|index| is_meant(&self.machines[*index])).collect()
+    }
+
+    /// What the file would need for an upgrade, a downgrade or an operation on these machines.
+    pub(crate) fn lacks(&self, kind: &LaterKind, machines: &[usize]) -> Option<String> {
+        let mut named = machines.iter().map(|index| &self.machines[*index]);
+        match kind {
+            LaterKind::Operation { name, .. } => {
+                let Some(operation) = self.operations.iter().find(|it| it.name == *name) else {
+                    return Some(unknown("operation", name, self.operations.iter().map(|it| &it.name)));
+                };
+                let mut places = operation.courses.iter().map(|course| course.machine);
+                let fits = places.any(|place| place.is_none_or(|own| machines.contains(&own)));
+                (!fits).then(|| format!("the operation `{name}` needs a machine of its `machine`"))
+            }
+            LaterKind::Downgrade { .. } => named
+                .find(|machine| !machine.may_go_back)
+                .map(|machine| format!("{} has no `upgrade` with `downgrade = true`", machine.name)),
+            _ => {
+                named.find(|it| it.next.is_none()).map(|machine| format!("{} has no `upgrade`", machine.name))
+            }
+        }
+    }
+
     /// Every command of the file.
     pub(crate) fn commands(&self) -> Vec<&[String]> {
         let mut all: Vec<&[String]> = Vec::new();
-        for machine in &self.machines {
+        for machine in self.versions() {
             all.push(&machine.process.words);
             all.extend(machine.setup.iter().map(Vec::as_slice));
             for probe in machine.ready.iter().chain(&machine.leads) {
@@ -143,6 +209,7 @@ impl System {
         }
         all.extend(self.load.iter().flat_map(|load| &load.client).map(|client| &client.words[..]));
         all.extend(self.invariants.iter().map(|invariant| &invariant.words[..]));
+        all.extend(self.operations.iter().flat_map(Operation::commands).map(|(_, words)| &words[..]));
         all
     }
 }

@@ -21,5 +21,5 @@ mod run;
 pub mod spec;
 mod workload;
 
-pub use run::{Answers, Client, Ending, RequestFailed, Run, Target};
+pub use run::{Answers, Client, Ending, Members, RequestFailed, Run, Target};
 pub use workload::Workload;

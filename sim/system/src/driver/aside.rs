@@ -1,7 +1,8 @@
 //! Findings that a `[[known]]` entry sets aside, and how far a run goes on after one.
 //!
-//! It goes on, so that an entry hides nothing else. A machine that a known finding has stopped is *down*. Whatever
-//! the others then do wrong counts, but not what they fail to do: they may need it to serve, or to have every write.
+//! It goes on, so that an entry hides nothing else. A machine that a known finding has stopped is *down*, and so is one
+//! whose operation was left half done. Whatever the others then do wrong counts, but not what they fail to do: they may
+//! need it to serve, or to have every write.
 
 use super::last_words::{reason, steady_part};
 use super::review::Found;
@@ -195,23 +196,27 @@ impl<H: Host> Driver<'_, H> {
 
     pub(super) fn is_down(&self, index: usize) -> bool {
         let since = self.notes().aside.down.get(&index).copied();
-        since.is_some_and(|deaths| deaths == self.host.deaths(index))
+        let is_in_doubt = self.notes().roster.unfinished.as_ref().is_some_and(|it| it.contains(&index));
+        is_in_doubt || since.is_some_and(|deaths| deaths == self.host.deaths(index))
     }
 
     pub(super) fn is_any_down(&self) -> bool {
-        (0..self.system.machines.len()).any(|index| self.is_down(index))
+        let is_half_done = self.notes().roster.unfinished.is_some();
+        is_half_done || (0..self.system.machines.len()).any(|index| self.is_down(index))
     }
 
     /// Whether it need not serve.
     pub(super) fn may_refuse(&self, index: usize) -> bool {
-        self.host.is_damaged(index) || self.is_down(index)
+        self.host.is_damaged(index) || self.is_down(index) || self.is_out(index)
     }
 
     /// Of the machines that should serve, how many are down, and how many there are.
     pub(super) fn servers_down(&self) -> (usize, usize) {
         let all = Vec::from_iter(0..self.system.machines.len());
         let servers = self.system.load.as_ref().map_or(&all, |load| &load.targets);
-        (servers.iter().filter(|index| self.is_down(**index)).count(), servers.len())
+        let servers =
+            Vec::from_iter(servers.iter().filter(|index| self.is_down(**index) || !self.is_out(**index)));
+        (servers.iter().filter(|index| self.is_down(***index)).count(), servers.len())
     }
 
     pub(super) fn cut_short(&self, why: impl Into<String>) {

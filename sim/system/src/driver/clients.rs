@@ -49,6 +49,8 @@ impl<'a, H: Host> Driver<'a, H> {
     }
 
     async fn set_up(&self, run: &Run) -> Result<(), Halt> {
+        self.notes().roster.tell_clients(self.system);
+        run.follow(self.notes().roster.members.clone());
         let (mut client, limit) = (Client::new(run, 0), self.recovery());
         let set_up = async move {
             let backoff = Backoff::new(limit);

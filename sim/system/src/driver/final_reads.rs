@@ -91,13 +91,18 @@ impl<H: Host> Clients<'_, H> {
         shortfall.map(|shortfall| format!("the final reads failed: {shortfall}"))
     }
 
-    /// `None` if as many machines answer as did before the faults, but for those that are damaged.
+    /// `None` if as many machines answer as did before the faults, but for those that are damaged or have left.
     fn shortfall(&self, answers: &Answers, serving: &Serving) -> Option<String> {
         let (driver, machines) = (self.driver, &self.driver.system.machines);
-        let damaged = self.load.targets.iter().filter(|index| driver.may_refuse(**index));
+        let (spares, first): (Vec<usize>, Vec<usize>) =
+            self.load.targets.iter().partition(|it| machines[**it].is_spare);
+        // Where every machine serves, so does one that has joined.
+        let joined =
+            spares.iter().filter(|index| serving.len() == first.len() && !driver.may_refuse(**index));
+        let damaged = first.iter().filter(|index| driver.may_refuse(**index));
         let damaged = Vec::from_iter(damaged.map(|index| &machines[*index].name));
         let served = answers.values().filter(|answer| answer.is_ok()).count();
-        if served >= serving.len().saturating_sub(damaged.len()).max(1) {
+        if served >= (serving.len() + joined.count()).saturating_sub(damaged.len()).max(1) {
             return None;
         }
         let failures = answers.iter().filter_map(|(name, answer)| Some((name, answer.as_ref().err()?)));
@@ -111,7 +116,8 @@ impl<H: Host> Clients<'_, H> {
     /// A machine that only ever fails looks like a follower that turns clients away with 503. Only the file can tell.
     fn require_an_answer_of_each(&self, run: &Run) {
         let (driver, machines) = (self.driver, &self.driver.system.machines);
-        let targets = self.load.targets.iter().map(|index| &machines[*index]);
+        let targets =
+            self.load.targets.iter().filter(|index| !driver.is_out(**index)).map(|index| &machines[*index]);
         for name in targets.filter(|machine| machine.leads.is_none()).map(|machine| &machine.name) {
             let gap = format!(
                 "{name} answered no request of the workload, so it was never read. If only a leader serves, add a \

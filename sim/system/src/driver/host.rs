@@ -1,7 +1,7 @@
 //! What the driver asks of the machines, whether they are simulated or real. Nothing here decides a verdict.
 
 use super::{FaultRecord, Halt, Notes};
-use crate::system::{Invariant, Process, System};
+use crate::system::{Process, System};
 use parking_lot::MutexGuard;
 use seedstorm_workloads::Run;
 use seedstorm_workloads::journal::Entry;
@@ -55,8 +55,20 @@ pub(crate) trait Host: FaultRecord {
     /// `None` if the machine does not let the command end, or not within `limit`.
     async fn run_probe(&self, machine: usize, words: &[String], limit: Duration) -> Option<Output>;
 
-    /// As [`Host::run_probe`].
-    async fn run_invariant(&self, invariant: &Invariant, limit: Duration) -> Option<Output>;
+    /// The same for a command that the timeline shows under this name. `None` is a machine that no fault hits.
+    async fn run_command(
+        &self,
+        name: &str,
+        machine: Option<usize>,
+        words: &[String],
+        limit: Duration,
+    ) -> Option<Output>;
+
+    /// Asks programs to end, and calls `meanwhile` when all have. After `pause` the machines run what the roster says.
+    async fn restart(&self, machines: &[usize], pause: Duration, meanwhile: impl FnOnce());
+
+    /// Gives a machine without a program the disk of its first start.
+    async fn wipe(&self, machine: usize);
 
     /// Between two rounds of questions for the leader, and for the answer to one.
     fn leader_pace(&self, is_command: bool) -> (Duration, Duration);
@@ -127,7 +139,7 @@ pub(crate) struct ClientCall<'a> {
     pub(crate) process: &'a Process,
     /// Client 0 makes the final call.
     pub(crate) number: u32,
-    pub(crate) variables: [(&'static str, String); 3],
+    pub(crate) variables: Vec<(&'static str, String)>,
     pub(crate) transcript: Transcript,
 }
 

@@ -20,12 +20,12 @@ impl Invariant {
 impl<H: Host> Driver<'_, H> {
     /// False if it cannot tell.
     async fn check_invariant(&self, invariant: &Invariant) -> Result<bool, Halt> {
-        let Invariant { name, machine, .. } = invariant;
+        let Invariant { name, machine, words, .. } = invariant;
         if machine.is_some_and(|index| self.may_refuse(index)) {
             return Ok(true);
         }
         let is_under_faults = self.phase() == Phase::Faults;
-        let Some(output) = self.host.run_invariant(invariant, self.recovery()).await else {
+        let Some(output) = self.host.run_command(name, *machine, words, self.recovery()).await else {
             return Ok(false);
         };
         let place = machine.map(|index| format!(" on {}", self.system.machines[index].name));
@@ -40,7 +40,8 @@ impl<H: Host> Driver<'_, H> {
             Some(126 | 127) => Err(Halt::Inconclusive(evidence)),
             _ => {
                 if self.is_any_down() {
-                    evidence += "\nA machine is down because of a known finding.";
+                    evidence +=
+                        "\nA machine is down, after a known finding or an operation that was left half done.";
                 }
                 if is_under_faults && self.host.has_had_faults() || self.is_any_down() {
                     evidence += "\nIf it only could not reach the system, let it exit with 75.";

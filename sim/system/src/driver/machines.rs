@@ -1,6 +1,7 @@
 //! The system's own machines: none ends by itself, and each starts again.
 
 use super::patience::Backoff;
+use super::roster::Standing;
 use super::{Driver, Halt, Host};
 use crate::spec::OnExit;
 use futures::future::try_join_all;
@@ -48,6 +49,10 @@ impl<H: Host> Driver<'_, H> {
         let (machine, deaths) = (&self.system.machines[index], self.host.deaths(index));
         let (is_job, is_damaged) = (machine.on_exit == OnExit::Done, self.host.is_damaged(index));
         let mut notes = self.notes();
+        let is_leaving = notes.roster.standing(self.system, index) != Standing::Member;
+        if is_leaving && !end.has_crashed && !end.has_company {
+            return Next::Leave;
+        }
         if end.is_success && (is_job || end.has_company) {
             notes.announced.extend(machine.ready.is_none().then_some((index, deaths)));
             notes.finished.extend((!end.has_company).then_some(index));
@@ -102,14 +107,28 @@ impl<H: Host> Driver<'_, H> {
     }
 
     async fn probe_until_ready(&self, index: usize) -> Result<(), Halt> {
-        let (machine, limit) = (&self.system.machines[index], self.recovery());
-        let (name, backoff, was_up) = (&machine.name, Backoff::new(limit), self.notes().was_up);
-        let reason = loop {
+        let (name, limit, was_up) = (&self.system.machines[index].name, self.recovery(), self.notes().was_up);
+        let Some(reason) = self.wait_for_readiness(index).await else { return Ok(()) };
+        let halt = match was_up {
+            false => self
+                .suspect("starts-again", format!("{name} did not become ready within {limit:?}: {reason}")),
+            true => {
+                self.violation("starts-again", format!("{name} is not ready again after {limit:?}: {reason}"))
+            }
+        };
+        Err(self.blame(index, halt, false))
+    }
+
+    /// Why it is not ready when its time for that is up.
+    pub(super) async fn wait_for_readiness(&self, index: usize) -> Option<String> {
+        let machine = &self.system.machines[index];
+        let (name, backoff, was_up) = (&machine.name, Backoff::new(self.recovery()), self.notes().was_up);
+        loop {
             let is_finished = self.notes().finished.contains(&index);
             let answer = match &machine.ready {
-                _ if self.is_down(index) => return Ok(()),
+                _ if self.is_down(index) || self.is_out(index) => return None,
                 // A job that has finished has no way to say so again.
-                probe if is_finished && (was_up || probe.is_none()) => return Ok(()),
+                probe if is_finished && (was_up || probe.is_none()) => return None,
                 Some(probe) => self.ask(index, probe).await,
                 None if machine.on_exit == OnExit::Done => self.has_announced(index, "it has not ended"),
                 None => {
@@ -121,20 +140,14 @@ impl<H: Host> Driver<'_, H> {
                 Ok(_) => {
                     let deaths = self.host.deaths(index);
                     self.notes().banners.note_ready(index, deaths);
-                    return Ok(());
+                    return None;
                 }
-                Err(_) if self.is_down(index) => return Ok(()),
-                Err(reason) if !backoff.again().await => break format!("{reason}{}", self.last_lines(name)),
+                Err(_) if self.is_down(index) => return None,
+                Err(reason) if !backoff.again().await => {
+                    return Some(format!("{reason}{}", self.last_lines(name)));
+                }
                 Err(_) => {}
             }
-        };
-        let halt = match was_up {
-            false => self
-                .suspect("starts-again", format!("{name} did not become ready within {limit:?}: {reason}")),
-            true => {
-                self.violation("starts-again", format!("{name} is not ready again after {limit:?}: {reason}"))
-            }
-        };
-        Err(self.blame(index, halt, false))
+        }
     }
 }

@@ -6,6 +6,7 @@
 //! | `phases` | one run: start, warm-up, faults, recovery, final checks, and its conclusion |
 //! | `host`, `notes` | what a host has to do; what the parts of a run share |
 //! | `machines`, `probes`, `leaders` | the programs, questions to them, and who leads |
+//! | `operator`, `roster` | upgrades and operations; the members and their versions |
 //! | `clients`, `own_client` | the workload, until the system has recovered |
 //! | `final_reads`, `progress` | reading every machine, for as long as one is catching up |
 //! | `review`, `invariants` | from a history to findings; the user's own checks |
@@ -23,6 +24,7 @@ mod last_words;
 mod leaders;
 mod machines;
 mod notes;
+mod operator;
 mod own_client;
 pub(crate) mod patience;
 mod phases;
@@ -30,6 +32,7 @@ mod probes;
 mod progress;
 mod quotes;
 mod review;
+mod roster;
 
 use crate::system::System;
 pub(crate) use aside::FaultRecord;

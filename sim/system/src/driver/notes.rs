@@ -5,6 +5,7 @@ use super::banners::Banners;
 use super::leaders::Leaders;
 use super::quotes::quoted;
 use super::review::{Found, Review};
+use super::roster::Roster;
 use crate::system::{Probe, Question, System};
 use seedstorm_workloads::journal::Entry;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -53,6 +54,7 @@ pub(crate) struct Notes {
     /// An invariant, a test command or an assertion has had its say.
     pub(crate) has_checked: bool,
     pub(crate) leaders: Leaders,
+    pub(crate) roster: Roster,
 
     /// By machine: after how many deaths it has last said that it is ready, and has last left a daemon behind.
     pub(crate) announced: BTreeMap<usize, u32>,
@@ -118,6 +120,7 @@ impl Notes {
             final_reads_ns: self.final_reads_ns,
             origin_ns: 0,
             passings_ns: Vec::new(),
+            rewinds_ns: self.roster.rewinds_ns.clone(),
         }
         .lines(self.is_complete)
     }

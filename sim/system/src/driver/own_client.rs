@@ -52,7 +52,12 @@ impl<H: Host> Clients<'_, H> {
     ) -> Option<ClientEnd> {
         let driver = self.driver;
         driver.notes().client_runs += 1;
-        let variables = variables(number, driver.notes().client_runs);
+        let mut variables = Vec::from(variables(number, driver.notes().client_runs));
+        if !driver.system.operations.is_empty() {
+            let members = self.load.targets.iter().filter(|index| !driver.is_out(**index));
+            let hosts = members.map(|index| driver.system.machines[*index].host.to_string());
+            variables.push(("SEEDSTORM_MEMBERS", Vec::from_iter(hosts).join(",")));
+        }
         let ended =
             driver.host.call_client(ClientCall { process, number, variables, transcript }, stop).await?;
         match &ended.error {

@@ -130,6 +130,7 @@ impl<H: Host> Driver<'_, H> {
             final_reads_ns,
             origin_ns: self.host.origin_ns(),
             passings_ns,
+            rewinds_ns: self.notes().roster.rewinds_ns.clone(),
         }
     }
 
@@ -154,6 +155,8 @@ impl<H: Host> Driver<'_, H> {
         found.iter_mut().for_each(|found| found.entry.clone_from(&of_history));
         conclusion.violations.extend(found);
         last.into_iter().for_each(|halt| conclusion.take(halt));
+        let versions = self.versions();
+        self.notes().remarks.extend(versions);
         if conclusion.has_failed_closed {
             self.notes().remarks.insert("the damaged machine refuses to serve".to_owned());
         } else if self.notes().aside.cut_short.is_none() {

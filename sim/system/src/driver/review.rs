@@ -9,6 +9,7 @@ use reports::model::WindowOperation;
 use seedstorm_workloads::Workload;
 use seedstorm_workloads::journal::{Entry, checkable, jepsen_lines_for};
 use serde_json::Value;
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 /// A history that is to be checked.
@@ -22,6 +23,8 @@ pub(crate) struct Review<'a> {
     pub(crate) origin_ns: u64,
     /// The moments after which what was promised before may have expired.
     pub(crate) passings_ns: Vec<u64>,
+    /// From the beginning to the end of each operation that restores a back-up.
+    pub(crate) rewinds_ns: Vec<(u64, u64)>,
 }
 
 /// A violation, with the operations to draw.
@@ -52,16 +55,33 @@ impl Review<'_> {
         self.history[id as usize].call.node.as_deref()
     }
 
+    /// The history, in which nothing is certain that a restore may have undone.
+    fn lasting(&self) -> Cow<'_, [Entry]> {
+        let mut history = Cow::Borrowed(self.history);
+        for (from_ns, to_ns) in &self.rewinds_ns {
+            let overlaps =
+                |it: &&mut Entry| it.begin_ns <= *to_ns && it.end_ns.is_some_and(|ns| ns >= *from_ns);
+            let done = history
+                .to_mut()
+                .iter_mut()
+                .filter(overlaps)
+                .filter(|it| matches!(it.outcome, Outcome::Ok(_)));
+            done.for_each(|it| it.outcome = Outcome::Unknown("a restore may have undone it".into()));
+        }
+        history
+    }
+
     fn analyse(&self, checker: &Checker) -> Result<Analysis, Malformed> {
         let check = |history: &[Entry]| {
             checker.check_on_machines(&checkable(history), &|ns| self.seconds(ns, 3), &|id| self.machine(id))
         };
+        let history = self.lasting();
         if self.passings_ns.is_empty() {
-            return check(self.history);
+            return check(&history);
         }
         let expiry = Expiry { kind: self.workload.kind, passings_ns: &self.passings_ns };
-        let mut found = check(&expiry.lenient(self.history))?;
-        expiry.excuse(self.history, &mut found);
+        let mut found = check(&expiry.lenient(&history))?;
+        expiry.excuse(&history, &mut found);
         Ok(found)
     }
 
@@ -72,7 +92,7 @@ impl Review<'_> {
 
     /// The lines of `history.jsonl`, from which `seedstorm check` reaches the same [`Review::findings`].
     pub(crate) fn lines(&self, is_complete: bool) -> Vec<String> {
-        jepsen_lines_for(self.history, self.checker(is_complete).as_ref())
+        jepsen_lines_for(&self.lasting(), self.checker(is_complete).as_ref())
     }
 
     /// With as many decimals as it takes to tell its moments apart.

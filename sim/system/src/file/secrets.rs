@@ -17,16 +17,20 @@ impl System {
         let clients = self.load.iter().flat_map(|load| &load.client).chain(&self.tests);
         // Machines of a group have much in common, and each is looked at once.
         let (mut variables, mut of_host) = (BTreeSet::new(), BTreeSet::new());
-        for process in self.machines.iter().map(|machine| &machine.process).chain(clients) {
+        for process in self.versions().map(|machine| &machine.process).chain(clients) {
             variables.extend(&process.env);
             let texts = process.words.iter().chain(process.env.values()).filter(|_| process.image.is_none());
             of_host.extend(texts.flat_map(|text| configuration_files(text, &process.directory)));
         }
+        for addition in self.operations.iter().flat_map(|operation| operation.additions()) {
+            variables.extend(&addition.env);
+            secrets.note_words(&addition.words);
+        }
         variables.into_iter().for_each(|(name, value)| secrets.note(name, value));
-        of_host.extend(self.machines.iter().flat_map(|machine| machine.copies.values().cloned()));
+        of_host.extend(self.versions().flat_map(|machine| machine.copies.values().cloned()));
         // What is large or no text is not configuration.
         let read = Vec::from_iter(of_host.iter().filter_map(|path| Some((path, read_small(path).ok()?))));
-        let written = self.machines.iter().flat_map(|machine| &machine.files);
+        let written = self.versions().flat_map(|machine| &machine.files);
         let files = written.chain(read.iter().map(|(path, text)| (*path, text)));
         for (name, text) in BTreeSet::from_iter(files.map(|(path, text)| (path.file_name(), text))) {
             secrets.note_file(&name.unwrap_or_default().to_string_lossy(), text);

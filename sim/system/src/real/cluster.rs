@@ -44,7 +44,7 @@ pub(super) struct Cluster {
     pub(super) nodes: Vec<Node>,
     pub(super) clients: Host,
     pub(super) clients_log: Log,
-    /// For invariants, which no fault may hit.
+    /// For invariants and operations, which no fault may hit.
     pub(super) observer: Option<Host>,
     pub(super) network: Network,
     pub(super) shim: Option<Shim>,
@@ -100,7 +100,10 @@ impl Cluster {
         let of = |name, process| layout(system, &launcher, name, process, USUAL_USER);
         let clients =
             boot("client-1", CLIENTS_ADDRESS, of("client-1", load.client.as_ref().unwrap_or(&plain)))?;
-        let observer = system.invariants.iter().any(|invariant| invariant.machine.is_none());
+        let of_operations =
+            system.operations.iter().flat_map(|it| it.commands()).map(|(machine, _)| *machine);
+        let observer =
+            system.invariants.iter().map(|it| it.machine).chain(of_operations).any(|it| it.is_none());
         let observer =
             observer.then(|| boot(OBSERVER, OBSERVER_ADDRESS, of(OBSERVER, &plain))).transpose()?;
         Ok(Cluster {

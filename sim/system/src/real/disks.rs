@@ -1,7 +1,7 @@
 //! Faults of disks and clocks, through a library that is preloaded. One that no call has met is an error.
 
 use super::cluster::Cluster;
-use super::faults::{LEADER, machines_named};
+use super::faults::LEADER;
 use crate::system::System;
 use seedstorm_load::shim::Row;
 use seedstorm_plan::FaultKind;
@@ -30,7 +30,7 @@ pub(super) fn needs_shim(kind: &FaultKind) -> bool {
 pub(super) fn candidates<'a>(system: &'a System, kind: &'a FaultKind) -> impl Iterator<Item = usize> + 'a {
     kind.machines().into_iter().flat_map(|name| match name {
         LEADER => (0..system.machines.len()).collect(),
-        _ => machines_named(system, name),
+        _ => system.named(name),
     })
 }
 

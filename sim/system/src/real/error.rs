@@ -34,6 +34,8 @@ pub enum RealError {
     BypassesLibc { kind: &'static str, machine: String, program: String, reason: &'static str },
     #[error("{machine} is `external`, so no `{kind}` hits it; cut the way to it, or take that key off")]
     External { kind: &'static str, machine: String },
+    #[error("`{kind}` cannot be injected: {cause}")]
+    NotInTheFile { kind: &'static str, cause: String },
     #[error("@leader needs a `leader` probe in the file's [faults]; or name a machine")]
     NoLeaderProbe,
     #[error(transparent)]

@@ -4,10 +4,11 @@ use super::cluster::{CLIENTS_ADDRESS, Cluster, ipv4};
 use super::disks;
 use super::network::{Link, Trouble};
 use crate::driver::patience::until;
-use crate::system::System;
+use crate::driver::{Driver, Host};
+use crate::system::OBSERVER;
 use futures::future::try_join_all;
 use seedstorm_load::FaultLog;
-use seedstorm_plan::{CLIENTS, Fault, FaultKind};
+use seedstorm_plan::{CLIENTS, Family, Fault, FaultKind};
 use std::collections::BTreeSet;
 use std::io;
 use std::time::{Duration, Instant};
@@ -20,7 +21,7 @@ type Side = BTreeSet<usize>;
 pub(super) fn can_inject(kind: &FaultKind) -> bool {
     use FaultKind as F;
     if kind.later().is_some() {
-        return false;
+        return kind.family() == Family::Version;
     }
     let of_processes = matches!(
         kind,
@@ -46,14 +47,6 @@ pub(super) fn end_of(Fault { at_ms, for_ms, kind }: &Fault) -> Duration {
 
 pub(super) fn is_client(name: &str) -> bool {
     name == CLIENTS || name.strip_prefix("client-").is_some_and(|number| number.parse::<u8>().is_ok())
-}
-
-/// The machine of this name, or those of this group.
-pub(super) fn machines_named(system: &System, name: &str) -> Vec<usize> {
-    let is_meant = |index: &usize| {
-        [&system.machines[*index].name, &system.machines[*index].group].iter().any(|it| *it == name)
-    };
-    (0..system.machines.len()).filter(is_meant).collect()
 }
 
 fn trouble(kind: &FaultKind) -> Option<Trouble> {
@@ -95,7 +88,7 @@ impl Cluster {
         match name {
             LEADER => Vec::from_iter(self.notes.lock().leaders.latest()),
             _ if is_client(name) => vec![self.nodes.len()],
-            _ => machines_named(&self.system, name),
+            _ => self.system.named(name),
         }
     }
 
@@ -119,13 +112,27 @@ impl Cluster {
     }
 
     /// `begin` is that of the load.
-    pub(super) async fn inject(&self, fault: &Fault, begin: Instant, log: &FaultLog) -> io::Result<()> {
+    pub(super) async fn inject(
+        &self,
+        fault: &Fault,
+        begin: Instant,
+        log: &FaultLog,
+        driver: &Driver<'_, impl Host>,
+    ) -> io::Result<()> {
         use FaultKind as F;
         let (kind, lasts) = (&fault.kind, Duration::from_millis(fault.for_ms));
         if !self.wait_until(begin + Duration::from_millis(fault.at_ms)).await {
             return Ok(());
         }
-        if let Some(trouble) = trouble(kind) {
+        if let Some(later) = kind.later() {
+            let hit = self.side(&kind.machines());
+            let names = if hit.is_empty() { vec![OBSERVER.to_owned()] } else { self.names(&hit) };
+            let _active = log.begin(kind.name(), names);
+            return driver
+                .operate_for_certain(&later, &Vec::from_iter(hit), lasts)
+                .await
+                .map_err(io::Error::other);
+        } else if let Some(trouble) = trouble(kind) {
             return self.disturb(kind, trouble, lasts, log).await;
         }
         let hit = self.side(&kind.machines());

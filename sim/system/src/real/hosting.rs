@@ -8,7 +8,7 @@ use crate::driver::patience::until;
 use crate::driver::{
     ClientCall, ClientEnd, Conclusion, Driver, FaultRecord, Halt, Host, Notes, Output, Phase,
 };
-use crate::system::{Invariant, Load, Process, System};
+use crate::system::{Load, Process, System};
 use futures::future::{join, join_all};
 use parking_lot::MutexGuard;
 use reports::causes::is_alike;
@@ -77,7 +77,7 @@ impl RealHost<'_> {
     async fn accompany_the_load(&self, run: &Started) -> Result<(), String> {
         let cluster = self.cluster;
         let inject = async |fault: &Fault| {
-            let injected = cluster.inject(fault, run.begin, &run.faults).await;
+            let injected = cluster.inject(fault, run.begin, &run.faults, &Driver::new(self)).await;
             // The rest of the load would be in vain.
             let injected = injected.inspect_err(|_| self.cancel.cancel());
             injected.map_err(|error| format!("`{}` was not injected: {error}", fault.kind.name()))
@@ -150,17 +150,37 @@ impl Host for RealHost<'_> {
         self.cluster.execute_on(machine, words, limit).await
     }
 
-    async fn run_invariant(
+    async fn run_command(
         &self,
-        Invariant { words, machine, .. }: &Invariant,
+        _: &str,
+        machine: Option<usize>,
+        words: &[String],
         limit: Duration,
     ) -> Option<Output> {
         let cluster = self.cluster;
-        if let Some(index) = *machine {
+        if let Some(index) = machine {
             return cluster.execute_on(index, words, limit).await;
         }
         let plain = Process { directory: cluster.system.directory.clone(), ..Process::default() };
         cluster.execute(cluster.observer.as_ref()?, &cluster.launch(&plain, words, USUAL_USER), limit).await
+    }
+
+    async fn restart(&self, machines: &[usize], pause: Duration, meanwhile: impl FnOnce()) {
+        let cluster = self.cluster;
+        let stopped = join_all(machines.iter().map(|index| cluster.stop(*index, true))).await;
+        meanwhile();
+        let installed = machines.iter().map(|index| cluster.install_files(*index));
+        if let Some(error) = stopped.into_iter().chain(installed).find_map(Result::err) {
+            self.notes().halt(Halt::Inconclusive(format!("cannot restart a machine: {error}")));
+        }
+        sleep(pause).await;
+        machines.iter().for_each(|index| cluster.restart(*index));
+    }
+
+    async fn wipe(&self, machine: usize) {
+        if let Err(halt) = self.cluster.wipe(machine).await {
+            self.notes().halt(halt);
+        }
     }
 
     fn leader_pace(&self, is_command: bool) -> (Duration, Duration) {

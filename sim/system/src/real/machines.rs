@@ -5,11 +5,13 @@ use super::host::{Exit, Host, Launch, Running};
 use super::log::Log;
 use crate::driver::patience::until;
 use crate::driver::{Halt, Next, Output, ProgramEnd};
+use crate::system::Machine;
 use futures::future::try_join_all;
 use nix::sys::signal::Signal;
 use parking_lot::Mutex;
 use std::convert::Infallible;
 use std::io;
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout};
 
@@ -78,20 +80,43 @@ impl Node {
 
 impl Cluster {
     pub(super) async fn prepare_disks(&self) -> Result<(), Halt> {
-        let limit = self.system.faults.recovery;
-        let set_up = async |index: usize| {
-            let machine = &self.system.machines[index];
-            for words in &machine.setup {
-                let ending = match self.execute_on(index, words, limit).await {
-                    Some(output) if output.code == Some(0) => continue,
-                    Some(output) => output.ending,
-                    None => format!("did not end within {limit:?}"),
-                };
-                return Err(Halt::Inconclusive(format!("the `setup` of {} {ending}", machine.name)));
-            }
-            self.nodes[index].kill().await.map_err(|error| Halt::Inconclusive(error.to_string()))
+        try_join_all((0..self.nodes.len()).map(|index| self.set_up(index))).await.map(drop)
+    }
+
+    async fn set_up(&self, index: usize) -> Result<(), Halt> {
+        let (machine, limit) = (self.version(index), self.system.faults.recovery);
+        for words in &machine.setup {
+            let ending = match self.execute_on(index, words, limit).await {
+                Some(output) if output.code == Some(0) => continue,
+                Some(output) => output.ending,
+                None => format!("did not end within {limit:?}"),
+            };
+            return Err(Halt::Inconclusive(format!("the `setup` of {} {ending}", machine.name)));
+        }
+        self.nodes[index].kill().await.map_err(|error| Halt::Inconclusive(error.to_string()))
+    }
+
+    fn version(&self, index: usize) -> &Machine {
+        self.notes.lock().roster.version(&self.system, index)
+    }
+
+    /// Puts the `files` of its present version in place of those of the other.
+    pub(super) fn install_files(&self, index: usize) -> io::Result<()> {
+        let (first, files) = (&self.system.machines[index], &self.version(index).files);
+        let differs = |path: &PathBuf| {
+            first.next.as_ref().is_some_and(|it| it.files.get(path) != first.files.get(path))
         };
-        try_join_all((0..self.nodes.len()).map(set_up)).await.map(drop)
+        let changed = files.iter().filter(|(path, _)| differs(path));
+        self.nodes[index].host.write(changed.map(|(path, text)| (path.clone(), text.clone())).collect())
+    }
+
+    /// No program may run on it.
+    pub(super) async fn wipe(&self, index: usize) -> Result<(), Halt> {
+        let machine = self.version(index);
+        let given = machine.files.keys().chain(machine.copies.keys()).cloned().collect();
+        let wiped = self.nodes[index].host.wipe(given);
+        wiped.map_err(|error| Halt::Inconclusive(format!("cannot wipe {}: {error}", machine.name)))?;
+        self.set_up(index).await
     }
 
     pub(super) fn start_first(&self, index: usize) {
@@ -99,7 +124,7 @@ impl Cluster {
     }
 
     fn launch_on(&self, index: usize, words: &[String]) -> Launch {
-        let machine = &self.system.machines[index];
+        let machine = self.version(index);
         self.launch(&machine.process, words, machine.user)
     }
 
@@ -115,17 +140,17 @@ impl Cluster {
     }
 
     fn start(&self, index: usize, state: &mut State) {
-        if state.is_finished {
-            return;
-        }
-        let (node, mut launch) =
-            (&self.nodes[index], self.launch_on(index, &self.system.machines[index].process.words));
+        (state.exit, state.is_daemon, state.restart_at) = (None, false, None);
+        let addition = self.notes.lock().roster.next_start(&self.system, index);
+        let Some(addition) = addition.filter(|_| !state.is_finished) else { return };
+        let (node, machine) = (&self.nodes[index], self.version(index));
+        let process = machine.process.with(addition);
+        let mut launch = self.launch(&process, &process.words, machine.user);
         let preload = self.shim.iter().filter(|_| node.has_shim).flat_map(|shim| shim.environment(index));
         launch.env.extend(preload.map(|(name, path)| (name.to_owned(), path.into())));
         // The last life may have said it while it was being stopped.
         self.notes.lock().announced.remove(&index);
         let spawn = || node.host.spawn(&launch, node.log.stream()?, node.log.stream()?);
-        (state.exit, state.is_daemon, state.restart_at) = (None, false, None);
         state.program = spawn().map_err(|error| self.cannot_start(&launch, &error)).ok();
     }
 

@@ -92,7 +92,7 @@ impl Cluster {
         stop: impl Future<Output = ()>,
     ) -> Option<ClientEnd> {
         let mut launch = self.launch(process, &process.words, USUAL_USER);
-        launch.env.extend(variables.map(|(name, value)| (name.to_owned(), value.into())));
+        launch.env.extend(variables.into_iter().map(|(name, value)| (name.to_owned(), value.into())));
         let stamps = Stamps { history: self.history.clone(), completions, emptied: Instant::now() };
         let listener = Listener { transcript, stamps, error: None };
         let start = || {

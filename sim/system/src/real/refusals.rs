@@ -1,10 +1,10 @@
 //! What is refused before anything starts.
 
 use super::error::RealError;
-use super::faults::{LEADER, is_client, machines_named};
+use super::faults::{LEADER, is_client};
 use super::{disks, faults};
 use crate::system::{Load, Machine, Question, System};
-use seedstorm_plan::{Family, Fault, FaultKind, Plan, WorldKnobs};
+use seedstorm_plan::{Family, Fault, FaultKind, Kind, Plan, WorldKnobs};
 use std::io::Read;
 use std::path::PathBuf;
 
@@ -58,7 +58,7 @@ pub(super) fn check_faults(system: &System, all: &[Fault]) -> Result<(), RealErr
     }
     let mut known: Vec<String> = system.machines.iter().map(|machine| machine.name.clone()).collect();
     known.extend(system.machines[0].leads.iter().map(|_| LEADER.to_owned()));
-    for name in names().filter(|name| is_client(name) || !machines_named(system, name).is_empty()) {
+    for name in names().filter(|name| is_client(name) || !system.named(name).is_empty()) {
         known.extend((!known.iter().any(|it| it == name)).then(|| name.to_owned()));
     }
     let (scenario, knobs, world) = (String::new(), Default::default(), WorldKnobs::default());
@@ -72,10 +72,29 @@ pub(super) fn check_faults(system: &System, all: &[Fault]) -> Result<(), RealErr
             };
             return only_simulated(format!("`{}`", kind.name()), instead);
         }
+        if let Some(later) = kind.later() {
+            let hit = Vec::from_iter(disks::candidates(system, kind));
+            if let Some(cause) = system.lacks(&later, &hit) {
+                return Err(RealError::NotInTheFile { kind: kind.name(), cause });
+            }
+            let changes_roots = |machine: &Machine| {
+                machine.next.as_ref().is_some_and(|it| {
+                    it.process.image != machine.process.image || it.copies != machine.copies
+                })
+            };
+            if kind.kind() != Kind::Operation
+                && hit.iter().any(|index| changes_roots(&system.machines[*index]))
+            {
+                return only_simulated(
+                    "an upgrade to another `image`, or to another list of `files`,",
+                    SIMULATE,
+                );
+            }
+        }
         if let Some(client) = kind.machines().into_iter().find(|name| is_client(name) && !kind.has_sides()) {
             return only_simulated(format!("`{}` of {client}", kind.name()), "name a machine of the system");
         }
-        let named = kind.machines().into_iter().flat_map(|name| machines_named(system, name));
+        let named = kind.machines().into_iter().flat_map(|name| system.named(name));
         let mut hit = named.filter(|_| kind.family() != Family::Network).map(|index| &system.machines[index]);
         if let Some(machine) = hit.find(|machine| machine.is_external) {
             return Err(RealError::External { kind: kind.name(), machine: machine.name.clone() });

@@ -35,19 +35,26 @@ impl Scope<'_> {
         path.canonicalize().map_err(|error| Mistake::at(key, format!("cannot use {path:?}: {error}")))
     }
 
+    pub(super) fn environment(
+        &self,
+        env: &BTreeMap<String, Text>,
+    ) -> Result<BTreeMap<String, String>, Mistake> {
+        let variable = |(name, value): (&String, &Text)| match name.is_empty() || name.contains('=') {
+            true => Err(Mistake::at(name, "a variable needs a name without `=`")),
+            false => Ok((name.clone(), self.fill(name, &value.0)?)),
+        };
+        env.iter().map(variable).collect::<Result<_, _>>().map_err(|it| it.within("env"))
+    }
+
     pub(super) fn process(
         &self,
         words: Vec<String>,
         env: &BTreeMap<String, Text>,
         image: Option<&String>,
     ) -> Result<Process, Mistake> {
-        let variable = |(name, value): (&String, &Text)| match name.is_empty() || name.contains('=') {
-            true => Err(Mistake::at(name, "a variable needs a name without `=`")),
-            false => Ok((name.clone(), self.fill(name, &value.0)?)),
-        };
         Ok(Process {
             words,
-            env: env.iter().map(variable).collect::<Result<_, _>>().map_err(|it| it.within("env"))?,
+            env: self.environment(env)?,
             image: image.map(|image| self.existing("image", image)).transpose()?,
             directory: if image.is_some() { DATA.into() } else { self.directory.into() },
         })

@@ -1,7 +1,7 @@
 //! What is drawn, and the triggers.
 
 use super::tables::each;
-use crate::kinds;
+use crate::kinds::{self, Technique};
 use crate::placeholders::Scope;
 use crate::spec::{FaultsSpec, TriggerSpec};
 use crate::system::Faults;
@@ -9,13 +9,22 @@ use seedstorm_workloads::spec::Mistake;
 use std::time::Duration;
 
 impl Scope<'_> {
-    pub(super) fn faults(&self, spec: &FaultsSpec) -> Result<Faults, Mistake> {
+    /// `maintenance` has the techniques that the rest of the file gives something to do.
+    pub(super) fn faults(&self, spec: &FaultsSpec, maintenance: &[Technique]) -> Result<Faults, Mistake> {
         let entries =
             |key, names: &[String]| each(key, names, |name| kinds::named(name, spec.leader.is_some()));
         kinds::check_the_switch()?;
         let asked = spec.kinds.as_ref().map(|names| entries("kinds", &names.0)).transpose()?;
+        let asked = kinds::with_maintenance(asked, maintenance).map_err(|it| it.within("kinds"))?;
+        if spec.at_start && !maintenance.is_empty() {
+            return Err(Mistake::at(
+                "at_start",
+                "nobody upgrades or operates a system while it first starts; take this key off",
+            ));
+        }
         let left_out = entries("without", spec.without.as_ref().map_or(&[], |names| &names.0))?;
-        let kinds::Mix { groups, shares, without } = kinds::Mix::of(asked, &left_out, spec.leader.is_some());
+        let kinds::Mix { groups, shares, without } =
+            kinds::Mix::of(asked, &left_out, spec.leader.is_some(), maintenance);
         let trigger = |trigger: &TriggerSpec| {
             if [&trigger.write, &trigger.sync, &trigger.rename, &trigger.log].into_iter().flatten().count()
                 != 1

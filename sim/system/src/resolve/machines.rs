@@ -66,6 +66,12 @@ impl Scope<'_> {
             stop_signal: spec.stop_signal.unwrap_or(Signal::Terminate),
             on_exit: spec.on_exit,
             is_external: spec.external,
+            is_spare: member.is_spare,
+            next: (spec.upgrade.as_ref())
+                .map(|upgrade| self.machine(member, &spec.upgraded(upgrade)?, limits).map(Box::new))
+                .transpose()
+                .map_err(|it| it.within("upgrade"))?,
+            may_go_back: spec.upgrade.as_ref().is_some_and(|upgrade| upgrade.downgrade),
             process,
             files,
             copies,

@@ -10,7 +10,7 @@ const MOST_MACHINES: u32 = 100;
 
 pub(super) fn members(tables: &[MachineSpec]) -> Result<Vec<Member>, Mistake> {
     let mut members: Vec<Member> = Vec::new();
-    for (table, MachineSpec { name: group, count, external, .. }) in tables.iter().enumerate() {
+    for (table, MachineSpec { name: group, count, spare, external, .. }) in tables.iter().enumerate() {
         let refuse = |key, cause: &str| Err(Mistake::at(key, cause).within(table).within("machine"));
         if !(1..=MOST_MACHINES - members.len() as u32).contains(&count.unwrap_or(1)) {
             return refuse(
@@ -18,7 +18,14 @@ pub(super) fn members(tables: &[MachineSpec]) -> Result<Vec<Member>, Mistake> {
                 &format!("`count` is at least 1, and a system has {MOST_MACHINES} machines at most"),
             );
         }
-        for index in 1..=count.unwrap_or(1) {
+        let (first, spare) = (count.unwrap_or(1), spare.unwrap_or(0));
+        if spare > 0 && (count.is_none() || spare > MOST_MACHINES - members.len() as u32 - first) {
+            return refuse(
+                "spare",
+                &format!("`spare` needs a `count`, and a system has {MOST_MACHINES} machines at most"),
+            );
+        }
+        for index in 1..=first + spare {
             let name = if count.is_some() { format!("{group}-{index}") } else { group.clone() };
             let is_client = name.strip_prefix("client-").is_some_and(|number| number.parse::<u8>().is_ok());
             if !is_plain(group) {
@@ -30,7 +37,15 @@ pub(super) fn members(tables: &[MachineSpec]) -> Result<Vec<Member>, Mistake> {
             }
             // As a stage numbers them.
             let host = [10, 0, 0, members.len() as u8 + 1].into();
-            members.push(Member { name, group: group.clone(), table, index, host, is_external: *external });
+            members.push(Member {
+                name,
+                group: group.clone(),
+                table,
+                index,
+                host,
+                is_external: *external,
+                is_spare: index > first,
+            });
         }
     }
     let cause = "there is no [[machine]]; `seedstorm init` in an empty directory writes an example";

@@ -5,9 +5,11 @@ mod commands;
 mod faults;
 mod machines;
 mod members;
+mod operations;
 mod tables;
 mod workloads;
 
+use crate::kinds::Technique;
 use crate::limits::Limits;
 use crate::placeholders::Scope;
 use crate::spec::FileSpec;
@@ -34,6 +36,10 @@ pub(crate) fn system(spec: &FileSpec, directory: &Path, secrets: Secrets) -> Res
         machines
             .push(Machine { leads: leads.map_err(|it| it.within("leader").within("faults"))?, ..machine });
     }
+    let has_upgrade = machines.iter().any(|machine| machine.next.is_some());
+    let maintenance =
+        [(has_upgrade, Technique::Upgrades), (!spec.operation.is_empty(), Technique::Operations)];
+    let maintenance = Vec::from_iter(maintenance.into_iter().filter_map(|(has, it)| has.then_some(it)));
     let mut system = System {
         name: spec.name.clone().unwrap_or_else(|| members[scope.own_machines()[0]].group.clone()),
         files: Vec::new(),
@@ -51,9 +57,10 @@ pub(crate) fn system(spec: &FileSpec, directory: &Path, secrets: Secrets) -> Res
             .into_iter()
             .flatten()
             .collect(),
+        operations: scope.operations(&spec.operation)?,
         tests: scope.tests(&spec.antithesis).map_err(|it| it.within("antithesis"))?,
         ignored_assertions: spec.antithesis.ignore.0.clone(),
-        faults: scope.faults(&spec.faults).map_err(|it| it.within("faults"))?,
+        faults: scope.faults(&spec.faults, &maintenance).map_err(|it| it.within("faults"))?,
         known: Vec::new(),
         secrets,
     };

@@ -44,9 +44,22 @@ impl Context {
     }
 
     /// The same on one of the system's machines. Whichever command comes first after a restart boots it.
-    pub(super) fn command_on(&self, machine: &Machine, words: &[String]) -> Command {
+    pub(super) fn command_on(&self, index: usize, words: &[String]) -> Command {
+        let machine = self.notes().roster.version(&self.system, index);
+        self.installed(machine, &machine.process, words)
+    }
+
+    /// What the machine runs when it starts now.
+    pub(super) fn next_start(&self, index: usize) -> Option<Command> {
+        let addition = self.notes().roster.next_start(&self.system, index)?;
+        let machine = self.notes().roster.version(&self.system, index);
+        let process = machine.process.with(addition);
+        Some(self.installed(machine, &process, &process.words))
+    }
+
+    fn installed(&self, machine: &Machine, process: &Process, words: &[String]) -> Command {
         let places = &self.launcher.places;
-        let command = self.surrounded(&machine.process, words).user(machine.user, machine.user);
+        let command = self.surrounded(process, words).user(machine.user, machine.user);
         let command = machine.limits.apply(command).stop_signal(machine.stop_signal as i32);
         let files =
             machine.files.iter().flat_map(|(path, text)| places.of_file(path).map(move |path| (path, text)));

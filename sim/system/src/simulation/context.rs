@@ -1,12 +1,14 @@
 //! What the parts of one simulated run share, and how its conclusion becomes a verdict.
 
 use super::SystemScenario;
+use super::operator::Order;
 use super::survey::Survey;
 use crate::driver::Found;
 use crate::driver::{Conclusion, Driver, Halt, Notes, Phase};
 use crate::launcher::Launcher;
 use crate::spec::FileSystem;
 use crate::system::{OBSERVER, System};
+use futures::channel::mpsc::UnboundedReceiver;
 use parking_lot::{Mutex, MutexGuard};
 use reports::model::WindowOperation;
 use rt::sim::machine::MachineId;
@@ -36,6 +38,8 @@ pub(super) struct Context {
 pub(super) struct Shared {
     pub(super) notes: Mutex<Notes>,
     pub(super) tally: Mutex<Tally>,
+    /// From the nemesis, until somebody follows them.
+    pub(super) orders: Mutex<Option<UnboundedReceiver<Order>>>,
 }
 
 /// What a campaign and its report want of a run, beside its verdict.
@@ -94,6 +98,7 @@ impl Context {
         let Conclusion { violations, inconclusive, has_failed_closed, .. } = Driver::new(&self).run().await;
         self.require_a_recovery(has_failed_closed);
         self.require_triggers();
+        self.require_operations();
         // Asking for the nemesis any earlier would appoint the stage's own.
         if self.phase() >= Phase::Faults {
             self.notes().remarks.extend(self.stage.nemesis().calls_hit());

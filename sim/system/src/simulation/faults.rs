@@ -2,9 +2,11 @@
 
 use super::LEADER;
 use super::context::Context;
+use super::operator::Orders;
 use crate::System;
 use crate::driver::Phase;
 use crate::spec::{TriggerSpec, TriggeredFault};
+use futures::channel::mpsc;
 use seedstorm::plan::{Cue, Group, When};
 use seedstorm::{Fault, FaultKind, Nemesis, Plan};
 use std::sync::Arc;
@@ -50,8 +52,11 @@ impl Context {
         });
         let (system, external) =
             (self.system.clone(), self.system.machines.iter().filter(|it| it.is_external));
+        let (sender, orders) = mpsc::unbounded();
+        *self.shared.orders.lock() = Some(orders);
         let nemesis = Nemesis::new(self.stage.world().clone(), self.stage.machines(), resolve)
             .with_slow_stops()
+            .with_hooks(Arc::new(Orders(sender)))
             .with_external(external.map(|machine| machine.name.clone()))
             .with_secrets(move |text| system.secrets.hide(text));
         self.stage.set_nemesis(nemesis);
@@ -63,7 +68,10 @@ impl Context {
         let (stage, mut of_knobs) = (&self.stage, Plan { faults: Vec::new(), ..self.stage.plan() });
         of_knobs.spell_out(&triggers(&self.system));
         self.shared.tally.lock().load_ns = Some(stage.world().now_ns());
-        stage.follow_plan(of_knobs.faults, self.system.faults.at_start).await;
+        rt::select! {
+            () = stage.follow_plan(of_knobs.faults, self.system.faults.at_start) => {}
+            () = self.follow_orders() => {}
+        }
         let spans = stage.nemesis().fault_log().spans;
         for (name, machine) in stage.machines() {
             // As an operator would, for a store that has stopped writing.

@@ -4,7 +4,7 @@ use super::CLIENT_COUNT;
 use super::context::Context;
 use super::rate::Pace;
 use crate::driver::{ClientCall, ClientEnd, Halt, Host, Notes, Output, Phase, TestCommands};
-use crate::system::{Invariant, Process, System};
+use crate::system::{Process, System};
 use check::history::Outcome;
 use futures::future::{OptionFuture, join_all};
 use parking_lot::MutexGuard;
@@ -66,18 +66,38 @@ impl Host for Context {
     }
 
     async fn run_probe(&self, machine: usize, words: &[String], limit: Duration) -> Option<Output> {
-        let command = self.command_on(&self.system.machines[machine], words).quiet();
+        let command = self.command_on(machine, words).quiet();
         Some(self.output(&self.execute(self.machine(machine), command, limit).await?))
     }
 
-    async fn run_invariant(&self, invariant: &Invariant, limit: Duration) -> Option<Output> {
-        let (Invariant { name, words, machine, .. }, system) = (invariant, &*self.system);
-        let plain = Process { directory: system.directory.clone(), ..Process::default() };
-        let (place, command) = match *machine {
-            Some(index) => (self.machine(index), self.command_on(&system.machines[index], words)),
+    async fn run_command(
+        &self,
+        name: &str,
+        machine: Option<usize>,
+        words: &[String],
+        limit: Duration,
+    ) -> Option<Output> {
+        let plain = Process { directory: self.system.directory.clone(), ..Process::default() };
+        let (place, command) = match machine {
+            Some(index) => (self.machine(index), self.command_on(index, words)),
             None => (self.observer(), self.command(&plain, words)),
         };
         Some(self.output(&self.run_check(name, place, command, limit).await?))
+    }
+
+    async fn restart(&self, machines: &[usize], pause: Duration, meanwhile: impl FnOnce()) {
+        let machines = machines.iter().map(|index| self.machine(*index)).collect();
+        self.stage.nemesis().restart_politely(machines, pause, meanwhile).await;
+    }
+
+    /// Its next command runs the `setup`.
+    async fn wipe(&self, machine: usize) {
+        let (world, id) = (self.stage.world(), self.machine(machine));
+        let wipe = || {
+            world.power_loss(id);
+            world.wipe_disk(id);
+        };
+        self.restart(&[machine], Duration::ZERO, wipe).await;
     }
 
     fn leader_pace(&self, _is_command: bool) -> (Duration, Duration) {

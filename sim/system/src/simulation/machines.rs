@@ -2,7 +2,7 @@
 
 use super::context::Context;
 use crate::driver::{Driver, Next, Phase, ProgramEnd};
-use seedstorm::guest::{Command, Exit, inspect};
+use seedstorm::guest::{Exit, inspect};
 use seedstorm::plan::Kind;
 use seedstorm::stage::AfterExit;
 
@@ -37,12 +37,6 @@ impl Context {
         let mut offsets = of(Kind::ClockOffset).filter(|it| it.to_ns.saturating_add(REFUSAL_NS) >= now_ns);
         offsets
             .any(|offset| of(Kind::Crash).any(|crash| (offset.from_ns..=offset.to_ns).contains(&crash.to_ns)))
-    }
-
-    /// What the machine runs when it starts now.
-    fn next_start(&self, index: usize) -> Option<Command> {
-        let machine = &self.system.machines[index];
-        Some(self.command_on(machine, &machine.process.words))
     }
 
     pub(super) fn start_machine(&self, index: usize) {

@@ -8,7 +8,7 @@ use super::techniques::Setting;
 use crate::kinds::{Share, Technique};
 use crate::system::{Faults, System};
 use rt::sim::rng::{Purpose, Rng};
-use seedstorm::plan::{Kind, Past};
+use seedstorm::plan::{Family, Kind, Past};
 use seedstorm::scenario::Choice;
 use seedstorm::{Fault, Plan, Strategy};
 
@@ -102,8 +102,15 @@ impl System {
         // Each entry of `kinds` weighs the same.
         let weighed =
             |share: &Share| vec![*share; if share.technique == Technique::Swarm { groups.len() } else { 1 }];
+        // Every third seed is for an upgrade or an operation, if the file has any.
+        let mut maintenance = shares.iter().copied().filter(|share| share.technique.is_maintenance()).cycle();
+        let pair = |letters: &[u8]| {
+            Vec::from_iter(
+                maintenance.next().into_iter().chain(letters.iter().filter_map(|it| of((*it).into()))),
+            )
+        };
         let shares = match is_plain {
-            true => Vec::from_iter(letters.chars().filter_map(of)),
+            true => Vec::from_iter(letters.as_bytes().chunks(2).flat_map(pair)),
             false => Vec::from_iter(shares.iter().flat_map(weighed)),
         };
         in_turn(&shares, seed - surveys).map(|(share, turn)| Turn::Of(share, turn))
@@ -134,6 +141,13 @@ impl SystemScenario {
                 return plan;
             }
         }
+        if let Some(Turn::Of(share, turn)) = turn
+            && self.aims_into(share.technique, turn, calm.seed)
+            && let Some(plan) =
+                self.aimed_at_sites(calm.clone(), (Aim::Recovery(Harm::Stop), turn), survey, choice)
+        {
+            return plan;
+        }
         let mut plan = calm;
         for (index, (trigger, _)) in faults.triggers.iter().enumerate() {
             plan.knobs.insert(Plan::trigger_knob(index), rng.between(1, trigger.among.unwrap_or(5)));
@@ -142,8 +156,8 @@ impl SystemScenario {
         let own = if let Some(Turn::Of(share, turn)) = turn { Some((share, turn)) } else { None };
         let shares = own.into_iter().chain(faults.shares.iter().map(|share| (*share, plan.seed)));
         for (share, turn) in shares {
-            let is_brief =
-                share.technique != Technique::Swarm && !faults.has_duration && faults.triggers.is_empty();
+            let takes_long = share.technique == Technique::Swarm || share.technique.is_maintenance();
+            let is_brief = !takes_long && !faults.has_duration && faults.triggers.is_empty();
             let duration_ms = if is_brief { BRIEF_MS } else { plan.duration_ms };
             let tried = Plan { duration_ms, ..plan.clone() };
             let faults = self.faults_of((share, turn), &tried, &mut rng, choice.strategy);
@@ -152,6 +166,18 @@ impl SystemScenario {
             }
         }
         self.with_past(plan, choice)
+    }
+
+    /// Whether a seed of an upgrade or an operation aims at the sites that its family's survey has met inside one.
+    fn aims_into(&self, technique: Technique, turn: u64, seed: u64) -> bool {
+        let surveyed = self.surveyed_maintenance(seed, 0, &mut Rng::named(seed, Purpose::Plan, "survey"));
+        let is_its_turn = match technique {
+            Technique::Operations => turn / self.system.operations.len() as u64 % 2 == 1,
+            _ => turn % 3 == 2 && turn > 2,
+        };
+        self.system.faults.has_surveys()
+            && is_its_turn
+            && surveyed.is_some_and(|fault| Technique::of(fault.kind.kind()) == technique)
     }
 
     fn faults_of(
@@ -166,6 +192,18 @@ impl SystemScenario {
         }
         let setting = Setting { system: &self.system, input: self.input(plan, Vec::new()), turn };
         let mut rng = Rng::named(plan.seed, Purpose::Plan, share.technique.name());
+        if share.technique.is_maintenance() {
+            let mut faults = match share.technique {
+                Technique::Upgrades => self.upgrades(turn, plan, &mut rng),
+                _ => self.operations(turn, plan, &mut rng),
+            };
+            let is_own = |kind: Kind| kind.family() == Family::Version;
+            faults.retain(|it| {
+                !is_own(it.kind.kind()) || self.may_draw(Technique::of(it.kind.kind()), it.kind.kind())
+            });
+            faults.sort_by_key(|fault| fault.at_ms);
+            return faults;
+        }
         let is_wanted = |fault: &Fault| {
             share.only.is_none_or(|kind| fault.kind.kind() == kind)
                 && self.may_draw(share.technique, fault.kind.kind())

@@ -2,13 +2,13 @@
 //!
 //! | module | what it holds |
 //! |---|---|
-//! | `mix`, `swarm`, `techniques` | which faults a seed has |
+//! | `mix`, `swarm`, `techniques`, `maintenance` | which faults a seed has |
 //! | `survey`, `sites`, `blows` | the call sites of a system, the seeds that aim at them, and which fault hits which |
 //! | `pasts` | what comes before the faults of a seed |
 //! | `context`, `commands` | what the parts of a run share; how they start programs |
 //! | `surroundings` | what a case records of the environment |
 //! | `outcome`, `hosting` | one run, as a campaign and as the driver ask for it |
-//! | `machines`, `faults` | the system itself, and what is done to it |
+//! | `machines`, `faults`, `operator` | the system itself, and what is done to it |
 //! | `clients`, `rate`, `history` | the workload's machines, their pace, and its record |
 //! | `assertions`, `test_commands` | the checks of `[antithesis]` |
 
@@ -22,7 +22,9 @@ mod history;
 mod hosting;
 mod known;
 mod machines;
+mod maintenance;
 mod mix;
+mod operator;
 mod outcome;
 mod pasts;
 mod rate;
@@ -95,6 +97,7 @@ impl SystemScenario {
         if hit.is_empty() {
             hit.extend(machines);
         }
+        hit.retain(|machine| !machine.is_spare);
         DrawInput {
             // Drawing wants two sides. A cut between a machine and itself is none.
             machines: hit.iter().cycle().take(hit.len().max(2)).map(|it| it.name.clone()).collect(),
@@ -142,8 +145,8 @@ impl Scenario for SystemScenario {
 
     fn survey_for(&self, seed: u64, choice: Choice) -> Option<u64> {
         let faults = &self.system.faults;
-        let aims =
-            matches!(self.system.turn(seed), Some(Turn::Of(Share { technique: Technique::Sites, .. }, _)));
+        let may_aim = |technique: Technique| technique == Technique::Sites || technique.is_maintenance();
+        let aims = matches!(self.system.turn(seed), Some(Turn::Of(Share { technique, .. }, _)) if may_aim(technique));
         let is_drawn = choice.faults.is_none() && choice.strategy != Strategy::Guided;
         (aims && is_drawn && faults.has_surveys()).then(|| seed - seed % Past::FAMILY)
     }
@@ -157,7 +160,7 @@ impl Scenario for SystemScenario {
     }
 
     fn prepare_to_branch(&self) {
-        let images = self.system.machines.iter().filter_map(|machine| machine.process.image.as_ref());
+        let images = self.system.versions().filter_map(|machine| machine.process.image.as_ref());
         images.for_each(|image| seedstorm::guest::load_image(image));
     }
 

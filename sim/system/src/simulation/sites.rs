@@ -8,7 +8,7 @@ use crate::kinds::Technique;
 use crate::spec::OnExit;
 use reports::marks::Age;
 use rt::sim::rng::{Purpose, Rng};
-use seedstorm::plan::{Kind, Past, When};
+use seedstorm::plan::{Kind, LaterKind, Past, When};
 use seedstorm::scenario::Choice;
 use seedstorm::{Fault, FaultKind, Plan};
 
@@ -163,7 +163,8 @@ impl<'a> Draw<'a> {
 
     /// All wait from the first fault on. Each stop is followed by another recovery, in which the next site comes.
     fn recovery(&mut self, harm: Harm, first: Fault) -> Option<Drawn> {
-        let most = if harm == Harm::Pause { 2 } else { 7 };
+        let is_operation = first.kind.kind() == Kind::Operation;
+        let most = if harm == Harm::Pause || is_operation { 2 } else { 7 };
         let rank = |site: &Site| site.after_fault_ms.filter(|_| site.visits == 0).map(|ms| ms as usize);
         let taken = self.take(harm.blows(), most, rank);
         let latest_ms = taken.iter().filter_map(|(site, _)| site.after_fault_ms).max()?;
@@ -172,8 +173,18 @@ impl<'a> Draw<'a> {
             let (fault, when) = blow.at(site, &mut self.rng)?;
             add(&mut faults, Fault { at_ms: first.at_ms, ..fault }, when);
         }
-        let needed_ms = first.at_ms + latest_ms + self.step_ms.min(2 * STEP_MS) * faults.len() as u64;
+        let mut needed_ms = first.at_ms + latest_ms + self.step_ms.min(2 * STEP_MS) * faults.len() as u64;
+        // A stop ends a command. The next one comes to the other site, and meets what was left behind.
+        for _ in taken.iter().filter(|_| self.is_one_command(&first)) {
+            faults.push(Fault { at_ms: needed_ms + self.step_ms, ..first.clone() });
+            needed_ms += self.step_ms + latest_ms + TAIL_MS;
+        }
         Some((faults, needed_ms, Beginning::Shared(Age::GrownUp)))
+    }
+
+    fn is_one_command(&self, fault: &Fault) -> bool {
+        let Some(LaterKind::Operation { name, .. }) = fault.kind.later() else { return false };
+        self.scenario.system.operations.iter().any(|it| it.name == name && !it.has_steps)
     }
 
     /// In every other seed, a stop of the survey waits for a site too, so that recovery has something to repair.

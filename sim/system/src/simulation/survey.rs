@@ -116,6 +116,9 @@ impl Site {
 impl SystemScenario {
     /// The fault of a survey. Families take turns, so that each way back into service is seen.
     pub(super) fn survey_fault(&self, plan: &Plan, rng: &mut Rng) -> Option<Fault> {
+        if let Some(fault) = self.surveyed_maintenance(plan.seed, STALL_MS, rng) {
+            return Some(fault);
+        }
         let (input, nodes) = (self.input(plan, Vec::new()), self.targets(plan));
         let node = input.selectors.first().or_else(|| rng.pick(&nodes))?.clone();
         let all = [

@@ -10,7 +10,7 @@ use serde::Deserialize;
 #[serde(deny_unknown_fields, default, expecting = "a table [faults]")]
 pub(crate) struct FaultsSpec {
     /// Kinds of faults, and the groups network, process, slow, partition, disk, clock and damage, and the
-    /// techniques sites, calls, time and preemption. By default all but clock and damage.
+    /// techniques sites, calls, time, preemption, upgrades and operations. By default all but clock and damage.
     pub(crate) kinds: Option<List<String>>,
     /// Kinds, groups and techniques that are never drawn, such as `time` or `disk`.
     pub(crate) without: Option<List<String>>,

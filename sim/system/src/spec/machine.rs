@@ -1,5 +1,6 @@
 //! `[[machine]]` and `[limits]`.
 
+use super::operation::UpgradeSpec;
 use schemars::JsonSchema;
 use seedstorm_workloads::spec::{CommandLine, List, Text, Time};
 use serde::{Deserialize, Deserializer};
@@ -14,8 +15,11 @@ pub(crate) struct MachineSpec {
     pub(crate) name: String,
     /// How many there are.
     pub(crate) count: Option<u32>,
+    /// How many more there are, which do not run until an [[operation]] starts them.
+    pub(crate) spare: Option<u32>,
     /// Runs in the foreground, and again after each crash or power loss.
     pub(crate) command: CommandLine,
+    pub(crate) upgrade: Option<UpgradeSpec>,
     /// When it is up. By default, once it accepts the workload's connections.
     pub(crate) ready: Option<ProbeSpec>,
     /// Earlier machines that must be ready before its first start.

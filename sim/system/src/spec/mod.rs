@@ -3,10 +3,12 @@
 mod faults;
 mod invariant;
 mod machine;
+mod operation;
 
 pub(crate) use faults::{FaultsSpec, FileSystem, TriggerSpec, TriggeredFault};
 pub(crate) use invariant::{InvariantSpec, When};
 pub(crate) use machine::{Files, LimitsSpec, MachineSpec, OnExit, ProbeSpec, Setup, Signal};
+pub(crate) use operation::{OperationSpec, StepSpec, UpgradeSpec};
 use schemars::JsonSchema;
 use seedstorm_workloads::spec::{List, Text, WorkloadSpec};
 use serde::Deserialize;
@@ -36,6 +38,7 @@ pub(crate) struct FileSpec {
     pub(crate) workload: Option<WorkloadSpec>,
     /// Business rules.
     pub(crate) invariant: Vec<InvariantSpec>,
+    pub(crate) operation: Vec<OperationSpec>,
     pub(crate) antithesis: AntithesisSpec,
     pub(crate) faults: FaultsSpec,
     /// Findings that are reported apart, and do not fail a campaign.

@@ -4,10 +4,12 @@
 //! |---|---|
 //! | `session` | a client's connection and values, and what the steps of a request come to |
 //! | `client` | recording an operation; the set-up and the final reads |
+//! | `members` | which machines belong to the system now |
 //! | `generators`, `transactions` | what a client of each kind does next |
 
 mod client;
 mod generators;
+mod members;
 mod session;
 mod transactions;
 
@@ -16,6 +18,7 @@ use crate::journal::Journal;
 use crate::spec::Kind;
 pub use client::{Client, Ending};
 use futures::future::join_all;
+pub use members::Members;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -52,6 +55,7 @@ pub struct Run {
 struct Shared {
     /// What new clients begin with: the set-up may have extracted some.
     values: BTreeMap<String, String>,
+    members: Members,
     last_value: i64,
     /// Counts messages and connections.
     counter: u64,
@@ -83,6 +87,18 @@ impl Run {
         values.insert("replicas".to_owned(), targets.len().min(5).to_string());
         let shared = Arc::new(Mutex::new(Shared { values, ..Shared::default() }));
         Run { workload, targets: targets.into(), seed, journal, shared }
+    }
+
+    /// From now on, clients turn to these members, and final reads are theirs.
+    pub fn follow(&self, members: Members) {
+        let count = self.targets.iter().filter(|target| members.has(&target.name)).count();
+        let mut shared = self.shared.lock();
+        shared.values.insert("replicas".to_owned(), count.clamp(1, 5).to_string());
+        shared.members = members;
+    }
+
+    fn members(&self) -> Members {
+        self.shared.lock().members.clone()
     }
 
     /// The functions that change the system and that look at it.
@@ -161,10 +177,11 @@ impl Run {
         self.shared.lock().answering.contains(machine)
     }
 
-    /// A client for each machine, with the names of those.
+    /// A client for each member, with the names of those.
     fn readers(&self) -> (Vec<String>, Vec<Client>) {
         let clients = (FIRST_READER..).take(self.targets.len()).map(|process| Client::new(self, process));
-        clients.map(|client| (client.session.target().name.clone(), client)).unzip()
+        let named = clients.map(|client| (client.session.target().name.clone(), client));
+        named.filter(|(name, _)| self.members().has(name)).unzip()
     }
 
     fn next_value(&self) -> i64 {

@@ -16,6 +16,8 @@ const WRITES: [&str; 7] = ["add", "append", "commit", "enqueue", "grant", "trans
 pub(super) struct Session {
     run: Run,
     target: usize,
+    /// How often the members had changed when it chose that.
+    changes: u32,
     connection: Option<Connection>,
     pub(super) values: BTreeMap<String, String>,
     /// The beginning of the last reply, for a message.
@@ -36,7 +38,16 @@ impl Session {
         let mut values = run.shared.lock().values.clone();
         values.insert("client".to_owned(), process.to_string());
         let target = process.saturating_sub(1) as usize;
-        Session { run: run.clone(), target, connection: None, values, last_reply: String::new(), setbacks: 0 }
+        let changes = run.members().changes();
+        Session {
+            run: run.clone(),
+            target,
+            changes,
+            connection: None,
+            values,
+            last_reply: String::new(),
+            setbacks: 0,
+        }
     }
 
     pub(super) fn target(&self) -> &Target {
@@ -55,6 +66,10 @@ impl Session {
         }
         if matches!(result, Ok(_) | Err(Failure::Declined(_))) {
             self.setbacks = 0;
+            // A new member would have no clients otherwise.
+            if self.changes != self.run.members().changes() {
+                self.move_on();
+            }
         } else {
             self.setbacks += 1;
             self.move_on();
@@ -63,7 +78,11 @@ impl Session {
     }
 
     pub(super) fn move_on(&mut self) {
-        (self.connection, self.target) = (None, self.target + 1);
+        let (members, targets) = (self.run.members(), &self.run.targets);
+        let is_member = |next: &usize| members.has(&targets[next % targets.len()].name);
+        let next = (self.target + 1..=self.target + targets.len()).find(is_member);
+        (self.connection, self.target, self.changes) =
+            (None, next.unwrap_or(self.target + 1), members.changes());
     }
 
     /// The result of a request: what the step with `result` points at, or else the last reply.

@@ -2,11 +2,12 @@
 //!
 //! | module | what it holds |
 //! |---|---|
-//! | `root` | the files that its programs see |
+//! | `root`, `disk` | the files that its programs see, and changes to them |
 //! | `helper` | what has to happen in a process of its own |
 //! | `process` | a child that is killed when it is dropped |
 //! | `scratch` | the directory of all disks |
 
+mod disk;
 mod helper;
 mod process;
 mod root;
@@ -95,6 +96,18 @@ impl Host {
             .envs(launch.env.iter().map(|(name, value)| (format!("{}{name}", helper::FOR_PROGRAM), value)));
         command.stdout(stdout).stderr(stderr);
         ask(&self.jobs, move || command.spawn().map(Running::new))
+    }
+
+    /// Writes files by their paths on the machine. No program may run on it.
+    pub(super) fn write(&self, files: Vec<(PathBuf, String)>) -> io::Result<()> {
+        let root = self.root.clone();
+        ask(&self.jobs, move || files.iter().try_for_each(|(path, text)| disk::write(&root, path, text)))
+    }
+
+    /// Removes what programs have stored, but for the paths that were `given` to them. No program may run on it.
+    pub(super) fn wipe(&self, given: Vec<PathBuf>) -> io::Result<()> {
+        let root = self.root.clone();
+        ask(&self.jobs, move || disk::wipe(&root, &given))
     }
 
     /// Signals every process on it. False if there is none, which is all that `None` asks.

@@ -28,7 +28,7 @@ impl Technique {
             Technique::Disk => disk::draw(rng, setting),
             Technique::Preemption => preemption::draw(rng, setting),
             Technique::Time => time::draw(rng, setting),
-            Technique::Swarm | Technique::Sites => Vec::new(),
+            Technique::Swarm | Technique::Sites | Technique::Upgrades | Technique::Operations => Vec::new(),
         }
     }
 }

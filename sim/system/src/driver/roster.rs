@@ -1,0 +1,73 @@
+//! Which machines are members now, and which version each runs. Pure.
+
+use crate::system::{Addition, Machine, System};
+use seedstorm_workloads::Members;
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Standing {
+    Member,
+    /// An operation is going to stop it. It may have been removed already, and end by itself.
+    Leaving,
+    /// A spare, or one that an operation has stopped.
+    Out,
+}
+
+#[derive(Default)]
+pub(crate) struct Roster {
+    /// Of those that an operation has touched.
+    standings: BTreeMap<usize, Standing>,
+    pub(super) upgraded: BTreeSet<usize>,
+    pub(super) additions: BTreeMap<usize, Addition>,
+    /// The same for built-in clients.
+    pub(super) members: Members,
+    /// An operation is under way. Operators do one thing at a time.
+    pub(super) is_busy: bool,
+    /// The machines of an operation that was left half done, if one was.
+    pub(super) unfinished: Option<BTreeSet<usize>>,
+    /// The names of those that have come to their end.
+    pub(crate) succeeded: BTreeSet<String>,
+    /// When each restore began and ended.
+    pub(super) rewinds_ns: Vec<(u64, u64)>,
+}
+
+impl Roster {
+    pub(super) fn standing(&self, system: &System, index: usize) -> Standing {
+        let first = if system.machines[index].is_spare { Standing::Out } else { Standing::Member };
+        self.standings.get(&index).copied().unwrap_or(first)
+    }
+
+    pub(super) fn set(&mut self, system: &System, index: usize, standing: Standing) {
+        self.standings.insert(index, standing);
+        self.tell_clients(system);
+    }
+
+    pub(super) fn tell_clients(&self, system: &System) {
+        let out = (0..system.machines.len()).filter(|index| self.is_out(system, *index));
+        self.members.set_absent(out.map(|index| system.machines[index].name.clone()));
+    }
+
+    pub(super) fn is_out(&self, system: &System, index: usize) -> bool {
+        self.standing(system, index) == Standing::Out
+    }
+
+    /// The other members of its group.
+    pub(super) fn peers(&self, system: &System, index: usize) -> Vec<usize> {
+        let is_alike = |other: &usize| system.machines[*other].group == system.machines[index].group;
+        (0..system.machines.len())
+            .filter(is_alike)
+            .filter(|it| *it != index && !self.is_out(system, *it))
+            .collect()
+    }
+
+    /// The machine as it is installed now.
+    pub(crate) fn version<'s>(&self, system: &'s System, index: usize) -> &'s Machine {
+        let first = &system.machines[index];
+        first.next.as_deref().filter(|_| self.upgraded.contains(&index)).unwrap_or(first)
+    }
+
+    /// What its command gets at its next start; `None` if it is not to run.
+    pub(crate) fn next_start(&self, system: &System, index: usize) -> Option<Addition> {
+        (!self.is_out(system, index)).then(|| self.additions.get(&index).cloned().unwrap_or_default())
+    }
+}

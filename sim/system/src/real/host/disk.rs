@@ -1,0 +1,55 @@
+//! Changes to the files of a machine on which programs have run. A link that those have made could lead out of its root,
+//! so none is followed.
+
+use crate::placeholders::DATA;
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::{Component, Path, PathBuf};
+
+/// Where programs keep what is to last.
+const STORES: [&str; 2] = [DATA, "/var/lib"];
+
+/// The directory of this path on the machine, which is made if need be.
+fn directory(root: &Path, path: &Path) -> io::Result<PathBuf> {
+    let mut place = root.to_owned();
+    for component in path.components().filter(|it| *it != Component::RootDir) {
+        place.push(component);
+        let is_plain = matches!(component, Component::Normal(_));
+        match place.symlink_metadata() {
+            Ok(found) if is_plain && found.is_dir() => {}
+            Err(error) if is_plain && error.kind() == ErrorKind::NotFound => fs::create_dir(&place)?,
+            _ => return Err(io::Error::other(format!("{} is no plain directory", path.display()))),
+        }
+    }
+    Ok(place)
+}
+
+pub(super) fn write(root: &Path, path: &Path, text: &str) -> io::Result<()> {
+    let (parent, name) = path.parent().zip(path.file_name()).ok_or(ErrorKind::InvalidFilename)?;
+    let place = directory(root, parent)?.join(name);
+    if place.is_symlink() {
+        fs::remove_file(&place)?;
+    }
+    fs::write(place, text)
+}
+
+pub(super) fn wipe(root: &Path, given: &[PathBuf]) -> io::Result<()> {
+    STORES.iter().try_for_each(|store| empty(root, Path::new(store), given))
+}
+
+fn empty(root: &Path, path: &Path, given: &[PathBuf]) -> io::Result<()> {
+    for entry in directory(root, path)?.read_dir()? {
+        let entry = entry?;
+        let inner = path.join(entry.file_name());
+        if given.contains(&inner) {
+            continue;
+        } else if !entry.file_type()?.is_dir() {
+            fs::remove_file(entry.path())?;
+        } else if given.iter().any(|kept| kept.starts_with(&inner)) {
+            empty(root, &inner, given)?;
+        } else {
+            fs::remove_dir_all(entry.path())?;
+        }
+    }
+    Ok(())
+}

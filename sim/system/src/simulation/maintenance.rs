@@ -1,0 +1,172 @@
+//! The seeds that have an upgrade or an operation. The first of each has nothing else, so that it is seen to work.
+
+use super::SystemScenario;
+use crate::kinds::Technique;
+use crate::operations::Operation;
+use crate::system::Machine;
+use rt::sim::rng::Rng;
+use seedstorm::draw::{DrawInput, draw_together};
+use seedstorm::plan::{Kind, LaterKind, NOBODY, Past};
+use seedstorm::{Fault, FaultKind, Plan, Strategy};
+
+/// How long a program is down while its version changes.
+const DOWN_MS: (u64, u64) = (50, 700);
+/// Other faults begin within this time of what they are to disturb.
+const INSIDE_MS: u64 = 3000;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Upgrade {
+    /// One machine after the other.
+    Rolling,
+    /// Some of them, and the others never.
+    Partial,
+    Full,
+    /// Some or all of them, and then back.
+    Undone,
+}
+
+/// With whether other faults land inside it.
+const UPGRADES: [(Upgrade, bool); 8] = [
+    (Upgrade::Rolling, false),
+    (Upgrade::Partial, true),
+    (Upgrade::Undone, false),
+    (Upgrade::Rolling, true),
+    (Upgrade::Full, false),
+    (Upgrade::Undone, true),
+    (Upgrade::Rolling, true),
+    (Upgrade::Full, true),
+];
+
+fn restart(at_ms: u64, kind: LaterKind, rng: &mut Rng) -> Fault {
+    Fault { at_ms, for_ms: rng.between(DOWN_MS.0, DOWN_MS.1), kind: kind.into() }
+}
+
+impl SystemScenario {
+    fn upgradable(&self) -> Vec<&Machine> {
+        self.system.machines.iter().filter(|machine| machine.next.is_some()).collect()
+    }
+
+    fn full_upgrade(&self) -> LaterKind {
+        LaterKind::FullUpgrade { nodes: self.upgradable().iter().map(|it| it.name.clone()).collect() }
+    }
+
+    /// `turn` counts the seeds with an upgrade.
+    pub(super) fn upgrades(&self, turn: u64, plan: &Plan, rng: &mut Rng) -> Vec<Fault> {
+        let may = |kind| self.may_draw(Technique::Upgrades, kind);
+        let (shape, is_disturbed) = UPGRADES[(turn % UPGRADES.len() as u64) as usize];
+        let (mut rest, mut order) = (self.upgradable(), Vec::new());
+        rest.retain(|machine| !machine.is_spare);
+        while !rest.is_empty() {
+            order.push(rest.swap_remove(rng.below(rest.len() as u64) as usize));
+        }
+        let goes_back =
+            shape == Upgrade::Undone && may(Kind::Downgrade) && order.iter().any(|it| it.may_go_back);
+        let is_full = may(Kind::FullUpgrade) && (shape == Upgrade::Full || !may(Kind::Upgrade));
+        let most = order.len() as u64 - u64::from(shape == Upgrade::Partial && order.len() > 1);
+        if [Upgrade::Partial, Upgrade::Undone].contains(&shape) && !is_full {
+            order.truncate(rng.between(1, most) as usize);
+        }
+        let mut kinds = Vec::from_iter(order.iter().map(|it| LaterKind::Upgrade { node: it.name.clone() }));
+        if is_full {
+            kinds = vec![self.full_upgrade()];
+        } else if goes_back {
+            let back = order.iter().rev().filter(|machine| machine.may_go_back);
+            kinds.extend(back.map(|machine| LaterKind::Downgrade { node: machine.name.clone() }));
+        }
+        // Versions that stay mixed do so for most of the run.
+        let span_ms = if shape == Upgrade::Partial { plan.duration_ms / 3 } else { plan.duration_ms * 4 / 5 };
+        let step_ms = span_ms / kinds.len().max(1) as u64;
+        let timed = |(number, kind)| restart(number * step_ms + rng.below(step_ms / 4 + 1), kind, rng);
+        let mut faults = Vec::from_iter((0..).zip(kinds).map(timed));
+        if is_disturbed || turn >= UPGRADES.len() as u64 && rng.chance(0.5) {
+            faults.extend(self.inside(&faults, plan, rng));
+        }
+        faults
+    }
+
+    /// `turn` counts the seeds with an operation.
+    pub(super) fn operations(&self, turn: u64, plan: &Plan, rng: &mut Rng) -> Vec<Fault> {
+        let all = &self.system.operations;
+        let (operation, is_first) = (&all[(turn % all.len() as u64) as usize], turn < all.len() as u64);
+        let Some(first) = self.operation(operation, rng.below(plan.duration_ms / 5 + 1), rng) else {
+            return Vec::new();
+        };
+        let (node, mut faults) = (first.kind.machines()[0].to_owned(), vec![first.clone()]);
+        if is_first {
+            return faults;
+        }
+        // What one leaves behind shows in the next. Placeholders name the first members, so those change only once.
+        let later = Vec::from_iter(all.iter().filter(|it| !it.has_steps || it.name == operation.name));
+        for _ in 0..rng.below(3) {
+            let at_ms = rng.between(first.at_ms, plan.duration_ms);
+            let next = rng.pick(&later).copied().filter(|it| !it.changes_members());
+            faults.extend(next.and_then(|next| self.operation(next, at_ms, rng)));
+        }
+        let has_next = self.upgradable().iter().any(|machine| machine.name == node);
+        if has_next && self.may_draw(Technique::Upgrades, Kind::Upgrade) && rng.chance(0.5) {
+            let lead_ms = (2 * DOWN_MS.1).min(plan.duration_ms / 2);
+            faults.iter_mut().for_each(|fault| fault.at_ms = (fault.at_ms + lead_ms).min(plan.duration_ms));
+            faults.push(restart(0, LaterKind::Upgrade { node }, rng));
+        }
+        faults.extend(self.inside(&faults[..1], plan, rng));
+        faults
+    }
+
+    /// On a machine for which it can begin.
+    fn operation(&self, operation: &Operation, at_ms: u64, rng: &mut Rng) -> Option<Fault> {
+        let machines = &self.system.machines;
+        let fits = operation
+            .courses
+            .iter()
+            .filter(|it| it.machine.is_none_or(|own| machines[own].is_spare == it.joins()));
+        let fitting =
+            Vec::from_iter(fits.map(|course| course.machine.map_or(NOBODY, |own| &machines[own].name)));
+        let kind =
+            LaterKind::Operation { name: operation.name.clone(), node: (*rng.pick(&fitting)?).to_owned() };
+        Some(Fault { at_ms, for_ms: 1, kind: kind.into() })
+    }
+
+    /// A few of the file's other faults, close to one of these; and perhaps a stop of its machine.
+    fn inside(&self, own: &[Fault], plan: &Plan, rng: &mut Rng) -> Vec<Fault> {
+        let (groups, Some(target)) = (&self.system.faults.groups, rng.pick(own)) else { return Vec::new() };
+        let kinds =
+            Vec::from_iter((0..2).filter_map(|_| rng.pick(groups).and_then(|it| rng.pick(it)).copied()));
+        let input = DrawInput { duration_ms: INSIDE_MS, max_faults: 3, ..self.input(plan, kinds) };
+        let mut faults = draw_together(Strategy::Random, rng.bits(), &input);
+        let from_ms = target.at_ms.saturating_sub(INSIDE_MS / 3);
+        faults.iter_mut().for_each(|fault| fault.at_ms += from_ms);
+
+        let nodes = target.kind.machines().into_iter().filter(|name| *name != NOBODY).map(str::to_owned);
+        let nodes = Vec::from_iter(nodes);
+        let stops = [FaultKind::Crash { nodes: nodes.clone() }, FaultKind::PowerLoss { nodes }];
+        let is_allowed =
+            |kind: &&FaultKind| groups.concat().contains(&kind.name()) && !kind.machines().is_empty();
+        if let Some(kind) = rng.pick(&stops).filter(is_allowed).filter(|_| rng.chance(0.5)).cloned() {
+            // Some take milliseconds, and some take seconds.
+            let within_ms = 2 << rng.below(11);
+            let at_ms = target.at_ms + target.for_ms + rng.below(within_ms);
+            faults.push(Fault { at_ms, for_ms: rng.between(20, 1000), kind });
+        }
+        faults
+    }
+
+    /// What the survey of a seed's family has in place of a stop, so that the sites which only this reaches are aimed at.
+    /// Families take turns, and one in each round has the stop.
+    pub(super) fn surveyed_maintenance(&self, seed: u64, at_ms: u64, rng: &mut Rng) -> Option<Fault> {
+        let may_operate = self.may_draw(Technique::Operations, Kind::Operation);
+        let operations = if may_operate { &self.system.operations[..] } else { &[] };
+        let upgrades = usize::from(self.system.faults.has(Technique::Upgrades));
+        let place = (seed / Past::FAMILY % (operations.len() + upgrades + 1) as u64) as usize;
+        if let Some(operation) = operations.get(place) {
+            return self.operation(operation, at_ms, rng);
+        } else if place == operations.len() + upgrades {
+            return None;
+        }
+        let members = Vec::from_iter(self.upgradable().into_iter().filter(|machine| !machine.is_spare));
+        let one = LaterKind::Upgrade { node: rng.pick(&members)?.name.clone() };
+        let kind = [one, self.full_upgrade()]
+            .into_iter()
+            .find(|it| self.may_draw(Technique::Upgrades, it.kind()))?;
+        Some(restart(at_ms, kind, rng))
+    }
+}

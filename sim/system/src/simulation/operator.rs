@@ -1,0 +1,62 @@
+//! The way from the nemesis, which says when an upgrade or an operation is due, to the driver, which carries it out.
+
+use super::context::Context;
+use crate::driver::{Driver, Phase};
+use futures::StreamExt;
+use futures::channel::{mpsc, oneshot};
+use seedstorm::nemesis::{FaultHooks, Operating};
+use seedstorm::plan::LaterKind;
+use seedstorm::{FaultKind, Nemesis};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+pub(super) struct Order {
+    kind: LaterKind,
+    pause: Duration,
+    /// Whether there was anything to do.
+    answer: oneshot::Sender<bool>,
+}
+
+/// It holds no context, which has the nemesis and would keep the world alive.
+pub(super) struct Orders(pub(super) mpsc::UnboundedSender<Order>);
+
+impl FaultHooks for Orders {
+    fn operate(&self, _: &Nemesis, kind: &LaterKind, pause: Duration) -> Option<Operating> {
+        let (answer, answered) = oneshot::channel();
+        self.0.unbounded_send(Order { kind: kind.clone(), pause, answer }).ok()?;
+        Some(Box::pin(async { answered.await.unwrap_or(false) }))
+    }
+}
+
+impl Context {
+    /// Never returns.
+    pub(super) async fn follow_orders(&self) {
+        let follow = async |Order { kind, pause, answer }| {
+            let fault = FaultKind::from(LaterKind::clone(&kind));
+            let machines =
+                Vec::from_iter(fault.machines().into_iter().flat_map(|name| self.system.named(name)));
+            let _ = answer.send(Driver::new(self).operate(&kind, &machines, pause).await);
+        };
+        let orders = self.shared.orders.lock().take();
+        if let Some(orders) = orders {
+            orders.for_each_concurrent(None, follow).await;
+        }
+        std::future::pending().await
+    }
+
+    /// An operation that is in the plans of a campaign has to succeed in one of its seeds.
+    pub(super) fn require_operations(&self) {
+        if self.phase() < Phase::Faults {
+            return;
+        }
+        let name = |kind| if let Some(LaterKind::Operation { name, .. }) = kind { Some(name) } else { None };
+        for name in BTreeSet::from_iter(
+            self.stage.plan().faults.iter().filter_map(|it| name(it.unaimed().kind.later())),
+        ) {
+            let has_succeeded = self.notes().roster.succeeded.contains(&name);
+            let gap =
+                format!("the operation `{name}` succeeded in no seed; a replay of one that has it says why");
+            self.require(gap, has_succeeded);
+        }
+    }
+}
