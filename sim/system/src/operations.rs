@@ -57,7 +57,7 @@ impl Course {
 impl Operation {
     /// Whether a system has other members afterwards.
     pub(crate) fn changes_members(&self) -> bool {
-        self.courses.iter().any(|course| course.joins() == !course.leaves())
+        self.courses.iter().any(|course| course.joins() != course.leaves())
     }
 
     pub(crate) fn steps(&self) -> impl Iterator<Item = &Step> {
