@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"log"
 	"net/http"
 	"sync"
@@ -17,8 +18,28 @@ type items struct {
 
 func openItems(disk store) *items {
 	it := &items{disk: disk, reserved: []int64{}, ledgers: map[int]int{time.Now().YearDay(): 0}}
-	disk.load("items", &it.reserved)
+	var saved json.RawMessage
+	if disk.load("items", &saved); saved == nil {
+		return it
+	}
+	var current itemsV2
+	if isV2 && (json.Unmarshal(saved, &current) == nil || bug == "upgrade") {
+		it.reserved = append(it.reserved, current.Reserved...)
+	} else {
+		must(json.Unmarshal(saved, &it.reserved))
+	}
 	return it
+}
+
+// The first version saves a bare list.
+type itemsV2 struct{ Reserved []int64 }
+
+func (it *items) save() {
+	if isV2 {
+		it.disk.save("items", itemsV2{it.reserved})
+	} else {
+		it.disk.save("items", it.reserved)
+	}
 }
 
 func (it *items) reserve(w http.ResponseWriter, r *http.Request) {
@@ -34,7 +55,7 @@ func (it *items) reserve(w http.ResponseWriter, r *http.Request) {
 	}
 	it.ledgers[day]++
 	it.reserved = append(it.reserved, id)
-	it.disk.save("items", it.reserved)
+	it.save()
 }
 
 func (it *items) list(w http.ResponseWriter, _ *http.Request) {

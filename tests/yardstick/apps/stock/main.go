@@ -10,7 +10,10 @@ import (
 	"strconv"
 )
 
-var bug = os.Getenv("BUG")
+var (
+	bug  = os.Getenv("BUG")
+	isV2 = os.Getenv("VERSION") == "2"
+)
 
 func main() {
 	if len(os.Args) > 1 && os.Args[1] == "supplier" {
