@@ -85,6 +85,41 @@ fn a_store_keeps_its_writes_through_faults_of_its_process_and_its_disk() {
 }
 
 #[test]
+fn an_upgrade_and_operations_are_carried_out() {
+    let sandbox = Sandbox::new();
+    let machine = r#"
+[[machine]]
+name = "store"
+command = "echo version $V $(cat /data/note); exec ${seedstorm} example-server --listen ${host}:8080 --data ${data}"
+env.V = 1
+files.note = "old"
+upgrade = { env.V = 2, files.note = "new" }
+
+[[operation]]
+name = "restore"
+machine = "store"
+steps = [
+    { stop = "${name}" },
+    { command = "cp -r /data /tmp/copy && touch /data/stale" },
+    { wipe = "${name}" },
+    { command = "test ! -e /data/stale && cp -r /tmp/copy/. /data" },
+    { start = "${name}", env.V = 3 },
+]
+
+[[operation]]
+name = "fail"
+command = "echo not today; exit 1"
+"#;
+    let file = format!("{machine}{SET}");
+    let report = sandbox.passes(&file, &["at 0s upgrade store for 100ms", "at 1s operation restore store"]);
+    assert_eq!(report.faults.len(), 2, "{:?}", report.faults);
+    let log = sandbox.text("saved/store.log");
+    assert!(log.contains("version 1 old") && log.contains("version 3 new"), "{log}");
+    Outcome::of(&mut sandbox.load(&file, &["at 0s downgrade store"])).assert_error("downgrade = true");
+    Outcome::of(&mut sandbox.load(&file, &["at 0s operation fail"])).assert_error("not today");
+}
+
+#[test]
 fn a_lost_write_fails_the_run_and_a_secret_stays_hidden() {
     let (sandbox, data) = (Sandbox::new(), r#"--data $(mktemp -d)""#);
     let machine = format!(

@@ -6,6 +6,7 @@ mod causes;
 mod checks;
 mod known;
 mod life_cycle;
+mod operations;
 mod own_client;
 mod preemption;
 mod recovery;
