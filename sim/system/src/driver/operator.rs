@@ -62,7 +62,9 @@ impl<H: Host> Driver<'_, H> {
         let LaterKind::Operation { name, .. } = kind else { return Ok(()) };
         let (notes, failure) = (self.notes(), format!("operation {name}"));
         let remark = notes.remarks.iter().find(|remark| remark.starts_with(&failure));
-        remark.filter(|_| !notes.roster.succeeded.contains(name)).cloned().map_or(Ok(()), Err)
+        remark
+            .filter(|_| !notes.roster.succeeded.contains(name))
+            .map_or(Ok(()), |it| Err(it.replace("\n  | ", "; ")))
     }
 
     async fn change_version(&self, machines: &[usize], is_upgrade: bool, pause: Duration) -> bool {

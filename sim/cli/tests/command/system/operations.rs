@@ -1,7 +1,7 @@
 //! Upgrades and operations are drawn unasked, shrunk and replayed, and clients follow the members.
 
 use super::STORE;
-use crate::Sandbox;
+use crate::{Outcome, Sandbox};
 use std::collections::BTreeSet;
 
 const TRUE: &str = "[[invariant]]\nname = 'true'\ncommand = 'true'\n";
@@ -11,7 +11,7 @@ const SET: &str = "[workload]\nkind = 'set'\nprotocol = 'http'\nport = 80\nrate 
 /// Its first version cannot read what the second has written.
 fn versions(more: &str, faults: &str) -> String {
     let script = "if [ $VERSION = 1 -a -e /data/new ]; then echo unknown format; exit 1; fi; \
-        [ $VERSION = 1 ] || touch /data/new; echo is up; exec sleep 999";
+        [ $VERSION = 1 ] || touch /data/new; echo is up; exec sleep infinity";
     format!(
         "faults = {{ duration = '3s', {faults} }}\n[[machine]]\nname = 'box'\ncount = 2\ncommand = '{script}'\n\
          env.VERSION = 1\nready.log = 'is up'\nupgrade = {{ env.VERSION = 2, {more} }}\n{TRUE}"
@@ -81,7 +81,7 @@ fn a_failure_of_any_restart_is_not_laid_on_the_upgrade() {
 fn a_stop_lands_in_the_window_of_an_operation() {
     let sandbox = Sandbox::new();
     let machine = "[[machine]]\nname = 'box'\nready.log = 'is up'\nsetup = 'touch /data/file; sync'\n\
-        command = '[ -e /data/file ] || { echo no file; exit 1; }; echo is up; exec sleep 999'\n";
+        command = '[ -e /data/file ] || { echo no file; exit 1; }; echo is up; exec sleep infinity'\n";
     let compact = "import os; open('/data/new', 'w').close(); os.remove('/data/file'); os.rename('/data/new', '/data/file')";
     let operation = format!(
         "[[operation]]\nname = 'compact'\nmachine = 'box'\ncommand = ['/usr/bin/python3', '-S', '-c', \"{compact}\"]\n"
@@ -166,6 +166,8 @@ fn mistakes_are_told_with_their_lines() {
         (operation("steps = [{ stop = 'store', start = 'store' }]"), "a step has one of"),
         (operation("steps = [{ wipe = 'stroe' }]"), "store"),
     ] {
-        sandbox.assert_says(&format!("{STORE}{more}\n"), 1, 2, &[words, "seedstorm.toml:"]);
+        sandbox.write("seedstorm.toml", format!("{STORE}{more}\n"));
+        let Outcome { code, stderr, .. } = sandbox.run(&["test"]);
+        assert!(code == Some(2) && stderr.contains(words) && stderr.contains("seedstorm.toml:"), "{stderr}");
     }
 }
