@@ -42,6 +42,9 @@ pub trait Journal: Send + Sync {
 
     /// It has its answer, or has given up.
     fn complete(&self, id: u64, outcome: Outcome<Value>);
+
+    /// It was redirected, and has ended on this machine instead of the one that was asked.
+    fn redirect(&self, _id: u64, _machine: &str) {}
 }
 
 /// A history as the checkers take it.

@@ -1,6 +1,6 @@
 //! A request whose templates are parsed, and the messages that it turns into.
 
-use crate::protocol::Message;
+use crate::protocol::{Message, Redirect};
 use crate::spec::{Mistake, Protocol, RequestSpec, StepSpec, Text, unknown};
 use seedstorm_template::lexer::{self, Piece};
 use seedstorm_template::{Context, Place, Template};
@@ -195,6 +195,7 @@ impl Step {
                 .map(|(name, value)| (name.as_str(), fill(value, Place::Header)))
                 .collect(),
             body: self.body.as_ref().map(|(body, place)| fill(body, *place)),
+            redirect: Redirect::default(),
         }
     }
 }

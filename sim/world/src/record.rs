@@ -72,6 +72,13 @@ impl<C: Clone, A: Clone> Recorder<C, A> {
         id
     }
 
+    /// Changes what is on record of a call, such as the machine that has turned out to serve it.
+    pub fn amend(&self, id: u64, change: impl FnOnce(&mut C)) {
+        if let Some(operation) = self.book.lock().get_mut(id as usize) {
+            change(&mut operation.call);
+        }
+    }
+
     /// The answer to a call came, or certainly will not.
     pub fn answer(&self, id: u64, outcome: Outcome<A>) {
         // A killed client learns nothing more, whatever its destructors say: the outcome stays unknown.

@@ -34,7 +34,9 @@ impl crate::System {
         let load = self.load.as_ref().filter(|load| load.client.is_none())?;
         let machines = load.targets.iter().map(|index| &self.machines[*index]);
         let targets = machines.map(|it| Target { name: it.name.clone(), host: it.host }).collect();
-        Some(Run::new(load.workload.clone(), targets, seed, journal))
+        let run = Run::new(load.workload.clone(), targets, seed, journal);
+        run.know(self.machines.iter().map(|it| Target { name: it.name.clone(), host: it.host }).collect());
+        Some(run)
     }
 }
 

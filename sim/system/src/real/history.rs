@@ -110,6 +110,10 @@ impl Journal for History {
         let entry = &mut self.entries()[id as usize];
         (entry.end_ns, entry.outcome) = (end_ns, outcome);
     }
+
+    fn redirect(&self, id: u64, machine: &str) {
+        self.entries()[id as usize].call.node = Some(machine.to_owned());
+    }
 }
 
 /// Of a set: what was acknowledged, against what some final read has. `None` without such a read.

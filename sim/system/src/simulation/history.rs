@@ -18,6 +18,10 @@ impl Journal for Context {
         }
         self.operations.answer(id, outcome);
     }
+
+    fn redirect(&self, id: u64, machine: &str) {
+        self.operations.amend(id, |call| call.node = Some(machine.to_owned()));
+    }
 }
 
 /// A stage takes every success for a write, and no failure. What a fault cost is measured by the true ones.

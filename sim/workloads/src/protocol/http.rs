@@ -1,11 +1,11 @@
-//! HTTP/1.1. A reply is its body; redirects are not followed.
+//! HTTP/1.1. A reply is its body.
 
 use super::wire::LARGEST_REPLY;
-use super::{Failure, Message, Reply, Settings};
+use super::{Failure, Message, Redirect, Reply, Settings};
 use crate::reply::{brief, parse, text};
 use bytes::Bytes;
 use check::reply::Reading;
-use http::{Request, StatusCode};
+use http::{HeaderMap, Request, StatusCode};
 use rt::http::{Client, ClientOptions, RequestError};
 use serde_json::Value;
 use std::net::SocketAddr;
@@ -16,8 +16,9 @@ const PATIENT: Duration = Duration::from_secs(86_400);
 
 pub(crate) struct Http {
     client: Client,
-    address: String,
+    address: SocketAddr,
     authorization: Option<String>,
+    pub(super) redirect: Option<Redirect>,
 }
 
 impl From<RequestError> for Failure {
@@ -31,16 +32,21 @@ impl Http {
         let login = user.as_ref().map(|user| format!("{user}:{}", password.as_deref().unwrap_or_default()));
         let authorization =
             login.map(|login| format!("Basic {}", data_encoding::BASE64.encode(login.as_bytes())));
-        Http { client: Client::new(ClientOptions::default()), address: address.to_string(), authorization }
+        Http { client: Client::new(ClientOptions::default()), address, authorization, redirect: None }
     }
 
     fn request(
         &self,
-        Message { spec, words, headers, body }: &Message<'_>,
+        Message { spec, words, headers, body, redirect }: &Message<'_>,
     ) -> Result<Request<Bytes>, Failure> {
         let method =
             spec.method.as_deref().unwrap_or(if body.is_some() { "POST" } else { "GET" }).to_uppercase();
-        let mut request = Request::builder().method(method.as_str()).uri(words[0].replace(' ', "%20"));
+        let path = redirect.path.as_ref().unwrap_or(&words[0]);
+        let mut request = Request::builder().method(method.as_str()).uri(path.replace(' ', "%20"));
+        let name = redirect.host.as_ref().filter(|host| !host.contains(':'));
+        if let Some(name) = name.filter(|_| headers.iter().all(|(header, _)| *header != "host")) {
+            request = request.header("host", format!("{name}:{}", self.address.port()));
+        }
         // Some servers refuse a write that does not state its length, even if that is 0.
         let length = (body.is_none() && method.starts_with('P')).then_some(("content-length", "0"));
         let own =
@@ -51,8 +57,15 @@ impl Http {
         request.body(body.clone().unwrap_or_default().into()).map_err(Failure::refused)
     }
 
-    pub(super) async fn ask(&self, message: &Message<'_>, limit: Duration) -> Result<Reply, Failure> {
-        let response = self.client.send(&self.address, self.request(message)?, limit).await?;
+    fn note_redirect(&mut self, message: &Message<'_>, status: StatusCode, headers: &HeaderMap) {
+        let is_redirect = matches!(status.as_u16(), 307 | 308) && message.may_follow(status.as_str(), "");
+        let location = headers.get("location").filter(|_| is_redirect).and_then(|it| it.to_str().ok());
+        self.redirect = location.and_then(|location| Redirect::of_location(location, false));
+    }
+
+    pub(super) async fn ask(&mut self, message: &Message<'_>, limit: Duration) -> Result<Reply, Failure> {
+        let response = self.client.send(&self.address.to_string(), self.request(message)?, limit).await?;
+        self.note_redirect(message, response.status(), response.headers());
         check_status(message, response.status(), response.body())?;
         Ok(match response.status() {
             StatusCode::NOT_FOUND => Value::Null.into(),
@@ -62,9 +75,14 @@ impl Http {
     }
 
     /// A message is a line of the body, or the data of a server-sent event.
-    pub(super) async fn listen(&self, message: &Message<'_>, heard: &mut Vec<Value>) -> Result<(), Failure> {
+    pub(super) async fn listen(
+        &mut self,
+        message: &Message<'_>,
+        heard: &mut Vec<Value>,
+    ) -> Result<(), Failure> {
         let (head, mut body) =
-            self.client.open(&self.address, self.request(message)?, PATIENT).await?.into_parts();
+            self.client.open(&self.address.to_string(), self.request(message)?, PATIENT).await?.into_parts();
+        self.note_redirect(message, head.status, &head.headers);
         check_status(message, head.status, b"")?;
         let has_events = head
             .headers

@@ -3,15 +3,17 @@
 mod http;
 mod nats;
 mod postgres;
+mod redirect;
 mod resp;
 mod statements;
 mod wire;
 
 use crate::spec::{Protocol, StepSpec};
 use check::reply::Reading;
+pub(crate) use redirect::Redirect;
 use rt::time::timeout;
 use serde_json::Value;
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::time::Duration;
 use wire::Wire;
 
@@ -32,6 +34,8 @@ pub(crate) struct Message<'a> {
     pub(crate) words: Vec<String>,
     pub(crate) headers: Vec<(&'a str, String)>,
     pub(crate) body: Option<String>,
+    /// The last redirect that it has followed.
+    pub(crate) redirect: Redirect,
 }
 
 #[derive(Default)]
@@ -86,6 +90,16 @@ impl Failure {
 }
 
 impl Message<'_> {
+    pub(crate) fn follow(&mut self, mut redirect: Redirect) {
+        redirect.host = redirect.host.or(self.redirect.host.take());
+        self.redirect = redirect;
+    }
+
+    /// A step that names a redirect among its failures does not want it followed.
+    fn may_follow(&self, code: &str, text: &str) -> bool {
+        self.spec.overrides().apply(Reading::Acknowledged, code, text) == Reading::Acknowledged
+    }
+
     /// An error that the server has sent, as the protocol reads it unless the step says otherwise.
     fn error(&self, usual: Reading, code: &str, text: String) -> Failure {
         Failure::of(self.spec.overrides().apply(usual, code, &text), text)
@@ -101,8 +115,7 @@ pub(crate) enum Connection {
 
 impl Connection {
     /// `name` is different for each connection of a run.
-    pub(crate) async fn open(host: IpAddr, settings: &Settings, name: u64) -> Result<Self, Failure> {
-        let address = SocketAddr::new(host, settings.port);
+    pub(crate) async fn open(address: SocketAddr, settings: &Settings, name: u64) -> Result<Self, Failure> {
         let open = async {
             Ok::<_, Failure>(match settings.protocol {
                 Protocol::Http => Self::Http(http::Http::new(address, settings)),
@@ -149,6 +162,15 @@ impl Connection {
             Self::Resp(resp) => resp.listen(message, heard).await,
             Self::Postgres(postgres) => postgres.listen(message, heard).await,
             Self::Nats(nats) => nats.listen(message, heard).await,
+        }
+    }
+
+    /// Where the last reply has sent its request.
+    pub(crate) fn take_redirect(&mut self) -> Option<Redirect> {
+        match self {
+            Self::Http(http) => http.redirect.take(),
+            Self::Resp(resp) => resp.redirect.take(),
+            Self::Postgres(_) | Self::Nats(_) => None,
         }
     }
 

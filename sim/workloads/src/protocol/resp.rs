@@ -1,6 +1,6 @@
-//! RESP2. Redirections of a cluster are refusals, after which a client tries the next machine.
+//! RESP2.
 
-use super::{Failure, Message, Reply, Settings, Wire};
+use super::{Failure, Message, Redirect, Reply, Settings, Wire};
 use bytes::{Buf, BytesMut};
 use check::reply::Reading;
 use redis_protocol::resp2::types::{OwnedFrame, Resp2Frame};
@@ -10,6 +10,7 @@ use serde_json::Value;
 pub(crate) struct Resp {
     wire: Wire,
     pub(super) is_in_transaction: bool,
+    pub(super) redirect: Option<Redirect>,
 }
 
 impl Resp {
@@ -17,7 +18,7 @@ impl Resp {
         wire: Wire,
         Settings { user, password, .. }: &Settings,
     ) -> Result<Self, Failure> {
-        let mut resp = Resp { wire, is_in_transaction: false };
+        let mut resp = Resp { wire, is_in_transaction: false, redirect: None };
         if password.is_some() {
             resp.send(&Vec::from_iter(
                 ["AUTH".to_owned()].into_iter().chain(user.clone()).chain(password.clone()),
@@ -45,12 +46,21 @@ impl Resp {
     }
 
     pub(super) async fn ask(&mut self, message: &Message<'_>) -> Result<Reply, Failure> {
+        if message.redirect.is_asking {
+            self.send(&["ASKING".to_owned()]).await.map_err(Failure::refused)?;
+            self.receive().await.and_then(json).map_err(Failure::refused)?;
+        }
         let name = message.words[0].to_uppercase();
         self.is_in_transaction =
             name == "MULTI" || self.is_in_transaction && name != "EXEC" && name != "DISCARD";
         self.send(&message.words).await?;
         match self.receive().await? {
-            OwnedFrame::Error(text) => Err(message.error(Reading::of_resp_error(&text), "", text)),
+            OwnedFrame::Error(text) => {
+                // What EXEC would have run stays behind on this connection.
+                let may_follow = name != "EXEC" && message.may_follow("", &text);
+                self.redirect = Redirect::of_resp_error(&text).filter(|_| may_follow);
+                Err(message.error(Reading::of_resp_error(&text), "", text))
+            }
             OwnedFrame::Null if name == "EXEC" => Err(Failure::Declined("a watched key has changed".into())),
             frame => confirmed(message, json(frame)?),
         }

@@ -146,7 +146,8 @@ impl Client {
         pending: Pending,
         result: Result<Value, Failure>,
     ) -> Result<Value, Failure> {
-        let (Pending { id, function, round }, machine) = (pending, self.session.target().name.clone());
+        let Pending { id, function, round } = pending;
+        let machine = self.last_stop(id, &result);
         let result = self.session.finish(result);
         self.ending = match &result {
             Ok(_) | Err(Failure::Declined(_)) => Ending::Served,

@@ -3,6 +3,7 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `session` | a client's connection and values, and what the steps of a request come to |
+//! | `route` | its connections, and the redirects that it follows |
 //! | `client` | recording an operation; the set-up and the final reads |
 //! | `members` | which machines belong to the system now |
 //! | `generators`, `transactions` | what a client of each kind does next |
@@ -10,6 +11,7 @@
 mod client;
 mod generators;
 mod members;
+mod route;
 mod session;
 mod transactions;
 
@@ -17,7 +19,6 @@ use crate::Workload;
 use crate::journal::Journal;
 use crate::spec::Kind;
 pub use client::{Client, Ending};
-use futures::future::join_all;
 pub use members::Members;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
@@ -56,6 +57,10 @@ struct Shared {
     /// What new clients begin with: the set-up may have extracted some.
     values: BTreeMap<String, String>,
     members: Members,
+    /// Those that a redirect may lead to, beside the targets.
+    machines: Vec<Target>,
+    /// Of the operations of the readers that were served: the machine that was asked, and the one that answered.
+    readings: BTreeSet<(String, String)>,
     last_value: i64,
     /// Counts messages and connections.
     counter: u64,
@@ -163,13 +168,13 @@ impl Run {
     /// As [`Run::read_finally`], with the answer of each machine.
     pub async fn read_each_machine(&self) -> Answers {
         let (names, readers) = self.readers();
-        names.into_iter().zip(join_all(readers.into_iter().map(Client::read_finally)).await).collect()
+        self.credit(names, readers.into_iter().map(Client::read_finally).collect()).await
     }
 
     /// One operation on every machine at once, to see which of them serve. It reads, if the workload has a way to.
     pub async fn ask_each_machine(&self) -> Answers {
         let (names, readers) = self.readers();
-        names.into_iter().zip(join_all(readers.into_iter().map(Client::ask_for_service)).await).collect()
+        self.credit(names, readers.into_iter().map(Client::ask_for_service).collect()).await
     }
 
     /// False if every operation on this machine has ended in silence, or in an error that says nothing.

@@ -1,7 +1,8 @@
 //! A client's connection and its values, and what the steps of a request come to.
 
-use super::{Client, Run, Target};
-use crate::protocol::{Connection, Failure, Reply};
+use super::route::Route;
+use super::{Client, FIRST_READER, Run, Target};
+use crate::protocol::{Failure, Reply};
 use crate::reply::{brief, decode_base64, select, text};
 use crate::request::Step;
 use crate::spec::StepSpec;
@@ -18,7 +19,7 @@ pub(super) struct Session {
     target: usize,
     /// How often the members had changed when it chose that.
     changes: u32,
-    connection: Option<Connection>,
+    route: Route,
     pub(super) values: BTreeMap<String, String>,
     /// The beginning of the last reply, for a message.
     pub(super) last_reply: String,
@@ -29,7 +30,21 @@ pub(super) struct Session {
 impl Client {
     /// Closes its connection. Its next operation opens another to the same machine.
     pub fn hang_up(&mut self) {
-        self.session.connection = None;
+        self.session.route = Route::default();
+    }
+
+    /// The machine on which the operation `id` has ended, which the history learns if it is not the one that was asked.
+    pub(super) fn last_stop<T>(&self, id: u64, result: &Result<T, Failure>) -> String {
+        let asked = &self.session.target().name;
+        let machine = self.session.route.detour().and_then(|host| self.run.name_of(host));
+        let machine = machine.unwrap_or_else(|| asked.clone());
+        if machine != *asked {
+            self.run.journal.redirect(id, &machine);
+        }
+        if self.process >= FIRST_READER && matches!(result, Ok(_) | Err(Failure::Declined(_))) {
+            self.run.shared.lock().readings.insert((asked.clone(), machine.clone()));
+        }
+        machine
     }
 }
 
@@ -43,7 +58,7 @@ impl Session {
             run: run.clone(),
             target,
             changes,
-            connection: None,
+            route: Route::default(),
             values,
             last_reply: String::new(),
             setbacks: 0,
@@ -61,7 +76,7 @@ impl Session {
     /// Ends an operation. A machine that has not served it is left for the next one, which is how clients find a
     /// leader.
     pub(super) fn finish<T>(&mut self, mut result: Result<T, Failure>) -> Result<T, Failure> {
-        if self.connection.take_if(|connection| connection.is_in_transaction()).is_some() && result.is_ok() {
+        if !self.route.finish() && result.is_ok() {
             result = Err(Failure::unknown("the request has left a transaction open"));
         }
         if matches!(result, Ok(_) | Err(Failure::Declined(_))) {
@@ -81,8 +96,8 @@ impl Session {
         let (members, targets) = (self.run.members(), &self.run.targets);
         let is_member = |next: &usize| members.has(&targets[next % targets.len()].name);
         let next = (self.target + 1..=self.target + targets.len()).find(is_member);
-        (self.connection, self.target, self.changes) =
-            (None, next.unwrap_or(self.target + 1), members.changes());
+        (self.route, self.target, self.changes) =
+            (Route::default(), next.unwrap_or(self.target + 1), members.changes());
     }
 
     /// The result of a request: what the step with `result` points at, or else the last reply.
@@ -94,7 +109,7 @@ impl Session {
                 Err(failure) if may_have_effect => return Err(Failure::unknown(failure)),
                 reply => reply?,
             };
-            may_have_effect |= !self.connection.as_ref().is_some_and(Connection::awaits_a_commit);
+            may_have_effect |= !self.route.awaits_a_commit();
             let decoded = |value| if step.spec.decode.is_some() { decode_base64(value) } else { value };
             let Some(pointer) = &step.spec.result else {
                 last = reply.map(decoded).or(last);
@@ -125,13 +140,9 @@ impl Session {
             values: self.values.values().cloned().collect(),
             random: Random::new(self.run.seed, !counter),
         });
-        let mut connection = match self.connection.take() {
-            Some(connection) => connection,
-            None => Connection::open(self.target().host, settings, counter).await?,
-        };
-        let answered = connection.exchange(&message, settings.timeout).await;
-        self.connection = step.spec.listen.is_none().then_some(connection);
-        let Reply { value, earlier_rows, reply_to } = answered?;
+        let home = &self.run.targets[self.target % self.run.targets.len()];
+        let Reply { value, earlier_rows, reply_to } =
+            self.route.exchange(&self.run, home, message, counter).await?;
         let value = earlier_rows.filter(|_| wants_rows || step.spec.uses_the_reply()).or(value);
         let reply = value.as_ref().unwrap_or(&Value::Null);
         if !self.run.shared.lock().has_seen_data {

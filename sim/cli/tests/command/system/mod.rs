@@ -10,6 +10,7 @@ mod operations;
 mod own_client;
 mod preemption;
 mod recovery;
+mod redirects;
 mod secrets;
 mod setups;
 mod sites;
