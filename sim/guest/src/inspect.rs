@@ -2,6 +2,7 @@
 //! changes the run.
 
 use kernel::task::release_counter;
+use seedstorm_template::secrets::Secrets;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -23,6 +24,7 @@ thread_local! {
     static OUTPUT: RefCell<Vec<Listener>> = const { RefCell::new(Vec::new()) };
     static CALLS: RefCell<Option<Listener>> = const { RefCell::new(None) };
     static CORES: RefCell<Option<PathBuf>> = const { RefCell::new(None) };
+    static SECRETS: RefCell<Secrets> = RefCell::default();
     static METERS: RefCell<BTreeMap<String, Rc<Meter>>> = const { RefCell::new(BTreeMap::new()) };
 }
 
@@ -100,6 +102,20 @@ pub fn on_record(listen: impl Fn(&[u8]) + 'static) {
 pub(crate) fn record(line: &[u8]) {
     release_counter();
     RECORD.with_borrow(|listener| listener.iter().for_each(|listen| listen(line)));
+}
+
+/// As [`Command::secret`](crate::Command::secret) for all programs of the run, also for those that run already. Call it
+/// at any time, for a secret that is made up during the run.
+pub fn hide(secret: &str) {
+    SECRETS.with_borrow_mut(|secrets| secrets.insert(secret));
+}
+
+pub(crate) fn without_secrets(line: String) -> String {
+    let hide = |secrets: &RefCell<Secrets>| {
+        let secrets = secrets.borrow();
+        secrets.all().next().map(|_| secrets.hide(&line))
+    };
+    SECRETS.try_with(hide).ok().flatten().unwrap_or(line)
 }
 
 /// Has each program that crashes leave a core file in this directory of the host.

@@ -19,6 +19,8 @@ pub use super::termination::{Asked, Ending};
 
 pub(crate) struct Machine {
     pub(crate) name: String,
+    /// Its further names, which other machines may have too.
+    pub(crate) aliases: Vec<String>,
     pub(crate) ip: IpAddr,
     pub(crate) node: madsim::task::NodeId,
     pub(crate) incarnation: u32,
@@ -104,6 +106,7 @@ impl World {
         let disk = state.new_disks.make();
         state.machines.push(Machine {
             name: name.into(),
+            aliases: Vec::new(),
             ip,
             node: node.id(),
             incarnation: 0,

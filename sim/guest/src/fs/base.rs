@@ -38,6 +38,8 @@ pub(crate) struct Base {
     pub(crate) root: Root,
     /// From paths on the machine to canonical ones on the host.
     pub(crate) shares: BTreeMap<PathBuf, PathBuf>,
+    /// Those of their places that hide what an image has there.
+    pub(crate) mounts: BTreeSet<PathBuf>,
     pub(crate) files: BTreeMap<PathBuf, Node>,
     /// Paths on the machine that add no name to the list of any directory.
     pub(crate) unlisted: BTreeSet<PathBuf>,
@@ -58,7 +60,7 @@ impl Base {
     pub(crate) fn new(root: Root) -> Self {
         let zone = [("/etc/localtime".into(), Node::Link(UTC.into())), (UTC.into(), Node::text(utc()))];
         let files = if matches!(root, Root::Host) { zone.into() } else { BTreeMap::new() };
-        Base { root, shares: BTreeMap::new(), files, unlisted: BTreeSet::new() }
+        Base { root, shares: BTreeMap::new(), mounts: BTreeSet::new(), files, unlisted: BTreeSet::new() }
     }
 
     /// Shares a program or a directory of programs if the host has it where guests do not look, such as in `/tmp`. One
@@ -87,7 +89,9 @@ impl Base {
     }
 
     fn image(&self, path: &Path) -> Option<&Image> {
-        if let Root::Image(image) = &self.root { Some(&**image).filter(|_| !is_kernels(path)) } else { None }
+        let Root::Image(image) = &self.root else { return None };
+        let is_hidden = is_kernels(path) || self.mounts.iter().any(|place| path.starts_with(place));
+        (!is_hidden).then_some(&**image)
     }
 
     /// Paths that exist whatever the root holds, and so have parents.

@@ -121,6 +121,8 @@ fn hosts(system: &System, can_look_up: bool) -> String {
         .world
         .hosts()
         .into_iter()
+        // Behind the names, so that a reverse lookup finds those.
+        .chain(system.world.aliases())
         .filter(|(name, _)| can_look_up || *name == system.name)
         .map(|(name, address)| format!("\n{address} {}", name.escape_debug()));
     format!("127.0.0.1 localhost\n::1 ip6-localhost{}", machines.collect::<String>())

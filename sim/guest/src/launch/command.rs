@@ -28,6 +28,8 @@ pub struct Command {
     pub(super) files: BTreeMap<PathBuf, Arc<[u8]>>,
     /// A path of the host, and where it appears if not at the same place.
     pub(super) shares: Vec<(PathBuf, Option<PathBuf>)>,
+    /// The places of those shares that hide what an image has there.
+    pub(super) mounts: Vec<PathBuf>,
     pub(super) unlisted: Vec<PathBuf>,
     pub(super) root: Option<PathBuf>,
     pub(super) setup: Vec<Command>,
@@ -60,6 +62,7 @@ impl Command {
             secrets: Vec::new(),
             files: BTreeMap::new(),
             shares: Vec::new(),
+            mounts: Vec::new(),
             unlisted: Vec::new(),
             root: None,
             setup: Vec::new(),
@@ -147,6 +150,12 @@ impl Command {
     pub fn share_as(mut self, path: impl AsRef<Path>, on_machine: impl AsRef<Path>) -> Self {
         self.shares.push((path.as_ref().into(), Some(Path::new("/data").join(on_machine))));
         self
+    }
+
+    /// As [`Command::share_as`], and hides what an image has at that path, as a bind mount does.
+    pub fn mount(mut self, path: impl AsRef<Path>, on_machine: impl AsRef<Path>) -> Self {
+        self.mounts.push(Path::new("/data").join(&on_machine));
+        self.share_as(path, on_machine)
     }
 
     /// Leaves what the host has at this canonical path of the machine out of the lists of directories, so that it

@@ -174,6 +174,8 @@ impl Command {
             let place = on_machine.as_deref().map_or_else(|| real.clone(), canonical);
             base.borrow_mut().shares.insert(place, real);
         }
+        let mounts = Vec::from_iter(self.mounts.iter().map(|place| canonical(place)));
+        base.borrow_mut().mounts.extend(mounts);
         base.borrow_mut().unlisted.extend(self.unlisted.iter().cloned());
         for (path, bytes) in &self.files {
             let (place, mode) = (canonical(path), if bytes.starts_with(b"#!") { 0o700 } else { 0o600 });

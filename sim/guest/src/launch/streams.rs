@@ -134,7 +134,7 @@ impl Streams {
     /// Logs what is unfinished, and gives it.
     pub(super) fn finish_line(&self, system: &System, stream: usize) -> String {
         let line = plain(&std::mem::take(&mut self.printed().unfinished[stream]));
-        let line = self.printed().secrets.hide(&line);
+        let line = crate::inspect::without_secrets(self.printed().secrets.hide(&line));
         if !self.printed().is_quiet {
             system.log(&line);
         }

@@ -45,6 +45,19 @@ impl World {
     pub fn hosts(&self) -> Vec<(String, IpAddr)> {
         self.state().machines.iter().map(|known| (known.name.clone(), known.ip)).collect()
     }
+
+    /// Lets lookups find a machine by a further name. If several machines have it, it stands for all of them.
+    pub fn add_alias(&self, machine: MachineId, alias: &str) {
+        self.state().machines[machine.index()].aliases.push(alias.to_owned());
+    }
+
+    /// Those names, each with the address of its machine.
+    pub fn aliases(&self) -> Vec<(String, IpAddr)> {
+        let state = self.state();
+        let all = state.machines.iter();
+        all.flat_map(|known| known.aliases.iter().map(|alias| (alias.clone(), known.ip))).collect()
+    }
+
     /// The first address of `host:port`, where a host is an IP or the name of a machine.
     ///
     /// # Errors
@@ -53,7 +66,7 @@ impl World {
         Ok(self.look_up_all(address)?[0])
     }
 
-    /// All addresses of `host:port`, at least one. Only `localhost` has two.
+    /// All addresses of `host:port`, at least one. Only `localhost` and an alias may have more.
     ///
     /// # Errors
     /// `NotFound`, or that it is not `host:port`.
@@ -73,8 +86,12 @@ impl World {
             return Err(io::Error::other("temporary failure in name resolution"));
         }
         let named = || self.state().machines.iter().find(|known| known.name == host).map(|known| known.ip);
-        let ip = host.parse().ok().or_else(named).ok_or_else(|| no_host(host))?;
-        Ok(vec![SocketAddr::new(ip, port)])
+        if let Some(ip) = host.parse().ok().or_else(named) {
+            return Ok(vec![SocketAddr::new(ip, port)]);
+        }
+        let aliased = self.aliases().into_iter().filter(|(alias, _)| alias == host);
+        let all = Vec::from_iter(aliased.map(|(_, ip)| SocketAddr::new(ip, port)));
+        if all.is_empty() { Err(no_host(host)) } else { Ok(all) }
     }
 
     /// The address by which other machines reach `machine` in a family.

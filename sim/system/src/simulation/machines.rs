@@ -44,6 +44,7 @@ impl Context {
         let (starter, context) = (self.clone(), self.clone());
         self.stage.supervised_in_turn(
             &machine.name,
+            machine.host,
             move || starter.next_start(index),
             move |child, exit| {
                 let end = ProgramEnd {

@@ -121,12 +121,14 @@ impl Stage {
         Fut: Future<Output = Result<(), E>> + 'static,
         E: Display + 'static,
     {
-        let number = {
-            let state = self.state();
-            assert!(state.machines.len() < 250, "250 machines are the limit");
-            state.machines.len() as u8 + 1
-        };
-        self.machine_at(name, ip(0, number), start)
+        self.machine_at(name, self.next_address(), start)
+    }
+
+    #[track_caller]
+    fn next_address(&self) -> IpAddr {
+        let placed = self.state().machines.len();
+        assert!(placed < 250, "250 machines are the limit");
+        ip(0, placed as u8 + 1)
     }
 
     /// The same as [`Stage::machine`] at an address of the scenario's choice, which no other machine may

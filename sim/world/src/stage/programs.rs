@@ -7,6 +7,7 @@ use rt::net::TcpStream;
 use rt::sim::machine::MachineId;
 use rt::time::{Instant, sleep, timeout};
 use std::io;
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -76,21 +77,22 @@ impl Stage {
         decide: impl Fn(&Child, &Exit) -> AfterExit + Clone + Send + Sync + 'static,
     ) -> MachineId {
         let command = command.into();
-        self.supervised_in_turn(name, move || Some(command.clone()), decide)
+        self.supervised_in_turn(name, self.next_address(), move || Some(command.clone()), decide)
     }
 
-    /// As [`Stage::supervised`], where `next` gives the command of each start, such as that of another version. With
-    /// `None` the machine is up without a program, until it is restarted.
+    /// As [`Stage::supervised`] at an address of the scenario's choice, where `next` gives the command of each start,
+    /// such as that of another version. With `None` the machine is up without a program, until it is restarted.
     #[track_caller]
     pub fn supervised_in_turn(
         &self,
         name: &str,
+        address: IpAddr,
         next: impl Fn() -> Option<Command> + Clone + Send + Sync + 'static,
         decide: impl Fn(&Child, &Exit) -> AfterExit + Clone + Send + Sync + 'static,
     ) -> MachineId {
         let (stage, is_finished) = (self.clone(), Arc::<AtomicBool>::default());
         let life = move || stage.clone().keep_running(next.clone(), decide.clone(), is_finished.clone());
-        self.machine(name, life)
+        self.machine_at(name, address, life)
     }
 
     /// Runs a program to its end on a client's machine, the same for all calls, and gives what it has printed. If it

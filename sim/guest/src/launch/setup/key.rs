@@ -55,6 +55,7 @@ fn add_step(step: &Command, unlisted_by_all: &BTreeSet<PathBuf>, hash: &mut Xxh3
         secrets,
         files,
         shares,
+        mounts,
         unlisted,
         root,
         setup: _,
@@ -66,6 +67,7 @@ fn add_step(step: &Command, unlisted_by_all: &BTreeSet<PathBuf>, hash: &mut Xxh3
     Vec::from_iter(files.iter().map(|(path, bytes)| (path.as_os_str(), bytes))).hash(hash);
     let shares = shares.iter().map(|(path, place)| (path.as_os_str(), place.as_deref().map(Path::as_os_str)));
     Vec::from_iter(shares).hash(hash);
+    Vec::from_iter(mounts.iter().map(|place| place.as_os_str())).hash(hash);
     // The others count only where the set-up has listed their directory.
     let own = unlisted.iter().filter(|path| !unlisted_by_all.contains(*path));
     Vec::from_iter(own.map(|path| path.as_os_str())).hash(hash);

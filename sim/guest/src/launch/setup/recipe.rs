@@ -37,6 +37,7 @@ impl Recipe {
             owner: program.owner,
             secrets: [&program.secrets[..], &step.secrets].concat(),
             shares: [&program.shares[..], &step.shares].concat(),
+            mounts: [&program.mounts[..], &step.mounts].concat(),
             files: program.files.clone().into_iter().chain(step.files.clone()).collect(),
             environment: program.environment.clone().into_iter().chain(step.environment.clone()).collect(),
             setup: Vec::new(),
