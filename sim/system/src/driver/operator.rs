@@ -60,11 +60,8 @@ impl<H: Host> Driver<'_, H> {
             return Err("the machine is not in the state that it needs".into());
         }
         let LaterKind::Operation { name, .. } = kind else { return Ok(()) };
-        let (notes, failure) = (self.notes(), format!("operation {name}"));
-        let remark = notes.remarks.iter().find(|remark| remark.starts_with(&failure));
-        remark
-            .filter(|_| !notes.roster.succeeded.contains(name))
-            .map_or(Ok(()), |it| Err(it.replace("\n  | ", "; ")))
+        let roster = &self.notes().roster;
+        roster.failures.last().filter(|_| !roster.succeeded.contains(name)).cloned().map_or(Ok(()), Err)
     }
 
     async fn change_version(&self, machines: &[usize], is_upgrade: bool, pause: Duration) -> bool {
@@ -126,6 +123,7 @@ impl<H: Host> Driver<'_, H> {
             let remark = system.secrets.hide(&format!("operation {name}{place} failed{step}: it {ending}"));
             self.host.note(remark.lines().next().unwrap_or_default().to_owned());
             let notes = &mut *self.notes();
+            notes.roster.failures.push(remark.replace("\n  | ", "; "));
             notes.remarks.insert(remark);
             notes.roster.unfinished = operation.has_steps.then_some(touched);
             return;

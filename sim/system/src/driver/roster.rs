@@ -27,6 +27,8 @@ pub(crate) struct Roster {
     pub(super) unfinished: Option<BTreeSet<usize>>,
     /// The names of those that have come to their end.
     pub(crate) succeeded: BTreeSet<String>,
+    /// How others have ended, each in one line.
+    pub(crate) failures: Vec<String>,
     /// When each restore began and ended.
     pub(super) rewinds_ns: Vec<(u64, u64)>,
 }

@@ -13,6 +13,8 @@ use seedstorm::{Fault, FaultKind, Plan, Strategy};
 const DOWN_MS: (u64, u64) = (50, 700);
 /// Other faults begin within this time of what they are to disturb.
 const INSIDE_MS: u64 = 3000;
+/// By then a fault that waits for a busy site has struck, and nobody has given up on its machine yet.
+const SOON_MS: (u64, u64) = (300, 700);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Upgrade {
@@ -110,6 +112,17 @@ impl SystemScenario {
         }
         faults.extend(self.inside(&faults[..1], plan, rng));
         faults
+    }
+
+    /// Adds an operation soon after each fault of the seed is due, or only after the first if it has steps.
+    pub(super) fn operate_during_pauses(&self, turn: u64, plan: &mut Plan, rng: &mut Rng) {
+        let operation = &self.system.operations[(turn % self.system.operations.len() as u64) as usize];
+        let moments = Vec::from_iter(plan.faults.iter().map(|fault| fault.at_ms));
+        for due_ms in moments.into_iter().take(if operation.has_steps { 1 } else { usize::MAX }) {
+            let at_ms = (due_ms + rng.between(SOON_MS.0, SOON_MS.1)).min(plan.duration_ms);
+            plan.faults.extend(self.operation(operation, at_ms, rng));
+        }
+        plan.faults.sort_by_key(|fault| fault.at_ms);
     }
 
     /// On a machine for which it can begin.

@@ -142,9 +142,7 @@ impl SystemScenario {
             }
         }
         if let Some(Turn::Of(share, turn)) = turn
-            && self.aims_into(share.technique, turn, calm.seed)
-            && let Some(plan) =
-                self.aimed_at_sites(calm.clone(), (Aim::Recovery(Harm::Stop), turn), survey, choice)
+            && let Some(plan) = self.maintenance_at_sites(&calm, (share.technique, turn), survey, choice)
         {
             return plan;
         }
@@ -168,16 +166,33 @@ impl SystemScenario {
         self.with_past(plan, choice)
     }
 
-    /// Whether a seed of an upgrade or an operation aims at the sites that its family's survey has met inside one.
-    fn aims_into(&self, technique: Technique, turn: u64, seed: u64) -> bool {
-        let surveyed = self.surveyed_maintenance(seed, 0, &mut Rng::named(seed, Purpose::Plan, "survey"));
-        let is_its_turn = match technique {
-            Technique::Operations => turn / self.system.operations.len() as u64 % 2 == 1,
-            _ => turn % 3 == 2 && turn > 2,
+    /// Some seeds of an upgrade or an operation aim: at the sites that their family's survey has met inside one, or they
+    /// operate while a thread stands still.
+    fn maintenance_at_sites(
+        &self,
+        calm: &Plan,
+        (technique, turn): (Technique, u64),
+        survey: &Survey,
+        choice: Choice,
+    ) -> Option<Plan> {
+        let mut rng = Rng::named(calm.seed, Purpose::Plan, technique.name());
+        let round = match technique {
+            Technique::Operations => turn / self.system.operations.len() as u64,
+            Technique::Upgrades if turn > 2 => turn,
+            _ => return None,
         };
-        self.system.faults.has_surveys()
-            && is_its_turn
-            && surveyed.is_some_and(|fault| Technique::of(fault.kind.kind()) == technique)
+        let surveyed =
+            self.surveyed_maintenance(calm.seed, 0, &mut rng).map(|it| Technique::of(it.kind.kind()));
+        let into_it =
+            || self.aimed_at_sites(calm.clone(), (Aim::Recovery(Harm::Stop), round / 3), survey, choice);
+        let aimed = (round % 3 == 1 && surveyed == Some(technique)).then(into_it).flatten();
+        if aimed.is_some() || round % 3 == 0 || technique == Technique::Upgrades {
+            return aimed;
+        }
+        let mut plan =
+            self.aimed_at_sites(calm.clone(), (Aim::Serving(Harm::Pause), round), survey, choice)?;
+        self.operate_during_pauses(turn, &mut plan, &mut rng);
+        Some(plan)
     }
 
     fn faults_of(

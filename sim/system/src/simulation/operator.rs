@@ -54,8 +54,7 @@ impl Context {
             self.stage.plan().faults.iter().filter_map(|it| name(it.unaimed().kind.later())),
         ) {
             let has_succeeded = self.notes().roster.succeeded.contains(&name);
-            let gap =
-                format!("the operation `{name}` succeeded in no seed; a replay of one that has it says why");
+            let gap = format!("the operation `{name}` succeeded in no seed");
             self.require(gap, has_succeeded);
         }
     }

@@ -6,7 +6,7 @@ use super::{CLIENT_COUNT, SystemScenario, history};
 use parking_lot::Mutex;
 use reports::model::SeedResult;
 use seedstorm::Plan;
-use seedstorm::plan::Past;
+use seedstorm::plan::{Kind, Past};
 use seedstorm::scenario::results::age_of;
 use seedstorm::scenario::{Coverage, Keep, Outcome, Trial};
 
@@ -65,6 +65,14 @@ impl SystemScenario {
         tally.add_to(&mut outcome.result, &coverage);
         age_of(&outcome.plan).into_iter().for_each(|age| outcome.result.set_age(age));
         super::known::report(&self.system, &notes, &mut outcome, &coverage);
+        // With nothing else going wrong, the mistake is probably the file's.
+        if outcome.plan.faults.iter().all(|fault| fault.kind.kind() == Kind::Operation) {
+            notes
+                .roster
+                .failures
+                .iter()
+                .for_each(|failure| coverage.note(&format!("Without any fault, {failure}")));
+        }
         outcome.remarks.extend(notes.remarks);
         (outcome, notes.needs_control)
     }

@@ -100,7 +100,7 @@ fn an_operation_that_never_succeeds_is_no_violation_and_no_pass() {
         )
     };
     let gap = "the operation `tidy` succeeded in no seed";
-    sandbox.assert_says(&file("command = 'echo not today; exit 1'"), 2, 2, &[gap]);
+    sandbox.assert_says(&file("command = 'echo not today; exit 1'"), 2, 2, &[gap, "not today"]);
     assert!(sandbox.operate("tidy", "@nobody", 0).contains("not today"));
     assert!(sandbox.operate("tidi", "@nobody", 2).contains("tidy"));
     sandbox.write(
