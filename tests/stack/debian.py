@@ -8,6 +8,7 @@ from pathlib import Path
 
 CHECKOUT = Path(__file__).resolve().parents[2]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "seedstorm" / "stack"
+LIBRARIES = ("lib", "zlib")
 # What only scripts and plug-ins of the servers need. PostgreSQL's compiler alone would double its image.
 NEEDLESS = ("libllvm", "libperl", "libdbi", "libconfig-", "libjson-perl", "libpam-modules", "libpam-runtime")
 
@@ -32,7 +33,7 @@ def with_libraries(packages: Iterable[str]) -> set[str]:
         found |= new
         lines = apt("apt-cache", ["depends", "--important", *sorted(new)]).splitlines()
         needed = {line.split()[-1] for line in lines if "Depends:" in line}
-        new = {name for name in needed if name.startswith("lib") and not name.startswith(NEEDLESS)} - found
+        new = {name for name in needed if name.startswith(LIBRARIES) and not name.startswith(NEEDLESS)} - found
     return found
 
 

@@ -79,7 +79,7 @@ def of_packages(packages: Sequence[str], compression: Compression, above: Sequen
                         seen.add(member.name)
                         layer.addfile(member, content)
 
-    return cached(repr((packages, above, LEFT_OUT, debian.NEEDLESS)), compression, fill)
+    return cached(repr((packages, above, LEFT_OUT, debian.LIBRARIES, debian.NEEDLESS)), compression, fill)
 
 
 def merged(name: str) -> str:
