@@ -3,8 +3,9 @@
 use super::{Jar, Message, Reader, Router};
 use crate::connection::{Answer, Connections, Failure};
 use crate::measurement::{Arrival, Outcome};
+use futures::future::BoxFuture;
 use std::fmt;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 /// As many as browsers follow.
 const REDIRECTS_MAX: usize = 20;
@@ -53,6 +54,38 @@ impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.failure)?;
         self.reason.iter().try_for_each(|reason| write!(f, " ({reason})"))
+    }
+}
+
+/// Who learns of the requests of one arrival, each by its kind.
+pub(crate) trait Witness: Send {
+    /// A request is sent now. Returns the time.
+    fn send(&mut self, kind: usize) -> Instant;
+
+    fn answered(&mut self, kind: usize, outcome: &Outcome<'_>);
+
+    /// Pauses. False if nothing more is to be sent.
+    fn think(&self, time: Duration) -> BoxFuture<'_, bool>;
+
+    /// Some of its requests were not sent for that reason.
+    fn cut_short(&mut self);
+}
+
+impl Witness for Arrival<'_> {
+    fn send(&mut self, kind: usize) -> Instant {
+        Arrival::send(self, kind)
+    }
+
+    fn answered(&mut self, kind: usize, outcome: &Outcome<'_>) {
+        Arrival::answered(self, kind, outcome);
+    }
+
+    fn think(&self, time: Duration) -> BoxFuture<'_, bool> {
+        Box::pin(Arrival::think(self, time))
+    }
+
+    fn cut_short(&mut self) {
+        Arrival::cut_short(self);
     }
 }
 
@@ -110,7 +143,7 @@ impl<'a> Exchange<'a, '_> {
     /// not be made. Without a `reader`, nobody asks whether it took effect.
     pub(crate) async fn serve(
         &mut self,
-        (arrival, kind): (&mut Arrival<'_>, usize),
+        (arrival, kind): (&mut impl Witness, usize),
         message: Result<Message<'a>, Refusal>,
         (redirects, reader): (Redirects, Option<&Reader>),
         check: impl FnOnce(&Message<'a>, &Answer, &mut Jar) -> Result<(), Refusal>,

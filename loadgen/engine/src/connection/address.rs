@@ -1,6 +1,7 @@
 //! An address that requests go to, in the parts that a request needs.
 
 use super::dial::Resolver;
+use super::network::Network;
 use super::pool::Pool;
 use super::tls::Tls;
 use crate::LoadError;
@@ -54,6 +55,12 @@ pub struct Target {
     pub origin: Origin,
 }
 
+impl Target {
+    pub(super) fn network(&self) -> Option<&dyn Network> {
+        self.origin.0.network.as_deref()
+    }
+}
+
 /// What all users share of one target: its IP addresses, HTTP/2 connections and gRPC descriptors.
 ///
 /// It does not tell targets apart, so all are equal.
@@ -64,6 +71,8 @@ pub struct Origin(pub(super) Arc<Shared>);
 pub(super) struct Shared {
     /// `None`: the system's authorities, and no client certificate.
     pub(super) tls: Option<Arc<Tls>>,
+    /// `None`: this host's, through tokio.
+    pub(super) network: Option<Arc<dyn Network>>,
     pub(super) resolver: Resolver,
     pub(super) pool: Pool,
     pub(super) descriptors: OnceCell<DescriptorPool>,

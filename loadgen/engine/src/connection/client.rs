@@ -2,8 +2,11 @@
 
 use super::address::{Address, Origin, Shared, Target, Wire};
 use super::grpc;
+use super::network::{Network, Socket};
 use super::pool::Pool;
-use super::tls::Tls;
+use super::problem::Problem;
+use super::stream::encrypt;
+use super::tls::{Alpn, Tls};
 use crate::LoadError;
 use parking_lot::RwLock;
 use prost_reflect::DescriptorPool;
@@ -50,6 +53,7 @@ pub struct Client {
     tls: Arc<Tls>,
     streams: Option<usize>,
     descriptors: Option<DescriptorPool>,
+    network: Option<Arc<dyn Network>>,
     /// By their numbers.
     targets: RwLock<Vec<Target>>,
 }
@@ -60,6 +64,23 @@ impl Client {
     /// # Errors
     /// If a file cannot be read, or does not hold what its option needs.
     pub fn new(wire: Wire, options: &ClientOptions) -> Result<Self, LoadError> {
+        Self::with_tls(wire, options, |_| {})
+    }
+
+    /// The same for runs that are to be repeated: no session of TLS is resumed, and a server's certificate is
+    /// accepted whatever the date is.
+    ///
+    /// # Errors
+    /// As [`Client::new`].
+    pub fn reproducible(wire: Wire, options: &ClientOptions) -> Result<Self, LoadError> {
+        Self::with_tls(wire, options, |tls| tls.make_reproducible(wire.insecure))
+    }
+
+    fn with_tls(
+        wire: Wire,
+        options: &ClientOptions,
+        finish: impl FnOnce(&mut Tls),
+    ) -> Result<Self, LoadError> {
         let refuse = |option, reason: &str| Err(LoadError::Option { option, reason: reason.to_owned() });
         if options.streams == Some(0) {
             return refuse("--streams", "must be at least 1");
@@ -77,6 +98,7 @@ impl Client {
             (None, Some(_)) => return refuse("--key", "needs its certificate; add --cert FILE"),
             (None, None) => {}
         }
+        finish(&mut tls);
         let protoset = options.protoset.as_ref();
         let descriptors = protoset.map(|path| with_file("--protoset", path, grpc::protoset)).transpose()?;
         Ok(Self {
@@ -84,8 +106,31 @@ impl Client {
             tls: Arc::new(tls),
             streams: options.streams,
             descriptors,
+            network: None,
             targets: RwLock::default(),
         })
+    }
+
+    /// One with the same certificates and descriptors, whose connections are its own and go over `network`.
+    #[must_use]
+    pub fn on(&self, network: Arc<dyn Network>) -> Self {
+        Self {
+            wire: self.wire,
+            tls: self.tls.clone(),
+            streams: self.streams,
+            descriptors: self.descriptors.clone(),
+            network: Some(network),
+            targets: RwLock::default(),
+        }
+    }
+
+    /// Puts TLS on a connection to `host`, for a protocol of the caller's.
+    ///
+    /// # Errors
+    /// Why the handshake has failed, in words.
+    pub async fn encrypt(&self, socket: Box<dyn Socket>, host: &str) -> Result<Box<dyn Socket>, String> {
+        let stream = encrypt(socket, self.tls.connector(self.wire.insecure, Alpn::None), host).await;
+        Ok(Box::new(stream.map_err(Problem::into_sentence)?))
     }
 
     /// The parts of a URL. URLs with the same scheme, host and port get the same target, and so share connections.
@@ -115,6 +160,7 @@ impl Client {
         }
         let origin = Origin(Arc::new(Shared {
             tls: Some(self.tls.clone()),
+            network: self.network.clone(),
             pool: self.streams.map(Pool::new).unwrap_or_default(),
             descriptors: OnceCell::new_with(self.descriptors.clone()),
             ..Shared::default()

@@ -123,7 +123,7 @@ impl Failure {
     }
 
     /// What it says about the effect of the request. A success that was not expected acknowledges nothing.
-    pub(crate) fn reading(self) -> Reading {
+    pub fn reading(self) -> Reading {
         let reading = match self {
             Self::Connect | Self::Handshake | Self::Shed | Self::NeverSent => Reading::Refused,
             Self::OutOfSockets | Self::Declined | Self::Invalid => Reading::Refused,

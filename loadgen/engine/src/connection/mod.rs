@@ -14,10 +14,12 @@
 //! |---|---|
 //! | `client`, `address` | the options of a run, where requests go, and what all users share of an origin |
 //! | `dial`, `stream`, `tls`, `pool` | names, sockets, the bytes beneath a connection, and shared HTTP/2 connections |
+//! | `network` | sockets, tasks and timers that a caller lends |
 //! | `fields`, `request`, `answer`, `coding` | the parts of messages: pure |
 //! | `failure`, `problem` | why a request counts as failed: its class, and the words |
 //! | `http1`, `http2`, `grpc`, `websocket` | one attempt at a request, in each protocol |
 
+use futures::future::{Either, select};
 use std::future::poll_fn;
 use std::pin::{Pin, pin};
 use std::task::Poll;
@@ -35,6 +37,7 @@ mod fields;
 mod grpc;
 mod http1;
 mod http2;
+mod network;
 mod pool;
 mod problem;
 mod request;
@@ -47,6 +50,7 @@ pub use answer::Answer;
 pub use client::{Client, ClientOptions};
 pub use failure::Failure;
 pub use http1::read_answer;
+pub use network::{Network, Socket};
 
 use problem::{Problem, Retry};
 use stream::Stream;
@@ -103,17 +107,16 @@ pub struct Connections {
     /// The oldest first.
     kept: Vec<Kept>,
     request_timeout: Duration,
-    /// One for all requests.
-    timer: Pin<Box<Sleep>>,
+    /// One for all requests, but for those on a [`Network`].
+    timer: Option<Pin<Box<Sleep>>>,
     progress: Progress,
     reason: Option<String>,
 }
 
 impl Connections {
-    /// None yet. Needs a runtime around it.
+    /// None yet.
     pub fn new(request_timeout: Duration) -> Self {
-        let timer = Box::pin(tokio::time::sleep(request_timeout));
-        Self { kept: Vec::new(), request_timeout, timer, progress: Progress::default(), reason: None }
+        Self { kept: Vec::new(), request_timeout, timer: None, progress: Progress::default(), reason: None }
     }
 
     /// When the latest response began to arrive. `None` if it came in one piece, which saves a clock read.
@@ -137,7 +140,16 @@ impl Connections {
         let timeout = self.request_timeout;
         let result = {
             let work = pin!(self.kept[place].ask(request, &mut self.progress));
-            until(&mut self.timer, now + timeout, work).await
+            match target.network() {
+                Some(network) => match select(work, network.sleep(timeout)).await {
+                    Either::Left((result, _)) => Some(result),
+                    Either::Right(_) => None,
+                },
+                None => {
+                    let timer = self.timer.get_or_insert_with(|| Box::pin(tokio::time::sleep(timeout)));
+                    until(timer, now + timeout, work).await
+                }
+            }
         };
         let problem = match result {
             Some(Ok(answer)) => return Ok(answer),
@@ -189,11 +201,18 @@ impl Kept {
                 (Protocol::Http, false) => http1::ask(http1, target, request, progress).await,
                 (Protocol::Http, true) => Box::pin(http2::ask(seat, target, request, progress)).await,
                 (Protocol::Grpc, _) => Box::pin(grpc::ask(seat, target, request, progress)).await,
+                (Protocol::WebSocket, _) if target.network().is_some() => {
+                    Err(Problem::new(Failure::Invalid, "only a load test speaks WebSocket"))
+                }
                 (Protocol::WebSocket, _) => Box::pin(websocket::ask(socket, target, request, progress)).await,
             };
             let Err(problem) = result else { return result };
             progress.attempts += 1;
-            let is_repeatable = || target.protocol == Protocol::Http && request::is_repeatable(request);
+            let is_repeatable = || {
+                target.protocol == Protocol::Http
+                    && target.network().is_none()
+                    && request::is_repeatable(request)
+            };
             match problem.retry {
                 Retry::Unprocessed if progress.attempts < ATTEMPTS_MAX => progress.sent = lost.is_some(),
                 Retry::Stale if lost.is_none() && is_repeatable() => lost = Some(problem),

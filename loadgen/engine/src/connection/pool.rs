@@ -176,6 +176,9 @@ async fn connect(target: &Target) -> Result<SendRequest<Bytes>, Problem> {
         Poll::Pending => Poll::Pending,
     })
     .await?;
-    tokio::spawn(connection);
+    match target.network() {
+        Some(network) => network.spawn(Box::pin(async { drop(connection.await) })),
+        None => drop(tokio::spawn(connection)),
+    }
     Ok(sender)
 }

@@ -5,7 +5,7 @@ use super::failure::Failure;
 use super::problem::Problem;
 use memchr::memmem;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::client::{WebPkiServerVerifier, verify_server_name};
+use rustls::client::{Resumption, WebPkiServerVerifier, verify_server_name};
 use rustls::crypto::{self, CryptoProvider, ring};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
@@ -15,6 +15,7 @@ use rustls::{AlertDescription, CertificateError, ClientConfig, DigitallySignedSt
 use rustls::{RootCertStore, SignatureScheme};
 use std::io;
 use std::sync::{Arc, LazyLock, OnceLock};
+use std::time::Duration;
 use tokio_rustls::TlsConnector;
 
 /// The name of HTTP/2 in ALPN.
@@ -27,14 +28,33 @@ const NO_AUTHORITIES: &str = "this host has no CA certificates; install the pack
 static SYSTEM: LazyLock<Option<Arc<Trusted>>> =
     LazyLock::new(|| Trusted::new(rustls_native_certs::load_native_certs().certs));
 
+/// Longest chain whose dates are disregarded.
+const CHAIN_MAX: usize = 8;
+
+/// The protocol that a handshake asks for.
+#[derive(Clone, Copy)]
+pub(super) enum Alpn {
+    Http1,
+    Http2,
+    None,
+}
+
+impl Alpn {
+    pub(super) fn of(wire: Wire) -> Self {
+        if wire.http2 { Self::Http2 } else { Self::Http1 }
+    }
+}
+
 /// The certificates of a run.
 #[derive(Default)]
 pub(super) struct Tls {
     /// In place of the system's.
     trusted: Option<Arc<Trusted>>,
     identity: Option<Arc<SingleCertAndKey>>,
+    /// No handshake depends on the date, or on an earlier one.
+    is_reproducible: bool,
     /// One for each way. `None` if nobody can be trusted.
-    connectors: [OnceLock<Option<TlsConnector>>; 4],
+    connectors: [OnceLock<Option<TlsConnector>>; 6],
 }
 
 impl Tls {
@@ -71,26 +91,44 @@ impl Tls {
         Ok(())
     }
 
-    pub(super) fn connector(&self, wire: Wire) -> Result<&TlsConnector, &'static str> {
-        let place = usize::from(wire.http2) + 2 * usize::from(wire.insecure);
-        let make = || self.config(wire).map(|config| Arc::new(config).into());
+    /// Everything is prepared here, so that the first handshake of a process does what all others do.
+    pub(super) fn make_reproducible(&mut self, insecure: bool) {
+        self.is_reproducible = true;
+        for alpn in [Alpn::Http1, Alpn::Http2, Alpn::None] {
+            let _kept = self.connector(insecure, alpn);
+        }
+    }
+
+    pub(super) fn connector(&self, insecure: bool, alpn: Alpn) -> Result<&TlsConnector, &'static str> {
+        let place = 2 * alpn as usize + usize::from(insecure);
+        let make = || self.config(insecure, alpn).map(|config| Arc::new(config).into());
         self.connectors[place].get_or_init(make).as_ref().ok_or(NO_AUTHORITIES)
     }
 
-    fn config(&self, wire: Wire) -> Option<ClientConfig> {
+    fn config(&self, insecure: bool, alpn: Alpn) -> Option<ClientConfig> {
         let provider = Arc::new(ring::default_provider());
-        let trusted =
-            if wire.insecure { None } else { Some(self.trusted.clone().or_else(|| SYSTEM.clone())?) };
+        let trusted = if insecure { None } else { Some(self.trusted.clone().or_else(|| SYSTEM.clone())?) };
         let builder = ClientConfig::builder_with_provider(provider.clone())
             .with_safe_default_protocol_versions()
             .expect("ring's provider knows the default versions")
             .dangerous()
-            .with_custom_certificate_verifier(Arc::new(Verifier { provider, trusted }));
+            .with_custom_certificate_verifier(Arc::new(Verifier {
+                provider,
+                trusted,
+                ignores_dates: self.is_reproducible,
+            }));
         let mut config = match &self.identity {
             Some(identity) => builder.with_client_cert_resolver(identity.clone()),
             None => builder.with_no_client_auth(),
         };
-        config.alpn_protocols = vec![if wire.http2 { HTTP2 } else { b"http/1.1" }.to_vec()];
+        config.alpn_protocols = match alpn {
+            Alpn::Http1 => vec![b"http/1.1".to_vec()],
+            Alpn::Http2 => vec![HTTP2.to_vec()],
+            Alpn::None => Vec::new(),
+        };
+        if self.is_reproducible {
+            config.resumption = Resumption::disabled();
+        }
         Some(config)
     }
 }
@@ -168,6 +206,8 @@ struct Verifier {
     provider: Arc<CryptoProvider>,
     /// `None` accepts every certificate.
     trusted: Option<Arc<Trusted>>,
+    /// A chain is judged at the first moment at which all of it is valid.
+    ignores_dates: bool,
 }
 
 impl ServerCertVerifier for Verifier {
@@ -180,7 +220,19 @@ impl ServerCertVerifier for Verifier {
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
         let Some(trusted) = &self.trusted else { return Ok(ServerCertVerified::assertion()) };
-        match trusted.authorities.verify_server_cert(shown, intermediates, name, ocsp_response, now) {
+        let judge_at =
+            |time| trusted.authorities.verify_server_cert(shown, intermediates, name, ocsp_response, time);
+        let mut verdict =
+            judge_at(if self.ignores_dates { UnixTime::since_unix_epoch(Duration::ZERO) } else { now });
+        for _ in (0..CHAIN_MAX).filter(|_| self.ignores_dates) {
+            let Err(Error::InvalidCertificate(CertificateError::NotValidYetContext { not_before, .. })) =
+                verdict
+            else {
+                break;
+            };
+            verdict = judge_at(not_before);
+        }
+        match verdict {
             // `openssl req -x509` marks a self-signed certificate as an authority, which webpki does not let a server
             // be. curl accepts it if it is trusted itself. Its dates have been checked before this error.
             Err(Error::InvalidCertificate(CertificateError::Other(_)))

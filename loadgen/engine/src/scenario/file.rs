@@ -178,6 +178,14 @@ impl File {
         self.request.iter().chain(self.flow.iter().flat_map(|flow| &flow.get_ref().step))
     }
 
+    /// The other files that it reads.
+    pub(super) fn files(&self) -> impl Iterator<Item = &String> {
+        let bodies = self.entries().chain(&self.verify).flat_map(|entry| {
+            entry.body_file.iter().chain(entry.multipart.iter().flatten().flat_map(|part| &part.file))
+        });
+        self.data.iter().map(|data| &data.file).chain(bodies).map(Spanned::get_ref)
+    }
+
     /// All requests but those that verify.
     pub(super) fn entries(&self) -> impl Iterator<Item = &Entry> {
         self.setup.iter().chain(self.load()).chain(&self.teardown)

@@ -5,9 +5,9 @@ use super::file::{self, Fault};
 use super::order::{Known, in_order};
 use super::session::Session;
 use super::visit::{Memory, Visit};
-use crate::browsing::{Exchange, Jar, Message};
+use crate::browsing::{Exchange, Jar, Message, Witness};
 use crate::connection::{Answer, Connections, Failure};
-use crate::measurement::{Arrival, Extent};
+use crate::measurement::Extent;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use toml::Spanned;
@@ -25,7 +25,7 @@ pub(super) struct Flow {
 
 /// The flows that a user is logged in to, by the kind of their first request.
 #[derive(Default)]
-pub(crate) struct Logins(BTreeMap<usize, (Memory, Jar)>);
+pub struct Logins(BTreeMap<usize, (Memory, Jar)>);
 
 impl Flow {
     /// Adds its steps to `load`. `known` is what the setup leaves.
@@ -61,7 +61,7 @@ impl Flow {
     pub(super) async fn serve<'a>(
         &self,
         (session, mut visit): (&'a Session, Visit<'a>),
-        (arrival, first_kind): (&mut Arrival<'_>, usize),
+        (arrival, first_kind): (&mut impl Witness, usize),
         connections: &mut Connections,
         Logins(logins): &mut Logins,
     ) {
@@ -83,7 +83,7 @@ impl Flow {
                 Ok(())
             };
             let handling = session.handling(number);
-            match exchange.serve((arrival, first_kind + number), message, handling, check).await {
+            match exchange.serve((&mut *arrival, first_kind + number), message, handling, check).await {
                 Ok(()) if number + 1 == self.steps.start + self.once => memory = Some(visit.memory()),
                 Ok(()) => {}
                 // The service has forgotten the user, or sends it to a page where the step's check fails.

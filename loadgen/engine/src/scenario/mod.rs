@@ -11,13 +11,14 @@
 //! | `order` | which extracted values are there when |
 //! | `source`, `builder` | where a scenario comes from: a file, or code |
 //! | `session`, `mix` | a scenario under way, and several by weight |
+//! | `script` | a scenario at the pace of a caller |
 
 use crate::LoadError;
 use crate::measurement::{Extent, Slo};
 use http::HeaderMap;
 use seedstorm_console::read_text;
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 use toml::Spanned;
 
@@ -31,14 +32,16 @@ mod flow;
 mod mix;
 mod names;
 mod order;
+mod script;
 mod session;
 mod source;
 mod verify;
 mod visit;
 
 pub use builder::{Request, ScenarioBuilder};
-pub(crate) use flow::Logins;
+pub use flow::Logins;
 pub(crate) use mix::Mix;
+pub use script::{Script, ScriptRun, Setback, Visitor};
 pub(crate) use session::Session;
 pub use source::ScenarioSource;
 pub(crate) use verify::Counter;
@@ -46,7 +49,7 @@ pub(crate) use verify::Counter;
 use call::{Call, Setting, When};
 use file::{Entry, Fault, File};
 use flow::Flow;
-use names::{Binding, Names};
+use names::{Binding, Environment, Names};
 use seedstorm_template::Template;
 use verify::Verify;
 
@@ -67,16 +70,27 @@ pub(crate) struct Scenario {
     /// Weights of the requests that stand alone and of the flows, added up.
     sums: Vec<u64>,
     pub(crate) slo: Slo,
+    /// The data files and bodies that were read.
+    files: Vec<PathBuf>,
+}
+
+fn of_this_process(name: &str) -> Option<String> {
+    std::env::var(name).ok()
 }
 
 impl Scenario {
     /// Reads a file.
     pub(crate) fn read(path: &Path) -> Result<Self, LoadError> {
+        Self::read_with(path, &of_this_process)
+    }
+
+    fn read_with(path: &Path, environment: Environment<'_>) -> Result<Self, LoadError> {
         let file = path.display().to_string();
         let text =
             read_text(path).map_err(|error| LoadError::Scenario(format!("cannot read {file}: {error}")))?;
         let folder = path.parent().unwrap_or(path);
-        Self::parse(&text, folder).map_err(|fault| LoadError::Scenario(fault.in_file(&file, &text)))
+        Self::parse_with(&text, folder, environment)
+            .map_err(|fault| LoadError::Scenario(fault.in_file(&file, &text)))
     }
 
     /// Gives every request these headers, as plain text: `headers` in place of its own of the same name, and `defaults`
@@ -110,6 +124,11 @@ impl Scenario {
         self.flows.iter().map(|flow| flow.extent(&self.load)).fold(Extent::ONE_REQUEST, Extent::max)
     }
 
+    /// How many requests of the load are in no flow.
+    fn requests_alone(&self) -> usize {
+        self.sums.len() - self.flows.len()
+    }
+
     fn templates(&self) -> impl Iterator<Item = &Template> {
         self.calls().flat_map(Call::templates).chain(self.names.drawn())
     }
@@ -122,8 +141,12 @@ impl Scenario {
 
     /// The files that `text` names are in `folder`.
     fn parse(text: &str, folder: &Path) -> Result<Self, Fault> {
+        Self::parse_with(text, folder, &of_this_process)
+    }
+
+    fn parse_with(text: &str, folder: &Path, environment: Environment<'_>) -> Result<Self, Fault> {
         let file = File::parse(text)?;
-        let names = Names::new(&file, text, folder)?;
+        let names = Names::new(&file, text, folder, environment)?;
         let setting = Setting { headers: &file.headers, names: &names, folder };
         let mut known = (0..names.bindings.len()).map(|name| !names.is_extracted(name)).collect();
         let setup = order::in_order(&file.setup, When::Around, &setting, &mut known)?;
@@ -140,7 +163,8 @@ impl Scenario {
         }
         let verify = Verify::all(&file, &setting, |name| set_up[name])?;
         let slo = slo(&file, &load)?;
-        Ok(Self { names, setup, load, flows, verify, teardown, sources, thinks, sums, slo })
+        let files = file.files().map(|name| folder.join(name)).collect();
+        Ok(Self { names, setup, load, flows, verify, teardown, sources, thinks, sums, slo, files })
     }
 }
 

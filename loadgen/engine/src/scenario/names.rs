@@ -8,6 +8,9 @@ use std::fmt;
 use std::path::Path;
 use toml::Spanned;
 
+/// Gives the value of a variable, if it is set.
+pub(super) type Environment<'a> = &'a dyn Fn(&str) -> Option<String>;
+
 /// The names of a scenario, by number.
 #[derive(Debug, Default)]
 pub(super) struct Names {
@@ -42,11 +45,16 @@ impl fmt::Debug for Binding {
 }
 
 impl Names {
-    /// Reads the environment and the data files, which are in `folder`. `text` is that of the `file`.
-    pub(super) fn new(file: &File, text: &str, folder: &Path) -> Result<Self, Fault> {
+    /// Reads the `environment` and the data files, which are in `folder`. `text` is that of the `file`.
+    pub(super) fn new(
+        file: &File,
+        text: &str,
+        folder: &Path,
+        environment: Environment<'_>,
+    ) -> Result<Self, Fault> {
         let mut names = Self::default();
         // `file` was read from it, so it is valid.
-        names.add_variables(&text.parse::<toml::Table>().unwrap_or_default().into());
+        names.add_variables(&text.parse::<toml::Table>().unwrap_or_default().into(), environment);
         file.data.iter().try_for_each(|data| names.add_columns(data, text, folder))?;
         let drawn = file.values.values().map(|text| names.template(text));
         let drawn = drawn.collect::<Result<Vec<Template>, Fault>>()?;
@@ -100,10 +108,12 @@ impl Names {
     }
 
     /// Adds every `${env:NAME}` of the strings in `value`, once for each default that it has.
-    fn add_variables(&mut self, value: &toml::Value) {
+    fn add_variables(&mut self, value: &toml::Value, environment: Environment<'_>) {
         match value {
-            toml::Value::Table(table) => table.values().for_each(|value| self.add_variables(value)),
-            toml::Value::Array(list) => list.iter().for_each(|value| self.add_variables(value)),
+            toml::Value::Table(table) => {
+                table.values().for_each(|value| self.add_variables(value, environment))
+            }
+            toml::Value::Array(list) => list.iter().for_each(|value| self.add_variables(value, environment)),
             _ => {}
         }
         let is_name = |name: &str| {
@@ -115,7 +125,7 @@ impl Names {
                 && is_name(name)
                 && self.number(word).is_none()
             {
-                let value = std::env::var(name).ok().or(default.map(str::to_owned));
+                let value = environment(name).or(default.map(str::to_owned));
                 self.add(word.to_owned(), Binding::Variable(value));
             }
         }

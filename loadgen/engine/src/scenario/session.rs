@@ -5,7 +5,7 @@ use super::call::Call;
 use super::flow::{Flow, Logins};
 use super::verify::Counter;
 use super::visit::Visit;
-use crate::browsing::{Exchange, Jar, Message, Reader, Redirects, Refusal, Router};
+use crate::browsing::{Exchange, Jar, Message, Reader, Redirects, Refusal, Router, Witness};
 use crate::connection::{Answer, Connections, prepare};
 use crate::measurement::{Arrival, Kind};
 use parking_lot::Mutex;
@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 /// Extracted values that are kept of each name: the latest of those that everybody has thought about.
 const KEPT: usize = 1_000;
 /// Streams of the seed that no arrival reaches.
-const AROUND: u64 = 1 << 63;
+pub(super) const AROUND: u64 = 1 << 63;
 /// Letters of a response that are shown.
 const SHOWN: usize = 300;
 /// Bytes that are searched for secrets first: more than is shown, so that no secret is cut in two and missed.
@@ -32,6 +32,20 @@ pub(super) enum Choice<'a> {
     Flow(&'a Flow),
 }
 
+/// What all users of a run have in common.
+pub(super) struct Commons {
+    /// Values that were extracted outside flows, and their times, by name.
+    kept: Vec<Mutex<Kept>>,
+    /// As the setup left it.
+    pub(super) jar: OnceLock<Jar>,
+}
+
+impl Commons {
+    pub(super) fn new(scenario: &Scenario) -> Self {
+        Self { kept: scenario.sources.iter().map(|_| Mutex::default()).collect(), jar: OnceLock::new() }
+    }
+}
+
 /// One run of a scenario.
 pub(crate) struct Session {
     pub(super) scenario: Arc<Scenario>,
@@ -39,28 +53,21 @@ pub(crate) struct Session {
     run: String,
     token: String,
     seed: u64,
-    /// Values that were extracted outside flows, and their times, by name.
-    kept: Vec<Mutex<Kept>>,
-    /// As the setup left it.
-    jar: OnceLock<Jar>,
+    commons: Arc<Commons>,
     first_failure: OnceLock<String>,
 }
 
 impl Session {
     /// Nothing is sent yet. `run` is a word that no other run has.
     pub(crate) fn new(scenario: Arc<Scenario>, router: Router, run: &str, token: &str, seed: u64) -> Self {
-        let kept = scenario.sources.iter().map(|_| Mutex::default()).collect();
+        let commons = Arc::new(Commons::new(&scenario));
         let (run, token) = (run.to_owned(), token.to_owned());
-        Self {
-            scenario,
-            router,
-            run,
-            token,
-            seed,
-            kept,
-            jar: OnceLock::new(),
-            first_failure: OnceLock::new(),
-        }
+        Self { scenario, router, run, token, seed, commons, first_failure: OnceLock::new() }
+    }
+
+    /// The same, as a part of a run whose other sessions have other routers.
+    pub(super) fn sharing(self, commons: Arc<Commons>) -> Self {
+        Self { commons, ..self }
     }
 
     /// The requests of the load. If none of them writes, its reads are all that a fault can interrupt.
@@ -83,12 +90,21 @@ impl Session {
         logins: &mut Logins,
     ) {
         let mut visit = self.visit(arrival.number(), arrival.number());
-        let number = match self.choose(&mut visit) {
-            Choice::Flow(flow) => {
-                return flow.serve((self, visit), (arrival, first_kind), connections, logins).await;
+        match self.choose(&mut visit) {
+            Choice::Flow(flow) => flow.serve((self, visit), (arrival, first_kind), connections, logins).await,
+            Choice::Request(number) => {
+                self.serve_request((number, visit), (arrival, first_kind), connections).await
             }
-            Choice::Request(number) => number,
-        };
+        }
+    }
+
+    /// Sends a request that stands alone.
+    pub(super) async fn serve_request(
+        &self,
+        (number, mut visit): (usize, Visit<'_>),
+        (arrival, first_kind): (&mut impl Witness, usize),
+        connections: &mut Connections,
+    ) {
         let call = &self.scenario.load[number];
         let message = self.message(call, &mut visit);
         let check = |message: &Message<'_>, answer: &Answer, jar: &mut Jar| {
@@ -145,7 +161,7 @@ impl Session {
     /// Sends what comes before the load, and finds out whether its requests can be sent.
     pub(super) async fn set_up(&self, timeout: Duration) -> Result<(), String> {
         let jar = self.send_all(&self.scenario.setup, AROUND, timeout).await?;
-        self.jar.get_or_init(|| jar);
+        self.commons.jar.get_or_init(|| jar);
         let is_ready = |call: &&Call| call.uses.iter().all(|name| !self.scenario.names.is_extracted(*name));
         for call in self.scenario.load.iter().filter(is_ready) {
             let named = |reason: String| format!("{}: {reason}", call.name);
@@ -158,7 +174,7 @@ impl Session {
 
     /// Sends what comes after it, unless the setup was interrupted: it would lack the values that say what to remove.
     pub(super) async fn tear_down(&self, timeout: Duration) -> Result<(), String> {
-        if self.jar.get().is_none() && !self.scenario.teardown.is_empty() {
+        if self.commons.jar.get().is_none() && !self.scenario.teardown.is_empty() {
             return Err("not sent, since the setup was interrupted".to_owned());
         }
         self.send_all(&self.scenario.teardown, AROUND | (AROUND >> 1), timeout).await.map(drop)
@@ -185,7 +201,7 @@ impl Session {
 
     /// The cookies that every user starts with.
     pub(super) fn jar(&self) -> Jar {
-        self.jar.get().cloned().unwrap_or_default()
+        self.commons.jar.get().cloned().unwrap_or_default()
     }
 
     pub(super) fn visit(&self, counter: u64, stream: u64) -> Visit<'_> {
@@ -197,17 +213,22 @@ impl Session {
     }
 
     pub(super) fn choose(&self, visit: &mut Visit<'_>) -> Choice<'_> {
-        let Scenario { sums, load, flows, .. } = &*self.scenario;
+        let Scenario { sums, flows, .. } = &*self.scenario;
         let point = visit.context.random.below(sums.last().copied().unwrap_or_default());
-        let mut number = sums.partition_point(|sum| *sum <= point);
-        if let Some(flow) = number.checked_sub(sums.len() - flows.len()) {
-            return Choice::Flow(&flows[flow]);
+        let number = sums.partition_point(|sum| *sum <= point);
+        match number.checked_sub(self.scenario.requests_alone()) {
+            Some(flow) => Choice::Flow(&flows[flow]),
+            None => Choice::Request(self.first_to_send(number, &[])),
         }
-        // Until there is a value, the request goes instead that brings one.
-        while let Some(source) = load[number].uses.iter().find_map(|name| self.source(*name, &load[number])) {
-            number = source;
-        }
-        Choice::Request(number)
+    }
+
+    /// Until there is a value for a request, the one goes instead that brings it, unless that was `sent` just now.
+    pub(super) fn first_to_send(&self, number: usize, sent: &[usize]) -> usize {
+        let call = &self.scenario.load[number];
+        let mut sources = call.uses.iter().filter_map(|name| self.source(*name, call));
+        sources
+            .find(|source| !sent.contains(source))
+            .map_or(number, |source| self.first_to_send(source, sent))
     }
 
     pub(super) fn message<'a>(
@@ -216,7 +237,7 @@ impl Session {
         visit: &mut Visit<'_>,
     ) -> Result<Message<'a>, Refusal> {
         let shared = |name: usize, context: &mut Context<'_>| {
-            let kept = self.kept[name].lock();
+            let kept = self.commons.kept[name].lock();
             // Those of the setup may all be too young; then any will do.
             let count =
                 Some(ripe(&kept, *call.think.start())).filter(|count| *count > 0).unwrap_or(kept.len());
@@ -243,7 +264,7 @@ impl Session {
     /// Offers extracted values to all users.
     pub(super) fn share(&self, values: Vec<(usize, String)>) {
         for (name, value) in values {
-            let mut kept = self.kept[name].lock();
+            let mut kept = self.commons.kept[name].lock();
             kept.push_back((Instant::now(), value));
             while kept.len() > KEPT && ripe(&kept, self.scenario.thinks[name]) > KEPT {
                 kept.pop_front();
@@ -259,20 +280,31 @@ impl Session {
             if !call.think.start().is_zero() {
                 tokio::time::sleep(*call.think.start()).await;
             }
-            let named = |refusal: Refusal| format!("{} {}: {refusal}", call.method, call.path_shown);
-            let mut visit = self.visit(counter, stream);
-            let mut message = self.message(call, &mut visit).map_err(named)?;
-            let mut exchange =
-                Exchange { router: &self.router, connections: &mut connections, jar: &mut jar };
-            let answer =
-                exchange.fetch(&mut message, call.redirects, Instant::now()).await.answer.map_err(named)?;
-            jar.store(&message, &answer);
-            match call.expected.check(&answer, &jar, &mut visit.context) {
-                Ok(values) => self.share(values),
-                Err(refusal) => return Err(self.describe(call, &refusal, (&message, &answer), &jar, &visit)),
-            }
+            self.send_around(call, (counter, stream), &mut connections, &mut jar).await?;
         }
         Ok(jar)
+    }
+
+    /// One request of the setup or the teardown.
+    pub(super) async fn send_around(
+        &self,
+        call: &Call,
+        (counter, stream): (u64, u64),
+        connections: &mut Connections,
+        jar: &mut Jar,
+    ) -> Result<(), String> {
+        let named = |refusal: Refusal| format!("{} {}: {refusal}", call.method, call.path_shown);
+        let mut visit = self.visit(counter, stream);
+        let mut message = self.message(call, &mut visit).map_err(named)?;
+        let mut exchange = Exchange { router: &self.router, connections, jar };
+        let answer =
+            exchange.fetch(&mut message, call.redirects, Instant::now()).await.answer.map_err(named)?;
+        jar.store(&message, &answer);
+        let checked = call.expected.check(&answer, jar, &mut visit.context);
+        self.share(
+            checked.map_err(|refusal| self.describe(call, &refusal, (&message, &answer), jar, &visit))?,
+        );
+        Ok(())
     }
 
     /// An unexpected response, for the author of the scenario.
@@ -298,7 +330,7 @@ impl Session {
     /// The request that brings a value of this name, if there is none yet that is old enough for `call`.
     fn source(&self, name: usize, call: &Call) -> Option<usize> {
         let source = self.scenario.sources[name]?;
-        (ripe(&self.kept[name].lock(), *call.think.start()) == 0).then_some(source)
+        (ripe(&self.commons.kept[name].lock(), *call.think.start()) == 0).then_some(source)
     }
 }
 

@@ -1,0 +1,215 @@
+//! A scenario for a caller that has users and a pace of its own, such as the workload of a system file. It says which
+//! request or flow is sent when. Leaves out weights, limits, `[[verify]]` and `[[teardown]]`.
+
+use super::session::{AROUND, Commons};
+use super::{Logins, Scenario, Session};
+use crate::LoadError;
+use crate::browsing::{Jar, Router, USER_AGENT, Witness};
+use crate::connection::{Address, Client, Connections, Failure, Network};
+use crate::measurement::Outcome;
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use http::{HeaderMap, HeaderValue, header};
+use parking_lot::Mutex;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::time::{Duration, Instant};
+
+/// The pauses of a flow are shortened to this in all, since its caller waits for it to show that a service works.
+const THINK_MAX: Duration = Duration::from_secs(2);
+
+/// A scenario file that was found good. Its *parts* are the requests that stand alone, and then the flows.
+pub struct Script(Arc<Scenario>);
+
+/// One run of a [`Script`]: what its users share.
+pub struct ScriptRun {
+    scenario: Arc<Scenario>,
+    commons: Arc<Commons>,
+    token: String,
+    seed: u64,
+    arrivals: AtomicU64,
+    /// How many requests of the setup are done, and their cookies.
+    setup: Mutex<(usize, Jar)>,
+}
+
+/// A user's connections to one server.
+pub struct Visitor {
+    run: Arc<ScriptRun>,
+    session: Session,
+    connections: Connections,
+    network: Arc<dyn Network>,
+}
+
+/// The request with which a part has failed.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Setback {
+    /// What reports call it.
+    pub request: String,
+    /// How it has failed.
+    pub failure: Failure,
+    /// What the class does not say. It quotes no body and no header.
+    pub reason: Option<String>,
+    /// No request of the part came before it.
+    pub is_first: bool,
+}
+
+impl Script {
+    /// Reads a file, whose `${env:NAME}` are those of `variables`. Every request gets `headers`.
+    ///
+    /// # Errors
+    /// If it cannot be read or is invalid.
+    pub fn read(
+        path: &Path,
+        variables: &BTreeMap<String, String>,
+        headers: &HeaderMap,
+    ) -> Result<Self, LoadError> {
+        let mut scenario = Scenario::read_with(path, &|name| variables.get(name).cloned())?;
+        let defaults = HeaderMap::from_iter([(header::USER_AGENT, HeaderValue::from_static(USER_AGENT))]);
+        scenario.set_headers(headers, &defaults);
+        Ok(Self(Arc::new(scenario)))
+    }
+
+    /// The data files and bodies that it names.
+    pub fn files(&self) -> &[PathBuf] {
+        &self.0.files
+    }
+
+    /// The variables that it uses and was not given.
+    pub fn unset_variables(&self) -> Vec<&str> {
+        self.0.unset_variables()
+    }
+
+    /// Whether it sends `${token}`.
+    pub fn uses_token(&self) -> bool {
+        self.0.uses_token()
+    }
+
+    /// Whether anything is sent before its parts.
+    pub fn has_setup(&self) -> bool {
+        !self.0.setup.is_empty()
+    }
+
+    /// The names of its parts.
+    pub fn parts(&self) -> Vec<String> {
+        let requests = self.0.load[..self.0.requests_alone()].iter().map(|call| call.name.clone());
+        let flows = (1..).zip(&self.0.flows).map(|(number, flow)| match &flow.name {
+            Some(name) => name.replace(char::is_control, " "),
+            None => format!("flow {number}"),
+        });
+        requests.chain(flows).collect()
+    }
+
+    /// Nothing is sent yet. The seed is also `${run}`.
+    pub fn begin(&self, token: &str, seed: u64) -> Arc<ScriptRun> {
+        Arc::new(ScriptRun {
+            scenario: self.0.clone(),
+            commons: Arc::new(Commons::new(&self.0)),
+            token: token.to_owned(),
+            seed,
+            arrivals: AtomicU64::new(0),
+            setup: Mutex::default(),
+        })
+    }
+}
+
+impl Visitor {
+    /// Its requests go to `address`, which is one of `client`'s; and that is [on](Client::on) `network`.
+    pub fn new(
+        run: Arc<ScriptRun>,
+        (client, network): (Client, Arc<dyn Network>),
+        address: Address,
+        timeout: Duration,
+    ) -> Self {
+        let router = Router::new(Arc::new(client), vec![address]);
+        let session = Session::new(run.scenario.clone(), router, &run.seed.to_string(), &run.token, run.seed);
+        let session = session.sharing(run.commons.clone());
+        Self { run, session, connections: Connections::new(timeout), network }
+    }
+
+    /// Sends the setup. Another call, of any visitor, goes on with the request that has failed.
+    ///
+    /// # Errors
+    /// Why that has failed, in words.
+    pub async fn set_up(&mut self) -> Result<(), String> {
+        let (done, mut jar) = self.run.setup.lock().clone();
+        let mut number = 0;
+        for call in &self.run.scenario.setup {
+            for counter in 0..call.count {
+                number += 1;
+                if number > done {
+                    self.network.sleep(THINK_MAX.min(*call.think.start())).await;
+                    let place = (counter, AROUND + number as u64);
+                    self.session.send_around(call, place, &mut self.connections, &mut jar).await?;
+                    *self.run.setup.lock() = (number, jar.clone());
+                }
+            }
+        }
+        self.run.commons.jar.get_or_init(|| jar);
+        Ok(())
+    }
+
+    /// Sends one part. A request comes after those that extract the values which it lacks.
+    ///
+    /// # Errors
+    /// The first request that has failed, which ends it.
+    pub async fn send(&mut self, part: usize, logins: &mut Logins) -> Result<(), Setback> {
+        let Self { run, session, connections, network } = self;
+        let scenario = &*run.scenario;
+        let mut log = Log { scenario, network: network.clone(), haste: 1.0, answers: 0, setback: None };
+        let visit = || {
+            let arrival = run.arrivals.fetch_add(1, Relaxed);
+            session.visit(arrival, arrival)
+        };
+        if let Some(flow) = part.checked_sub(scenario.requests_alone()) {
+            let flow = &scenario.flows[flow];
+            log.haste = flow.extent(&scenario.load).think.div_duration_f64(THINK_MAX).max(1.0);
+            flow.serve((&*session, visit()), (&mut log, 0), connections, logins).await;
+        } else {
+            let mut sent = Vec::new();
+            while log.setback.is_none() && !sent.contains(&part) {
+                let number = session.first_to_send(part, &sent);
+                if !sent.is_empty() {
+                    network.sleep(THINK_MAX.min(*scenario.load[number].think.start())).await;
+                }
+                session.serve_request((number, visit()), (&mut log, 0), connections).await;
+                sent.push(number);
+            }
+        }
+        log.setback.map_or(Ok(()), Err)
+    }
+}
+
+/// What has become of a part's requests.
+struct Log<'a> {
+    scenario: &'a Scenario,
+    network: Arc<dyn Network>,
+    /// By how much pauses are shortened.
+    haste: f64,
+    answers: usize,
+    setback: Option<Setback>,
+}
+
+impl Witness for Log<'_> {
+    fn send(&mut self, _: usize) -> Instant {
+        Instant::now()
+    }
+
+    fn answered(&mut self, kind: usize, outcome: &Outcome<'_>) {
+        self.setback = outcome.result.err().map(|failure| Setback {
+            request: self.scenario.load[kind].name.clone(),
+            failure,
+            reason: outcome.reason.map(str::to_owned),
+            is_first: self.answers == 0,
+        });
+        self.answers += 1;
+    }
+
+    fn think(&self, time: Duration) -> BoxFuture<'_, bool> {
+        self.network.sleep(time.div_f64(self.haste)).map(|()| true).boxed()
+    }
+
+    fn cut_short(&mut self) {}
+}
