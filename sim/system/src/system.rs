@@ -6,8 +6,8 @@ use crate::operations::Operation;
 use crate::spec::{FileSystem, OnExit, Signal, TriggerSpec, When};
 use seedstorm_plan::LaterKind;
 use seedstorm_template::secrets::Secrets;
-use seedstorm_workloads::Workload;
 use seedstorm_workloads::spec::unknown;
+use seedstorm_workloads::{Query, Workload};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -28,7 +28,7 @@ pub struct System {
     pub(crate) machines: Vec<Machine>,
     /// Of the machines of clients and invariants.
     pub(crate) limits: Limits,
-    pub(crate) load: Option<Load>,
+    pub(crate) loads: Vec<Load>,
     pub(crate) invariants: Vec<Invariant>,
     pub(crate) operations: Vec<Operation>,
     /// Its only word is the directory of the test commands.
@@ -128,16 +128,28 @@ pub(crate) enum Question {
 }
 
 pub(crate) struct Load {
+    /// Its place among the system's.
+    pub(crate) index: usize,
+    pub(crate) name: String,
     pub(crate) workload: Arc<Workload>,
     pub(crate) targets: Vec<usize>,
     /// The user's own.
     pub(crate) client: Option<Process>,
 }
 
+impl Load {
+    /// Each workload has its own knobs in a case: `clients`, `clients_2` and so on.
+    pub(crate) fn knob(&self, name: &str) -> String {
+        if self.index == 0 { name.to_owned() } else { format!("{name}_{}", self.index + 1) }
+    }
+}
+
 /// One for each machine that it runs on.
 pub(crate) struct Invariant {
     pub(crate) name: String,
+    /// Empty if it has a query.
     pub(crate) words: Vec<String>,
+    pub(crate) query: Option<Query>,
     pub(crate) when: When,
     pub(crate) machine: Option<usize>,
 }
@@ -164,6 +176,11 @@ impl System {
     /// Every machine in each of its versions.
     pub(crate) fn versions(&self) -> impl Iterator<Item = &Machine> {
         self.machines.iter().chain(self.machines.iter().filter_map(|machine| machine.next.as_deref()))
+    }
+
+    /// A text about a workload, which says whose it is if there are several.
+    pub(crate) fn about(&self, load: &Load, text: &str) -> String {
+        if self.loads.len() > 1 { format!("workload {}: {text}", load.name) } else { text.to_owned() }
     }
 
     /// The machine of this name, or those of this group.
@@ -207,8 +224,10 @@ impl System {
                 });
             }
         }
-        all.extend(self.load.iter().flat_map(|load| &load.client).map(|client| &client.words[..]));
-        all.extend(self.invariants.iter().map(|invariant| &invariant.words[..]));
+        all.extend(self.loads.iter().flat_map(|load| &load.client).map(|client| &client.words[..]));
+        all.extend(
+            self.invariants.iter().filter(|it| it.query.is_none()).map(|invariant| &invariant.words[..]),
+        );
         all.extend(self.operations.iter().flat_map(Operation::commands).map(|(_, words)| &words[..]));
         all
     }

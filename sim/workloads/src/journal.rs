@@ -27,7 +27,9 @@ impl Call {
     pub fn is_write(&self) -> bool {
         match (self.f.as_str(), &self.value) {
             ("txn", Value::Array(steps)) => steps.iter().any(|step| step[0] != "r"),
-            (function, _) => !["read", "watch", "dequeue", "drain"].contains(&function),
+            (function, _) => {
+                !["read", "watch", "dequeue", "drain"].contains(&function) && !function.starts_with("GET /")
+            }
         }
     }
 }

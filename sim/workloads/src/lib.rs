@@ -6,20 +6,24 @@
 //! | module | what it holds |
 //! |---|---|
 //! | [`spec`] | the table `[workload]` of `seedstorm.toml` |
-//! | `workload`, `request`, `defaults` | that table, validated; the requests that need not be written |
+//! | `workload`, `request`, `listed`, `defaults` | that table, validated; the requests that need not be written |
 //! | `run` | clients, what they ask for, and the final reads |
 //! | `protocol`, `reply` | HTTP, RESP, PostgreSQL and NATS; the values in their replies |
+//! | `query` | one question in SQL, for an invariant |
 //! | [`journal`], [`lines`] | where operations are recorded; those that the user's own client prints |
 
 mod defaults;
 pub mod journal;
 pub mod lines;
+mod listed;
 mod protocol;
+mod query;
 mod reply;
 mod request;
 mod run;
 pub mod spec;
 mod workload;
 
+pub use query::{Query, QueryError};
 pub use run::{Answers, Client, Ending, Members, RequestFailed, Run, Target};
 pub use workload::Workload;

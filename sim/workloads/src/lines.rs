@@ -38,6 +38,8 @@ pub struct Transcript {
     /// By process: the id, the call, and the write in which it was printed.
     pending: BTreeMap<u32, (u64, Call, u64)>,
     writes: u64,
+    /// Each run is one operation, and every line is log.
+    is_of_runs: bool,
 }
 
 impl Transcript {
@@ -45,7 +47,31 @@ impl Transcript {
     pub fn new(client: u32, unique: bool) -> Self {
         let (unfinished, threads, pending) = Default::default();
         let written = unique.then(Default::default);
-        Transcript { client, written, unfinished, threads, pending, writes: 0 }
+        Transcript { client, written, unfinished, threads, pending, writes: 0, is_of_runs: false }
+    }
+
+    /// For a client that prints no operations. Each of its runs is one, which succeeds if it exits with 0.
+    pub fn of_runs(client: u32) -> Self {
+        Transcript { is_of_runs: true, ..Transcript::new(client, false) }
+    }
+
+    /// The program is about to start.
+    pub fn begin_run(&mut self, journal: &dyn Journal) {
+        if self.is_of_runs {
+            let call = Call { f: "run".into(), key: Value::Null, value: Value::Null, node: None };
+            self.pending.insert(self.client, (journal.invoke(self.client, call.clone()), call, 0));
+        }
+    }
+
+    /// As [`Transcript::end_run`], for a program that has exited with 0 or not.
+    pub fn end_run_with(&mut self, is_success: bool, journal: &dyn Journal) {
+        if self.is_of_runs
+            && let Some((id, ..)) = self.pending.remove(&self.client)
+        {
+            let failure = Outcome::Unknown("it did not exit with 0".into());
+            journal.complete(id, if is_success { Outcome::Ok(Value::Null) } else { failure });
+        }
+        self.end_run(journal);
     }
 
     /// Takes one write to standard output.
@@ -53,6 +79,9 @@ impl Transcript {
     /// # Errors
     /// The client must not run on after one.
     pub fn take(&mut self, bytes: &[u8], journal: &dyn Journal) -> Result<(), LineError> {
+        if self.is_of_runs {
+            return Ok(());
+        }
         self.writes += 1;
         for piece in bytes.split_inclusive(|byte| *byte == b'\n') {
             self.unfinished.extend_from_slice(piece);

@@ -1,6 +1,7 @@
 //! The table `[workload]`, validated and with its defaults filled in.
 
 use crate::defaults;
+use crate::listed::Listed;
 use crate::protocol::Settings;
 use crate::request::{Scope, Step, steps};
 use crate::spec::{Kind, Mistake, Protocol, RequestSpec, WorkloadSpec, unknown};
@@ -22,10 +23,18 @@ pub struct Workload {
     pub clients: u8,
     /// Operations a second at most, of all of them together.
     pub rate: u32,
+    /// How soon it must be served again.
+    pub max_outage: Option<Duration>,
+    /// How long an operation may take.
+    pub max_latency: Option<Duration>,
+    /// Among the workloads of its file, from 0.
+    pub(crate) place: u8,
     pub(crate) is_rate_chosen: bool,
     pub(crate) keys: u64,
     pub(crate) settings: Settings,
-    pub(crate) requests: BTreeMap<&'static str, Vec<Step>>,
+    pub(crate) requests: BTreeMap<String, Vec<Step>>,
+    /// The `requests` of an availability workload.
+    pub(crate) listed: Vec<Listed>,
     /// The placeholders, with the values that they begin with.
     pub(crate) values: BTreeMap<String, String>,
 }
@@ -46,7 +55,7 @@ impl Kind {
             Kind::RwRegister => Model::RwRegister,
             Kind::Watch => Model::Watch,
             Kind::Lease => Model::Lease,
-            Kind::Availability => return None,
+            Kind::Availability | Kind::Driver => return None,
         })
     }
 
@@ -76,7 +85,8 @@ impl Kind {
             Kind::RwRegister => in_steps("write"),
             Kind::Watch => vec![("write", VALUE, &[]), ("watch", &[], &[])],
             Kind::Lease => vec![("grant", &[], VALUE), ("renew", &[], VALUE), ("?read", &[], VALUE)],
-            Kind::Availability => vec![READ],
+            Kind::Availability => vec![("?read", &[], &[])],
+            Kind::Driver => Vec::new(),
         };
         [own, vec![("?setup", &[], &[]), ("?background", &[], &[])]].concat()
     }
@@ -88,12 +98,24 @@ impl Workload {
     /// # Errors
     /// The first mistake in it.
     pub fn new(spec: &WorkloadSpec) -> Result<Self, Mistake> {
+        Self::at_place(spec, 0)
+    }
+
+    /// The same for one of up to 26 that run at once, counted from 0. Their default requests have data of their own.
+    ///
+    /// # Errors
+    /// The first mistake in it.
+    pub fn at_place(spec: &WorkloadSpec, place: u8) -> Result<Self, Mistake> {
+        refuse_misfits(spec)?;
         let clients = spec.clients.unwrap_or(if spec.command.is_some() { 1 } else { 5 });
         let mut workload = Workload {
             kind: spec.kind,
             checker: spec.kind.model().map(|model| checker(model, spec)).transpose()?,
             clients,
             rate: Mistake::unless_in("rate", spec.rate.unwrap_or(50), 1..=10_000)?,
+            max_outage: spec.max_outage.map(|time| time.0),
+            max_latency: spec.max_latency.map(|time| time.0),
+            place,
             is_rate_chosen: spec.rate.is_some(),
             keys: Mistake::unless_in(
                 "keys",
@@ -113,6 +135,7 @@ impl Workload {
                 database: spec.database.clone(),
             },
             requests: BTreeMap::new(),
+            listed: Vec::new(),
             values: BTreeMap::new(),
         };
         match (&spec.command, spec.protocol) {
@@ -122,7 +145,11 @@ impl Workload {
             )),
             (None, Some(_)) => workload.compile(spec),
             (Some(_), _) => {
-                let built_in = [("protocol", spec.protocol.is_some()), ("rate", spec.rate.is_some())];
+                let built_in = [
+                    ("protocol", spec.protocol.is_some()),
+                    ("rate", spec.rate.is_some()),
+                    ("requests", spec.requests.is_some()),
+                ];
                 let mut extra =
                     built_in.into_iter().filter(|it| it.1).map(|it| it.0).chain(spec.requests().into_keys());
                 let cause =
@@ -158,8 +185,10 @@ impl Workload {
         let mut requests = spec.requests();
         let promise =
             self.checker.as_ref().map_or(Model::Set.consistencies()[0], |checker| checker.consistency);
-        let mut defaults = defaults::requests(self.settings.protocol, self.kind, promise);
-        if requests.keys().any(|key| !["setup", "background", "begin", "commit"].contains(key)) {
+        let mut defaults = defaults::requests(self.settings.protocol, self.kind, promise, self.place);
+        if spec.requests.is_some()
+            || requests.keys().any(|key| !["setup", "background", "begin", "commit"].contains(key))
+        {
             defaults.retain(|key, _| key == "begin" || key == "commit");
         }
         for (key, default) in keys.iter().filter_map(|key| Some((*key, defaults.remove(*key)?))) {
@@ -171,7 +200,7 @@ impl Workload {
     }
 
     fn compile(&mut self, spec: &WorkloadSpec) -> Result<(), Mistake> {
-        let (protocol, signatures) = (self.settings.protocol, self.kind.signatures(spec.txn.is_some()));
+        let signatures = self.kind.signatures(spec.txn.is_some());
         let keys: Vec<&str> = signatures.iter().map(|(key, ..)| key.trim_start_matches('?')).collect();
         let requests = self.written_or_default(spec, &keys);
         if let Some(key) = requests.keys().find(|key| !keys.contains(key)) {
@@ -180,22 +209,20 @@ impl Workload {
                 format!("this kind of workload has no `{key}`; it takes {}", keys.join(", ")),
             ));
         }
-        self.name_values(spec, requests.values())?;
+        self.name_values(spec, requests.values().chain(spec.requests.iter().flatten()))?;
         for (&(marked, needed, optional), key) in signatures.iter().zip(keys) {
             let Some(request) = requests.get(key) else {
                 let is_paired = ["begin", "commit"].iter().any(|it| requests.contains_key(it))
                     && ["begin", "commit"].contains(&key);
-                if marked == key || is_paired {
+                let is_the_only_one =
+                    self.kind == Kind::Availability && key == "read" && spec.requests.is_none();
+                if marked == key || is_paired || is_the_only_one {
                     return Err(Mistake::at(key, format!("this workload needs a request `{key}`")));
                 }
                 continue;
             };
-            let has =
-                |name: &&str| !ARGUMENTS.contains(name) || needed.contains(name) || optional.contains(name);
-            let names =
-                self.values.keys().map(|name| Some(name.as_str()).filter(has).unwrap_or_default().to_owned());
-            let scope = Scope { protocol, headers: &spec.headers, names: names.collect() };
-            self.requests.insert(key, scope.compile(request).map_err(|mistake| mistake.within(key))?);
+            let steps = self.steps_of(spec, request, &[needed, optional].concat());
+            self.requests.insert(key.to_owned(), steps.map_err(|mistake| mistake.within(key))?);
             if let Some(name) = needed.iter().find(|name| !self.uses(key, name)) {
                 return Err(Mistake::at(
                     key,
@@ -221,7 +248,21 @@ impl Workload {
             }
             self.keys = if is_keyed { self.keys } else { 1 };
         }
-        Ok(())
+        self.compile_the_list(spec)
+    }
+
+    /// Of the placeholders that depend on the request, it has `arguments`.
+    pub(crate) fn steps_of(
+        &self,
+        spec: &WorkloadSpec,
+        request: &RequestSpec,
+        arguments: &[&str],
+    ) -> Result<Vec<Step>, Mistake> {
+        let has = |name: &&str| !ARGUMENTS.contains(name) || arguments.contains(name);
+        let names =
+            self.values.keys().map(|name| Some(name.as_str()).filter(has).unwrap_or_default().to_owned());
+        Scope { protocol: self.settings.protocol, headers: &spec.headers, names: names.collect() }
+            .compile(request)
     }
 
     fn name_values<'a>(
@@ -269,6 +310,28 @@ impl Workload {
     pub(crate) fn uses(&self, request: &str, name: &str) -> bool {
         let place = self.values.keys().position(|known| known == name);
         self.steps(request).iter().flat_map(Step::uses).any(|used| Some(used) == place)
+    }
+}
+
+/// Keys that only some kinds can keep their word on.
+fn refuse_misfits(spec: &WorkloadSpec) -> Result<(), Mistake> {
+    let bounds = [("max_outage", spec.max_outage), ("max_latency", spec.max_latency)];
+    let bound = bounds.into_iter().find_map(|(key, time)| time.map(|_| key));
+    match (spec.kind, bound) {
+        (Kind::Driver, _) if spec.command.is_none() => {
+            Err(Mistake::at("kind", "a driver needs a `command`, such as [\"pytest\", \"tests\"]"))
+        }
+        (Kind::Driver, Some(key)) => Err(Mistake::at(
+            key,
+            format!(
+                "a driver shows no operations to measure; give `{key}` to an availability workload beside it"
+            ),
+        )),
+        (kind, _) if kind != Kind::Availability && spec.requests.is_some() => Err(Mistake::at(
+            "requests",
+            "`requests` is for kind = \"availability\"; write a second [[workload]] for them",
+        )),
+        _ => Ok(()),
     }
 }
 

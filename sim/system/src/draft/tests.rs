@@ -42,7 +42,7 @@ fn services_become_machines_in_the_order_of_their_dependencies() {
         app.after == [0, 1] && text.contains("tcp = 8000") && text.contains("on_exit = \"restart\""),
         "{text}"
     );
-    assert_eq!(system.load.unwrap().workload.port(), Some(6380));
+    assert_eq!(system.loads[0].workload.port(), Some(6380));
 }
 
 #[test]
@@ -107,5 +107,5 @@ fn a_cargo_package_gives_its_binary_and_its_port() {
     let draft = Draft::of_directory(directory.path()).unwrap();
     let system = System::parse(&directory.path().join("seedstorm.toml"), &draft.text).unwrap();
     assert!(system.machines[0].process.words[0].ends_with("debug/shop"));
-    assert_eq!(system.load.unwrap().workload.port(), Some(3000));
+    assert_eq!(system.loads[0].workload.port(), Some(3000));
 }

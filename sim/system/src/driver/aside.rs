@@ -212,8 +212,10 @@ impl<H: Host> Driver<'_, H> {
 
     /// Of the machines that should serve, how many are down, and how many there are.
     pub(super) fn servers_down(&self) -> (usize, usize) {
-        let all = Vec::from_iter(0..self.system.machines.len());
-        let servers = self.system.load.as_ref().map_or(&all, |load| &load.targets);
+        let loads = &self.system.loads;
+        let serves =
+            |index: &usize| loads.is_empty() || loads.iter().any(|load| load.targets.contains(index));
+        let servers = Vec::from_iter((0..self.system.machines.len()).filter(serves));
         let servers =
             Vec::from_iter(servers.iter().filter(|index| self.is_down(**index) || !self.is_out(**index)));
         (servers.iter().filter(|index| self.is_down(***index)).count(), servers.len())

@@ -1,11 +1,12 @@
-//! The workload from its set-up until the system has recovered: it must serve before the faults, and again after them.
+//! A workload from its set-up until the system has recovered: it must serve before the faults, and again after them.
 
 use super::patience::{Backoff, until};
 use super::{Driver, Halt, Host, Phase};
 use crate::system::{Load, Process};
 use futures::future::{join, join_all};
 use rt::time::timeout;
-use seedstorm_workloads::journal::Journal;
+use seedstorm_workloads::journal::{Entry, Journal};
+use seedstorm_workloads::spec::Kind;
 use seedstorm_workloads::{Client, Run, Target};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,6 +17,8 @@ const BACKGROUND_INTERVAL: Duration = Duration::from_secs(1);
 pub(super) enum Source<'a> {
     BuiltIn(Run),
     Own(&'a Process),
+    /// The user's own, which only drives.
+    Suite(&'a Process),
 }
 
 pub(super) struct Clients<'a, H> {
@@ -30,27 +33,27 @@ pub(super) type Serving = BTreeSet<String>;
 
 impl crate::System {
     /// `None` unless it has built-in clients.
-    pub(crate) fn new_run(&self, seed: u64, journal: Arc<dyn Journal>) -> Option<Run> {
-        let load = self.load.as_ref().filter(|load| load.client.is_none())?;
+    pub(crate) fn new_run(&self, load: &Load, seed: u64, journal: Arc<dyn Journal>) -> Option<Run> {
         let machines = load.targets.iter().map(|index| &self.machines[*index]);
         let targets = machines.map(|it| Target { name: it.name.clone(), host: it.host }).collect();
         let run = Run::new(load.workload.clone(), targets, seed, journal);
         run.know(self.machines.iter().map(|it| Target { name: it.name.clone(), host: it.host }).collect());
-        Some(run)
+        load.client.is_none().then_some(run)
     }
 }
 
 impl<'a, H: Host> Driver<'a, H> {
     pub(super) async fn set_up_clients(&'a self, load: &'a Load) -> Result<Clients<'a, H>, Halt> {
-        let source = match (&load.client, self.host.new_run()) {
+        let source = match (&load.client, self.host.new_run(load)) {
+            (Some(process), _) if load.workload.kind == Kind::Driver => Source::Suite(process),
             (Some(process), _) => Source::Own(process),
-            (None, Some(run)) => self.set_up(&run).await.map(|()| Source::BuiltIn(run))?,
+            (None, Some(run)) => self.set_up(load, &run).await.map(|()| Source::BuiltIn(run))?,
             (None, None) => unreachable!("a workload without a command has built-in clients"),
         };
         Ok(Clients { driver: self, load, source })
     }
 
-    async fn set_up(&self, run: &Run) -> Result<(), Halt> {
+    async fn set_up(&self, load: &Load, run: &Run) -> Result<(), Halt> {
         self.notes().roster.tell_clients(self.system);
         run.follow(self.notes().roster.members.clone());
         let (mut client, limit) = (Client::new(run, 0), self.recovery());
@@ -65,20 +68,40 @@ impl<'a, H: Host> Driver<'a, H> {
         };
         let Some(failure) = self.host.observe(set_up).await.flatten() else { return Ok(()) };
         let reason = format!("the workload's set-up did not succeed within {limit:?}: {failure}");
-        Err(self.suspect("recovery", reason))
+        Err(self.suspect("recovery", self.system.about(load, &reason)))
     }
 }
 
 impl<H: Host> Clients<'_, H> {
+    pub(super) fn with_history<T>(&self, look: impl FnOnce(&[Entry]) -> T) -> T {
+        self.driver.host.with_history(self.load, look)
+    }
+
+    /// The text of what ends the run, which this workload is to blame for.
+    fn own_up(&self, text: &str) -> String {
+        self.driver.notes().culprit.get_or_insert(self.load.index);
+        self.driver.system.about(self.load, text)
+    }
+
+    pub(super) fn suspect(&self, complaint: String) -> Halt {
+        self.driver.suspect("recovery", self.own_up(&complaint))
+    }
+
+    pub(super) fn inconclusive(&self, reason: String) -> Halt {
+        Halt::Inconclusive(self.own_up(&reason))
+    }
+
     /// Until the final phase, and until all are idle then.
     pub(super) async fn run(&self) -> Result<(), Halt> {
-        let host = self.driver.host;
+        let (host, load) = (self.driver.host, self.load);
+        self.driver.notes().of(load).live_clients = host.clients(load);
+        let numbers = 1..=host.clients(load);
         match &self.source {
-            Source::BuiltIn(run) => drop(join(host.run_clients(run), self.work_in_background(run)).await),
-            Source::Own(process) => {
-                self.driver.notes().live_clients = host.clients();
-                join_all((1..=host.clients()).map(|number| self.run_own_client(process, number))).await;
+            Source::BuiltIn(run) => {
+                drop(join(host.run_clients(load, run), self.work_in_background(run)).await)
             }
+            Source::Own(process) => drop(join_all(numbers.map(|it| self.run_own_client(process, it))).await),
+            Source::Suite(process) => drop(join_all(numbers.map(|it| self.run_suite(process, it))).await),
         }
         Ok(())
     }
@@ -102,11 +125,30 @@ impl<H: Host> Clients<'_, H> {
         let complaint = match &self.source {
             Source::BuiltIn(run) => self.wait_for_service(run).await,
             Source::Own(_) => self.wait_for_a_success().await,
+            Source::Suite(_) => self.try_the_suite().await.map(|()| None)?,
         };
-        complaint.map_or(Ok(()), |complaint| Err(self.driver.suspect("recovery", complaint)))?;
+        complaint.map_or(Ok(()), |complaint| Err(self.suspect(complaint)))?;
         let Source::BuiltIn(run) = &self.source else { return Ok(Serving::new()) };
+        self.learn_what_works(run).await;
         let answers = self.ask_each_machine(run).await;
         Ok(answers.into_iter().filter(|(_, answer)| answer.is_ok()).map(|(name, _)| name).collect())
+    }
+
+    /// Of the workload's `requests`, if it has any.
+    async fn learn_what_works(&self, run: &Run) {
+        let driver = self.driver;
+        if run.is_learning() {
+            let _ = timeout(driver.recovery(), until(|| !run.is_learning())).await;
+        }
+        run.expect_what_works();
+        for (request, failure) in run.unexpected_requests() {
+            let hint =
+                format!("`{request}` did not work three times before the faults, so it need not after them");
+            let hint = driver.system.secrets.hide(&driver.system.about(self.load, &hint));
+            let remark = format!("{hint}; the last: {}", driver.system.secrets.hide(&failure));
+            driver.notes().remarks.insert(remark);
+            driver.notes().hints.insert(format!("In some seed, {hint}. A replay shows how it is answered."));
+        }
     }
 
     /// After the faults.
@@ -116,9 +158,16 @@ impl<H: Host> Clients<'_, H> {
                 run.start_over();
                 let complaint = self.wait_for_service(run).await;
                 self.require_of_the_campaign(run);
+                // The workload's other requests may have taken away what this one needs.
+                if let Some(complaint) =
+                    complaint.as_ref().filter(|_| run.serves_in_part() && !self.are_all_damaged())
+                {
+                    return Err(self.suspect(self.too_late(complaint)));
+                }
                 complaint
             }
             Source::Own(_) => self.wait_for_a_write().await,
+            Source::Suite(_) => return self.recover_for_the_suite().await,
         };
         complaint.map_or(Ok(()), |complaint| Err(self.out_of_service(&complaint)))
     }
@@ -135,7 +184,7 @@ impl<H: Host> Clients<'_, H> {
     fn require_of_the_campaign(&self, run: &Run) {
         for (request, has_succeeded) in run.optional_requests() {
             let gap = format!("no `{request}` succeeded in any seed; `replay --seed 0 --save DIR` shows why");
-            self.driver.host.require(gap, has_succeeded);
+            self.driver.host.require(self.driver.system.about(self.load, &gap), has_succeeded);
         }
     }
 
@@ -147,7 +196,10 @@ impl<H: Host> Clients<'_, H> {
         if self.are_all_damaged() {
             return Halt::FailedClosed;
         }
-        let limit = self.driver.recovery();
-        self.driver.violation("recovery", format!("in the {limit:?} that it has to recover, {complaint}"))
+        self.driver.violation("recovery", self.own_up(&self.too_late(complaint)))
+    }
+
+    pub(super) fn too_late(&self, complaint: &str) -> String {
+        format!("in the {:?} that it has to recover, {complaint}", self.driver.recovery())
     }
 }

@@ -17,12 +17,11 @@ impl<H: Host> Clients<'_, H> {
             if driver.servers_down().0 > 0 {
                 return Ok(());
             }
-            let step = driver.host.with_history(|history| {
-                match driver.review(self.load, history).may_be_lagging() {
+            let step =
+                self.with_history(|history| match driver.review(self.load, history).may_be_lagging() {
                     true => progress.after(&history[first..], began.elapsed()),
                     false => Step::Decide,
-                }
-            });
+                });
             match step {
                 Step::Decide => break,
                 Step::Wait(pause) => {
@@ -32,7 +31,7 @@ impl<H: Host> Clients<'_, H> {
                     sleep(pause).await;
                 }
                 Step::GiveUp => {
-                    return Err(Halt::Inconclusive(format!(
+                    return Err(self.inconclusive(format!(
                         "after {} s the system is still catching up, so the writes that it lacks are late and may \
                          not be lost. Lower the workload's `rate`, or raise `recovery`",
                         began.elapsed().as_secs()
@@ -40,7 +39,7 @@ impl<H: Host> Clients<'_, H> {
                 }
             }
         }
-        driver.notes().is_complete = true;
+        driver.notes().of(self.load).is_complete = true;
         Ok(())
     }
 
@@ -48,11 +47,12 @@ impl<H: Host> Clients<'_, H> {
     async fn read_once(&self, serving: &Serving) -> Result<usize, Halt> {
         let (driver, backoff) = (self.driver, Backoff::new(self.driver.recovery()));
         let (complaint, first) = loop {
-            driver.notes().final_reads_ns = Some(driver.host.now_ns());
-            let first = driver.host.with_history(<[_]>::len);
+            driver.notes().of(self.load).final_reads_ns = Some(driver.host.now_ns());
+            let first = self.with_history(<[_]>::len);
             let complaint = match &self.source {
                 Source::Own(process) => self.call_finally(process, first).await,
                 Source::BuiltIn(run) => self.read_each_machine(run, serving).await,
+                Source::Suite(_) => None,
             };
             match complaint {
                 None => return Ok(first),
@@ -71,7 +71,7 @@ impl<H: Host> Clients<'_, H> {
         Err(match refusal {
             Some(refusal) => self.out_of_service(&refusal),
             None if self.are_all_damaged() => Halt::FailedClosed,
-            None => driver.suspect("recovery", complaint),
+            None => self.suspect(complaint),
         })
     }
 
@@ -123,6 +123,7 @@ impl<H: Host> Clients<'_, H> {
                 "{name} answered no request of the workload, so it was never read. If only a leader serves, add a \
                  `leader` probe; or name those that serve in the workload's `machines`"
             );
+            let gap = driver.system.about(self.load, &gap);
             let has_answered = run.has_answered(name);
             driver.notes().remarks.extend((!has_answered).then(|| gap.clone()));
             driver.host.require(gap, has_answered);

@@ -1,7 +1,7 @@
 //! What the driver asks of the machines, whether they are simulated or real. Nothing here decides a verdict.
 
 use super::{FaultRecord, Halt, Notes};
-use crate::system::{Process, System};
+use crate::system::{Load, Process, System};
 use parking_lot::MutexGuard;
 use seedstorm_workloads::Run;
 use seedstorm_workloads::journal::Entry;
@@ -27,8 +27,8 @@ pub(crate) trait Host: FaultRecord {
         0
     }
 
-    /// The operations so far. An operation's id is its index.
-    fn with_history<T>(&self, look: impl FnOnce(&[Entry]) -> T) -> T;
+    /// A workload's operations so far. An operation's id is its index.
+    fn with_history<T>(&self, load: &Load, look: impl FnOnce(&[Entry]) -> T) -> T;
 
     /// Runs the `setup` of the machines, unless their first start does.
     async fn prepare_disks(&self) -> Result<(), Halt> {
@@ -74,19 +74,19 @@ pub(crate) trait Host: FaultRecord {
     fn leader_pace(&self, is_command: bool) -> (Duration, Duration);
 
     /// The built-in clients' shared state, recording into this host's history.
-    fn new_run(&self) -> Option<Run>;
+    fn new_run(&self, load: &Load) -> Option<Run>;
 
     /// How many clients run at once.
-    fn clients(&self) -> u32;
+    fn clients(&self, load: &Load) -> u32;
 
     /// Lets the built-in clients act until the final phase, and returns when all are idle.
-    async fn run_clients(&self, run: &Run);
+    async fn run_clients(&self, load: &Load, run: &Run);
 
     /// Runs the user's own client until it ends or `stop` does. `None` if it cannot be started.
     async fn call_client(&self, call: ClientCall<'_>, stop: impl Future<Output = ()>) -> Option<ClientEnd>;
 
     /// The name under which the output of the user's first client is heard.
-    fn first_client(&self) -> String;
+    fn first_client(&self, load: &Load) -> String;
 
     /// Picks the test commands of this run, if the file has any, and runs the first.
     async fn test_commands(&self) -> Result<Option<impl TestCommands>, Halt> {
@@ -102,6 +102,11 @@ pub(crate) trait Host: FaultRecord {
     async fn inject_faults(&self) -> Result<(), Halt>;
 
     fn has_had_faults(&self) -> bool;
+
+    /// In a control: what [`Notes::suspected_suite`] was in the run that has asked for it.
+    fn suspected_suite(&self) -> Option<usize> {
+        None
+    }
 
     /// The moments at which faults have let time pass for everybody.
     fn passings_ns(&self) -> Vec<u64> {
@@ -136,6 +141,7 @@ pub(crate) struct Output {
 
 /// One start of the user's own client.
 pub(crate) struct ClientCall<'a> {
+    pub(crate) load: &'a Load,
     pub(crate) process: &'a Process,
     /// Client 0 makes the final call.
     pub(crate) number: u32,

@@ -1,4 +1,4 @@
-//! Business rules as commands.
+//! Business rules: when they are checked, and those that are commands.
 
 use super::patience::{Backoff, until};
 use super::{Driver, Halt, Host, Phase};
@@ -23,6 +23,9 @@ impl<H: Host> Driver<'_, H> {
         let Invariant { name, machine, words, .. } = invariant;
         if machine.is_some_and(|index| self.may_refuse(index)) {
             return Ok(true);
+        }
+        if let Some((query, index)) = invariant.query.as_ref().zip(*machine) {
+            return self.query_once((invariant, query, index)).await.map(|()| true);
         }
         let is_under_faults = self.phase() == Phase::Faults;
         let Some(output) = self.host.run_command(name, *machine, words, self.recovery()).await else {
@@ -73,11 +76,17 @@ impl<H: Host> Driver<'_, H> {
 
     pub(super) async fn check_invariants_finally(&self) -> Result<(), Halt> {
         let limit = self.recovery();
-        if self.system.load.is_none() {
+        if self.system.loads.is_empty() {
             // No client has shown that it serves, and many a server listens while it still reads its log.
             sleep(INTERVAL).await;
         }
         for invariant in &self.system.invariants {
+            if let Some((query, index)) = invariant.query.as_ref().zip(invariant.machine) {
+                if !self.may_refuse(index) {
+                    self.query_finally((invariant, query, index), invariant.when == When::Finally).await?;
+                }
+                continue;
+            }
             let backoff = Backoff::new(limit);
             while !self.check_invariant(invariant).await? {
                 if !backoff.again().await {

@@ -7,9 +7,9 @@
 //! | `host`, `notes` | what a host has to do; what the parts of a run share |
 //! | `machines`, `probes`, `leaders` | the programs, questions to them, and who leads |
 //! | `operator`, `roster` | upgrades and operations; the members and their versions |
-//! | `clients`, `own_client` | the workload, until the system has recovered |
+//! | `clients`, `own_client`, `suite` | a workload, until the system has recovered |
 //! | `final_reads`, `progress` | reading every machine, for as long as one is catching up |
-//! | `review`, `invariants` | from a history to findings; the user's own checks |
+//! | `review`, `invariants`, `queries` | from a history to findings; the user's own checks |
 //! | `aside`, `last_words`, `banners` | known findings, and going on after one; why a program says it has ended |
 //! | `patience`, `quotes` | waiting, and trying again; output in messages |
 
@@ -30,9 +30,11 @@ pub(crate) mod patience;
 mod phases;
 mod probes;
 mod progress;
+mod queries;
 mod quotes;
 mod review;
 mod roster;
+mod suite;
 
 use crate::system::System;
 pub(crate) use aside::FaultRecord;

@@ -6,7 +6,8 @@ use super::leaders::Leaders;
 use super::quotes::quoted;
 use super::review::{Found, Review};
 use super::roster::Roster;
-use crate::system::{Probe, Question, System};
+use super::suite;
+use crate::system::{Load, Probe, Question, System};
 use seedstorm_workloads::journal::Entry;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -69,17 +70,46 @@ pub(crate) struct Notes {
     /// history.
     pub(crate) offers: BTreeMap<String, (String, bool)>,
 
-    /// Starts of the user's own clients, and how many of those clients will start again.
+    /// Starts of the user's own clients.
     pub(super) client_runs: u64,
+    /// By their indices.
+    loads: BTreeMap<usize, LoadNotes>,
+    /// The workload whose command has not succeeded again.
+    pub(crate) suspected_suite: Option<usize>,
+    /// The workload that the first finding is about.
+    pub(super) culprit: Option<usize>,
+    /// For the report of a campaign, whose verdict they do not change.
+    pub(crate) hints: BTreeSet<String>,
+}
+
+/// What is noted of each workload.
+#[derive(Default)]
+pub(crate) struct LoadNotes {
+    /// How many of the user's own clients will start again.
     pub(super) live_clients: u32,
     /// They are to be started afresh.
     pub(super) wants_new_clients: bool,
     /// When the last round of final reads began, and whether the history is complete with it.
-    pub(crate) final_reads_ns: Option<u64>,
+    pub(super) final_reads_ns: Option<u64>,
     pub(super) is_complete: bool,
+    pub(super) suite: suite::Record,
 }
 
 impl Notes {
+    pub(super) fn of(&mut self, load: &Load) -> &mut LoadNotes {
+        self.loads.entry(load.index).or_default()
+    }
+
+    /// When the last round of final reads began; the earliest of all workloads.
+    pub(crate) fn final_reads_ns(&self) -> Option<u64> {
+        self.loads.values().filter_map(|load| load.final_reads_ns).min()
+    }
+
+    /// The index of the workload whose history is the one to look at.
+    pub(crate) fn most_telling_load(&self) -> usize {
+        self.culprit.unwrap_or(0)
+    }
+
     /// Ends the run from any task. What follows from a mistake in the file is not held against the system.
     pub(crate) fn halt(&mut self, halt: Halt) {
         if matches!(self.halts.first(), None | Some(Halt::Violation(_))) {
@@ -112,17 +142,17 @@ impl Notes {
     }
 
     /// The lines of `history.jsonl`.
-    pub(crate) fn saved_history(&self, system: &System, history: &[Entry]) -> Vec<String> {
-        let Some(load) = &system.load else { return Vec::new() };
+    pub(crate) fn saved_history(&self, load: &Load, history: &[Entry]) -> Vec<String> {
+        let notes = self.loads.get(&load.index);
         Review {
             workload: &load.workload,
             history,
-            final_reads_ns: self.final_reads_ns,
+            final_reads_ns: notes.and_then(|it| it.final_reads_ns),
             origin_ns: 0,
             passings_ns: Vec::new(),
             rewinds_ns: self.roster.rewinds_ns.clone(),
         }
-        .lines(self.is_complete)
+        .lines(notes.is_some_and(|it| it.is_complete))
     }
 
     /// What a machine has printed after so many deaths, and when; the newest line first.

@@ -2,7 +2,7 @@
 
 use super::clients::Clients;
 use super::patience::{Backoff, until};
-use super::{ClientCall, ClientEnd, Halt, Host, Phase};
+use super::{ClientCall, ClientEnd, Host, Phase};
 use crate::system::Process;
 use check::history::Outcome;
 use rt::time::{Instant, sleep, timeout};
@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Between two runs; it doubles while nothing succeeds.
-const PAUSES: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(3));
+pub(super) const PAUSES: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(3));
 /// Between SIGTERM and SIGKILL.
 pub(crate) const GRACE: Duration = Duration::from_secs(2);
 const VALUES_OF_A_RUN: u64 = 1_000_000;
@@ -31,19 +31,20 @@ impl<H: Host> Clients<'_, H> {
         let mut transcript = Transcript::new(number, has_unique_values(self.load.workload.kind));
         let is_final = || driver.phase() == Phase::Final;
         while !is_final() {
-            let (first, is_new) = (driver.host.with_history(<[_]>::len), driver.notes().wants_new_clients);
-            let stop = until(|| is_final() || driver.notes().wants_new_clients != is_new);
+            let first = self.with_history(<[_]>::len);
+            let is_new = driver.notes().of(self.load).wants_new_clients;
+            let stop = until(|| is_final() || driver.notes().of(self.load).wants_new_clients != is_new);
             let ended = self.call(process, number, transcript, stop).await;
             let Some(ended) = ended.filter(|ended| ended.error.is_none()) else { break };
             transcript = ended.transcript;
-            let has_worked = driver.host.with_history(|history| history[first..].iter().any(is_ok));
+            let has_worked = self.with_history(|history| history[first..].iter().any(is_ok));
             pause = if has_worked { PAUSES.0 } else { PAUSES.1.min(pause * 2) };
             sleep(pause).await;
         }
-        driver.notes().live_clients -= 1;
+        driver.notes().of(self.load).live_clients -= 1;
     }
 
-    async fn call(
+    pub(super) async fn call(
         &self,
         process: &Process,
         number: u32,
@@ -58,23 +59,28 @@ impl<H: Host> Clients<'_, H> {
             let hosts = members.map(|index| driver.system.machines[*index].host.to_string());
             variables.push(("SEEDSTORM_MEMBERS", Vec::from_iter(hosts).join(",")));
         }
-        let ended =
-            driver.host.call_client(ClientCall { process, number, variables, transcript }, stop).await?;
+        let ended = driver
+            .host
+            .call_client(ClientCall { load: self.load, process, number, variables, transcript }, stop)
+            .await?;
         match &ended.error {
             Some(LineError::Repeats) => driver.notes().remarks.extend([REPEATS.to_owned()]),
-            Some(error) => driver.notes().halt(Halt::Inconclusive(error.to_string())),
+            Some(error) => {
+                let halt = self.inconclusive(error.to_string());
+                driver.notes().halt(halt);
+            }
             None => {}
         }
         Some(ended)
     }
 
-    fn last_lines(&self) -> String {
-        self.driver.last_lines(&self.driver.host.first_client())
+    pub(super) fn last_lines(&self) -> String {
+        self.driver.last_lines(&self.driver.host.first_client(self.load))
     }
 
     /// Before the faults. Gives a complaint if nothing succeeds.
     pub(super) async fn wait_for_a_success(&self) -> Option<String> {
-        let has_worked = || self.driver.host.with_history(|history| history.iter().any(is_ok));
+        let has_worked = || self.with_history(|history| history.iter().any(is_ok));
         timeout(self.driver.recovery(), until(has_worked)).await.err()?;
         Some(format!("the client printed no \"ok\"{}", self.last_lines()))
     }
@@ -84,19 +90,19 @@ impl<H: Host> Clients<'_, H> {
         let (driver, host, kind) = (self.driver, self.driver.host, self.load.workload.kind);
         let counts = |operation: &&Entry| kind == Kind::Availability || operation.call.is_write();
         let (first, has_tried) =
-            host.with_history(|history| (history.len(), history.iter().any(|it| counts(&it))));
+            self.with_history(|history| (history.len(), history.iter().any(|it| counts(&it))));
         // A client that was cut off may hold the lock for good.
         if kind == Kind::Mutex || !has_tried {
             return None;
         }
         let (healed, healed_ns, backoff) = (Instant::now(), host.now_ns(), Backoff::new(driver.recovery()));
         loop {
-            let has_worked = host.with_history(|history| history[first..].iter().filter(counts).any(is_ok));
-            if has_worked || driver.notes().live_clients == 0 {
+            let has_worked = self.with_history(|history| history[first..].iter().filter(counts).any(is_ok));
+            if has_worked || driver.notes().of(self.load).live_clients == 0 {
                 return None;
             }
             // One without a timeout may wait for ever for an answer that a power loss took, or never reconnect.
-            driver.notes().wants_new_clients = healed.elapsed() > driver.recovery() / 20;
+            driver.notes().of(self.load).wants_new_clients = healed.elapsed() > driver.recovery() / 20;
             if !backoff.again().await {
                 break;
             }
@@ -106,7 +112,7 @@ impl<H: Host> Clients<'_, H> {
         let is_trying = |operation: &&Entry| operation.begin_ns > lately_ns || operation.end_ns.is_none();
         let last =
             |history: &[Entry]| Some(history[first..].iter().filter(counts).rfind(is_trying)?.call.f.clone());
-        Some(format!("no `{}` succeeded{}", host.with_history(last)?, self.last_lines()))
+        Some(format!("no `{}` succeeded{}", self.with_history(last)?, self.last_lines()))
     }
 
     /// Why the final call has failed, if it has. Its operations have the ids from `first` on.
@@ -126,7 +132,7 @@ impl<H: Host> Clients<'_, H> {
             });
             lacks_final_read(self.load.workload.kind, &history[first..], ended.is_success).or(unread)
         };
-        Some(format!("{}: {}", self.driver.host.with_history(lack)?, ended.ending))
+        Some(format!("{}: {}", self.with_history(lack)?, ended.ending))
     }
 
     /// An operation of the final call that has failed, and was the last on its machine. A damaged one may refuse.
@@ -142,7 +148,7 @@ impl<H: Host> Clients<'_, H> {
     /// True if the final call, whose operations have the ids from `first` on, fails on a machine that it names, and
     /// that has served the same function before. Then the mistake is not the client's.
     pub(super) fn has_lost_a_machine(&self, first: usize) -> bool {
-        self.driver.host.with_history(|history| {
+        self.with_history(|history| {
             self.left_unread(&history[first..]).is_some_and(|Entry { call, .. }| {
                 let is_alike = |it: &Entry| (&it.call.f, &it.call.node) == (&call.f, &call.node);
                 let has_another_served =

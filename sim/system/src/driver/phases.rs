@@ -1,11 +1,12 @@
 //! One run. A system has to work before anything is done to it: until then, whatever goes wrong says that the file is
 //! wrong, and not that the system is.
 
+use super::clients::Clients;
 use super::patience::until;
 use super::review::{Found, Review};
 use super::{Driver, Halt, Host, Phase, TestCommands};
 use crate::system::Load;
-use futures::future::{OptionFuture, try_join, try_join3};
+use futures::future::{OptionFuture, try_join, try_join_all, try_join3};
 use seedstorm_workloads::journal::Entry;
 use std::collections::BTreeSet;
 
@@ -17,7 +18,7 @@ pub(crate) struct Conclusion {
     pub(crate) inconclusive: Option<String>,
     /// See [`Halt::FailedClosed`].
     pub(crate) has_failed_closed: bool,
-    /// When the final reads began, if they have succeeded.
+    /// When the final reads of the first workload began, if they have succeeded.
     pub(crate) final_reads_ns: Option<u64>,
 }
 
@@ -54,8 +55,10 @@ impl<H: Host> Driver<'_, H> {
         self.notes().was_up = true;
         self.notes().phase = Phase::WarmUp;
         let tests = self.host.test_commands().await?;
-        let clients = OptionFuture::from(self.system.load.as_ref().map(|load| self.set_up_clients(load)));
-        let clients = clients.await.transpose()?;
+        let mut clients = Vec::new();
+        for load in &self.system.loads {
+            clients.push(self.set_up_clients(load).await?);
+        }
         let faults = async {
             if !at_start {
                 self.inject_faults().await?;
@@ -70,20 +73,7 @@ impl<H: Host> Driver<'_, H> {
             self.unless_known(halt).map(|()| self.cut_short("the test commands ended with the known one"))
         };
         let ordeal = try_join3(faults, self.watch_invariants(), drive);
-        match &clients {
-            Some(clients) => {
-                let serve = async {
-                    let serving = clients.warm_up().await?;
-                    ordeal.await?;
-                    clients.recover().await?;
-                    self.notes().phase = Phase::Final;
-                    Ok(serving)
-                };
-                let ((), serving) = try_join(clients.run(), serve).await?;
-                clients.read_finally(&serving).await?;
-            }
-            None => drop(ordeal.await?),
-        }
+        self.serve_through(&clients, async { ordeal.await.map(drop) }).await?;
 
         if self.servers_down().0 > 0 {
             self.cut_short("a machine that should serve stayed down, so lost writes were not looked for");
@@ -97,11 +87,33 @@ impl<H: Host> Driver<'_, H> {
             }
         }
         self.check_invariants_finally().await?;
-        if clients.is_none() && !self.notes().has_checked {
+        if clients.is_empty() && !self.notes().has_checked {
             let reason = "the machines ran, but no operation succeeded: add a [workload] or an [[invariant]]";
             return Err(Halt::Inconclusive(reason.into()));
         }
         Ok(())
+    }
+
+    /// The workloads take each step together, up to their final reads.
+    async fn serve_through(
+        &self,
+        clients: &[Clients<'_, H>],
+        ordeal: impl Future<Output = Result<(), Halt>>,
+    ) -> Result<(), Halt> {
+        if clients.is_empty() {
+            return ordeal.await;
+        }
+        let serve = async {
+            let serving = try_join_all(clients.iter().map(Clients::warm_up)).await?;
+            ordeal.await?;
+            try_join_all(clients.iter().map(Clients::recover)).await?;
+            self.notes().phase = Phase::Final;
+            Ok(serving)
+        };
+        let (_, serving) = try_join(try_join_all(clients.iter().map(Clients::run)), serve).await?;
+        try_join_all(clients.iter().zip(&serving).map(|(it, serving)| it.read_finally(serving)))
+            .await
+            .map(drop)
     }
 
     async fn inject_faults(&self) -> Result<(), Halt> {
@@ -119,7 +131,7 @@ impl<H: Host> Driver<'_, H> {
     }
 
     pub(super) fn review<'h>(&self, load: &'h Load, history: &'h [Entry]) -> Review<'h> {
-        let final_reads_ns = self.notes().final_reads_ns;
+        let final_reads_ns = self.notes().of(load).final_reads_ns;
         // A file that asks for time to pass promises that its data lasts, unless it names a lifetime.
         let has_lifetime = load.workload.checker.as_ref().is_some_and(|checker| checker.ttl.is_some());
         let may_expire = self.system.faults.is_plain || has_lifetime;
@@ -134,21 +146,39 @@ impl<H: Host> Driver<'_, H> {
         }
     }
 
+    /// The findings that are not known, and why it is no pass even without any.
+    fn check_history(&self, load: &Load) -> (Vec<Found>, Option<String>) {
+        let is_complete = self.notes().of(load).is_complete;
+        let (found, undecided) =
+            self.host.with_history(load, |history| self.review(load, history).findings(is_complete));
+        let sift = |found: Found| {
+            let found =
+                self.weigh(Found { evidence: self.system.about(load, &found.evidence), ..found }, None);
+            self.notes().aside.sift(found)
+        };
+        (found.into_iter().filter_map(sift).collect(), undecided.map(|doubt| self.system.about(load, &doubt)))
+    }
+
     /// `last` has ended the phases. The history is checked as far as it goes.
     fn conclude(&self, last: Option<Halt>) -> Conclusion {
         let mut conclusion = Conclusion::default();
-        let (halts, is_complete, has_served) = {
+        let (halts, has_served) = {
             let notes = &mut *self.notes();
-            conclusion.final_reads_ns = notes.final_reads_ns.filter(|_| notes.is_complete);
-            (std::mem::take(&mut notes.halts), notes.is_complete, notes.was_up && notes.phase > Phase::WarmUp)
+            let first = self.system.loads.first().map(|load| notes.of(load));
+            conclusion.final_reads_ns = first.and_then(|it| it.final_reads_ns.filter(|_| it.is_complete));
+            (std::mem::take(&mut notes.halts), notes.was_up && notes.phase > Phase::WarmUp)
         };
         halts.into_iter().for_each(|halt| conclusion.take(halt));
         // A client that could not be understood has left a history that proves nothing.
-        let load = self.system.load.as_ref().filter(|_| has_served && conclusion.inconclusive.is_none());
-        let check = |load| self.host.with_history(|history| self.review(load, history).findings(is_complete));
-        let (found, undecided) = load.map(check).unwrap_or_default();
-        let weighed = Vec::from_iter(found.into_iter().map(|found| self.weigh(found, None)));
-        let mut found = Vec::from_iter(weighed.into_iter().filter_map(|it| self.notes().aside.sift(it)));
+        let (mut found, mut undecided) = (Vec::new(), None);
+        for load in self.system.loads.iter().filter(|_| has_served && conclusion.inconclusive.is_none()) {
+            let (own, doubt) = self.check_history(load);
+            if found.is_empty() && !own.is_empty() {
+                self.notes().culprit = Some(load.index);
+            }
+            found.extend(own);
+            undecided = undecided.or(doubt);
+        }
         // One bug often shows as several kinds of anomalies.
         let entries = BTreeSet::from_iter(found.iter().map(|found| &*found.entry));
         let of_history = Vec::from_iter(entries).join("\n\n");

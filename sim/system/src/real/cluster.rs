@@ -13,7 +13,7 @@ use crate::driver::tail;
 use crate::driver::{Halt, Notes, Output};
 use crate::launcher::{Launcher, STANDARD_PATH};
 use crate::placeholders::DATA;
-use crate::system::{Load, OBSERVER, Process, System};
+use crate::system::{OBSERVER, Process, System};
 use parking_lot::Mutex;
 use seedstorm_load::shim::Shim;
 use std::collections::BTreeMap;
@@ -37,7 +37,9 @@ const LONGEST_OUTPUT: u64 = 1 << 20;
 /// Fields end in this order: programs before their hosts, and those before their disks.
 pub(super) struct Cluster {
     pub(super) system: Arc<System>,
+    /// That of the first workload, which is the load; and those of all.
     pub(super) history: Arc<History>,
+    pub(super) histories: Vec<Arc<History>>,
     pub(super) notes: Arc<Mutex<Notes>>,
     is_load_over: AtomicBool,
     /// In the order of the system's machines.
@@ -63,7 +65,6 @@ impl Cluster {
     /// Makes the machines and their network. No program runs yet.
     pub(super) fn new(
         RealLoad { system, faults, save, .. }: &RealLoad,
-        load: &Load,
         seed: u64,
     ) -> Result<Self, RealError> {
         let scratch = Scratch::new().map_err(RealError::Scratch)?;
@@ -98,8 +99,10 @@ impl Cluster {
         }
         let plain = Process { directory: system.directory.clone(), ..Process::default() };
         let of = |name, process| layout(system, &launcher, name, process, USUAL_USER);
-        let clients =
-            boot("client-1", CLIENTS_ADDRESS, of("client-1", load.client.as_ref().unwrap_or(&plain)))?;
+        let own_client = system.loads.iter().find_map(|load| load.client.as_ref());
+        let others = system.loads.iter().skip(1).map(|_| Arc::new(history.beside()));
+        let histories = [history.clone()].into_iter().chain(others).collect();
+        let clients = boot("client-1", CLIENTS_ADDRESS, of("client-1", own_client.unwrap_or(&plain)))?;
         let of_operations =
             system.operations.iter().flat_map(|it| it.commands()).map(|(machine, _)| *machine);
         let observer =
@@ -107,12 +110,13 @@ impl Cluster {
         let observer =
             observer.then(|| boot(OBSERVER, OBSERVER_ADDRESS, of(OBSERVER, &plain))).transpose()?;
         Ok(Cluster {
-            clients_log: open_log(CLIENTS, save.as_deref().filter(|_| load.client.is_some()))?,
+            clients_log: open_log(CLIENTS, save.as_deref().filter(|_| own_client.is_some()))?,
             system: system.clone(),
             is_load_over: false.into(),
             _scratch: scratch,
             notes,
             history,
+            histories,
             nodes,
             clients,
             observer,

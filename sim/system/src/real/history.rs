@@ -1,4 +1,4 @@
-//! The record of the workload's operations, in real time.
+//! The record of a workload's operations, in real time.
 
 use check::history::Outcome;
 use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
@@ -10,7 +10,7 @@ use seedstorm_workloads::spec::Kind;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 /// Checkers need all of a history in memory, and that of a set is mostly the answers to its reads.
@@ -24,7 +24,7 @@ pub(super) const READING_TRANSACTION: &str = "txn (read-only)";
 pub(super) struct History {
     epoch: Instant,
     /// When the load began.
-    origin: OnceLock<Instant>,
+    origin: Arc<OnceLock<Instant>>,
     secrets: Secrets,
     record: Mutex<Record>,
 }
@@ -46,7 +46,12 @@ pub(super) struct Done {
 
 impl History {
     pub(super) fn new(secrets: Secrets) -> Self {
-        History { epoch: Instant::now(), origin: OnceLock::new(), secrets, record: Mutex::default() }
+        History { epoch: Instant::now(), origin: Arc::default(), secrets, record: Mutex::default() }
+    }
+
+    /// For another workload, on the same axis of time.
+    pub(super) fn beside(&self) -> Self {
+        History { epoch: self.epoch, origin: self.origin.clone(), ..History::new(self.secrets.clone()) }
     }
 
     fn ns(&self, moment: Instant) -> u64 {
@@ -71,7 +76,10 @@ impl History {
     }
 
     /// For an operation that may have begun as early as `moment`.
-    pub(super) fn invoke_at(&self, moment: Instant, client: u32, call: Call) -> u64 {
+    pub(super) fn invoke_at(&self, moment: Instant, client: u32, mut call: Call) -> u64 {
+        if call.f.contains('/') {
+            call.f = self.secrets.hide(&call.f);
+        }
         let Record { entries, last_by_process } = &mut *self.record.lock();
         let (id, outcome) = (entries.len() as u64, Outcome::Unknown("the run ended first".into()));
         entries.push(Entry { client, id, begin_ns: self.ns(moment), end_ns: None, call, outcome });

@@ -18,7 +18,7 @@ use seedstorm_workloads::journal::Entry;
 use seedstorm_workloads::{Ending, Run};
 use std::cell::Cell;
 use std::sync::{Arc, mpsc};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::sync::mpsc::Sender;
 use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
@@ -39,15 +39,15 @@ pub(super) enum Event {
 
 pub(super) enum Clients {
     BuiltIn(Arc<Pool>),
-    /// For each of the user's own, where the ids of its operations go.
+    /// For each of the user's own, where the ids of its operations go. Only the load's are wanted.
     Own(Vec<Sender<u64>>),
 }
 
 pub(super) struct RealHost<'a> {
     pub(super) cluster: &'a Cluster,
-    pub(super) load: &'a Load,
-    pub(super) clients: Clients,
-    pub(super) client_count: u32,
+    /// Of each workload, and how many they are.
+    pub(super) clients: Vec<Clients>,
+    pub(super) client_counts: &'a [u8],
     pub(super) faults: &'a [Fault],
     pub(super) cancel: &'a CancelToken,
     pub(super) events: mpsc::Sender<Event>,
@@ -82,10 +82,13 @@ impl RealHost<'_> {
             let injected = injected.inspect_err(|_| self.cancel.cancel());
             injected.map_err(|error| format!("`{}` was not injected: {error}", fault.kind.name()))
         };
-        let most = most_operations(self.load.workload.kind);
+        let limit_met = || {
+            let limits = cluster.system.loads.iter().map(|load| most_operations(load.workload.kind));
+            limits.zip(&cluster.histories).find(|(most, it)| it.entries().len() > *most).map(|(most, _)| most)
+        };
         let guard_memory = async {
-            until(|| cluster.is_load_over() || cluster.history.entries().len() > most).await;
-            if !cluster.is_load_over() {
+            until(|| cluster.is_load_over() || limit_met().is_some()).await;
+            if let Some(most) = limit_met().filter(|_| !cluster.is_load_over()) {
                 self.tell(format!(
                     "the load ends early: the history has {most} operations, all that can be checked"
                 ));
@@ -125,8 +128,8 @@ impl Host for RealHost<'_> {
         self.cluster.history.origin_ns()
     }
 
-    fn with_history<T>(&self, look: impl FnOnce(&[Entry]) -> T) -> T {
-        look(&self.cluster.history.entries())
+    fn with_history<T>(&self, load: &Load, look: impl FnOnce(&[Entry]) -> T) -> T {
+        look(&self.cluster.histories[load.index].entries())
     }
 
     async fn prepare_disks(&self) -> Result<(), Halt> {
@@ -191,37 +194,44 @@ impl Host for RealHost<'_> {
         }
     }
 
-    fn new_run(&self) -> Option<Run> {
-        if let Clients::BuiltIn(pool) = &self.clients { Some(pool.run.clone()) } else { None }
+    fn new_run(&self, load: &Load) -> Option<Run> {
+        if let Clients::BuiltIn(pool) = &self.clients[load.index] { Some(pool.run.clone()) } else { None }
     }
 
-    fn clients(&self) -> u32 {
-        self.client_count
+    fn clients(&self, load: &Load) -> u32 {
+        self.client_counts[load.index].into()
     }
 
-    /// The load engine paces them under faults. Before and after, they act only until the system has served.
-    async fn run_clients(&self, run: &Run) {
-        let Clients::BuiltIn(pool) = &self.clients else { return };
+    /// Under faults, the load engine paces those of the first workload, and the others keep their `rate`. Before and
+    /// after, they act only until the system has served.
+    async fn run_clients(&self, load: &Load, run: &Run) {
+        let Clients::BuiltIn(pool) = &self.clients[load.index] else { return };
+        let count = self.clients(load).max(load.workload.fewest_clients().into());
         let phase = || self.notes().phase;
         let act = async |_| {
             while phase() != Phase::Final {
-                let is_wanted = phase() != Phase::Faults && run.complaint().is_some();
+                let (is_paced, began) = (phase() == Phase::Faults && load.index > 0, Instant::now());
+                let is_wanted =
+                    is_paced || phase() != Phase::Faults && (run.complaint().is_some() || run.is_learning());
                 let is_served =
                     is_wanted && pool.act().await.is_some_and(|done| done.ending == Ending::Served);
-                sleep(if is_served { PAUSE } else { PAUSE * 10 }).await;
+                let pause = if is_served { PAUSE } else { PAUSE * 10 };
+                let turn = Duration::from_secs(count.into()) / load.workload.rate;
+                sleep(if is_paced { turn.saturating_sub(began.elapsed()) } else { pause }).await;
             }
         };
-        join_all((0..self.client_count.max(self.load.workload.fewest_clients().into())).map(act)).await;
+        join_all((0..count).map(act)).await;
         pool.wait_until_idle().await;
     }
 
     async fn call_client(&self, call: ClientCall<'_>, stop: impl Future<Output = ()>) -> Option<ClientEnd> {
-        let Clients::Own(completions) = &self.clients else { return None };
-        let completions = call.number.checked_sub(1).map(|index| completions[index as usize].clone());
+        let Clients::Own(completions) = &self.clients[call.load.index] else { return None };
+        let completions =
+            call.number.checked_sub(1).and_then(|index| completions.get(index as usize).cloned());
         self.cluster.call_client(call, completions, stop).await
     }
 
-    fn first_client(&self) -> String {
+    fn first_client(&self, _: &Load) -> String {
         CLIENTS.to_owned()
     }
 

@@ -64,7 +64,8 @@ pub fn try_host() -> Result<(), RealError> {
 pub struct RealLoad {
     system: Arc<System>,
     faults: Vec<Fault>,
-    clients: u8,
+    /// Of each workload.
+    clients: Vec<u8>,
     save: Option<PathBuf>,
 }
 
@@ -74,7 +75,8 @@ impl RealLoad {
     /// # Errors
     /// What only a simulation can do, by name; and a fault that names no machine of the system.
     pub fn new(system: System, faults: Vec<Fault>) -> Result<Self, RealError> {
-        let clients = refusals::check_system(&system)?.workload.clients;
+        refusals::check_system(&system)?;
+        let clients = system.loads.iter().map(|load| load.workload.clients).collect();
         refusals::check_faults(&system, &faults)?;
         Ok(RealLoad { system: system.into(), faults, clients, save: None })
     }
@@ -86,7 +88,7 @@ impl RealLoad {
     pub fn of_case(system: System, plan: &Plan) -> Result<Self, RealError> {
         let clients = refusals::check_case(&system, plan)?;
         let load = Self::new(system, plan.faults.clone())?;
-        Ok(RealLoad { clients: clients.unwrap_or(load.clients), ..load })
+        Ok(RealLoad { clients, ..load })
     }
 
     /// Lets every fault begin so much later.
@@ -101,8 +103,8 @@ impl RealLoad {
 
     /// The names of the checkers that a run passes.
     pub fn checkers(&self) -> Vec<String> {
-        let System { load, invariants, .. } = &*self.system;
-        let model = load.iter().flat_map(|load| &load.workload.checker).map(|checker| checker.model.name());
+        let System { loads, invariants, .. } = &*self.system;
+        let model = loads.iter().flat_map(|load| &load.workload.checker).map(|checker| checker.model.name());
         let built_in = model.chain(["no-stop", "starts-again", "recovery"]).map(str::to_owned);
         let mut all = Vec::from_iter(built_in.chain(invariants.iter().map(|invariant| invariant.checker())));
         all.dedup();
@@ -125,7 +127,7 @@ impl RealLoad {
         }
         match (&workload.client, has_rate) {
             (Some(_), true) => return Err(RealError::OwnPace),
-            (Some(_), false) => options.concurrency = Some(self.clients.into()),
+            (Some(_), false) => options.concurrency = Some(self.clients[0].into()),
             (None, false) => options.rps = workload.workload.rate.into(),
             (None, true) => {}
         }

@@ -69,7 +69,6 @@ impl Listener {
                 Err(_) => {}
             }
         }
-        self.transcript.end_run(&self.stamps);
         self
     }
 }
@@ -87,13 +86,15 @@ impl Cluster {
     /// Runs it until it ends or `stop` does.
     pub(super) async fn call_client(
         &self,
-        ClientCall { process, variables, transcript, .. }: ClientCall<'_>,
+        ClientCall { load, process, variables, mut transcript, .. }: ClientCall<'_>,
         completions: Option<Sender<u64>>,
         stop: impl Future<Output = ()>,
     ) -> Option<ClientEnd> {
         let mut launch = self.launch(process, &process.words, USUAL_USER);
         launch.env.extend(variables.into_iter().map(|(name, value)| (name.to_owned(), value.into())));
-        let stamps = Stamps { history: self.history.clone(), completions, emptied: Instant::now() };
+        let stamps =
+            Stamps { history: self.histories[load.index].clone(), completions, emptied: Instant::now() };
+        transcript.begin_run(&stamps);
         let listener = Listener { transcript, stamps, error: None };
         let start = || {
             let (reader, writer) = io::pipe()?;
@@ -110,9 +111,11 @@ impl Cluster {
         let _ = timeout(GRACE, until(|| running.exit().is_some())).await;
         let exit = running.exit();
         drop((running, gone));
-        let Listener { transcript, error, .. } = listening.await.ok()?;
+        let Listener { mut transcript, error, stamps } = listening.await.ok()?;
+        let is_success = exit == Some(Exit::Code(0));
+        transcript.end_run_with(is_success, &stamps);
         let how = exit.map_or("was killed".to_owned(), |exit| exit.to_string());
         let ending = format!("it {how}{}", self.notes.lock().last_lines(CLIENTS));
-        Some(ClientEnd { transcript, error, is_success: exit == Some(Exit::Code(0)), ending })
+        Some(ClientEnd { transcript, error, is_success, ending })
     }
 }

@@ -15,9 +15,14 @@ fn only_simulated<T>(what: impl Into<String>, instead: &'static str) -> Result<T
     Err(RealError::OnlySimulated { what: what.into(), instead })
 }
 
+/// Gives the first workload, which is the load.
 pub(super) fn check_system(system: &System) -> Result<&Load, RealError> {
-    let load = system.load.as_ref().ok_or(RealError::NoWorkload)?;
-    let mut processes = system.machines.iter().map(|machine| &machine.process).chain(&load.client);
+    let load = system.loads.first().ok_or(RealError::NoWorkload)?;
+    let clients = Vec::from_iter(system.loads.iter().flat_map(|load| &load.client));
+    if clients.iter().any(|client| client.image != clients[0].image) {
+        return only_simulated("a file whose workloads have different images", "give them the same `image`");
+    }
+    let mut processes = system.machines.iter().map(|machine| &machine.process).chain(clients);
     if let Some(archive) =
         processes.find_map(|process| process.image.as_ref().filter(|image| !image.is_dir()))
     {
@@ -34,18 +39,25 @@ pub(super) fn check_system(system: &System) -> Result<&Load, RealError> {
     Ok(load)
 }
 
-/// Gives its number of clients, if it has one.
-pub(super) fn check_case(system: &System, plan: &Plan) -> Result<Option<u8>, RealError> {
+/// Gives the number of clients of each workload.
+pub(super) fn check_case(system: &System, plan: &Plan) -> Result<Vec<u8>, RealError> {
     if plan.scenario != system.name {
         return Err(RealError::OtherSystem { case: plan.scenario.clone(), file: system.name.clone() });
     }
     if system.faults.at_start {
         return only_simulated("a fault during the first start (`at_start`)", SIMULATE);
     }
-    if let Some(knob) = plan.knobs.keys().find(|knob| *knob != "clients") {
+    let is_a_count =
+        |knob: &String| knob == "clients" || system.loads.iter().any(|it| it.knob("clients") == *knob);
+    if let Some(knob) = plan.knobs.keys().find(|knob| !is_a_count(knob)) {
         return only_simulated(format!("the knob `{knob}`"), "remove it from the case");
     }
-    Ok(plan.knobs.get("clients").map(|count| (*count).clamp(1, 100) as u8))
+    let count = |load: &Load| {
+        plan.knobs
+            .get(&load.knob("clients"))
+            .map_or(load.workload.clients, |count| (*count).clamp(1, 100) as u8)
+    };
+    Ok(system.loads.iter().map(count).collect())
 }
 
 pub(super) fn check_faults(system: &System, all: &[Fault]) -> Result<(), RealError> {

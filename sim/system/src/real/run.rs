@@ -5,7 +5,7 @@ use super::RealLoad;
 use super::clients::Pool;
 use super::cluster::Cluster;
 use super::error::RealError;
-use super::history::stored_writes;
+use super::history::{History, stored_writes};
 use super::hosting::{Abort, Clients, Event, RealHost};
 use super::pacing::Source;
 use crate::driver::Conclusion;
@@ -81,14 +81,18 @@ fn clients(
     (cluster, runtime): (&Cluster, &Runtime),
     options: &Options,
 ) -> (Clients, Source) {
-    let history = cluster.history.clone();
-    if let Some(run) = real.system.new_run(options.seed, history.clone()) {
-        let pool = Arc::new(Pool::new(run, history, load, real.clients));
+    let (history, count) = (cluster.histories[load.index].clone(), real.clients[load.index]);
+    if let Some(run) = real.system.new_run(load, options.seed, history.clone()) {
+        let pool = Arc::new(Pool::new(run, history, load, count));
         let (runtime, timeout) = (runtime.handle().clone(), load.workload.timeout());
         return (Clients::BuiltIn(pool.clone()), Source::BuiltIn { pool, runtime, timeout });
     }
-    let (senders, completions) = (0..real.clients).map(|_| tokio::sync::mpsc::channel(BACKLOG)).unzip();
-    let timeout = Duration::from_secs_f64(options.request_timeout_seconds);
+    let (senders, completions) =
+        (0..count).filter(|_| load.index == 0).map(|_| tokio::sync::mpsc::channel(BACKLOG)).unzip();
+    let timeout = match load.workload.kind {
+        Kind::Driver => real.system.faults.recovery,
+        _ => Duration::from_secs_f64(options.request_timeout_seconds),
+    };
     (Clients::Own(senders), Source::Own { history, completions: Mutex::new(completions).into(), timeout })
 }
 
@@ -97,32 +101,24 @@ pub(super) fn run(
     options: &Options,
     progress: &dyn Progress,
 ) -> Result<LoadResults, LoadError> {
-    let load = real.system.load.as_ref().ok_or(RealError::NoWorkload)?;
+    let load = real.system.loads.first().ok_or(RealError::NoWorkload)?;
     if let Some(path) = real.save.clone() {
         std::fs::create_dir_all(&path).map_err(|source| RealError::Save { path, source })?;
     }
-    let cluster = &Cluster::new(real, load, options.seed)?;
+    let cluster = &Cluster::new(real, options.seed)?;
     let runtime =
         &runtime(cluster).map_err(|source| LoadError::Start { what: "the clients' runtime", source })?;
-    let (clients, source) = clients(real, load, (cluster, runtime), options);
+    let all = real.system.loads.iter().map(|load| clients(real, load, (cluster, runtime), options));
+    let (clients, mut sources): (Vec<Clients>, Vec<Source>) = all.unzip();
     let mut options = options.clone();
-    options.workload = Workload::Driver(Arc::new(source));
+    options.workload = Workload::Driver(Arc::new(sources.remove(0)));
     options.check()?;
 
     let ((events, heard), faults, cancel) = (mpsc::channel(), &real.faults[..], &options.cancel);
     let mut hooks = Conductor { cluster, has_faults: !faults.is_empty(), started: None, end_ns: 0 };
-    let (client_count, has_load_begun, not_injected) = (real.clients.into(), false.into(), None.into());
-    let host = RealHost {
-        cluster,
-        load,
-        clients,
-        client_count,
-        faults,
-        cancel,
-        events,
-        has_load_begun,
-        not_injected,
-    };
+    let (client_counts, has_load_begun, not_injected) = (&real.clients[..], false.into(), None.into());
+    let host =
+        RealHost { cluster, clients, client_counts, faults, cancel, events, has_load_begun, not_injected };
     let (loaded, played) = std::thread::scope(|scope| {
         let system = scope.spawn(move || {
             enter(&cluster.clients.network);
@@ -185,11 +181,14 @@ fn about_known(Cluster { notes, system, .. }: &Cluster, conclusion: &Conclusion)
 }
 
 fn save_history(real: &RealLoad, cluster: &Cluster) -> Result<(), RealError> {
-    let Some(path) = real.save.as_ref().map(|directory| directory.join("history.jsonl")) else {
-        return Ok(());
-    };
-    let lines = cluster.notes.lock().saved_history(&cluster.system, &cluster.history.entries());
-    std::fs::write(&path, lines.join("\n") + "\n").map_err(|source| RealError::Save { path, source })
+    let Some(directory) = &real.save else { return Ok(()) };
+    for (load, history) in cluster.system.loads.iter().zip(&cluster.histories) {
+        let suffix = if load.index == 0 { String::new() } else { format!("-{}", load.name) };
+        let path = directory.join(format!("history{suffix}.jsonl"));
+        let lines = cluster.notes.lock().saved_history(load, &history.entries());
+        std::fs::write(&path, lines.join("\n") + "\n").map_err(|source| RealError::Save { path, source })?;
+    }
+    Ok(())
 }
 
 /// Adds what the engine cannot know: who led, and what the checkers say.
@@ -222,8 +221,10 @@ fn complete(
     let inconclusive = inconclusive.or(cut_short);
     let has_passed = violations.is_empty() && inconclusive.is_none() && aside.findings.is_empty();
     let judges = if has_passed { real.checkers() } else { Vec::new() };
-    let operations =
-        cluster.history.entries().iter().filter(|it| matches!(it.outcome, Outcome::Ok(_))).count();
+    let successes = |history: &Arc<History>| {
+        history.entries().iter().filter(|it| matches!(it.outcome, Outcome::Ok(_))).count()
+    };
+    let operations: usize = cluster.histories.iter().map(successes).sum();
     report.unchecked = inconclusive.filter(|_| violations.is_empty());
     report.judged = Judged { operations: operations as u64, judges, violations };
     aside.entries(system).iter().for_each(|entry| report.judged.add_set_aside(&entry.name, &entry.reason));

@@ -40,23 +40,18 @@ pub(crate) fn system(spec: &FileSpec, directory: &Path, secrets: Secrets) -> Res
     let maintenance =
         [(has_upgrade, Technique::Upgrades), (!spec.operation.is_empty(), Technique::Operations)];
     let maintenance = Vec::from_iter(maintenance.into_iter().filter_map(|(has, it)| has.then_some(it)));
+    let loads = spec.workload.as_ref().map_or(Ok(Vec::new()), |it| scope.loads(it, &mut machines))?;
+    let workloads = Vec::from_iter(spec.workload.iter().flat_map(|it| it.all()).zip(&loads));
+    let invariants = each("invariant", &spec.invariant, |it| scope.invariants(it, &machines, &workloads))?;
     let mut system = System {
         name: spec.name.clone().unwrap_or_else(|| members[scope.own_machines()[0]].group.clone()),
         files: Vec::new(),
         variables: Vec::new(),
         directory: directory.to_owned(),
-        load: spec
-            .workload
-            .as_ref()
-            .map(|it| scope.load(it, &mut machines))
-            .transpose()
-            .map_err(|it| it.within("workload"))?,
+        loads,
         machines,
         limits,
-        invariants: each("invariant", &spec.invariant, |it| scope.invariants(it))?
-            .into_iter()
-            .flatten()
-            .collect(),
+        invariants: invariants.into_iter().flatten().collect(),
         operations: scope.operations(&spec.operation)?,
         tests: scope.tests(&spec.antithesis).map_err(|it| it.within("antithesis"))?,
         ignored_assertions: spec.antithesis.ignore.0.clone(),

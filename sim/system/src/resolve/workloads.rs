@@ -1,15 +1,71 @@
-//! A workload, and the machines that serve it.
+//! The workloads, and the machines that serve them.
 
-use super::tables::each;
+use super::tables::{PLAIN, each, is_plain};
 use crate::placeholders::Scope;
+use crate::spec::WorkloadsSpec;
 use crate::system::{Load, Machine, Probe, Question};
 use seedstorm_workloads::Workload;
 use seedstorm_workloads::spec::{Mistake, WorkloadSpec};
 
+const MOST_WORKLOADS: usize = 10;
+/// Of all workloads together. Each has a machine.
+const MOST_CLIENTS: u32 = 100;
+
+/// Without a `name` it is called after its kind, and numbered if another has that too.
+fn name(all: &[WorkloadSpec], index: usize) -> String {
+    let (spec, mut kind) = (&all[index], String::new());
+    for letter in format!("{:?}", spec.kind).chars() {
+        kind.extend((letter.is_uppercase() && !kind.is_empty()).then_some('-'));
+        kind.push(letter.to_ascii_lowercase());
+    }
+    let is_shared = all.iter().filter(|it| it.kind == spec.kind && it.name.is_none()).count() > 1;
+    spec.name.clone().unwrap_or(if is_shared { format!("{kind}-{}", index + 1) } else { kind })
+}
+
 impl Scope<'_> {
+    pub(super) fn loads(&self, spec: &WorkloadsSpec, machines: &mut [Machine]) -> Result<Vec<Load>, Mistake> {
+        let (all, mut loads) = (spec.all(), Vec::<Load>::new());
+        if all.len() > MOST_WORKLOADS {
+            return Err(Mistake::at(
+                "workload",
+                format!("a file may have {MOST_WORKLOADS} workloads at most"),
+            ));
+        }
+        for (index, one) in all.iter().enumerate() {
+            let place = |mistake: Mistake| match spec {
+                WorkloadsSpec::One(_) => mistake.within("workload"),
+                WorkloadsSpec::Several(_) => mistake.within(index).within("workload"),
+            };
+            let refuse = |key, cause: &str| Err(place(Mistake::at(key, cause)));
+            let name = name(all, index);
+            if !is_plain(&name) {
+                return refuse("name", PLAIN);
+            } else if loads.iter().any(|other| other.name == name) {
+                return refuse(
+                    "name",
+                    &format!("another workload is called `{name}` too; give this one a `name`"),
+                );
+            }
+            loads.push(self.load(index, name, one, machines).map_err(place)?);
+            if loads.iter().map(|load| u32::from(load.workload.clients)).sum::<u32>() > MOST_CLIENTS {
+                return refuse(
+                    "clients",
+                    &format!("all workloads together may have {MOST_CLIENTS} clients at most"),
+                );
+            }
+        }
+        Ok(loads)
+    }
+
     /// Targets without a probe are ready when they accept its connections.
-    pub(super) fn load(&self, spec: &WorkloadSpec, machines: &mut [Machine]) -> Result<Load, Mistake> {
-        let workload = Workload::new(spec)?;
+    fn load(
+        &self,
+        index: usize,
+        name: String,
+        spec: &WorkloadSpec,
+        machines: &mut [Machine],
+    ) -> Result<Load, Mistake> {
+        let workload = Workload::at_place(spec, index as u8)?;
         let listens = |index: &usize| match machines[*index].ready.as_ref().map(|probe| &probe.question) {
             Some(Question::Tcp { port, .. } | Question::Http { port, .. }) => Some(*port) == workload.port(),
             _ => false,
@@ -33,6 +89,8 @@ impl Scope<'_> {
         }
         let client = |command| self.process(self.words("command", command)?, &spec.env, spec.image.as_ref());
         Ok(Load {
+            index,
+            name,
             client: spec.command.as_ref().map(client).transpose()?,
             workload: workload.into(),
             targets,

@@ -27,10 +27,11 @@ pub(super) struct Context {
     pub(super) launcher: Arc<Launcher>,
     /// Of the plan. The rest of that is the stage's, since a fork goes on with another.
     pub(super) knobs: Arc<Values>,
-    /// The workload's operations; the runs of invariants and test commands.
-    pub(super) operations: Recorder<Call, Value>,
+    /// The operations of each workload; the runs of invariants and test commands.
+    pub(super) operations: Arc<[Recorder<Call, Value>]>,
     pub(super) checks: Recorder<String, ()>,
     pub(super) shared: Arc<Shared>,
+    pub(super) suspected_suite: Option<usize>,
 }
 
 /// What outlives the run. Listeners hold this and not the context, which would keep the world alive.
@@ -52,9 +53,9 @@ pub(super) struct Tally {
     /// What some seed of a campaign must reach, and how often this one has.
     pub(super) points: BTreeMap<String, u64>,
     pub(super) requirements: BTreeMap<String, bool>,
-    pub(super) history: Vec<Entry>,
-    /// If it is not that of the workload.
-    pub(super) rate: Option<u32>,
+    pub(super) histories: Vec<Vec<Entry>>,
+    /// By the index of a workload, its rate, if that is not the one of the file.
+    pub(super) rates: BTreeMap<usize, u32>,
     /// When each machine was first ready.
     pub(super) ready_ns: BTreeMap<String, u64>,
     /// When the times of the plan begin.
@@ -74,11 +75,13 @@ impl Drop for Abort {
 
 impl Context {
     pub(super) fn new(stage: Stage, scenario: SystemScenario, knobs: Values, shared: Arc<Shared>) -> Self {
-        let (SystemScenario { system, launcher, .. }, operations, checks) =
-            (scenario, stage.recorder(), stage.recorder());
-        stage.keep_history(&operations);
+        let SystemScenario { system, launcher, suspected_suite, .. } = scenario;
+        let operations: Arc<[Recorder<Call, Value>]> =
+            system.loads.iter().map(|_| stage.recorder()).collect();
+        let checks = stage.recorder();
+        operations.iter().for_each(|recorder| stage.keep_history(recorder));
         stage.keep_history(&checks);
-        Context { stage, system, launcher, knobs: knobs.into(), operations, checks, shared }
+        Context { stage, system, launcher, knobs: knobs.into(), operations, checks, shared, suspected_suite }
     }
 
     pub(super) async fn play(self, scenario: &SystemScenario) -> Verdict {
@@ -107,7 +110,7 @@ impl Context {
         let sites = self.sites(scenario);
         let tally = &mut *self.shared.tally.lock();
         tally.sites = sites;
-        tally.history = self.operations.history();
+        tally.histories = self.histories();
         for Found { checker, at_ns, evidence, window, .. } in violations {
             tally.windows.insert(evidence.clone(), window);
             findings.push(Finding::of(&checker, Some(at_ns), evidence));

@@ -1,14 +1,37 @@
-//! Recording the workload's history.
+//! Recording the histories of the workloads.
 
 use super::context::Context;
+use crate::system::{Load, System};
 use check::history::Outcome;
 use reports::model::Timeline;
+use seedstorm::Recorder;
 use seedstorm_workloads::journal::{Call, Entry, Journal};
 use serde_json::Value;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
-impl Journal for Context {
-    fn invoke(&self, process: u32, call: Call) -> u64 {
+/// That of one workload.
+#[derive(Clone)]
+pub(super) struct History {
+    operations: Recorder<Call, Value>,
+    system: Arc<System>,
+}
+
+impl Context {
+    pub(super) fn history(&self, load: &Load) -> History {
+        History { operations: self.operations[load.index].clone(), system: self.system.clone() }
+    }
+
+    pub(super) fn histories(&self) -> Vec<Vec<Entry>> {
+        self.operations.iter().map(Recorder::history).collect()
+    }
+}
+
+impl Journal for History {
+    fn invoke(&self, process: u32, mut call: Call) -> u64 {
+        if call.f.contains('/') {
+            call.f = self.system.secrets.hide(&call.f);
+        }
         self.operations.call(process, call)
     }
 
@@ -25,8 +48,8 @@ impl Journal for Context {
 }
 
 /// A stage takes every success for a write, and no failure. What a fault cost is measured by the true ones.
-pub(super) fn mark_writes(timeline: &mut Timeline, history: &[Entry]) {
-    let writes = history.iter().filter(|operation| operation.call.is_write());
+pub(super) fn mark_writes(timeline: &mut Timeline, histories: &[Vec<Entry>]) {
+    let writes = histories.iter().flatten().filter(|operation| operation.call.is_write());
     let begins: BTreeSet<u64> = writes.map(|write| write.begin_ns).collect();
     for dot in &mut timeline.operations {
         dot.write = begins.contains(&((dot.at_seconds * 1e9).round() as u64));

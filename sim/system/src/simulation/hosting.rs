@@ -1,10 +1,9 @@
 //! The simulation as the driver's host.
 
-use super::CLIENT_COUNT;
 use super::context::Context;
 use super::rate::Pace;
 use crate::driver::{ClientCall, ClientEnd, Halt, Host, Notes, Output, Phase, TestCommands};
-use crate::system::{Process, System};
+use crate::system::{Load, Process, System};
 use check::history::Outcome;
 use futures::future::{OptionFuture, join_all};
 use parking_lot::MutexGuard;
@@ -35,8 +34,8 @@ impl Host for Context {
         self.stage.world().now_ns()
     }
 
-    fn with_history<T>(&self, look: impl FnOnce(&[Entry]) -> T) -> T {
-        look(&self.operations.history())
+    fn with_history<T>(&self, load: &Load, look: impl FnOnce(&[Entry]) -> T) -> T {
+        look(&self.operations[load.index].history())
     }
 
     fn start(&self, machine: usize) {
@@ -104,26 +103,24 @@ impl Host for Context {
         (LEADER_INTERVAL, LEADER_INTERVAL)
     }
 
-    fn new_run(&self) -> Option<Run> {
-        self.system.new_run(self.stage.seed(), Arc::new(self.clone()))
+    fn new_run(&self, load: &Load) -> Option<Run> {
+        self.system.new_run(load, self.stage.seed(), Arc::new(self.history(load)))
     }
 
-    fn clients(&self) -> u32 {
-        let usual = self.system.load.as_ref().map_or(0, |load| load.workload.clients.into());
-        self.knobs.get(CLIENT_COUNT).map_or(usual, |count| *count as u32)
+    fn clients(&self, load: &Load) -> u32 {
+        load.client_count(&self.knobs)
     }
 
-    async fn run_clients(&self, run: &Run) {
-        let Some(load) = &self.system.load else { return };
+    async fn run_clients(&self, load: &Load, run: &Run) {
         let pace = Arc::new(Pace { rate: load.workload.rate.into(), ..Pace::default() });
-        let start =
-            |number| self.stage.client(self.clone().repeat(Client::new(run, number), number, pace.clone()));
+        let start = |number| self.start_client(load, Client::new(run, number), number, pace.clone());
         let find_a_rate = async {
             let rate =
-                OptionFuture::from((!load.workload.is_rate_chosen()).then(|| self.find_a_rate(&pace))).await;
-            self.shared.tally.lock().rate = rate.flatten();
+                OptionFuture::from((!load.workload.is_rate_chosen()).then(|| self.find_a_rate(load, &pace)))
+                    .await;
+            self.shared.tally.lock().rates.extend(rate.flatten().map(|rate| (load.index, rate)));
         };
-        let mut clients = pin!(join_all((1..=self.clients()).map(start)));
+        let mut clients = pin!(join_all((1..=self.clients(load)).map(start)));
         rt::select! {
             _ = &mut clients => {}
             () = find_a_rate => drop(clients.await),
@@ -134,8 +131,8 @@ impl Host for Context {
         self.call_own_client(call, stop).await
     }
 
-    fn first_client(&self) -> String {
-        self.client_name(1)
+    fn first_client(&self, load: &Load) -> String {
+        self.client_name(load, 1)
     }
 
     async fn test_commands(&self) -> Result<Option<impl TestCommands>, Halt> {
@@ -158,6 +155,10 @@ impl Host for Context {
         let has_begun = self.phase() >= Phase::Faults;
         let was_stopped = self.stage.machines().into_values().any(|id| self.stage.world().deaths(id) > 0);
         was_stopped || has_begun && self.stage.nemesis().fault_log().counts.values().any(|it| it.fired > 0)
+    }
+
+    fn suspected_suite(&self) -> Option<usize> {
+        self.suspected_suite
     }
 
     fn passings_ns(&self) -> Vec<u64> {

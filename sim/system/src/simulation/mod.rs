@@ -9,7 +9,7 @@
 //! | `surroundings` | what a case records of the environment |
 //! | `outcome`, `hosting` | one run, as a campaign and as the driver ask for it |
 //! | `machines`, `faults`, `operator` | the system itself, and what is done to it |
-//! | `clients`, `rate`, `history` | the workload's machines, their pace, and its record |
+//! | `clients`, `rate`, `history` | the machines of the workloads, their pace, and their records |
 //! | `assertions`, `test_commands` | the checks of `[antithesis]` |
 
 mod assertions;
@@ -57,15 +57,22 @@ pub struct SystemScenario {
     name: &'static str,
     system: Arc<System>,
     launcher: Arc<Launcher>,
-    /// The number of clients first.
+    /// The numbers of clients first.
     knobs: Vec<Knob>,
+    /// See [`crate::driver::Host::suspected_suite`].
+    suspected_suite: Option<usize>,
 }
 
 impl SystemScenario {
     /// Its names live as long as the process, as those of every scenario do.
     pub fn new(system: System) -> Self {
-        let low = system.load.as_ref().map_or(1, |load| load.workload.fewest_clients().into());
-        let clients = Knob { name: CLIENT_COUNT, low, high: 100, about: "Clients that run at once" };
+        let count = Knob { name: CLIENT_COUNT, low: 1, high: 100, about: "Clients that run at once" };
+        let clients = system.loads.iter().map(|load| Knob {
+            name: load.knob(CLIENT_COUNT).leak(),
+            low: load.workload.fewest_clients().into(),
+            high: (count.high / system.loads.len() as u64).max(load.workload.clients.into()),
+            ..count
+        });
         let about = "The occurrence at which this trigger fires";
         let trigger = |index| Knob { name: Plan::trigger_knob(index).leak(), low: 1, high: 1_000_000, about };
         let rate = Knob {
@@ -78,19 +85,20 @@ impl SystemScenario {
             Past::KNOBS.map(|name| Knob { name, low: 0, high: u64::MAX, about: "The past that runs share" });
         let triggers = (0..system.faults.triggers.len()).map(trigger);
         let past = past.into_iter().filter(|_| !system.faults.at_start);
-        let knobs = [clients, rate].into_iter().chain(triggers).chain(past).collect();
+        let rates = system.loads.iter().map(|load| Knob { name: load.knob(rate::RATE).leak(), ..rate });
+        let idle = [count, rate].into_iter().filter(|_| system.loads.is_empty());
+        let knobs = clients.chain(rates).chain(idle).chain(triggers).chain(past).collect();
         SystemScenario {
             name: system.name.clone().leak(),
             launcher: Launcher::new(&system).into(),
             system: system.into(),
             knobs,
+            suspected_suite: None,
         }
     }
 
     fn input(&self, plan: &Plan, kinds: Vec<&'static str>) -> DrawInput {
-        let System { machines, load, tests, .. } = &*self.system;
-        let usual = load.as_ref().map_or(0, |load| load.workload.clients.into());
-        let count = plan.knobs.get(CLIENT_COUNT).copied().unwrap_or(usual) + u64::from(tests.is_some());
+        let machines = &self.system.machines;
         // A job without a probe has finished before the workload begins, so a fault would hit nothing.
         let mut hit =
             Vec::from_iter(machines.iter().filter(|it| it.on_exit != OnExit::Done || it.ready.is_some()));
@@ -101,10 +109,7 @@ impl SystemScenario {
         DrawInput {
             // Drawing wants two sides. A cut between a machine and itself is none.
             machines: hit.iter().cycle().take(hit.len().max(2)).map(|it| it.name.clone()).collect(),
-            clients: (1..=count)
-                .map(|number| format!("client-{number}"))
-                .chain([CLIENTS.to_owned()])
-                .collect(),
+            clients: self.system.client_names(&plan.knobs).chain([CLIENTS.to_owned()]).collect(),
             selectors: machines[0].leads.iter().map(|_| LEADER.to_owned()).collect(),
             duration_ms: plan.duration_ms,
             max_faults: (plan.duration_ms * 8 / 10_000).max(2),
@@ -118,14 +123,14 @@ impl SystemScenario {
 
     /// A seed's plan before it has faults and a past.
     fn calm(&self, seed: u64) -> Plan {
-        let System { load, faults, .. } = &*self.system;
+        let System { loads, faults, .. } = &*self.system;
         Plan {
             scenario: self.name.into(),
             seed,
             duration_ms: faults.duration.as_millis() as u64,
             // Only the harness's own clients have `buggify!` sites here.
             world: WorldKnobs { buggify: false, ..WorldKnobs::of_seed(seed) },
-            knobs: load.iter().map(|load| (CLIENT_COUNT.into(), load.workload.clients.into())).collect(),
+            knobs: loads.iter().map(|load| (load.knob(CLIENT_COUNT), load.workload.clients.into())).collect(),
             faults: Vec::new(),
         }
     }
@@ -189,7 +194,7 @@ impl Scenario for SystemScenario {
     }
 
     fn counts(&self) -> Vec<Knob> {
-        self.knobs[..1].to_vec()
+        self.knobs[..self.system.loads.len().max(1)].to_vec()
     }
 
     fn tidy(&self, smallest: &mut Plan, _: &Plan) {

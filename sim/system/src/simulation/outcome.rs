@@ -19,14 +19,17 @@ impl SystemScenario {
     /// If the driver suspects the file, the same seed runs without its faults too. A failure counts only if that works.
     pub(super) fn run_with_control(&self, trial: Trial) -> Outcome {
         let wall_limit = trial.keep().wall_limit;
-        let (mut outcome, needs_control) = self.simulate(trial);
-        if needs_control {
+        let (mut outcome, control) = self.simulate(trial);
+        if let Some(control) = control {
             let mut calm = Plan { faults: Vec::new(), ..outcome.plan.clone() };
             calm.knobs.retain(|knob, _| {
-                knob == CLIENT_COUNT || knob == RATE || Past::KNOBS.contains(&knob.as_str())
+                knob.starts_with(CLIENT_COUNT)
+                    || knob.starts_with(RATE)
+                    || Past::KNOBS.contains(&knob.as_str())
             });
             let calm = Trial::new(calm, Keep { wall_limit, ..Keep::default() });
-            if let Ok(Outcome { result: control, .. }) = calm.in_attempts(|trial| Ok(self.simulate(trial).0))
+            if let Ok(Outcome { result: control, .. }) =
+                calm.in_attempts(|trial| Ok(control.simulate(trial).0))
                 && control.harness_fault.is_some()
             {
                 let result = &mut outcome.result;
@@ -37,8 +40,8 @@ impl SystemScenario {
         outcome
     }
 
-    /// With whether it needs a control.
-    fn simulate(&self, trial: Trial) -> (Outcome, bool) {
+    /// With the scenario of its control, if it needs one.
+    fn simulate(&self, trial: Trial) -> (Outcome, Option<Self>) {
         let (knobs, coverage, keep) = (trial.plan().knobs.clone(), trial.coverage(), trial.keep());
         let kept = trial.shared::<Shared>();
         let (scenario, shared) = (self.clone(), kept.clone());
@@ -47,21 +50,26 @@ impl SystemScenario {
         let mut outcome = trial.of_stock_programs().following_its_plan().on_stage(play);
 
         let (notes, mut tally) = (salvage(&kept.notes), salvage(&kept.tally));
-        if keep.events {
-            outcome.history = notes.saved_history(&self.system, &tally.history);
+        if let Some(load) = self.system.loads.get(notes.most_telling_load()).filter(|_| keep.events) {
+            let history = tally.histories.get(load.index).map_or(&[][..], Vec::as_slice);
+            outcome.history = notes.saved_history(load, history);
+            let whose = || format!("the saved history is that of the workload {}", load.name);
+            outcome.remarks.extend((self.system.loads.len() > 1).then(whose));
         }
         if !outcome.plan.faults.is_empty() {
             let gap = "no fault took effect in any seed: run more seeds, or choose other `kinds`";
             tally.requirements.insert(gap.into(), outcome.result.faults.iter().any(|fault| fault.bit > 0));
         }
-        if let Some(rate) = tally.rate {
-            outcome.plan.knobs.insert(RATE.into(), rate.into());
-            outcome.remarks.push(format!("the clients were slowed down to {rate} operations a second"));
+        for (load, rate) in tally.rates.iter().map(|(index, rate)| (&self.system.loads[*index], *rate)) {
+            outcome.plan.knobs.insert(load.knob(RATE), rate.into());
+            let remark = format!("the clients were slowed down to {rate} operations a second");
+            outcome.remarks.push(self.system.about(load, &remark));
             coverage.note(
                 "The system is heavy, so its clients were slowed down. Each case has its `rate`; to choose one, set it in \
                  [workload].",
             );
         }
+        notes.hints.iter().for_each(|hint| coverage.note(hint));
         tally.add_to(&mut outcome.result, &coverage);
         age_of(&outcome.plan).into_iter().for_each(|age| outcome.result.set_age(age));
         super::known::report(&self.system, &notes, &mut outcome, &coverage);
@@ -74,7 +82,8 @@ impl SystemScenario {
                 .for_each(|failure| coverage.note(&format!("Without any fault, {failure}")));
         }
         outcome.remarks.extend(notes.remarks);
-        (outcome, notes.needs_control)
+        let control = || SystemScenario { suspected_suite: notes.suspected_suite, ..self.clone() };
+        (outcome, notes.needs_control.then(control))
     }
 }
 
@@ -93,6 +102,6 @@ impl Tally {
         for violation in &mut result.violations {
             violation.window = self.windows.remove(&violation.evidence).unwrap_or_default();
         }
-        result.timeline.iter_mut().for_each(|timeline| history::mark_writes(timeline, &self.history));
+        result.timeline.iter_mut().for_each(|timeline| history::mark_writes(timeline, &self.histories));
     }
 }

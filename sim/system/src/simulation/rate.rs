@@ -3,6 +3,7 @@
 //! Its cost is measured in system calls, and not in CPU time, so that a seed gets the same rate on every host.
 
 use super::context::Context;
+use crate::system::Load;
 use rt::time::sleep;
 use seedstorm::guest::inspect::usage;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
@@ -19,7 +20,7 @@ const LOOKS_IN_A_SECOND: u64 = 2;
 /// After the first, in which programs load what they need for their first requests.
 const LOOKS: usize = 3;
 
-/// What the clients of a run share.
+/// What the clients of a workload share.
 #[derive(Default)]
 pub(super) struct Pace {
     /// Operations a second, of all clients together.
@@ -37,7 +38,7 @@ struct Sample {
 
 impl Context {
     /// Lowers the rate during the first seconds of the workload, for as long as that helps. Gives the new one.
-    pub(super) async fn find_a_rate(&self, pace: &Pace) -> Option<u32> {
+    pub(super) async fn find_a_rate(&self, load: &Load, pace: &Pace) -> Option<u32> {
         let usual = pace.rate.load(Relaxed);
         let mut before_lowering = None;
         sleep(LOOK).await;
@@ -62,7 +63,7 @@ impl Context {
             break;
         }
         // A case keeps its rate when the system has become lighter or heavier.
-        self.knobs.get(RATE).inspect(|rate| pace.rate.store(**rate as u32, Relaxed));
+        self.knobs.get(&load.knob(RATE)).inspect(|rate| pace.rate.store(**rate as u32, Relaxed));
         Some(pace.rate.load(Relaxed)).filter(|rate| *rate != usual)
     }
 

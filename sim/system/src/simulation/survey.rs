@@ -190,7 +190,7 @@ impl Context {
 
     fn return_ms(&self, plan: &Plan, stages: &Stages) -> u64 {
         let over_ms = stages.load_ms + plan.faults.iter().map(|it| it.at_ms + it.for_ms).max().unwrap_or(0);
-        let history = self.operations.history();
+        let history = self.histories().concat();
         let later = history
             .iter()
             .filter(|it| it.begin_ns / 1_000_000 >= over_ms && matches!(it.outcome, Outcome::Ok(_)));
@@ -202,7 +202,7 @@ impl Context {
         let load_ms = ms(self.shared.tally.lock().load_ns.filter(|_| self.phase() >= Phase::Faults)?);
         let ready_ms =
             self.shared.tally.lock().ready_ns.iter().map(|(name, ns)| (name.clone(), ms(*ns))).collect();
-        let end_ms = ms(self.notes().final_reads_ns.unwrap_or_else(|| self.stage.world().now_ns()));
+        let end_ms = ms(self.notes().final_reads_ns().unwrap_or_else(|| self.stage.world().now_ns()));
         let fault_ms = plan.faults.last().map_or(end_ms, |fault| load_ms + fault.at_ms);
         Some(Stages { ready_ms, load_ms, fault_ms, end_ms })
     }

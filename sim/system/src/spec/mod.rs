@@ -4,15 +4,17 @@ mod faults;
 mod invariant;
 mod machine;
 mod operation;
+mod workloads;
 
 pub(crate) use faults::{FaultsSpec, FileSystem, TriggerSpec, TriggeredFault};
 pub(crate) use invariant::{InvariantSpec, When};
 pub(crate) use machine::{Files, LimitsSpec, MachineSpec, OnExit, ProbeSpec, Setup, Signal};
 pub(crate) use operation::{OperationSpec, StepSpec, UpgradeSpec};
 use schemars::JsonSchema;
-use seedstorm_workloads::spec::{List, Text, WorkloadSpec};
+use seedstorm_workloads::spec::{List, Text};
 use serde::Deserialize;
 use std::collections::BTreeMap;
+pub(crate) use workloads::WorkloadsSpec;
 
 /// The JSON Schema of `seedstorm.toml`, in draft 7, which editors know.
 pub fn schema() -> String {
@@ -35,7 +37,7 @@ pub(crate) struct FileSpec {
     /// The machines, in the order in which they start.
     pub(crate) machine: Vec<MachineSpec>,
     pub(crate) limits: LimitsSpec,
-    pub(crate) workload: Option<WorkloadSpec>,
+    pub(crate) workload: Option<WorkloadsSpec>,
     /// Business rules.
     pub(crate) invariant: Vec<InvariantSpec>,
     pub(crate) operation: Vec<OperationSpec>,

@@ -22,6 +22,8 @@ pub struct Client {
     pub(super) holds: Option<i64>,
     /// Owners whose acquire got no answer, and may arrive after their release.
     pub(super) doubtful: Vec<i64>,
+    /// How far it has come in the workload's `requests`.
+    pub(super) turns: usize,
     setup_steps_done: usize,
     ending: Ending,
 }
@@ -47,7 +49,7 @@ pub(super) struct Pending {
 impl Client {
     /// The client with this number. Client 1 begins with the first machine, client 2 with the second.
     pub fn new(run: &Run, process: u32) -> Self {
-        let (session, random) = (Session::new(run, process), Random::new(run.seed, process.into()));
+        let (session, random) = (Session::new(run, process), run.random(run.seed, process));
         Client {
             run: run.clone(),
             process,
@@ -55,6 +57,7 @@ impl Client {
             random,
             holds: None,
             doubtful: Vec::new(),
+            turns: 0,
             setup_steps_done: 0,
             ending: Ending::Served,
         }
@@ -62,7 +65,7 @@ impl Client {
 
     /// Chooses its operations by another seed from now on.
     pub fn draw_from(&mut self, seed: u64) {
-        self.random = Random::new(seed, self.process.into());
+        self.random = self.run.random(seed, self.process);
     }
 
     /// How long to wait at least before the next operation. It grows while the system is out of service, where each try
@@ -125,13 +128,20 @@ impl Client {
     }
 
     pub(super) fn invoke(&mut self, function: &'static str, key: Option<u64>, value: Value) -> Pending {
+        self.invoke_as(function, function, key, value)
+    }
+
+    /// The history has it under `title`.
+    pub(super) fn invoke_as(
+        &mut self,
+        function: &'static str,
+        title: &str,
+        key: Option<u64>,
+        value: Value,
+    ) -> Pending {
         self.session.set("key", key.unwrap_or(0));
-        let call = Call {
-            f: function.into(),
-            key: key.into(),
-            value,
-            node: Some(self.session.target().name.clone()),
-        };
+        let call =
+            Call { f: title.into(), key: key.into(), value, node: Some(self.session.target().name.clone()) };
         let function =
             if function == "txn" && call.is_write() { super::WRITING_TRANSACTION } else { function };
         Pending {
@@ -177,6 +187,8 @@ impl Client {
             Err(_) => {}
         }
         shared.succeeded.extend(result.is_ok().then_some(function));
+        let is_declined = matches!(result, Err(Failure::Declined(_)));
+        shared.declined.extend((is_declined && self.run.workload.max_outage.is_some()).then_some(id));
         result
     }
 

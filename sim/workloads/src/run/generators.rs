@@ -17,12 +17,15 @@ impl Client {
         // A run that waits for a read to show that the system serves must not depend on luck.
         let is_read_due = self.run.is_waiting_for_a_read();
         let _recorded = match (self.run.workload.kind, roll) {
+            _ if !self.run.workload.listed.is_empty() => self.send_the_next_request(roll).await,
             (Kind::Register, 0..5) => self.read(Some(key)).await,
             (Kind::Register, 5..7) if self.run.workload.has("cas") => self.compare_and_set(key).await,
             (Kind::Register, _) => self.write("write", Some(key), self.run.next_value()).await,
             (Kind::Set, 0) if may_read_all => self.read(None).await,
             (Kind::Set | Kind::Counter | Kind::Bank, _) if is_read_due => self.read(None).await,
-            (Kind::Counter | Kind::Bank, 0..4) | (Kind::Availability, _) => self.read(None).await,
+            (Kind::Counter | Kind::Bank, 0..4) | (Kind::Availability | Kind::Driver, _) => {
+                self.read(None).await
+            }
             (Kind::Set, _) => self.write("add", None, self.run.next_value()).await,
             (Kind::Counter, _) => self.write("add", None, 1).await,
             (Kind::Queue, 0..4) => self.dequeue().await,
@@ -54,7 +57,9 @@ impl Client {
                 return Err(RequestFailed(Failure::unknown("the queue does not become empty")));
             }
             Kind::ListAppend | Kind::RwRegister => self.read_every_key().await.map_err(RequestFailed)?,
-            Kind::Mutex | Kind::Watch | Kind::Lease | Kind::Availability => self.ask_for_service().await?,
+            Kind::Mutex | Kind::Watch | Kind::Lease | Kind::Availability | Kind::Driver => {
+                self.ask_for_service().await?
+            }
         }
         Ok(())
     }
@@ -62,7 +67,10 @@ impl Client {
     /// The least that shows whether its machine serves.
     pub(super) async fn ask_for_service(mut self) -> Result<(), RequestFailed> {
         let answer = match self.run.workload.kind {
-            Kind::Set | Kind::Counter | Kind::Bank | Kind::Availability => self.read(None).await,
+            _ if !self.run.workload.listed.is_empty() => self.send_any_request().await,
+            Kind::Set | Kind::Counter | Kind::Bank | Kind::Availability | Kind::Driver => {
+                self.read(None).await
+            }
             Kind::Register => self.read(Some(0)).await,
             Kind::Queue => self.dequeue().await,
             Kind::ListAppend | Kind::RwRegister => self.run_transaction(&[(0, None)]).await,

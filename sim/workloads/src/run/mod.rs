@@ -5,11 +5,13 @@
 //! | `session` | a client's connection and values, and what the steps of a request come to |
 //! | `route` | its connections, and the redirects that it follows |
 //! | `client` | recording an operation; the set-up and the final reads |
+//! | `listed` | which of the `requests` of an availability workload work |
 //! | `members` | which machines belong to the system now |
 //! | `generators`, `transactions` | what a client of each kind does next |
 
 mod client;
 mod generators;
+mod listed;
 mod members;
 mod route;
 mod session;
@@ -21,12 +23,15 @@ use crate::spec::Kind;
 pub use client::{Client, Ending};
 pub use members::Members;
 use parking_lot::Mutex;
+use seedstorm_template::Random;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
 
 /// The process number of the first client that only makes final reads.
 const FIRST_READER: u32 = 101;
+/// Workloads of one file must not share a number: it names the inbox of a connection to NATS.
+const COUNTS_OF_A_WORKLOAD: u64 = 50_000_000;
 /// Stands for a function where progress is counted: a system that only reads has not recovered.
 const WRITING_TRANSACTION: &str = "txn that writes";
 
@@ -79,6 +84,10 @@ struct Shared {
     answering: BTreeSet<String>,
     /// By function: why it has last failed, or what it has last returned in place of data.
     complaints: BTreeMap<&'static str, String>,
+    /// One for each of the workload's `requests`.
+    listed: Vec<listed::Record>,
+    /// The ids of operations that were answered with a no, if the workload has bounds.
+    declined: BTreeSet<u64>,
 }
 
 impl Run {
@@ -90,7 +99,9 @@ impl Run {
         assert!(!targets.is_empty(), "a workload needs a machine to talk to");
         let mut values = workload.values.clone();
         values.insert("replicas".to_owned(), targets.len().min(5).to_string());
-        let shared = Arc::new(Mutex::new(Shared { values, ..Shared::default() }));
+        let listed = vec![listed::Record::default(); workload.listed.len()];
+        let counter = u64::from(workload.place) * COUNTS_OF_A_WORKLOAD;
+        let shared = Arc::new(Mutex::new(Shared { values, counter, listed, ..Shared::default() }));
         Run { workload, targets: targets.into(), seed, journal, shared }
     }
 
@@ -117,13 +128,16 @@ impl Run {
             Kind::ListAppend | Kind::RwRegister => (WRITING_TRANSACTION, WRITING_TRANSACTION),
             Kind::Watch => ("write", "watch"),
             Kind::Lease => ("grant", "renew"),
-            Kind::Availability => ("read", "read"),
+            Kind::Availability | Kind::Driver => ("read", "read"),
         }
     }
 
     /// Why the system cannot be said to work yet. `None` once a write has succeeded and something was read back: until
     /// then, an empty read is more likely a wrong request than a lost write.
     pub fn complaint(&self) -> Option<String> {
+        if !self.workload.listed.is_empty() {
+            return self.complaint_of_requests();
+        }
         let (shared, (write, read)) = (self.shared.lock(), self.main_functions());
         let (function, flaw) =
             match [write, read].into_iter().find(|function| !shared.working.contains(function)) {
@@ -180,6 +194,17 @@ impl Run {
     /// False if every operation on this machine has ended in silence, or in an error that says nothing.
     pub fn has_answered(&self, machine: &str) -> bool {
         self.shared.lock().answering.contains(machine)
+    }
+
+    /// The ids of operations that have failed and yet were [served](Ending::Served). Only a workload with a bound on
+    /// outages keeps them.
+    pub fn declined(&self) -> BTreeSet<u64> {
+        self.shared.lock().declined.clone()
+    }
+
+    /// The choices of one client.
+    fn random(&self, seed: u64, process: u32) -> Random {
+        Random::new(seed, (u64::from(self.workload.place) << 32) + u64::from(process))
     }
 
     /// A client for each member, with the names of those.

@@ -18,6 +18,8 @@ use std::collections::BTreeMap;
 pub struct WorkloadSpec {
     /// Chooses the generator and the checker.
     pub kind: Kind,
+    /// Tells it from the other workloads of its file; its kind by default.
+    pub name: Option<String>,
     /// What the system promises: linearizable, eventual, at-least-once, exactly-once, or an isolation level.
     pub consistency: Option<String>,
     /// How many clients run at once: 5, or 1 of your own.
@@ -26,6 +28,10 @@ pub struct WorkloadSpec {
     pub ttl: Option<Time>,
     /// Whether a balance of a bank may be negative; true by default.
     pub overdraft: Option<bool>,
+    /// How soon it is served again after a fault has ended, or has stopped a minority of a group of machines.
+    pub max_outage: Option<Time>,
+    /// How long an operation may take while no fault is in force, and the system has had its time to recover.
+    pub max_latency: Option<Time>,
 
     /// Your own client, in place of a protocol. It prints operations as JSON lines.
     pub command: Option<CommandLine>,
@@ -96,6 +102,8 @@ pub struct WorkloadSpec {
     pub grant: Option<RequestSpec>,
     /// Renews it, and says whether it still lived.
     pub renew: Option<RequestSpec>,
+    /// For availability: any requests. Those that are served before the faults must be served again after them.
+    pub requests: Option<Vec<RequestSpec>>,
 }
 
 /// A generator with its checker.
@@ -125,6 +133,8 @@ pub enum Kind {
     Lease,
     /// A request succeeds again after the faults. No data is checked.
     Availability,
+    /// A command that prints no history, such as a test suite, exits with 0 again after the faults.
+    Driver,
 }
 
 /// What the built-in clients speak.

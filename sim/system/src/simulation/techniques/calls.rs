@@ -64,7 +64,7 @@ impl Parties {
     fn kinds(&self, system: &System) -> Vec<Kind> {
         let (has_inner_calls, has_clients) = (system.machines.len() > 1, !self.clients.is_empty());
         // A history cannot say that a lock has ended with its holder's process.
-        let may_hold_locks = system.load.as_ref().is_some_and(|load| {
+        let may_hold_locks = system.loads.iter().any(|load| {
             load.client.is_some() && matches!(load.workload.kind, Promise::Mutex | Promise::Lease)
         });
         let all = [

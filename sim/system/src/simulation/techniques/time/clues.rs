@@ -18,10 +18,9 @@ const ZONES: [(&str, Zone); 8] = [
 
 const OF_CERTIFICATES: [&str; 7] = ["ssl", "tls", "cert", "https", ".pem", ".crt", "keytool"];
 
-/// The workload's checker holds leases or locks to a number of seconds, which only right clocks can keep.
+/// A workload's checker holds leases or locks to a number of seconds, which only right clocks can keep.
 pub(super) fn promises_a_lifetime(system: &System) -> bool {
-    let checker = system.load.as_ref().and_then(|load| load.workload.checker.as_ref());
-    checker.is_some_and(|checker| checker.ttl.is_some())
+    system.loads.iter().flat_map(|load| &load.workload.checker).any(|checker| checker.ttl.is_some())
 }
 
 /// Whether two machines are members of one cluster. Some of those compare their clocks, and stop if they differ much.

@@ -29,7 +29,7 @@ const EARLIEST_MS: u64 = 1_639_958_400_000;
 
 /// Built-in clients log in once, so they could not go on with a token that has expired.
 pub(super) fn is_fair(system: &System) -> bool {
-    let keeps_a_token = system.load.as_ref().is_some_and(|load| load.workload.extracts_in_its_setup());
+    let keeps_a_token = system.loads.iter().any(|load| load.workload.extracts_in_its_setup());
     let is_asked_for = !system.faults.is_plain;
     (is_asked_for || !keeps_a_token) && !system.faults.without.contains(&Kind::TimePasses.name())
 }

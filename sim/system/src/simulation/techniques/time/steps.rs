@@ -65,7 +65,7 @@ fn one_with_its_peers<'a>(
 ) -> Option<(&'a Machine, Vec<&'a Machine>)> {
     let all = setting.timekeepers();
     // Those that serve the workload are busy for certain, so they count twice.
-    let targets = setting.system.load.iter().flat_map(|load| &load.targets);
+    let targets = setting.system.loads.iter().flat_map(|load| &load.targets);
     let serving = targets.map(|index| &setting.system.machines[*index]);
     let serving = serving.filter(|machine| all.iter().any(|it| it.name == machine.name));
     let machine = *rng.pick(&Vec::from_iter(all.iter().copied().chain(serving)))?;

@@ -1,0 +1,138 @@
+//! The `requests` of an availability workload. Nobody has said which of them work, or work more than once, so that is
+//! learnt before the faults. Only those that were served again and again have to be served after them.
+
+use super::{Client, Run};
+use crate::protocol::Failure;
+use serde_json::Value;
+
+/// A request that creates something may work only once, and then meet its own traces.
+const ENOUGH: u32 = 3;
+
+/// What has become of one request.
+#[derive(Clone, Default)]
+pub(super) struct Record {
+    has_succeeded: bool,
+    served: u32,
+    failed: usize,
+    /// It has to be served after the faults.
+    is_expected: bool,
+    /// The last round in which it was served.
+    round: u32,
+    last_failure: String,
+}
+
+impl Record {
+    fn works(&self) -> bool {
+        self.has_succeeded && self.served >= ENOUGH
+    }
+
+    fn is_owed(&self, round: u32) -> bool {
+        self.is_expected && self.round < round
+    }
+}
+
+/// An answer that rejects the request itself, such as "exists already" or "log in first", is service.
+fn as_service(failure: Failure) -> Failure {
+    let text = failure.to_string();
+    let status = text.split([' ', ':']).next().and_then(|word| word.parse::<u16>().ok());
+    let is_the_clients_fault = status.is_some_and(|it| (400..500).contains(&it) && ![408, 429].contains(&it));
+    if is_the_clients_fault || matches!(failure, Failure::Missing(_)) {
+        Failure::Declined(text)
+    } else {
+        failure
+    }
+}
+
+impl Run {
+    /// True while some of the workload's `requests` has not been tried often enough to tell whether it works.
+    pub fn is_learning(&self) -> bool {
+        let (shared, most_failures) = (self.shared.lock(), 2 + self.targets.len().min(5));
+        shared.listed.iter().any(|it| it.served < ENOUGH && it.failed < most_failures)
+    }
+
+    /// From now on, those of the workload's `requests` that have worked so far are expected to.
+    pub fn expect_what_works(&self) {
+        self.shared.lock().listed.iter_mut().for_each(|it| it.is_expected = it.works());
+    }
+
+    /// Those of the workload's `requests` that are not expected to work, each with its last failure.
+    pub fn unexpected_requests(&self) -> Vec<(String, String)> {
+        let shared = self.shared.lock();
+        let all = self.workload.listed.iter().zip(&shared.listed).filter(|(_, it)| !it.is_expected);
+        all.map(|(request, it)| (request.title.clone(), it.last_failure.clone())).collect()
+    }
+
+    /// True if some of the workload's `requests` have been served since [`Run::start_over`], which others may not have.
+    pub fn serves_in_part(&self) -> bool {
+        let shared = self.shared.lock();
+        shared.listed.iter().any(|it| it.round == shared.round)
+    }
+
+    pub(super) fn complaint_of_requests(&self) -> Option<String> {
+        let shared = self.shared.lock();
+        let mut all = self.workload.listed.iter().zip(&shared.listed);
+        if shared.round > 0 {
+            let (request, record) = all.find(|(_, it)| it.is_owed(shared.round))?;
+            return Some(format!(
+                "`{}` was not served, as it was before the faults; the last: {}",
+                request.title, record.last_failure
+            ));
+        }
+        let first =
+            all.clone().take(3).map(|(request, it)| format!("; `{}`: {}", request.title, it.last_failure));
+        all.all(|(_, it)| !it.works())
+            .then(|| format!("none of the `requests` worked {ENOUGH} times{}", String::from_iter(first)))
+    }
+}
+
+impl Client {
+    /// Goes through the list in its order, since a request may use what an earlier one has extracted.
+    pub(super) async fn send_the_next_request(&mut self, roll: u64) -> Result<Value, Failure> {
+        let owed: Vec<usize> = {
+            let shared = self.run.shared.lock();
+            (0..shared.listed.len()).filter(|index| shared.listed[*index].is_owed(shared.round)).collect()
+        };
+        // A run that waits for a request must not wait for all the others.
+        let due = owed.get(self.random.below(owed.len() as u64) as usize).filter(|_| roll < 5).copied();
+        let (count, clients) = (self.run.workload.listed.len(), usize::from(self.run.workload.clients));
+        let start = self.process.saturating_sub(1) as usize * count / clients;
+        let index = due.unwrap_or((start + self.turns) % count);
+        self.turns += usize::from(due.is_none());
+        self.send_listed(index).await
+    }
+
+    /// Until its machine serves one of the first that are expected to work.
+    pub(super) async fn send_any_request(&mut self) -> Result<Value, Failure> {
+        let records = self.run.shared.lock().listed.clone();
+        let mut answer = Err(Failure::unknown("no request is known to work"));
+        for index in (0..records.len()).filter(|index| records[*index].is_expected).take(ENOUGH as usize) {
+            // A failure would take this client to the next machine.
+            answer = Client::new(&self.run, self.process).send_listed(index).await;
+            if matches!(answer, Ok(_) | Err(Failure::Declined(_))) {
+                break;
+            }
+        }
+        answer
+    }
+
+    async fn send_listed(&mut self, index: usize) -> Result<Value, Failure> {
+        let (workload, machine) = (self.run.workload.clone(), self.session.target().name.clone());
+        let (request, round) = (&workload.listed[index], self.run.shared.lock().round);
+        let value = self.run.next_value();
+        self.session.set("value", value);
+        let pending = self.invoke_as("request", &request.title, None, Value::Null);
+        let answer = self.session.send(&request.key).await.map(|_| Value::Null).map_err(as_service);
+        let answer = self.complete(pending, answer);
+        let record = &mut self.run.shared.lock().listed[index];
+        record.has_succeeded |= answer.is_ok();
+        if matches!(answer, Ok(_) | Err(Failure::Declined(_))) {
+            (record.served, record.round) = (record.served + 1, record.round.max(round));
+        } else {
+            record.failed += 1;
+        }
+        if let Err(failure) = &answer {
+            record.last_failure = format!("{failure} ({machine})");
+        }
+        answer
+    }
+}
