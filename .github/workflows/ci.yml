@@ -170,7 +170,7 @@ jobs:
           packages=(-p seedstorm -p seedstorm-rt -p seedstorm-kernel -p seedstorm-check -p seedstorm-macros
             -p seedstorm-plan -p seedstorm-reports -p seedstorm-console -p seedstorm-runner -p seedstorm-load
             -p seedstorm-template -p seedstorm-workloads -p seedstorm-system
-            -p seedstorm-guest -p seedstorm-cli)
+            -p seedstorm-guest -p seedstorm-image -p seedstorm-rootfs -p seedstorm-cli)
           cargo package --locked "${packages[@]}"
           cargo package --locked --all-features "${packages[@]}"
 

@@ -17,15 +17,17 @@ use std::path::Path;
 use std::process::Command;
 
 /// Package, its directory, and which of our packages it may import, by their keys in the workspace's dependencies.
-const EDGES: [(&str, &str, &[&str]); 34] = [
+const EDGES: [(&str, &str, &[&str]); 36] = [
     ("check", "sim/check", &[]),
     ("seedstorm-console", "sim/console", &[]),
     ("seedstorm-template", "sim/template", &[]),
     ("seedstorm-openapi", "sim/openapi", &[]),
     ("reports", "reports/render", &[]),
     ("reports", "reports", &[]),
+    ("seedstorm-rootfs", "sim/rootfs", &[]),
+    ("seedstorm-image", "sim/image", &["seedstorm-console", "seedstorm-rootfs"]),
     ("kernel", "sim/kernel", &[]),
-    ("guest", "sim/guest", &["kernel", "seedstorm-template"]),
+    ("guest", "sim/guest", &["kernel", "seedstorm-rootfs", "seedstorm-template"]),
     ("rt", "sim/rt", &["kernel"]),
     ("seedstorm-plan", "sim/plan", &["kernel"]),
     ("seedstorm-macros", "sim/macros", &[]),
@@ -41,6 +43,7 @@ const EDGES: [(&str, &str, &[&str]); 34] = [
             "rt",
             "seedstorm",
             "seedstorm-console",
+            "seedstorm-image",
             "seedstorm-load",
             "seedstorm-plan",
             "seedstorm-template",

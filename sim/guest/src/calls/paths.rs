@@ -135,7 +135,7 @@ impl Thread {
             return Ok(tree.disk(&found.path).access_at(found.at(), wanted)?);
         }
         // Everybody may read the read-only layer. Who may write is decided by the copy that this would make.
-        let (status, [uid, gid]) = (self.status_of(&found)?, tree.mounts.owner);
+        let (status, [uid, gid]) = (self.status_of(&found)?, found.owner);
         let own_bit = match &tree.caller {
             caller if caller.uid == uid => 0o200,
             caller if caller.gid == gid || caller.groups.contains(&gid) => 0o020,

@@ -43,6 +43,10 @@ pub(crate) struct Base {
     pub(crate) files: BTreeMap<PathBuf, Node>,
     /// Paths on the machine that add no name to the list of any directory.
     pub(crate) unlisted: BTreeSet<PathBuf>,
+    /// The files of an image have their own owners and modes, as in a container.
+    pub(crate) keeps_owners: bool,
+    /// Directories that exist whatever the root holds.
+    pub(crate) volumes: BTreeSet<PathBuf>,
 }
 
 pub(super) fn is_kernels(path: &Path) -> bool {
@@ -60,7 +64,8 @@ impl Base {
     pub(crate) fn new(root: Root) -> Self {
         let zone = [("/etc/localtime".into(), Node::Link(UTC.into())), (UTC.into(), Node::text(utc()))];
         let files = if matches!(root, Root::Host) { zone.into() } else { BTreeMap::new() };
-        Base { root, shares: BTreeMap::new(), mounts: BTreeSet::new(), files, unlisted: BTreeSet::new() }
+        let (shares, mounts, unlisted, volumes) = Default::default();
+        Base { root, shares, mounts, files, unlisted, keeps_owners: false, volumes }
     }
 
     /// Shares a program or a directory of programs if the host has it where guests do not look, such as in `/tmp`. One
@@ -94,9 +99,19 @@ impl Base {
         (!is_hidden).then_some(&**image)
     }
 
+    /// The owner and the mode of what a container has from its image. All else belongs to the machine's user.
+    pub(super) fn ownership(&self, path: &Path) -> Option<([u32; 2], u32)> {
+        let is_given = || {
+            self.files.contains_key(path)
+                || self.on_host(path).is_some_and(|it| on_host::look_up(&it).is_some())
+        };
+        let entry = self.keeps_owners.then(|| self.image(path)?.files.get(path)).flatten()?;
+        (!is_given()).then_some((entry.owner, entry.mode))
+    }
+
     /// Paths that exist whatever the root holds, and so have parents.
     fn fixed(&self) -> impl Iterator<Item = &Path> {
-        let given = self.shares.keys().chain(self.files.keys()).map(PathBuf::as_path);
+        let given = self.shares.keys().chain(self.files.keys()).chain(&self.volumes).map(PathBuf::as_path);
         given.chain(STATE.iter().map(Path::new))
     }
 
@@ -139,7 +154,7 @@ impl Base {
             || self.on_host(&cache).is_some_and(|real| on_host::glance(&real).iter().any(is_its))
             || self
                 .image(&cache)
-                .is_some_and(|image| image.list(&cache).into_iter().any(|name| is_its(&name)))
+                .is_some_and(|image| image.files.list(&cache).any(|name| is_its(&name.to_owned())))
     }
 
     /// May name more than [`Base::look_up`] finds.
@@ -147,7 +162,9 @@ impl Base {
         let mut names =
             self.on_host(directory).map(|real| on_host::list(&real, directory)).unwrap_or_default();
         names.retain(|name| !self.unlisted.contains(&directory.join(name)));
-        names.extend(self.image(directory).into_iter().flat_map(|image| image.list(directory)));
+        names.extend(
+            self.image(directory).into_iter().flat_map(|it| it.files.list(directory)).map(OsString::from),
+        );
         let fixed = self.fixed().filter(|fixed| fixed.starts_with(directory)).filter(|fixed| {
             Question::note(|| Question::IsUnlisted(fixed.into()));
             !self.unlisted.contains(*fixed)

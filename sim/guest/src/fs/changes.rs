@@ -14,8 +14,8 @@ use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 
 impl Tree<'_> {
-    fn as_owner(&self) -> Disk {
-        let mut caller = Caller::new(self.mounts.owner[0], self.mounts.owner[1]);
+    fn for_copies(&self, [uid, gid]: [u32; 2]) -> Disk {
+        let mut caller = Caller::new(uid, gid);
         caller.umask = 0;
         self.mounts.disk.for_caller(caller)
     }
@@ -40,17 +40,21 @@ impl Tree<'_> {
     }
 
     fn copy(&self, found: &Found) -> Result<()> {
-        let (status, [uid, gid]) = (found.status()?, self.mounts.owner);
+        let (status, [uid, gid]) = (found.status()?, found.owner);
         if found.path.parent().is_none() && status.owner != [uid, gid] {
             self.mounts.disk.chown_at(found.at(), Some(uid), Some(gid))?;
         }
         let Some(node) = found.node() else { return Ok(()) };
-        let (parent, disk, mode) = (self.copy_parent(found)?, self.as_owner(), status.mode & 0o7777);
+        // In a container, an owner may have no right to the directory above. So root makes the copy, and hands it over.
+        let heir = self.mounts.base.borrow().keeps_owners.then_some(found.owner);
+        let disk = self.for_copies(if heir.is_some() { [0; 2] } else { found.owner });
+        let (parent, mode) = (self.copy_parent(found)?, status.mode & 0o7777);
         match node {
+            Node::Directory | Node::Link(_) if heir.is_some() => hand_over(&disk, node, status, &found.path)?,
             Node::Directory => disk.mkdir_at(found.at(), mode)?,
             Node::Link(target) => disk.symlink_at(target, found.at())?,
             Node::File { content, .. } => {
-                let copy = copy_file(&disk, content, status, &found.path)?;
+                let copy = copy_file(&disk, content, status, heir, &found.path)?;
                 self.mounts.copies.note(status.id(), (status.file_system, copy.stat()?.ino), copy);
             }
             Node::Device(_) | Node::Descriptor { .. } => return fail(EPERM),
@@ -147,14 +151,44 @@ pub(crate) fn is_read_only(found: &Found) -> bool {
     is_kernels(&found.path) && !found.is_in_memory() && !is_output
 }
 
+/// A directory or a link gets its name last, so that no fault leaves it with the wrong owner.
+fn hand_over(disk: &Disk, node: &Node, status: Status, path: &Path) -> io::Result<()> {
+    let draft = path.with_file_name(".seedstorm-made");
+    let (at, [uid, gid]) = (|| At::root(&draft).no_follow(), status.owner.map(Some));
+    let discard = || drop(disk.rmdir_at(at()).or_else(|_| disk.unlink_at(at())));
+    let make = || {
+        if let Node::Link(target) = node {
+            disk.symlink_at(target, at())?;
+            disk.chown_at(at(), uid, gid)?;
+        } else {
+            disk.mkdir_at(at(), 0o700)?;
+            disk.chown_at(at(), uid, gid)?;
+            disk.chmod_at(at(), status.mode & 0o7777)?;
+            disk.sync_dir(&draft)?;
+        }
+        disk.rename(&draft, path)
+    };
+    if disk.stat_at(at()).is_ok() {
+        discard();
+    }
+    make().inspect_err(|_| discard())
+}
+
 /// Whole or not at all, whatever fault strikes. Gives the copy, open for reading.
-fn copy_file(disk: &Disk, content: &Content, status: Status, path: &Path) -> Result<OpenFile> {
+fn copy_file(
+    disk: &Disk,
+    content: &Content,
+    status: Status,
+    heir: Option<[u32; 2]>,
+    path: &Path,
+) -> Result<OpenFile> {
     let (draft, bytes) = (path.with_file_name(".seedstorm-copy"), content.read(0, content.len())?);
     let file = disk.open_at(At::root(&draft), O_WRONLY | O_CREAT | O_TRUNC, 0o600)?;
     let modified = SetTime::To(UNIX_EPOCH + Duration::from_nanos(status.times_ns[1]));
     let finish = || -> io::Result<OpenFile> {
         let reader = disk.reopen(&file, O_RDONLY)?;
         file.write_at(0, &bytes)?;
+        heir.map_or(Ok(()), |[uid, gid]| file.chown(Some(uid), Some(gid)))?;
         file.chmod(status.mode & 0o7777)?;
         file.set_times(modified, modified)?;
         file.sync_all()?;

@@ -5,7 +5,7 @@
 //! | `node` | what lies in the read-only layer |
 //! | `on_host` | the one place that reads the host's files |
 //! | `questions` | all that a set-up has asked of the host |
-//! | `image` | OCI and Docker archives |
+//! | `image` | container images |
 //! | `base` | the read-only layer: a root, shared paths and given files |
 //! | `tree` | both layers as one: from a path to a file |
 //! | `changes`, `copies` | changes, which all go to the disk; files that are copied there while open |
@@ -25,9 +25,9 @@ pub(crate) use base::{Base, NEWEST_FILE_S, Root};
 pub(crate) use changes::is_read_only;
 pub(crate) use copies::LaterCopy;
 pub(crate) use image::Image;
-pub use image::ImageError;
 pub(crate) use locks::LockRequest;
 pub(crate) use node::{Content, Device, Generated, Node};
 pub(crate) use on_host::resolve;
 pub(crate) use questions::{Answers, Question};
+pub use seedstorm_rootfs::ImageError;
 pub(crate) use tree::{Found, Mounts, Tree, path_of};

@@ -28,7 +28,7 @@ pub(crate) struct Mounts {
     pub(super) disk: Disk,
     pub(super) memory: Disk,
     pub(crate) base: RefCell<Base>,
-    /// The user and the group that own the read-only layer, whoever owns it on the host.
+    /// The user and the group that own the read-only layer, whoever owns it on the host. See [`Base::keeps_owners`].
     pub(crate) owner: [u32; 2],
     pub(crate) copies: Copies,
     pub(crate) locks: Locks,
@@ -60,7 +60,9 @@ pub(crate) struct Found {
     pub(crate) path: PathBuf,
     pub(super) upper: Upper,
     pub(super) lower: Option<Node>,
-    owner: [u32; 2],
+    /// Of what is below; and its permissions, if a container's image has it.
+    pub(crate) owner: [u32; 2],
+    mode: Option<u32>,
 }
 
 impl Found {
@@ -97,7 +99,13 @@ impl Found {
 
     pub(crate) fn status(&self) -> Result<Status> {
         let stored = |stat| Status::stored(stat, Mount::of(&self.path));
-        let below = || self.lower.as_ref().map(|node| node.status(&self.path, self.owner)).or_errno(ENOENT);
+        let below = || {
+            let status = self.lower.as_ref().map(|node| node.status(&self.path, self.owner));
+            let own = self.mode.filter(|_| !matches!(self.lower, Some(Node::Link(_))));
+            status
+                .map(|it| Status { mode: own.map_or(it.mode, |own| it.kind() | own), ..it })
+                .or_errno(ENOENT)
+        };
         match self.upper {
             Upper::Absent => below(),
             Upper::Whiteout => fail(ENOENT),
@@ -162,7 +170,12 @@ impl Tree<'_> {
         let upper = if may_be_on_disk { self.upper(&path)? } else { Upper::Absent };
         let lower =
             parent.has_directory_below().then(|| self.mounts.base.borrow().look_up(&path, self.generated));
-        Ok(Found { path, upper, lower: lower.flatten(), owner: self.mounts.owner })
+        Ok(self.found(path, upper, lower.flatten()))
+    }
+
+    fn found(&self, path: PathBuf, upper: Upper, lower: Option<Node>) -> Found {
+        let (owner, mode) = self.mounts.base.borrow().ownership(&path).unzip();
+        Found { path, upper, lower, owner: owner.unwrap_or(self.mounts.owner), mode }
     }
 
     /// Resolves an absolute path, whose last component need not exist. `follows` is about that component.
@@ -173,8 +186,7 @@ impl Tree<'_> {
             names.map(|name| path_of(name).into()).collect()
         };
         let mut has_slash = path.as_os_str().as_bytes().ends_with(b"/");
-        let (upper, owner) = (self.upper(Path::new("/"))?, self.mounts.owner);
-        let mut here = Found { path: "/".into(), upper, lower: Some(Node::Directory), owner };
+        let mut here = self.found("/".into(), self.upper(Path::new("/"))?, Some(Node::Directory));
         let (mut ahead, mut parents, mut links) = (reversed(path), Vec::new(), 0);
         while let Some(name) = ahead.pop() {
             here = here.directory()?;

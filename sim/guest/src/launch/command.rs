@@ -32,8 +32,16 @@ pub struct Command {
     pub(super) mounts: Vec<PathBuf>,
     pub(super) unlisted: Vec<PathBuf>,
     pub(super) root: Option<PathBuf>,
+    pub(super) container: Option<Container>,
     pub(super) setup: Vec<Command>,
     pub(super) hardware: Hardware,
+}
+
+/// See [`Command::container`].
+#[derive(Clone, PartialEq, Eq)]
+pub(super) struct Container {
+    pub(super) groups: Vec<u32>,
+    pub(super) volumes: Vec<PathBuf>,
 }
 
 /// Without arguments and environment, which may hold secrets.
@@ -65,6 +73,7 @@ impl Command {
             mounts: Vec::new(),
             unlisted: Vec::new(),
             root: None,
+            container: None,
             setup: Vec::new(),
             hardware: Hardware {
                 cores: 2,
@@ -171,6 +180,13 @@ impl Command {
     /// A directory or an image archive (OCI, or from `docker save`) in place of the host's files.
     pub fn root(self, path: impl AsRef<Path>) -> Self {
         Command { root: Some(path.as_ref().into()), ..self }
+    }
+
+    /// Treats the image of [`Command::root`] as a container engine does. Its files keep their owners and modes, where
+    /// they would all belong to the program's user. The working directory and the `volumes` exist even if the image
+    /// lacks them, and the user is in these further `groups`.
+    pub fn container(self, groups: &[u32], volumes: &[PathBuf]) -> Self {
+        Command { container: Some(Container { groups: groups.into(), volumes: volumes.into() }), ..self }
     }
 
     /// Adds a command that prepares an empty disk, such as `initdb`. It runs without faults and without other machines,

@@ -5,7 +5,6 @@ use super::{Child, Command, Output};
 use crate::abi::{Fault, Stop};
 use crate::exit::Exit;
 use crate::fs::{Base, Content, Image, ImageError, Node, Question, Root, resolve};
-use crate::inputs;
 use crate::memory::Space;
 use crate::tasks::{Inherited, Process, System, Thread};
 use libc::AT_FDCWD;
@@ -103,7 +102,9 @@ impl Command {
         let (system, refused) = (self.system()?, || explain(SpawnError::Machine));
         let pid = system.next_pid().map_err(refused())?;
         let space = Space::new(system.next_id(), system.hardware.patches_code).map_err(refused())?;
-        let process = Process::new(&system, pid, None, Inherited::first(&system, pid, self.owner));
+        let mut inherited = Inherited::first(&system, pid, self.owner);
+        inherited.credentials.groups.extend(self.container.iter().flat_map(|it| &it.groups));
+        let process = Process::new(&system, pid, None, inherited);
         let thread = Thread::new(&process, pid, Rc::new(space), Default::default());
         let loaded = streams.open(&thread, self).map_err(refused()).and_then(|()| self.load(&thread));
         loaded.inspect_err(|_| process.exit(Exit::Code(127)))?;
@@ -123,7 +124,8 @@ impl Command {
             .root
             .as_deref()
             .map(|path| open_root(path).map_err(|error| SpawnError::Root(path.into(), error)));
-        let base = Base::new(root.unwrap_or(Ok(Root::Host))?);
+        let base =
+            Base { keeps_owners: self.container.is_some(), ..Base::new(root.unwrap_or(Ok(Root::Host))?) };
         self.prepare_disk(&world, machine)?;
         System::boot(world, self.hardware, base, self.owner).map_err(explain(SpawnError::Machine))
     }
@@ -137,7 +139,8 @@ impl Command {
         let program = self.find_program(thread, search)?;
         // Its tools are likely to lie beside it, and some programs search `PATH` for themselves.
         let home = program.parent().filter(|home| !env::split_paths(search).any(|known| known == *home));
-        if let Some(home) = home.filter(|_| !self.environment.contains_key(OsStr::new("PATH"))) {
+        let is_chosen = self.container.is_some() || self.environment.contains_key(OsStr::new("PATH"));
+        if let Some(home) = home.filter(|_| !is_chosen) {
             *search = [home.as_os_str(), search].join(OsStr::new(":"));
         }
         let called = if self.is_bare_name() { &self.program } else { &program };
@@ -176,6 +179,9 @@ impl Command {
         }
         let mounts = Vec::from_iter(self.mounts.iter().map(|place| canonical(place)));
         base.borrow_mut().mounts.extend(mounts);
+        let volumes = self.container.iter().flat_map(|it| it.volumes.iter().chain([&self.directory]));
+        let volumes = Vec::from_iter(volumes.map(|place| canonical(place)));
+        base.borrow_mut().volumes.extend(volumes);
         base.borrow_mut().unlisted.extend(self.unlisted.iter().cloned());
         for (path, bytes) in &self.files {
             let (place, mode) = (canonical(path), if bytes.starts_with(b"#!") { 0o700 } else { 0o600 });
@@ -190,7 +196,7 @@ impl Command {
     }
 
     fn environment(&self, root: &Root) -> BTreeMap<OsString, OsString> {
-        let of_image = if let Root::Image(image) = root { &image.environment[..] } else { &[] };
+        let of_image = if let Root::Image(image) = root { image.files.environment() } else { &[] };
         let usual = [("PATH", PATH), ("HOME", "/data"), ("LANG", "C.UTF-8")].into_iter();
         let defaults = usual.chain(of_image.iter().filter_map(|variable| variable.split_once('=')));
         defaults.map(|(name, value)| (name.into(), value.into())).chain(self.environment.clone()).collect()
@@ -239,6 +245,5 @@ fn open_root(path: &Path) -> Result<Root, ImageError> {
     } else if !path.is_file() {
         return Err(ImageError::NoImage);
     }
-    inputs::note_read(&path);
     Image::open(&path).map(Root::Image)
 }

@@ -18,8 +18,6 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsE
 use std::path::{Path, PathBuf};
 use xxhash_rust::xxh3::Xxh3;
 
-/// Another directory, or `off`.
-const PLACE: &str = "SEEDSTORM_CACHE";
 const BOUND: &str = "SEEDSTORM_CACHE_MIB";
 const USUAL_MIB: u64 = 1024;
 /// An empty file counts too, so that their number is bounded.
@@ -35,7 +33,7 @@ impl Cache {
     /// `None` if it is switched off, has no place, or belongs to somebody else.
     pub(super) fn open() -> Option<Self> {
         let mib = env::var(BOUND).ok().and_then(|text| text.parse().ok()).unwrap_or(USUAL_MIB);
-        let top = place().filter(|_| mib > 0)?;
+        let top = seedstorm_rootfs::cache_directory().filter(|_| mib > 0)?;
         let directory = top.join("setups");
         let _ = fs::create_dir_all(top).and_then(|()| DirBuilder::new().mode(0o700).create(&directory));
         let found =
@@ -124,17 +122,6 @@ impl Cache {
                 let _ = fs::remove_file(path);
             }
         }
-    }
-}
-
-fn place() -> Option<PathBuf> {
-    // The XDG specification has a relative path ignored.
-    let absolute = |name| env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
-    match env::var_os(PLACE).filter(|chosen| !chosen.is_empty()) {
-        Some(chosen) => (chosen != "off").then(|| chosen.into()),
-        None => Some(
-            absolute("XDG_CACHE_HOME").or_else(|| Some(absolute("HOME")?.join(".cache")))?.join("seedstorm"),
-        ),
     }
 }
 

@@ -58,12 +58,17 @@ fn add_step(step: &Command, unlisted_by_all: &BTreeSet<PathBuf>, hash: &mut Xxh3
         mounts,
         unlisted,
         root,
+        container,
         setup: _,
         hardware,
     } = step;
     (program.as_os_str(), arguments, environment, directory.as_os_str(), owner, input).hash(hash);
     (inherits_streams, stop_signal, is_quiet, secrets, format!("{hardware:?}")).hash(hash);
     root.as_deref().map(Path::as_os_str).hash(hash);
+    container
+        .as_ref()
+        .map(|it| (&it.groups, Vec::from_iter(it.volumes.iter().map(|path| path.as_os_str()))))
+        .hash(hash);
     Vec::from_iter(files.iter().map(|(path, bytes)| (path.as_os_str(), bytes))).hash(hash);
     let shares = shares.iter().map(|(path, place)| (path.as_os_str(), place.as_deref().map(Path::as_os_str)));
     Vec::from_iter(shares).hash(hash);

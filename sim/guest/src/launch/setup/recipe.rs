@@ -33,6 +33,7 @@ impl Recipe {
     pub(super) fn of(program: &Command, machine: (String, IpAddr)) -> Self {
         let on_this_machine = |step: &Command| Command {
             root: program.root.clone(),
+            container: program.container.clone(),
             hardware: program.hardware,
             owner: program.owner,
             secrets: [&program.secrets[..], &step.secrets].concat(),

@@ -66,7 +66,7 @@ impl Record {
         })
     }
 
-    /// The variables that are not as they were recorded, a phrase each.
+    /// The variables and images that are not as they were recorded, a phrase each.
     pub fn other_variables(&self, here: Option<&Surroundings>) -> Vec<String> {
         self.environment.iter().zip(here).flat_map(|(recorded, here)| differences(recorded, here)).collect()
     }
@@ -107,7 +107,11 @@ fn differences(recorded: &Surroundings, here: &Surroundings) -> Vec<String> {
         let [was, now] = [recorded, here].map(|it| it.searched.get(name).cloned().unwrap_or_default());
         (was != now).then(|| format!("of {name}, programs were given {was:?}, and are given {now:?}"))
     });
-    variables.chain(searched).collect()
+    let images = recorded.images.iter().filter_map(|(name, was)| {
+        let now = here.images.get(name).filter(|now| *now != was)?;
+        Some(format!("the image {name} was {was}, and is {now}"))
+    });
+    variables.chain(searched).chain(images).collect()
 }
 
 fn shortened(mut files: Vec<String>) -> Vec<String> {

@@ -23,6 +23,9 @@ pub struct Surroundings {
     /// The names of those whose value is a secret.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub secrets: BTreeSet<String>,
+    /// By the name of each image that is no path, its digest.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub images: BTreeMap<String, String>,
     /// Names that are the same on every host, such as `${dir}`, for paths of this one.
     #[serde(skip)]
     pub places: Vec<(String, PathBuf)>,

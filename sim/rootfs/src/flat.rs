@@ -1,0 +1,181 @@
+//! A merged image as one file, which never changes: a page with the header, the contents of the files, and the index.
+//! Each file begins at a page border, so that it can be mapped.
+
+use crate::ImageError;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::ffi::{OsStr, OsString};
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::FileExt;
+use std::path::{Component, Path, PathBuf};
+use std::sync::Arc;
+use xxhash_rust::xxh3::xxh3_64;
+
+pub(crate) const PAGE: u64 = 4096;
+/// With the version of the format. The index's offset, length and checksum follow.
+const MAGIC: [u8; 16] = *b"seedstorm-root-1";
+const MOST_INDEX_BYTES: u64 = 512 << 20;
+const MOST_LINKS: u32 = 40;
+
+/// What an image has at a path.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Entry {
+    /// What it is.
+    pub kind: Kind,
+    /// Its permissions, with the bits for set-user-ID, set-group-ID and sticky directories.
+    pub mode: u32,
+    /// Its user and group.
+    pub owner: [u32; 2],
+}
+
+/// Devices and pipes are left out.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Kind {
+    /// A directory.
+    Directory,
+    /// A regular file.
+    File {
+        /// Where it begins in [`RootFs::file`]. Hard links have the same, and so have all empty files.
+        offset: u64,
+        /// In bytes.
+        len: u64,
+        /// In seconds since 1970.
+        modified_s: u64,
+    },
+    /// A symbolic link, with its target.
+    Link(OsString),
+}
+
+/// Paths are `OsString`s, since serde refuses a `Path` that is not UTF-8.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Index {
+    pub(crate) configuration: Vec<u8>,
+    pub(crate) environment: Vec<String>,
+    pub(crate) entries: Vec<(OsString, Entry)>,
+}
+
+/// The files of an image, and its configuration.
+pub struct RootFs {
+    file: Arc<File>,
+    configuration: Vec<u8>,
+    environment: Vec<String>,
+    entries: BTreeMap<PathBuf, Entry>,
+}
+
+/// A name as an absolute path, which `..` cannot leave.
+pub(crate) fn absolute(name: &Path) -> PathBuf {
+    name.components().fold(PathBuf::from("/"), |mut path, part| {
+        match part {
+            Component::Normal(name) => path.push(name),
+            Component::ParentDir => _ = path.pop(),
+            _ => {}
+        }
+        path
+    })
+}
+
+impl Index {
+    /// Completes a file whose contents end at `offset`.
+    pub(crate) fn write(&self, file: &File, offset: u64) -> io::Result<()> {
+        let bytes = postcard::to_stdvec(self).map_err(io::Error::other)?;
+        let numbers = [offset, bytes.len() as u64, xxh3_64(&bytes)].map(u64::to_le_bytes);
+        file.write_all_at(&bytes, offset)?;
+        file.write_all_at(&[&MAGIC[..], numbers.as_flattened()].concat(), 0)
+    }
+
+    fn read(file: &File) -> io::Result<Self> {
+        let damaged = || io::Error::new(io::ErrorKind::InvalidData, "the merged image is damaged");
+        let mut numbers = [[0; 8]; 3];
+        file.read_exact_at(numbers.as_flattened_mut(), MAGIC.len() as u64)?;
+        let [offset, len, checksum] = numbers.map(u64::from_le_bytes);
+        if len > MOST_INDEX_BYTES || offset.checked_add(len) != Some(file.metadata()?.len()) {
+            return Err(damaged());
+        }
+        let mut bytes = vec![0; len as usize];
+        file.read_exact_at(&mut bytes, offset)?;
+        let sound = Some(&bytes).filter(|bytes| xxh3_64(bytes) == checksum);
+        sound.and_then(|bytes| postcard::from_bytes(bytes).ok()).ok_or_else(damaged)
+    }
+}
+
+impl RootFs {
+    /// Whether this is a merged image, and no archive.
+    pub fn is_in(file: &File) -> bool {
+        let mut magic = [0; MAGIC.len()];
+        file.read_exact_at(&mut magic, 0).is_ok() && magic == MAGIC
+    }
+
+    /// Reads its index. A cache keeps the image for as long as the file is open.
+    ///
+    /// # Errors
+    /// If it is no merged image, or a damaged one.
+    pub fn open(file: File) -> Result<Self, ImageError> {
+        if !RootFs::is_in(&file) {
+            return Err(ImageError::NoImage);
+        }
+        // Not every file system has locks.
+        let _ = file.try_lock_shared();
+        let Index { configuration, environment, entries } = Index::read(&file)?;
+        let entries = entries.into_iter().map(|(path, entry)| (absolute(path.as_ref()), entry)).collect();
+        Ok(RootFs { file: Arc::new(file), configuration, environment, entries })
+    }
+
+    /// It holds the contents of all files.
+    pub fn file(&self) -> &Arc<File> {
+        &self.file
+    }
+
+    /// The JSON document that the image came with.
+    pub fn configuration(&self) -> &[u8] {
+        &self.configuration
+    }
+
+    /// Its variables, as `NAME=value`.
+    pub fn environment(&self) -> &[String] {
+        &self.environment
+    }
+
+    /// What is at an absolute path. No link is followed.
+    pub fn get(&self, path: &Path) -> Option<&Entry> {
+        self.entries.get(path)
+    }
+
+    /// `top` and all below it, each directory before what it holds.
+    pub fn subtree<'a>(&'a self, top: &'a Path) -> impl Iterator<Item = (&'a Path, &'a Entry)> {
+        let all = self.entries.range(top.to_owned()..).map(|(path, entry)| (path.as_path(), entry));
+        all.take_while(move |(path, _)| path.starts_with(top))
+    }
+
+    /// The names in a directory.
+    pub fn list<'a>(&'a self, directory: &'a Path) -> impl Iterator<Item = &'a OsStr> {
+        let children = self.subtree(directory).filter(move |(path, _)| path.parent() == Some(directory));
+        children.filter_map(|(path, _)| path.file_name())
+    }
+
+    /// Where a path leads within the image, whether or not something is there. `None` if its links go in a circle.
+    pub fn resolve(&self, path: &Path) -> Option<PathBuf> {
+        let reversed = |path: &Path| Vec::from_iter(path.iter().rev().map(OsString::from));
+        let (mut here, mut ahead, mut links) = (PathBuf::from("/"), reversed(path), 0);
+        while let Some(name) = ahead.pop() {
+            here = absolute(&here.join(name));
+            if let Some(Entry { kind: Kind::Link(target), .. }) = self.get(&here) {
+                links += 1;
+                if links > MOST_LINKS {
+                    return None;
+                }
+                here.pop();
+                ahead.extend(reversed(target.as_ref()));
+            }
+        }
+        Some(here)
+    }
+
+    /// The bytes of the file to which a path leads. `None` if there is none, or if it is longer than `most_bytes`.
+    pub fn read(&self, path: &Path, most_bytes: u64) -> Option<Vec<u8>> {
+        let Kind::File { offset, len, .. } = self.get(&self.resolve(path)?)?.kind else { return None };
+        let mut bytes = (len <= most_bytes).then(|| vec![0; len as usize])?;
+        self.file.read_exact_at(&mut bytes, offset).ok().map(|()| bytes)
+    }
+}
