@@ -5,6 +5,7 @@
 //! | `spec` | the file as it is written, and its JSON Schema |
 //! | `file` | reading it: limits, variables, secrets, and errors with their lines |
 //! | `system`, `operations`, `resolve`, `placeholders`, `kinds`, `limits` | the same, validated and filled in |
+//! | `outputs` | the values that jobs hand on |
 //! | `known` | findings that are set aside, and the entries that reports offer |
 //! | [`draft`] | a first file, for `seedstorm init` |
 //! | `driver` | one run of a system, from its start to its verdict, on either of the next two hosts |
@@ -27,6 +28,7 @@ mod known;
 mod launcher;
 mod limits;
 mod operations;
+mod outputs;
 mod placeholders;
 #[cfg(all(feature = "real", target_os = "linux"))]
 pub mod real;

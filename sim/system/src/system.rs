@@ -8,7 +8,7 @@ use seedstorm_plan::LaterKind;
 use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::spec::unknown;
 use seedstorm_workloads::{Query, Workload};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -26,6 +26,10 @@ pub struct System {
     /// Where its relative paths begin.
     pub(crate) directory: PathBuf,
     pub(crate) machines: Vec<Machine>,
+    /// Each is a machine that runs its command once. They go by indices of their own.
+    pub(crate) jobs: Vec<Machine>,
+    /// The names in all `${output:NAME}`.
+    pub(crate) outputs: BTreeSet<String>,
     /// Of the machines of clients and invariants.
     pub(crate) limits: Limits,
     pub(crate) loads: Vec<Load>,
@@ -85,19 +89,33 @@ impl Process {
     }
 }
 
+/// What a machine or a job waits for before it first starts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Wait {
+    Ready(usize),
+    Port(usize, u16),
+    Job(usize),
+}
+
 pub(crate) struct Machine {
     pub(crate) name: String,
     /// The name of its `[[machine]]`.
     pub(crate) group: String,
     pub(crate) host: IpAddr,
+    pub(crate) aliases: Vec<String>,
     pub(crate) process: Process,
+    /// Until it has been ready once.
+    pub(crate) first_start: Option<Addition>,
+    pub(crate) after_start: Option<Vec<String>>,
     pub(crate) setup: Vec<Vec<String>>,
     /// By their paths on the machine: contents, and paths of the host.
     pub(crate) files: BTreeMap<PathBuf, String>,
     pub(crate) copies: BTreeMap<PathBuf, PathBuf>,
+    /// As `copies`, in place of what its root has there.
+    pub(crate) mounts: BTreeMap<PathBuf, PathBuf>,
     pub(crate) ready: Option<Probe>,
     pub(crate) leads: Option<Probe>,
-    pub(crate) after: Vec<usize>,
+    pub(crate) after: Vec<Wait>,
     pub(crate) user: u32,
     pub(crate) limits: Limits,
     pub(crate) stop_signal: Signal,
@@ -173,9 +191,10 @@ pub(crate) struct Faults {
 }
 
 impl System {
-    /// Every machine in each of its versions.
+    /// Every machine in each of its versions, and every job.
     pub(crate) fn versions(&self) -> impl Iterator<Item = &Machine> {
-        self.machines.iter().chain(self.machines.iter().filter_map(|machine| machine.next.as_deref()))
+        let next = self.machines.iter().filter_map(|machine| machine.next.as_deref());
+        self.machines.iter().chain(next).chain(&self.jobs)
     }
 
     /// A text about a workload, which says whose it is if there are several.
@@ -215,7 +234,7 @@ impl System {
         let mut all: Vec<&[String]> = Vec::new();
         for machine in self.versions() {
             all.push(&machine.process.words);
-            all.extend(machine.setup.iter().map(Vec::as_slice));
+            all.extend(machine.setup.iter().chain(&machine.after_start).map(Vec::as_slice));
             for probe in machine.ready.iter().chain(&machine.leads) {
                 all.extend(if let Question::Command(words) = &probe.question {
                     Some(&words[..])

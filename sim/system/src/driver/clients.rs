@@ -37,7 +37,9 @@ impl crate::System {
         let machines = load.targets.iter().map(|index| &self.machines[*index]);
         let targets = machines.map(|it| Target { name: it.name.clone(), host: it.host }).collect();
         let run = Run::new(load.workload.clone(), targets, seed, journal);
-        run.know(self.machines.iter().map(|it| Target { name: it.name.clone(), host: it.host }).collect());
+        let names = self.machines.iter().map(|it| (&it.name, it.host));
+        let aliases = self.machines.iter().flat_map(|it| it.aliases.iter().map(|alias| (alias, it.host)));
+        run.know(names.chain(aliases).map(|(name, host)| Target { name: name.clone(), host }).collect());
         load.client.is_none().then_some(run)
     }
 }
@@ -115,7 +117,7 @@ impl<H: Host> Clients<'_, H> {
             let Some((worked, used)) = driver.host.observe(work).await else { return };
             client = used;
             if let Err(failure) = worked {
-                driver.host.note(driver.system.secrets.hide(&format!("background: {failure}")));
+                driver.host.note(driver.hide(&format!("background: {failure}")));
             }
         }
     }
@@ -144,8 +146,8 @@ impl<H: Host> Clients<'_, H> {
         for (request, failure) in run.unexpected_requests() {
             let hint =
                 format!("`{request}` did not work three times before the faults, so it need not after them");
-            let hint = driver.system.secrets.hide(&driver.system.about(self.load, &hint));
-            let remark = format!("{hint}; the last: {}", driver.system.secrets.hide(&failure));
+            let hint = driver.hide(&driver.system.about(self.load, &hint));
+            let remark = format!("{hint}; the last: {}", driver.hide(&failure));
             driver.notes().remarks.insert(remark);
             driver.notes().hints.insert(format!("In some seed, {hint}. A replay shows how it is answered."));
         }

@@ -3,6 +3,7 @@
 use super::{FaultRecord, Halt, Notes};
 use crate::system::{Load, Process, System};
 use parking_lot::MutexGuard;
+use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::Run;
 use seedstorm_workloads::journal::Entry;
 use seedstorm_workloads::lines::{LineError, Transcript};
@@ -35,7 +36,7 @@ pub(crate) trait Host: FaultRecord {
         Ok(())
     }
 
-    /// The first start. They come in the order of the file.
+    /// The first start. They come in any order.
     fn start(&self, machine: usize);
 
     /// Its first start is over: it is ready, and others may count on it.
@@ -63,6 +64,12 @@ pub(crate) trait Host: FaultRecord {
         words: &[String],
         limit: Duration,
     ) -> Option<Output>;
+
+    /// Runs the job of this index on a machine of its own, which no fault hits. `None` unless it ends within `limit`.
+    async fn run_job(&self, job: usize, limit: Duration) -> Option<Output>;
+
+    /// A job has added to the secrets, which programs that run already may print.
+    fn hide(&self, _secrets: &Secrets) {}
 
     /// Asks programs to end, and calls `meanwhile` when all have. After `pause` the machines run what the roster says.
     async fn restart(&self, machines: &[usize], pause: Duration, meanwhile: impl FnOnce());

@@ -1,9 +1,10 @@
 //! The system's own machines: none ends by itself, and each starts again.
 
-use super::patience::Backoff;
+use super::patience::{Backoff, until};
 use super::roster::Standing;
 use super::{Driver, Halt, Host};
 use crate::spec::OnExit;
+use crate::system::Wait;
 use futures::future::try_join_all;
 use std::time::Duration;
 
@@ -37,10 +38,22 @@ pub(crate) enum Next {
 
 impl<H: Host> Driver<'_, H> {
     pub(super) async fn start_machines(&self) -> Result<(), Halt> {
-        self.host.prepare_disks().await?;
-        for (index, machine) in self.system.machines.iter().enumerate() {
-            try_join_all(machine.after.iter().map(|earlier| self.wait_until_ready(*earlier))).await?;
+        let machines = &self.system.machines;
+        let start = async |index: usize| -> Result<(), Halt> {
+            self.wait_for_all(&machines[index].after).await?;
             self.host.start(index);
+            self.notes().starts.begun.insert(index);
+            Ok(())
+        };
+        let looks_up = |index: usize| {
+            machines[index].after.iter().all(|it| matches!(it, Wait::Ready(it) if *it < index))
+        };
+        if !(self.system.jobs.is_empty() && (0..machines.len()).all(looks_up)) {
+            return try_join_all((0..machines.len()).map(start)).await.map(drop);
+        }
+        // A file that is written in the order of its starts may count on that order.
+        for index in 0..machines.len() {
+            start(index).await?;
         }
         Ok(())
     }
@@ -102,7 +115,7 @@ impl<H: Host> Driver<'_, H> {
         }
     }
 
-    async fn wait_until_ready(&self, index: usize) -> Result<(), Halt> {
+    pub(super) async fn wait_until_ready(&self, index: usize) -> Result<(), Halt> {
         self.probe_until_ready(index).await.map(|()| self.host.note_first_ready(index))
     }
 
@@ -110,10 +123,13 @@ impl<H: Host> Driver<'_, H> {
         let (name, limit, was_up) = (&self.system.machines[index].name, self.recovery(), self.notes().was_up);
         let Some(reason) = self.wait_for_readiness(index).await else { return Ok(()) };
         let halt = match was_up {
-            false => self
-                .suspect("starts-again", format!("{name} did not become ready within {limit:?}: {reason}")),
+            false => {
+                let evidence = format!("{name} did not become ready within {limit:?}: {reason}");
+                self.suspect("starts-again", evidence + &self.advice_on_jobs(index))
+            }
             true => {
-                self.violation("starts-again", format!("{name} is not ready again after {limit:?}: {reason}"))
+                let evidence = format!("{name} is not ready again after {limit:?}: {reason}");
+                self.violation("starts-again", evidence + self.advice_on_first_starts(index))
             }
         };
         Err(self.blame(index, halt, false))
@@ -122,6 +138,7 @@ impl<H: Host> Driver<'_, H> {
     /// Why it is not ready when its time for that is up.
     pub(super) async fn wait_for_readiness(&self, index: usize) -> Option<String> {
         let machine = &self.system.machines[index];
+        until(|| self.notes().outputs.can_fill(machine.texts_of_its_readiness())).await;
         let (name, backoff, was_up) = (&machine.name, Backoff::new(self.recovery()), self.notes().was_up);
         loop {
             let is_finished = self.notes().finished.contains(&index);
@@ -136,10 +153,16 @@ impl<H: Host> Driver<'_, H> {
                     Ok(String::new())
                 }
             };
+            let answer = match (answer, self.unfinished_start(index)) {
+                (answer, None) => answer.map_err(|no| no.to_string()),
+                (Ok(_), Some(reason)) => Err(reason),
+                (Err(no), Some(reason)) => Err(format!("{no}\nAnd {reason}")),
+            };
             match answer {
                 Ok(_) => {
                     let deaths = self.host.deaths(index);
                     self.notes().banners.note_ready(index, deaths);
+                    self.notes().roster.were_ready.insert(index);
                     return None;
                 }
                 Err(_) if self.is_down(index) => return None,

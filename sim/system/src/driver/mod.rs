@@ -6,6 +6,7 @@
 //! | `phases` | one run: start, warm-up, faults, recovery, final checks, and its conclusion |
 //! | `host`, `notes` | what a host has to do; what the parts of a run share |
 //! | `machines`, `probes`, `leaders` | the programs, questions to them, and who leads |
+//! | `jobs`, `starts` | what runs once before the workload; what goes with each start of a program |
 //! | `operator`, `roster` | upgrades and operations; the members and their versions |
 //! | `clients`, `own_client`, `suite` | a workload, until the system has recovered |
 //! | `final_reads`, `progress` | reading every machine, for as long as one is catching up |
@@ -20,6 +21,7 @@ mod expiry;
 mod final_reads;
 mod host;
 mod invariants;
+mod jobs;
 mod last_words;
 mod leaders;
 mod machines;
@@ -34,6 +36,7 @@ mod queries;
 mod quotes;
 mod review;
 mod roster;
+mod starts;
 mod suite;
 
 use crate::system::System;
@@ -76,6 +79,11 @@ impl<'a, H: Host> Driver<'a, H> {
 
     fn last_lines(&self, machine: &str) -> String {
         self.notes().last_lines(machine)
+    }
+
+    /// Without the secrets of the file, and of its jobs.
+    fn hide(&self, text: &str) -> String {
+        self.notes().outputs.secrets(self.system).hide(text)
     }
 
     pub(crate) fn violation(&self, checker: &str, evidence: String) -> Halt {

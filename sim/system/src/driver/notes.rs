@@ -6,7 +6,9 @@ use super::leaders::Leaders;
 use super::quotes::quoted;
 use super::review::{Found, Review};
 use super::roster::Roster;
+use super::starts::Starts;
 use super::suite;
+use crate::outputs::Outputs;
 use crate::system::{Load, Probe, Question, System};
 use seedstorm_workloads::journal::Entry;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -56,6 +58,8 @@ pub(crate) struct Notes {
     pub(crate) has_checked: bool,
     pub(crate) leaders: Leaders,
     pub(crate) roster: Roster,
+    pub(crate) starts: Starts,
+    pub(crate) outputs: Outputs,
 
     /// By machine: after how many deaths it has last said that it is ready, and has last left a daemon behind.
     pub(crate) announced: BTreeMap<usize, u32>,

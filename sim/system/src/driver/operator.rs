@@ -120,7 +120,7 @@ impl<H: Host> Driver<'_, H> {
         for (number, step) in (1..).zip(&course.steps) {
             let Err(ending) = self.take_step(operation, step, &mut progress).await else { continue };
             let step = if operation.has_steps { format!(" at step {number}") } else { String::new() };
-            let remark = system.secrets.hide(&format!("operation {name}{place} failed{step}: it {ending}"));
+            let remark = self.hide(&format!("operation {name}{place} failed{step}: it {ending}"));
             self.host.note(remark.lines().next().unwrap_or_default().to_owned());
             let notes = &mut *self.notes();
             notes.roster.failures.push(remark.replace("\n  | ", "; "));

@@ -38,20 +38,26 @@ impl<H: Host> Driver<'_, H> {
         let ended = rt::select! {
             () = until(|| is_halted() && self.host.can_end()) => Ok(()),
             ended = self.go_through_the_phases() => ended,
+            never = self.attend_starts() => match never {},
         };
         // What a phase has met after a halt is its consequence.
         let last = ended.err().filter(|_| !is_halted()).and_then(|halt| self.unless_excused(halt));
         self.conclude(last)
     }
 
+    async fn bring_up(&self, has_faults: bool) -> Result<(), Halt> {
+        self.host.prepare_disks().await?;
+        let start = async {
+            self.start_machines().await?;
+            if has_faults { self.inject_faults().await } else { Ok(()) }
+        };
+        try_join(start, self.run_jobs()).await?;
+        self.wait_until_all_are_ready().await
+    }
+
     async fn go_through_the_phases(&self) -> Result<(), Halt> {
         let at_start = self.host.has_faults_at_start();
-        self.start_machines().await?;
-        if at_start {
-            self.inject_faults().await?;
-        }
-        self.wait_until_all_are_ready().await?;
-
+        self.bring_up(at_start).await?;
         self.notes().was_up = true;
         self.notes().phase = Phase::WarmUp;
         let tests = self.host.test_commands().await?;
@@ -197,7 +203,7 @@ impl<H: Host> Driver<'_, H> {
         let texts = violations.iter_mut().flat_map(|Found { evidence, window, .. }| {
             window.iter_mut().map(|operation| &mut operation.text).chain([evidence])
         });
-        texts.chain(inconclusive).for_each(|text| *text = self.system.secrets.hide(text));
+        texts.chain(inconclusive).for_each(|text| *text = self.hide(text));
         let offer = |it: &Found| (it.evidence.clone(), (it.entry.clone(), it.entry == of_history));
         self.notes().offers.extend(conclusion.violations.iter().map(offer));
         conclusion

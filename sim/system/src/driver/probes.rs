@@ -30,13 +30,15 @@ impl<H: Host> Driver<'_, H> {
     /// The answer, if it is a yes.
     pub(super) async fn ask(&self, index: usize, Probe { question, contains }: &Probe) -> Result<String, No> {
         let at = |port| SocketAddr::from((self.system.machines[index].host, port));
+        let fill = |text: &str| self.notes().outputs.fill(text);
+        let contains = &fill(contains);
         let answer = match question.clone() {
             Question::Log(text) => self.has_announced(index, &format!("it has not printed {text:?}")),
             Question::SetupComplete => self.has_announced(index, "it has not called setup_complete"),
             Question::Tcp { port, send } => {
-                self.talk(at(port), exchange(at(port), send, contains.clone())).await
+                self.talk(at(port), exchange(at(port), fill(&send), contains.clone())).await
             }
-            Question::Http { port, path } => self.talk(at(port), get(at(port), path)).await,
+            Question::Http { port, path } => self.talk(at(port), get(at(port), fill(&path))).await,
             Question::Command(words) => match self.host.run_probe(index, &words, PATIENCE).await {
                 Some(output) if output.code == Some(0) => Ok(output.stdout),
                 Some(output) => Err(No(format!("the probe {}", output.ending))),

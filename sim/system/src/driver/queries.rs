@@ -35,7 +35,7 @@ impl<H: Host> Driver<'_, H> {
         }
         let (name, place) = (&invariant.name, &self.system.machines[machine].name);
         let count = if rows.len() == 1 { "1 row".to_owned() } else { format!("{} rows", rows.len()) };
-        let shown = rows.iter().take(SHOWN_ROWS).map(|row| self.system.secrets.hide(&in_words(row)));
+        let shown = rows.iter().take(SHOWN_ROWS).map(|row| self.hide(&in_words(row)));
         let evidence = format!("the invariant \"{name}\" on {place} gave {count}:{}", quoted(shown));
         self.unless_known(self.violation_on(Some(machine), &invariant.checker(), evidence))
     }

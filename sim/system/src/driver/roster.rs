@@ -19,7 +19,9 @@ pub(crate) struct Roster {
     standings: BTreeMap<usize, Standing>,
     pub(super) upgraded: BTreeSet<usize>,
     pub(super) additions: BTreeMap<usize, Addition>,
-    /// The same for built-in clients.
+    /// Their first start is over.
+    pub(super) were_ready: BTreeSet<usize>,
+    /// The standings, for built-in clients.
     pub(super) members: Members,
     /// An operation is under way. Operators do one thing at a time.
     pub(super) is_busy: bool,
@@ -70,6 +72,8 @@ impl Roster {
 
     /// What its command gets at its next start; `None` if it is not to run.
     pub(crate) fn next_start(&self, system: &System, index: usize) -> Option<Addition> {
-        (!self.is_out(system, index)).then(|| self.additions.get(&index).cloned().unwrap_or_default())
+        let first = system.machines[index].first_start.as_ref().filter(|_| !self.were_ready.contains(&index));
+        (!self.is_out(system, index))
+            .then(|| self.additions.get(&index).or(first).cloned().unwrap_or_default())
     }
 }

@@ -22,12 +22,15 @@ impl System {
             let texts = process.words.iter().chain(process.env.values()).filter(|_| process.image.is_none());
             of_host.extend(texts.flat_map(|text| configuration_files(text, &process.directory)));
         }
-        for addition in self.operations.iter().flat_map(|operation| operation.additions()) {
+        let of_first_starts = self.machines.iter().flat_map(|machine| &machine.first_start);
+        for addition in
+            self.operations.iter().flat_map(|operation| operation.additions()).chain(of_first_starts)
+        {
             variables.extend(&addition.env);
             secrets.note_words(&addition.words);
         }
         variables.into_iter().for_each(|(name, value)| secrets.note(name, value));
-        of_host.extend(self.versions().flat_map(|machine| machine.copies.values().cloned()));
+        of_host.extend(self.versions().flat_map(|it| it.copies.values().chain(it.mounts.values()).cloned()));
         // What is large or no text is not configuration.
         let read = Vec::from_iter(of_host.iter().filter_map(|path| Some((path, read_small(path).ok()?))));
         let written = self.versions().flat_map(|machine| &machine.files);

@@ -51,7 +51,7 @@ fn a_mistake_has_its_line_its_cause_and_the_nearest_right_word() {
         ("count = 2", "count = 4000000000", 3, "100 machines at most"),
         ("count = 2", "max_processes = 0", 3, "expected 1 to 65535"),
         ("[faults]", "[limits]\ncores = 65\n[faults]", 16, "expected 1 to 64"),
-        ("count = 2", "after = 'db'", 3, "stand above"),
+        ("count = 2", "after = 'db'", 3, "in a circle"),
         ("count = 2", "image = 'no.tar'", 3, "no.tar"),
         ("count = 2", "env = 'PASSWORD=hunter22'", 3, "wrong value of `env`: expected a table"),
         ("\"hunter22\",", "hunter22,", 4, "quoted"),

@@ -176,6 +176,10 @@ impl Places {
         self.outputs = outputs::among(directory);
         let outputs = Vec::from_iter(self.outputs.iter().map(|output| self.path(output)));
         self.unlisted.extend(outputs);
+        for (place, source) in system.versions().flat_map(|machine| &machine.mounts) {
+            self.unlisted
+                .extend(self.outputs.iter().flat_map(|it| it.strip_prefix(source)).map(|it| place.join(it)));
+        }
         named.iter().for_each(|path| self.add_named(directory, path));
     }
 
@@ -232,7 +236,7 @@ fn mentions(system: &System, placeholder: &str) -> bool {
 
 /// The working directories, and the words of commands that may be paths, as they are written.
 fn named_paths(system: &System) -> BTreeSet<PathBuf> {
-    let of_machines = system.machines.iter().map(|machine| &machine.process.directory);
+    let of_machines = system.machines.iter().chain(&system.jobs).map(|machine| &machine.process.directory);
     let directories = BTreeSet::from_iter(of_machines.chain([&system.directory]));
     let texts = BTreeSet::from_iter(system.commands().into_iter().flatten());
     // Within a script, `/tmp/x` is more likely the machine's than the host's.

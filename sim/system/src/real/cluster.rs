@@ -13,7 +13,7 @@ use crate::driver::tail;
 use crate::driver::{Halt, Notes, Output};
 use crate::launcher::{Launcher, STANDARD_PATH};
 use crate::placeholders::DATA;
-use crate::system::{OBSERVER, Process, System};
+use crate::system::{Machine, OBSERVER, Process, System};
 use parking_lot::Mutex;
 use seedstorm_load::shim::Shim;
 use std::collections::BTreeMap;
@@ -22,6 +22,7 @@ use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
+use std::slice;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -44,6 +45,7 @@ pub(super) struct Cluster {
     is_load_over: AtomicBool,
     /// In the order of the system's machines.
     pub(super) nodes: Vec<Node>,
+    pub(super) jobs: Vec<Host>,
     pub(super) clients: Host,
     pub(super) clients_log: Log,
     /// For invariants and operations, which no fault may hit.
@@ -83,9 +85,7 @@ impl Cluster {
             |name: &str, save| Log::open(name, (system.clone(), notes.clone(), history.clone()), save);
         let mut nodes = Vec::new();
         for (index, machine) in system.machines.iter().enumerate() {
-            let mut layout = layout(system, &launcher, &machine.name, &machine.process, machine.user);
-            layout.files.extend(machine.files.clone());
-            layout.copies = machine.copies.clone();
+            let mut layout = layout_of(system, &launcher, machine);
             layout.shared = shim.as_ref().map(|shim| shim.directory().to_owned());
             let log = open_log(&machine.name, save.as_deref())?;
             let is_hit = |fault: &seedstorm_plan::Fault| {
@@ -97,6 +97,8 @@ impl Cluster {
                 faults.iter().any(is_hit),
             ));
         }
+        let job = |job: &Machine| boot(&job.name, ipv4(job.host), layout_of(system, &launcher, job));
+        let jobs = system.jobs.iter().map(job).collect::<Result<_, _>>()?;
         let plain = Process { directory: system.directory.clone(), ..Process::default() };
         let of = |name, process| layout(system, &launcher, name, process, USUAL_USER);
         let own_client = system.loads.iter().find_map(|load| load.client.as_ref());
@@ -118,6 +120,7 @@ impl Cluster {
             history,
             histories,
             nodes,
+            jobs,
             clients,
             observer,
             network,
@@ -146,9 +149,10 @@ impl Cluster {
         let usual = usual.map(|(name, value)| (name.to_owned(), OsString::from(value)));
         let of_host = self.launcher.env.iter().filter(|_| process.image.is_none());
         let of_host = of_host.map(|(name, value)| ((*name).to_owned(), value.clone()));
-        let own = process.env.iter().map(|(name, value)| (name.clone(), value.into()));
+        let fill = |text: &String| self.notes.lock().outputs.fill(text);
+        let own = process.env.iter().map(|(name, value)| (name.clone(), fill(value).into()));
         let env = usual.into_iter().chain(of_host).chain(own).collect();
-        Launch { words: words.to_vec(), env, directory: process.directory.clone(), user }
+        Launch { words: words.iter().map(fill).collect(), env, directory: process.directory.clone(), user }
     }
 
     /// Runs a command to its end. `None` if that does not come within `limit`.
@@ -159,7 +163,8 @@ impl Cluster {
             let running = host.spawn(launch, stdout.try_clone()?.into(), stderr.try_clone()?.into())?;
             until(|| running.exit().is_some()).await;
             let (exit, stdout, stderr) = (running.exit(), end_of(stdout)?, end_of(stderr)?);
-            let [out, err] = [&stdout, &stderr].map(|bytes| tail(bytes, &self.system.secrets));
+            let [out, err] =
+                [&stdout, &stderr].map(|bytes| tail(bytes, self.notes.lock().outputs.secrets(&self.system)));
             let stdout = String::from_utf8_lossy(&stdout).into_owned();
             io::Result::Ok(exit.map(|exit| Output {
                 code: exit.code(),
@@ -182,15 +187,26 @@ fn end_of(mut file: File) -> io::Result<Vec<u8>> {
     file.take(LONGEST_OUTPUT).read_to_end(&mut bytes).map(|_| bytes)
 }
 
+fn layout_of(system: &System, launcher: &Launcher, machine: &Machine) -> Layout {
+    let mut layout = layout(system, launcher, &machine.name, &machine.process, machine.user);
+    layout.files.extend(machine.files.clone());
+    layout.copies = machine.copies.clone().into_iter().chain(machine.mounts.clone()).collect();
+    layout
+}
+
 /// What every host has: the names of the others, its user, and the programs that the file names.
 fn layout(system: &System, launcher: &Launcher, name: &str, process: &Process, user: u32) -> Layout {
-    let hosts: String = system.machines.iter().map(|it| format!("{} {}\n", it.host, it.name)).collect();
+    let line = |it: &Machine| {
+        format!("{} {}\n", it.host, [slice::from_ref(&it.name), &it.aliases].concat().join(" "))
+    };
+    let hosts: String = system.machines.iter().chain(&system.jobs).map(line).collect();
     let user = if user == 0 { USUAL_USER } else { user };
     let files = [
         (
             "/etc/hosts",
             format!("127.0.0.1 localhost\n{hosts}{CLIENTS_ADDRESS} client-1\n{OBSERVER_ADDRESS} {OBSERVER}"),
         ),
+        ("/etc/host.conf", "multi on".to_owned()),
         ("/etc/hostname", name.to_owned()),
         ("/etc/resolv.conf", "nameserver 127.0.0.1".to_owned()),
         (

@@ -25,7 +25,7 @@ pub(super) struct History {
     epoch: Instant,
     /// When the load began.
     origin: Arc<OnceLock<Instant>>,
-    secrets: Secrets,
+    secrets: Mutex<Secrets>,
     record: Mutex<Record>,
 }
 
@@ -46,12 +46,26 @@ pub(super) struct Done {
 
 impl History {
     pub(super) fn new(secrets: Secrets) -> Self {
-        History { epoch: Instant::now(), origin: Arc::default(), secrets, record: Mutex::default() }
+        History {
+            epoch: Instant::now(),
+            origin: Arc::default(),
+            secrets: secrets.into(),
+            record: Mutex::default(),
+        }
+    }
+
+    /// In place of those that it began with.
+    pub(super) fn hide(&self, secrets: &Secrets) {
+        self.secrets.lock().clone_from(secrets);
     }
 
     /// For another workload, on the same axis of time.
     pub(super) fn beside(&self) -> Self {
-        History { epoch: self.epoch, origin: self.origin.clone(), ..History::new(self.secrets.clone()) }
+        History {
+            epoch: self.epoch,
+            origin: self.origin.clone(),
+            ..History::new(self.secrets.lock().clone())
+        }
     }
 
     fn ns(&self, moment: Instant) -> u64 {
@@ -78,7 +92,7 @@ impl History {
     /// For an operation that may have begun as early as `moment`.
     pub(super) fn invoke_at(&self, moment: Instant, client: u32, mut call: Call) -> u64 {
         if call.f.contains('/') {
-            call.f = self.secrets.hide(&call.f);
+            call.f = self.secrets.lock().hide(&call.f);
         }
         let Record { entries, last_by_process } = &mut *self.record.lock();
         let (id, outcome) = (entries.len() as u64, Outcome::Unknown("the run ended first".into()));
@@ -112,7 +126,7 @@ impl Journal for History {
 
     fn complete(&self, id: u64, mut outcome: Outcome<Value>) {
         if let Outcome::Rejected(reason) | Outcome::Unknown(reason) = &mut outcome {
-            *reason = self.secrets.hide(reason);
+            *reason = self.secrets.lock().hide(reason);
         }
         let end_ns = Some(self.now_ns());
         let entry = &mut self.entries()[id as usize];

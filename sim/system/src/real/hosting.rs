@@ -14,6 +14,7 @@ use parking_lot::MutexGuard;
 use reports::causes::is_alike;
 use seedstorm_load::{CancelToken, Started};
 use seedstorm_plan::Fault;
+use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::journal::Entry;
 use seedstorm_workloads::{Ending, Run};
 use std::cell::Cell;
@@ -166,6 +167,14 @@ impl Host for RealHost<'_> {
         }
         let plain = Process { directory: cluster.system.directory.clone(), ..Process::default() };
         cluster.execute(cluster.observer.as_ref()?, &cluster.launch(&plain, words, USUAL_USER), limit).await
+    }
+
+    async fn run_job(&self, job: usize, limit: Duration) -> Option<Output> {
+        self.cluster.run_job(job, limit).await
+    }
+
+    fn hide(&self, secrets: &Secrets) {
+        self.cluster.histories.iter().for_each(|history| history.hide(secrets));
     }
 
     async fn restart(&self, machines: &[usize], pause: Duration, meanwhile: impl FnOnce()) {

@@ -32,7 +32,7 @@ impl Log {
         let deaths = Arc::<AtomicU32>::default();
         let (machine, shared) = (name.to_owned(), deaths.clone());
         let take = move |line: &str| {
-            let line = system.secrets.hide(line);
+            let line = notes.lock().outputs.secrets(&system).hide(line);
             // A full disk must not stop the program that prints.
             let _ = saved.as_mut().map(|file| file.write_all(format!("{line}\n").as_bytes()));
             notes.lock().hear(&system, &machine, &line, shared.load(Ordering::Acquire), history.now_ns());

@@ -5,6 +5,7 @@ use super::host::{Exit, Host, Launch, Running};
 use super::log::Log;
 use crate::driver::patience::until;
 use crate::driver::{Halt, Next, Output, ProgramEnd};
+use crate::outputs::names_in;
 use crate::system::Machine;
 use futures::future::try_join_all;
 use nix::sys::signal::Signal;
@@ -102,24 +103,48 @@ impl Cluster {
 
     /// Puts the `files` of its present version in place of those of the other.
     pub(super) fn install_files(&self, index: usize) -> io::Result<()> {
-        let (first, files) = (&self.system.machines[index], &self.version(index).files);
+        let first = &self.system.machines[index];
         let differs = |path: &PathBuf| {
             first.next.as_ref().is_some_and(|it| it.files.get(path) != first.files.get(path))
         };
-        let changed = files.iter().filter(|(path, _)| differs(path));
-        self.nodes[index].host.write(changed.map(|(path, text)| (path.clone(), text.clone())).collect())
+        self.write_files(&self.nodes[index].host, self.version(index).files.iter().filter(|it| differs(it.0)))
+    }
+
+    fn write_files<'f>(
+        &self,
+        host: &Host,
+        files: impl Iterator<Item = (&'f PathBuf, &'f String)>,
+    ) -> io::Result<()> {
+        host.write(files.map(|(path, text)| (path.clone(), self.notes.lock().outputs.fill(text))).collect())
+    }
+
+    /// Its disk was made before any job ran.
+    fn write_outputs(&self, host: &Host, machine: &Machine) {
+        let unfilled = machine.files.iter().filter(|(_, text)| names_in(text).next().is_some());
+        if let Err(error) = self.write_files(host, unfilled) {
+            let reason = format!("cannot write the `files` of {}: {error}", machine.name);
+            self.notes.lock().halt(Halt::Inconclusive(reason));
+        }
+    }
+
+    pub(super) async fn run_job(&self, index: usize, limit: Duration) -> Option<Output> {
+        let (job, host) = (&self.system.jobs[index], &self.jobs[index]);
+        self.write_outputs(host, job);
+        self.execute(host, &self.launch(&job.process, &job.process.words, job.user), limit).await
     }
 
     /// No program may run on it.
     pub(super) async fn wipe(&self, index: usize) -> Result<(), Halt> {
         let machine = self.version(index);
-        let given = machine.files.keys().chain(machine.copies.keys()).cloned().collect();
+        let given =
+            machine.files.keys().chain(machine.copies.keys()).chain(machine.mounts.keys()).cloned().collect();
         let wiped = self.nodes[index].host.wipe(given);
         wiped.map_err(|error| Halt::Inconclusive(format!("cannot wipe {}: {error}", machine.name)))?;
         self.set_up(index).await
     }
 
     pub(super) fn start_first(&self, index: usize) {
+        self.write_outputs(&self.nodes[index].host, &self.system.machines[index]);
         self.start(index, &mut self.nodes[index].state.lock());
     }
 
@@ -150,6 +175,7 @@ impl Cluster {
         launch.env.extend(preload.map(|(name, path)| (name.to_owned(), path.into())));
         // The last life may have said it while it was being stopped.
         self.notes.lock().announced.remove(&index);
+        self.notes.lock().starts.count(index, node.log.deaths());
         let spawn = || node.host.spawn(&launch, node.log.stream()?, node.log.stream()?);
         state.program = spawn().map_err(|error| self.cannot_start(&launch, &error)).ok();
     }

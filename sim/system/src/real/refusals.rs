@@ -22,7 +22,8 @@ pub(super) fn check_system(system: &System) -> Result<&Load, RealError> {
     if clients.iter().any(|client| client.image != clients[0].image) {
         return only_simulated("a file whose workloads have different images", "give them the same `image`");
     }
-    let mut processes = system.machines.iter().map(|machine| &machine.process).chain(clients);
+    let mut processes =
+        system.machines.iter().chain(&system.jobs).map(|machine| &machine.process).chain(clients);
     if let Some(archive) =
         processes.find_map(|process| process.image.as_ref().filter(|image| !image.is_dir()))
     {

@@ -13,7 +13,7 @@ impl Scope<'_> {
             false => word.contains(' '),
         };
         let word = |(index, word): (usize, &Text)| {
-            self.fill(&index.to_string(), &word.0).map_err(|it| it.within(key))
+            self.fill_word(&index.to_string(), &word.0).map_err(|it| it.within(key))
         };
         match command {
             CommandLine::Words(words) if words.first().is_some_and(is_a_whole_line) => Err(Mistake::at(
@@ -24,14 +24,14 @@ impl Scope<'_> {
                 Ok(vec!["sh".into(), "-c".into(), self.fill(key, script)?])
             }
             CommandLine::Words(words) if words.first().is_some_and(|it| !it.0.is_empty()) => {
-                words.iter().enumerate().map(word).collect()
+                Ok(words.iter().enumerate().map(word).collect::<Result<Vec<_>, _>>()?.concat())
             }
             _ => Err(Mistake::at(key, format!("`{key}` is empty; it needs a program"))),
         }
     }
 
     pub(super) fn existing(&self, key: &str, path: &str) -> Result<PathBuf, Mistake> {
-        let path = self.directory.join(self.fill(key, path)?);
+        let path = self.directory.join(self.fill_now(key, path)?);
         path.canonicalize().map_err(|error| Mistake::at(key, format!("cannot use {path:?}: {error}")))
     }
 

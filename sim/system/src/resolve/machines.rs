@@ -7,7 +7,10 @@ use crate::spec::{Files, MachineSpec, ProbeSpec, Setup, Signal};
 use crate::system::{Machine, Probe, Question};
 use seedstorm_workloads::spec::{Mistake, Text};
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+
+/// A machine's `files` and `copies`.
+type Given = (BTreeMap<PathBuf, String>, BTreeMap<PathBuf, PathBuf>);
 
 impl Scope<'_> {
     pub(super) fn machine(
@@ -19,34 +22,17 @@ impl Scope<'_> {
         let mut process =
             self.process(self.words("command", &spec.command)?, &spec.env, spec.image.as_ref())?;
         if let Some(directory) = &spec.directory {
-            process.directory.push(self.fill("directory", directory)?);
+            process.directory.push(self.fill_now("directory", directory)?);
         }
-        let (mut files, mut copies) = (BTreeMap::new(), BTreeMap::new());
-        match &spec.files {
-            Some(Files::Written(all)) => {
-                for (path, text) in all {
-                    let fill = |text| self.fill(path, text).map_err(|it| it.within("files"));
-                    // A relative one is wanted in the working directory or in `${data}`, so both have it.
-                    for directory in [&process.directory, Path::new(DATA)] {
-                        files.insert(directory.join(fill(path)?), fill(text)?);
-                    }
-                }
-            }
-            Some(Files::Copied(all)) => {
-                for path in each("files", all, |path| self.existing("", path))? {
-                    copies.insert(Path::new(DATA).join(path.file_name().unwrap_or_default()), path);
-                }
-            }
-            None => {}
-        }
-        let after = each("after", &spec.after.0, |name| self.find("", name))?.concat();
-        if after.iter().any(|index| self.members[*index].table >= member.table) {
-            return Err(Mistake::at("after", "`after` can only name machines that stand above this one"));
-        }
-        Ok(Machine {
+        let (files, copies) = self.files(spec.files.as_ref(), &process.directory)?;
+        let first_start = spec.first_start.as_ref().map(|it| self.first_start(member, it)).transpose();
+        let machine = Machine {
             name: member.name.clone(),
             group: member.group.clone(),
             host: member.host,
+            aliases: self.aliases(member, &spec.aliases.0)?,
+            first_start: first_start.map_err(|it| it.within("first_start"))?.flatten(),
+            after_start: spec.after_start.as_ref().map(|it| self.words("after_start", it)).transpose()?,
             setup: match &spec.setup {
                 Some(Setup::One(command)) => vec![self.words("setup", command)?],
                 Some(Setup::Many(commands)) => {
@@ -75,8 +61,33 @@ impl Scope<'_> {
             process,
             files,
             copies,
-            after,
-        })
+            mounts: self.mounts(&spec.mounts)?,
+            after: self.waits(member, &spec.after.0)?,
+        };
+        machine.refuse_outputs_in_its_setup().map(|()| machine)
+    }
+
+    fn files(&self, spec: Option<&Files>, working: &Path) -> Result<Given, Mistake> {
+        let (mut files, mut copies) = (BTreeMap::new(), BTreeMap::new());
+        match spec {
+            Some(Files::Written(all)) => {
+                for (path, text) in all {
+                    let filled = self.fill_now(path, path).and_then(|it| Ok((it, self.fill(path, text)?)));
+                    let (path, text) = filled.map_err(|it| it.within("files"))?;
+                    // A relative one is wanted in the working directory or in `${data}`, so both have it.
+                    for directory in [working, Path::new(DATA)] {
+                        files.insert(directory.join(&path), text.clone());
+                    }
+                }
+            }
+            Some(Files::Copied(all)) => {
+                for path in each("files", all, |path| self.existing("", path))? {
+                    copies.insert(Path::new(DATA).join(path.file_name().unwrap_or_default()), path);
+                }
+            }
+            None => {}
+        }
+        Ok((files, copies))
     }
 
     pub(super) fn probe(&self, spec: &ProbeSpec) -> Result<Probe, Mistake> {
@@ -94,8 +105,8 @@ impl Scope<'_> {
                     .map_err(|_| Mistake::at("http", "expected a port and a path, as in \"8080/health\""))?;
                 Question::Http { port, path: format!("/{}", self.fill("http", path)?) }
             }
-            (None, None, Some(_), None, false) if spec.contains.is_none() => {
-                Question::Log(text("log", &spec.log)?)
+            (None, None, Some(log), None, false) if spec.contains.is_none() => {
+                Question::Log(self.fill_now("log", log)?)
             }
             (None, None, None, Some(command), false) => Question::Command(self.words("command", command)?),
             (None, None, None, None, true) if spec.contains.is_none() => Question::SetupComplete,

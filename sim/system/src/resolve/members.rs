@@ -1,8 +1,8 @@
-//! The names and addresses of the machines.
+//! The names and addresses of machines and jobs.
 
-use super::tables::{PLAIN, is_plain};
+use super::tables::{PLAIN, each, is_plain};
 use crate::placeholders::Member;
-use crate::spec::MachineSpec;
+use crate::spec::{JobSpec, MachineSpec};
 use crate::system::OBSERVER;
 use seedstorm_workloads::spec::Mistake;
 
@@ -27,10 +27,9 @@ pub(super) fn members(tables: &[MachineSpec]) -> Result<Vec<Member>, Mistake> {
         }
         for index in 1..=first + spare {
             let name = if count.is_some() { format!("{group}-{index}") } else { group.clone() };
-            let is_client = name.strip_prefix("client-").is_some_and(|number| number.parse::<u8>().is_ok());
             if !is_plain(group) {
                 return refuse("name", PLAIN);
-            } else if is_client || [OBSERVER, "localhost"].contains(&&*name) {
+            } else if is_reserved(&name) {
                 return refuse("name", &format!("Seedstorm needs the name `{name}` itself; choose another"));
             } else if members.iter().any(|it| it.name == name || it.group == *group && it.table != table) {
                 return refuse("name", &format!("there are two machines called `{name}`"));
@@ -57,4 +56,37 @@ pub(super) fn members(tables: &[MachineSpec]) -> Result<Vec<Member>, Mistake> {
         return Err(Mistake::at("external", cause).within(0).within("machine"));
     }
     Ok(members)
+}
+
+pub(super) fn is_reserved(name: &str) -> bool {
+    let is_client = name.strip_prefix("client-").is_some_and(|number| number.parse::<u8>().is_ok());
+    is_client || [OBSERVER, "localhost"].contains(&name)
+}
+
+/// They have a network of their own, so that one more job moves no machine.
+pub(super) fn jobs(tables: &[JobSpec], machines: &[Member]) -> Result<Vec<Member>, Mistake> {
+    let name = |JobSpec { name, .. }: &JobSpec| {
+        let is_taken = machines.iter().any(|it| it.name == *name || it.group == *name)
+            || tables.iter().filter(|it| it.name == *name).count() > 1;
+        if !is_plain(name) {
+            Err(Mistake::at("name", PLAIN))
+        } else if is_taken || is_reserved(name) {
+            Err(Mistake::at(
+                "name",
+                format!("a machine or another job is called `{name}`; choose another name"),
+            ))
+        } else {
+            Ok(name.clone())
+        }
+    };
+    let member = |(table, name): (usize, String)| Member {
+        group: name.clone(),
+        name,
+        table,
+        index: 1,
+        host: [10, 0, 3, table as u8 + 1].into(),
+        is_external: false,
+        is_spare: false,
+    };
+    Ok(each("job", tables, name)?.into_iter().enumerate().map(member).collect())
 }

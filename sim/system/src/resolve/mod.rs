@@ -3,9 +3,11 @@
 mod checks;
 mod commands;
 mod faults;
+mod jobs;
 mod machines;
 mod members;
 mod operations;
+mod order;
 mod tables;
 mod workloads;
 
@@ -14,17 +16,19 @@ use crate::limits::Limits;
 use crate::placeholders::Scope;
 use crate::spec::FileSpec;
 use crate::system::{Machine, System};
-use members::members;
+use members::{jobs, members};
 use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::spec::Mistake;
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
 use std::path::Path;
 use tables::{PLAIN, each, is_plain};
 
 pub(crate) fn system(spec: &FileSpec, directory: &Path, secrets: Secrets) -> Result<System, Mistake> {
     let (members, variables) = (members(&spec.machine)?, Vec::from_iter(spec.variables.keys().cloned()));
+    let (jobs, outputs, bytes) = (&jobs(&spec.job, &members)?, &RefCell::default(), &Cell::new(0));
     let scope =
-        Scope { members: &members, own: None, directory, variables: &variables, bytes: &Cell::new(0) };
+        Scope { members: &members, jobs, outputs, own: None, directory, variables: &variables, bytes };
     let limits = Limits::default().with(&spec.limits).map_err(|it| it.within("limits"))?;
     let mut machines = Vec::new();
     for member in &members {
@@ -50,6 +54,8 @@ pub(crate) fn system(spec: &FileSpec, directory: &Path, secrets: Secrets) -> Res
         directory: directory.to_owned(),
         loads,
         machines,
+        jobs: scope.jobs(&spec.job, limits)?,
+        outputs: BTreeSet::new(),
         limits,
         invariants: invariants.into_iter().flatten().collect(),
         operations: scope.operations(&spec.operation)?,
@@ -62,6 +68,8 @@ pub(crate) fn system(spec: &FileSpec, directory: &Path, secrets: Secrets) -> Res
     if !is_plain(&system.name) {
         return Err(Mistake::at("name", PLAIN));
     }
+    system.outputs = outputs.take();
+    scope.put_in_order(&mut system)?;
     system.secrets = system.gather_secrets();
     // A trigger sees the lines of a log as they are shown.
     let lines = system.faults.triggers.iter_mut().filter_map(|(trigger, _)| trigger.log.as_mut());

@@ -105,7 +105,7 @@ impl Scope<'_> {
     }
 
     fn step(&self, spec: &StepSpec, own: Option<usize>) -> Result<Step, Mistake> {
-        let named = |key, name: &str| self.find(key, &self.fill(key, name)?);
+        let named = |key, name: &str| self.find(key, &self.fill_now(key, name)?);
         let stoppable = |key, name| match named(key, name)? {
             all if all.iter().any(|index| self.members[*index].is_external) => {
                 Err(Mistake::at(key, "an `external` machine never stops; name one of your own"))
@@ -141,7 +141,7 @@ impl Scope<'_> {
 
     pub(super) fn addition(&self, words: &[Text], env: &BTreeMap<String, Text>) -> Result<Addition, Mistake> {
         Ok(Addition {
-            words: each("words", words, |word| self.fill("", &word.0))?,
+            words: each("words", words, |word| self.fill_word("", &word.0))?.concat(),
             env: self.environment(env)?,
         })
     }

@@ -50,7 +50,7 @@ impl Assertion {
     }
 
     fn note(&self, tally: &mut Tally, notes: &Notes, system: &System, life: (&str, u32), at_ns: u64) {
-        let (secrets, machine) = (&system.secrets, life.0);
+        let (secrets, machine) = (notes.outputs.secrets(system), life.0);
         let (word, is_reached, is_broken) = match self.assert_type {
             Kind::Always => ("always", true, !self.condition),
             Kind::Sometimes => ("sometimes", self.condition, false),

@@ -1,8 +1,7 @@
 //! The commands of a file as guests.
 
 use super::context::Context;
-use crate::driver::Halt;
-use crate::driver::tail;
+use crate::driver::{Halt, Host, tail};
 use crate::system::{Machine, Process};
 use rt::sim::machine::MachineId;
 use rt::time::timeout;
@@ -20,7 +19,7 @@ impl Context {
     fn surrounded(&self, process: &Process, words: &[String]) -> Command {
         let places = &self.launcher.places;
         let (directory, words) =
-            (places.path(&process.directory), Vec::from_iter(words.iter().map(|it| places.text(it))));
+            (places.path(&process.directory), Vec::from_iter(words.iter().map(|it| self.text(it))));
         // A relative path begins in the working directory, and not in that of `seedstorm`.
         let program =
             if words[0].contains('/') { directory.join(&words[0]) } else { words[0].clone().into() };
@@ -39,11 +38,16 @@ impl Context {
             None => places.env.iter().fold(command, |command, (name, value)| command.env(name, value)),
         };
         let command =
-            process.env.iter().fold(command, |command, (name, value)| command.env(name, places.text(value)));
+            process.env.iter().fold(command, |command, (name, value)| command.env(name, self.text(value)));
         self.system.secrets.all().fold(command, Command::secret)
     }
 
-    /// The same on one of the system's machines. Whichever command comes first after a restart boots it.
+    /// A word, a value or the contents of a file, as a machine gets it.
+    fn text(&self, text: &str) -> String {
+        self.notes().outputs.fill(&self.launcher.places.text(text))
+    }
+
+    /// `words` on one of the system's machines. Whichever command comes first after a restart boots it.
     pub(super) fn command_on(&self, index: usize, words: &[String]) -> Command {
         let machine = self.notes().roster.version(&self.system, index);
         self.installed(machine, &machine.process, words)
@@ -53,19 +57,22 @@ impl Context {
     pub(super) fn next_start(&self, index: usize) -> Option<Command> {
         let addition = self.notes().roster.next_start(&self.system, index)?;
         let machine = self.notes().roster.version(&self.system, index);
-        let process = machine.process.with(addition);
+        let (process, deaths) = (machine.process.with(addition), Host::deaths(self, index));
+        self.notes().starts.count(index, deaths);
         Some(self.installed(machine, &process, &process.words))
     }
 
-    fn installed(&self, machine: &Machine, process: &Process, words: &[String]) -> Command {
+    pub(super) fn installed(&self, machine: &Machine, process: &Process, words: &[String]) -> Command {
         let places = &self.launcher.places;
         let command = self.surrounded(process, words).user(machine.user, machine.user);
         let command = machine.limits.apply(command).stop_signal(machine.stop_signal as i32);
         let files =
             machine.files.iter().flat_map(|(path, text)| places.of_file(path).map(move |path| (path, text)));
-        let command = files.fold(command, |command, (path, text)| command.file(path, places.text(text)));
+        let command = files.fold(command, |command, (path, text)| command.file(path, self.text(text)));
         let command =
             machine.copies.iter().fold(command, |command, (place, path)| command.share_as(path, place));
+        let command =
+            machine.mounts.iter().fold(command, |command, (place, path)| command.mount(path, place));
         machine
             .setup
             .iter()
@@ -91,7 +98,7 @@ impl Context {
 
     /// How a command has ended, with the last lines of both of its streams.
     pub(super) fn ending(&self, output: &Output) -> String {
-        let tail = |bytes| tail(bytes, &self.system.secrets);
+        let tail = |bytes| tail(bytes, self.notes().outputs.secrets(&self.system));
         format!("{}{}{}", output.exit, tail(&output.stdout), tail(&output.stderr))
     }
 }

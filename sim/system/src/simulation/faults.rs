@@ -52,13 +52,14 @@ impl Context {
         });
         let (system, external) =
             (self.system.clone(), self.system.machines.iter().filter(|it| it.is_external));
+        let shared = self.shared.clone();
         let (sender, orders) = mpsc::unbounded();
         *self.shared.orders.lock() = Some(orders);
         let nemesis = Nemesis::new(self.stage.world().clone(), self.stage.machines(), resolve)
             .with_slow_stops()
             .with_hooks(Arc::new(Orders(sender)))
             .with_external(external.map(|machine| machine.name.clone()))
-            .with_secrets(move |text| system.secrets.hide(text));
+            .with_secrets(move |text| shared.notes.lock().outputs.secrets(&system).hide(text));
         self.stage.set_nemesis(nemesis);
     }
 

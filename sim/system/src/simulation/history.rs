@@ -1,6 +1,6 @@
 //! Recording the histories of the workloads.
 
-use super::context::Context;
+use super::context::{Context, Shared};
 use crate::system::{Load, System};
 use check::history::Outcome;
 use reports::model::Timeline;
@@ -15,11 +15,16 @@ use std::sync::Arc;
 pub(super) struct History {
     operations: Recorder<Call, Value>,
     system: Arc<System>,
+    shared: Arc<Shared>,
 }
 
 impl Context {
     pub(super) fn history(&self, load: &Load) -> History {
-        History { operations: self.operations[load.index].clone(), system: self.system.clone() }
+        History {
+            operations: self.operations[load.index].clone(),
+            system: self.system.clone(),
+            shared: self.shared.clone(),
+        }
     }
 
     pub(super) fn histories(&self) -> Vec<Vec<Entry>> {
@@ -27,17 +32,23 @@ impl Context {
     }
 }
 
+impl History {
+    fn hide(&self, text: &str) -> String {
+        self.shared.notes.lock().outputs.secrets(&self.system).hide(text)
+    }
+}
+
 impl Journal for History {
     fn invoke(&self, process: u32, mut call: Call) -> u64 {
         if call.f.contains('/') {
-            call.f = self.system.secrets.hide(&call.f);
+            call.f = self.hide(&call.f);
         }
         self.operations.call(process, call)
     }
 
     fn complete(&self, id: u64, mut outcome: Outcome<Value>) {
         if let Outcome::Rejected(reason) | Outcome::Unknown(reason) = &mut outcome {
-            *reason = self.system.secrets.hide(reason);
+            *reason = self.hide(reason);
         }
         self.operations.answer(id, outcome);
     }

@@ -10,6 +10,7 @@ use parking_lot::MutexGuard;
 use rt::sim::machine::MachineId;
 use seedstorm::guest::{self, Command, Exit};
 use seedstorm::plan::{Group, Kind};
+use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::journal::Entry;
 use seedstorm_workloads::{Client, Run};
 use std::pin::pin;
@@ -82,6 +83,22 @@ impl Host for Context {
             None => (self.observer(), self.command(&plain, words)),
         };
         Some(self.output(&self.run_check(name, place, command, limit).await?))
+    }
+
+    async fn run_job(&self, job: usize, limit: Duration) -> Option<Output> {
+        let (job, world) = (&self.system.jobs[job], self.stage.world());
+        // It is none of the stage's machines, so no fault knows it.
+        let place = || world.add_machine(&job.name, job.host, std::future::pending::<()>);
+        let place = world.machine_named(&job.name).unwrap_or_else(place);
+        let command = self.installed(job, &job.process, &job.process.words);
+        // Whether it prints a secret is known only at its end.
+        let command =
+            if self.system.outputs_of(&job.name).next().is_some() { command.quiet() } else { command };
+        Some(self.output(&self.run_check(&format!("job {}", job.name), place, command, limit).await?))
+    }
+
+    fn hide(&self, secrets: &Secrets) {
+        secrets.all().for_each(|secret| guest::inspect::hide(secret));
     }
 
     async fn restart(&self, machines: &[usize], pause: Duration, meanwhile: impl FnOnce()) {

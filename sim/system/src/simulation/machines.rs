@@ -42,7 +42,7 @@ impl Context {
     pub(super) fn start_machine(&self, index: usize) {
         let machine = &self.system.machines[index];
         let (starter, context) = (self.clone(), self.clone());
-        self.stage.supervised_in_turn(
+        let id = self.stage.supervised_in_turn(
             &machine.name,
             machine.host,
             move || starter.next_start(index),
@@ -63,7 +63,8 @@ impl Context {
                 }
             },
         );
-        if index + 1 == self.system.machines.len() {
+        machine.aliases.iter().for_each(|alias| self.stage.world().add_alias(id, alias));
+        if self.stage.machines().len() == self.system.machines.len() {
             self.appoint_nemesis();
             self.observer();
         }

@@ -6,6 +6,7 @@ use super::pasts::Beginning;
 use super::survey::{Site, Survey};
 use crate::kinds::Technique;
 use crate::spec::OnExit;
+use crate::system::Machine;
 use reports::marks::Age;
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::plan::{Kind, LaterKind, Past, When};
@@ -199,13 +200,14 @@ impl<'a> Draw<'a> {
 
     /// In the order in which they come, so that the start after one stop reaches the next.
     fn first_start(&mut self) -> Option<Drawn> {
-        // A job runs once, and is not hit in the middle of that.
+        // A job runs once, and is not hit in the middle of that. Nor is the founding of a cluster: whether that is to
+        // be repeated after a crash, only an operator can tell.
         let machines = &self.scenario.system.machines;
-        let is_job =
-            |site: &Site| machines.iter().any(|it| it.group == site.group && it.on_exit == OnExit::Done);
+        let is_once = |it: &Machine| it.on_exit == OnExit::Done || it.first_start.is_some();
+        let is_spared = |site: &Site| machines.iter().any(|it| it.group == site.group && is_once(it));
         let mut faults = Vec::new();
         for (site, blow) in
-            self.take(&AT_FIRST_START, 8, |site| site.at_first_start.filter(|_| !is_job(site)))
+            self.take(&AT_FIRST_START, 8, |site| site.at_first_start.filter(|_| !is_spared(site)))
         {
             let (fault, when) = blow.at(site, &mut self.rng)?;
             add(&mut faults, fault, when.in_the_whole_run());

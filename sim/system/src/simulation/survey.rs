@@ -178,7 +178,7 @@ impl Context {
             *earlier += 1;
         }
         // A case file would have the name.
-        let is_safe = |site: &Site| self.system.secrets.hide(&site.name) == site.name;
+        let is_safe = |site: &Site| self.notes().outputs.secrets(&self.system).hide(&site.name) == site.name;
         let usable =
             all.into_values().filter(|site| site.can_be_hit() && !site.is_of_a_lock_file() && is_safe(site));
         let survey = |stages| Survey {

@@ -1,5 +1,6 @@
 //! `[[machine]]` and `[limits]`.
 
+use super::job::FirstStartSpec;
 use super::operation::UpgradeSpec;
 use schemars::JsonSchema;
 use seedstorm_workloads::spec::{CommandLine, List, Text, Time};
@@ -19,18 +20,27 @@ pub(crate) struct MachineSpec {
     pub(crate) spare: Option<u32>,
     /// Runs in the foreground, and again after each crash or power loss.
     pub(crate) command: CommandLine,
+    pub(crate) first_start: Option<FirstStartSpec>,
+    /// Runs on the machine beside every start, until it exits with 0. Only then is the machine ready.
+    pub(crate) after_start: Option<CommandLine>,
     pub(crate) upgrade: Option<UpgradeSpec>,
     /// When it is up. By default, once it accepts the workload's connections.
     pub(crate) ready: Option<ProbeSpec>,
-    /// Earlier machines that must be ready before its first start.
+    /// What its first start waits for: machines to be ready, jobs to end, and ports such as "db:5432" to open.
     #[serde(default)]
     pub(crate) after: List<String>,
+    /// Further host names, such as "api.payments.test".
+    #[serde(default)]
+    pub(crate) aliases: List<String>,
     /// Its environment.
     #[serde(default)]
     pub(crate) env: BTreeMap<String, Text>,
     /// Prepares its empty disk, alone and without faults, as initdb does.
     pub(crate) setup: Option<Setup>,
     pub(crate) files: Option<Files>,
+    /// Paths on the machine, with the files or directories of yours that are shown there. Changes stay on the machine.
+    #[serde(default)]
+    pub(crate) mounts: BTreeMap<String, String>,
     /// A directory or an OCI archive as its root.
     pub(crate) image: Option<String>,
     /// Its working directory: that of this file, or /data in an image.

@@ -2,12 +2,14 @@
 
 mod faults;
 mod invariant;
+mod job;
 mod machine;
 mod operation;
 mod workloads;
 
 pub(crate) use faults::{FaultsSpec, FileSystem, TriggerSpec, TriggeredFault};
 pub(crate) use invariant::{InvariantSpec, When};
+pub(crate) use job::{FirstStartSpec, JobSpec};
 pub(crate) use machine::{Files, LimitsSpec, MachineSpec, OnExit, ProbeSpec, Setup, Signal};
 pub(crate) use operation::{OperationSpec, StepSpec, UpgradeSpec};
 use schemars::JsonSchema;
@@ -36,6 +38,7 @@ pub(crate) struct FileSpec {
     pub(crate) variables: BTreeMap<String, Text>,
     /// The machines, in the order in which they start.
     pub(crate) machine: Vec<MachineSpec>,
+    pub(crate) job: Vec<JobSpec>,
     pub(crate) limits: LimitsSpec,
     pub(crate) workload: Option<WorkloadsSpec>,
     /// Business rules.

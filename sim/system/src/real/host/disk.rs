@@ -24,13 +24,18 @@ fn directory(root: &Path, path: &Path) -> io::Result<PathBuf> {
     Ok(place)
 }
 
-pub(super) fn write(root: &Path, path: &Path, text: &str) -> io::Result<()> {
+/// Where this path of the machine is, after a link there has been removed.
+pub(super) fn place(root: &Path, path: &Path) -> io::Result<PathBuf> {
     let (parent, name) = path.parent().zip(path.file_name()).ok_or(ErrorKind::InvalidFilename)?;
     let place = directory(root, parent)?.join(name);
     if place.is_symlink() {
         fs::remove_file(&place)?;
     }
-    fs::write(place, text)
+    Ok(place)
+}
+
+pub(super) fn write(root: &Path, path: &Path, text: &str) -> io::Result<()> {
+    fs::write(place(root, path)?, text)
 }
 
 pub(super) fn wipe(root: &Path, given: &[PathBuf]) -> io::Result<()> {

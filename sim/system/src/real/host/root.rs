@@ -3,6 +3,7 @@
 //! Without privileges, Linux refuses an overlay of a directory that has mounts below it. So such a directory is rebuilt
 //! entry by entry, and each of those gets an overlay of its own.
 
+use super::disk;
 use crate::placeholders::DATA;
 use nix::mount::{MsFlags, mount, umount};
 use nix::sys::statvfs::{FsFlags, statvfs};
@@ -53,11 +54,15 @@ impl Layout {
             hidden: special().map(|path| below(base, path)).chain([scratch.to_owned()]).collect(),
         };
         for (path, source) in &self.copies {
+            // One may lie inside another, whose links could lead out of the disk.
+            let place = disk::place(&root, &self.resolved(path))?;
             match source.is_dir() {
-                true => builder.graft(source, &with_parent(place(path))?)?,
-                false => drop(fs::copy(source, with_parent(place(path))?)?),
+                true => builder.graft(source, &place)?,
+                false => drop(fs::copy(source, place)?),
             }
         }
+        let covered = self.copies.iter().filter(|(_, source)| source.is_dir());
+        builder.hidden.extend(covered.map(|(path, _)| below(base, &self.resolved(path))));
         let is_hidden = |path: &Path| self.image.is_some() || PRIVATE.iter().any(|it| path.starts_with(it));
         let shown: BTreeSet<PathBuf> = self.shown.iter().flat_map(|path| path.canonicalize()).collect();
         let shown =

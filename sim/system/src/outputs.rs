@@ -1,0 +1,167 @@
+//! `${output:JOB}`: what a job prints, in the texts of a system. Pure, and without `Debug`: a value may be a secret.
+//!
+//! A value is known only during a run. Until then, its name stands in a text between two U+0000, which no file can hold.
+
+use crate::system::{Machine, Probe, Question, System};
+use seedstorm_template::secrets::{Secrets, is_secret};
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+const MARK: char = '\0';
+/// One word of this length is taken for a token, whatever it is called.
+const TOKEN_BYTES: usize = 16;
+
+/// What stands for the value of this name, which is that of a job and perhaps a JSON pointer: `init/keys/0`.
+pub(crate) fn marked(name: &str) -> String {
+    format!("{MARK}{name}{MARK}")
+}
+
+/// The names of the values that a text needs.
+pub(crate) fn names_in(text: &str) -> impl Iterator<Item = &str> {
+    text.split(MARK).skip(1).step_by(2)
+}
+
+pub(crate) fn job_of(name: &str) -> &str {
+    name.split('/').next().unwrap_or(name)
+}
+
+impl Probe {
+    fn texts(&self) -> impl Iterator<Item = &String> {
+        let own = match &self.question {
+            Question::Tcp { send: text, .. } | Question::Http { path: text, .. } => {
+                std::slice::from_ref(text)
+            }
+            Question::Command(words) => &words[..],
+            Question::Log(_) | Question::SetupComplete => &[],
+        };
+        own.iter().chain([&self.contains])
+    }
+}
+
+impl Machine {
+    /// Those that every command on it has.
+    pub(crate) fn texts_of_its_surroundings(&self) -> impl Iterator<Item = &String> {
+        self.process.env.values().chain(self.files.values())
+    }
+
+    /// Those that it cannot start without.
+    pub(crate) fn texts_of_its_start(&self) -> impl Iterator<Item = &String> {
+        let first = self.first_start.iter().flat_map(|it| it.words.iter().chain(it.env.values()));
+        self.process.words.iter().chain(self.texts_of_its_surroundings()).chain(first)
+    }
+
+    /// Those that it cannot become ready without.
+    pub(crate) fn texts_of_its_readiness(&self) -> impl Iterator<Item = &String> {
+        self.after_start.iter().flatten().chain(self.ready.iter().flat_map(Probe::texts))
+    }
+}
+
+impl System {
+    /// The names of the values that the file takes from this job.
+    pub(crate) fn outputs_of<'s>(&'s self, job: &'s str) -> impl Iterator<Item = &'s String> {
+        self.outputs.iter().filter(move |name| job_of(name) == job)
+    }
+}
+
+/// Why a job's output does not have what the file takes from it. It ends a sentence about the job.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Unusable {
+    #[error("has printed nothing for ${{output:{0}}}, which is taken from its standard output")]
+    Empty(String),
+    #[error("has printed no JSON, which ${{output:{0}}} needs; let it send all else to standard error")]
+    NoJson(String),
+    #[error("has printed JSON that has nothing at the pointer of ${{output:{0}}}")]
+    Missing(String),
+    #[error("has printed the character U+0000, which ${{output:{0}}} cannot hold")]
+    Zero(String),
+}
+
+/// The values of one run.
+#[derive(Default)]
+pub(crate) struct Outputs {
+    values: BTreeMap<String, String>,
+    /// Those of the file and those of its jobs, once one has printed anything.
+    secrets: Option<Secrets>,
+}
+
+impl Outputs {
+    /// All that is to be hidden in this run.
+    pub(crate) fn secrets<'s>(&'s self, system: &'s System) -> &'s Secrets {
+        self.secrets.as_ref().unwrap_or(&system.secrets)
+    }
+
+    /// Notes the secrets that can be recognised in what a job has printed, whether or not it has succeeded.
+    pub(crate) fn overhear(&mut self, system: &System, printed: &str) {
+        self.secrets.get_or_insert_with(|| system.secrets.clone()).note("", printed);
+    }
+
+    /// Takes the values from what a job has printed.
+    pub(crate) fn take(&mut self, system: &System, job: &str, printed: &str) -> Result<(), Unusable> {
+        for name in system.outputs_of(job) {
+            let value = select(name, printed.trim())?;
+            let is_used_as_one = system.secrets.all().any(|secret| secret.contains(&marked(name)));
+            let is_token = value.len() >= TOKEN_BYTES && !value.contains(char::is_whitespace);
+            if is_secret(name) || is_used_as_one || is_token {
+                self.secrets.get_or_insert_with(|| system.secrets.clone()).note("secret", &value);
+            }
+            self.values.insert(name.clone(), value);
+        }
+        Ok(())
+    }
+
+    pub(crate) fn can_fill<'t>(&self, texts: impl IntoIterator<Item = &'t String>) -> bool {
+        texts.into_iter().flat_map(|text| names_in(text)).all(|name| self.values.contains_key(name))
+    }
+
+    pub(crate) fn fill(&self, text: &str) -> String {
+        let value = |name: &str| self.values.get(name).map_or("", String::as_str);
+        let parts = text.split(MARK).enumerate();
+        parts.map(|(place, part)| if place % 2 == 0 { part } else { value(part) }).collect()
+    }
+}
+
+fn select(name: &str, printed: &str) -> Result<String, Unusable> {
+    let value = match &name[job_of(name).len()..] {
+        _ if printed.is_empty() => return Err(Unusable::Empty(name.to_owned())),
+        "" => printed.to_owned(),
+        pointer => {
+            let all: Value = serde_json::from_str(printed).map_err(|_| Unusable::NoJson(name.to_owned()))?;
+            match all.pointer(pointer) {
+                None | Some(Value::Null) => return Err(Unusable::Missing(name.to_owned())),
+                Some(Value::String(text)) => text.clone(),
+                Some(other) => other.to_string(),
+            }
+        }
+    };
+    if value.contains(MARK) { Err(Unusable::Zero(name.to_owned())) } else { Ok(value) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_value_is_all_that_was_printed_or_a_part_of_its_json() {
+        let printed = r#"{"keys": ["k1"], "id": 7, "none": null, "zero": "\u0000"}"#;
+        for (name, expected) in [
+            ("init", Ok(printed.to_owned())),
+            ("init/keys/0", Ok("k1".to_owned())),
+            ("init/id", Ok("7".to_owned())),
+            ("init/none", Err(Unusable::Missing("init/none".into()))),
+            ("init/keys/1", Err(Unusable::Missing("init/keys/1".into()))),
+            ("init/zero", Err(Unusable::Zero("init/zero".into()))),
+        ] {
+            assert_eq!(select(name, printed), expected);
+        }
+        assert_eq!(select("init/id", "id=7"), Err(Unusable::NoJson("init/id".into())));
+        assert_eq!(select("init", ""), Err(Unusable::Empty("init".into())));
+    }
+
+    #[test]
+    fn a_value_is_put_in_as_it_is() {
+        let outputs = Outputs { values: [("a".into(), "${host} a".into())].into(), secrets: None };
+        let text = format!("a{}{}a", marked("a"), marked("a"));
+        assert_eq!(outputs.fill(&text), "a${host} a${host} aa");
+        assert!(outputs.can_fill([&text]) && !outputs.can_fill([&marked("b")]));
+    }
+}
