@@ -4,6 +4,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+import application
 import debian
 from layers import MERGED, Entry, Layer, of_entries, of_packages
 
@@ -83,10 +84,29 @@ def postgres(script: Path = HERE / "entry/postgres.sh") -> Image:
     return Image(server(packages, script, entries), config)
 
 
+def notes() -> Image:
+    migrations = sorted((application.SOURCE / "migrations").iterdir())
+    entries = [
+        Entry("app/notes", application.program()),
+        Entry("app/migrations", owner=10001),
+        *(Entry(f"app/migrations/{file.name}", file.read_bytes(), mode=0o600, owner=10001) for file in migrations),
+    ]
+    config: dict[str, object] = {
+        "Env": [f"PATH={PATH}"],
+        "User": "app",
+        "WorkingDir": "/app",
+        "Entrypoint": ["/app/notes"],
+        "Cmd": ["web"],
+        "ExposedPorts": {"8080/tcp": {}},
+    }
+    return Image([*busybox().layers, of_entries(entries)], config)
+
+
 # By their references in the registry. Anybody may pull from `library`; the rest needs the password.
 IMAGES: dict[str, Callable[[], Image]] = {
     "library/busybox:1": busybox,
     "team/busybox:1": busybox,
     "library/redis:7": redis,
     "library/postgres:15": postgres,
+    "team/notes:1": notes,
 }
