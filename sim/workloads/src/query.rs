@@ -51,10 +51,16 @@ impl Query {
     /// Whose fault it is that there is no answer.
     pub async fn rows(&self, host: IpAddr, limit: Duration) -> Result<Vec<Value>, QueryError> {
         let workload = Workload::new(&self.login).map_err(|it| QueryError::Malformed(it.cause))?;
-        let opened = Connection::open(host, &workload.settings, 0).await;
+        let opened = Connection::open((host, workload.settings.port).into(), &workload.settings, 0).await;
         let mut connection = opened.map_err(|failure| QueryError::Unavailable(failure.to_string()))?;
         let spec = StepSpec::default();
-        let message = Message { spec: &spec, words: vec![self.sql.clone()], headers: Vec::new(), body: None };
+        let message = Message {
+            spec: &spec,
+            words: vec![self.sql.clone()],
+            headers: Vec::new(),
+            body: None,
+            redirect: Default::default(),
+        };
         let reply = connection.exchange(&message, limit).await.map_err(|it| blame(it.to_string()))?;
         match reply.earlier_rows.or(reply.value) {
             Some(Value::Array(rows)) => Ok(rows),
