@@ -100,7 +100,7 @@ impl<H: Host> Clients<'_, H> {
         let numbers = 1..=host.clients(load);
         match &self.source {
             Source::BuiltIn(run) => {
-                drop(join(host.run_clients(load, run), self.work_in_background(run)).await)
+                join(host.run_clients(load, run), self.work_in_background(run)).await;
             }
             Source::Own(process) => drop(join_all(numbers.map(|it| self.run_own_client(process, it))).await),
             Source::Suite(process) => drop(join_all(numbers.map(|it| self.run_suite(process, it))).await),
