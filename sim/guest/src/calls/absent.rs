@@ -30,7 +30,7 @@ absent! {
     // A machine's clock is the nemesis's to set.
     EPERM: clock_settime, settimeofday;
     // What a container's default profile refuses, to its root as well. Programs probe for these.
-    EPERM: unshare, setns, mount, umount2, pivot_root, chroot, open_tree, move_mount, fsopen, mount_setattr;
+    EPERM: unshare, setns, mount, umount2, pivot_root, open_tree, move_mount, fsopen, mount_setattr;
     EPERM: sethostname, setdomainname, reboot, acct, swapon, swapoff, syslog, vhangup, iopl, ioperm, quotactl;
     EPERM: init_module, finit_module, delete_module, kexec_load, kexec_file_load, bpf, fanotify_init;
     EPERM: ptrace, kcmp, pidfd_getfd, process_vm_readv, process_vm_writev, process_madvise, open_by_handle_at;

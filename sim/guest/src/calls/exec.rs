@@ -127,7 +127,8 @@ impl Thread {
         self.process.has_executed.set(true);
         self.process.exit_signal.set(SIGCHLD);
         let controls = self.process.state().controls;
-        self.process.state().controls = Controls { is_dumpable: true, keeps_capabilities: false, ..controls };
+        self.process.state().controls = Controls { is_dumpable: true, ..controls };
+        self.process.state().credentials.start_program(!controls.gains_no_privileges);
         self.process.release_parent();
     }
 }

@@ -1,8 +1,8 @@
-//! Users and groups. There are no capabilities: root may do everything.
+//! Users, groups and capabilities.
 
 use crate::abi::{Result, fail, fail_if};
-use crate::tasks::{Credentials, Thread};
-use libc::{EINVAL, EPERM};
+use crate::tasks::{Credentials, Thread, capability};
+use libc::{AT_FDCWD, EINVAL, EPERM};
 
 calls! { |thread|
     getuid() => Ok(thread.credentials().uids[0]);
@@ -23,12 +23,21 @@ calls! { |thread|
     setgroups(count: Int, list: Pointer) => thread.set_groups(count, list);
     capget(header: Pointer, sets: Pointer) => thread.get_capabilities(header, sets);
     capset(header: Pointer, sets: Pointer) => thread.set_capabilities(header, sets);
+    chroot(path: Text) => thread.change_root(path);
     umask(mask: Mode) => Ok(std::mem::replace(&mut thread.process.state().umask, mask & 0o777));
 }
 
-type Ids = fn(&mut Credentials) -> &mut [u32; 3];
-const USERS: Ids = |credentials| &mut credentials.uids;
-const GROUPS: Ids = |credentials| &mut credentials.gids;
+/// The users or the groups of a process.
+#[derive(Clone, Copy)]
+struct Ids {
+    get: fn(&Credentials) -> [u32; 3],
+    set: fn(&mut Credentials, [u32; 3]),
+    /// What it takes to choose any.
+    capability: u64,
+}
+
+const USERS: Ids = Ids { get: |it| it.uids, set: Credentials::change_user, capability: capability::SETUID };
+const GROUPS: Ids = Ids { get: |it| it.gids, set: |it, gids| it.gids = gids, capability: capability::SETGID };
 const UNCHANGED: i32 = -1;
 
 fn with_saved(real: i32, effective: i32) -> [i32; 3] {
@@ -44,24 +53,28 @@ impl Thread {
         self.process.owner()[0] == 0
     }
 
+    fn can(&self, capability: u64) -> bool {
+        self.process.state().credentials.can(capability)
+    }
+
     fn put_ids(&self, which: Ids, places: [u64; 3]) -> Result<()> {
         places
             .into_iter()
-            .zip(*which(&mut self.credentials()))
+            .zip((which.get)(&self.credentials()))
             .try_for_each(|(place, id)| self.memory().put(place, id))
     }
 
     fn set_id(&self, which: Ids, id: i32) -> Result<()> {
         fail_if(id == UNCHANGED, EINVAL)?;
-        self.set_ids(which, if self.is_root() { [id; 3] } else { [UNCHANGED, id, UNCHANGED] })
+        self.set_ids(which, if self.can(which.capability) { [id; 3] } else { [UNCHANGED, id, UNCHANGED] })
     }
 
     fn set_ids(&self, which: Ids, wanted: [i32; 3]) -> Result<()> {
-        let old = *which(&mut self.credentials());
+        let old = (which.get)(&self.credentials());
         let new =
             [0, 1, 2].map(|index| if wanted[index] == UNCHANGED { old[index] } else { wanted[index] as u32 });
-        fail_if(!self.is_root() && !new.iter().all(|id| old.contains(id)), EPERM)?;
-        *which(&mut self.process.state().credentials) = new;
+        fail_if(!self.can(which.capability) && !new.iter().all(|id| old.contains(id)), EPERM)?;
+        (which.set)(&mut self.process.state().credentials, new);
         Ok(())
     }
 
@@ -75,7 +88,7 @@ impl Thread {
     }
 
     fn set_groups(&self, count: i32, list: u64) -> Result<()> {
-        fail_if(!self.is_root(), EPERM)?;
+        fail_if(!self.can(capability::SETGID), EPERM)?;
         fail_if(!(0..=65_536).contains(&count), EINVAL)?;
         self.process.state().credentials.groups = self.memory().read(list, count as u64)?;
         Ok(())
@@ -100,18 +113,26 @@ impl Thread {
         }
         let (words, pid) = (words?, self.memory().get::<i32>(header + 4)?);
         fail_if(pid < 0, EINVAL)?;
-        let held = if self.named_process(pid)?.owner()[0] == 0 { [u32::MAX, u32::MAX, 0] } else { [0; 3] };
-        self.memory()
-            .write(sets, bytemuck::cast_slice(&[held, held.map(|set| set & 0x1ff)][..words as usize]))
+        let process = self.named_process(pid)?;
+        let Credentials { effective, permitted, inheritable, .. } = process.state().credentials;
+        let halves =
+            [0, 32].map(|shift| [effective, permitted, inheritable].map(|set| (set >> shift) as u32));
+        self.memory().write(sets, bytemuck::cast_slice(&halves[..words as usize]))
     }
 
-    /// Nobody gains any. Root keeps all, whatever it gives up.
     fn set_capabilities(&self, header: u64, sets: u64) -> Result<()> {
         let (words, pid) = (self.capability_words(header)?, self.memory().get::<i32>(header + 4)?);
         fail_if(pid != 0 && pid != self.tid(), EPERM)?;
-        let wants_some = self.memory().read::<u32>(sets, 3 * words)?.iter().any(|set| *set != 0);
-        let may_have =
-            self.credentials().uids.contains(&0) || self.process.state().controls.keeps_capabilities;
-        fail_if(wants_some && !may_have, EPERM)
+        let halves = self.memory().read::<u32>(sets, 3 * words)?;
+        let half = |index: usize| u64::from(halves.get(index).copied().unwrap_or(0));
+        let sets = [0, 1, 2].map(|index| half(index) | (half(index + 3) << 32));
+        self.process.state().credentials.set_capabilities(sets)
+    }
+
+    /// A machine has one root. Entry scripts change their user with `chroot --userspec=USER /`.
+    fn change_root(&self, path: u64) -> Result<()> {
+        fail_if(!self.can(capability::SYS_CHROOT), EPERM)?;
+        let root = self.find(AT_FDCWD, &self.path(path)?, true)?.directory()?;
+        fail_if(root.path.parent().is_some(), EPERM)
     }
 }

@@ -2,7 +2,7 @@
 
 use super::signals::check_signal;
 use crate::abi::{Record, Result, fail, fail_if};
-use crate::tasks::{Controls, Thread};
+use crate::tasks::{Controls, Credentials, Thread, capability};
 use libc::*;
 
 calls! { |thread|
@@ -10,8 +10,31 @@ calls! { |thread|
         thread.prctl(option, value, [third, fourth, fifth]);
 }
 
-/// `CAP_LAST_CAP`.
-const LAST_CAPABILITY: u64 = 40;
+fn capability_bit(number: u64) -> Result<u64> {
+    fail_if(number > capability::LAST, EINVAL).map(|()| 1 << number)
+}
+
+fn control_capabilities(own: &mut Credentials, option: i32, value: u64, third: u64) -> Result {
+    match (option, value as i32) {
+        (PR_SET_KEEPCAPS, _) if value <= 1 => own.keep_capabilities(value == 1)?,
+        (PR_GET_KEEPCAPS, _) => return Ok(own.keeps_capabilities().into()),
+        (PR_SET_SECUREBITS, _) => own.set_secure_bits(value)?,
+        (PR_GET_SECUREBITS, _) => return Ok(own.secure_bits),
+        (PR_CAPBSET_READ, _) => return Ok(u64::from(own.bounding & capability_bit(value)? != 0)),
+        (PR_CAPBSET_DROP, _) => {
+            fail_if(!own.can(capability::SETPCAP), EPERM)?;
+            own.bounding &= !capability_bit(value)?;
+        }
+        (PR_CAP_AMBIENT, PR_CAP_AMBIENT_IS_SET) => {
+            return Ok(u64::from(own.ambient & capability_bit(third)? != 0));
+        }
+        (PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE) => own.raise_ambient(capability_bit(third)?)?,
+        (PR_CAP_AMBIENT, PR_CAP_AMBIENT_LOWER) => own.ambient &= !capability_bit(third)?,
+        (PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL) => own.ambient = 0,
+        _ => return fail(EINVAL),
+    }
+    Ok(0)
+}
 
 impl Thread {
     fn prctl(&self, option: i32, value: u64, rest: [u64; 3]) -> Result {
@@ -32,22 +55,16 @@ impl Thread {
             PR_GET_DUMPABLE => return Ok(controls.is_dumpable.into()),
             PR_SET_NO_NEW_PRIVS if value == 1 && is_alone => controls.gains_no_privileges = true,
             PR_GET_NO_NEW_PRIVS if value == 0 && is_alone => return Ok(controls.gains_no_privileges.into()),
-            PR_SET_KEEPCAPS => controls.keeps_capabilities = switch()?,
-            PR_GET_KEEPCAPS => return Ok(controls.keeps_capabilities.into()),
-            PR_GET_SECUREBITS => return Ok(u64::from(controls.keeps_capabilities) << 4),
             PR_SET_THP_DISABLE if is_alone => controls.has_no_huge_pages = value != 0,
             PR_GET_THP_DISABLE if value == 0 && is_alone => return Ok(controls.has_no_huge_pages.into()),
             PR_SET_TIMERSLACK if value == 0 => controls.timer_slack_ns = Controls::default().timer_slack_ns,
             PR_SET_TIMERSLACK => controls.timer_slack_ns = value,
             PR_GET_TIMERSLACK => return Ok(controls.timer_slack_ns),
-            PR_CAPBSET_READ if value <= LAST_CAPABILITY => return Ok(1),
-            PR_CAPBSET_DROP | PR_SET_SECUREBITS | PR_SET_MM => return fail(EPERM),
-            // The ambient set is empty, and stays so.
-            PR_CAP_AMBIENT if rest[0] <= LAST_CAPABILITY => match value as i32 {
-                PR_CAP_AMBIENT_IS_SET | PR_CAP_AMBIENT_LOWER | PR_CAP_AMBIENT_CLEAR_ALL => {}
-                PR_CAP_AMBIENT_RAISE => return fail(EPERM),
-                _ => return fail(EINVAL),
-            },
+            PR_SET_KEEPCAPS | PR_GET_KEEPCAPS | PR_SET_SECUREBITS | PR_GET_SECUREBITS | PR_CAPBSET_READ
+            | PR_CAPBSET_DROP | PR_CAP_AMBIENT => {
+                return control_capabilities(&mut process.state().credentials, option, value, rest[0]);
+            }
+            PR_SET_MM => return fail(EPERM),
             // No filter is installed, and nobody can trace.
             PR_GET_SECCOMP | PR_SET_PTRACER => {}
             _ => return fail(EINVAL),

@@ -9,7 +9,6 @@ use libc::{SCHED_RESET_ON_FORK, SIG_DFL, SIG_IGN};
 /// The true figure depends on the host, so every process reports this one.
 pub(super) const RESIDENT_PAGES: u64 = 4096;
 const TICK_NS: u64 = 10_000_000;
-const ALL_CAPABILITIES: u64 = (1 << 41) - 1;
 
 pub(super) fn mapped_bytes(thread: &Thread) -> u64 {
     thread.space().regions().iter().map(Region::len).sum()
@@ -81,7 +80,6 @@ pub(super) fn status(process: &Process, thread: Option<&Thread>) -> Node {
         rows.extend(["RssFile", "RssShmem", "VmSwap"].map(|name| (name, kib(0))));
     }
     let [pending, blocked, ignored, caught] = signal_masks(process, thread);
-    let held = if credentials.uids[1] == 0 { ALL_CAPABILITIES } else { 0 };
     let cores = thread.map_or(1, Thread::cores);
     rows.extend([
         ("Threads", process.threads().len().max(1).to_string()),
@@ -90,11 +88,11 @@ pub(super) fn status(process: &Process, thread: Option<&Thread>) -> Node {
         ("SigBlk", hex(blocked)),
         ("SigIgn", hex(ignored)),
         ("SigCgt", hex(caught)),
-        ("CapInh", hex(0)),
-        ("CapPrm", hex(held)),
-        ("CapEff", hex(held)),
-        ("CapBnd", hex(ALL_CAPABILITIES)),
-        ("CapAmb", hex(0)),
+        ("CapInh", hex(credentials.inheritable)),
+        ("CapPrm", hex(credentials.permitted)),
+        ("CapEff", hex(credentials.effective)),
+        ("CapBnd", hex(credentials.bounding)),
+        ("CapAmb", hex(credentials.ambient)),
         ("NoNewPrivs", u8::from(inherited.controls.gains_no_privileges).to_string()),
         ("Seccomp", "0".into()),
         ("Cpus_allowed", format!("{cores:x}")),

@@ -4,11 +4,13 @@
 //! |---|---|
 //! | `system` | what the programs of one machine share, for one life of it |
 //! | `process`, `thread` | their state, their birth and their death |
+//! | `credentials` | their users, groups and capabilities |
 //! | `settings`, `pidfd` | what they can set about themselves; descriptors for processes |
 //! | `signals` | sending and taking signals |
 //! | `futex` | who waits on which word |
 //! | `schedule` | where the seed preempts and stalls threads |
 
+mod credentials;
 mod futex;
 mod pidfd;
 mod process;
@@ -18,9 +20,10 @@ mod signals;
 mod system;
 mod thread;
 
+pub(crate) use credentials::{Credentials, capability};
 pub(crate) use futex::FutexKey;
 pub(crate) use pidfd::PidFd;
-pub(crate) use process::{Credentials, Inherited, Process, Program};
+pub(crate) use process::{Inherited, Process, Program};
 pub(crate) use settings::{Controls, Priorities};
 pub(crate) use signals::{Action, Disposition, SignalFd, UNBLOCKABLE};
 pub(crate) use system::{Hardware, Segment, System};

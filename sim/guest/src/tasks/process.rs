@@ -1,7 +1,7 @@
 //! A process: what its threads share, and how it ends.
 
 use super::signals::{Action, Pending};
-use super::{Controls, System, Thread};
+use super::{Controls, Credentials, System, Thread};
 use crate::abi::{OrErrno, Result, SignalInfo};
 use crate::exit::Exit;
 use crate::files::{Contests, Description, Descriptors, Directory, File};
@@ -17,14 +17,6 @@ use tokio::sync::oneshot;
 
 /// The parent of a machine's first processes and of orphans. It does not exist, and reaps at once.
 const INIT: i32 = 1;
-
-/// Real, effective and saved.
-#[derive(Clone)]
-pub(crate) struct Credentials {
-    pub(crate) uids: [u32; 3],
-    pub(crate) gids: [u32; 3],
-    pub(crate) groups: Vec<u32>,
-}
 
 #[derive(Default)]
 pub(crate) struct Program {
@@ -54,7 +46,7 @@ pub(crate) struct Inherited {
 
 impl Inherited {
     /// For the leader of a new session.
-    pub(crate) fn first(system: &System, pid: i32, [uid, gid]: [u32; 2]) -> Self {
+    pub(crate) fn first(system: &System, pid: i32, owner: [u32; 2]) -> Self {
         let mut limits = [[RLIM_INFINITY; 2]; 16];
         limits[RLIMIT_STACK as usize][0] = STACK_BYTES;
         limits[RLIMIT_CORE as usize][0] = 0;
@@ -66,7 +58,7 @@ impl Inherited {
             contests: Rc::default(),
             directory: Rc::new(Directory { opened_as: "/".into(), ..Directory::default() }),
             umask: 0o022,
-            credentials: Credentials { uids: [uid; 3], gids: [gid; 3], groups: Vec::new() },
+            credentials: Credentials::new(owner),
             limits,
             actions: [Action::default(); 65],
             group: pid,

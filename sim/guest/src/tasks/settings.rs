@@ -6,7 +6,6 @@ pub(crate) struct Controls {
     pub(crate) is_dumpable: bool,
     /// No program gains privileges in any case: set-user-ID bits are not honoured, as on a `nosuid` mount.
     pub(crate) gains_no_privileges: bool,
-    pub(crate) keeps_capabilities: bool,
     pub(crate) has_no_huge_pages: bool,
     pub(crate) timer_slack_ns: u64,
 }
@@ -16,7 +15,6 @@ impl Default for Controls {
         Controls {
             is_dumpable: true,
             gains_no_privileges: false,
-            keeps_capabilities: false,
             has_no_huge_pages: false,
             timer_slack_ns: 50_000,
         }

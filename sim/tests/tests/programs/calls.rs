@@ -36,6 +36,13 @@ fn a_user_cannot_signal_another() {
 }
 
 #[test]
+fn root_gives_up_its_privileges_as_on_linux() {
+    let text = output(1, Command::new(built("privileges")).arg("all").user(0, 0)).text();
+    assert_eq!(text, include_str!("guests/privileges.txt").trim_end());
+    assert_eq!(simulated("privileges", "jail", 0), refusals(&[libc::EPERM]));
+}
+
+#[test]
 fn an_option_whose_effect_is_not_simulated_is_refused() {
     assert_eq!(simulated("sockets", "unsimulated", 1000), refusals(&[libc::ENOPROTOOPT; 4]));
 }
