@@ -2,10 +2,13 @@
 //!
 //! A value is known only during a run. Until then, its name stands in a text between two U+0000, which no file can hold.
 
-use crate::system::{Machine, Probe, Question, System};
+use crate::system::{Load, Machine, Probe, Question, System};
 use seedstorm_template::secrets::{Secrets, is_secret};
+use seedstorm_workloads::spec::{Mistake, WorkloadSpec};
+use seedstorm_workloads::{Query, Workload};
 use serde_json::Value;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 const MARK: char = '\0';
 /// One word of this length is taken for a token, whatever it is called.
@@ -23,6 +26,14 @@ pub(crate) fn names_in(text: &str) -> impl Iterator<Item = &str> {
 
 pub(crate) fn job_of(name: &str) -> &str {
     name.split('/').next().unwrap_or(name)
+}
+
+/// The texts of a workload that are no templates of requests, with their keys.
+pub(crate) fn plain_texts(spec: &mut WorkloadSpec) -> impl Iterator<Item = (&'static str, &mut String)> {
+    let password = spec.password.as_mut().map(|text| &mut text.0);
+    let login = [("user", spec.user.as_mut()), ("password", password), ("database", spec.database.as_mut())];
+    let values = spec.values.values_mut().map(|text| ("values", &mut text.0));
+    login.into_iter().filter_map(|(key, text)| Some((key, text?))).chain(values)
 }
 
 impl Probe {
@@ -111,6 +122,23 @@ impl Outputs {
 
     pub(crate) fn can_fill<'t>(&self, texts: impl IntoIterator<Item = &'t String>) -> bool {
         texts.into_iter().flat_map(|text| names_in(text)).all(|name| self.values.contains_key(name))
+    }
+
+    pub(crate) fn workload(&self, load: &Load) -> Result<Arc<Workload>, Mistake> {
+        if self.values.is_empty() {
+            return Ok(load.workload.clone());
+        }
+        Workload::at_place(&self.filled(load.spec.clone()), load.index as u8).map(Arc::new)
+    }
+
+    pub(crate) fn query(&self, query: Query) -> Query {
+        let (sql, login) = query.into_parts();
+        Query::new(self.fill(&sql), &self.filled(login))
+    }
+
+    fn filled(&self, mut spec: WorkloadSpec) -> WorkloadSpec {
+        plain_texts(&mut spec).for_each(|(_, text)| *text = self.fill(text));
+        spec
     }
 
     pub(crate) fn fill(&self, text: &str) -> String {

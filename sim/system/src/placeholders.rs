@@ -3,7 +3,7 @@
 use crate::outputs::{job_of, marked, names_in};
 use seedstorm_template::lexer::{self, Piece, UNCLOSED};
 use seedstorm_workloads::spec::{Mistake, unknown};
-use std::cell::{Cell, RefCell};
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::path::Path;
@@ -30,8 +30,8 @@ pub(crate) struct Member {
 pub(crate) struct Scope<'a> {
     pub(crate) members: &'a [Member],
     pub(crate) jobs: &'a [Member],
-    /// The names of the outputs that texts have asked for.
-    pub(crate) outputs: &'a RefCell<BTreeSet<String>>,
+    /// The names of all outputs of those that the file uses.
+    pub(crate) outputs: &'a BTreeSet<String>,
     /// The machine whose text it is.
     pub(crate) own: Option<&'a Member>,
     pub(crate) directory: &'a Path,
@@ -116,8 +116,13 @@ impl Scope<'_> {
                 unknown("job", job_of(name), self.jobs.iter().map(|job| &job.name)),
             ));
         }
-        self.outputs.borrow_mut().insert(name.to_owned());
-        Ok(marked(name))
+        // Keys are not searched for outputs, and a name is not filled in.
+        let cause = "${output:…} cannot stand in a path, and cannot hold a placeholder of a machine";
+        if self.outputs.contains(name) && !name.contains("${") {
+            Ok(marked(name))
+        } else {
+            Err(Mistake::at(key, cause))
+        }
     }
 
     fn own_group(&self) -> &str {

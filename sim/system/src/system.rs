@@ -6,7 +6,7 @@ use crate::operations::Operation;
 use crate::spec::{FileSystem, OnExit, Signal, TriggerSpec, When};
 use seedstorm_plan::LaterKind;
 use seedstorm_template::secrets::Secrets;
-use seedstorm_workloads::spec::unknown;
+use seedstorm_workloads::spec::{WorkloadSpec, unknown};
 use seedstorm_workloads::{Query, Workload};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -150,6 +150,8 @@ pub(crate) struct Load {
     pub(crate) index: usize,
     pub(crate) name: String,
     pub(crate) workload: Arc<Workload>,
+    /// What that is made of. A run makes it anew if it uses the outputs of jobs.
+    pub(crate) spec: WorkloadSpec,
     pub(crate) targets: Vec<usize>,
     /// The user's own.
     pub(crate) client: Option<Process>,

@@ -39,6 +39,11 @@ impl Query {
         Query { sql, login: login.clone() }
     }
 
+    /// What [`Query::new`] was given.
+    pub fn into_parts(self) -> (String, WorkloadSpec) {
+        (self.sql, self.login)
+    }
+
     /// A login with all the defaults, to be filled in.
     pub fn usual_login() -> WorkloadSpec {
         serde_json::from_value(json!({ "kind": "availability", "protocol": "postgres" }))

@@ -7,7 +7,7 @@ use futures::future::{join, join_all};
 use rt::time::timeout;
 use seedstorm_workloads::journal::{Entry, Journal};
 use seedstorm_workloads::spec::Kind;
-use seedstorm_workloads::{Client, Run, Target};
+use seedstorm_workloads::{Client, Run, Target, Workload};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -33,10 +33,16 @@ pub(super) type Serving = BTreeSet<String>;
 
 impl crate::System {
     /// `None` unless it has built-in clients.
-    pub(crate) fn new_run(&self, load: &Load, seed: u64, journal: Arc<dyn Journal>) -> Option<Run> {
+    pub(crate) fn new_run(
+        &self,
+        load: &Load,
+        workload: Arc<Workload>,
+        seed: u64,
+        journal: Arc<dyn Journal>,
+    ) -> Option<Run> {
         let machines = load.targets.iter().map(|index| &self.machines[*index]);
         let targets = machines.map(|it| Target { name: it.name.clone(), host: it.host }).collect();
-        let run = Run::new(load.workload.clone(), targets, seed, journal);
+        let run = Run::new(workload, targets, seed, journal);
         let names = self.machines.iter().map(|it| (&it.name, it.host));
         let aliases = self.machines.iter().flat_map(|it| it.aliases.iter().map(|alias| (alias, it.host)));
         run.know(names.chain(aliases).map(|(name, host)| Target { name: name.clone(), host }).collect());
@@ -46,7 +52,8 @@ impl crate::System {
 
 impl<'a, H: Host> Driver<'a, H> {
     pub(super) async fn set_up_clients(&'a self, load: &'a Load) -> Result<Clients<'a, H>, Halt> {
-        let source = match (&load.client, self.host.new_run(load)) {
+        let workload = self.notes().outputs.workload(load).map_err(|it| Halt::Inconclusive(it.cause))?;
+        let source = match (&load.client, self.host.new_run(load, workload)) {
             (Some(process), _) if load.workload.kind == Kind::Driver => Source::Suite(process),
             (Some(process), _) => Source::Own(process),
             (None, Some(run)) => self.set_up(load, &run).await.map(|()| Source::BuiltIn(run))?,

@@ -4,10 +4,11 @@ use super::{FaultRecord, Halt, Notes};
 use crate::system::{Load, Process, System};
 use parking_lot::MutexGuard;
 use seedstorm_template::secrets::Secrets;
-use seedstorm_workloads::Run;
 use seedstorm_workloads::journal::Entry;
 use seedstorm_workloads::lines::{LineError, Transcript};
+use seedstorm_workloads::{Run, Workload};
 use std::convert::Infallible;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// Machines go by their index in the system. A host passes what they print to [`Notes::hear`], and the end of a program
@@ -81,7 +82,7 @@ pub(crate) trait Host: FaultRecord {
     fn leader_pace(&self, is_command: bool) -> (Duration, Duration);
 
     /// The built-in clients' shared state, recording into this host's history.
-    fn new_run(&self, load: &Load) -> Option<Run>;
+    fn new_run(&self, load: &Load, workload: Arc<Workload>) -> Option<Run>;
 
     /// How many clients run at once.
     fn clients(&self, load: &Load) -> u32;

@@ -21,7 +21,7 @@ impl<H: Host> Driver<'_, H> {
         (invariant, query, machine): (&Invariant, &Query, usize),
         limit: Duration,
     ) -> Result<Result<Vec<Value>, QueryError>, Halt> {
-        let (query, host) = (query.clone(), self.system.machines[machine].host);
+        let (query, host) = (self.notes().outputs.query(query.clone()), self.system.machines[machine].host);
         match self.host.observe(async move { query.rows(host, limit).await }).await {
             Some(Err(error @ QueryError::Malformed(_))) => Err(wrong(invariant, &error)),
             answer => Ok(answer.unwrap_or_else(|| Err(QueryError::Unavailable("no answer".into())))),

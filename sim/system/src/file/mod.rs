@@ -114,11 +114,11 @@ fn shape(source: Source<'_>, variables: &mut Variables) -> Result<FileSpec, File
 fn finish(
     source: Source<'_>,
     spec: &FileSpec,
-    Variables { secrets, read, .. }: Variables,
+    Variables { secrets, read, outputs, .. }: Variables,
 ) -> Result<System, FileError> {
     let directory =
         source.path.with_file_name(".").canonicalize().map_err(|error| FileError::of(source.path, &error))?;
-    let system = resolve::system(spec, &directory, secrets.clone());
+    let system = resolve::system(spec, &directory, secrets.clone(), outputs);
     let system = system.map_err(|it| source.mistake(Mistake { cause: secrets.hide(&it.cause), ..it }))?;
     let variable = |(name, value): (String, Option<String>)| {
         let is_secret = value.as_ref().is_some_and(|value| system.secrets.is_revealed_by(value));

@@ -14,6 +14,8 @@ impl System {
     pub(crate) fn gather_secrets(&self) -> Secrets {
         let mut secrets = self.secrets.clone();
         self.commands().into_iter().for_each(|words| secrets.note_words(words));
+        let passwords = self.loads.iter().flat_map(|load| &load.spec.password);
+        passwords.for_each(|password| secrets.note("password", &password.0));
         let clients = self.loads.iter().flat_map(|load| &load.client).chain(&self.tests);
         // Machines of a group have much in common, and each is looked at once.
         let (mut variables, mut of_host) = (BTreeSet::new(), BTreeSet::new());

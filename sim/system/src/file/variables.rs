@@ -4,7 +4,7 @@ use crate::placeholders::{self, MOST_BYTES};
 use seedstorm_template::lexer::{self, Piece};
 use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::spec::Mistake;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::env::VarError;
 use toml::de::{DeTable, DeValue};
 
@@ -21,6 +21,8 @@ pub(super) struct Variables {
     bytes: usize,
     /// Gathered on the way.
     pub(super) secrets: Secrets,
+    /// The names in all `${output:NAME}`, which a workload has to know before it reads its requests.
+    pub(super) outputs: BTreeSet<String>,
 }
 
 /// That of a string, a whole number or a boolean.
@@ -112,7 +114,12 @@ impl Variables {
         let value = match (lexer::variable(word), self.values.get(word).filter(|_| !word.is_empty())) {
             (Some((name, default)), _) => self.of_host(key, name, default, depth)?,
             (None, Some(value)) => value.clone(),
-            (None, None) => return Ok(format!("${{{}}}", self.replace(key, word, depth + 1)?)),
+            (None, None) => {
+                let word = self.replace(key, word, depth + 1)?;
+                self.outputs
+                    .extend(word.trim_start_matches("base64:").strip_prefix("output:").map(str::to_owned));
+                return Ok(format!("${{{word}}}"));
+            }
         };
         self.bytes += value.len();
         if self.bytes > MOST_BYTES {

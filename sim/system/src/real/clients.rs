@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use seedstorm_workloads::spec::Kind;
 use seedstorm_workloads::{Client, Run};
 use std::collections::VecDeque;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 /// Above the numbers of the file's clients, and of those that make the final reads.
@@ -18,7 +18,9 @@ const KEPT_OPEN: Duration = Duration::from_secs(1);
 
 /// The file's clients take turns, so that all machines are asked. Spare ones are made while all of those are busy.
 pub(super) struct Pool {
-    pub(super) run: Run,
+    /// It is made when the jobs have ended, from this seed.
+    pub(super) run: OnceLock<Run>,
+    pub(super) seed: u64,
     history: Arc<History>,
     regulars: u32,
     /// A client that holds a lock or a lease must act again.
@@ -47,9 +49,10 @@ impl Idle {
 }
 
 impl Pool {
-    pub(super) fn new(run: Run, history: Arc<History>, load: &Load, regulars: u8) -> Self {
+    pub(super) fn new(seed: u64, history: Arc<History>, load: &Load, regulars: u8) -> Self {
         Pool {
-            run,
+            run: OnceLock::new(),
+            seed,
             history,
             regulars: regulars.max(load.workload.fewest_clients()).into(),
             all_take_turns: matches!(load.workload.kind, Kind::Mutex | Kind::Lease),
@@ -57,7 +60,7 @@ impl Pool {
         }
     }
 
-    fn take(&self) -> (u32, Client) {
+    fn take(&self, run: &Run) -> (u32, Client) {
         let idle = &mut *self.idle.lock();
         idle.retire_spares(KEPT_OPEN);
         let Idle { in_turn, spare, retired, made } = idle;
@@ -66,13 +69,13 @@ impl Pool {
         known.flatten().unwrap_or_else(|| {
             let process = made.checked_sub(self.regulars).map_or(*made + 1, |spares| FIRST_SPARE + spares);
             *made += 1;
-            (process, Client::new(&self.run, process))
+            (process, Client::new(run, process))
         })
     }
 
     /// One operation.
     pub(super) async fn act(&self) -> Option<Done> {
-        let (process, mut client) = self.take();
+        let (process, mut client) = self.take(self.run.get()?);
         client.act().await;
         let acted = self.history.last_of(process).map(|done| Done { ending: client.ending(), ..done });
         let idle = &mut *self.idle.lock();

@@ -16,7 +16,7 @@ use seedstorm_load::{CancelToken, Started};
 use seedstorm_plan::Fault;
 use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::journal::Entry;
-use seedstorm_workloads::{Ending, Run};
+use seedstorm_workloads::{Ending, Run, Workload};
 use std::cell::Cell;
 use std::sync::{Arc, mpsc};
 use std::time::{Duration, Instant};
@@ -203,8 +203,11 @@ impl Host for RealHost<'_> {
         }
     }
 
-    fn new_run(&self, load: &Load) -> Option<Run> {
-        if let Clients::BuiltIn(pool) = &self.clients[load.index] { Some(pool.run.clone()) } else { None }
+    fn new_run(&self, load: &Load, workload: Arc<Workload>) -> Option<Run> {
+        let Clients::BuiltIn(pool) = &self.clients[load.index] else { return None };
+        let history = self.cluster.histories[load.index].clone();
+        let run = self.system().new_run(load, workload, pool.seed, history)?;
+        Some(pool.run.get_or_init(|| run).clone())
     }
 
     fn clients(&self, load: &Load) -> u32 {

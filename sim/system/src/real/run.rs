@@ -82,8 +82,8 @@ fn clients(
     options: &Options,
 ) -> (Clients, Source) {
     let (history, count) = (cluster.histories[load.index].clone(), real.clients[load.index]);
-    if let Some(run) = real.system.new_run(load, options.seed, history.clone()) {
-        let pool = Arc::new(Pool::new(run, history, load, count));
+    if load.client.is_none() {
+        let pool = Arc::new(Pool::new(options.seed, history, load, count));
         let (runtime, timeout) = (runtime.handle().clone(), load.workload.timeout());
         return (Clients::BuiltIn(pool.clone()), Source::BuiltIn { pool, runtime, timeout });
     }

@@ -34,7 +34,7 @@ impl Scope<'_> {
         &self,
         spec: &InvariantSpec,
         machines: &[Machine],
-        workloads: &[(&WorkloadSpec, &Load)],
+        loads: &[Load],
     ) -> Result<Vec<Invariant>, Mistake> {
         let on = |machine: Option<usize>| {
             let scope = Scope { own: machine.map(|index| &self.members[index]), ..*self };
@@ -44,12 +44,12 @@ impl Scope<'_> {
                     return Err(Mistake::at("sql", "`sql` is empty"));
                 }
                 (None, Some(sql), Some(index)) => {
-                    let talks_to_it = |(spec, load): &&(&WorkloadSpec, &Load)| {
-                        spec.protocol == Some(Protocol::Postgres) && load.targets.contains(&index)
+                    let talks_to_it = |load: &&Load| {
+                        load.spec.protocol == Some(Protocol::Postgres) && load.targets.contains(&index)
                     };
                     let login =
-                        login(spec, &machines[index], workloads.iter().find(talks_to_it).map(|it| it.0))?;
-                    (Vec::new(), Some(Query::new(scope.fill("sql", sql)?, &login)))
+                        login(spec, &machines[index], loads.iter().find(talks_to_it).map(|it| &it.spec))?;
+                    (Vec::new(), Some(Query::new(scope.fill("sql", sql)?, &self.with_outputs(login)?)))
                 }
                 (None, Some(_), None) => {
                     return Err(Mistake::at("sql", "`sql` needs `machine`, the one that runs PostgreSQL"));

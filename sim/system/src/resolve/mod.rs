@@ -13,22 +13,38 @@ mod workloads;
 
 use crate::kinds::Technique;
 use crate::limits::Limits;
+use crate::outputs::job_of;
 use crate::placeholders::Scope;
 use crate::spec::FileSpec;
 use crate::system::{Machine, System};
 use members::{jobs, members};
 use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::spec::Mistake;
-use std::cell::{Cell, RefCell};
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::path::Path;
 use tables::{PLAIN, each, is_plain};
 
-pub(crate) fn system(spec: &FileSpec, directory: &Path, secrets: Secrets) -> Result<System, Mistake> {
+/// `outputs` has the name in each `${output:NAME}` of the file.
+pub(crate) fn system(
+    spec: &FileSpec,
+    directory: &Path,
+    secrets: Secrets,
+    mut outputs: BTreeSet<String>,
+) -> Result<System, Mistake> {
     let (members, variables) = (members(&spec.machine)?, Vec::from_iter(spec.variables.keys().cloned()));
-    let (jobs, outputs, bytes) = (&jobs(&spec.job, &members)?, &RefCell::default(), &Cell::new(0));
-    let scope =
-        Scope { members: &members, jobs, outputs, own: None, directory, variables: &variables, bytes };
+    let (jobs, bytes) = (&jobs(&spec.job, &members)?, &Cell::new(0));
+    // The others are refused where they stand.
+    outputs.retain(|name| jobs.iter().any(|job| job.name == job_of(name)));
+    let scope = Scope {
+        members: &members,
+        jobs,
+        outputs: &outputs,
+        own: None,
+        directory,
+        variables: &variables,
+        bytes,
+    };
     let limits = Limits::default().with(&spec.limits).map_err(|it| it.within("limits"))?;
     let mut machines = Vec::new();
     for member in &members {
@@ -45,8 +61,7 @@ pub(crate) fn system(spec: &FileSpec, directory: &Path, secrets: Secrets) -> Res
         [(has_upgrade, Technique::Upgrades), (!spec.operation.is_empty(), Technique::Operations)];
     let maintenance = Vec::from_iter(maintenance.into_iter().filter_map(|(has, it)| has.then_some(it)));
     let loads = spec.workload.as_ref().map_or(Ok(Vec::new()), |it| scope.loads(it, &mut machines))?;
-    let workloads = Vec::from_iter(spec.workload.iter().flat_map(|it| it.all()).zip(&loads));
-    let invariants = each("invariant", &spec.invariant, |it| scope.invariants(it, &machines, &workloads))?;
+    let invariants = each("invariant", &spec.invariant, |it| scope.invariants(it, &machines, &loads))?;
     let mut system = System {
         name: spec.name.clone().unwrap_or_else(|| members[scope.own_machines()[0]].group.clone()),
         files: Vec::new(),
@@ -55,7 +70,7 @@ pub(crate) fn system(spec: &FileSpec, directory: &Path, secrets: Secrets) -> Res
         loads,
         machines,
         jobs: scope.jobs(&spec.job, limits)?,
-        outputs: BTreeSet::new(),
+        outputs: outputs.clone(),
         limits,
         invariants: invariants.into_iter().flatten().collect(),
         operations: scope.operations(&spec.operation)?,
@@ -68,7 +83,6 @@ pub(crate) fn system(spec: &FileSpec, directory: &Path, secrets: Secrets) -> Res
     if !is_plain(&system.name) {
         return Err(Mistake::at("name", PLAIN));
     }
-    system.outputs = outputs.take();
     scope.put_in_order(&mut system)?;
     system.secrets = system.gather_secrets();
     // A trigger sees the lines of a log as they are shown.

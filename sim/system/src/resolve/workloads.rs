@@ -1,11 +1,13 @@
 //! The workloads, and the machines that serve them.
 
 use super::tables::{PLAIN, each, is_plain};
+use crate::outputs::{marked, plain_texts};
 use crate::placeholders::Scope;
 use crate::spec::WorkloadsSpec;
 use crate::system::{Load, Machine, Probe, Question};
+use seedstorm_template::lexer::{self, Piece};
 use seedstorm_workloads::Workload;
-use seedstorm_workloads::spec::{Mistake, WorkloadSpec};
+use seedstorm_workloads::spec::{Mistake, Text, WorkloadSpec};
 
 const MOST_WORKLOADS: usize = 10;
 /// Of all workloads together. Each has a machine.
@@ -65,7 +67,10 @@ impl Scope<'_> {
         spec: &WorkloadSpec,
         machines: &mut [Machine],
     ) -> Result<Load, Mistake> {
-        let workload = Workload::at_place(spec, index as u8)?;
+        let mut spec = self.with_outputs(spec.clone())?;
+        // To its requests, each is a value like any other.
+        spec.values.extend(self.outputs.iter().map(|name| (format!("output:{name}"), Text(marked(name)))));
+        let workload = Workload::at_place(&spec, index as u8)?;
         let listens = |index: &usize| match machines[*index].ready.as_ref().map(|probe| &probe.question) {
             Some(Question::Tcp { port, .. } | Question::Http { port, .. }) => Some(*port) == workload.port(),
             _ => false,
@@ -93,7 +98,25 @@ impl Scope<'_> {
             name,
             client: spec.command.as_ref().map(client).transpose()?,
             workload: workload.into(),
+            spec,
             targets,
         })
+    }
+
+    /// In its login and its `values`, a `${` that begins no output stands for itself.
+    pub(super) fn with_outputs(&self, mut spec: WorkloadSpec) -> Result<WorkloadSpec, Mistake> {
+        for (key, text) in plain_texts(&mut spec).filter(|_| !self.jobs.is_empty()) {
+            let fill = |piece| match piece {
+                Piece::Text(text) | Piece::Unclosed(text) | Piece::Escape { typed: text, .. } => {
+                    Ok(text.to_owned())
+                }
+                Piece::Placeholder(word) => word
+                    .strip_prefix("output:")
+                    .map_or(Ok(format!("${{{word}}}")), |name| self.output(key, name)),
+            };
+            let filled: Result<String, Mistake> = lexer::pieces(text).map(fill).collect();
+            *text = filled?;
+        }
+        Ok(spec)
     }
 }

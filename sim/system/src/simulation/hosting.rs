@@ -12,7 +12,7 @@ use seedstorm::guest::{self, Command, Exit};
 use seedstorm::plan::{Group, Kind};
 use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::journal::Entry;
-use seedstorm_workloads::{Client, Run};
+use seedstorm_workloads::{Client, Run, Workload};
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -120,8 +120,8 @@ impl Host for Context {
         (LEADER_INTERVAL, LEADER_INTERVAL)
     }
 
-    fn new_run(&self, load: &Load) -> Option<Run> {
-        self.system.new_run(load, self.stage.seed(), Arc::new(self.history(load)))
+    fn new_run(&self, load: &Load, workload: Arc<Workload>) -> Option<Run> {
+        self.system.new_run(load, workload, self.stage.seed(), Arc::new(self.history(load)))
     }
 
     fn clients(&self, load: &Load) -> u32 {

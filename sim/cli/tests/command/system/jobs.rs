@@ -148,17 +148,20 @@ fn everything(sandbox: &Sandbox) -> String {
     sandbox.write("motd", "hello");
     let init = job(
         "init",
-        r#"test -e /etc/apt/own.conf && echo "{\"token\": \"$(echo tok)-$(cat ids)\", \"shard\": 7}""#,
+        r#"test -e /etc/apt/own.conf && echo "{\"token\": \"$(echo tok)-$(cat ids)\", \"shard\": 7, \"path\": \"it\", \"end\": \"ems\"}""#,
         "after = 'store'\nfiles.ids = '${each store \"-\": ${index}}'\nmounts.'/etc/apt' = 'conf'",
     );
     let checks = "echo token $TOKEN; [ \"$(cat /data/token)\" = $TOKEN -a ${output:init/shard} = 7 ]; \
         [ $(echo $TOKEN | cut -d- -f2) = 1 ]; getent hosts api.store.test store-1.test; \
         [ $(ls /etc/apt) = own.conf -a $(cat /srv/motd) = hello ]; echo changed >/etc/apt/own.conf";
+    // Without both values the path is another, and nothing is read back.
+    let set =
+        SET.replace("GET /items", "GET /${output:init/path}${end}") + "values.end = '${output:init/end}'\n";
     let more = "env.TOKEN = '${output:init/token}'\nfiles.token = '${output:init/token}'\n\
         mounts = { '/etc/apt' = 'conf', '/srv/motd' = 'motd' }\nafter_start = 'touch /tmp/${output:init/shard}'";
     format!(
         "{CALM}{}{init}[[machine]]\nname = 'store'\ncount = 1\n{SERVER}\naliases = ['api.store.test', '${{name}}.test']\n\
-         {SET}[[invariant]]\nname = 'hooked'\nmachine = 'web'\ncommand = ['test', '-e', '/tmp/${{output:init/shard}}']\n",
+         {set}[[invariant]]\nname = 'hooked'\nmachine = 'web'\ncommand = ['test', '-e', '/tmp/${{output:init/shard}}']\n",
         idle("web", checks, more)
     )
 }
