@@ -1,6 +1,6 @@
 //! What the driver asks of the machines, whether they are simulated or real. Nothing here decides a verdict.
 
-use super::{FaultRecord, Halt, Notes};
+use super::{FaultRecord, Halt, Notes, Spell};
 use crate::system::{Load, Process, System};
 use parking_lot::MutexGuard;
 use seedstorm_template::secrets::Secrets;
@@ -110,6 +110,9 @@ pub(crate) trait Host: FaultRecord {
     async fn inject_faults(&self) -> Result<(), Halt>;
 
     fn has_had_faults(&self) -> bool;
+
+    /// The faults that have been injected, once all have ended.
+    fn spells(&self) -> Vec<Spell>;
 
     /// In a control: what [`Notes::suspected_suite`] was in the run that has asked for it.
     fn suspected_suite(&self) -> Option<usize> {

@@ -11,11 +11,13 @@
 //! | `clients`, `own_client`, `suite` | a workload, until the system has recovered |
 //! | `final_reads`, `progress` | reading every machine, for as long as one is catching up |
 //! | `review`, `invariants`, `queries` | from a history to findings; the user's own checks |
+//! | `bounds`, `stretches`, `outages` | bounds on outages and latency: the times that count, and what is measured |
 //! | `aside`, `last_words`, `banners` | known findings, and going on after one; why a program says it has ended |
 //! | `patience`, `quotes` | waiting, and trying again; output in messages |
 
 mod aside;
 mod banners;
+mod bounds;
 mod clients;
 mod expiry;
 mod final_reads;
@@ -27,6 +29,7 @@ mod leaders;
 mod machines;
 mod notes;
 mod operator;
+mod outages;
 mod own_client;
 pub(crate) mod patience;
 mod phases;
@@ -37,6 +40,7 @@ mod quotes;
 mod review;
 mod roster;
 mod starts;
+mod stretches;
 mod suite;
 
 use crate::system::System;
@@ -52,6 +56,7 @@ pub(crate) use phases::Conclusion;
 pub(crate) use quotes::tail;
 pub(crate) use review::Found;
 use std::time::Duration;
+pub(crate) use stretches::Spell;
 
 /// It has no state of its own, so a host can make one wherever it has something to report.
 pub(crate) struct Driver<'a, H> {

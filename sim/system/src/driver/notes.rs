@@ -82,6 +82,10 @@ pub(crate) struct Notes {
     pub(crate) suspected_suite: Option<usize>,
     /// The workload that the first finding is about.
     pub(super) culprit: Option<usize>,
+    /// When the last fault had ended.
+    pub(super) healed_ns: u64,
+    /// Of bounds. They do not end the run.
+    pub(super) breaches: Vec<Found>,
     /// For the report of a campaign, whose verdict they do not change.
     pub(crate) hints: BTreeSet<String>,
 }

@@ -6,7 +6,7 @@ use super::patience::until;
 use super::review::{Found, Review};
 use super::{Driver, Halt, Host, Phase, TestCommands};
 use crate::system::Load;
-use futures::future::{OptionFuture, try_join, try_join_all, try_join3};
+use futures::future::{OptionFuture, join_all, try_join, try_join_all, try_join3};
 use seedstorm_workloads::journal::Entry;
 use std::collections::BTreeSet;
 
@@ -111,15 +111,18 @@ impl<H: Host> Driver<'_, H> {
         }
         let serve = async {
             let serving = try_join_all(clients.iter().map(Clients::warm_up)).await?;
+            let from_ns = self.host.now_ns();
             ordeal.await?;
             try_join_all(clients.iter().map(Clients::recover)).await?;
+            join_all(clients.iter().map(Clients::wait_until_it_is_quick)).await;
             self.notes().phase = Phase::Final;
-            Ok(serving)
+            Ok((serving, from_ns, self.host.now_ns()))
         };
-        let (_, serving) = try_join(try_join_all(clients.iter().map(Clients::run)), serve).await?;
-        try_join_all(clients.iter().zip(&serving).map(|(it, serving)| it.read_finally(serving)))
-            .await
-            .map(drop)
+        let (_, (serving, from_ns, to_ns)) =
+            try_join(try_join_all(clients.iter().map(Clients::run)), serve).await?;
+        try_join_all(clients.iter().zip(&serving).map(|(it, serving)| it.read_finally(serving))).await?;
+        clients.iter().for_each(|it| it.check_bounds(from_ns, to_ns));
+        Ok(())
     }
 
     async fn inject_faults(&self) -> Result<(), Halt> {
@@ -129,6 +132,7 @@ impl<H: Host> Driver<'_, H> {
             () = self.follow_the_leader() => {}
         }
         self.notes().phase = Phase::Recovery;
+        self.notes().healed_ns = self.host.now_ns();
         if self.system.machines[0].leads.is_some() {
             let is_known = self.notes().leaders.latest().is_some();
             self.host.require("the `leader` probe named no machine in any seed".into(), is_known);
@@ -191,6 +195,7 @@ impl<H: Host> Driver<'_, H> {
         found.iter_mut().for_each(|found| found.entry.clone_from(&of_history));
         conclusion.violations.extend(found);
         last.into_iter().for_each(|halt| conclusion.take(halt));
+        conclusion.violations.append(&mut self.notes().breaches);
         let versions = self.versions();
         self.notes().remarks.extend(versions);
         if conclusion.has_failed_closed {

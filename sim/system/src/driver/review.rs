@@ -144,7 +144,7 @@ impl Review<'_> {
     }
 }
 
-fn drawn(operation: &Entry, link: Option<&check::anomaly::Link>) -> WindowOperation {
+pub(super) fn drawn(operation: &Entry, link: Option<&check::anomaly::Link>) -> WindowOperation {
     let &Entry { client, id, begin_ns, end_ns, ref call, ref outcome } = operation;
     let mut text = call.f.clone();
     for (before, value) in

@@ -10,7 +10,7 @@ use super::machines::Node;
 use super::network::Network;
 use crate::driver::patience::until;
 use crate::driver::tail;
-use crate::driver::{Halt, Notes, Output};
+use crate::driver::{Halt, Notes, Output, Spell};
 use crate::launcher::{Launcher, STANDARD_PATH};
 use crate::placeholders::DATA;
 use crate::system::{Machine, OBSERVER, Process, System};
@@ -42,6 +42,8 @@ pub(super) struct Cluster {
     pub(super) history: Arc<History>,
     pub(super) histories: Vec<Arc<History>>,
     pub(super) notes: Arc<Mutex<Notes>>,
+    /// The faults that have ended.
+    pub(super) spells: Mutex<Vec<Spell>>,
     is_load_over: AtomicBool,
     /// In the order of the system's machines.
     pub(super) nodes: Vec<Node>,
@@ -114,6 +116,7 @@ impl Cluster {
         Ok(Cluster {
             clients_log: open_log(CLIENTS, save.as_deref().filter(|_| own_client.is_some()))?,
             system: system.clone(),
+            spells: Mutex::default(),
             is_load_over: false.into(),
             _scratch: scratch,
             notes,

@@ -4,7 +4,7 @@ use super::cluster::{CLIENTS_ADDRESS, Cluster, ipv4};
 use super::disks;
 use super::network::{Link, Trouble};
 use crate::driver::patience::until;
-use crate::driver::{Driver, Host};
+use crate::driver::{Driver, Host, Spell};
 use crate::system::OBSERVER;
 use futures::future::try_join_all;
 use seedstorm_load::FaultLog;
@@ -119,11 +119,24 @@ impl Cluster {
         log: &FaultLog,
         driver: &Driver<'_, impl Host>,
     ) -> io::Result<()> {
-        use FaultKind as F;
-        let (kind, lasts) = (&fault.kind, Duration::from_millis(fault.for_ms));
         if !self.wait_until(begin + Duration::from_millis(fault.at_ms)).await {
             return Ok(());
         }
+        let (from_ns, machines) = (self.history.now_ns(), self.names(&self.side(&fault.kind.machines())));
+        let done = self.carry_out(fault, log, driver).await;
+        let (kind, to_ns) = (fault.kind.kind(), self.history.now_ns());
+        self.spells.lock().push(Spell { kind, machines, from_ns, to_ns });
+        done
+    }
+
+    async fn carry_out(
+        &self,
+        fault: &Fault,
+        log: &FaultLog,
+        driver: &Driver<'_, impl Host>,
+    ) -> io::Result<()> {
+        use FaultKind as F;
+        let (kind, lasts) = (&fault.kind, Duration::from_millis(fault.for_ms));
         if let Some(later) = kind.later() {
             let hit = self.side(&kind.machines());
             let names = if hit.is_empty() { vec![OBSERVER.to_owned()] } else { self.names(&hit) };

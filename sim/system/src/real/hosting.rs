@@ -6,7 +6,7 @@ use super::faults::LEADER;
 use super::history::most_operations;
 use crate::driver::patience::until;
 use crate::driver::{
-    ClientCall, ClientEnd, Conclusion, Driver, FaultRecord, Halt, Host, Notes, Output, Phase,
+    ClientCall, ClientEnd, Conclusion, Driver, FaultRecord, Halt, Host, Notes, Output, Phase, Spell,
 };
 use crate::system::{Load, Process, System};
 use futures::future::{join, join_all};
@@ -223,8 +223,10 @@ impl Host for RealHost<'_> {
         let act = async |_| {
             while phase() != Phase::Final {
                 let (is_paced, began) = (phase() == Phase::Faults && load.index > 0, Instant::now());
-                let is_wanted =
-                    is_paced || phase() != Phase::Faults && (run.complaint().is_some() || run.is_learning());
+                let is_timed = phase() == Phase::Recovery && load.workload.max_latency.is_some();
+                let is_wanted = is_timed
+                    || is_paced
+                    || phase() != Phase::Faults && (run.complaint().is_some() || run.is_learning());
                 let is_served =
                     is_wanted && pool.act().await.is_some_and(|done| done.ending == Ending::Served);
                 let pause = if is_served { PAUSE } else { PAUSE * 10 };
@@ -268,6 +270,10 @@ impl Host for RealHost<'_> {
 
     fn has_had_faults(&self) -> bool {
         self.has_load_begun.get() && !self.faults.is_empty()
+    }
+
+    fn spells(&self) -> Vec<Spell> {
+        self.cluster.spells.lock().clone()
     }
 
     /// The load goes on to its end, and its faults with it.

@@ -105,7 +105,13 @@ impl RealLoad {
     pub fn checkers(&self) -> Vec<String> {
         let System { loads, invariants, .. } = &*self.system;
         let model = loads.iter().flat_map(|load| &load.workload.checker).map(|checker| checker.model.name());
-        let built_in = model.chain(["no-stop", "starts-again", "recovery"]).map(str::to_owned);
+        let outage = loads.iter().find_map(|load| load.workload.max_outage).map(|_| "outage");
+        let latency = loads.iter().find_map(|load| load.workload.max_latency).map(|_| "latency");
+        let built_in = model
+            .chain(["no-stop", "starts-again", "recovery"])
+            .chain(outage)
+            .chain(latency)
+            .map(str::to_owned);
         let mut all = Vec::from_iter(built_in.chain(invariants.iter().map(|invariant| invariant.checker())));
         all.dedup();
         all

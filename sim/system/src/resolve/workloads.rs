@@ -71,6 +71,13 @@ impl Scope<'_> {
         // To its requests, each is a value like any other.
         spec.values.extend(self.outputs.iter().map(|name| (format!("output:{name}"), Text(marked(name)))));
         let workload = Workload::at_place(&spec, index as u8)?;
+        if spec.command.is_none() && workload.max_latency.is_some_and(|bound| bound >= workload.timeout()) {
+            let cause = format!(
+                "clients give up after {:?}; raise `timeout` above `max_latency`",
+                workload.timeout()
+            );
+            return Err(Mistake::at("max_latency", cause));
+        }
         let listens = |index: &usize| match machines[*index].ready.as_ref().map(|probe| &probe.question) {
             Some(Question::Tcp { port, .. } | Question::Http { port, .. }) => Some(*port) == workload.port(),
             _ => false,

@@ -2,13 +2,14 @@
 
 use super::context::Context;
 use super::rate::Pace;
-use crate::driver::{ClientCall, ClientEnd, Halt, Host, Notes, Output, Phase, TestCommands};
+use crate::driver::{ClientCall, ClientEnd, Halt, Host, Notes, Output, Phase, Spell, TestCommands};
 use crate::system::{Load, Process, System};
 use check::history::Outcome;
 use futures::future::{OptionFuture, join_all};
 use parking_lot::MutexGuard;
 use rt::sim::machine::MachineId;
 use seedstorm::guest::{self, Command, Exit};
+use seedstorm::nemesis::{FaultSpan, Reach};
 use seedstorm::plan::{Group, Kind};
 use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::journal::Entry;
@@ -172,6 +173,14 @@ impl Host for Context {
         let has_begun = self.phase() >= Phase::Faults;
         let was_stopped = self.stage.machines().into_values().any(|id| self.stage.world().deaths(id) > 0);
         was_stopped || has_begun && self.stage.nemesis().fault_log().counts.values().any(|it| it.fired > 0)
+    }
+
+    fn spells(&self) -> Vec<Spell> {
+        let spell = |FaultSpan { kind, machines, reach, from_ns, to_ns }| {
+            let machines = if let Reach::Away(machine) = reach { vec![machine] } else { machines };
+            Some(Spell { kind: Kind::named(kind)?, machines, from_ns, to_ns })
+        };
+        self.stage.nemesis().fault_log().spans.into_iter().filter_map(spell).collect()
     }
 
     fn suspected_suite(&self) -> Option<usize> {

@@ -1,0 +1,178 @@
+//! Outages and slow operations in a history. Only what an operation has shown counts, so that the pauses and the dead
+//! connections of clients are not held against the system. Pure.
+
+use super::stretches::Stretch;
+use check::history::Outcome;
+use seedstorm_workloads::journal::Entry;
+use std::collections::BTreeMap;
+
+/// A history, with what it takes to read it as a matter of service.
+pub(super) struct Service<'a> {
+    /// An operation's id is its index.
+    pub(super) history: &'a [Entry],
+    /// Whether an operation without a success was answered with a proper no.
+    pub(super) is_declined: &'a dyn Fn(&Entry) -> bool,
+    /// Each of these must have failed, unless it is away. `None` for a client that chooses its machines itself.
+    pub(super) machines: Option<Vec<&'a str>>,
+}
+
+/// A time in which a function was not served.
+pub(super) struct Outage<'a> {
+    pub(super) from_ns: u64,
+    pub(super) first: &'a Entry,
+    /// Its beginning is the last moment at which the outage is certain.
+    pub(super) last: &'a Entry,
+}
+
+impl Outage<'_> {
+    pub(super) fn length_ns(&self) -> u64 {
+        self.last.begin_ns.saturating_sub(self.from_ns)
+    }
+}
+
+/// The operations of one function.
+#[derive(Default)]
+struct Function<'a> {
+    /// When they were served, in order.
+    served_ns: Vec<u64>,
+    /// Each with the one that its client had before.
+    failed: Vec<(&'a Entry, Option<&'a Entry>)>,
+}
+
+impl<'a> Service<'a> {
+    fn is_served(&self, operation: &Entry) -> bool {
+        matches!(operation.outcome, Outcome::Ok(_)) || (self.is_declined)(operation)
+    }
+
+    /// A transaction that only reads does not end an outage of writes.
+    fn functions(&self) -> BTreeMap<(&'a str, bool), Function<'a>> {
+        let (mut all, mut last_of_client) = (BTreeMap::<_, Function<'a>>::new(), BTreeMap::new());
+        for operation in self.history {
+            let before = last_of_client.insert(operation.client, operation);
+            let function = all.entry((&*operation.call.f, operation.call.is_write())).or_default();
+            match operation.end_ns {
+                Some(end_ns) if self.is_served(operation) => function.served_ns.push(end_ns),
+                Some(_) => function.failed.push((operation, before)),
+                None => {}
+            }
+        }
+        all.values_mut().for_each(|function| function.served_ns.sort_unstable());
+        all
+    }
+
+    /// Of the functions that `counts`, with the stretch that it lies in.
+    pub(super) fn longest_outage<'s>(
+        &self,
+        stretches: &'s [Stretch<'s>],
+        counts: impl Fn(&str) -> bool,
+    ) -> Option<(Outage<'a>, &'s Stretch<'s>)> {
+        let mut all = Vec::new();
+        for (_, function) in self.functions().into_iter().filter(|((name, _), _)| counts(name)) {
+            for stretch in stretches {
+                all.extend(self.outages(&function, stretch).into_iter().map(|outage| (outage, stretch)));
+            }
+        }
+        all.into_iter().max_by_key(|(outage, _)| outage.length_ns())
+    }
+
+    fn outages(&self, function: &Function<'a>, stretch: &Stretch<'_>) -> Vec<Outage<'a>> {
+        let is_inside = |it: &Entry| {
+            it.end_ns.is_some_and(|ns| (stretch.from_ns..=stretch.to_ns).contains(&ns))
+                && !it.call.node.as_ref().is_some_and(|name| stretch.is_away(name))
+        };
+        // By the number of successes before them.
+        let mut gaps = BTreeMap::<usize, Vec<_>>::new();
+        for failure in function.failed.iter().filter(|(it, _)| is_inside(it)) {
+            gaps.entry(function.served_ns.partition_point(|ns| *ns <= failure.0.begin_ns))
+                .or_default()
+                .push(failure);
+        }
+        // What has not worked before, or never works again, is for other checkers to judge.
+        gaps.retain(|successes, _| (1..function.served_ns.len()).contains(successes));
+        let outage = |failures: Vec<&(&'a Entry, Option<&'a Entry>)>| {
+            // A connection from before the stretch may have died unnoticed. After a failure, a client takes a new one.
+            let is_telling = |before: &Option<&Entry>| {
+                before.is_none_or(|it| it.begin_ns >= stretch.from_ns || !self.is_served(it))
+            };
+            let telling = failures.iter().filter(|(_, before)| is_telling(before)).map(|(it, _)| *it);
+            let last_on = |machine: Option<&str>| {
+                let own =
+                    telling.clone().filter(|it| machine.is_none() || it.call.node.as_deref() == machine);
+                own.max_by_key(|it| it.begin_ns)
+            };
+            let lasts: Vec<&Entry> = match &self.machines {
+                Some(all) => all
+                    .iter()
+                    .filter(|it| !stretch.is_away(it))
+                    .map(|it| last_on(Some(it)))
+                    .collect::<Option<_>>()?,
+                None => vec![last_on(None)?],
+            };
+            let first = failures.iter().map(|(it, _)| *it).min_by_key(|it| it.begin_ns)?;
+            let last = lasts.into_iter().min_by_key(|it| it.begin_ns)?;
+            Some(Outage { from_ns: first.begin_ns.max(stretch.from_ns), first, last })
+        };
+        gaps.into_values().filter_map(outage).collect()
+    }
+
+    /// The operation that has taken longest while no fault was in force, and `grace_ns` after the last; with that time.
+    pub(super) fn slowest<'s>(
+        &self,
+        stretches: &'s [Stretch<'s>],
+        grace_ns: u64,
+        counts: impl Fn(&str) -> bool,
+    ) -> Option<(&'a Entry, u64, &'s Stretch<'s>)> {
+        let slowest_in = |stretch: &'s Stretch<'s>| {
+            let from_ns = stretch.last.map_or(0, |spell| spell.to_ns + grace_ns).max(stretch.from_ns);
+            let own = self
+                .history
+                .iter()
+                .filter(|it| (from_ns..stretch.to_ns).contains(&it.begin_ns) && counts(&it.call.f));
+            let took = |it: &'a Entry| {
+                Some((it, it.end_ns?.min(stretch.to_ns).saturating_sub(it.begin_ns), stretch))
+            };
+            own.filter_map(took).max_by_key(|(_, ns, _)| *ns)
+        };
+        stretches
+            .iter()
+            .filter(|it| it.in_force.is_empty())
+            .filter_map(slowest_in)
+            .max_by_key(|(_, ns, _)| *ns)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use seedstorm_workloads::journal::Call;
+    use serde_json::Value;
+
+    /// Of one client, whose operations take a nanosecond, in a stretch from 10 to 100.
+    fn longest(operations: &[(u64, &str, bool)]) -> u64 {
+        let entry = |(id, &(begin_ns, node, is_ok)): (usize, &(u64, &str, bool))| Entry {
+            client: 1,
+            id: id as u64,
+            begin_ns,
+            end_ns: Some(begin_ns + 1),
+            call: Call { f: "add".into(), key: Value::Null, value: Value::Null, node: Some(node.into()) },
+            outcome: if is_ok { Outcome::Ok(Value::Null) } else { Outcome::Unknown("timed out".into()) },
+        };
+        let history = Vec::from_iter(operations.iter().enumerate().map(entry));
+        let service = Service { history: &history, is_declined: &|_| false, machines: Some(vec!["a", "b"]) };
+        let stretches = [Stretch { from_ns: 10, to_ns: 100, in_force: Vec::new(), last: None }];
+        service.longest_outage(&stretches, |_| true).map_or(0, |(outage, _)| outage.length_ns())
+    }
+
+    #[test]
+    fn an_outage_lasts_from_the_first_failure_until_every_machine_has_failed_last() {
+        let failures = [(20, "a", false), (30, "b", false), (50, "a", false), (60, "b", false)];
+        assert_eq!(longest(&[&[(1, "a", true)], &failures[..], &[(90, "a", true)]].concat()), 30);
+        assert_eq!(longest(&[&[(1, "a", true)], &failures[..]].concat()), 0);
+    }
+
+    #[test]
+    fn a_pause_of_the_clients_and_a_machine_that_nobody_has_asked_are_no_outage() {
+        assert_eq!(longest(&[(1, "a", true), (90, "a", true)]), 0);
+        assert_eq!(longest(&[(1, "a", true), (20, "a", false), (60, "a", false), (90, "b", true)]), 0);
+    }
+}
