@@ -2,7 +2,7 @@
 
 use anyhow::{Context, ensure};
 use seedstorm_console::{print, println};
-use seedstorm_system::draft::{Draft, SCHEMA_NAME};
+use seedstorm_system::draft::{Draft, Images, Options, SCHEMA_NAME};
 use seedstorm_system::{FILE_NAME, System, schema};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,15 +11,35 @@ pub(crate) const EXAMPLES: &str = "\
 Examples:
   seedstorm init && seedstorm test      from compose.yaml or Cargo.toml; else a built-in example
   seedstorm init deploy/stack.yml       from this Compose file; writes deploy/seedstorm.toml
+  seedstorm init -f a.yml -f b.yml      from both, as `docker compose` merges them
+  seedstorm init --profile jobs         with the services of this profile too
   seedstorm init --schema               prints the JSON Schema that editors use
 
-Exit codes: 0 written; 2 wrong usage, or the file is there already.";
+Exit codes: 0 written; 2 wrong usage, a bad input, or the file is there already.";
 
 #[derive(clap::Args)]
 pub(crate) struct InitCommand {
     /// A Compose file or a Cargo.toml [default: the one in this directory]
     #[arg(value_name = "FILE", conflicts_with_all = ["example", "schema"])]
     from: Option<PathBuf>,
+    /// A Compose file; each further one overrides those before it
+    #[arg(short, long = "file", value_name = "FILE", conflicts_with_all = ["example", "schema"])]
+    files: Vec<PathBuf>,
+    /// Also draft the services of this profile of Compose
+    #[arg(long = "profile", value_name = "NAME", conflicts_with_all = ["example", "schema"])]
+    profiles: Vec<String>,
+    /// Take Compose's variables from this file, and not from .env
+    #[arg(long = "env-file", value_name = "FILE", conflicts_with_all = ["example", "schema"])]
+    env_files: Vec<PathBuf>,
+    /// The name of the Compose project, after which the images that it builds are named
+    #[arg(short, long, value_name = "NAME", conflicts_with_all = ["example", "schema"])]
+    project_name: Option<String>,
+    /// Ask no registry. Otherwise the application's images are pulled, for their ports and health checks
+    #[arg(long)]
+    no_pull: bool,
+    /// Run this host's programs in the place of the services' images
+    #[arg(long)]
+    host_programs: bool,
     /// Write the built-in example, whatever this directory has
     #[arg(long)]
     example: bool,
@@ -37,17 +57,15 @@ impl InitCommand {
             print!("{}", schema());
             return Ok(0);
         }
-        let file = self.from.as_deref().unwrap_or(Path::new("")).with_file_name(FILE_NAME);
+        let options = self.options();
+        let file = options.files.first().map_or(FILE_NAME.into(), |first| first.with_file_name(FILE_NAME));
         ensure!(
             self.force || file.symlink_metadata().is_err(),
             "{} is there already; --force replaces it",
             file.display()
         );
-        let draft = match &self.from {
-            Some(source) => Draft::of_file(source)?,
-            None if self.example => Draft::example(),
-            None => Draft::of_directory(Path::new(""))?,
-        };
+        let directory = file.parent().unwrap_or(Path::new(""));
+        let draft = if self.example { Draft::example() } else { Draft::of_project(directory, &options)? };
         for (path, text) in [(&file, &draft.text), (&file.with_file_name(SCHEMA_NAME), &schema())] {
             fs::write(path, text).with_context(|| format!("cannot write {}", path.display()))?;
         }
@@ -63,7 +81,25 @@ impl InitCommand {
         } else {
             format!(" {}", shlex::try_quote(&file.to_string_lossy())?)
         };
-        println!("next: seedstorm test{named}");
+        let first_step = draft.first_step.map(|command| format!("{command} && ")).unwrap_or_default();
+        println!("next: {first_step}seedstorm test{named}");
+        if let Some(step) = draft.next_step {
+            println!("to check more: {step}; see the end of the file");
+        }
         Ok(0)
+    }
+
+    fn options(&self) -> Options {
+        let mut options = Options::of_this_process();
+        options.files = self.from.iter().chain(&self.files).cloned().collect();
+        options.profiles.clone_from(&self.profiles);
+        options.env_files.clone_from(&self.env_files);
+        options.project_name.clone_from(&self.project_name);
+        options.images = match (self.host_programs, self.no_pull) {
+            (true, _) => Images::Replaced,
+            (false, true) => Images::Local,
+            (false, false) => Images::Pulled,
+        };
+        options
     }
 }

@@ -174,6 +174,11 @@ impl Draft {
         self.steps.len()
     }
 
+    /// The path that all its requests' paths follow, such as `/v1`.
+    pub fn base(&self) -> &str {
+        &self.base
+    }
+
     /// The environment variables that it reads.
     pub fn variables(&self) -> impl Iterator<Item = &str> {
         self.variables.keys().map(String::as_str)

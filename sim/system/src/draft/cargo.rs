@@ -1,6 +1,8 @@
 //! A draft for the first binary of a Cargo package.
 
-use super::{Draft, http_workload, line};
+use super::Draft;
+use super::text::line;
+use super::workloads::{Checks, availability};
 use crate::FileError;
 use crate::file::read_small;
 use serde_json::Value;
@@ -35,12 +37,14 @@ pub(super) fn draft(manifest: &Path) -> Result<Draft, FileError> {
         vec![format!("port {port} is a guess. The program must listen on 0.0.0.0, and not on 127.0.0.1")];
     notes.extend((!program.exists()).then(|| "run `cargo build` first".to_owned()));
     let program = program.strip_prefix(&directory).unwrap_or(&program).display().to_string();
+    let name = binary["name"].as_str().unwrap_or_default();
     let machine = format!(
         "\n[[machine]]\n{}{}env = {{ PORT = {port} }}\nready = {{ tcp = {port} }}\n",
-        line("name", binary["name"].as_str().unwrap_or_default()),
+        line("name", name),
         line("command", vec![program]),
     );
-    Ok(Draft::new(manifest.display(), &(machine + &http_workload(port)), notes))
+    let checks = Checks::without_requests(availability(name, port, "/"), name);
+    Ok(Draft::new(manifest.display(), &machine, notes).checking(checks, None))
 }
 
 /// The number behind the first address in a source file: `"0.0.0.0:3000"`, or `([0, 0, 0, 0], 3000)`.

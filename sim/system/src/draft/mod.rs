@@ -1,23 +1,48 @@
-//! A first `seedstorm.toml`: from a Compose file, from a Cargo package, or else on the built-in example.
+//! A first `seedstorm.toml`: from a Compose project, from a Cargo package, or else on the built-in example.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `options`, `compose` | a Compose project, as its specification says |
+//! | `stack`, `part` | its services, and what follows from what is known of each |
+//! | `image`, `dockerfile`, `known` | where that knowledge comes from |
+//! | `stand_ins`, `secrets` | what takes the place of passwords |
+//! | `machine`, `mounts`, `host` | the table of a service |
+//! | `workloads`, `openapi` | what is checked |
+//! | `cargo` | a Cargo package |
+//! | `text` | lines of TOML |
 
 #![allow(clippy::disallowed_methods, reason = "it reads the user's project")]
 
 mod cargo;
 mod compose;
-mod images;
+mod dockerfile;
+mod host;
+mod image;
+mod known;
+mod machine;
+mod mounts;
+mod openapi;
+mod options;
+mod part;
+mod secrets;
+mod stack;
+mod stand_ins;
 #[cfg(test)]
 mod tests;
-mod yaml;
+mod text;
+mod workloads;
 
 use crate::FileError;
+pub use options::{Images, Options};
 use std::path::Path;
+use std::time::Duration;
+use text::comment;
+use workloads::Checks;
 
 /// The file beside a draft that its first line points editors to.
 pub const SCHEMA_NAME: &str = "seedstorm.schema.json";
 
-/// In the order in which they are looked for.
-const SOURCES: [&str; 5] =
-    ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml", "Cargo.toml"];
+const MANIFEST: &str = "Cargo.toml";
 
 const FAULTS: &str = r#"
 # Without this table: crashes, power losses, pauses, slow disks and network faults, for 10 simulated seconds.
@@ -34,19 +59,36 @@ pub struct Draft {
     pub origin: String,
     /// What was guessed or left out.
     pub notes: Vec<String>,
+    /// A command that has to run before it can, such as the one that builds its images.
+    pub first_step: Option<String>,
+    /// The one thing that would check more.
+    pub next_step: Option<String>,
 }
 
 impl Draft {
     fn new(origin: impl ToString, tables: &str, notes: Vec<String>) -> Self {
         let mut text =
             format!("#:schema ./{SCHEMA_NAME}\n# `seedstorm test` runs this system under faults.\n");
-        text.extend(notes.iter().map(|note| format!("# Note: {}\n", note.replace(char::is_control, " "))));
-        Draft { text: text + tables + FAULTS, origin: origin.to_string(), notes }
+        text.extend(notes.iter().map(|note| comment(&format!("Note: {note}"))));
+        Draft { text: text + tables, origin: origin.to_string(), notes, first_step: None, next_step: None }
+    }
+
+    /// The workloads come last, so that the lines of the next step can belong to one.
+    fn checking(mut self, Checks { tables, next_step, example }: Checks, recovery: Option<Duration>) -> Self {
+        self.text += &recovery.map_or(FAULTS.to_owned(), |time| {
+            format!(
+                "\n[faults]\nrecovery = \"{}s\"    # as long as a health check may fail\n",
+                time.as_secs()
+            )
+        });
+        self.text += &format!("{tables}\n{}", comment(&format!("To check more, {next_step}.")));
+        self.text.extend(example.lines().map(|line| format!("# {}\n", line.replace(char::is_control, " "))));
+        Draft { next_step: Some(next_step), ..self }
     }
 
     /// A system that needs nothing but `seedstorm` itself.
     pub fn example() -> Self {
-        Draft::new("the built-in example", include_str!("example.toml"), Vec::new())
+        Draft::new("the built-in example", &(include_str!("example.toml").to_owned() + FAULTS), Vec::new())
     }
 
     /// From whatever a directory has.
@@ -54,8 +96,27 @@ impl Draft {
     /// # Errors
     /// If that cannot be read.
     pub fn of_directory(directory: &Path) -> Result<Self, FileError> {
-        let found = SOURCES.iter().map(|name| directory.join(name)).find(|path| path.exists());
-        found.map_or_else(|| Ok(Draft::example()), |path| Draft::of_file(&path))
+        Self::of_project(directory, &Options::of_this_process())
+    }
+
+    /// From the files that `options` names, or else from whatever the directory has. It is to stand in that directory.
+    ///
+    /// # Errors
+    /// If they cannot be read.
+    pub fn of_project(directory: &Path, options: &Options) -> Result<Self, FileError> {
+        let manifest = directory.join(MANIFEST);
+        let wants_compose = !options.profiles.is_empty() || !options.env_files.is_empty();
+        match &options.files[..] {
+            [only] if only.ends_with(MANIFEST) => cargo::draft(only),
+            [] if !wants_compose && !compose::is_here(directory, options) => {
+                if manifest.exists() {
+                    cargo::draft(&manifest)
+                } else {
+                    Ok(Draft::example())
+                }
+            }
+            _ => stack::draft(directory, options, None),
+        }
     }
 
     /// From a Compose file or a `Cargo.toml`, to stand beside it.
@@ -63,11 +124,10 @@ impl Draft {
     /// # Errors
     /// If it cannot be read.
     pub fn of_file(path: &Path) -> Result<Self, FileError> {
-        if path.ends_with("Cargo.toml") {
-            cargo::draft(path)
-        } else {
-            Self::of_compose(path, &crate::file::read_small(path)?)
-        }
+        Self::of_project(
+            &path.with_file_name(""),
+            &Options { files: vec![path.into()], ..Options::of_this_process() },
+        )
     }
 
     /// From the text of a Compose file at `path`.
@@ -75,28 +135,7 @@ impl Draft {
     /// # Errors
     /// If it is none.
     pub fn of_compose(path: &Path, text: &str) -> Result<Self, FileError> {
-        compose::draft(path, text)
+        let options = Options { files: vec![path.into()], ..Options::of_this_process() };
+        stack::draft(&path.with_file_name(""), &options, Some(text))
     }
-}
-
-/// `key = value` in TOML.
-fn line(key: &str, value: impl Into<toml::Value>) -> String {
-    format!("{key} = {}\n", value.into())
-}
-
-/// For a service of which nothing is known but its port.
-fn http_workload(port: u16) -> String {
-    format!(
-        r#"
-# This checks only that the service answers again after the faults. To check that it keeps its data:
-#   kind = "set"
-#   add = {{ path = "/items", body = '{{"value": ${{value}}}}' }}
-#   read = {{ path = "/items", result = "/*/value" }}
-[workload]
-kind = "availability"
-protocol = "http"
-port = {port}
-read = {{ path = "/", status = [200, 204, 301, 302, 401, 403, 404, 405] }}
-"#
-    )
 }

@@ -1,0 +1,110 @@
+//! What the image of a service adds to the Compose file. Without it, a draft has only guessed more.
+
+use super::compose::Health;
+use super::openapi::{Document, usual_places};
+use super::options::Images;
+use super::part::Part;
+use super::stack::Stack;
+use crate::FileError;
+use seedstorm_image::{Cause, HealthCheck, Image, Reference};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+#[derive(Clone, Default)]
+pub(super) struct Facts {
+    pub(super) entrypoint: Vec<String>,
+    pub(super) command: Vec<String>,
+    pub(super) ports: Vec<u16>,
+    pub(super) health: Health,
+    pub(super) document: Option<Document>,
+    /// Directories that an engine would create for the service, and that the image does not have.
+    pub(super) lacks: Vec<String>,
+}
+
+/// Each image is asked for once, and so is a registry that does not answer.
+#[derive(Default)]
+pub(super) struct Shelf {
+    images: BTreeMap<String, Option<Image>>,
+    unreachable: BTreeSet<String>,
+}
+
+impl Shelf {
+    /// The error comes only the first time.
+    fn get(&mut self, reference: &Reference, may_pull: bool) -> Result<Option<&Image>, String> {
+        let name = reference.to_string();
+        if !self.images.contains_key(&name) {
+            let image = self.images.entry(name.clone()).or_default();
+            *image = if may_pull && !self.unreachable.contains(reference.registry()) {
+                let fetched = seedstorm_image::fetch(reference).inspect_err(|error| {
+                    let is_unreachable = matches!(error.cause, Cause::Unreachable(_));
+                    self.unreachable.extend(is_unreachable.then(|| reference.registry().to_owned()));
+                });
+                Some(fetched.map_err(|error| error.to_string())?)
+            } else {
+                seedstorm_image::find(reference)
+            };
+        }
+        Ok(self.images[&name].as_ref())
+    }
+}
+
+impl Stack {
+    /// What Compose builds is never pulled: a stranger's image may have the same name.
+    pub(super) fn look_at_the_image(&mut self, part: &mut Part, images: Images) -> Result<(), FileError> {
+        let Some(name) = &part.image else { return Ok(()) };
+        let (service, may_look) = (&part.service, images != Images::Unseen);
+        let mut reference = name.parse::<Reference>().map_err(|error| FileError {
+            cause: format!("wrong `image` of {}: {error}. Is a variable in it not set?", service.name),
+            ..service.place.clone()
+        })?;
+        if service.build.is_some() {
+            // The first Compose, and that of Podman, put `_` between the project and the service.
+            let project =
+                name.strip_suffix(&format!("-{}", service.name)).filter(|_| service.image.is_none());
+            let other = project.and_then(|project| format!("{project}_{}", service.name).parse().ok());
+            let mut names = [reference.clone()].into_iter().chain(other);
+            match names.find(|name| may_look && seedstorm_image::is_at_hand(name)) {
+                Some(found) => reference = found,
+                None => self.unbuilt.push(service.name.clone()),
+            }
+        }
+        // With its tag, the name is not taken for that of a directory.
+        part.image = Some(reference.to_string());
+        if !may_look || !part.is_application() {
+            return Ok(());
+        }
+        let may_pull = images == Images::Pulled && !self.built.contains(&reference.to_string());
+        match self.shelf.get(&reference, may_pull) {
+            Ok(Some(image)) => part.facts = facts(image, &reference, part),
+            Ok(None) => self.unseen.extend(service.build.is_none().then(|| reference.to_string())),
+            Err(cause) => self.notes.push(format!("{cause}. Or --host-programs drafts without images")),
+        }
+        Ok(())
+    }
+}
+
+fn facts(image: &Image, reference: &Reference, part: &Part) -> Facts {
+    let config = image.config();
+    let tops = [&*config.directory, Path::new("/app"), Path::new("/")];
+    let read = |path: &Path| {
+        let bytes = image.read(path).ok_or("the image does not have it")?;
+        String::from_utf8(bytes).map_err(|_| "it is not UTF-8".to_owned())
+    };
+    let found = tops.into_iter().flat_map(usual_places).find(|path| image.has(path));
+    let directories = part.service.mounts.iter().map(|mount| &mount.target);
+    Facts {
+        entrypoint: config.entry_point.clone(),
+        command: config.command.clone(),
+        ports: config.ports.clone(),
+        health: match &config.health_check {
+            Some(HealthCheck::Words(words)) => Health::Command(words.clone()),
+            Some(HealthCheck::Shell(script)) => {
+                Health::Command(vec!["/bin/sh".into(), "-c".into(), script.clone()])
+            }
+            None => Health::Disabled,
+        },
+        document: found
+            .map(|path| Document::read(format!("{} of {reference}", path.display()), &path, &read)),
+        lacks: directories.filter(|directory| !image.has(directory)).cloned().collect(),
+    }
+}

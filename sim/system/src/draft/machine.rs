@@ -1,0 +1,126 @@
+//! The `[[machine]]` or the `[[job]]` of a service.
+
+use super::compose::Restart;
+use super::known::Store;
+use super::part::Part;
+use super::stack::Stack;
+use super::text::{all_escaped, escaped, line, table};
+use std::collections::BTreeMap;
+
+/// What a machine runs, as the draft spells it.
+#[derive(Default)]
+pub(super) struct Program {
+    pub(super) command: Option<Vec<String>>,
+    pub(super) arguments: Option<Vec<String>>,
+    pub(super) setup: Option<String>,
+    pub(super) directory: Option<String>,
+    pub(super) user: Option<String>,
+    pub(super) env: BTreeMap<String, String>,
+}
+
+impl Part {
+    fn program(&self) -> Program {
+        let (service, words) = (&self.service, all_escaped(&self.service.words()));
+        // An `entrypoint` also does away with the image's command.
+        let (command, arguments) = match (&service.entrypoint, &service.command) {
+            (Some(_), _) => (Some(words).filter(|words| !words.is_empty()), None),
+            (None, given) => (None, given.as_ref().filter(|given| !given.is_empty()).map(|_| words)),
+        };
+        Program {
+            command,
+            arguments,
+            setup: None,
+            directory: service.directory.as_deref().map(escaped),
+            user: service.user.as_deref().map(escaped),
+            env: service.env.iter().map(|(name, value)| (name.clone(), escaped(value))).collect(),
+        }
+    }
+
+    /// A probe is asked far more often than a health check is, so it would meet the server that an entry script runs
+    /// for itself before the real one.
+    fn ready(&self) -> Option<String> {
+        let port = self.port().map(|port| format!("ready = {{ tcp = {port} }}\n"));
+        let prefers_its_port = self.image.is_none() || self.store() == Some(Store::StartsTwice);
+        let Some(check) = self.health().filter(|_| !prefers_its_port || port.is_none()) else { return port };
+        let mut words = all_escaped(check);
+        if self.store() == Some(Store::Postgres) && !self.service.env.contains_key("PGHOST") {
+            words.splice(..0, ["env", "PGHOST=127.0.0.1"].map(str::to_owned));
+        }
+        Some(format!("ready = {{ command = {} }}\n", toml::Value::from(words)))
+    }
+}
+
+impl Stack {
+    pub(super) fn table(&mut self, part: &Part, all: &[Part]) -> String {
+        let service = &part.service;
+        let mut program = part.program();
+        if part.image.is_none() {
+            self.run_on_this_host(part, &mut program);
+        }
+        let disk = self.disk(part);
+        let after = all.iter().filter(|other| service.needs.contains_key(&other.service.name));
+        let after = Vec::from_iter(after.map(|other| &*other.name));
+        let user =
+            |user: String| user.parse::<u32>().map_or_else(|_| line("user", &*user), |id| line("user", id));
+        let mut lines = vec![
+            Some(format!("\n[[{}]]\n", if part.is_job { "job" } else { "machine" })),
+            Some(line("name", &*part.name)),
+            (service.replicas > 1 && !part.is_job).then(|| line("count", service.replicas)),
+            part.image.as_deref().map(|image| line("image", escaped(image))),
+            program.setup.map(|script| line("setup", script)),
+            program.command.map(|words| line("command", words)),
+            program.arguments.map(|words| line("arguments", words)),
+            program.directory.map(|directory| line("directory", directory)),
+            program.user.map(user),
+            Some(table("env", &program.env) + &table("mounts", &disk.mounts) + &table("files", &disk.files)),
+            (!after.is_empty()).then(|| line("after", after)),
+        ];
+        let mut left_out = service.left_out.clone();
+        if part.is_job {
+            left_out.extend((service.restart != Restart::Never).then(|| "restart".to_owned()));
+            left_out.extend((service.replicas > 1).then(|| "replicas".to_owned()));
+        } else {
+            let aliases = self.aliases(part, all);
+            let signal = service.stop_signal.as_deref().and_then(stop_signal);
+            left_out.extend(
+                (signal.is_none() && service.stop_signal.is_some()).then(|| "stop_signal".to_owned()),
+            );
+            lines.extend([
+                (!aliases.is_empty()).then(|| line("aliases", aliases)),
+                part.ready(),
+                signal.map(|signal| line("stop_signal", signal)),
+                (service.restart != Restart::Never).then(|| line("on_exit", "restart")),
+            ]);
+        }
+        if !left_out.is_empty() {
+            self.notes.push(format!("left out of {}: `{}`", part.name, left_out.join("`, `")));
+        }
+        lines.into_iter().flatten().collect()
+    }
+
+    fn aliases(&mut self, part: &Part, all: &[Part]) -> Vec<String> {
+        let own = &part.service;
+        let linked = all.iter().flat_map(|other| &other.service.links).filter(|(_, to)| *to == own.name);
+        let mut aliases = own.aliases.clone();
+        aliases.extend(linked.map(|(alias, _)| alias).chain([&own.name]).cloned());
+        aliases.remove(&part.name);
+        let is_usable = |alias: &String| {
+            let is_name =
+                alias.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_.".contains(letter));
+            let is_address = alias.is_empty() || alias.parse::<std::net::IpAddr>().is_ok();
+            is_name && !is_address && !super::stack::is_taken(alias, all.iter().map(|it| &it.service))
+        };
+        let (usable, others): (Vec<_>, Vec<_>) = aliases.into_iter().partition(is_usable);
+        self.notes.extend(others.iter().map(|alias| format!("{} cannot have the name `{alias}`", part.name)));
+        usable
+    }
+}
+
+fn stop_signal(written: &str) -> Option<&'static str> {
+    match written.to_uppercase().trim_start_matches("SIG") {
+        "INT" | "2" => Some("SIGINT"),
+        "QUIT" | "3" => Some("SIGQUIT"),
+        "TERM" | "15" => Some("SIGTERM"),
+        _ => None,
+    }
+}

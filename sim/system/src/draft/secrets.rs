@@ -1,0 +1,78 @@
+//! Takes the secrets out of all services together, so that they still agree on them.
+
+use super::compose::{Health, Source};
+use super::part::Part;
+use super::stand_ins::{StandIns, is_distinct};
+use seedstorm_template::secrets::find;
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+type Places = Vec<Range<usize>>;
+
+pub(super) fn replace(parts: &mut [Part], stand_ins: &mut StandIns, notes: &mut Vec<String>) {
+    let built_in = built_in(parts);
+    let mut names = BTreeSet::new();
+    for part in parts.iter_mut() {
+        let is_name =
+            |key: &str| ["_USER", "_USERNAME", "_DB", "_DATABASE"].iter().any(|end| key.ends_with(end));
+        names.extend(part.service.env.iter().filter(|(key, _)| is_name(key)).map(|(_, value)| value.clone()));
+        names.insert(part.service.name.clone());
+        let (name, mut keeps) = (part.name.clone(), false);
+        for (text, mut places) in texts(part) {
+            keeps |= places.iter().any(|place| built_in.contains(&text[place.clone()]));
+            places.retain(|place| !built_in.contains(&text[place.clone()]));
+            *text = stand_ins.at(text, places);
+        }
+        notes.extend(keeps.then(|| {
+            format!("the short password of {name} is kept: no other service is told it, so one may have it built in")
+        }));
+    }
+    stand_ins.forget(names.iter());
+    for (text, _) in parts.iter_mut().flat_map(texts) {
+        *text = stand_ins.at(text, stand_ins.repeated_in(text));
+    }
+    if !stand_ins.is_empty() {
+        let note = "secrets have stand-ins, the same wherever they stand. If an image has one built in, write \
+                    ${env:NAME} in its place";
+        notes.push(note.to_owned());
+    }
+}
+
+/// Words such as `postgres` that the file gives to a database as its password, and to no application.
+fn built_in(parts: &mut [Part]) -> BTreeSet<String> {
+    let has_clients = parts.iter().any(|part| part.is_application() && part.service.build.is_some());
+    let (mut of_stores, mut of_others) = (BTreeSet::new(), BTreeSet::new());
+    for part in parts.iter_mut().filter(|_| has_clients) {
+        let found = if part.store().is_some() { &mut of_stores } else { &mut of_others };
+        for (text, places) in texts(part) {
+            found.extend(places.into_iter().map(|place| text[place].to_owned()));
+        }
+    }
+    of_stores.difference(&of_others).filter(|secret| !is_distinct(secret)).cloned().collect()
+}
+
+/// Each text that a service hands to its programs, with the places of the secrets in it.
+fn texts(part: &mut Part) -> Vec<(&mut String, Places)> {
+    let (service, mut all) = (&mut part.service, Vec::new());
+    for (name, value) in &mut service.env {
+        let places = find::in_value(name, value);
+        all.push((value, places));
+    }
+    let line = Vec::from_iter(service.entrypoint.iter_mut().chain(&mut service.command).flatten());
+    let check = if let Health::Command(words) = &mut service.health {
+        words.iter_mut().collect()
+    } else {
+        Vec::new()
+    };
+    for words in [line, check] {
+        let places = find::in_command(&Vec::from_iter(words.iter().map(|word| (**word).clone())));
+        all.extend(words.into_iter().zip(places));
+    }
+    for mount in &mut service.mounts {
+        if let Source::Content(text) = &mut mount.source {
+            let places = find::in_value(mount.target.rsplit('/').next().unwrap_or_default(), text);
+            all.push((text, places));
+        }
+    }
+    all
+}
