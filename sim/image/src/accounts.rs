@@ -38,25 +38,37 @@ fn rows(text: &str) -> impl Iterator<Item = Row<'_>> {
     })
 }
 
-/// `wanted` is `USER` or `USER:GROUP`, each a name or a number. A number need not be in its file.
-pub(crate) fn look_up(wanted: &str, users: &str, groups: &str) -> Result<Account, UnknownAccount> {
-    let (user, group) = wanted.split_once(':').unwrap_or((wanted, ""));
-    let number = if user.is_empty() { Some(0) } else { user.parse().ok() };
-    let row = rows(users).find(|row| number.map_or(row.name == user, |number| row.id == number));
-    let uid = number.or(row.as_ref().map(|row| row.id)).or((user == "root").then_some(0));
-    let uid = uid.ok_or_else(|| UnknownAccount::User(user.into()))?;
-    let field =
-        |index: usize| row.as_ref().and_then(|row| row.rest.get(index).copied()).filter(|it| !it.is_empty());
-    let home = field(2).unwrap_or("/").to_owned();
-    if !group.is_empty() {
-        let gid = group.parse().ok().or_else(|| rows(groups).find(|row| row.name == group).map(|row| row.id));
-        let gid = gid.ok_or_else(|| UnknownAccount::Group(group.into()))?;
-        return Ok(Account { owner: [uid, gid], groups: Vec::new(), home });
+impl Account {
+    /// `wanted` is `USER` or `USER:GROUP`, each a name or a number. A number need not be in its file.
+    /// `users` and `groups` are the texts of `/etc/passwd` and `/etc/group`.
+    ///
+    /// # Errors
+    /// If a name is unknown.
+    pub fn look_up(wanted: &str, users: &str, groups: &str) -> Result<Account, UnknownAccount> {
+        let (user, group) = wanted.split_once(':').unwrap_or((wanted, ""));
+        let number = if user.is_empty() { Some(0) } else { user.parse().ok() };
+        let row = rows(users).find(|row| number.map_or(row.name == user, |number| row.id == number));
+        let uid = number.or(row.as_ref().map(|row| row.id)).or((user == "root").then_some(0));
+        let uid = uid.ok_or_else(|| UnknownAccount::User(user.into()))?;
+        let field = |index: usize| {
+            row.as_ref().and_then(|row| row.rest.get(index).copied()).filter(|it| !it.is_empty())
+        };
+        let home = field(2).unwrap_or("/").to_owned();
+        if !group.is_empty() {
+            let gid =
+                group.parse().ok().or_else(|| rows(groups).find(|row| row.name == group).map(|row| row.id));
+            let gid = gid.ok_or_else(|| UnknownAccount::Group(group.into()))?;
+            return Ok(Account { owner: [uid, gid], groups: Vec::new(), home });
+        }
+        let has_user = |group: &Row<'_>| {
+            let members = group.rest.first().copied().unwrap_or_default();
+            row.as_ref().is_some_and(|row| members.split(',').any(|member| member == row.name))
+        };
+        let gid = field(0).and_then(|gid| gid.parse().ok()).unwrap_or(0);
+        Ok(Account {
+            owner: [uid, gid],
+            groups: rows(groups).filter(has_user).map(|it| it.id).collect(),
+            home,
+        })
     }
-    let has_user = |group: &Row<'_>| {
-        let members = group.rest.first().copied().unwrap_or_default();
-        row.as_ref().is_some_and(|row| members.split(',').any(|member| member == row.name))
-    };
-    let gid = field(0).and_then(|gid| gid.parse().ok()).unwrap_or(0);
-    Ok(Account { owner: [uid, gid], groups: rows(groups).filter(has_user).map(|it| it.id).collect(), home })
 }

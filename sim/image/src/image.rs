@@ -1,6 +1,6 @@
 //! An image in the cache.
 
-use crate::{Account, Cause, Config, Digest, UnknownAccount, accounts, unpack};
+use crate::{Account, Cause, Config, Digest, UnknownAccount, unpack};
 use seedstorm_rootfs::{Cache, ImageError, Kind, RootFs};
 use std::fs::File;
 use std::io;
@@ -86,7 +86,7 @@ impl Image {
     /// If a name is unknown.
     pub fn account(&self, user: &str) -> Result<Account, UnknownAccount> {
         let text = |path: &str| String::from_utf8_lossy(&self.read(path).unwrap_or_default()).into_owned();
-        accounts::look_up(user, &text("/etc/passwd"), &text("/etc/group"))
+        Account::look_up(user, &text("/etc/passwd"), &text("/etc/group"))
     }
 
     /// A directory in the cache with its files, which all belong to this user. It must not be changed.

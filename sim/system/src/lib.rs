@@ -5,6 +5,7 @@
 //! | `spec` | the file as it is written, and its JSON Schema |
 //! | `file` | reading it: limits, variables, secrets, and errors with their lines |
 //! | `system`, `operations`, `resolve`, `placeholders`, `kinds`, `limits` | the same, validated and filled in |
+//! | `container` | programs that run as their image has it |
 //! | `outputs` | the values that jobs hand on |
 //! | `known` | findings that are set aside, and the entries that reports offer |
 //! | [`draft`] | a first file, for `seedstorm init` |
@@ -18,6 +19,7 @@
     allow(dead_code, reason = "only a run, simulated or real, reads most of a system")
 )]
 
+mod container;
 pub mod draft;
 #[cfg(all(any(feature = "sim", feature = "real"), target_os = "linux"))]
 mod driver;

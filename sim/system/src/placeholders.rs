@@ -1,5 +1,6 @@
 //! `${host}` and its kin in commands, environments and files.
 
+use crate::container::Images;
 use crate::outputs::{job_of, marked, names_in};
 use seedstorm_template::lexer::{self, Piece, UNCLOSED};
 use seedstorm_workloads::spec::{Mistake, unknown};
@@ -38,6 +39,7 @@ pub(crate) struct Scope<'a> {
     /// The file's own. They are replaced already, and only suggested here.
     pub(crate) variables: &'a [String],
     pub(crate) bytes: &'a Cell<usize>,
+    pub(crate) images: &'a Images,
 }
 
 impl Scope<'_> {

@@ -1,9 +1,10 @@
 //! A system with everything filled in. Nothing here has `Debug`: commands and environments hold secrets.
 
+use crate::container::{Container, Pins};
 use crate::known::Known;
 use crate::limits::Limits;
 use crate::operations::Operation;
-use crate::spec::{FileSystem, OnExit, Signal, TriggerSpec, When};
+use crate::spec::{FileSystem, OnExit, TriggerSpec, When};
 use seedstorm_plan::LaterKind;
 use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::spec::{WorkloadSpec, unknown};
@@ -16,6 +17,7 @@ use std::time::Duration;
 
 /// The machine from which probes and invariants look at the others.
 pub(crate) const OBSERVER: &str = "observer";
+pub(crate) const USUAL_USER: u32 = 1000;
 
 /// A valid `seedstorm.toml`. Machines go by their index.
 pub struct System {
@@ -23,6 +25,7 @@ pub struct System {
     /// The file, and the one that it extends.
     pub(crate) files: Vec<PathBuf>,
     pub(crate) variables: Vec<HostVariable>,
+    pub(crate) pins: Pins,
     /// Where its relative paths begin.
     pub(crate) directory: PathBuf,
     pub(crate) machines: Vec<Machine>,
@@ -60,8 +63,12 @@ pub struct HostVariable {
 pub(crate) struct Process {
     pub(crate) words: Vec<String>,
     pub(crate) env: BTreeMap<String, String>,
+    /// Its root: a directory, an archive, or an image in the cache.
     pub(crate) image: Option<PathBuf>,
+    pub(crate) container: Option<Container>,
     pub(crate) directory: PathBuf,
+    /// Its user and group, unless they are the usual ones.
+    pub(crate) owner: Option<[u32; 2]>,
 }
 
 /// What a machine's command gets at some of its starts.
@@ -72,11 +79,15 @@ pub(crate) struct Addition {
 }
 
 impl Process {
+    pub(crate) fn owner(&self) -> [u32; 2] {
+        self.owner.unwrap_or([USUAL_USER; 2])
+    }
+
     pub(crate) fn with(&self, addition: Addition) -> Process {
         let mut process = self.clone();
         // To `sh -c`, more words would be the name and the parameters of the script.
         match &mut process.words[..] {
-            [shell, flag, script] if shell == "sh" && flag == "-c" => {
+            [shell, flag, script] if ["sh", "/bin/sh"].contains(&shell.as_str()) && flag == "-c" => {
                 let quoted = addition.words.iter().map(|word| format!(" '{}'", word.replace('\'', "'\\''")));
                 if !addition.words.is_empty() {
                     *script = script.trim_end().to_owned() + &String::from_iter(quoted);
@@ -116,9 +127,8 @@ pub(crate) struct Machine {
     pub(crate) ready: Option<Probe>,
     pub(crate) leads: Option<Probe>,
     pub(crate) after: Vec<Wait>,
-    pub(crate) user: u32,
     pub(crate) limits: Limits,
-    pub(crate) stop_signal: Signal,
+    pub(crate) stop_signal: i32,
     pub(crate) on_exit: OnExit,
     /// Somebody else's service: faults hit only the way to it.
     pub(crate) is_external: bool,

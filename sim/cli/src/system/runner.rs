@@ -70,6 +70,10 @@ pub(crate) fn run(matches: &ArgMatches) -> anyhow::Result<u8> {
             overruled.join(", ")
         );
     }
+    let is_pinned = |name: &str| case.is_some() && recorded.iter().any(|it| it.images.contains_key(name));
+    for (name, digest) in scenario.tagged_images().filter(|(name, _)| is_pinned(name)) {
+        eprintln!("note: {name} is the case's {digest}, even if there is a newer one; see --current-env");
+    }
 
     let mut program = program(&file.with_file_name("."), vec![scenario.clone()]);
     // As it was called, so that the commands which are printed work wherever it is installed.

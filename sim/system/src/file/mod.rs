@@ -6,6 +6,7 @@ mod secrets;
 mod tests;
 mod variables;
 
+use crate::container::{Images, Pins};
 use crate::resolve;
 use crate::spec::FileSpec;
 use crate::system::{HostVariable, System};
@@ -37,7 +38,7 @@ pub(crate) fn read_small(path: &Path) -> Result<String, FileError> {
 }
 
 impl System {
-    /// Reads and validates a file.
+    /// Reads and validates a file. If it is valid, the images that it names are fetched.
     ///
     /// # Errors
     /// The first mistake in it, with its line.
@@ -51,7 +52,18 @@ impl System {
     /// # Errors
     /// As [`System::read`].
     pub fn read_with(path: &Path, recorded: &BTreeMap<String, Option<String>>) -> Result<Self, FileError> {
-        Self::parse_with(path, &read_small(path)?, recorded)
+        Self::read_pinned(path, recorded, Pins::new())
+    }
+
+    /// The same with the images that a case or a campaign has recorded. A mistake is found before any is pulled.
+    pub(crate) fn read_pinned(
+        path: &Path,
+        recorded: &BTreeMap<String, Option<String>>,
+        pins: Pins,
+    ) -> Result<Self, FileError> {
+        let (text, images) = (read_small(path)?, Images::new(pins));
+        let system = Self::parse_with(path, &text, recorded, &images)?;
+        if images.begin_to_fetch() { Self::parse_with(path, &text, recorded, &images) } else { Ok(system) }
     }
 
     /// Every `${env:NAME}` that the file has read, in the order of their names.
@@ -59,22 +71,24 @@ impl System {
         &self.variables
     }
 
-    /// Validates a text that stands, or would stand, at `path`.
+    /// Validates a text that stands, or would stand, at `path`. It fetches no image, so a system that names one
+    /// runs only if it comes from [`System::read`].
     ///
     /// # Errors
     /// As [`System::read`].
     pub fn parse(path: &Path, text: &str) -> Result<Self, FileError> {
-        Self::parse_with(path, text, &BTreeMap::new())
+        Self::parse_with(path, text, &BTreeMap::new(), &Images::default())
     }
 
     fn parse_with(
         path: &Path,
         text: &str,
         recorded: &BTreeMap<String, Option<String>>,
+        images: &Images,
     ) -> Result<Self, FileError> {
         let (source, mut variables) = (Source { path, text }, Variables::new(recorded.clone()));
         let spec = shape(source, &mut variables)?;
-        let Some(base) = &spec.extends else { return finish(source, &spec, variables) };
+        let Some(base) = &spec.extends else { return finish(source, &spec, variables, images) };
 
         let base_path = path.with_file_name(base.strip_prefix("${dir}/").unwrap_or(base));
         let text = read_small(&base_path).map_err(|error| source.mistake(Mistake::at("extends", error)))?;
@@ -89,7 +103,7 @@ impl System {
             let cause = seedstorm_workloads::spec::unknown("variable", name, base_spec.variables.keys());
             return Err(source.mistake(Mistake::at(name, cause).within("variables")));
         }
-        let mut system = finish(base, &base_spec, variables)?;
+        let mut system = finish(base, &base_spec, variables, images)?;
         system.add_known(&spec.known).map_err(|mistake| source.mistake(mistake))?;
         system.files.extend(path.canonicalize());
         Ok(system)
@@ -115,15 +129,16 @@ fn finish(
     source: Source<'_>,
     spec: &FileSpec,
     Variables { secrets, read, outputs, .. }: Variables,
+    images: &Images,
 ) -> Result<System, FileError> {
     let directory =
         source.path.with_file_name(".").canonicalize().map_err(|error| FileError::of(source.path, &error))?;
-    let system = resolve::system(spec, &directory, secrets.clone(), outputs);
+    let system = resolve::system(spec, &directory, secrets.clone(), outputs, images);
     let system = system.map_err(|it| source.mistake(Mistake { cause: secrets.hide(&it.cause), ..it }))?;
     let variable = |(name, value): (String, Option<String>)| {
         let is_secret = value.as_ref().is_some_and(|value| system.secrets.is_revealed_by(value));
         HostVariable { name, value, is_secret }
     };
     let variables = read.into_iter().map(variable).collect();
-    Ok(System { files: Vec::from_iter(source.path.canonicalize()), variables, ..system })
+    Ok(System { files: Vec::from_iter(source.path.canonicalize()), variables, pins: images.pins(), ..system })
 }

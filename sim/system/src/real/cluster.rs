@@ -5,6 +5,7 @@ use super::disks;
 use super::error::RealError;
 use super::history::History;
 use super::host::{Host, Launch, Layout, Scratch};
+use super::images::Unpacked;
 use super::log::Log;
 use super::machines::Node;
 use super::network::Network;
@@ -13,7 +14,7 @@ use crate::driver::tail;
 use crate::driver::{Halt, Notes, Output, Spell};
 use crate::launcher::{Launcher, STANDARD_PATH};
 use crate::placeholders::DATA;
-use crate::system::{Machine, OBSERVER, Process, System};
+use crate::system::{Machine, OBSERVER, Process, System, USUAL_USER};
 use parking_lot::Mutex;
 use seedstorm_load::shim::Shim;
 use std::collections::BTreeMap;
@@ -32,7 +33,8 @@ pub(super) const CLIENTS_ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 0, 1, 1);
 /// The name of their log.
 pub(super) const CLIENTS: &str = "clients";
 const OBSERVER_ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 0, 2, 1);
-pub(super) const USUAL_USER: u32 = 1000;
+/// A container has its own.
+const ACCOUNTS: [&str; 2] = ["/etc/passwd", "/etc/group"];
 const LONGEST_OUTPUT: u64 = 1 << 20;
 
 /// Fields end in this order: programs before their hosts, and those before their disks.
@@ -55,6 +57,7 @@ pub(super) struct Cluster {
     pub(super) network: Network,
     pub(super) shim: Option<Shim>,
     launcher: Launcher,
+    images: Unpacked,
     _scratch: Scratch,
 }
 
@@ -71,6 +74,7 @@ impl Cluster {
         RealLoad { system, faults, save, .. }: &RealLoad,
         seed: u64,
     ) -> Result<Self, RealError> {
+        let images = Unpacked::of(system)?;
         let scratch = Scratch::new().map_err(RealError::Scratch)?;
         let (launcher, network) = (Launcher::new(system), Network::new(seed).map_err(RealError::Network)?);
         let shim = faults.iter().any(|fault| disks::needs_shim(&fault.kind));
@@ -87,7 +91,7 @@ impl Cluster {
             |name: &str, save| Log::open(name, (system.clone(), notes.clone(), history.clone()), save);
         let mut nodes = Vec::new();
         for (index, machine) in system.machines.iter().enumerate() {
-            let mut layout = layout_of(system, &launcher, machine);
+            let mut layout = layout_of(system, &launcher, &images, machine);
             layout.shared = shim.as_ref().map(|shim| shim.directory().to_owned());
             let log = open_log(&machine.name, save.as_deref())?;
             let is_hit = |fault: &seedstorm_plan::Fault| {
@@ -99,10 +103,10 @@ impl Cluster {
                 faults.iter().any(is_hit),
             ));
         }
-        let job = |job: &Machine| boot(&job.name, ipv4(job.host), layout_of(system, &launcher, job));
+        let job = |job: &Machine| boot(&job.name, ipv4(job.host), layout_of(system, &launcher, &images, job));
         let jobs = system.jobs.iter().map(job).collect::<Result<_, _>>()?;
         let plain = Process { directory: system.directory.clone(), ..Process::default() };
-        let of = |name, process| layout(system, &launcher, name, process, USUAL_USER);
+        let of = |name, process| images.beneath(process, layout(system, &launcher, name, process));
         let own_client = system.loads.iter().find_map(|load| load.client.as_ref());
         let others = system.loads.iter().skip(1).map(|_| Arc::new(history.beside()));
         let histories = [history.clone()].into_iter().chain(others).collect();
@@ -129,6 +133,7 @@ impl Cluster {
             network,
             shim,
             launcher,
+            images,
         })
     }
 
@@ -142,7 +147,7 @@ impl Cluster {
     }
 
     /// `words` in the surroundings of `process`.
-    pub(super) fn launch(&self, process: &Process, words: &[String], user: u32) -> Launch {
+    pub(super) fn launch(&self, process: &Process, words: &[String]) -> Launch {
         let usual = [
             ("HOME", DATA),
             ("LANG", "C.UTF-8"),
@@ -154,8 +159,14 @@ impl Cluster {
         let of_host = of_host.map(|(name, value)| ((*name).to_owned(), value.clone()));
         let fill = |text: &String| self.notes.lock().outputs.fill(text);
         let own = process.env.iter().map(|(name, value)| (name.clone(), fill(value).into()));
-        let env = usual.into_iter().chain(of_host).chain(own).collect();
-        Launch { words: words.iter().map(fill).collect(), env, directory: process.directory.clone(), user }
+        let of_image = self.images.environment(process).map(|(name, value)| (name.clone(), value.into()));
+        let env = usual.into_iter().chain(of_host).chain(of_image).chain(own).collect();
+        Launch {
+            words: words.iter().map(fill).collect(),
+            env,
+            directory: process.directory.clone(),
+            owner: process.owner(),
+        }
     }
 
     /// Runs a command to its end. `None` if that does not come within `limit`.
@@ -190,20 +201,20 @@ fn end_of(mut file: File) -> io::Result<Vec<u8>> {
     file.take(LONGEST_OUTPUT).read_to_end(&mut bytes).map(|_| bytes)
 }
 
-fn layout_of(system: &System, launcher: &Launcher, machine: &Machine) -> Layout {
-    let mut layout = layout(system, launcher, &machine.name, &machine.process, machine.user);
+fn layout_of(system: &System, launcher: &Launcher, images: &Unpacked, machine: &Machine) -> Layout {
+    let mut layout = layout(system, launcher, &machine.name, &machine.process);
     layout.files.extend(machine.files.clone());
     layout.copies = machine.copies.clone().into_iter().chain(machine.mounts.clone()).collect();
-    layout
+    images.beneath(&machine.process, layout)
 }
 
 /// What every host has: the names of the others, its user, and the programs that the file names.
-fn layout(system: &System, launcher: &Launcher, name: &str, process: &Process, user: u32) -> Layout {
+fn layout(system: &System, launcher: &Launcher, name: &str, process: &Process) -> Layout {
     let line = |it: &Machine| {
         format!("{} {}\n", it.host, [slice::from_ref(&it.name), &it.aliases].concat().join(" "))
     };
     let hosts: String = system.machines.iter().chain(&system.jobs).map(line).collect();
-    let user = if user == 0 { USUAL_USER } else { user };
+    let [user, group] = process.owner().map(|id| if id == 0 { USUAL_USER } else { id });
     let files = [
         (
             "/etc/hosts",
@@ -219,13 +230,17 @@ fn layout(system: &System, launcher: &Launcher, name: &str, process: &Process, u
         (
             "/etc/passwd",
             format!(
-                "root:x:0:0::/data:/bin/sh\nguest:x:{user}:{user}::/data:/bin/sh\nnobody:x:65534:65534::/:/bin/false"
+                "root:x:0:0::/data:/bin/sh\nguest:x:{user}:{group}::/data:/bin/sh\nnobody:x:65534:65534::/:/bin/false"
             ),
         ),
-        ("/etc/group", format!("root:x:0:\nguest:x:{user}:\nnogroup:x:65534:")),
+        ("/etc/group", format!("root:x:0:\nguest:x:{group}:\nnogroup:x:65534:")),
     ];
-    let files: BTreeMap<PathBuf, String> =
-        files.into_iter().map(|(path, text)| (path.into(), text + "\n")).collect();
+    let is_own = |path: &str| ACCOUNTS.contains(&path) && process.container.is_some();
+    let files: BTreeMap<PathBuf, String> = files
+        .into_iter()
+        .filter(|(path, _)| !is_own(path))
+        .map(|(path, text)| (path.into(), text + "\n"))
+        .collect();
     let searched = launcher.env.iter().map(|(_, value)| value.clone());
     let own =
         ["PATH", "LD_LIBRARY_PATH"].into_iter().filter_map(|name| process.env.get(name).map(Into::into));

@@ -18,6 +18,8 @@ pub enum RealError {
     Network(io::Error),
     #[error("cannot make the machine {name}: {source}. `seedstorm doctor` says what this host lacks")]
     Machine { name: String, source: io::Error },
+    #[error("cannot unpack the image {}: {cause}", path.display())]
+    Image { path: PathBuf, cause: String },
     #[error("cannot make a temporary directory: {0}. Set TMPDIR to another one")]
     Scratch(io::Error),
     #[error("cannot save in {}: {source}", path.display())]

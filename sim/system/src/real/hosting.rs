@@ -1,7 +1,7 @@
 //! Real processes as the driver's host. Their faults last for as long as the load engine runs.
 
 use super::clients::Pool;
-use super::cluster::{CLIENTS, Cluster, USUAL_USER};
+use super::cluster::{CLIENTS, Cluster};
 use super::faults::LEADER;
 use super::history::most_operations;
 use crate::driver::patience::until;
@@ -166,7 +166,7 @@ impl Host for RealHost<'_> {
             return cluster.execute_on(index, words, limit).await;
         }
         let plain = Process { directory: cluster.system.directory.clone(), ..Process::default() };
-        cluster.execute(cluster.observer.as_ref()?, &cluster.launch(&plain, words, USUAL_USER), limit).await
+        cluster.execute(cluster.observer.as_ref()?, &cluster.launch(&plain, words), limit).await
     }
 
     async fn run_job(&self, job: usize, limit: Duration) -> Option<Output> {

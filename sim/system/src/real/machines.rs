@@ -130,7 +130,7 @@ impl Cluster {
     pub(super) async fn run_job(&self, index: usize, limit: Duration) -> Option<Output> {
         let (job, host) = (&self.system.jobs[index], &self.jobs[index]);
         self.write_outputs(host, job);
-        self.execute(host, &self.launch(&job.process, &job.process.words, job.user), limit).await
+        self.execute(host, &self.launch(&job.process, &job.process.words), limit).await
     }
 
     /// No program may run on it.
@@ -150,7 +150,7 @@ impl Cluster {
 
     fn launch_on(&self, index: usize, words: &[String]) -> Launch {
         let machine = self.version(index);
-        self.launch(&machine.process, words, machine.user)
+        self.launch(&machine.process, words)
     }
 
     /// `None` if the machine does not let it end, or not within `limit`.
@@ -170,7 +170,7 @@ impl Cluster {
         let Some(addition) = addition.filter(|_| !state.is_finished) else { return };
         let (node, machine) = (&self.nodes[index], self.version(index));
         let process = machine.process.with(addition);
-        let mut launch = self.launch(&process, &process.words, machine.user);
+        let mut launch = self.launch(&process, &process.words);
         let preload = self.shim.iter().filter(|_| node.has_shim).flat_map(|shim| shim.environment(index));
         launch.env.extend(preload.map(|(name, path)| (name.to_owned(), path.into())));
         // The last life may have said it while it was being stopped.
@@ -187,7 +187,7 @@ impl Cluster {
             let state = &mut *node.state.lock();
             state.stops += 1;
             node.log.count_death();
-            let signal = Signal::try_from(self.system.machines[index].stop_signal as i32)?;
+            let signal = Signal::try_from(self.version(index).stop_signal).unwrap_or(Signal::SIGTERM);
             match &state.program {
                 Some(program) if politely => program.signal(signal),
                 None if politely => drop(node.host.signal_all(Some(signal))?),

@@ -7,6 +7,7 @@
 //! | `run`, `hosting` | one run: the load engine on one thread, and the driver on another |
 //! | `cluster` | what the parts of a run share |
 //! | `host`, `network` | machines made of namespaces, and the links between them |
+//! | `images` | images as their roots |
 //! | `machines`, `log` | the programs, and their output |
 //! | `faults`, `disks` | what is done to processes and links; to disks and clocks |
 //! | `clients`, `own_client`, `pacing`, `history` | the workload, how the load engine paces it, and its record |
@@ -21,6 +22,7 @@ mod faults;
 mod history;
 mod host;
 mod hosting;
+mod images;
 mod log;
 mod machines;
 mod network;

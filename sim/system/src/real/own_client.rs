@@ -1,6 +1,6 @@
 //! The user's own client as a real process: the times of what it prints.
 
-use super::cluster::{CLIENTS, Cluster, USUAL_USER};
+use super::cluster::{CLIENTS, Cluster};
 use super::history::History;
 use super::host::Exit;
 use crate::driver::patience::until;
@@ -90,7 +90,7 @@ impl Cluster {
         completions: Option<Sender<u64>>,
         stop: impl Future<Output = ()>,
     ) -> Option<ClientEnd> {
-        let mut launch = self.launch(process, &process.words, USUAL_USER);
+        let mut launch = self.launch(process, &process.words);
         launch.env.extend(variables.into_iter().map(|(name, value)| (name.to_owned(), value.into())));
         let stamps =
             Stamps { history: self.histories[load.index].clone(), completions, emptied: Instant::now() };

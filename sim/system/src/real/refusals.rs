@@ -22,14 +22,6 @@ pub(super) fn check_system(system: &System) -> Result<&Load, RealError> {
     if clients.iter().any(|client| client.image != clients[0].image) {
         return only_simulated("a file whose workloads have different images", "give them the same `image`");
     }
-    let mut processes =
-        system.machines.iter().chain(&system.jobs).map(|machine| &machine.process).chain(clients);
-    if let Some(archive) =
-        processes.find_map(|process| process.image.as_ref().filter(|image| !image.is_dir()))
-    {
-        let instead = "unpack it with `docker export`, and name that directory as `image`";
-        return only_simulated(format!("the image archive {}", archive.display()), instead);
-    }
     let mut probes = system.machines.iter().flat_map(|machine| machine.ready.iter().chain(&machine.leads));
     if probes.any(|probe| matches!(probe.question, Question::SetupComplete)) {
         return only_simulated("the probe `setup_complete`", "use tcp, http, log or command");

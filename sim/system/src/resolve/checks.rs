@@ -1,5 +1,6 @@
 //! Invariants and test commands.
 
+use super::images::Program;
 use crate::placeholders::Scope;
 use crate::spec::{AntithesisSpec, InvariantSpec};
 use crate::system::{Invariant, Load, Machine, Process};
@@ -105,6 +106,7 @@ impl Scope<'_> {
             (Some(tests), None) => self.existing("tests", tests)?,
             (tests, Some(_)) => self.directory.join(tests.as_deref().unwrap_or(TEST_COMMANDS)),
         };
-        self.process(vec![tests.display().to_string()], &spec.env, spec.image.as_ref()).map(Some)
+        self.process_of(Some(vec![tests.display().to_string()]), Program::new(&spec.env, spec.image.as_ref()))
+            .map(Some)
     }
 }

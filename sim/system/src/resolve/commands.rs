@@ -1,7 +1,6 @@
-//! Commands, with their environments and roots.
+//! Commands, and their environments.
 
-use crate::placeholders::{DATA, Scope};
-use crate::system::Process;
+use crate::placeholders::Scope;
 use seedstorm_workloads::spec::{CommandLine, Mistake, Text};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -12,9 +11,6 @@ impl Scope<'_> {
             true => word.contains(" -") && self.existing(key, word).is_err(),
             false => word.contains(' '),
         };
-        let word = |(index, word): (usize, &Text)| {
-            self.fill_word(&index.to_string(), &word.0).map_err(|it| it.within(key))
-        };
         match command {
             CommandLine::Words(words) if words.first().is_some_and(is_a_whole_line) => Err(Mistake::at(
                 key,
@@ -24,10 +20,17 @@ impl Scope<'_> {
                 Ok(vec!["sh".into(), "-c".into(), self.fill(key, script)?])
             }
             CommandLine::Words(words) if words.first().is_some_and(|it| !it.0.is_empty()) => {
-                Ok(words.iter().enumerate().map(word).collect::<Result<Vec<_>, _>>()?.concat())
+                self.word_list(key, words)
             }
             _ => Err(Mistake::at(key, format!("`{key}` is empty; it needs a program"))),
         }
+    }
+
+    pub(super) fn word_list(&self, key: &str, words: &[Text]) -> Result<Vec<String>, Mistake> {
+        let word = |(index, word): (usize, &Text)| {
+            self.fill_word(&index.to_string(), &word.0).map_err(|it| it.within(key))
+        };
+        Ok(words.iter().enumerate().map(word).collect::<Result<Vec<_>, _>>()?.concat())
     }
 
     pub(super) fn existing(&self, key: &str, path: &str) -> Result<PathBuf, Mistake> {
@@ -44,19 +47,5 @@ impl Scope<'_> {
             false => Ok((name.clone(), self.fill(name, &value.0)?)),
         };
         env.iter().map(variable).collect::<Result<_, _>>().map_err(|it| it.within("env"))
-    }
-
-    pub(super) fn process(
-        &self,
-        words: Vec<String>,
-        env: &BTreeMap<String, Text>,
-        image: Option<&String>,
-    ) -> Result<Process, Mistake> {
-        Ok(Process {
-            words,
-            env: self.environment(env)?,
-            image: image.map(|image| self.existing("image", image)).transpose()?,
-            directory: if image.is_some() { DATA.into() } else { self.directory.into() },
-        })
     }
 }

@@ -1,5 +1,6 @@
 //! A machine, and the questions to it.
 
+use super::images::Program;
 use super::tables::each;
 use crate::limits::Limits;
 use crate::placeholders::{DATA, Member, Scope};
@@ -19,8 +20,14 @@ impl Scope<'_> {
         spec: &MachineSpec,
         limits: Limits,
     ) -> Result<Machine, Mistake> {
-        let mut process =
-            self.process(self.words("command", &spec.command)?, &spec.env, spec.image.as_ref())?;
+        let mut process = self.process(Program {
+            command: spec.command.as_ref(),
+            arguments: spec.arguments.as_deref(),
+            user: spec.user.as_ref(),
+            was_container: spec.was_container,
+            ..Program::new(&spec.env, spec.image.as_ref())
+        })?;
+        let signal_of_image = process.container.as_ref().and_then(|it| it.image.config().stop_signal);
         if let Some(directory) = &spec.directory {
             process.directory.push(self.fill_now("directory", directory)?);
         }
@@ -47,9 +54,12 @@ impl Scope<'_> {
                 .transpose()
                 .map_err(|it| it.within("ready"))?,
             leads: None,
-            user: spec.user.unwrap_or(1000),
             limits: limits.with(&spec.limits())?,
-            stop_signal: spec.stop_signal.unwrap_or(Signal::Terminate),
+            stop_signal: spec
+                .stop_signal
+                .map(|it| it as i32)
+                .or(signal_of_image)
+                .unwrap_or(Signal::Terminate as i32),
             on_exit: spec.on_exit,
             is_external: spec.external,
             is_spare: member.is_spare,

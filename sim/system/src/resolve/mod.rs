@@ -3,6 +3,7 @@
 mod checks;
 mod commands;
 mod faults;
+mod images;
 mod jobs;
 mod machines;
 mod members;
@@ -11,6 +12,7 @@ mod order;
 mod tables;
 mod workloads;
 
+use crate::container::{Images, Pins};
 use crate::kinds::Technique;
 use crate::limits::Limits;
 use crate::outputs::job_of;
@@ -31,12 +33,14 @@ pub(crate) fn system(
     directory: &Path,
     secrets: Secrets,
     mut outputs: BTreeSet<String>,
+    images: &Images,
 ) -> Result<System, Mistake> {
     let (members, variables) = (members(&spec.machine)?, Vec::from_iter(spec.variables.keys().cloned()));
     let (jobs, bytes) = (&jobs(&spec.job, &members)?, &Cell::new(0));
     // The others are refused where they stand.
     outputs.retain(|name| jobs.iter().any(|job| job.name == job_of(name)));
     let scope = Scope {
+        images,
         members: &members,
         jobs,
         outputs: &outputs,
@@ -66,6 +70,7 @@ pub(crate) fn system(
         name: spec.name.clone().unwrap_or_else(|| members[scope.own_machines()[0]].group.clone()),
         files: Vec::new(),
         variables: Vec::new(),
+        pins: Pins::new(),
         directory: directory.to_owned(),
         loads,
         machines,

@@ -11,17 +11,24 @@ use std::collections::BTreeMap;
 impl MachineSpec {
     /// The table as it would be written for the next version.
     pub(super) fn upgraded(&self, upgrade: &UpgradeSpec) -> Result<MachineSpec, Mistake> {
-        let UpgradeSpec { command, env, files, image, downgrade: _ } = upgrade.clone();
+        let UpgradeSpec { command, arguments, env, files, image, downgrade: _ } = upgrade.clone();
         if self.external {
             return Err(Mistake::at("", "an `external` machine never stops, so it cannot be upgraded"));
-        } else if command.is_none() && env.is_empty() && files.is_none() && image.is_none() {
+        } else if command.is_none()
+            && arguments.is_none()
+            && env.is_empty()
+            && files.is_none()
+            && image.is_none()
+        {
             return Err(Mistake::at(
                 "",
-                "`upgrade` changes nothing; give it a command, env, files or an image",
+                "`upgrade` changes nothing; give it a command, arguments, env, files or an image",
             ));
         }
-        let mut next = MachineSpec { upgrade: None, ..self.clone() };
-        next.command = command.unwrap_or(next.command);
+        let mut next = MachineSpec { upgrade: None, was_container: self.command.is_none(), ..self.clone() };
+        if command.is_some() || arguments.is_some() {
+            (next.command, next.arguments) = (command, arguments);
+        }
         next.image = image.or(next.image);
         next.env.extend(env);
         match (&mut next.files, files) {

@@ -1,13 +1,14 @@
 //! The workloads, and the machines that serve them.
 
+use super::images::Program;
 use super::tables::{PLAIN, each, is_plain};
 use crate::outputs::{marked, plain_texts};
 use crate::placeholders::Scope;
 use crate::spec::WorkloadsSpec;
-use crate::system::{Load, Machine, Probe, Question};
+use crate::system::{Load, Machine, Probe, Process, Question};
 use seedstorm_template::lexer::{self, Piece};
 use seedstorm_workloads::Workload;
-use seedstorm_workloads::spec::{Mistake, Text, WorkloadSpec};
+use seedstorm_workloads::spec::{CommandLine, Mistake, Text, WorkloadSpec};
 
 const MOST_WORKLOADS: usize = 10;
 /// Of all workloads together. Each has a machine.
@@ -59,6 +60,15 @@ impl Scope<'_> {
         Ok(loads)
     }
 
+    /// An `image` without a `protocol` is a client too.
+    fn own_client(&self, spec: &WorkloadSpec) -> Result<Option<Process>, Mistake> {
+        let (command, arguments) = (spec.command.as_ref(), spec.arguments.as_deref());
+        let is_own =
+            command.is_some() || arguments.is_some() || spec.image.is_some() && spec.protocol.is_none();
+        let program = Program { command, arguments, ..Program::new(&spec.env, spec.image.as_ref()) };
+        is_own.then(|| self.process(program)).transpose()
+    }
+
     /// Targets without a probe are ready when they accept its connections.
     fn load(
         &self,
@@ -70,6 +80,10 @@ impl Scope<'_> {
         let mut spec = self.with_outputs(spec.clone())?;
         // To its requests, each is a value like any other.
         spec.values.extend(self.outputs.iter().map(|name| (format!("output:{name}"), Text(marked(name)))));
+        let client = self.own_client(&spec)?;
+        if let Some(client) = client.as_ref().filter(|_| spec.command.is_none()) {
+            spec.command = Some(CommandLine::Words(client.words.iter().cloned().map(Text).collect()));
+        }
         let workload = Workload::at_place(&spec, index as u8)?;
         if spec.command.is_none() && workload.max_latency.is_some_and(|bound| bound >= workload.timeout()) {
             let cause = format!(
@@ -99,15 +113,7 @@ impl Scope<'_> {
             let question = Question::Tcp { port, send: String::new() };
             machines[index].ready.get_or_insert(Probe { question, contains: String::new() });
         }
-        let client = |command| self.process(self.words("command", command)?, &spec.env, spec.image.as_ref());
-        Ok(Load {
-            index,
-            name,
-            client: spec.command.as_ref().map(client).transpose()?,
-            workload: workload.into(),
-            spec,
-            targets,
-        })
+        Ok(Load { index, name, client, workload: workload.into(), spec, targets })
     }
 
     /// In its login and its `values`, a `${` that begins no output stands for itself.

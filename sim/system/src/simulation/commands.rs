@@ -1,12 +1,14 @@
 //! The commands of a file as guests.
 
 use super::context::Context;
+use crate::container::Container;
 use crate::driver::{Halt, Host, tail};
 use crate::system::{Machine, Process};
 use rt::sim::machine::MachineId;
 use rt::time::timeout;
 use seedstorm::guest::inspect::RECORDS;
 use seedstorm::guest::{Command, Output, SpawnError};
+use std::path::Path;
 use std::time::Duration;
 
 impl Context {
@@ -18,25 +20,36 @@ impl Context {
     /// `words` in the surroundings of `process`. It looks at no file of the host: a simulation refuses that.
     fn surrounded(&self, process: &Process, words: &[String]) -> Command {
         let places = &self.launcher.places;
-        let (directory, words) =
-            (places.path(&process.directory), Vec::from_iter(words.iter().map(|it| self.text(it))));
+        // The file may lie in a directory such as `/app`, which an image has too.
+        let is_in_image = |path: &Path| process.container.as_ref().is_some_and(|it| it.image.has(path));
+        let directory = if is_in_image(&process.directory) {
+            process.directory.clone()
+        } else {
+            places.path(&process.directory)
+        };
+        let (words, [uid, gid]) = (Vec::from_iter(words.iter().map(|it| self.text(it))), process.owner());
         // A relative path begins in the working directory, and not in that of `seedstorm`.
         let program =
             if words[0].contains('/') { directory.join(&words[0]) } else { words[0].clone().into() };
         let mut command = Command::new(program)
             .args(&words[1..])
             .current_dir(directory)
+            .user(uid, gid)
             .env("ANTITHESIS_SDK_LOCAL_OUTPUT", RECORDS)
             .env("ANTITHESIS_OUTPUT_DIR", RECORDS.trim_end_matches("/sdk.jsonl"))
             // Lines must come when they are printed.
             .env("PYTHONUNBUFFERED", "1");
         let shares = places.shares.iter().filter(|share| share.is_for_images || process.image.is_none());
+        let shares = shares.filter(|share| !is_in_image(&share.place));
         command = shares.fold(command, |command, share| command.share_as(&share.on_host, &share.place));
         command = places.unlisted.iter().fold(command, Command::unlisted);
         command = match &process.image {
             Some(image) => command.root(image),
             None => places.env.iter().fold(command, |command, (name, value)| command.env(name, value)),
         };
+        if let Some(Container { image, groups }) = &process.container {
+            command = command.container(groups, &image.config().volumes);
+        }
         let command =
             process.env.iter().fold(command, |command, (name, value)| command.env(name, self.text(value)));
         self.system.secrets.all().fold(command, Command::secret)
@@ -64,8 +77,8 @@ impl Context {
 
     pub(super) fn installed(&self, machine: &Machine, process: &Process, words: &[String]) -> Command {
         let places = &self.launcher.places;
-        let command = self.surrounded(process, words).user(machine.user, machine.user);
-        let command = machine.limits.apply(command).stop_signal(machine.stop_signal as i32);
+        let command = self.surrounded(process, words);
+        let command = machine.limits.apply(command).stop_signal(machine.stop_signal);
         let files =
             machine.files.iter().flat_map(|(path, text)| places.of_file(path).map(move |path| (path, text)));
         let command = files.fold(command, |command, (path, text)| command.file(path, self.text(text)));

@@ -44,7 +44,7 @@ fn meant(text: &str, directory: &Path) -> PathBuf {
 }
 
 impl System {
-    /// Reads a file with the variables that a case has recorded. Secrets, and variables that the case does not know,
+    /// Reads a file with the variables and the images that a case has recorded. Secrets, and variables that the case does not know,
     /// are those of this process.
     ///
     /// # Errors
@@ -55,7 +55,8 @@ impl System {
             .variables
             .iter()
             .map(|(name, value)| (name.clone(), Some(value.replace(DIRECTORY, &directory))));
-        System::read_with(file, &set.chain(recorded.unset.iter().map(|name| (name.clone(), None))).collect())
+        let variables = set.chain(recorded.unset.iter().map(|name| (name.clone(), None))).collect();
+        System::read_pinned(file, &variables, recorded.images.clone())
     }
 }
 
@@ -96,9 +97,16 @@ impl SystemScenario {
                 None => _ = surroundings.unset.insert(name),
             }
         }
+        surroundings.images.clone_from(&self.system.pins);
         surroundings.places.clone_from(&places.names);
         surroundings.unlisted.extend(places.outputs.iter().cloned());
         surroundings
+    }
+
+    /// The images that the file names by a tag, each with the digest that it has here.
+    pub fn tagged_images(&self) -> impl Iterator<Item = (&str, &str)> {
+        let all = self.system.pins.iter().map(|(name, digest)| (name.as_str(), digest.as_str()));
+        all.filter(|(name, _)| !name.contains('@'))
     }
 
     /// The variables that this process has, and whose recorded values are used instead.

@@ -12,8 +12,10 @@ use std::collections::BTreeMap;
 pub(crate) struct JobSpec {
     /// What it prints is ${output:NAME}.
     pub(crate) name: String,
-    /// It must exit with 0.
-    pub(crate) command: CommandLine,
+    /// It must exit with 0. By default what its image runs.
+    pub(crate) command: Option<CommandLine>,
+    /// In place of the image's command, behind its entry point.
+    pub(crate) arguments: Option<Vec<Text>>,
     /// Machines that must be ready, jobs that must have ended, and ports such as "db:5432" that must be open.
     #[serde(default)]
     pub(crate) after: List<String>,
@@ -24,12 +26,12 @@ pub(crate) struct JobSpec {
     /// Paths on its machine, with the files or directories of yours that are shown there.
     #[serde(default)]
     pub(crate) mounts: BTreeMap<String, String>,
-    /// A directory or an OCI archive as its root.
+    /// Its image: a name such as "postgres:16", or an archive or a directory beside this file.
     pub(crate) image: Option<String>,
-    /// Its working directory: that of this file, or /data in an image.
+    /// Its working directory: that of this file, or the image's.
     pub(crate) directory: Option<String>,
-    /// Its user id; 1000 by default.
-    pub(crate) user: Option<u32>,
+    /// Its user: a number, a name in its image, or "USER:GROUP". By default 1000, or the image's.
+    pub(crate) user: Option<Text>,
 }
 
 impl JobSpec {
@@ -44,7 +46,9 @@ impl JobSpec {
             mounts: self.mounts.clone(),
             image: self.image.clone(),
             directory: self.directory.clone(),
-            user: self.user,
+            user: self.user.clone(),
+            arguments: self.arguments.clone(),
+            was_container: false,
             on_exit: OnExit::Done,
             count: None,
             spare: None,

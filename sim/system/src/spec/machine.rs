@@ -18,8 +18,10 @@ pub(crate) struct MachineSpec {
     pub(crate) count: Option<u32>,
     /// How many more there are, which do not run until an [[operation]] starts them.
     pub(crate) spare: Option<u32>,
-    /// Runs in the foreground, and again after each crash or power loss.
-    pub(crate) command: CommandLine,
+    /// Runs in the foreground, and again after each crash or power loss. By default what its image runs.
+    pub(crate) command: Option<CommandLine>,
+    /// In place of the image's command, behind its entry point.
+    pub(crate) arguments: Option<Vec<Text>>,
     pub(crate) first_start: Option<FirstStartSpec>,
     /// Runs on the machine beside every start, until it exits with 0. Only then is the machine ready.
     pub(crate) after_start: Option<CommandLine>,
@@ -41,12 +43,12 @@ pub(crate) struct MachineSpec {
     /// Paths on the machine, with the files or directories of yours that are shown there. Changes stay on the machine.
     #[serde(default)]
     pub(crate) mounts: BTreeMap<String, String>,
-    /// A directory or an OCI archive as its root.
+    /// Its image: a name such as "postgres:16", or an archive or a directory beside this file.
     pub(crate) image: Option<String>,
-    /// Its working directory: that of this file, or /data in an image.
+    /// Its working directory: that of this file, or the image's.
     pub(crate) directory: Option<String>,
-    /// Its user id; 1000 by default.
-    pub(crate) user: Option<u32>,
+    /// Its user: a number, a name in its image, or "USER:GROUP". By default 1000, or the image's.
+    pub(crate) user: Option<Text>,
     /// The processors that it is told of; 2 by default.
     pub(crate) cores: Option<u32>,
     /// The memory that it may fill; 4096 by default.
@@ -59,13 +61,16 @@ pub(crate) struct MachineSpec {
     pub(crate) compute_limit: Option<Time>,
     /// Leaves cpuid and rdrand as they are, for a program that checksums its own code.
     pub(crate) host_processor: Option<bool>,
-    /// What the fault `terminate` sends.
+    /// What the fault `terminate` sends. By default SIGTERM, or the image's.
     pub(crate) stop_signal: Option<Signal>,
     #[serde(default)]
     pub(crate) on_exit: OnExit,
     /// Somebody else's service. It never stops, but calls to it hang, lose their reply, or get 429, 500 and 503.
     #[serde(default)]
     pub(crate) external: bool,
+    /// This is the next version of a machine that had no `command`.
+    #[serde(skip)]
+    pub(crate) was_container: bool,
 }
 
 /// The size of every machine that does not say otherwise, also of those that run clients, invariants and test commands.

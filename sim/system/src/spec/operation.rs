@@ -11,6 +11,8 @@ use std::collections::BTreeMap;
 #[serde(deny_unknown_fields, default, expecting = "a table such as { env = { VERSION = \"2\" } }")]
 pub(crate) struct UpgradeSpec {
     pub(crate) command: Option<CommandLine>,
+    /// In place of the image's command, behind its entry point.
+    pub(crate) arguments: Option<Vec<Text>>,
     /// Variables that are added or changed.
     pub(crate) env: BTreeMap<String, Text>,
     /// Files that are added or changed.

@@ -46,13 +46,18 @@ impl Mistake {
 pub fn unknown(what: &str, found: &str, known: impl IntoIterator<Item: AsRef<str>>) -> String {
     let known: Vec<String> = known.into_iter().map(|name| name.as_ref().to_owned()).collect();
     let found: String = found.escape_debug().take(60).collect();
-    let distance = |name: &String| strsim::damerau_levenshtein(&found.to_lowercase(), name);
-    let is_near = |name: &&String| {
-        distance(name) <= name.len().div_ceil(3)
-            || found.len().min(name.len()) > 2 && (name.starts_with(&found) || found.starts_with(*name))
-    };
-    match known.iter().filter(is_near).min_by_key(|name| distance(name)) {
+    match nearest(&found, &known) {
         Some(nearest) => format!("unknown {what} `{found}`; did you mean `{nearest}`?"),
         None => format!("unknown {what} `{found}`; expected one of {}", known.join(", ")),
     }
+}
+
+/// The one of the `known` names that may have been meant.
+pub fn nearest<'a>(found: &str, known: &'a [String]) -> Option<&'a String> {
+    let distance = |name: &String| strsim::damerau_levenshtein(&found.to_lowercase(), name);
+    let is_near = |name: &&String| {
+        distance(name) <= name.len().div_ceil(3)
+            || found.len().min(name.len()) > 2 && (name.starts_with(found) || found.starts_with(*name))
+    };
+    known.iter().filter(is_near).min_by_key(|name| distance(name))
 }

@@ -4,7 +4,7 @@ mod mistake;
 mod request;
 mod shapes;
 
-pub use mistake::{Mistake, unknown};
+pub use mistake::{Mistake, nearest, unknown};
 pub use request::{Encoding, RequestSpec, StepSpec};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -38,8 +38,10 @@ pub struct WorkloadSpec {
     /// Its environment.
     #[serde(default)]
     pub env: BTreeMap<String, Text>,
-    /// A directory or an OCI archive as its root.
+    /// Its image: a name such as "app:1", or an archive or a directory. Without a command, its entry point runs.
     pub image: Option<String>,
+    /// In place of the image's command, behind its entry point.
+    pub arguments: Option<Vec<Text>>,
 
     /// What the built-in clients speak.
     pub protocol: Option<Protocol>,

@@ -23,7 +23,7 @@ const NOT_RUN: u8 = 127;
 pub(super) enum Role {
     /// Process 1 of a host. `ROOT`.
     Init,
-    /// Turns into a program. `ROOT DIRECTORY USER WORD...`.
+    /// Turns into a program. `ROOT DIRECTORY USER GROUP WORD...`.
     Program,
     /// Removes a directory when its input ends. `DIRECTORY`.
     Janitor,
@@ -55,8 +55,8 @@ pub fn serve_as_helper() -> Option<ExitCode> {
     let role = [Role::Init, Role::Program, Role::Janitor].into_iter().find(|role| name == role.name())?;
     let served = match (role, &Vec::from_iter(arguments)[..]) {
         (Role::Init, [root]) => init(root.as_ref()),
-        (Role::Program, [root, directory, user, words @ ..]) if !words.is_empty() => {
-            become_program(root.as_ref(), directory.as_ref(), user, words)
+        (Role::Program, [root, directory, user, group, words @ ..]) if !words.is_empty() => {
+            become_program(root.as_ref(), directory.as_ref(), [user, group], words)
         }
         (Role::Janitor, [directory]) => clean_up(directory.as_ref()),
         _ => Err(io::ErrorKind::InvalidInput.into()),
@@ -70,13 +70,13 @@ pub fn serve_as_helper() -> Option<ExitCode> {
     ))
 }
 
-/// Enters a user namespace in which the current user has this id.
-pub(super) fn become_user(id: u32) -> io::Result<()> {
+/// Enters a user namespace in which the current user and group have these ids.
+pub(super) fn become_user([uid, gid]: [u32; 2]) -> io::Result<()> {
     let (user, group) = (geteuid(), getegid());
     unshare(CloneFlags::CLONE_NEWUSER)?;
     fs::write("/proc/self/setgroups", "deny")?;
-    fs::write("/proc/self/uid_map", format!("{id} {user} 1"))?;
-    fs::write("/proc/self/gid_map", format!("{id} {group} 1"))
+    fs::write("/proc/self/uid_map", format!("{uid} {user} 1"))?;
+    fs::write("/proc/self/gid_map", format!("{gid} {group} 1"))
 }
 
 /// Sends each signal that it reads to all other processes, and answers whether there were any.
@@ -102,8 +102,14 @@ fn init(root: &Path) -> io::Result<()> {
     Ok(())
 }
 
-fn become_program(root: &Path, directory: &Path, user: &OsString, words: &[OsString]) -> io::Result<()> {
-    become_user(user.to_string_lossy().parse().map_err(io::Error::other)?)?;
+fn become_program(
+    root: &Path,
+    directory: &Path,
+    owner: [&OsString; 2],
+    words: &[OsString],
+) -> io::Result<()> {
+    let [uid, gid] = owner.map(|id| id.to_string_lossy().parse::<u32>().map_err(io::Error::other));
+    become_user([uid?, gid?])?;
     chroot(root)?;
     env::set_current_dir(directory)
         .map_err(|error| io::Error::other(format!("cannot enter {}: {error}", directory.display())))?;

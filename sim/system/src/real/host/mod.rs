@@ -43,7 +43,7 @@ pub(super) fn gain_capabilities() -> io::Result<()> {
     if held.is_some_and(|held| held & NEEDED_CAPABILITIES == NEEDED_CAPABILITIES) {
         return Ok(());
     }
-    helper::become_user(0)
+    helper::become_user([0; 2])
 }
 
 /// A program, and its surroundings on a host.
@@ -51,7 +51,7 @@ pub(super) struct Launch {
     pub(super) words: Vec<String>,
     pub(super) env: Vec<(String, OsString)>,
     pub(super) directory: PathBuf,
-    pub(super) user: u32,
+    pub(super) owner: [u32; 2],
 }
 
 /// All of its processes end when it is dropped, or when this process does, however that happens.
@@ -91,7 +91,11 @@ impl Host {
 
     pub(super) fn spawn(&self, launch: &Launch, stdout: Stdio, stderr: Stdio) -> io::Result<Running> {
         let mut command = Role::Program.command();
-        command.arg(&self.root).arg(&launch.directory).arg(launch.user.to_string()).args(&launch.words);
+        command
+            .arg(&self.root)
+            .arg(&launch.directory)
+            .args(launch.owner.map(|id| id.to_string()))
+            .args(&launch.words);
         command
             .envs(launch.env.iter().map(|(name, value)| (format!("{}{name}", helper::FOR_PROGRAM), value)));
         command.stdout(stdout).stderr(stderr);

@@ -23,6 +23,10 @@ const NONE: Option<&str> = None;
 pub(in crate::real) struct Layout {
     /// In place of this host's root.
     pub(in crate::real) image: Option<PathBuf>,
+    /// What the image has in directories such as `/var/lib` is seen.
+    pub(in crate::real) shows_state: bool,
+    /// Directories that exist whatever the image holds.
+    pub(in crate::real) volumes: Vec<PathBuf>,
     /// Where programs begin. It is created if need be.
     pub(in crate::real) directory: PathBuf,
     /// By their paths on the machine: contents, and paths of this host.
@@ -43,7 +47,8 @@ impl Layout {
         let special = || PRIVATE.iter().chain(&OF_THE_KERNEL).map(Path::new);
 
         // While the disk has neither links nor mounts, which could lead out of it.
-        special().chain([&*self.directory]).try_for_each(|path| fs::create_dir_all(place(path)))?;
+        let mut made = special().chain(self.volumes.iter().map(PathBuf::as_path)).chain([&*self.directory]);
+        made.try_for_each(|path| fs::create_dir_all(place(path)))?;
         for (path, text) in &self.files {
             fs::write(with_parent(place(path))?, text)?;
         }
@@ -51,7 +56,11 @@ impl Layout {
             work: scratch.join(name).join("work"),
             overlays: 0,
             mounts: mount_points()?,
-            hidden: special().map(|path| below(base, path)).chain([scratch.to_owned()]).collect(),
+            hidden: special()
+                .skip(if self.shows_state { PRIVATE.len() } else { 0 })
+                .map(|path| below(base, path))
+                .chain([scratch.to_owned()])
+                .collect(),
         };
         for (path, source) in &self.copies {
             // One may lie inside another, whose links could lead out of the disk.
