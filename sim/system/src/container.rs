@@ -12,6 +12,26 @@ pub(crate) struct Container {
     pub(crate) image: Arc<Image>,
     /// The further groups of the program's user.
     pub(crate) groups: Vec<u32>,
+    /// The image's entry point, or the program, is a shell script of the image.
+    pub(crate) has_entry_script: bool,
+}
+
+impl Container {
+    pub(crate) fn new(image: Arc<Image>, groups: Vec<u32>, program: &str) -> Self {
+        // The script may follow a small init, as in `tini -- docker-entrypoint.sh`.
+        let mut words = image.config().entry_point.iter().map(String::as_str).chain([program]);
+        let has_entry_script = words.any(|word| is_shell_script(&image, word));
+        Container { image, groups, has_entry_script }
+    }
+}
+
+fn is_shell_script(image: &Image, word: &str) -> bool {
+    let config = image.config();
+    let search = config.environment.get("PATH").map_or("/usr/local/bin:/usr/bin:/bin", String::as_str);
+    let mut places = search.split(':').map(Path::new).chain([config.directory.as_path()]);
+    let file = places.find_map(|place| image.read(place.join(word))).unwrap_or_default();
+    let line = file.strip_prefix(b"#!").and_then(|rest| rest.split(|byte| *byte == b'\n').next());
+    line.is_some_and(|line| line.split(u8::is_ascii_whitespace).any(|word| word.ends_with(b"sh")))
 }
 
 /// By the name of each image that is no path, its digest.

@@ -135,7 +135,7 @@ impl Scope<'_> {
             image: Some(image.path().into()),
             directory: config.directory.clone(),
             owner: Some(owner),
-            container: Some(Container { image: image.clone(), groups }),
+            container: Some(Container::new(image.clone(), groups, &process.words[0])),
             ..process
         })
     }

@@ -47,7 +47,7 @@ impl Context {
             Some(image) => command.root(image),
             None => places.env.iter().fold(command, |command, (name, value)| command.env(name, value)),
         };
-        if let Some(Container { image, groups }) = &process.container {
+        if let Some(Container { image, groups, .. }) = &process.container {
             command = command.container(groups, &image.config().volumes);
         }
         let command =

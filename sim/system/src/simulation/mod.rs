@@ -9,6 +9,7 @@
 //! | `surroundings` | what a case records of the environment |
 //! | `outcome`, `hosting` | one run, as a campaign and as the driver ask for it |
 //! | `machines`, `faults`, `operator` | the system itself, and what is done to it |
+//! | `entry_scripts` | the first start of an image, which is a set-up |
 //! | `clients`, `rate`, `history` | the machines of the workloads, their pace, and their records |
 //! | `assertions`, `test_commands` | the checks of `[antithesis]` |
 
@@ -17,6 +18,7 @@ mod blows;
 mod clients;
 mod commands;
 mod context;
+mod entry_scripts;
 mod faults;
 mod history;
 mod hosting;

@@ -201,9 +201,10 @@ impl<'a> Draw<'a> {
     /// In the order in which they come, so that the start after one stop reaches the next.
     fn first_start(&mut self) -> Option<Drawn> {
         // A job runs once, and is not hit in the middle of that. Nor is the founding of a cluster: whether that is to
-        // be repeated after a crash, only an operator can tell.
+        // be repeated after a crash, only an operator can tell. An image's entry script is a set-up.
         let machines = &self.scenario.system.machines;
-        let is_once = |it: &Machine| it.on_exit == OnExit::Done || it.first_start.is_some();
+        let is_once =
+            |it: &Machine| it.on_exit == OnExit::Done || it.first_start.is_some() || it.has_entry_script();
         let is_spared = |site: &Site| machines.iter().any(|it| it.group == site.group && is_once(it));
         let mut faults = Vec::new();
         for (site, blow) in

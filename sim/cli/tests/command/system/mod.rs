@@ -4,6 +4,7 @@ mod calls;
 mod cases;
 mod causes;
 mod checks;
+mod entry_scripts;
 mod jobs;
 mod known;
 mod life_cycle;
