@@ -72,4 +72,6 @@ def serving(images: Mapping[str, Callable[[], Image]], port: int = 0) -> Iterato
                 image, (name, tag) = make(), reference.split(":")
                 Repository(address, name, server.token([f"repository:{name}:pull,push"], True)).push(tag, image)
         (work / "config.json").write_text(json.dumps({"auths": {address: {"auth": tokens.BASIC}}}))
-        yield {"REGISTRY": address, "DOCKER_CONFIG": str(work)}
+        # An engine of the host is not asked, since it may have other images of these names.
+        nowhere = dict.fromkeys(["DOCKER_HOST", "CONTAINER_HOST"], f"unix://{work}/no-engine")
+        yield {"REGISTRY": address, "DOCKER_CONFIG": str(work), **nowhere}

@@ -4,7 +4,7 @@ x-app: &app
   image: ${REGISTRY:-127.0.0.1:5000}/team/notes:${TAG:-1}
   env_file: app.env
   environment:
-    DATABASE_URL: postgres://${POSTGRES_USER}:${POSTGRES_PASSWORD:?set it in .env}@db:5432/${POSTGRES_DB}?sslmode=disable
+    DATABASE_URL: postgres://${POSTGRES_USER}:${POSTGRES_PASSWORD:?see .env}@db:5432/${POSTGRES_DB}?sslmode=disable
     PLANTED_BUG: ${PLANTED_BUG:-off}
 
 services:
@@ -40,6 +40,7 @@ services:
 
   db:
     image: ${REGISTRY:-127.0.0.1:5000}/library/postgres:15
+    command: postgres -c shared_buffers=16MB
     restart: unless-stopped
     environment:
       - POSTGRES_USER
