@@ -128,12 +128,11 @@ impl Outputs {
         if self.values.is_empty() {
             return Ok(load.workload.clone());
         }
-        Workload::at_place(&self.filled(load.spec.clone()), load.index as u8).map(Arc::new)
+        load.workload.with_values_of(&self.filled(load.spec.clone())).map(Arc::new)
     }
 
     pub(crate) fn query(&self, query: Query) -> Query {
-        let (sql, login) = query.into_parts();
-        Query::new(self.fill(&sql), &self.filled(login))
+        query.map_texts(|text| self.fill(text))
     }
 
     fn filled(&self, mut spec: WorkloadSpec) -> WorkloadSpec {

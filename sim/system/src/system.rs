@@ -22,7 +22,7 @@ pub(crate) const USUAL_USER: u32 = 1000;
 /// A valid `seedstorm.toml`. Machines go by their index.
 pub struct System {
     pub(crate) name: String,
-    /// The file, and the one that it extends.
+    /// Those that its workloads have read, the file that it extends, and last the file itself.
     pub(crate) files: Vec<PathBuf>,
     pub(crate) variables: Vec<HostVariable>,
     pub(crate) pins: Pins,

@@ -21,7 +21,7 @@ pub(crate) fn requests(
         Protocol::Postgres => postgres(kind, promise),
         Protocol::Nats => nats(kind),
         Protocol::Http if kind == Kind::Availability => json!({ "read": "GET /" }),
-        Protocol::Http => Value::Null,
+        Protocol::Http | Protocol::Grpc => Value::Null,
     };
     // A digit in a subject would be taken for a value.
     let suffix = if place == 0 { String::new() } else { format!("_{}", char::from(b'a' + place % 26)) };

@@ -7,12 +7,14 @@
 //! |---|---|
 //! | [`spec`] | the table `[workload]` of `seedstorm.toml` |
 //! | `workload`, `request`, `listed`, `defaults` | that table, validated; the requests that need not be written |
+//! | `files` | its certificates, gRPC descriptors and load scenario |
 //! | `run` | clients, what they ask for, and the final reads |
-//! | `protocol`, `reply` | HTTP, RESP, PostgreSQL and NATS; the values in their replies |
+//! | `protocol`, `reply` | HTTP, gRPC, RESP, PostgreSQL and NATS; the values in their replies |
 //! | `query` | one question in SQL, for an invariant |
 //! | [`journal`], [`lines`] | where operations are recorded; those that the user's own client prints |
 
 mod defaults;
+mod files;
 pub mod journal;
 pub mod lines;
 mod listed;

@@ -5,11 +5,14 @@ use crate::spec::{Mistake, StepSpec, WorkloadSpec};
 
 const MOST_REQUESTS: usize = 200;
 
+#[derive(Clone)]
 pub(crate) struct Listed {
     /// Among the workload's requests.
     pub(crate) key: String,
     /// Its function in the history.
     pub(crate) title: String,
+    /// Its number in the workload's scenario, if it comes from there.
+    pub(crate) part: Option<usize>,
 }
 
 impl Workload {
@@ -19,7 +22,11 @@ impl Workload {
         if !(1..=MOST_REQUESTS).contains(&list.len()) {
             return Err(Mistake::at("requests", format!("`requests` has 1 to {MOST_REQUESTS} requests")));
         }
-        self.listed.extend(self.has("read").then(|| Listed { key: "read".into(), title: "read".into() }));
+        self.listed.extend(self.has("read").then(|| Listed {
+            key: "read".into(),
+            title: "read".into(),
+            part: None,
+        }));
         for (index, request) in list.iter().enumerate() {
             let steps =
                 self.steps_of(spec, request, &["value"]).map_err(|it| it.within(index).within("requests"))?;
@@ -29,7 +36,7 @@ impl Workload {
                 title => title.unwrap_or_else(|| key.clone()),
             };
             self.requests.insert(key.clone(), steps);
-            self.listed.push(Listed { key, title });
+            self.listed.push(Listed { key, title, part: None });
         }
         Ok(())
     }

@@ -1,8 +1,8 @@
 //! One question to PostgreSQL, outside of any workload.
 
-use crate::Workload;
-use crate::protocol::{Connection, Message};
+use crate::protocol::{Connection, Message, Settings};
 use crate::spec::{StepSpec, WorkloadSpec};
+use crate::{Target, Workload};
 use serde_json::{Value, json};
 use std::net::IpAddr;
 use std::time::Duration;
@@ -15,7 +15,9 @@ const SYNTAX_ERROR: &str = "42601";
 #[derive(Clone)]
 pub struct Query {
     sql: String,
-    login: WorkloadSpec,
+    /// What its certificate calls the server.
+    machine: String,
+    login: Settings,
 }
 
 /// Why a [`Query`] has no rows to show.
@@ -35,13 +37,17 @@ pub enum QueryError {
 
 impl Query {
     /// Of `login`, only what says how to connect is used.
-    pub fn new(sql: String, login: &WorkloadSpec) -> Self {
-        Query { sql, login: login.clone() }
+    pub fn new(sql: String, machine: &str, login: &Workload) -> Self {
+        Query { sql, machine: machine.to_owned(), login: login.settings.clone() }
     }
 
-    /// What [`Query::new`] was given.
-    pub fn into_parts(self) -> (String, WorkloadSpec) {
-        (self.sql, self.login)
+    /// The same with its SQL, user, password and database passed through `fill`.
+    #[must_use]
+    pub fn map_texts(mut self, fill: impl Fn(&str) -> String) -> Self {
+        let Settings { user, password, database, .. } = &mut self.login;
+        let texts = [user, password, database].into_iter().flatten().chain([&mut self.sql]);
+        texts.for_each(|text| *text = fill(text));
+        self
     }
 
     /// A login with all the defaults, to be filled in.
@@ -55,8 +61,8 @@ impl Query {
     /// # Errors
     /// Whose fault it is that there is no answer.
     pub async fn rows(&self, host: IpAddr, limit: Duration) -> Result<Vec<Value>, QueryError> {
-        let workload = Workload::new(&self.login).map_err(|it| QueryError::Malformed(it.cause))?;
-        let opened = Connection::open((host, workload.settings.port).into(), &workload.settings, 0).await;
+        let machine = Target { name: self.machine.clone(), host };
+        let opened = Connection::open(&machine, self.login.port, &self.login, 0).await;
         let mut connection = opened.map_err(|failure| QueryError::Unavailable(failure.to_string()))?;
         let spec = StepSpec::default();
         let message = Message {

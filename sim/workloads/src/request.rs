@@ -45,7 +45,7 @@ pub(crate) fn steps(request: &RequestSpec, protocol: Protocol) -> Vec<StepSpec> 
         (Protocol::Http, Some((method, path))) => {
             (step.method, step.path) = (Some(method.into()), Some(path.into()))
         }
-        (Protocol::Http, None) => step.path = Some(text.clone()),
+        (Protocol::Http, None) | (Protocol::Grpc, _) => step.path = Some(text.clone()),
         (Protocol::Postgres, _) => step.sql = Some(text.clone()),
         (Protocol::Nats, _) => step.subject = Some(text.clone()),
     }
@@ -90,7 +90,7 @@ impl Scope<'_> {
 
     fn step(&self, spec: StepSpec) -> Result<Step, Mistake> {
         let (key, word_place, words): (_, _, Vec<&String>) = match self.protocol {
-            Protocol::Http => ("path", Place::Path, spec.path.iter().collect()),
+            Protocol::Http | Protocol::Grpc => ("path", Place::Path, spec.path.iter().collect()),
             Protocol::Resp => {
                 ("command", Place::Plain, spec.command.iter().flatten().map(|word| &word.0).collect())
             }
@@ -99,15 +99,15 @@ impl Scope<'_> {
         };
         self.refuse_misfits(&spec, key)?;
         if words.first().is_none_or(|first| first.is_empty() || key == "path" && !first.starts_with('/')) {
-            let example = if key == "path" {
-                " that begins with /, as in { method = \"PUT\", path = \"/items\" }"
-            } else {
-                ""
+            let example = match self.protocol {
+                Protocol::Http => " that begins with /, as in { method = \"PUT\", path = \"/items\" }",
+                Protocol::Grpc => " that names a method, as in { path = \"/shop.Shop/GetItem\" }",
+                _ => "",
             };
             return Err(Mistake::at(key, format!("this request needs a `{key}`{example}")));
         }
         let mut headers = BTreeMap::new();
-        if self.protocol == Protocol::Http && spec.body.is_some() {
+        if key == "path" && spec.body.is_some() {
             headers.insert("content-type".to_owned(), "application/json");
         }
         for (name, Text(value)) in self.headers.iter().chain(&spec.headers) {
@@ -140,16 +140,17 @@ impl Scope<'_> {
     }
 
     fn refuse_misfits(&self, spec: &StepSpec, main: &str) -> Result<(), Mistake> {
-        use Protocol::{Http, Nats, Postgres, Resp};
-        let keys: [(&str, bool, &[Protocol]); 8] = [
-            ("path", spec.path.is_some(), &[Http]),
+        use Protocol::{Grpc, Http, Nats, Postgres, Resp};
+        let keys: [(&str, bool, &[Protocol]); 9] = [
+            ("path", spec.path.is_some(), &[Http, Grpc]),
             ("method", spec.method.is_some(), &[Http]),
             ("status", spec.status.is_some(), &[Http]),
             ("command", spec.command.is_some(), &[Resp]),
             ("sql", spec.sql.is_some(), &[Postgres]),
             ("subject", spec.subject.is_some(), &[Nats]),
-            ("body", spec.body.is_some(), &[Http, Nats]),
-            ("headers", !spec.headers.is_empty(), &[Http, Nats]),
+            ("body", spec.body.is_some(), &[Http, Grpc, Nats]),
+            ("headers", !spec.headers.is_empty(), &[Http, Grpc, Nats]),
+            ("listen", spec.listen.is_some(), &[Http, Resp, Postgres, Nats]),
         ];
         if let Some((key, ..)) =
             keys.iter().find(|(_, is_given, owners)| *is_given && !owners.contains(&self.protocol))

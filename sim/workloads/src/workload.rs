@@ -4,9 +4,11 @@ use crate::defaults;
 use crate::listed::Listed;
 use crate::protocol::Settings;
 use crate::request::{Scope, Step, steps};
-use crate::spec::{Kind, Mistake, Protocol, RequestSpec, WorkloadSpec, unknown};
+use crate::spec::{Kind, Mistake, Protocol, RequestSpec, TlsSpec, WorkloadSpec, unknown};
 use check::workload::{Checker, Model};
+use seedstorm_load::Script;
 use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// Placeholders that every request has, and those that depend on it.
@@ -37,6 +39,10 @@ pub struct Workload {
     pub(crate) listed: Vec<Listed>,
     /// The placeholders, with the values that they begin with.
     pub(crate) values: BTreeMap<String, String>,
+    /// Its load scenario, and what the requests of that call every machine.
+    pub(crate) script: Option<Script>,
+    pub(crate) host_header: Option<String>,
+    pub(crate) files: Vec<PathBuf>,
 }
 
 /// A request's key, the placeholders that it must use, and those that it may. One with `?` before it is optional.
@@ -98,14 +104,21 @@ impl Workload {
     /// # Errors
     /// The first mistake in it.
     pub fn new(spec: &WorkloadSpec) -> Result<Self, Mistake> {
-        Self::at_place(spec, 0)
+        Self::at_place(spec, 0, Path::new(""))
     }
 
     /// The same for one of up to 26 that run at once, counted from 0. Their default requests have data of their own.
+    /// The files that it names are relative to `directory`.
     ///
     /// # Errors
     /// The first mistake in it.
-    pub fn at_place(spec: &WorkloadSpec, place: u8) -> Result<Self, Mistake> {
+    pub fn at_place(spec: &WorkloadSpec, place: u8, directory: &Path) -> Result<Self, Mistake> {
+        let mut workload = Self::without_files(spec, place)?;
+        workload.read_files(spec, directory)?;
+        Ok(workload)
+    }
+
+    pub(crate) fn without_files(spec: &WorkloadSpec, place: u8) -> Result<Self, Mistake> {
         refuse_misfits(spec)?;
         let clients = spec.clients.unwrap_or(if spec.command.is_some() { 1 } else { 5 });
         let mut workload = Workload {
@@ -124,19 +137,19 @@ impl Workload {
             )?,
             settings: Settings {
                 protocol: spec.protocol.unwrap_or(Protocol::Http),
-                port: Mistake::unless_in(
-                    "port",
-                    spec.port.unwrap_or(usual_port(spec.protocol)),
-                    1..=u16::MAX,
-                )?,
+                port: Mistake::unless_in("port", spec.port.unwrap_or(usual_port(spec)), 1..=u16::MAX)?,
                 timeout: spec.timeout.map_or(Duration::from_secs(2), |time| time.0),
                 user: spec.user.clone(),
                 password: spec.password.clone().map(|password| password.0),
                 database: spec.database.clone(),
+                engine: None,
             },
             requests: BTreeMap::new(),
             listed: Vec::new(),
             values: BTreeMap::new(),
+            script: None,
+            host_header: None,
+            files: Vec::new(),
         };
         match (&spec.command, spec.protocol) {
             (None, None) => Err(Mistake::at(
@@ -144,18 +157,7 @@ impl Workload {
                 "a workload needs a `protocol`, or a `command` with your own client",
             )),
             (None, Some(_)) => workload.compile(spec),
-            (Some(_), _) => {
-                let built_in = [
-                    ("protocol", spec.protocol.is_some()),
-                    ("rate", spec.rate.is_some()),
-                    ("requests", spec.requests.is_some()),
-                ];
-                let mut extra =
-                    built_in.into_iter().filter(|it| it.1).map(|it| it.0).chain(spec.requests().into_keys());
-                let cause =
-                    |key| format!("`{key}` is for the built-in clients, and this workload has a `command`");
-                extra.next().map_or(Ok(()), |key| Err(Mistake::at(key, cause(key))))
-            }
+            (Some(_), _) => refuse_built_in_keys(spec),
         }?;
         Mistake::unless_in("clients", clients, workload.fewest_clients()..=100)?;
         Ok(workload)
@@ -163,7 +165,7 @@ impl Workload {
 
     /// The port of the built-in clients; `None` with the user's own.
     pub fn port(&self) -> Option<u16> {
-        (!self.requests.is_empty()).then_some(self.settings.port)
+        (!self.requests.is_empty() || self.script.is_some()).then_some(self.settings.port)
     }
 
     /// How long the built-in clients wait for a connection, and for each reply.
@@ -186,7 +188,7 @@ impl Workload {
         let promise =
             self.checker.as_ref().map_or(Model::Set.consistencies()[0], |checker| checker.consistency);
         let mut defaults = defaults::requests(self.settings.protocol, self.kind, promise, self.place);
-        if spec.requests.is_some()
+        if spec.has_a_list()
             || requests.keys().any(|key| !["setup", "background", "begin", "commit"].contains(key))
         {
             defaults.retain(|key, _| key == "begin" || key == "commit");
@@ -214,8 +216,7 @@ impl Workload {
             let Some(request) = requests.get(key) else {
                 let is_paired = ["begin", "commit"].iter().any(|it| requests.contains_key(it))
                     && ["begin", "commit"].contains(&key);
-                let is_the_only_one =
-                    self.kind == Kind::Availability && key == "read" && spec.requests.is_none();
+                let is_the_only_one = self.kind == Kind::Availability && key == "read" && !spec.has_a_list();
                 if marked == key || is_paired || is_the_only_one {
                     return Err(Mistake::at(key, format!("this workload needs a request `{key}`")));
                 }
@@ -294,9 +295,10 @@ impl Workload {
         self.is_rate_chosen
     }
 
-    /// True if its `setup` keeps a value, such as a token, for all later requests.
+    /// True if its `setup` keeps a value, such as a token, for all later requests. That of a scenario keeps cookies.
     pub fn extracts_in_its_setup(&self) -> bool {
         self.steps("setup").iter().any(|step| !step.spec.extract.is_empty())
+            || self.script.as_ref().is_some_and(Script::has_setup)
     }
 
     pub(crate) fn has(&self, request: &str) -> bool {
@@ -313,6 +315,20 @@ impl Workload {
     }
 }
 
+fn refuse_built_in_keys(spec: &WorkloadSpec) -> Result<(), Mistake> {
+    let built_in = [
+        ("protocol", spec.protocol.is_some()),
+        ("rate", spec.rate.is_some()),
+        ("requests", spec.requests.is_some()),
+        ("tls", spec.tls.is_some()),
+        ("protoset", spec.protoset.is_some()),
+        ("scenario", spec.scenario.is_some()),
+    ];
+    let mut extra = built_in.into_iter().filter(|it| it.1).map(|it| it.0).chain(spec.requests().into_keys());
+    let cause = |key| format!("`{key}` is for the built-in clients, and this workload has a `command`");
+    extra.next().map_or(Ok(()), |key| Err(Mistake::at(key, cause(key))))
+}
+
 /// Keys that only some kinds can keep their word on.
 fn refuse_misfits(spec: &WorkloadSpec) -> Result<(), Mistake> {
     let bounds = [("max_outage", spec.max_outage), ("max_latency", spec.max_latency)];
@@ -327,20 +343,25 @@ fn refuse_misfits(spec: &WorkloadSpec) -> Result<(), Mistake> {
                 "a driver shows no operations to measure; give `{key}` to an availability workload beside it"
             ),
         )),
-        (kind, _) if kind != Kind::Availability && spec.requests.is_some() => Err(Mistake::at(
-            "requests",
-            "`requests` is for kind = \"availability\"; write a second [[workload]] for them",
-        )),
+        (kind, _) if kind != Kind::Availability && spec.has_a_list() => {
+            let key = if spec.requests.is_some() { "requests" } else { "scenario" };
+            Err(Mistake::at(
+                key,
+                format!("`{key}` is for kind = \"availability\"; write a second [[workload]] for them"),
+            ))
+        }
         _ => Ok(()),
     }
 }
 
-fn usual_port(protocol: Option<Protocol>) -> u16 {
-    match protocol {
+fn usual_port(spec: &WorkloadSpec) -> u16 {
+    match spec.protocol {
         Some(Protocol::Resp) => 6379,
         Some(Protocol::Postgres) => 5432,
         Some(Protocol::Nats) => 4222,
-        Some(Protocol::Http) | None => 80,
+        Some(Protocol::Grpc) => 50051,
+        Some(Protocol::Http) | None if matches!(spec.tls, None | Some(TlsSpec::Switch(false))) => 80,
+        Some(Protocol::Http) | None => 443,
     }
 }
 

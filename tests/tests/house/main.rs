@@ -33,7 +33,7 @@ const EDGES: [(&str, &str, &[&str]); 36] = [
     ("seedstorm-macros", "sim/macros", &[]),
     ("seedstorm", "sim/world", &["rt", "guest", "check", "reports", "seedstorm-macros", "seedstorm-plan"]),
     ("seedstorm-runner", "sim/runner", &["check", "reports", "seedstorm", "seedstorm-console"]),
-    ("seedstorm-workloads", "sim/workloads", &["check", "rt", "seedstorm-template"]),
+    ("seedstorm-workloads", "sim/workloads", &["check", "rt", "seedstorm-load", "seedstorm-template"]),
     (
         "seedstorm-system",
         "sim/system",

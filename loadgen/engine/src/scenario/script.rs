@@ -21,6 +21,7 @@ use std::time::{Duration, Instant};
 const THINK_MAX: Duration = Duration::from_secs(2);
 
 /// A scenario file that was found good. Its *parts* are the requests that stand alone, and then the flows.
+#[derive(Clone)]
 pub struct Script(Arc<Scenario>);
 
 /// One run of a [`Script`]: what its users share.

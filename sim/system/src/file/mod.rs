@@ -140,5 +140,7 @@ fn finish(
         HostVariable { name, value, is_secret }
     };
     let variables = read.into_iter().map(variable).collect();
-    Ok(System { files: Vec::from_iter(source.path.canonicalize()), variables, pins: images.pins(), ..system })
+    let of_workloads = system.loads.iter().flat_map(|load| load.workload.files()).map(|path| &**path);
+    let files = of_workloads.chain([source.path]).flat_map(Path::canonicalize).collect();
+    Ok(System { files, variables, pins: images.pins(), ..system })
 }

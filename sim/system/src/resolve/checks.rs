@@ -11,11 +11,7 @@ const TEST_COMMANDS: &str = "/opt/antithesis/test/v1";
 
 /// Each key is the invariant's, or that of a workload which talks to the same server, or what the machine's
 /// environment tells PostgreSQL's image and its tools.
-fn login(
-    spec: &InvariantSpec,
-    machine: &Machine,
-    workload: Option<&WorkloadSpec>,
-) -> Result<WorkloadSpec, Mistake> {
+fn login(spec: &InvariantSpec, machine: &Machine, workload: Option<&WorkloadSpec>) -> WorkloadSpec {
     let env = |names: &[&str]| {
         names.iter().filter_map(|name| machine.process.env.get(*name)).find(|it| !it.is_empty()).cloned()
     };
@@ -27,7 +23,7 @@ fn login(
     // The image names its database after its user.
     login.database =
         spec.database.clone().or(login.database).or(env(&["POSTGRES_DB", "PGDATABASE", "POSTGRES_USER"]));
-    Workload::new(&login).map(|_| login)
+    login
 }
 
 impl Scope<'_> {
@@ -49,8 +45,9 @@ impl Scope<'_> {
                         load.spec.protocol == Some(Protocol::Postgres) && load.targets.contains(&index)
                     };
                     let login =
-                        login(spec, &machines[index], loads.iter().find(talks_to_it).map(|it| &it.spec))?;
-                    (Vec::new(), Some(Query::new(scope.fill("sql", sql)?, &self.with_outputs(login)?)))
+                        login(spec, &machines[index], loads.iter().find(talks_to_it).map(|it| &it.spec));
+                    let login = Workload::at_place(&self.with_outputs(login)?, 0, self.directory)?;
+                    (Vec::new(), Some(Query::new(scope.fill("sql", sql)?, &machines[index].name, &login)))
                 }
                 (None, Some(_), None) => {
                     return Err(Mistake::at("sql", "`sql` needs `machine`, the one that runs PostgreSQL"));

@@ -84,7 +84,7 @@ impl Scope<'_> {
         if let Some(client) = client.as_ref().filter(|_| spec.command.is_none()) {
             spec.command = Some(CommandLine::Words(client.words.iter().cloned().map(Text).collect()));
         }
-        let workload = Workload::at_place(&spec, index as u8)?;
+        let workload = Workload::at_place(&spec, index as u8, self.directory)?;
         if spec.command.is_none() && workload.max_latency.is_some_and(|bound| bound >= workload.timeout()) {
             let cause = format!(
                 "clients give up after {:?}; raise `timeout` above `max_latency`",

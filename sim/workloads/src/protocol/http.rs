@@ -1,8 +1,11 @@
-//! HTTP/1.1. A reply is its body.
+//! HTTP/1.1, and gRPC in its syntax. A reply is its body.
 
+use super::relayed::Relay;
 use super::wire::LARGEST_REPLY;
 use super::{Failure, Message, Redirect, Reply, Settings};
+use crate::Target;
 use crate::reply::{brief, parse, text};
+use crate::spec::Protocol;
 use bytes::Bytes;
 use check::reply::Reading;
 use http::{HeaderMap, Request, StatusCode};
@@ -16,6 +19,9 @@ const PATIENT: Duration = Duration::from_secs(86_400);
 
 pub(crate) struct Http {
     client: Client,
+    /// In place of that, for TLS and gRPC. It cannot listen.
+    relay: Option<Relay>,
+    is_encrypted: bool,
     address: SocketAddr,
     authorization: Option<String>,
     pub(super) redirect: Option<Redirect>,
@@ -27,12 +33,26 @@ impl From<RequestError> for Failure {
     }
 }
 
+/// The header `authorization` for the workload's `user`.
+pub(crate) fn basic_login(Settings { user, password, .. }: &Settings) -> Option<String> {
+    let login = format!("{}:{}", user.as_ref()?, password.as_deref().unwrap_or_default());
+    Some(format!("Basic {}", data_encoding::BASE64.encode(login.as_bytes())))
+}
+
 impl Http {
-    pub(super) fn new(address: SocketAddr, Settings { user, password, .. }: &Settings) -> Self {
-        let login = user.as_ref().map(|user| format!("{user}:{}", password.as_deref().unwrap_or_default()));
-        let authorization =
-            login.map(|login| format!("Basic {}", data_encoding::BASE64.encode(login.as_bytes())));
-        Http { client: Client::new(ClientOptions::default()), address, authorization, redirect: None }
+    pub(super) fn new(machine: &Target, port: u16, settings: &Settings) -> Result<Self, Failure> {
+        let is_encrypted = settings.tls().is_some();
+        let engine = settings.engine.as_ref().filter(|_| is_encrypted || settings.protocol == Protocol::Grpc);
+        let link =
+            engine.map(|engine| engine.link(settings.protocol, (machine, port), Vec::new())).transpose()?;
+        Ok(Http {
+            client: Client::new(ClientOptions::default()),
+            relay: link.map(|link| Relay::new(link, settings.timeout)),
+            is_encrypted,
+            address: SocketAddr::new(machine.host, port),
+            authorization: basic_login(settings),
+            redirect: None,
+        })
     }
 
     fn request(
@@ -60,11 +80,15 @@ impl Http {
     fn note_redirect(&mut self, message: &Message<'_>, status: StatusCode, headers: &HeaderMap) {
         let is_redirect = matches!(status.as_u16(), 307 | 308) && message.may_follow(status.as_str(), "");
         let location = headers.get("location").filter(|_| is_redirect).and_then(|it| it.to_str().ok());
-        self.redirect = location.and_then(|location| Redirect::of_location(location, false));
+        self.redirect = location.and_then(|location| Redirect::of_location(location, self.is_encrypted));
     }
 
     pub(super) async fn ask(&mut self, message: &Message<'_>, limit: Duration) -> Result<Reply, Failure> {
-        let response = self.client.send(&self.address.to_string(), self.request(message)?, limit).await?;
+        let request = self.request(message)?;
+        let response = match &mut self.relay {
+            Some(relay) => relay.send(message, request).await?,
+            None => self.client.send(&self.address.to_string(), request, limit).await?,
+        };
         self.note_redirect(message, response.status(), response.headers());
         check_status(message, response.status(), response.body())?;
         Ok(match response.status() {

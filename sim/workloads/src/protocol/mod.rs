@@ -1,23 +1,30 @@
 //! Connections to the system under test. None sends anything twice.
 
+mod engine;
 mod http;
 mod nats;
 mod postgres;
 mod redirect;
+mod relayed;
 mod resp;
 mod statements;
 mod wire;
 
+use crate::Target;
 use crate::spec::{Protocol, StepSpec};
 use check::reply::Reading;
+pub(crate) use engine::{Engine, Link, address_among, in_keys};
+pub(crate) use http::basic_login;
 pub(crate) use redirect::Redirect;
 use rt::time::timeout;
 use serde_json::Value;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 use wire::Wire;
 
 /// How to reach a machine.
+#[derive(Clone)]
 pub(crate) struct Settings {
     pub(crate) protocol: Protocol,
     pub(crate) port: u16,
@@ -25,6 +32,15 @@ pub(crate) struct Settings {
     pub(crate) user: Option<String>,
     pub(crate) password: Option<String>,
     pub(crate) database: Option<String>,
+    /// For TLS, gRPC or a load scenario.
+    pub(crate) engine: Option<Arc<Engine>>,
+}
+
+impl Settings {
+    /// `None` without TLS.
+    pub(crate) fn tls(&self) -> Option<&Engine> {
+        self.engine.as_deref().filter(|engine| engine.is_encrypted)
+    }
 }
 
 /// A step with its placeholders filled in.
@@ -107,7 +123,7 @@ impl Message<'_> {
 }
 
 pub(crate) enum Connection {
-    Http(http::Http),
+    Http(Box<http::Http>),
     Resp(resp::Resp),
     Postgres(postgres::Postgres),
     Nats(Box<nats::Nats>),
@@ -115,17 +131,24 @@ pub(crate) enum Connection {
 
 impl Connection {
     /// `name` is different for each connection of a run.
-    pub(crate) async fn open(address: SocketAddr, settings: &Settings, name: u64) -> Result<Self, Failure> {
+    pub(crate) async fn open(
+        machine: &Target,
+        port: u16,
+        settings: &Settings,
+        name: u64,
+    ) -> Result<Self, Failure> {
+        let address = SocketAddr::new(machine.host, port);
+        let wire = || Wire::open(machine, port, settings);
         let open = async {
             Ok::<_, Failure>(match settings.protocol {
-                Protocol::Http => Self::Http(http::Http::new(address, settings)),
-                Protocol::Resp => Self::Resp(resp::Resp::open(Wire::to(address).await?, settings).await?),
+                Protocol::Http | Protocol::Grpc => {
+                    Self::Http(http::Http::new(machine, port, settings)?.into())
+                }
+                Protocol::Resp => Self::Resp(resp::Resp::open(wire().await?, settings).await?),
                 Protocol::Postgres => {
-                    Self::Postgres(postgres::Postgres::open(Wire::to(address).await?, settings).await?)
+                    Self::Postgres(postgres::Postgres::open(wire().await?, settings).await?)
                 }
-                Protocol::Nats => {
-                    Self::Nats(nats::Nats::open(Wire::to(address).await?, settings, name).await?.into())
-                }
+                Protocol::Nats => Self::Nats(nats::Nats::open(wire().await?, settings, name).await?.into()),
             })
         };
         let opened =

@@ -93,6 +93,8 @@ impl Client {
                 .map_err(RequestFailed)?;
             self.setup_steps_done += 1;
         }
+        let scenario = self.session.set_up_the_scenario().await;
+        scenario.inspect_err(|_| self.session.move_on()).map_err(RequestFailed)?;
         self.run.shared.lock().values = self.session.values.clone();
         if workload.kind == Kind::Bank { self.open_the_books().await.map_err(RequestFailed) } else { Ok(()) }
     }

@@ -36,7 +36,8 @@ fn as_service(failure: Failure) -> Failure {
     let text = failure.to_string();
     let status = text.split([' ', ':']).next().and_then(|word| word.parse::<u16>().ok());
     let is_the_clients_fault = status.is_some_and(|it| (400..500).contains(&it) && ![408, 429].contains(&it));
-    if is_the_clients_fault || matches!(failure, Failure::Missing(_)) {
+    let is_turned_down = text.starts_with("gRPC status") && matches!(failure, Failure::Refused(_));
+    if is_the_clients_fault || is_turned_down || matches!(failure, Failure::Missing(_)) {
         Failure::Declined(text)
     } else {
         failure
@@ -121,8 +122,11 @@ impl Client {
         let value = self.run.next_value();
         self.session.set("value", value);
         let pending = self.invoke_as("request", &request.title, None, Value::Null);
-        let answer = self.session.send(&request.key).await.map(|_| Value::Null).map_err(as_service);
-        let answer = self.complete(pending, answer);
+        let answer = match request.part {
+            Some(part) => self.session.visit(part).await,
+            None => self.session.send(&request.key).await.map(drop),
+        };
+        let answer = self.complete(pending, answer.map(|()| Value::Null).map_err(as_service));
         let record = &mut self.run.shared.lock().listed[index];
         record.has_succeeded |= answer.is_ok();
         if matches!(answer, Ok(_) | Err(Failure::Declined(_))) {

@@ -6,6 +6,7 @@
 //! | `route` | its connections, and the redirects that it follows |
 //! | `client` | recording an operation; the set-up and the final reads |
 //! | `listed` | which of the `requests` of an availability workload work |
+//! | `visits` | the requests and flows of a load scenario |
 //! | `members` | which machines belong to the system now |
 //! | `generators`, `transactions` | what a client of each kind does next |
 
@@ -16,6 +17,7 @@ mod members;
 mod route;
 mod session;
 mod transactions;
+mod visits;
 
 use crate::Workload;
 use crate::journal::Journal;
@@ -23,6 +25,7 @@ use crate::spec::Kind;
 pub use client::{Client, Ending};
 pub use members::Members;
 use parking_lot::Mutex;
+use seedstorm_load::ScriptRun;
 use seedstorm_template::Random;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -55,6 +58,7 @@ pub struct Run {
     seed: u64,
     journal: Arc<dyn Journal>,
     shared: Arc<Mutex<Shared>>,
+    script: Option<Arc<ScriptRun>>,
 }
 
 #[derive(Default)]
@@ -102,7 +106,9 @@ impl Run {
         let listed = vec![listed::Record::default(); workload.listed.len()];
         let counter = u64::from(workload.place) * COUNTS_OF_A_WORKLOAD;
         let shared = Arc::new(Mutex::new(Shared { values, counter, listed, ..Shared::default() }));
-        Run { workload, targets: targets.into(), seed, journal, shared }
+        let token = workload.settings.password.as_deref().unwrap_or_default();
+        let script = workload.script.as_ref().map(|script| script.begin(token, seed));
+        Run { workload, targets: targets.into(), seed, journal, shared, script }
     }
 
     /// From now on, clients turn to these members, and final reads are theirs.

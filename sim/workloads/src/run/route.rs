@@ -4,9 +4,10 @@
 //! on the client's own machine, which keeps every machine's redirects under test.
 
 use super::{Answers, RequestFailed, Run, Target};
-use crate::protocol::{Connection, Failure, Message, Redirect, Reply};
+use crate::protocol::{Connection, Failure, Message, Redirect, Reply, address_among};
 use crate::spec::Protocol;
 use futures::future::join_all;
+use seedstorm_load::Visitor;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
@@ -23,6 +24,8 @@ pub(super) struct Route {
     detour: Option<SocketAddr>,
     /// An earlier step of this operation has been answered.
     is_under_way: bool,
+    /// Those of a load scenario, which follows redirects by its own rules.
+    pub(super) visitor: Option<Visitor>,
 }
 
 impl Route {
@@ -59,7 +62,10 @@ impl Route {
             let address = self.detour.unwrap_or(SocketAddr::new(home.host, settings.port));
             let mut connection = match self.connections.remove(&address) {
                 Some(connection) => connection,
-                None => Connection::open(address, settings, name).await?,
+                None => {
+                    let machine = run.machine_at(address.ip()).unwrap_or_else(|| home.clone());
+                    Connection::open(&machine, address.port(), settings, name).await?
+                }
             };
             let answered = connection.exchange(&message, settings.timeout).await;
             let redirect = connection.take_redirect().filter(|_| !connection.is_in_transaction());
@@ -92,8 +98,10 @@ impl Route {
             Some(host) => run.address_of(host).ok_or(format!("{host:.80} is no machine of the system"))?,
             None => from.ip(),
         };
-        if redirect.is_encrypted == Some(true) {
-            return Err("it leads to HTTPS".into());
+        match (redirect.is_encrypted, run.workload.settings.tls().is_some()) {
+            (Some(true), false) => return Err("it leads to HTTPS, and the workload has no `tls`".into()),
+            (Some(false), true) => return Err("it leads to plain HTTP".into()),
+            _ => {}
         }
         if !redirect.keeps_the_path(&message.words[0]) && !message.spec.checks_the_reply() {
             return Err("it leads to another path. Say with `contains` or `json` what a success has".into());
@@ -111,19 +119,20 @@ impl Run {
         self.shared.lock().machines = machines;
     }
 
-    fn find(&self, is_it: impl Fn(&&Target) -> bool) -> Option<Target> {
-        self.targets.iter().chain(&self.shared.lock().machines).find(is_it).cloned()
+    pub(super) fn machines(&self) -> Vec<Target> {
+        [&self.targets[..], &self.shared.lock().machines].concat()
+    }
+
+    fn machine_at(&self, host: IpAddr) -> Option<Target> {
+        self.targets.iter().chain(&self.shared.lock().machines).find(|it| it.host == host).cloned()
     }
 
     fn address_of(&self, host: &str) -> Option<IpAddr> {
-        let is_it = |it: &&Target| {
-            host.parse() == Ok(it.host) || it.name.eq_ignore_ascii_case(host.trim_end_matches('.'))
-        };
-        self.find(is_it).map(|machine| machine.host)
+        address_among(self.targets.iter().chain(&self.shared.lock().machines), host)
     }
 
     pub(super) fn name_of(&self, host: IpAddr) -> Option<String> {
-        self.find(|it| it.host == host).map(|machine| machine.name)
+        self.machine_at(host).map(|machine| machine.name)
     }
 
     fn is_bound_to_connections(&self) -> bool {

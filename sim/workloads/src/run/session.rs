@@ -7,6 +7,7 @@ use crate::reply::{brief, decode_base64, select, text};
 use crate::request::Step;
 use crate::spec::StepSpec;
 use check::reply::Reading;
+use seedstorm_load::Logins;
 use seedstorm_template::{Context, Random};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -15,11 +16,13 @@ use std::collections::BTreeMap;
 const WRITES: [&str; 7] = ["add", "append", "commit", "enqueue", "grant", "transfer", "write"];
 
 pub(super) struct Session {
-    run: Run,
+    pub(super) run: Run,
     target: usize,
     /// How often the members had changed when it chose that.
     changes: u32,
-    route: Route,
+    pub(super) route: Route,
+    /// Of the flows of a load scenario.
+    pub(super) logins: Logins,
     pub(super) values: BTreeMap<String, String>,
     /// The beginning of the last reply, for a message.
     pub(super) last_reply: String,
@@ -59,6 +62,7 @@ impl Session {
             target,
             changes,
             route: Route::default(),
+            logins: Logins::default(),
             values,
             last_reply: String::new(),
             setbacks: 0,

@@ -3,6 +3,7 @@
 mod mistake;
 mod request;
 mod shapes;
+mod tls;
 
 pub use mistake::{Mistake, nearest, unknown};
 pub use request::{Encoding, RequestSpec, StepSpec};
@@ -10,6 +11,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 pub use shapes::{CommandLine, List, Text, Time};
 use std::collections::BTreeMap;
+pub use tls::{CertificatesSpec, TlsSpec};
 
 /// What clients do, and how their history is checked.
 #[derive(Clone, Deserialize, JsonSchema)]
@@ -35,7 +37,7 @@ pub struct WorkloadSpec {
 
     /// Your own client, in place of a protocol. It prints operations as JSON lines.
     pub command: Option<CommandLine>,
-    /// Its environment.
+    /// Its environment, or that of a `scenario`.
     #[serde(default)]
     pub env: BTreeMap<String, Text>,
     /// Its image: a name such as "app:1", or an archive or a directory. Without a command, its entry point runs.
@@ -47,6 +49,10 @@ pub struct WorkloadSpec {
     pub protocol: Option<Protocol>,
     /// The port that they connect to.
     pub port: Option<u16>,
+    /// True for TLS with any certificate, or a table of certificates.
+    pub tls: Option<TlsSpec>,
+    /// For gRPC without server reflection: what `protoc --include_imports -o FILE` has written.
+    pub protoset: Option<String>,
     /// The machines that they connect to. By default those whose `ready` has this port, or else all.
     pub machines: Option<List<String>>,
     /// Operations a second at most, of all clients together; 50 by default.
@@ -61,7 +67,7 @@ pub struct WorkloadSpec {
     pub password: Option<Text>,
     /// PostgreSQL's database; postgres by default.
     pub database: Option<String>,
-    /// Sent with every request over HTTP or NATS.
+    /// Sent with every request over HTTP, gRPC or NATS.
     #[serde(default)]
     pub headers: BTreeMap<String, Text>,
     /// What each client's extracted values are until it has extracted them.
@@ -106,6 +112,8 @@ pub struct WorkloadSpec {
     pub renew: Option<RequestSpec>,
     /// For availability: any requests. Those that are served before the faults must be served again after them.
     pub requests: Option<Vec<RequestSpec>>,
+    /// For availability: the file of a load scenario, whose requests and flows count as `requests`.
+    pub scenario: Option<String>,
 }
 
 /// A generator with its checker.
@@ -152,9 +160,16 @@ pub enum Protocol {
     Postgres,
     /// Requests and replies of NATS, JetStream's among them.
     Nats,
+    /// Calls of gRPC, with JSON in and out.
+    Grpc,
 }
 
 impl WorkloadSpec {
+    /// True if it has requests of which only service is asked.
+    pub(crate) fn has_a_list(&self) -> bool {
+        self.requests.is_some() || self.scenario.is_some()
+    }
+
     /// The requests that are written, by their keys.
     pub(crate) fn requests(&self) -> BTreeMap<&'static str, RequestSpec> {
         macro_rules! named {

@@ -37,7 +37,7 @@ impl<'de> Deserialize<'de> for RequestSpec {
 #[serde(deny_unknown_fields, default)]
 #[non_exhaustive]
 pub struct StepSpec {
-    /// HTTP: the path.
+    /// HTTP: the path. gRPC: /package.Service/Method.
     pub path: Option<String>,
     /// HTTP: GET by default, or POST if there is a body.
     pub method: Option<String>,
@@ -49,9 +49,9 @@ pub struct StepSpec {
     pub sql: Option<String>,
     /// NATS: the subject.
     pub subject: Option<String>,
-    /// HTTP and NATS: the body.
+    /// HTTP, gRPC and NATS: the body.
     pub body: Option<String>,
-    /// HTTP and NATS: more headers.
+    /// HTTP, gRPC and NATS: more headers.
     pub headers: BTreeMap<String, Text>,
     /// Collects messages for this long. The reply is the list of them.
     pub listen: Option<Time>,

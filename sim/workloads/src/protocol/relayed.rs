@@ -1,0 +1,57 @@
+//! A request of HTTP that goes through the load engine, which puts it under TLS or makes a gRPC call of it.
+
+use super::engine::{Link, in_keys};
+use super::{Failure, Message};
+use bytes::Bytes;
+use http::{HeaderValue, Request, Response, StatusCode};
+use seedstorm_load::connection::{self, Address, Connections};
+use std::time::{Duration, Instant};
+
+pub(super) struct Relay {
+    connections: Connections,
+    address: Address,
+}
+
+impl Relay {
+    pub(super) fn new(link: Link, timeout: Duration) -> Self {
+        Relay { connections: Connections::new(timeout), address: link.address }
+    }
+
+    /// Of the headers of the response, only `location` is there.
+    pub(super) async fn send(
+        &mut self,
+        message: &Message<'_>,
+        request: Request<Bytes>,
+    ) -> Result<Response<Bytes>, Failure> {
+        #[allow(clippy::disallowed_methods, reason = "on a lent network, the engine does not look at it")]
+        let now = Instant::now();
+        let bytes = self.spell(&request);
+        let answer = self.connections.ask(&self.address.target, &bytes, now).await.map_err(|failure| {
+            let text = format!("{failure}: {}", in_keys(self.connections.reason().unwrap_or_default()));
+            match failure {
+                connection::Failure::Grpc(code) => message.error(failure.reading(), &code.to_string(), text),
+                _ => Failure::of(failure.reading(), text),
+            }
+        })?;
+        let mut response =
+            Response::new(Bytes::from(answer.decoded().map_err(Failure::unknown)?.into_owned()));
+        *response.status_mut() = StatusCode::from_u16(answer.status).map_err(Failure::unknown)?;
+        if let Some(location) = answer.headers("location").find_map(|it| HeaderValue::from_bytes(it).ok()) {
+            response.headers_mut().insert("location", location);
+        }
+        Ok(response)
+    }
+
+    /// The engine takes every request as the bytes of HTTP/1.1.
+    fn spell(&self, request: &Request<Bytes>) -> Vec<u8> {
+        let mut bytes = format!("{} {} HTTP/1.1\r\n", request.method(), request.uri()).into_bytes();
+        let length = request.body().len().to_string();
+        let usual = [("host", &self.address.host), ("content-length", &length)].into_iter();
+        let usual = usual.filter(|(name, value)| !request.headers().contains_key(*name) && *value != "0");
+        let own = request.headers().iter().map(|(name, value)| (name.as_str(), value.as_bytes()));
+        for (name, value) in usual.map(|(name, value)| (name, value.as_bytes())).chain(own) {
+            bytes.extend([name.as_bytes(), b": ", value, b"\r\n"].concat());
+        }
+        [&bytes[..], b"\r\n", request.body()].concat()
+    }
+}
