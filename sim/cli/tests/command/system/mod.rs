@@ -11,6 +11,7 @@ mod life_cycle;
 mod operations;
 mod own_client;
 mod preemption;
+mod protocols;
 mod recovery;
 mod redirects;
 mod secrets;
