@@ -19,7 +19,7 @@ pub(crate) struct Container {
 impl Container {
     pub(crate) fn new(image: Arc<Image>, groups: Vec<u32>, program: &str) -> Self {
         // The script may follow a small init, as in `tini -- docker-entrypoint.sh`.
-        let mut words = image.config().entry_point.iter().map(String::as_str).chain([program]);
+        let mut words = image.config().entry_point.iter().map(String::as_str).chain(Some(program));
         let has_entry_script = words.any(|word| is_shell_script(&image, word));
         Container { image, groups, has_entry_script }
     }
