@@ -6,7 +6,7 @@ use check::jepsen::Log;
 use check::linearizability::Limits;
 use check::workload::{Checker, Model};
 use seedstorm_system::System;
-use seedstorm_system::draft::Draft;
+use seedstorm_system::draft::{Draft, Options};
 use seedstorm_template::lexer::{self, Piece};
 use seedstorm_template::secrets::{Secrets, find};
 use seedstorm_template::{Context, Place, Random, Template, escape};
@@ -23,6 +23,7 @@ pub const TARGETS: &[Target] = &[
         seeds: || vec![Draft::example().text.into(), CLUSTER.into()],
     },
     Target { name: "compose_file", run: read_compose, seeds: || vec![COMPOSE.into()] },
+    Target { name: "env_file", run: read_env_file, seeds: || vec![ENV_FILE.into()] },
     Target { name: "placeholders", run: read_placeholders, seeds: || vec![PLACEHOLDERS.into()] },
     Target { name: "secrets", run: find_secrets, seeds: || vec![SECRETS.into()] },
     Target { name: "client_lines", run: read_lines, seeds: histories },
@@ -30,8 +31,17 @@ pub const TARGETS: &[Target] = &[
 ];
 
 const CLUSTER: &str = include_str!("../../gallery/etcd-stale-reads/seedstorm.toml");
-const COMPOSE: &str = "x: &x {image: redis, ports: ['1:2']}\nservices:\n  a: {<<: *x, command: '--requirepass ${P:-word} $$'}\n  \
-                       b: {build: ., depends_on: [a], environment: [A=b]}\n";
+const COMPOSE: &str = r#"x-a: &x {image: redis, ports: ['1:2'], healthcheck: {test: 'curl localhost:1/a', interval: 1m}}
+services:
+  a: {<<: *x, command: '--requirepass ${P:-word${Q+}} $$ "a b"', volumes: ['v:/a'], networks: {n: {aliases: [m]}}}
+  b: {extends: a, depends_on: {c: {condition: service_completed_successfully}}, environment: [A=b], scale: 2}
+  c: {build: {dockerfile_inline: "FROM a AS b\nEXPOSE 1\nCMD c"}, configs: [f], links: ['a:l']}
+volumes: {v: }
+configs: {f: {content: 'password=x'}}
+---
+services: {a: {ports: !override [3], command: !reset , restart: always}}
+"#;
+const ENV_FILE: &str = "# a\nexport A=b # c\nPASSWORD='d\\'e'\nC: \"${A:-$PASSWORD}\\n\\$\nf\"\nD\n";
 const PLACEHOLDERS: &str = r#"${each db: {"a": ${host}}} $${A:-${env:B:-${$}{c}}} $${counter} ${int:1..9}"#;
 const SECRETS: &str = "{\"password\": \"a\\u00e4%2F\", \"tokens\": [\"b\"]}\nsecret: |\n  c&amp;d\nuser e on >f ~*\n\
                        <pwd><![CDATA[g]]></pwd> redis-cli -a 'h' i://j:k@l m:n@tcp(o) ${PASS:-p}";
@@ -64,6 +74,19 @@ fn read_system(bytes: &[u8]) {
 fn read_compose(bytes: &[u8]) {
     if let Ok(draft) = Draft::of_compose(Path::new("compose.yaml"), &String::from_utf8_lossy(bytes)) {
         read_system(draft.text.as_bytes());
+    }
+}
+
+/// As the `env_file` of a service, which hands each variable on to the draft.
+fn read_env_file(bytes: &[u8]) {
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let compose = b"services: { a: { image: a, env_file: a.env } }";
+    for (name, text) in [("compose.yaml", &compose[..]), ("a.env", bytes)] {
+        std::fs::write(directory.path().join(name), text).expect("room for a small file");
+    }
+    match Draft::of_project(directory.path(), &Options::default()) {
+        Ok(draft) => read_system(draft.text.as_bytes()),
+        Err(error) => assert!(!error.cause.contains('\n'), "{error}"),
     }
 }
 

@@ -37,7 +37,7 @@ each! {
     command query group_rows
     http analytics_message distri_frame distri_proof distri_selector metric_batch queue_message
     history exposition rate_limit
-    system_file compose_file placeholders secrets client_lines workload_history
+    system_file compose_file env_file placeholders secrets client_lines workload_history
     http_answer data_file curl_command har_file
 }
 

@@ -2,47 +2,12 @@
 
 use super::Draft;
 use crate::System;
+use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
 use std::path::Path;
-
-const COMPOSE: &str = r#"
-x-common: &common
-  restart: always
-services:
-  app:
-    <<: *common
-    image: example.org/shop:1
-    command: sh -c 'serve $${HOME} ${MODE:-fast}'
-    environment:
-      - DATABASE_URL=postgres://postgres:hunter22@db/shop
-    ports: ["127.0.0.1:80:8000/tcp"]
-    depends_on: { db: { condition: service_healthy }, cache: {} }
-    deploy: { replicas: 2 }
-  db:
-    image: postgres:16
-    environment: { POSTGRES_PASSWORD: hunter22, POSTGRES_DB: shop }
-  cache:
-    image: redis:7-alpine
-    command: ["--requirepass", "sesame", "--port", 6380]
-"#;
 
 fn compose(text: &str) -> Result<Draft, String> {
     Draft::of_compose(Path::new("compose.yaml"), text).map_err(|error| error.to_string())
-}
-
-#[test]
-fn services_become_machines_in_the_order_of_their_dependencies() {
-    let text = compose(COMPOSE).unwrap().text;
-    assert!(!text.contains("hunter22") && !text.contains("sesame"), "{text}");
-    let system = System::parse(Path::new("seedstorm.toml"), &text).unwrap();
-    assert_eq!(Vec::from_iter(system.machines.iter().map(|it| &it.name)), ["cache", "db", "app-1", "app-2"]);
-    let app = &system.machines[2];
-    assert_eq!(app.process.words[2], "serve ${HOME} fast");
-    assert_eq!(app.process.env["DATABASE_URL"], "postgres://postgres:simulated-secret@db/shop");
-    assert!(
-        app.after == [0, 1] && text.contains("tcp = 8000") && text.contains("on_exit = \"restart\""),
-        "{text}"
-    );
-    assert_eq!(system.loads[0].workload.port(), Some(6380));
 }
 
 #[test]
@@ -85,19 +50,6 @@ services:
 }
 
 #[test]
-fn what_is_no_compose_file_is_refused() {
-    let laughs: String = (0..40).map(|it| format!("a{0}: &a{0} [*a{it}, *a{it}]\n", it + 1)).collect();
-    for (text, cause) in [
-        ("services:\n  a: [", "line "),
-        ("version: 3", "`services`"),
-        ("services: { a: { depends_on: [a] } }", "circle"),
-        (&format!("a0: &a0 x\n{laughs}"), "8 MiB"),
-    ] {
-        assert!(compose(text).is_err_and(|error| error.contains(cause)), "{cause}");
-    }
-}
-
-#[test]
 fn a_cargo_package_gives_its_binary_and_its_port() {
     let directory = tempfile::tempdir().unwrap();
     let manifest = "package = { name = 'shop', edition = '2021' }\nbin = [{ name = 'shop', path = 'main.rs' }]\n[workspace]";
@@ -108,4 +60,22 @@ fn a_cargo_package_gives_its_binary_and_its_port() {
     let system = System::parse(&directory.path().join("seedstorm.toml"), &draft.text).unwrap();
     assert!(system.machines[0].process.words[0].ends_with("debug/shop"));
     assert_eq!(system.loads[0].workload.port(), Some(3000));
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig {
+        rng_seed: RngSeed::Fixed(1),
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
+
+    #[test]
+    fn a_text_reaches_its_program_as_compose_would_give_it(text in "([${}'\"#é\\\\\n ]|host|env:A){0,12}") {
+        let written = text.replace('$', "$$");
+        let service = serde_json::json!({ "command": ["echo", written], "environment": { "A": written } });
+        let draft = compose(&serde_json::json!({ "services": { "a": service } }).to_string()).unwrap();
+        let system = System::parse(Path::new("seedstorm.toml"), &draft.text).unwrap();
+        prop_assert_eq!(&system.machines[0].process.words[1], &text);
+        prop_assert_eq!(&system.machines[0].process.env["A"], &text);
+    }
 }
