@@ -304,3 +304,17 @@ fn a_fault_of_a_url_is_undone_however_the_load_ends() {
     assert_eq!(sandbox.text("log"), "again\n");
     Outcome::of(&mut load(&sandbox, "at 1s crash db")).assert_error("a pair of commands");
 }
+
+#[test]
+fn further_workloads_run_beside_the_load() {
+    let sandbox = Sandbox::new();
+    let more = "[[workload]]\nkind = 'availability'\nprotocol = 'http'\nport = 8080\nmax_outage = '1h'\n\
+        requests = ['GET /items', 'GET /nowhere']\n\
+        [[workload]]\nname = 'suite'\nkind = 'driver'\ncommand = ['bash', '-c', ': </dev/tcp/store/8080']\n";
+    let file = format!("{STORE}{}{more}", SET.replace("[workload]", "[[workload]]"));
+    let report = sandbox.passes(&file, &["at 200ms crash store for 200ms"]);
+    assert!(report.judged.judges.contains(&"outage".to_owned()), "{:?}", report.judged);
+    assert!(sandbox.text("saved/history-availability.jsonl").contains("GET /nowhere"));
+    assert!(sandbox.text("saved/history-suite.jsonl").contains("\"type\":\"ok\""));
+    assert!(!sandbox.text("saved/history.jsonl").contains("GET /"));
+}

@@ -1,9 +1,11 @@
 //! `seedstorm init` and `test`, on the built-in example and on programs in sh and Python.
 
+mod bounds;
 mod calls;
 mod cases;
 mod causes;
 mod checks;
+mod drivers;
 mod entry_scripts;
 mod jobs;
 mod known;
@@ -12,10 +14,12 @@ mod operations;
 mod own_client;
 mod preemption;
 mod protocols;
+mod queries;
 mod recovery;
 mod redirects;
 mod secrets;
 mod setups;
+mod several;
 mod sites;
 mod snapshots;
 mod spins;
