@@ -9,6 +9,7 @@
 //! | [`clients`] | HTTP, messages of the five systems, message queues |
 //! | [`files`] | plans, histories, Prometheus text |
 //! | [`systems`] | system files, Compose files, what a user's client prints, histories of every model |
+//! | [`images`] | the names of images, their accounts and their archives |
 //! | [`load`] | a service's answers, data files, curl commands and HAR files |
 //! | [`corpus`], [`mutate`] | what inputs begin with, and what becomes of it |
 //!
@@ -21,6 +22,7 @@ pub mod clients;
 pub mod corpus;
 pub mod disks;
 pub mod files;
+pub mod images;
 pub mod load;
 pub mod machines;
 pub mod mutate;
@@ -54,6 +56,7 @@ pub fn targets() -> impl Iterator<Item = &'static Target> {
         files::TARGETS,
         files::PLANS,
         systems::TARGETS,
+        images::TARGETS,
         load::TARGETS,
     ];
     all.into_iter().flatten()

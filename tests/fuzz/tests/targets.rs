@@ -38,6 +38,7 @@ each! {
     http analytics_message distri_frame distri_proof distri_selector metric_batch queue_message
     history exposition rate_limit
     system_file compose_file env_file placeholders secrets client_lines workload_history
+    image_name image_accounts image_archive
     http_answer data_file curl_command har_file
 }
 

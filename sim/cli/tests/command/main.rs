@@ -8,6 +8,7 @@ mod completions;
 mod doctor;
 mod exec;
 mod help;
+mod images;
 mod init;
 mod load;
 mod manual;

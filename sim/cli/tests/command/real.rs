@@ -250,7 +250,7 @@ fn what_cannot_run_is_refused_by_name() {
         (&file, "at 23h crash store", "lower the rate or the duration"),
         (&file.replace("${seedstorm}", "./gopher"), "at 1s disk_full store", "is written in Go"),
         (&file.replace("tcp = 8080", "setup_complete = true"), "at 1s crash store", "`setup_complete`"),
-        (&file.replace("ready", "image = 'gopher'\nready"), "at 1s crash store", "image archive"),
+        (&file.replace("ready", "image = 'gopher'\nready"), "at 1s crash store", "cannot unpack the image"),
         (STORE, "at 1s crash store", "no [workload]"),
     ] {
         Outcome::of(&mut sandbox.load(file, &[fault])).assert_error(words);

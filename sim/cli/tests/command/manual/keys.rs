@@ -10,6 +10,8 @@ use std::path::PathBuf;
 
 /// Files for the keys that neither an example nor the frozen suite has.
 const OWN: &str = "tests/manual/keys";
+/// The tests of images run the file in this one.
+const IMAGES: &str = "tests/manual/images";
 /// The frozen suite runs every system file in these.
 const FROZEN: [&str; 2] = ["tests/frozen/files", "tests/frozen/files/workloads"];
 
@@ -66,7 +68,7 @@ fn every_key_is_run() {
     let (schema, rules) = (Schema::new(), Rules::read());
     let examples = all_code().into_iter().filter(|code| code.language == "toml");
     let examples = examples.filter(|code| rules.for_example(code).is_some_and(|it| it.not_run.is_none()));
-    let files = FROZEN.into_iter().chain([OWN]).flat_map(system_files);
+    let files = FROZEN.into_iter().chain([OWN, IMAGES]).flat_map(system_files);
     let mut keys = schema.keys();
     assert!(keys.len() > 100, "found only {keys:?}");
     for text in files.map(|path| std::fs::read_to_string(path).unwrap()).chain(examples.map(|code| code.text))
