@@ -1,6 +1,6 @@
 //! Images whose entry scripts prepare a data directory, as those of PostgreSQL and MySQL do.
 
-use crate::Sandbox;
+use crate::{Outcome, Sandbox};
 
 /// It notes that it has begun before it is done, and never syncs its settings.
 const ENTRY: &str = "#!/bin/sh
@@ -33,18 +33,19 @@ fn the_first_start_of_an_entry_script_is_spared() {
     sandbox.write("entry", ENTRY);
     let mut python = std::process::Command::new("/usr/bin/python3");
     assert!(python.args(["-c", PACK]).current_dir(sandbox.path(".")).status().unwrap().success());
-    let file = |more: &str| {
-        format!(
-            "faults.duration = '2s'\n[[invariant]]\nname = 'true'\ncommand = 'true'\nmachine = 'db'\n\
-             [[machine]]\nname = 'db'\nimage = 'image.tar'\nready.log = 'is up'\n{more}"
-        )
+    let test = |more: &str, code: i32| {
+        let file = "faults.duration = '2s'\n[[invariant]]\nname = 'true'\ncommand = 'true'\nmachine = 'db'\n\
+                    [[machine]]\nname = 'db'\nimage = 'image.tar'\nready.log = 'is up'\n";
+        sandbox.write("seedstorm.toml", format!("{file}{more}"));
+        let line = "test --seeds 25 --jobs 1 --no-shrink --fail-fast --seed-wall-limit 1h --out out";
+        let mut command = sandbox.command(&Vec::from_iter(line.split(' ')));
+        Outcome::of(command.env("SEEDSTORM_CACHE", sandbox.path(".cache"))).exits_with(code)
     };
-    sandbox.test(&file(""), 25, 0);
-    let seeds = sandbox.seeds();
-    assert!(
-        seeds.iter().flat_map(|seed| &seed.faults).any(|it| it.kind.contains("power_loss") && it.fired > 0)
-    );
+    test("", 0);
+    let mut faults = sandbox.seeds().into_iter().flat_map(|seed| seed.faults);
+    assert!(faults.any(|it| it.kind.contains("power_loss") && it.fired > 0));
 
     // With a `command`, an archive is only a root, and the script is the program under test.
-    sandbox.assert_says(&file("command = ['entry']"), 25, 1, &["the settings are lost"]);
+    let screen = test("command = ['entry']", 1);
+    assert!(screen.contains("the settings are lost"), "{screen}");
 }
