@@ -77,7 +77,8 @@ impl Route {
                     return answered;
                 }
             };
-            run.shared.lock().answering.extend(run.name_of(address.ip()));
+            let redirector = run.name_of(address.ip());
+            run.shared.lock().answering.extend(redirector);
             let next = self.next_stop(run, &message, &redirect, address);
             self.detour =
                 Some(next.map_err(|why| Failure::Refused(format!("{reason}; not followed, as {why}")))?);
