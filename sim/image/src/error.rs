@@ -17,6 +17,9 @@ pub enum Cause {
     /// No answer came, or it broke off.
     #[error("its registry cannot be reached: {0}")]
     Unreachable(String),
+    /// Its certificate is not valid here.
+    #[error("its registry is not trusted: {0}; SSL_CERT_FILE names the certificates to trust")]
+    Untrusted(String),
     /// The registry does not know it.
     #[error("its registry does not have it")]
     Unknown,

@@ -25,11 +25,16 @@ impl Container {
     }
 }
 
-fn is_shell_script(image: &Image, word: &str) -> bool {
+/// The bytes of the program that a word of a command line names; none if the image lacks it.
+pub(crate) fn program_in(image: &Image, word: &str) -> Vec<u8> {
     let config = image.config();
     let search = config.environment.get("PATH").map_or("/usr/local/bin:/usr/bin:/bin", String::as_str);
     let mut places = search.split(':').map(Path::new).chain([config.directory.as_path()]);
-    let file = places.find_map(|place| image.read(place.join(word))).unwrap_or_default();
+    places.find_map(|place| image.read(place.join(word))).unwrap_or_default()
+}
+
+fn is_shell_script(image: &Image, word: &str) -> bool {
+    let file = program_in(image, word);
     let line = file.strip_prefix(b"#!").and_then(|rest| rest.split(|byte| *byte == b'\n').next());
     line.is_some_and(|line| line.split(u8::is_ascii_whitespace).any(|word| word.ends_with(b"sh")))
 }

@@ -92,7 +92,10 @@ impl<'a> Session<'a> {
             return answer;
         }
         self.url = address("https", self.reference.registry(), self.reference)?;
-        self.send(&self.url, method, path).or_else(|cause| answer.and(Err(cause)))
+        match self.send(&self.url, method, path) {
+            Err(cause) if !matches!(cause, Cause::Untrusted(_)) => answer.and(Err(cause)),
+            secure => secure,
+        }
     }
 
     fn send(&self, repository: &Url, method: &Method, path: &str) -> Result<Response, Cause> {

@@ -42,7 +42,10 @@ pub(super) fn may_follow(url: &Url, from_loopback: bool) -> bool {
 fn unreachable(error: reqwest::Error) -> Cause {
     let error = error.without_url();
     let causes = std::iter::successors(Some(&error as &dyn Error), |&error| error.source());
-    Cause::Unreachable(causes.last().map(ToString::to_string).unwrap_or_default())
+    match causes.last().map(ToString::to_string).unwrap_or_default() {
+        text if text.contains("certificate") => Cause::Untrusted(text),
+        text => Cause::Unreachable(text),
+    }
 }
 
 impl Transport {

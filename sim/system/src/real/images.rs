@@ -2,11 +2,12 @@
 
 use super::error::RealError;
 use super::host::Layout;
+use crate::container::program_in;
 use crate::system::{Machine, Process, System};
 use seedstorm_console::eprintln;
 use seedstorm_image::{Cause, Image};
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 /// Entry scripts become another user with these.
@@ -15,17 +16,9 @@ const USER_CHANGERS: [&str; 3] = ["gosu", "su-exec", "setpriv"];
 /// By the `image` of a process, unless that is a directory.
 pub(super) struct Unpacked(BTreeMap<PathBuf, (Arc<Image>, PathBuf)>);
 
-fn changes_its_user(machine: &Machine) -> bool {
-    let process = &machine.process;
-    let Some(image) = process.container.as_ref().map(|it| &it.image).filter(|_| process.owner()[0] == 0)
-    else {
-        return false;
-    };
-    let searched =
-        image.config().environment.get("PATH").map_or("", String::as_str).split(':').map(Path::new);
-    let script =
-        searched.chain([&*process.directory]).find_map(|home| image.read(home.join(&process.words[0])));
-    let script = script.filter(|bytes| bytes.starts_with(b"#!")).unwrap_or_default();
+fn changes_its_user(Machine { process, .. }: &Machine) -> bool {
+    let as_root = process.container.as_ref().filter(|it| it.has_entry_script && process.owner()[0] == 0);
+    let script = as_root.map(|it| program_in(&it.image, &process.words[0])).unwrap_or_default();
     USER_CHANGERS.iter().any(|name| String::from_utf8_lossy(&script).contains(name))
 }
 

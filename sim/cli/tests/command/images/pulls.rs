@@ -12,7 +12,7 @@ use std::process::Stdio;
 const REPLAY: &str = "replay out/failures/seed-0/case.toml";
 /// Only version 1 ends by itself.
 const FAILS_IN_1: &str =
-    "arguments = ['sh', '-c', 'sleep 0.5; test $(cat /version) != 1 && exec sleep 9999']";
+    "arguments = ['sh', '-c', 'sleep 1.5; test $(cat /version) != 1 && exec sleep 9999']";
 
 fn with_version_1() -> (Sandbox, Registry) {
     let (sandbox, registry) = (Sandbox::new(), Registry::new());

@@ -51,7 +51,7 @@ fn a_job_a_client_and_an_upgrade_run_their_images() {
     let sandbox = with_archive();
     sandbox.write("next.tar", Image::of_version("2").archive());
     sandbox.write("seedstorm.toml", EVERY_KEY);
-    let fault = "[[fault]]\nat_ms = 500\nfor_ms = 100\nkind = 'upgrade'\nnodes = ['app']";
+    let fault = "[[fault]]\nat_ms = 500\nfor_ms = 100\nkind = 'upgrade'\nnode = 'app'";
     sandbox.write("case.toml", format!("scenario = 'app'\nseed = 1\nduration_ms = 3000\n{fault}"));
     let lines =
         ["mint 1: sh -c echo migrated", "mint 1: sleep 1", "stopped by its signal", "mint 2: sleep 9999"];
