@@ -276,6 +276,9 @@ impl ServerCertVerifier for Verifier {
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.provider.signature_verification_algorithms.supported_schemes()
+        let mut schemes = self.provider.signature_verification_algorithms.supported_schemes();
+        // ring cannot check it, but here nothing is checked. etcd makes such keys for itself.
+        schemes.extend(self.trusted.is_none().then_some(SignatureScheme::ECDSA_NISTP521_SHA512));
+        schemes
     }
 }
