@@ -1,4 +1,4 @@
-"""The service of items.proto, on as little of HTTP/2 as a client needs. Some writes fail, before or after their effect."""
+"""The service of items.proto, on a little of HTTP/2. Some writes fail, with or without effect."""
 
 import socketserver
 

@@ -138,6 +138,6 @@ fn mistakes_in_these_keys_are_named_with_their_lines() {
         sandbox.write("seedstorm.toml", file);
         let outcome = sandbox.run(&["test"]);
         outcome.assert_error(words);
-        outcome.assert_error("seedstorm.toml:");
+        outcome.assert_error("seedstorm.toml, line ");
     }
 }

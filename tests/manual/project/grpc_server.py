@@ -1,0 +1,1 @@
+../keys/clients/grpc_server.py
