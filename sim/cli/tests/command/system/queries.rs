@@ -47,7 +47,7 @@ fn it_logs_in_as_the_machine_says_and_its_own_mistakes_are_no_violations() {
 fn rows_that_go_away_by_themselves_break_only_a_rule_that_holds_always() {
     let sandbox = Sandbox::new();
     // As if a worker needed two seconds for each charge.
-    let late = "sql = 'SELECT 1 FROM charges HAVING max(order_id) + 2 > unixepoch()'";
+    let late = "sql = 'SELECT max(order_id) FROM charges HAVING max(order_id) + 2 > unixepoch()'";
     sandbox.assert_after(&sandbox.shop("unixepoch()", late), "", 0, &[]);
     sandbox.assert_after(
         &sandbox.shop("unixepoch()", &format!("{late}\nwhen = 'always'")),
