@@ -6,6 +6,5 @@ import sys
 import my_driver
 
 item = int(os.environ["SEEDSTORM_FIRST_VALUE"])
-db = my_driver.connect(sys.argv[1], timeout=2)
-db.add(item)
-assert item in map(int, db.items())
+my_driver.connect(sys.argv[1], timeout=2).add(item)
+assert item in map(int, my_driver.connect(sys.argv[1], timeout=2).items())

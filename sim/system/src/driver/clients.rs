@@ -13,6 +13,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 const BACKGROUND_INTERVAL: Duration = Duration::from_secs(1);
+/// A service may answer some requests before it has reached the database that the others need.
+const LATE_REQUESTS: Duration = Duration::from_secs(3);
 
 pub(super) enum Source<'a> {
     BuiltIn(Run),
@@ -149,7 +151,13 @@ impl<H: Host> Clients<'_, H> {
         if run.is_learning() {
             let _ = timeout(driver.recovery(), until(|| !run.is_learning())).await;
         }
-        run.expect_what_works();
+        let do_all_work = || {
+            run.expect_what_works();
+            run.unexpected_requests().is_empty()
+        };
+        if !do_all_work() {
+            let _ = timeout(LATE_REQUESTS, until(do_all_work)).await;
+        }
         for (request, failure) in run.unexpected_requests() {
             let hint =
                 format!("`{request}` did not work three times before the faults, so it need not after them");

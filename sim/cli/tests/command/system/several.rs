@@ -14,6 +14,7 @@ def status(path):
     seen.add(path)
     if path == "/slow" and is_restarted: time.sleep(0.7)
     if path == "/warm" and is_restarted and time.monotonic() < began + 4: return 503
+    if path == "/late" and (is_restarted or time.monotonic() < began + 2): return 503
     if path == "/fragile" and is_restarted or path == "/once" and not is_new or path == "/never": return 500
     if path == "/cached" and is_restarted or path == "/unique" and not is_new: return 400
     return 200
@@ -114,6 +115,8 @@ fn only_requests_that_kept_working_must_be_served_again() {
         "requests = ['GET /never', 'POST /once', 'POST /unique', 'GET /cached', 'PUT /a/${value}']";
     let words = ["`GET /never` did not work three times", "`POST /once` did not work three times"];
     sandbox.assert_after(&sandbox.web(1, harmless), CRASH, 0, &words);
+    let file = sandbox.web(1, "requests = ['GET /', 'GET /late']");
+    sandbox.assert_after(&file, CRASH, 1, &["`GET /late` was not served"]);
     let file = sandbox.web(1, "requests = ['GET /', 'POST /fragile']");
     sandbox.assert_after(&file, CRASH, 1, &["recovery", "`POST /fragile` was not served, as it was before"]);
     sandbox.assert_after(
