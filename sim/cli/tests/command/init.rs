@@ -140,7 +140,8 @@ fn services_keep_their_keys_and_what_is_left_out_is_named() {
         [Some("web")]
     );
     draft.assert_notes(&[
-        "web: `cap_add`, `deploy.resources`",
+        "`cap_add` of web is left out",
+        "`deploy.resources` of web",
         "/sock of db is not mounted",
         "debug (--profile tools)",
     ]);
@@ -212,14 +213,14 @@ secrets:
             ".env",
             "DB_PASSWORD=planted\nURL=db?p=${DB_PASSWORD}\nHOOK=planted0123456789abcdef\nORDINARY=planted-2",
         ),
-        ("web.env", "API_TOKEN=planted-3\nLEVEL=info"),
+        ("web.env", "API_TOKEN=planted-3\nSECRET_BACKEND=vault\nSA_PASSWORD=planted-A4"),
         ("sql/users.sql", "CREATE USER app PASSWORD 'planted';"),
     ]);
     let draft = sandbox.init(&[], &[("SIGNING_KEY", "planted-key-of-thirty-two-bytes=")]);
     assert!(!(draft.text.clone() + &draft.screen).contains("planted"), "{}", draft.text);
     let web = "arguments = ['serve', '-x', '§']\nfiles = { '/run/secrets/plain' = '§' }\n\
-               env = { API_TOKEN = '§', LEVEL = 'info', URL = 'db?p=§', \
-               HOOK = 'https://hooks.example/simulatedsecretAAAAAAAA', SIGNING_KEY = 'simulatedsecretAAAAAAAAAAAAAAAA=' }";
+               env = { API_TOKEN = '§', SECRET_BACKEND = 'vault', SA_PASSWORD = 'Simulated-secret-1', URL = 'db?p=§', \
+               HOOK = 'https://hooks.example/simulatedsecret0AAAAAAA', SIGNING_KEY = 'simulatedsecret0AAAAAAAAAAAAAAA=' }";
     draft.assert_has("web", &web.replace('§', "simulated-secret"));
     let db = "env.POSTGRES_PASSWORD = '§'\nfiles.'/docker-entrypoint-initdb.d/users.sql' = \"CREATE USER app PASSWORD '§';\"";
     draft.assert_has("db", &db.replace('§', "simulated-secret"));
@@ -254,6 +255,7 @@ fn a_mistake_is_an_error_with_its_line_and_nothing_is_written() {
     let service = |lines: &str| format!("services:\n  a:\n    image: x\n    {lines}\n");
     for (compose, other, cause) in [
         (service("ports: [80"), "", "compose.yaml, line 4: "),
+        ("name:\u{a0}a\n\nservices: {}".to_owned(), "", "no-break space"),
         (service("image: y"), "", "line 4: the key `image` is there twice"),
         (service("enviroment: []"), "", "line 4: unknown key `enviroment`; did you mean `environment`?"),
         (service("user: ${WHO:?say who}"), "", "line 4: the variable WHO needs a value (say who)"),
@@ -358,7 +360,7 @@ fn a_draft_passes_a_stack_that_counts_on_restart_and_fails_one_that_serves_no_mo
         let faults = "[faults]\nkinds = ['crash']\nduration = '3s'\nrecovery = '8s'\n";
         sandbox.write(
             "seedstorm.toml",
-            draft.text.replace("port = 8000\n", "port = 8000\nrate = 10\n") + faults,
+            draft.text.replace("\nport = 8000\n", "\nport = 8000\nrate = 10\n") + faults,
         );
         let screen = sandbox.test_the_draft(&["--seeds", if code == 0 { "3" } else { "20" }], code);
         assert_eq!(screen.contains("/v1/orders` was not served"), code == 1, "{screen}");

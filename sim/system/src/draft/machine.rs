@@ -92,9 +92,7 @@ impl Stack {
                 (service.restart != Restart::Never).then(|| line("on_exit", "restart")),
             ]);
         }
-        if !left_out.is_empty() {
-            self.notes.push(format!("left out of {}: `{}`", part.name, left_out.join("`, `")));
-        }
+        left_out.iter().for_each(|key| self.remark(&format!("`{key}`"), part, "is left out"));
         lines.into_iter().flatten().collect()
     }
 

@@ -52,7 +52,7 @@ impl Stack {
                     }
                 },
             };
-            self.notes.push(format!("{target} of {} {remark}", part.name));
+            self.remark(target, part, &remark);
         }
         // An engine creates the place of a mount.
         let mut lacking = part.facts.lacks.iter().map(|directory| escaped(directory)).collect::<Vec<_>>();
@@ -96,6 +96,16 @@ impl Stack {
         path.starts_with(top.unwrap_or(&home))
     }
 
+    /// Libraries for `.env` leave alone what the environment has.
+    fn disagrees(&self, part: &Part, place: &str, text: &str) -> bool {
+        let is_overruled = |at: usize| {
+            let line = text[..at].rsplit('\n').next().unwrap_or_default().trim_start_matches("export ");
+            let name = line.split('=').next().unwrap_or_default().trim();
+            place.ends_with("/.env") && (name.starts_with('#') || part.service.env.contains_key(name))
+        };
+        self.stand_ins.known_in(text).iter().any(|secret| !is_overruled(secret.start))
+    }
+
     /// A file with a secret that has a stand-in elsewhere must have that too, so the draft holds a copy of it.
     fn mount(&mut self, part: &Part, target: &str, path: &Path, disk: &mut Disk) {
         let mut candidates = vec![(target.to_owned(), path.to_owned())];
@@ -103,7 +113,8 @@ impl Stack {
         let mut names = Vec::from_iter(entries.filter_map(|entry| entry.file_name().into_string().ok()));
         names
             .retain(|name| target.contains("initdb.d") || SETTINGS.split(' ').any(|end| name.ends_with(end)));
-        names.retain(|name| !name.contains("compose") && !name.starts_with("seedstorm"));
+        names
+            .retain(|name| !["compose", "seedstorm", "example", "sample"].iter().any(|it| name.contains(it)));
         names.sort();
         candidates.extend(
             names.iter().take(MOST_SEARCHED).map(|name| (format!("{target}/{name}"), path.join(name))),
@@ -111,11 +122,14 @@ impl Stack {
         for (place, file) in candidates {
             let text =
                 read_small(&file).ok().filter(|text| text.len() <= LONGEST_COPY && !text.contains('\0'));
-            if let Some(text) = text.filter(|text| !self.stand_ins.known_in(text).is_empty()) {
+            if let Some(text) = text.filter(|text| self.disagrees(part, &place, text)) {
                 disk.files.insert(escaped(&place), escaped(&self.stand_ins.in_file(&text)));
-                let (name, file) = (&part.name, file.display());
-                self.notes
-                    .push(format!("{place} of {name} is a copy of {file}, with stand-ins for its secrets"));
+                let file = normalized(&file);
+                self.remark(
+                    &place,
+                    part,
+                    &format!("is a copy of {}, with stand-ins for its secrets", file.display()),
+                );
             }
         }
         if !disk.files.contains_key(&escaped(target)) {

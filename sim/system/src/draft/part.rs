@@ -141,6 +141,12 @@ impl Part {
         }
     }
 
+    /// Nothing but a web server is likely to look so.
+    pub(super) fn is_a_web_application(&self) -> bool {
+        let is_published = |port| WEB_PORTS.contains(&port) && self.service.published.contains(&port);
+        self.is_application() && (self.health_url().is_some() || self.port().is_some_and(is_published))
+    }
+
     /// The least is the likeliest to be what users talk to, and to speak HTTP.
     pub(super) fn rank(&self) -> impl Ord + use<> {
         let is_certain =

@@ -2,7 +2,7 @@
 
 use super::compose::{Health, Source};
 use super::part::Part;
-use super::stand_ins::{StandIns, is_distinct};
+use super::stand_ins::{StandIns, in_value, is_distinct};
 use seedstorm_template::secrets::find;
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -55,7 +55,7 @@ fn built_in(parts: &mut [Part]) -> BTreeSet<String> {
 fn texts(part: &mut Part) -> Vec<(&mut String, Places)> {
     let (service, mut all) = (&mut part.service, Vec::new());
     for (name, value) in &mut service.env {
-        let places = find::in_value(name, value);
+        let places = in_value(name, value);
         all.push((value, places));
     }
     let line = Vec::from_iter(service.entrypoint.iter_mut().chain(&mut service.command).flatten());
@@ -70,7 +70,7 @@ fn texts(part: &mut Part) -> Vec<(&mut String, Places)> {
     }
     for mount in &mut service.mounts {
         if let Source::Content(text) = &mut mount.source {
-            let places = find::in_value(mount.target.rsplit('/').next().unwrap_or_default(), text);
+            let places = in_value(mount.target.rsplit('/').next().unwrap_or_default(), text);
             all.push((text, places));
         }
     }

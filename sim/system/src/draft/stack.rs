@@ -26,6 +26,8 @@ pub(super) struct Stack {
     pub(super) directory: PathBuf,
     pub(super) stand_ins: StandIns,
     pub(super) notes: Vec<String>,
+    /// By what they are about and what they say, the services that notes hold for.
+    pub(super) remarks: BTreeMap<(String, String), Vec<String>>,
     /// The services whose images Compose has yet to build.
     pub(super) unbuilt: Vec<String>,
     /// The images that Compose builds, and those of applications that could not be looked at.
@@ -48,8 +50,15 @@ pub(super) fn draft(home: &Path, options: &Options, text: Option<&str>) -> Resul
     if parts.iter().all(|part| part.is_job) {
         return Err(FileError::of(&files[0], &"no service keeps running, so there is nothing to test"));
     }
+    let too_large = || FileError::of(&files[0], &"its draft would be larger than the 1 MiB of a system file");
+    if parts.iter().flat_map(|part| part.service.env.values()).map(String::len).sum::<usize>() > MOST_BYTES {
+        return Err(too_large());
+    }
     secrets::replace(&mut parts, &mut stack.stand_ins, &mut stack.notes);
     let tables = String::from_iter(parts.iter().map(|part| stack.table(part, &parts)));
+    for ((subject, remark), names) in std::mem::take(&mut stack.remarks) {
+        stack.notes.push(format!("{subject} of {} {remark}", names.join(", ")));
+    }
     stack.note_what_they_share(&parts);
     if !stack.unseen.is_empty() {
         let names = Vec::from_iter(std::mem::take(&mut stack.unseen)).join(", ");
@@ -66,10 +75,7 @@ pub(super) fn draft(home: &Path, options: &Options, text: Option<&str>) -> Resul
     let origin = Vec::from_iter(files.iter().map(|file| file.display().to_string())).join(" and ");
     let mut draft = Draft::new(origin, &tables, stack.notes).checking(checks, recovery);
     draft.first_step = build;
-    match draft.text.len() > MOST_BYTES {
-        true => Err(FileError::of(&files[0], &"its draft would be larger than the 1 MiB of a system file")),
-        false => Ok(draft),
-    }
+    if draft.text.len() > MOST_BYTES { Err(too_large()) } else { Ok(draft) }
 }
 
 fn build_command(options: &Options, services: &[String]) -> String {
@@ -98,10 +104,15 @@ pub(super) fn is_taken<'a>(name: &str, mut services: impl Iterator<Item = &'a Se
 }
 
 fn is_plain(name: &str) -> bool {
-    name.len() <= 45 && name.starts_with(|first: char| first.is_ascii_alphabetic())
+    name.len() <= 50 && name.starts_with(|first: char| first.is_ascii_alphabetic())
 }
 
 impl Stack {
+    /// One note for all services of which the same is true.
+    pub(super) fn remark(&mut self, subject: &str, part: &Part, remark: &str) {
+        self.remarks.entry((subject.to_owned(), remark.to_owned())).or_default().push(part.name.clone());
+    }
+
     fn parts(
         &mut self,
         services: Vec<Service>,

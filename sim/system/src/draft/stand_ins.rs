@@ -7,6 +7,9 @@ use std::ops::Range;
 pub(super) const STAND_IN: &str = "simulated-secret";
 /// From this length on, a secret is taken for a key, whose length and alphabet a program may insist on.
 const KEY_BYTES: usize = 20;
+/// The last words of names that are about a secret.
+const SETTINGS: &str = "age backend days engine expiration expires expiry header host hostname hours language lifetime \
+    minutes mode port region rounds seconds version";
 /// Each is looked for in every text.
 const MOST_REMEMBERED: usize = 1000;
 
@@ -23,13 +26,21 @@ fn stand_in(secret: &str) -> String {
     }
     let body = secret.replace("%3D", "=");
     let (body, padded) = (body.trim_end_matches('='), body.len());
-    let escapes = body.split('%').skip(1).filter(|rest| rest.get(..2).is_some_and(is_hex)).count();
-    let length = body.len() - 2 * escapes;
+    let unescape = |(index, rest): (usize, &str)| match rest.split_at_checked(2) {
+        _ if index == 0 => rest.to_owned(),
+        Some((code, rest)) if is_hex(code) => format!("%{rest}"),
+        _ => format!("%{rest}"),
+    };
+    let meant = String::from_iter(body.split('%').enumerate().map(unescape));
+    let length = meant.len();
+    // Some servers refuse a password without capitals, digits and signs.
+    let is_complex = meant.contains(char::is_uppercase) && !meant.chars().all(char::is_alphabetic);
     match secret {
         _ if secret.bytes().all(|byte| byte.is_ascii_digit()) => "1".repeat(length),
+        _ if length < KEY_BYTES && is_complex => "Simulated-secret-1".to_owned(),
         _ if length < KEY_BYTES => STAND_IN.to_owned(),
         _ if is_hex(&secret.replace('-', "")) => secret.replace(|letter: char| letter != '-', "a"),
-        _ => format!("simulatedsecret{}{}", "A".repeat(length - 15), "=".repeat(padded - body.len())),
+        _ => format!("simulatedsecret0{}{}", "A".repeat(length - 16), "=".repeat(padded - body.len())),
     }
 }
 
@@ -44,6 +55,13 @@ pub(super) fn is_distinct(secret: &str) -> bool {
 
 fn is_mixed(text: &str) -> bool {
     text.contains(char::is_numeric) && text.contains(char::is_alphabetic)
+}
+
+/// Where the value of a variable has secrets. A stand-in for `SECRET_BACKEND` would keep a program from starting.
+pub(super) fn in_value(name: &str, value: &str) -> Vec<Range<usize>> {
+    let last = name.rsplit(['_', '.']).next().unwrap_or_default();
+    let is_a_setting = SETTINGS.split_whitespace().any(|word| word.eq_ignore_ascii_case(last));
+    if is_a_setting { find::in_text(value) } else { find::in_value(name, value) }
 }
 
 /// What stands where a secret would, and only says where that is.
@@ -96,12 +114,12 @@ impl StandIns {
     }
 
     pub(super) fn in_variable(&mut self, name: &str, value: &str) -> String {
-        self.at(value, find::in_value(name, value))
+        self.at(value, in_value(name, value))
     }
 
     /// What is kept out of the Compose file may be a secret under any name.
     pub(super) fn in_private_variable(&mut self, name: &str, value: &str) -> String {
-        self.at(value, [find::in_value(name, value), generated(value)].concat())
+        self.at(value, [in_value(name, value), generated(value)].concat())
     }
 
     pub(super) fn in_file(&mut self, text: &str) -> String {

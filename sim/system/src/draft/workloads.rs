@@ -80,13 +80,17 @@ impl Stack {
             }));
             tables = machines.iter().find_map(|part| part.answers()).unwrap_or_else(|| healthy(&machines));
         }
+        let tool = machines.iter().find(|part| part.role == Some(Role::Tool) && part.http().is_some());
+        if let Some(tool) = tool.filter(|_| tables.is_empty()) {
+            return self.of_http(std::slice::from_ref(tool));
+        }
         self.notes.extend(
             tables.is_empty().then(|| "nothing can be asked, so every run is inconclusive".to_owned()),
         );
         Checks::without_a_workload(tables, name)
     }
 
-    /// Each service with a document gets a workload, and so does the likeliest.
+    /// The first gets a workload, and so does each that is known to speak HTTP.
     fn of_http(&mut self, fronts: &[&Part]) -> Checks {
         let (mut tables, mut used, mut writes) = (Vec::new(), BTreeSet::new(), None);
         let mut others = Vec::new();
@@ -96,7 +100,8 @@ impl Stack {
             let document = document.or_else(|| Document::below(&self.directory).filter(|_| index == 0));
             let requests =
                 document.filter(|it| used.insert(it.place.clone())).and_then(|it| self.requests(part, it));
-            let is_wanted = (index == 0 || requests.is_some()) && tables.len() < MOST_WORKLOADS;
+            let is_wanted = (index == 0 || requests.is_some() || part.is_a_web_application())
+                && tables.len() < MOST_WORKLOADS;
             let Some((port, path)) = part.http().filter(|_| is_wanted) else {
                 others.push(&*part.name);
                 continue;
@@ -125,7 +130,7 @@ impl Stack {
         let tables = tables.concat();
         let Some((part, example)) = writes else { return Checks::without_requests(tables, &fronts[0].name) };
         let next_step = format!(
-            "check that {} loses no write that it has acknowledged, with a `set` workload",
+            "hold {} to the writes that it acknowledges, with a `set` workload whose `read` lists them all",
             part.name
         );
         Checks { tables, next_step, example }
@@ -156,7 +161,8 @@ fn inline(step: &toml::Table) -> String {
     format!("{{ {} }}", Vec::from_iter(fields).join(", "))
 }
 
-/// For the first collection that can be written and read. The value takes the place of a field that varies.
+/// For the first collection that can be written and read. The value takes the place of a field that varies,
+/// or else of a string.
 fn set_workload(part: &Part, port: u16, requests: &Requests) -> String {
     let text =
         |step: &'_ toml::Table, key: &str| step.get(key).and_then(toml::Value::as_str).map(str::to_owned);
@@ -167,9 +173,15 @@ fn set_workload(part: &Part, port: u16, requests: &Requests) -> String {
     let mut writes = requests.steps.iter().filter_map(|step| text(step, "path").zip(text(step, "body")));
     let (path, body) = writes.find(|(path, _)| is_read(path)).unwrap_or(("/items".to_owned(), String::new()));
     let with_the_value = || {
-        let (before, rest) = body.split_once("${")?;
+        let of_a_string = || {
+            body.split_once(": \"")
+                .and_then(|(before, rest)| Some((&body[..before.len() + 3], &rest[rest.find('"')?..])))
+        };
+        let of_a_placeholder =
+            body.split_once("${").and_then(|(before, rest)| Some((before, rest.split_once('}')?.1)));
+        let (before, rest) = of_a_placeholder.or_else(of_a_string)?;
         let field = before.rsplit_once("\": ")?.0.rsplit('"').next()?;
-        Some((format!("{before}${{value}}{}", rest.split_once('}')?.1), field))
+        Some((format!("{before}${{value}}{rest}"), field))
     };
     let (body, field) = with_the_value().unwrap_or(("{\"value\": ${value}}".to_owned(), "value"));
     let [path, body, result] = [path, body, format!("/*/{field}")].map(toml::Value::from);

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
 
+const MOST_ENTRIES: usize = 500;
 /// Those that are read here.
 const READ: &str = "image build command entrypoint environment env_file user working_dir stop_signal container_name \
     hostname links networks ports expose healthcheck depends_on deploy scale restart volumes tmpfs configs secrets \
@@ -222,6 +223,13 @@ fn texts(items: &[Node]) -> Result<Vec<String>, FileError> {
 fn left_out(service: &Node) -> Result<Vec<String>, FileError> {
     let has = |list: &str, key: &str| list.split(' ').any(|known| known == key);
     let mut keys = Vec::new();
+    let lists = ["ports", "expose", "links", "tmpfs"].map(|key| service.items_of(key).map_or(0, <[_]>::len));
+    let tables = ["volumes", "configs", "secrets"].map(|key| service.fields_of(key).map_or(0, |it| it.len()));
+    if lists.into_iter().chain(tables).chain([service.fields()?.len()]).any(|count| count > MOST_ENTRIES) {
+        return Err(
+            service.error(format!("a service has at most {MOST_ENTRIES} keys, ports, links or mounts"))
+        );
+    }
     for (key, node) in service.fields()?.into_iter().filter(|(key, _)| !key.starts_with("x-")) {
         if has(READ, key) || has(HARMLESS, key) {
             continue;
@@ -231,7 +239,12 @@ fn left_out(service: &Node) -> Result<Vec<String>, FileError> {
         if !has(LEFT_OUT, key) && doubt.ends_with('?') {
             return Err(node.error(doubt));
         }
-        keys.extend(service.get(key).filter(|node| node.text() != Ok("false")).map(|_| key.to_owned()));
+        keys.extend(
+            service
+                .get(key)
+                .filter(|node| !matches!(node.text(), Ok("false" | "linux/amd64")))
+                .map(|_| key.to_owned()),
+        );
     }
     let is_read = |key: &str| key.starts_with("x-") || has("replicas restart_policy labels mode", key);
     keys.extend(

@@ -1,6 +1,6 @@
 //! What a service finds at a path: volumes, bind mounts, configs and secrets.
 
-use super::node::Node;
+use super::node::{Node, Value};
 use crate::FileError;
 use seedstorm_workloads::spec::unknown;
 use std::path::PathBuf;
@@ -53,8 +53,13 @@ pub(super) fn mounts(service: &Node, model: &Node) -> Result<Vec<Mount>, FileErr
 }
 
 fn declared<'a>(model: &'a Node, section: &str, name: &str, user: &Node) -> Result<&'a Node, FileError> {
+    if let Some(Value::Map(all)) = model.get(section).map(|node| &node.value)
+        && let Some(node) = all.get(name)
+    {
+        return Ok(node);
+    }
     let all = model.fields_of(section)?;
-    all.iter().find(|(key, _)| *key == name).map(|(_, node)| *node).ok_or_else(|| match all.is_empty() {
+    Err(match all.is_empty() {
         true => user.error(format!("`{name}` is not among the `{section}` at the top of the file")),
         false => user.error(unknown(section.trim_end_matches('s'), name, all.iter().map(|it| it.0))),
     })

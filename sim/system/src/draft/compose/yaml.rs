@@ -3,8 +3,9 @@
 use super::node::{BYTES_OF_A_NODE, Node, Origin, Tag, Value};
 use super::{Flaw, MOST_DEPTH, Reader, at_line};
 use crate::FileError;
-use granit_parser::{Event, Parser, ScalarStyle};
+use granit_parser::{Event, Parser, ScalarStyle, ScanError};
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::rc::Rc;
 
 /// A list or a mapping whose end is still to come.
@@ -26,9 +27,7 @@ impl Reader {
         let mut anchors = BTreeMap::<usize, Node>::new();
         let last_line = text.lines().count().max(1);
         for event in Parser::new_from_str(text) {
-            let (event, span) = event.map_err(|error| {
-                at_line(&top.origin.file, error.marker().line().min(last_line), &error.info())
-            })?;
+            let (event, span) = event.map_err(|error| malformed(&top.origin.file, text, &error))?;
             let suffix = event.tag().map(|tag| tag.suffix());
             let tag = match suffix {
                 Some("reset") => Tag::Reset,
@@ -92,6 +91,20 @@ impl Reader {
         let (bytes, height) = node.size();
         self.spend(bytes)?;
         if depth + height > MOST_DEPTH { Err(Flaw::TooDeep) } else { Ok(node.clone()) }
+    }
+}
+
+/// A no-break space makes one word of its line, which is noticed only at the next key.
+fn malformed(file: &Path, text: &str, error: &ScanError) -> FileError {
+    let lines = Vec::from_iter((1..).zip(text.lines()).take(error.marker().line()));
+    let said =
+        lines.iter().rev().filter(|(_, line)| !line.trim().is_empty() && !line.trim().starts_with('#'));
+    match said
+        .take(2)
+        .find_map(|(number, line)| Some((*number, seedstorm_console::pasted_by_mistake(line, 0)?)))
+    {
+        Some((number, hint)) => at_line(file, number, &format!("{}: {hint}", error.info())),
+        None => at_line(file, lines.len().max(1), &error.info()),
     }
 }
 
