@@ -1,5 +1,6 @@
 //! `image`, against a registry on loopback and a script that stands in for Docker.
 
+mod drafts;
 mod fixtures;
 mod pulls;
 mod registry;
