@@ -1,6 +1,7 @@
 //! What operators do, with everything filled in. Nothing here has `Debug`: commands hold secrets.
 
-use crate::system::Addition;
+use crate::system::{Addition, Machine};
+use std::path::PathBuf;
 
 pub(crate) struct Operation {
     pub(crate) name: String,
@@ -55,9 +56,29 @@ impl Course {
 }
 
 impl Operation {
-    /// Whether a system has other members afterwards.
-    pub(crate) fn changes_members(&self) -> bool {
-        self.courses.iter().any(|course| course.joins() != course.leaves())
+    fn wipes(&self) -> bool {
+        self.steps().any(|step| matches!(step, Step::Stop { wipes: true, .. }))
+    }
+
+    /// Whether a system has one copy of its data less afterwards, at least for a while.
+    pub(crate) fn takes_a_copy(&self) -> bool {
+        self.wipes() || self.courses.iter().any(Course::leaves)
+    }
+
+    /// Placeholders name the first members, so those change only once. And nobody knows when a copy is whole again.
+    pub(crate) fn can_be_repeated(&self) -> bool {
+        !self.takes_a_copy() && !self.courses.iter().any(Course::joins)
+    }
+
+    /// The machines that it starts on an empty disk.
+    pub(crate) fn fresh_machines(&self) -> Vec<usize> {
+        let wiped = self
+            .steps()
+            .filter(|step| matches!(step, Step::Stop { wipes: true, .. }))
+            .flat_map(Step::machines);
+        wiped
+            .chain(self.courses.iter().filter(|course| course.joins()).filter_map(|course| course.machine))
+            .collect()
     }
 
     pub(crate) fn steps(&self) -> impl Iterator<Item = &Step> {
@@ -72,5 +93,17 @@ impl Operation {
     pub(crate) fn additions(&self) -> impl Iterator<Item = &Addition> {
         let starts = self.steps().flat_map(|step| if let Step::Start(all) = step { &all[..] } else { &[] });
         starts.map(|(_, addition)| addition)
+    }
+}
+
+impl Machine {
+    /// The paths of the `files` that its two versions do not share.
+    pub(crate) fn files_of_one_version(&self) -> Vec<&PathBuf> {
+        let Some(next) = &self.next else { return Vec::new() };
+        next.files
+            .iter()
+            .filter(|(path, text)| self.files.get(*path) != Some(text))
+            .map(|(path, _)| path)
+            .collect()
     }
 }

@@ -83,7 +83,7 @@ impl SimulationReport {
         let cut_short = self.runs_with(Topic::CutShort, |seed| seed.verdict == SeedVerdict::Held);
         let cut_short = cut_short
             .into_iter()
-            .map(|(why, runs)| format!("Known findings cut {} short: {why}.", plural(runs, "run")));
+            .map(|(why, runs)| format!("What went wrong earlier cut {} short: {why}.", plural(runs, "run")));
         let others = cut_short.chain(self.expected.notes().map(str::to_owned));
         self.known_entries().map(entry).chain(others.map(|text| Remark { text, is_warning: false })).collect()
     }

@@ -232,7 +232,10 @@ fn judge_simulation(simulation: &SimulationReport, interrupted: bool, was_stoppe
         parts.push("a campaign that ends early is no pass".to_owned());
         HalfVerdict::Vacuous
     } else if campaign.cut_short == ran && simulation.shard.is_none() {
-        parts.push("known findings cut every run short, so none was checked to its end".to_owned());
+        parts.push(
+            "known findings or failed operations cut every run short, so none was checked to its end"
+                .to_owned(),
+        );
         HalfVerdict::Vacuous
     } else if !campaign.missing.is_fine() {
         parts.push(campaign.missing.counted().text(8));

@@ -78,6 +78,11 @@ impl Child {
         self.signal(self.stop_signal);
     }
 
+    /// Sends the same signal to all other processes of its machine, such as a daemon that it has left behind.
+    pub fn terminate_company(&self) {
+        self.send(self.stop_signal, |process| process.pid != self.pid);
+    }
+
     /// Kills it, and what is left of its process group.
     pub fn kill(&self) {
         self.send(libc::SIGKILL, |process| process.pid == self.pid || process.state().group == self.pid);

@@ -5,7 +5,7 @@ use super::roster::Standing;
 use super::{Driver, Halt, Host};
 use crate::operations::{Course, Operation, Step};
 use crate::system::Addition;
-use futures::future::join_all;
+use futures::future::{OptionFuture, join_all};
 use seedstorm_plan::LaterKind;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -33,20 +33,7 @@ impl<H: Host> Driver<'_, H> {
             self.notes().halt(Halt::Inconclusive(mistake));
             return false;
         }
-        let LaterKind::Operation { name, .. } = kind else {
-            return self.change_version(machines, !matches!(kind, LaterKind::Downgrade { .. }), pause).await;
-        };
-        let mut has_begun = false;
-        for operation in self.system.operations.iter().filter(|it| it.name == *name) {
-            until(|| !std::mem::replace(&mut self.notes().roster.is_busy, true)).await;
-            let is_meant = |course: &&Course| course.machine.is_none_or(|own| machines.contains(&own));
-            if let Some(course) = operation.courses.iter().filter(is_meant).find(|it| self.may_begin(it)) {
-                self.carry_out(operation, course).await;
-                has_begun = true;
-            }
-            self.notes().roster.is_busy = false;
-        }
-        has_begun
+        self.in_turn(kind, machines, pause).await.is_some()
     }
 
     /// The same for a run that is the only one, and so tests nothing unless this works. The error says why it has not.
@@ -56,12 +43,32 @@ impl<H: Host> Driver<'_, H> {
         machines: &[usize],
         pause: Duration,
     ) -> Result<(), String> {
-        if !self.operate(kind, machines, pause).await {
-            return Err("the machine is not in the state that it needs".into());
-        }
-        let LaterKind::Operation { name, .. } = kind else { return Ok(()) };
-        let roster = &self.notes().roster;
-        roster.failures.last().filter(|_| !roster.succeeded.contains(name)).cloned().map_or(Ok(()), Err)
+        let ending = self.in_turn(kind, machines, pause).await;
+        ending.unwrap_or_else(|| Err("the machine is not in the state that it needs".into()))
+    }
+
+    /// `None` if there is nothing to do.
+    async fn in_turn(
+        &self,
+        kind: &LaterKind,
+        machines: &[usize],
+        pause: Duration,
+    ) -> Option<Result<(), String>> {
+        until(|| !std::mem::replace(&mut self.notes().roster.is_busy, true)).await;
+        let ending = if let LaterKind::Operation { name, .. } = kind {
+            let operation = self.system.operations.iter().filter(|it| it.name == *name);
+            let mut courses = operation.flat_map(|it| it.courses.iter().map(move |course| (it, course)));
+            let fits = |course: &Course| {
+                course.machine.is_none_or(|own| machines.contains(&own)) && self.may_begin(course)
+            };
+            let chosen = courses.find(|(_, course)| fits(course));
+            OptionFuture::from(chosen.map(|(operation, course)| self.carry_out(operation, course))).await
+        } else {
+            let is_upgrade = !matches!(kind, LaterKind::Downgrade { .. });
+            self.change_version(machines, is_upgrade, pause).await.then_some(Ok(()))
+        };
+        self.notes().roster.is_busy = false;
+        ending
     }
 
     async fn change_version(&self, machines: &[usize], is_upgrade: bool, pause: Duration) -> bool {
@@ -69,8 +76,7 @@ impl<H: Host> Driver<'_, H> {
         let due = Vec::from_iter(machines.iter().copied().filter(is_due));
         let install = || {
             for index in &due {
-                let upgraded = &mut self.notes().roster.upgraded;
-                _ = if is_upgrade { upgraded.insert(*index) } else { upgraded.remove(index) };
+                self.notes().roster.install(*index, is_upgrade);
             }
         };
         if !due.is_empty() {
@@ -85,7 +91,7 @@ impl<H: Host> Driver<'_, H> {
         Vec::from_iter(machines.iter().map(|index| &*self.system.machines[*index].name)).join(", ")
     }
 
-    /// Nobody takes away what is left of a majority, or works on a system that is broken already.
+    /// Nobody takes away what is left of a majority or of a workload's machines, or works on a system that is broken already.
     fn may_begin(&self, course: &Course) -> bool {
         let (is_broken, system) = (self.is_any_down(), self.system);
         let roster = &self.notes().roster;
@@ -93,13 +99,16 @@ impl<H: Host> Driver<'_, H> {
             let first =
                 system.machines.iter().filter(|it| it.group == system.machines[own].group && !it.is_spare);
             let keeps_a_majority = roster.peers(system, own).len() * 2 > first.count();
-            roster.is_out(system, own) == course.joins()
-                && (keeps_a_majority || course.joins() || !course.leaves())
+            let has_another =
+                |targets: &[usize]| targets.iter().any(|it| *it != own && !roster.is_out(system, *it));
+            let can_go = keeps_a_majority && system.loads.iter().all(|load| has_another(&load.targets));
+            roster.is_out(system, own) == course.joins() && (can_go || course.joins() || !course.leaves())
         };
         !is_broken && course.machine.is_none_or(fits)
     }
 
-    async fn carry_out(&self, operation: &Operation, course: &Course) {
+    /// The error says in one line how it has failed.
+    async fn carry_out(&self, operation: &Operation, course: &Course) -> Result<(), String> {
         let (system, name) = (self.system, &operation.name);
         let is_absent = |index: &usize| self.is_out(*index) && Some(*index) != course.machine;
         let mut progress =
@@ -117,21 +126,39 @@ impl<H: Host> Driver<'_, H> {
                 }
             }
         }
+        let mut ending = Ok(());
         for (number, step) in (1..).zip(&course.steps) {
-            let Err(ending) = self.take_step(operation, step, &mut progress).await else { continue };
-            let step = if operation.has_steps { format!(" at step {number}") } else { String::new() };
-            let remark = self.hide(&format!("operation {name}{place} failed{step}: it {ending}"));
-            self.host.note(remark.lines().next().unwrap_or_default().to_owned());
-            let notes = &mut *self.notes();
-            notes.roster.failures.push(remark.replace("\n  | ", "; "));
-            notes.remarks.insert(remark);
-            notes.roster.unfinished = operation.has_steps.then_some(touched);
-            return;
+            if let Err(how) = self.take_step(operation, step, &mut progress).await {
+                let step = if operation.has_steps { format!(" at step {number}") } else { String::new() };
+                ending = Err(self.hide(&format!("operation {name}{place} failed{step}: it {how}")));
+                break;
+            }
         }
-        self.host.note(format!("operation {name}{place} has succeeded"));
-        let (now_ns, roster) = (self.host.now_ns(), &mut self.notes().roster);
-        roster.rewinds_ns.last_mut().filter(|_| operation.rewinds).into_iter().for_each(|it| it.1 = now_ns);
-        roster.succeeded.insert(name.clone());
+        let is_half_done = ending.is_err() && operation.has_steps;
+        if !is_half_done {
+            self.wait_for_the_started(&mut progress).await;
+        }
+        let told = ending.clone().err().unwrap_or_else(|| format!("operation {name}{place} has succeeded"));
+        self.host.note(told.lines().next().unwrap_or_default().to_owned());
+        let (now_ns, notes) = (self.host.now_ns(), &mut *self.notes());
+        let rewind = notes.roster.rewinds_ns.last_mut().filter(|_| operation.rewinds && !is_half_done);
+        rewind.into_iter().for_each(|(_, end_ns)| *end_ns = now_ns);
+        notes.roster.succeeded.extend(ending.is_ok().then(|| name.clone()));
+        notes.roster.unfinished = is_half_done.then_some(touched);
+        notes.aside.cut_short = notes
+            .aside
+            .cut_short
+            .take()
+            .or(is_half_done.then(|| format!("the operation `{name}` was left half done")));
+        notes.remarks.extend(ending.clone().err());
+        let ending = ending.map_err(|remark| remark.replace("\n  | ", "; "));
+        notes.roster.failures.extend(ending.clone().err());
+        ending
+    }
+
+    /// One that does not get ready is a finding at the end of the run.
+    async fn wait_for_the_started(&self, progress: &mut Progress) {
+        join_all(progress.starting.drain(..).map(|index| self.wait_for_readiness(index))).await;
     }
 
     /// The error is how a command has ended the last time.
@@ -149,8 +176,7 @@ impl<H: Host> Driver<'_, H> {
                 }
             }
             Step::Stop { machines, wipes } => {
-                // One that does not get ready is a finding at the end of the run.
-                join_all(progress.starting.drain(..).map(|index| self.wait_for_readiness(index))).await;
+                self.wait_for_the_started(progress).await;
                 let machines = progress.present(machines, |it| Some(*it));
                 machines.iter().for_each(|index| self.notes().roster.set(system, *index, Standing::Out));
                 self.host.restart(&machines, Duration::ZERO, || {}).await;
@@ -177,7 +203,7 @@ impl<H: Host> Driver<'_, H> {
         // Nobody installs the old version beside peers that all run the new one.
         let peers = roster.peers(system, index);
         if !peers.is_empty() && peers.iter().all(|peer| roster.upgraded.contains(peer)) {
-            roster.upgraded.insert(index);
+            roster.install(index, true);
         }
         if !(addition.words.is_empty() && addition.env.is_empty()) {
             roster.additions.insert(index, addition);

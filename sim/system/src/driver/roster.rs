@@ -18,12 +18,14 @@ pub(crate) struct Roster {
     /// Of those that an operation has touched.
     standings: BTreeMap<usize, Standing>,
     pub(super) upgraded: BTreeSet<usize>,
+    /// Their version has changed since they last started.
+    pub(crate) newly_installed: BTreeSet<usize>,
     pub(super) additions: BTreeMap<usize, Addition>,
     /// Their first start is over.
     pub(super) were_ready: BTreeSet<usize>,
     /// The standings, for built-in clients.
     pub(super) members: Members,
-    /// An operation is under way. Operators do one thing at a time.
+    /// An upgrade or an operation is under way. Operators do one thing at a time.
     pub(super) is_busy: bool,
     /// The machines of an operation that was left half done, if one was.
     pub(super) unfinished: Option<BTreeSet<usize>>,
@@ -62,6 +64,11 @@ impl Roster {
             .filter(is_alike)
             .filter(|it| *it != index && !self.is_out(system, *it))
             .collect()
+    }
+
+    pub(super) fn install(&mut self, index: usize, is_next: bool) {
+        let has_changed = if is_next { self.upgraded.insert(index) } else { self.upgraded.remove(&index) };
+        self.newly_installed.extend(has_changed.then_some(index));
     }
 
     /// The machine as it is installed now.

@@ -103,11 +103,12 @@ impl Cluster {
 
     /// Puts the `files` of its present version in place of those of the other.
     pub(super) fn install_files(&self, index: usize) -> io::Result<()> {
-        let first = &self.system.machines[index];
-        let differs = |path: &PathBuf| {
-            first.next.as_ref().is_some_and(|it| it.files.get(path) != first.files.get(path))
-        };
-        self.write_files(&self.nodes[index].host, self.version(index).files.iter().filter(|it| differs(it.0)))
+        if !self.notes.lock().roster.newly_installed.remove(&index) {
+            return Ok(());
+        }
+        let (host, changed) = (&self.nodes[index].host, self.system.machines[index].files_of_one_version());
+        host.remove(changed.iter().copied().cloned().collect())?;
+        self.write_files(host, self.version(index).files.iter().filter(|(path, _)| changed.contains(path)))
     }
 
     fn write_files<'f>(

@@ -3,7 +3,7 @@
 use super::tables::{PLAIN, each, is_plain};
 use crate::operations::{Course, Operation, Step};
 use crate::placeholders::Scope;
-use crate::spec::{Files, MachineSpec, OperationSpec, StepSpec, UpgradeSpec};
+use crate::spec::{Files, MachineSpec, OnExit, OperationSpec, StepSpec, UpgradeSpec};
 use crate::system::Addition;
 use seedstorm_workloads::spec::{Mistake, Text};
 use std::collections::BTreeMap;
@@ -14,6 +14,11 @@ impl MachineSpec {
         let UpgradeSpec { command, arguments, env, files, image, downgrade: _ } = upgrade.clone();
         if self.external {
             return Err(Mistake::at("", "an `external` machine never stops, so it cannot be upgraded"));
+        } else if self.on_exit == OnExit::Done {
+            return Err(Mistake::at(
+                "",
+                "a machine that is `done` never runs again; let an [[operation]] run its next version",
+            ));
         } else if command.is_none()
             && arguments.is_none()
             && env.is_empty()
@@ -76,6 +81,12 @@ impl Scope<'_> {
             Some(name) => self.find("machine", name)?.into_iter().map(Some).collect(),
             None => vec![None],
         };
+        if machines.iter().flatten().any(|index| self.members[*index].is_external) {
+            return Err(Mistake::at(
+                "machine",
+                "nobody operates an `external` machine; leave this key out, and call it",
+            ));
+        }
         let course = |machine: Option<usize>| {
             let scope = Scope { own: machine.map(|index| &self.members[index]), ..*self };
             let steps = match &spec.command {

@@ -72,7 +72,23 @@ impl Context {
         let machine = self.notes().roster.version(&self.system, index);
         let (process, deaths) = (machine.process.with(addition), Host::deaths(self, index));
         self.notes().starts.count(index, deaths);
+        self.uncover_files(index);
         Some(self.installed(machine, &process, &process.words))
+    }
+
+    /// A program may have rewritten one of its `files`. That copy on its disk would hide the file of a new version.
+    fn uncover_files(&self, index: usize) {
+        let changed = self.system.machines[index].files_of_one_version();
+        if changed.is_empty() || !self.notes().roster.newly_installed.contains(&index) {
+            return;
+        }
+        let Ok(disk) = self.stage.world().disk() else { return };
+        for path in changed.into_iter().flat_map(|path| self.launcher.places.of_file(path)) {
+            if disk.remove(&path).is_ok() {
+                path.parent().into_iter().for_each(|parent| drop(disk.sync_dir(parent)));
+            }
+        }
+        self.notes().roster.newly_installed.remove(&index);
     }
 
     pub(super) fn installed(&self, machine: &Machine, process: &Process, words: &[String]) -> Command {

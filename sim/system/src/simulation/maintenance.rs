@@ -6,7 +6,7 @@ use crate::operations::Operation;
 use crate::system::Machine;
 use rt::sim::rng::Rng;
 use seedstorm::draw::{DrawInput, draw_together};
-use seedstorm::plan::{Kind, LaterKind, NOBODY, Past};
+use seedstorm::plan::{Group, Kind, LaterKind, NOBODY, Past};
 use seedstorm::{Fault, FaultKind, Plan, Strategy};
 
 /// How long a program is down while its version changes.
@@ -94,14 +94,14 @@ impl SystemScenario {
             return Vec::new();
         };
         let (node, mut faults) = (first.kind.machines()[0].to_owned(), vec![first.clone()]);
-        if is_first {
+        if is_first || self.runs_an_entry_script(operation) {
             return faults;
         }
-        // What one leaves behind shows in the next. Placeholders name the first members, so those change only once.
+        // What one leaves behind shows in the next.
         let later = Vec::from_iter(all.iter().filter(|it| !it.has_steps || it.name == operation.name));
         for _ in 0..rng.below(3) {
             let at_ms = rng.between(first.at_ms, plan.duration_ms);
-            let next = rng.pick(&later).copied().filter(|it| !it.changes_members());
+            let next = rng.pick(&later).copied().filter(|it| it.can_be_repeated());
             faults.extend(next.and_then(|next| self.operation(next, at_ms, rng)));
         }
         let has_next = self.upgradable().iter().any(|machine| machine.name == node);
@@ -110,8 +110,14 @@ impl SystemScenario {
             faults.iter_mut().for_each(|fault| fault.at_ms = (fault.at_ms + lead_ms).min(plan.duration_ms));
             faults.push(restart(0, LaterKind::Upgrade { node }, rng));
         }
-        faults.extend(self.inside(&faults[..1], plan, rng));
+        let is_fair = |fault: &Fault| !(operation.takes_a_copy() && Group::Damage.has(fault.kind.kind()));
+        faults.extend(self.inside(&faults[..1], plan, rng).into_iter().filter(is_fair));
         faults
+    }
+
+    /// The first start of such a script is a set-up, which no fault may hit.
+    pub(super) fn runs_an_entry_script(&self, operation: &Operation) -> bool {
+        operation.fresh_machines().into_iter().any(|index| self.system.machines[index].has_entry_script())
     }
 
     /// Adds an operation soon after each fault of the seed is due, or only after the first if it has steps.
@@ -171,7 +177,7 @@ impl SystemScenario {
         let upgrades = usize::from(self.system.faults.has(Technique::Upgrades));
         let place = (seed / Past::FAMILY % (operations.len() + upgrades + 1) as u64) as usize;
         if let Some(operation) = operations.get(place) {
-            return self.operation(operation, at_ms, rng);
+            return self.operation(operation, at_ms, rng).filter(|_| !self.runs_an_entry_script(operation));
         } else if place == operations.len() + upgrades {
             return None;
         }

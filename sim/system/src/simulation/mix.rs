@@ -177,8 +177,11 @@ impl SystemScenario {
     ) -> Option<Plan> {
         let mut rng = Rng::named(calm.seed, Purpose::Plan, technique.name());
         let round = match technique {
-            Technique::Operations => turn / self.system.operations.len() as u64,
-            Technique::Upgrades if turn > 2 => turn,
+            Technique::Operations if self.may_draw(technique, Kind::Operation) => {
+                turn / self.system.operations.len() as u64
+            }
+            // Every third seed, once each shape of an upgrade has been drawn.
+            Technique::Upgrades if turn > 4 => turn - 1,
             _ => return None,
         };
         let surveyed =

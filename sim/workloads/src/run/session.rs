@@ -5,7 +5,7 @@ use super::{Client, FIRST_READER, Run, Target};
 use crate::protocol::{Failure, Reply};
 use crate::reply::{brief, decode_base64, select, text};
 use crate::request::Step;
-use crate::spec::StepSpec;
+use crate::spec::{Kind, StepSpec};
 use check::reply::Reading;
 use seedstorm_load::Logins;
 use seedstorm_template::{Context, Random};
@@ -85,8 +85,9 @@ impl Session {
         }
         if matches!(result, Ok(_) | Err(Failure::Declined(_))) {
             self.setbacks = 0;
-            // A new member would have no clients otherwise.
-            if self.changes != self.run.members().changes() {
+            // A new member would have no clients otherwise. But a lock may end with its connection.
+            let may_hold = matches!(self.run.workload.kind, Kind::Mutex | Kind::Lease);
+            if self.changes != self.run.members().changes() && !may_hold {
                 self.move_on();
             }
         } else {

@@ -174,6 +174,12 @@ impl Stage {
                     next = if is_excused() { AfterExit::Restart } else { decide(&child, &exit) };
                 }
             }
+            if next == AfterExit::Watch {
+                child.terminate_company();
+                while child.has_company() {
+                    sleep(DAEMON_GLANCE).await;
+                }
+            }
             is_finished.store(next == AfterExit::Finish, Ordering::Relaxed);
             if next == AfterExit::Restart {
                 child.kill();

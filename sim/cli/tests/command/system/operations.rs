@@ -78,6 +78,26 @@ fn a_failure_of_any_restart_is_not_laid_on_the_upgrade() {
 }
 
 #[test]
+fn a_daemon_is_asked_to_end_and_the_next_version_gets_its_own_files() {
+    let sandbox = Sandbox::new();
+    let file = r#"
+[[machine]]
+name = "store"
+command = """echo reads $(cat /data/conf); echo rewritten > /data/conf
+    (trap 'sleep 1; echo has flushed; exit' TERM; while :; do sleep 1; done) &"""
+files.conf = "old"
+upgrade.files.conf = "new"
+"#;
+    sandbox.write("seedstorm.toml", format!("{file}{TRUE}"));
+    let fault = "{ kind = 'upgrade', node = 'store', at_ms = 500, for_ms = 1 }";
+    sandbox
+        .write("case.toml", format!("scenario = 'store'\nseed = 1\nduration_ms = 1000\nfault = [{fault}]"));
+    sandbox.line("replay case.toml --save saved", 0);
+    let log = sandbox.read("saved/output.log");
+    assert!(log.split_once("has flushed").is_some_and(|(_, later)| later.contains("reads new")), "{log}");
+}
+
+#[test]
 fn a_stop_lands_in_the_window_of_an_operation() {
     let sandbox = Sandbox::new();
     let machine = "[[machine]]\nname = 'box'\nready.log = 'is up'\nsetup = 'touch /data/file; sync'\n\

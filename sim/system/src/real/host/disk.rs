@@ -38,6 +38,11 @@ pub(super) fn write(root: &Path, path: &Path, text: &str) -> io::Result<()> {
     fs::write(place(root, path)?, text)
 }
 
+pub(super) fn remove(root: &Path, path: &Path) -> io::Result<()> {
+    fs::remove_file(place(root, path)?)
+        .or_else(|it| if it.kind() == ErrorKind::NotFound { Ok(()) } else { Err(it) })
+}
+
 pub(super) fn wipe(root: &Path, given: &[PathBuf]) -> io::Result<()> {
     STORES.iter().try_for_each(|store| empty(root, Path::new(store), given))
 }

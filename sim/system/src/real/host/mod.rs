@@ -108,6 +108,12 @@ impl Host {
         ask(&self.jobs, move || files.iter().try_for_each(|(path, text)| disk::write(&root, path, text)))
     }
 
+    /// The same for removing those that are there.
+    pub(super) fn remove(&self, paths: Vec<PathBuf>) -> io::Result<()> {
+        let root = self.root.clone();
+        ask(&self.jobs, move || paths.iter().try_for_each(|path| disk::remove(&root, path)))
+    }
+
     /// Removes what programs have stored, but for the paths that were `given` to them. No program may run on it.
     pub(super) fn wipe(&self, given: Vec<PathBuf>) -> io::Result<()> {
         let root = self.root.clone();
