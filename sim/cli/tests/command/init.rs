@@ -159,8 +159,10 @@ fn services_keep_their_keys_and_what_is_left_out_is_named() {
 
 #[test]
 fn files_override_include_and_extend_each_other() {
-    let base = "include: [parts/cache.yaml]\nservices:\n  web:\n    extends: { file: parts/base.yaml, service: app }\n    \
-                environment: [OWN=1, GONE=1]\n    command: [first]\n    user: ann\n    ports: ['81']\n    depends_on: [cache]";
+    let base = "include: [parts/cache.yaml]\nservices:\n  web:\n    \
+                extends: { file: parts/base.yaml, service: app }\n    \
+                environment: [OWN=1, GONE=1]\n    command: [first]\n    \
+                user: ann\n    ports: ['81']\n    depends_on: [cache]";
     let later = "services:\n  web:\n    environment: { OWN: 2, GONE: !reset null }\n    command: [second]\n    \
                  user: !reset\n    ports: !override ['82']\n    volumes: ['./other.env:/settings']";
     let sandbox = Sandbox::with(&[
@@ -220,9 +222,11 @@ secrets:
     assert!(!(draft.text.clone() + &draft.screen).contains("planted"), "{}", draft.text);
     let web = "arguments = ['serve', '-x', '§']\nfiles = { '/run/secrets/plain' = '§' }\n\
                env = { API_TOKEN = '§', SECRET_BACKEND = 'vault', SA_PASSWORD = 'Simulated-secret-1', URL = 'db?p=§', \
-               HOOK = 'https://hooks.example/simulatedsecret0AAAAAAA', SIGNING_KEY = 'simulatedsecret0AAAAAAAAAAAAAAA=' }";
+               HOOK = 'https://hooks.example/simulatedsecret0AAAAAAA', \
+               SIGNING_KEY = 'simulatedsecret0AAAAAAAAAAAAAAA=' }";
     draft.assert_has("web", &web.replace('§', "simulated-secret"));
-    let db = "env.POSTGRES_PASSWORD = '§'\nfiles.'/docker-entrypoint-initdb.d/users.sql' = \"CREATE USER app PASSWORD '§';\"";
+    let db = "env.POSTGRES_PASSWORD = '§'\n\
+              files.'/docker-entrypoint-initdb.d/users.sql' = \"CREATE USER app PASSWORD '§';\"";
     draft.assert_has("db", &db.replace('§', "simulated-secret"));
 }
 
@@ -337,10 +341,10 @@ fn a_draft_passes_a_stack_that_counts_on_restart_and_fails_one_that_serves_no_mo
         command: /usr/bin/python3 -S web.py
         environment: { STUBBORN: '${STUBBORN:-}' }
         ports: ['80:8000']
-        restart: always
+        restart: $RESTART
         depends_on: { migrate: { condition: service_completed_successfully } }
       migrate: { command: 'sh -c :', depends_on: [store] }
-      store: { command: /usr/bin/python3 -S store.py, expose: [9000] }";
+      store: { command: /usr/bin/python3 -S store.py, expose: [9000], healthcheck: { test: exit 0 } }";
     let files = [
         ("compose.yaml", compose),
         ("web.py", APPLICATION),
@@ -348,8 +352,13 @@ fn a_draft_passes_a_stack_that_counts_on_restart_and_fails_one_that_serves_no_mo
         ("api/openapi.yaml", DOCUMENT),
     ];
     let sandbox = Sandbox::with(&files);
-    for (stubborn, code) in [("", 0), ("yes", 1)] {
-        let draft = sandbox.init(&[], &[("STUBBORN", stubborn)]);
+    for (restart, stubborn, code, verdict) in [
+        ("always", "", 0, "All 6 seeds passed"),
+        ("no", "", 1, "no-stop"),
+        ("always", "yes", 1, "/v1/orders` was not served"),
+    ] {
+        let draft = sandbox.init(&[], &[("RESTART", restart), ("STUBBORN", stubborn)]);
+        draft.assert_has("migrate", "after = ['store:9000']");
         assert_eq!(draft.tables("workload")[0]["requests"].as_array().unwrap().len(), 2, "{}", draft.text);
         draft.assert_notes(&["DELETE /orders"]);
         assert!(
@@ -362,7 +371,7 @@ fn a_draft_passes_a_stack_that_counts_on_restart_and_fails_one_that_serves_no_mo
             "seedstorm.toml",
             draft.text.replace("\nport = 8000\n", "\nport = 8000\nrate = 10\n") + faults,
         );
-        let screen = sandbox.test_the_draft(&["--seeds", if code == 0 { "3" } else { "20" }], code);
-        assert_eq!(screen.contains("/v1/orders` was not served"), code == 1, "{screen}");
+        let screen = sandbox.test_the_draft(&["--seeds", "6"], code);
+        assert!(screen.contains(verdict), "{screen}");
     }
 }

@@ -73,8 +73,8 @@ const SERVERS: &[Server] = &[
 ];
 const PROXIES: &str = "nginx nginx-unprivileged openresty httpd caddy traefik haproxy envoy varnish";
 const TOOLS: &str = "adminer phpmyadmin pgadmin4 pgweb mongo-express redisinsight redis-commander kafka-ui kibana \
-    grafana prometheus alertmanager loki jaeger all-in-one zipkin mailhog mailpit mailcatcher maildev flower portainer-ce \
-    pgbouncer swagger-ui logstash";
+    grafana prometheus alertmanager loki jaeger all-in-one zipkin mailhog mailpit mailcatcher maildev flower \
+    portainer-ce pgbouncer swagger-ui logstash";
 
 fn has(list: &str, word: &str) -> bool {
     list.split(' ').any(|known| known == word)

@@ -1,6 +1,6 @@
 //! The `[[machine]]` or the `[[job]]` of a service.
 
-use super::compose::Restart;
+use super::compose::{Condition, Restart};
 use super::known::Store;
 use super::part::Part;
 use super::stack::Stack;
@@ -36,6 +36,16 @@ impl Part {
         }
     }
 
+    /// A job that need not wait for a healthy service may be what makes it so, as by forming its cluster.
+    fn wait_for(&self, other: &Part) -> String {
+        let is_early = self.is_job && self.service.needs[&other.service.name].condition == Condition::Started;
+        let is_checked = !other.is_job && other.health().is_some() && other.store() != Some(Store::Postgres);
+        match other.port().filter(|_| is_early && is_checked) {
+            Some(port) => format!("{}:{port}", other.name),
+            None => other.name.clone(),
+        }
+    }
+
     /// A probe is asked far more often than a health check is, so it would meet the server that an entry script runs
     /// for itself before the real one.
     fn ready(&self) -> Option<String> {
@@ -59,7 +69,7 @@ impl Stack {
         }
         let disk = self.disk(part);
         let after = all.iter().filter(|other| service.needs.contains_key(&other.service.name));
-        let after = Vec::from_iter(after.map(|other| &*other.name));
+        let after = Vec::from_iter(after.map(|other| part.wait_for(other)));
         let user =
             |user: String| user.parse::<u32>().map_or_else(|_| line("user", &*user), |id| line("user", id));
         let mut lines = vec![

@@ -12,6 +12,8 @@ use std::collections::BTreeSet;
 
 /// Whatever the path is, these show that the server answers.
 const ANSWERS: &str = "[200, 204, 301, 302, 303, 307, 308, 400, 401, 403, 404, 405]";
+const AVAILABILITY: &str =
+    "\n# It answers again after the faults. No data is checked.\n[[workload]]\nkind = \"availability\"\n";
 const MOST_WORKLOADS: usize = 5;
 const ETCD_REQUESTS: &str = r#"add = { path = "/v3/kv/put", body = '{"key": "${base64:value}"}' }
 read = { path = "/v3/kv/range", body = '{"key": "MA==", "range_end": "Og=="}', result = "/kvs/*/key", decode = "base64" }
@@ -28,8 +30,7 @@ pub(super) struct Checks {
 /// For a service of which nothing is known but its port.
 pub(super) fn availability(machines: &str, port: u16, path: &str) -> String {
     format!(
-        "\n# It answers again after the faults. No data is checked.\n[[workload]]\nkind = \"availability\"\n\
-         protocol = \"http\"\n{}port = {port}\nread = {{ path = \"{path}\", status = {ANSWERS} }}\n",
+        "{AVAILABILITY}protocol = \"http\"\n{}port = {port}\nread = {{ path = \"{path}\", status = {ANSWERS} }}\n",
         line("machines", machines)
     )
 }
@@ -246,8 +247,7 @@ impl Part {
             Store::Nats => "read = { subject = \"news\", listen = \"100ms\" }\n",
             _ => "",
         };
-        let head = "\n# It answers again after the faults. No data is checked.\n[[workload]]\nkind = \"availability\"\n";
-        Some(format!("{head}{}{request}", self.login()?))
+        Some(format!("{AVAILABILITY}{}{request}", self.login()?))
     }
 
     /// With 75, a check that fails is asked again for as long as the system has to recover.
