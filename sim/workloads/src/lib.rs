@@ -26,6 +26,7 @@ mod run;
 pub mod spec;
 mod workload;
 
+pub use protocol::Target;
 pub use query::{Query, QueryError};
-pub use run::{Answers, Client, Ending, Members, RequestFailed, Run, Target};
+pub use run::{Answers, Client, Ending, Members, RequestFailed, Run};
 pub use workload::Workload;

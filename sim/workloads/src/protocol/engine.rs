@@ -1,7 +1,6 @@
 //! The load engine's client, on the sockets of `rt`. TLS, gRPC and load scenarios are spoken through it.
 
-use super::Failure;
-use crate::Target;
+use super::{Failure, Target};
 use crate::spec::Protocol;
 use futures::future::BoxFuture;
 use rt::net::TcpStream;
@@ -10,6 +9,8 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
+use tracing::Dispatch;
+use tracing::instrument::WithSubscriber;
 
 /// The engine's advice names its options, and what stands for them here.
 const OPTIONS: [(&str, &str); 6] = [
@@ -102,7 +103,8 @@ impl Network for Machines {
     }
 
     fn spawn(&self, task: BoxFuture<'static, ()>) {
-        drop(rt::task::spawn(task));
+        // Every frame of HTTP/2 would stand between the programs' lines in a trace.
+        drop(rt::task::spawn(task.with_subscriber(Dispatch::none())));
     }
 
     fn sleep(&self, time: Duration) -> BoxFuture<'static, ()> {

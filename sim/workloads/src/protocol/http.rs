@@ -2,8 +2,7 @@
 
 use super::relayed::Relay;
 use super::wire::LARGEST_REPLY;
-use super::{Failure, Message, Redirect, Reply, Settings};
-use crate::Target;
+use super::{Failure, Message, Redirect, Reply, Settings, Target};
 use crate::reply::{brief, parse, text};
 use crate::spec::Protocol;
 use bytes::Bytes;

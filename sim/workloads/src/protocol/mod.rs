@@ -10,7 +10,6 @@ mod resp;
 mod statements;
 mod wire;
 
-use crate::Target;
 use crate::spec::{Protocol, StepSpec};
 use check::reply::Reading;
 pub(crate) use engine::{Engine, Link, address_among, in_keys};
@@ -18,10 +17,19 @@ pub(crate) use http::basic_login;
 pub(crate) use redirect::Redirect;
 use rt::time::timeout;
 use serde_json::Value;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 use wire::Wire;
+
+/// A machine that clients connect to.
+#[derive(Clone, Debug)]
+pub struct Target {
+    /// For the history.
+    pub name: String,
+    /// Its address.
+    pub host: IpAddr,
+}
 
 /// How to reach a machine.
 #[derive(Clone)]

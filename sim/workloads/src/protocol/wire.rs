@@ -1,8 +1,7 @@
 //! A TCP connection for a codec without I/O, under TLS if the workload says so.
 
 use super::engine::dial;
-use super::{Failure, Settings};
-use crate::Target;
+use super::{Failure, Settings, Target};
 use crate::spec::Protocol;
 use bytes::BytesMut;
 use postgres_protocol::message::frontend;

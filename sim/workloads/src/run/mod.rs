@@ -19,16 +19,15 @@ mod session;
 mod transactions;
 mod visits;
 
-use crate::Workload;
 use crate::journal::Journal;
 use crate::spec::Kind;
+use crate::{Target, Workload};
 pub use client::{Client, Ending};
 pub use members::Members;
 use parking_lot::Mutex;
 use seedstorm_load::ScriptRun;
 use seedstorm_template::Random;
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
 use std::sync::Arc;
 
 /// The process number of the first client that only makes final reads.
@@ -37,15 +36,6 @@ const FIRST_READER: u32 = 101;
 const COUNTS_OF_A_WORKLOAD: u64 = 50_000_000;
 /// Stands for a function where progress is counted: a system that only reads has not recovered.
 const WRITING_TRANSACTION: &str = "txn that writes";
-
-/// A machine that clients connect to.
-#[derive(Clone, Debug)]
-pub struct Target {
-    /// For the history.
-    pub name: String,
-    /// Its address.
-    pub host: IpAddr,
-}
 
 /// By the name of each machine, how it has answered.
 pub type Answers = BTreeMap<String, Result<(), RequestFailed>>;
