@@ -1,6 +1,6 @@
 //! Container images by their names. All calls block, and none may be made inside a simulation.
 //!
-//! [`fetch`] gives the [`Image`] that a [`Reference`] such as `postgres:16` stands for, and [`find`] does so without a
+//! [`fetch()`] gives the [`Image`] that a [`Reference`] such as `postgres:16` stands for, and [`find`] does so without a
 //! network. An image has a [`Config`], and its files can be [read](Image::read).
 //!
 //! | module | what it holds |

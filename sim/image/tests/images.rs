@@ -121,7 +121,8 @@ proptest! {
     fn a_name_comes_back_and_is_safe_in_a_url(text in "[ab1A./:_@?# -]{0,12}") {
         if let Ok(reference) = text.parse::<Reference>() {
             let shown = reference.to_string();
-            prop_assert!(!shown.contains(['?', '#', ' ']) && !shown.starts_with('-') && !reference.repository().contains(".."));
+            prop_assert!(!shown.contains(['?', '#', ' ']) && !shown.starts_with('-'));
+            prop_assert!(!reference.repository().contains(".."));
             prop_assert_eq!(shown.parse::<Reference>(), Ok(reference));
         }
     }

@@ -57,7 +57,7 @@ pub(super) struct Cluster {
     pub(super) network: Network,
     pub(super) shim: Option<Shim>,
     launcher: Launcher,
-    images: Unpacked,
+    images: Arc<Unpacked>,
     _scratch: Scratch,
 }
 
@@ -71,10 +71,9 @@ pub(super) fn ipv4(address: IpAddr) -> Ipv4Addr {
 impl Cluster {
     /// Makes the machines and their network. No program runs yet.
     pub(super) fn new(
-        RealLoad { system, faults, save, .. }: &RealLoad,
+        RealLoad { system, faults, save, images, .. }: &RealLoad,
         seed: u64,
     ) -> Result<Self, RealError> {
-        let images = Unpacked::of(system)?;
         let scratch = Scratch::new().map_err(RealError::Scratch)?;
         let (launcher, network) = (Launcher::new(system), Network::new(seed).map_err(RealError::Network)?);
         let shim = faults.iter().any(|fault| disks::needs_shim(&fault.kind));
@@ -91,7 +90,7 @@ impl Cluster {
             |name: &str, save| Log::open(name, (system.clone(), notes.clone(), history.clone()), save);
         let mut nodes = Vec::new();
         for (index, machine) in system.machines.iter().enumerate() {
-            let mut layout = layout_of(system, &launcher, &images, machine);
+            let mut layout = layout_of(system, &launcher, images, machine);
             layout.shared = shim.as_ref().map(|shim| shim.directory().to_owned());
             let log = open_log(&machine.name, save.as_deref())?;
             let is_hit = |fault: &seedstorm_plan::Fault| {
@@ -103,7 +102,7 @@ impl Cluster {
                 faults.iter().any(is_hit),
             ));
         }
-        let job = |job: &Machine| boot(&job.name, ipv4(job.host), layout_of(system, &launcher, &images, job));
+        let job = |job: &Machine| boot(&job.name, ipv4(job.host), layout_of(system, &launcher, images, job));
         let jobs = system.jobs.iter().map(job).collect::<Result<_, _>>()?;
         let plain = Process { directory: system.directory.clone(), ..Process::default() };
         let of = |name, process| images.beneath(process, layout(system, &launcher, name, process));
@@ -133,7 +132,7 @@ impl Cluster {
             network,
             shim,
             launcher,
-            images,
+            images: images.clone(),
         })
     }
 

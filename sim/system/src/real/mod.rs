@@ -69,18 +69,21 @@ pub struct RealLoad {
     /// Of each workload.
     clients: Vec<u8>,
     save: Option<PathBuf>,
+    images: Arc<images::Unpacked>,
 }
 
 impl RealLoad {
     /// The times of `faults` count from the beginning of the load's warm-up.
     ///
     /// # Errors
-    /// What only a simulation can do, by name; and a fault that names no machine of the system.
+    /// What only a simulation can do, by name; a fault that names no machine of the system; and an image that cannot be
+    /// unpacked.
     pub fn new(system: System, faults: Vec<Fault>) -> Result<Self, RealError> {
         refusals::check_system(&system)?;
         let clients = system.loads.iter().map(|load| load.workload.clients).collect();
         refusals::check_faults(&system, &faults)?;
-        Ok(RealLoad { system: system.into(), faults, clients, save: None })
+        let images = images::Unpacked::of(&system)?.into();
+        Ok(RealLoad { system: system.into(), faults, clients, save: None, images })
     }
 
     /// With the faults and the clients of a simulated case.

@@ -111,7 +111,10 @@ impl Registry {
         let manifest = json!({ "config": state.keep(image.config.to_string().into()), "layers": layers });
         let mut own = state.keep(manifest.to_string().into());
         own["platform"] = json!({ "os": "linux", "architecture": image.config["architecture"] });
-        let other = |os: &str, architecture: &str| json!({ "digest": Digest::of(b"").to_string(), "size": 0, "platform": { "os": os, "architecture": architecture } });
+        let other = |os: &str, architecture: &str| {
+            let platform = json!({ "os": os, "architecture": architecture });
+            json!({ "digest": Digest::of(b"").to_string(), "size": 0, "platform": platform })
+        };
         let index =
             json!({ "manifests": [other("linux", "arm64"), other("windows", "amd64"), own] }).to_string();
         state.documents.insert(tag.into(), index.clone().into());

@@ -81,7 +81,8 @@ fn a_hostile_archive_runs_for_real_and_writes_nothing_outside_the_cache() {
     sandbox.write("app.tar", image.archive());
     let store = "[[machine]]\nname = 'store'\nready = { tcp = 80 }\n\
                  command = ['${seedstorm}', 'example-server', '--listen', '${host}:80', '--data', '${data}']\n\
-                 [workload]\nkind = 'set'\nprotocol = 'http'\nport = 80\nadd = 'PUT /items/${value}'\nread = 'GET /items'";
+                 [workload]\nkind = 'set'\nprotocol = 'http'\nport = 80\n\
+                 add = 'PUT /items/${value}'\nread = 'GET /items'";
     let keys = "arguments = ['sh', '-c', 'cat /var/lib/app/seed; exec sleep 9999']\nready = { log = 'seed' }";
     sandbox.use_image("app.tar", &format!("{keys}\n{store}"));
     sandbox.outcome(TEST).shows(0, &[]);
