@@ -116,7 +116,11 @@ command = "echo not today; exit 1"
     let log = sandbox.text("saved/store.log");
     assert!(log.contains("version 1 old") && log.contains("version 3 new"), "{log}");
     Outcome::of(&mut sandbox.load(&file, &["at 0s downgrade store"])).assert_error("downgrade = true");
-    Outcome::of(&mut sandbox.load(&file, &["at 0s operation fail"])).assert_error("not today");
+    let Outcome { code, stderr, .. } = Outcome::of(&mut sandbox.load(&file, &["at 0s operation fail"]));
+    assert!(
+        code == Some(2) && stderr.contains("operation fail failed: it exited with 1; not today"),
+        "{stderr}"
+    );
 }
 
 #[test]

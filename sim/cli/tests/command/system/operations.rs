@@ -188,6 +188,9 @@ fn mistakes_are_told_with_their_lines() {
     ] {
         sandbox.write("seedstorm.toml", format!("{STORE}{more}\n"));
         let Outcome { code, stderr, .. } = sandbox.run(&["test"]);
-        assert!(code == Some(2) && stderr.contains(words) && stderr.contains("seedstorm.toml:"), "{stderr}");
+        assert!(
+            code == Some(2) && stderr.contains(words) && stderr.contains("seedstorm.toml, line"),
+            "{stderr}"
+        );
     }
 }
