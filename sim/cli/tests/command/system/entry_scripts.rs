@@ -33,19 +33,25 @@ fn the_first_start_of_an_entry_script_is_spared() {
     sandbox.write("entry", ENTRY);
     let mut python = std::process::Command::new("/usr/bin/python3");
     assert!(python.args(["-c", PACK]).current_dir(sandbox.path(".")).status().unwrap().success());
-    let test = |more: &str, code: i32| {
+    let run = |line: &str, more: &str, code: i32| {
         let file = "faults.duration = '2s'\n[[invariant]]\nname = 'true'\ncommand = 'true'\nmachine = 'db'\n\
                     [[machine]]\nname = 'db'\nimage = 'image.tar'\nready.log = 'is up'\n";
         sandbox.write("seedstorm.toml", format!("{file}{more}"));
-        let line = "test --seeds 25 --jobs 1 --no-shrink --fail-fast --seed-wall-limit 1h --out out";
         let mut command = sandbox.command(&Vec::from_iter(line.split(' ')));
         Outcome::of(command.env("SEEDSTORM_CACHE", sandbox.path(".cache"))).exits_with(code)
     };
-    test("", 0);
+    let campaign = "test --seeds 25 --jobs 1 --no-shrink --fail-fast --seed-wall-limit 1h --out out";
+    let early_power_loss = "replay case.toml --seed-wall-limit 1h";
+    let fault = "{ kind = 'power_loss', nodes = ['db'], at_ms = 50, for_ms = 100 }";
+    sandbox.write("case.toml", format!("scenario = 'db'\nseed = 1\nduration_ms = 1000\nfault = [{fault}]"));
+    run(early_power_loss, "", 0);
+    run(campaign, "", 0);
     let mut faults = sandbox.seeds().into_iter().flat_map(|seed| seed.faults);
     assert!(faults.any(|it| it.kind.contains("power_loss") && it.fired > 0));
 
     // With a `command`, an archive is only a root, and the script is the program under test.
-    let screen = test("command = ['entry']", 1);
-    assert!(screen.contains("the settings are lost"), "{screen}");
+    for line in [early_power_loss, campaign] {
+        let screen = run(line, "command = ['entry']", 1);
+        assert!(screen.contains("the settings are lost"), "{screen}");
+    }
 }
