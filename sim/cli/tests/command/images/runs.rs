@@ -47,6 +47,18 @@ fn files_keep_their_owners_and_modes_in_a_container() {
 }
 
 #[test]
+fn a_mount_hides_what_the_image_has_in_its_place() {
+    let sandbox = with_archive();
+    sandbox.write("own/file", "");
+    let script = "echo it has $(ls /var/lib/app) alone; exec sleep 9999";
+    sandbox.use_image(
+        "app.tar",
+        &format!("arguments = ['sh', '-c', '{script}']\nmounts.'/var/lib/app' = 'own'"),
+    );
+    sandbox.outcome(TRACE).shows(0, &["it has file alone"]);
+}
+
+#[test]
 fn a_job_a_client_and_an_upgrade_run_their_images() {
     let sandbox = with_archive();
     sandbox.write("next.tar", Image::of_version("2").archive());

@@ -93,6 +93,32 @@ fn a_job_is_run_again_if_a_fault_of_another_machine_makes_it_fail() {
 }
 
 #[test]
+fn a_job_waits_for_the_end_of_faults_at_the_start() {
+    let sandbox = Sandbox::new();
+    sandbox.write("call.py", CALL);
+    let fill = job("fill", "sleep 1; /usr/bin/python3 -S call.py PUT store /items/77", "after = 'store'");
+    let file = format!(
+        "faults.at_start = true\n[[machine]]\nname = 'store'\n{SERVER}\nready.tcp = 80\n{fill}{TRUE}"
+    );
+    let screen = sandbox.replay_on(
+        "store",
+        &file,
+        "{ kind = 'crash', nodes = ['store'], at_ms = 500, for_ms = 2000 }",
+        0,
+    );
+    assert!(screen.contains("job fill") && !screen.contains("runs again"), "{screen}");
+}
+
+#[test]
+fn a_mounted_directory_does_not_list_the_reports_of_earlier_runs() {
+    let sandbox = Sandbox::new();
+    let file =
+        format!("{CALM}{}{TRUE}", idle("box", "[ \"$(ls /app)\" = seedstorm.toml ]", "mounts.'/app' = '.'"));
+    sandbox.test(&file, 1, 0);
+    sandbox.test(&file, 1, 0);
+}
+
+#[test]
 fn a_machine_is_ready_only_once_its_hook_has_succeeded_after_each_start() {
     let sandbox = Sandbox::new();
     let file = |hook: &str| {
@@ -159,8 +185,12 @@ fn everything(sandbox: &Sandbox) -> String {
         SET.replace("GET /items", "GET /${output:init/path}${end}") + "values.end = '${output:init/end}'\n";
     let more = "env.TOKEN = '${output:init/token}'\nfiles.token = '${output:init/token}'\n\
         mounts = { '/etc/apt' = 'conf', '/srv/motd' = 'motd' }\nafter_start = 'touch /tmp/${output:init/shard}'";
+    // It runs before the token is made, and prints it afterwards.
+    let hook = "after_start = 'echo ${output:init/token} >/tmp/new; mv /tmp/new /tmp/token'";
+    let early =
+        idle("early", "until [ -e /tmp/token ]; do sleep 0.1; done; echo told $(cat /tmp/token)", hook);
     format!(
-        "{CALM}{}{init}[[machine]]\nname = 'store'\ncount = 1\n{SERVER}\naliases = ['api.store.test', '${{name}}.test']\n\
+        "{CALM}{}{early}{init}[[machine]]\nname = 'store'\ncount = 1\n{SERVER}\naliases = ['api.store.test', '${{name}}.test']\n\
          {set}[[invariant]]\nname = 'hooked'\nmachine = 'web'\ncommand = ['test', '-e', '/tmp/${{output:init/shard}}']\n",
         idle("web", checks, more)
     )
@@ -170,7 +200,10 @@ fn everything(sandbox: &Sandbox) -> String {
 fn outputs_aliases_and_mounts_reach_machines_and_no_token_is_shown() {
     let sandbox = Sandbox::new();
     let screen = sandbox.replay_on("web", &everything(&sandbox), "", 0);
-    assert!(screen.contains("token ***") && !screen.contains("tok-"), "{screen}");
+    assert!(
+        screen.contains("token ***") && screen.contains("told ***") && !screen.contains("tok-"),
+        "{screen}"
+    );
     assert_eq!(sandbox.read("conf/own.conf"), "own");
 }
 
@@ -183,7 +216,7 @@ fn they_do_so_for_real_too() {
     Outcome::of(load.args(["--fault", "at 100ms crash web for 100ms"]).env("PATH", "/usr/bin:/bin"))
         .assert_load_ran();
     let saved = sandbox.everything_in("saved");
-    assert!(saved.contains("token ***") && !saved.contains("tok-"), "{saved}");
+    assert!(saved.contains("token ***") && saved.contains("told ***") && !saved.contains("tok-"), "{saved}");
     assert_eq!(sandbox.read("conf/own.conf"), "own");
 }
 
