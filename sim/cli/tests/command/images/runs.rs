@@ -50,7 +50,7 @@ fn files_keep_their_owners_and_modes_in_a_container() {
 fn a_mount_hides_what_the_image_has_in_its_place() {
     let sandbox = with_archive();
     sandbox.write("own/file", "");
-    let script = "echo it has $(ls /var/lib/app) alone; exec sleep 9999";
+    let script = "cd /var/lib/app; echo it has * alone; exec sleep 9999";
     sandbox.use_image(
         "app.tar",
         &format!("arguments = ['sh', '-c', '{script}']\nmounts.'/var/lib/app' = 'own'"),
