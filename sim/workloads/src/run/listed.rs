@@ -7,6 +7,10 @@ use serde_json::Value;
 
 /// A request that creates something may work only once, and then meet its own traces.
 const ENOUGH: u32 = 3;
+/// These 4xx speak of the server: it is too slow, not the leader, or too busy, or a gateway has given up on it.
+const OF_THE_SERVER: [u16; 4] = [408, 421, 429, 499];
+/// The refusals of gRPC that are about the request. A step's `fail` makes refusals of other statuses too.
+const OF_THE_CALL: [&str; 4] = ["INVALID_ARGUMENT", "PERMISSION_DENIED", "UNAUTHENTICATED", "UNIMPLEMENTED"];
 
 /// What has become of one request.
 #[derive(Clone, Default)]
@@ -35,8 +39,10 @@ impl Record {
 fn as_service(failure: Failure) -> Failure {
     let text = failure.to_string();
     let status = text.split([' ', ':']).next().and_then(|word| word.parse::<u16>().ok());
-    let is_the_clients_fault = status.is_some_and(|it| (400..500).contains(&it) && ![408, 429].contains(&it));
-    let is_turned_down = text.starts_with("gRPC status") && matches!(failure, Failure::Refused(_));
+    let is_the_clients_fault =
+        status.is_some_and(|it| (400..500).contains(&it) && !OF_THE_SERVER.contains(&it));
+    let of_grpc = text.strip_prefix("gRPC status ").filter(|_| matches!(failure, Failure::Refused(_)));
+    let is_turned_down = of_grpc.is_some_and(|it| OF_THE_CALL.iter().any(|name| it.starts_with(name)));
     if is_the_clients_fault || is_turned_down || matches!(failure, Failure::Missing(_)) {
         Failure::Declined(text)
     } else {
@@ -138,5 +144,25 @@ impl Client {
             record.last_failure = format!("{failure} ({machine})");
         }
         answer
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refusal_is_service_only_if_it_is_about_the_request() {
+        for (text, expected) in [
+            ("401 Unauthorized", true),
+            ("421 Misdirected Request", false),
+            ("gRPC status INVALID_ARGUMENT: no such size", true),
+            ("gRPC status UNAUTHENTICATED at `list`", true),
+            ("gRPC status UNAVAILABLE: no leader", false),
+            ("gRPC status RESOURCE_EXHAUSTED: ", false),
+        ] {
+            let is_service = matches!(as_service(Failure::Refused(text.into())), Failure::Declined(_));
+            assert_eq!(is_service, expected, "{text}");
+        }
     }
 }

@@ -17,6 +17,8 @@ def status(path):
     if path == "/late" and (is_restarted or time.monotonic() < began + 2): return 503
     if path == "/fragile" and is_restarted or path == "/once" and not is_new or path == "/never": return 500
     if path == "/cached" and is_restarted or path == "/unique" and not is_new: return 400
+    if path == "/astray" and is_restarted: return 421
+    if path == "/sent" and os.environ["INDEX"] != "1": return 307
     return 200
 server = _socket.socket()
 server.setsockopt(_socket.SOL_SOCKET, _socket.SO_REUSEADDR, 1)
@@ -27,7 +29,8 @@ while True:
     try:
         path = peer.recv(4096).split()[1].decode()
         code = 503 if path == "/led" and os.environ["INDEX"] != "1" else status(path)
-        peer.send(b"HTTP/1.1 %d X\r\nconnection: close\r\ncontent-length: 0\r\n\r\n" % code)
+        head = b"HTTP/1.1 %d X\r\nlocation: http://web-1/sent\r\nconnection: close\r\n" % code
+        peer.send(head + b"content-length: 0\r\n\r\n")
     except (OSError, IndexError):
         pass
     peer.close()
@@ -125,4 +128,11 @@ fn only_requests_that_kept_working_must_be_served_again() {
         2,
         &["none of the `requests` worked"],
     );
+}
+
+#[test]
+fn a_server_that_only_says_that_it_does_not_lead_serves_nothing() {
+    let sandbox = Sandbox::new();
+    let file = sandbox.web(1, "requests = ['GET /astray']");
+    sandbox.assert_after(&file, CRASH, 1, &["`GET /astray` was not served", "421"]);
 }
