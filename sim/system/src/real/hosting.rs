@@ -224,7 +224,10 @@ impl Host for RealHost<'_> {
             while phase() != Phase::Final {
                 let (is_paced, began) = (phase() == Phase::Faults && load.index > 0, Instant::now());
                 let is_timed = phase() == Phase::Recovery && load.workload.max_latency.is_some();
+                // Some of its `requests` may begin to work late.
+                let is_awaited = phase() == Phase::WarmUp && !run.unexpected_requests().is_empty();
                 let is_wanted = is_timed
+                    || is_awaited
                     || is_paced
                     || phase() != Phase::Faults && (run.complaint().is_some() || run.is_learning());
                 let is_served =
