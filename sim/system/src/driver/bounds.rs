@@ -62,18 +62,21 @@ impl<H: Host> Clients<'_, H> {
             Vec::from_iter(driver.host.spells().into_iter().map(|it| it.with_its_aftermath(healed_ns)));
         let stretches = stretches(&driver.system.machines, &spells, from_ns, to_ns);
         let run = if let Source::BuiltIn(run) = &self.source { Some(run) } else { None };
-        let (declined, unexpected) =
-            run.map(|run| (run.declined(), run.unexpected_requests())).unwrap_or_default();
+        let (declined, misled, unexpected) =
+            run.map(|run| (run.declined(), run.misled(), run.unexpected_requests())).unwrap_or_default();
         let is_declined = |it: &Entry| match run {
             Some(_) => declined.contains(&it.id),
             None => matches!(it.outcome, Outcome::Rejected(_)) && CONDITIONAL.contains(&&*it.call.f),
         };
         let hidden = Vec::from_iter(unexpected.iter().map(|(title, _)| driver.system.secrets.hide(title)));
         let counts = |function: &str| hidden.iter().all(|it| it != function);
-        let members = self.load.targets.iter().filter(|index| !driver.is_out(**index));
-        let machines = run.map(|_| members.map(|index| &*driver.system.machines[*index].name).collect());
+        let names = |is_out: bool| {
+            let own = self.load.targets.iter().filter(|index| driver.is_out(**index) == is_out);
+            Vec::from_iter(own.map(|index| &*driver.system.machines[*index].name))
+        };
+        let (machines, gone) = (run.map(|_| names(false)), names(true));
         let found = self.with_history(|history| {
-            let service = Service { history, is_declined: &is_declined, machines };
+            let service = Service { history, is_declined: &is_declined, machines, gone, misled: &misled };
             [
                 self.too_long_an_outage(&service, &stretches, counts),
                 self.too_slow(&service, &stretches, counts),

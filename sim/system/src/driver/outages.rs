@@ -14,6 +14,10 @@ pub(super) struct Service<'a> {
     pub(super) is_declined: &'a dyn Fn(&Entry) -> bool,
     /// Each of these must have failed, unless it is away. `None` for a client that chooses its machines itself.
     pub(super) machines: Option<Vec<&'a str>>,
+    /// Those that are no members at the end. The user's own client may not have learnt of that.
+    pub(super) gone: Vec<&'a str>,
+    /// By the ids of operations that have failed after a redirect, the machine that was asked.
+    pub(super) misled: &'a BTreeMap<u64, String>,
 }
 
 /// A time in which a function was not served.
@@ -42,6 +46,11 @@ struct Function<'a> {
 impl<'a> Service<'a> {
     fn is_served(&self, operation: &Entry) -> bool {
         matches!(operation.outcome, Outcome::Ok(_)) || (self.is_declined)(operation)
+    }
+
+    /// A machine that sends its clients to a dead leader has not served them.
+    fn asked(&self, operation: &'a Entry) -> Option<&'a str> {
+        self.misled.get(&operation.id).or(operation.call.node.as_ref()).map(String::as_str)
     }
 
     /// A transaction that only reads does not end an outage of writes.
@@ -76,9 +85,9 @@ impl<'a> Service<'a> {
     }
 
     fn outages(&self, function: &Function<'a>, stretch: &Stretch<'_>) -> Vec<Outage<'a>> {
-        let is_inside = |it: &Entry| {
+        let is_inside = |it: &'a Entry| {
             it.end_ns.is_some_and(|ns| (stretch.from_ns..=stretch.to_ns).contains(&ns))
-                && !it.call.node.as_ref().is_some_and(|name| stretch.is_away(name))
+                && !self.asked(it).is_some_and(|name| stretch.is_away(name) || self.gone.contains(&name))
         };
         // By the number of successes before them.
         let mut gaps = BTreeMap::<usize, Vec<_>>::new();
@@ -96,8 +105,7 @@ impl<'a> Service<'a> {
             };
             let telling = failures.iter().filter(|(_, before)| is_telling(before)).map(|(it, _)| *it);
             let last_on = |machine: Option<&str>| {
-                let own =
-                    telling.clone().filter(|it| machine.is_none() || it.call.node.as_deref() == machine);
+                let own = telling.clone().filter(|it| machine.is_none() || self.asked(it) == machine);
                 own.max_by_key(|it| it.begin_ns)
             };
             let lasts: Vec<&Entry> = match &self.machines {
@@ -158,7 +166,13 @@ mod tests {
             outcome: if is_ok { Outcome::Ok(Value::Null) } else { Outcome::Unknown("timed out".into()) },
         };
         let history = Vec::from_iter(operations.iter().enumerate().map(entry));
-        let service = Service { history: &history, is_declined: &|_| false, machines: Some(vec!["a", "b"]) };
+        let service = Service {
+            history: &history,
+            is_declined: &|_| false,
+            machines: Some(vec!["a", "b"]),
+            gone: Vec::new(),
+            misled: &BTreeMap::new(),
+        };
         let stretches = [Stretch { from_ns: 10, to_ns: 100, in_force: Vec::new(), last: None }];
         service.longest_outage(&stretches, |_| true).map_or(0, |(outage, _)| outage.length_ns())
     }

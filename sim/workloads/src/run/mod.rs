@@ -82,6 +82,8 @@ struct Shared {
     listed: Vec<listed::Record>,
     /// The ids of operations that were answered with a no, if the workload has bounds.
     declined: BTreeSet<u64>,
+    /// By the ids of those that have failed after a redirect, the machine that was asked; likewise.
+    misled: BTreeMap<u64, String>,
 }
 
 impl Run {
@@ -196,6 +198,12 @@ impl Run {
     /// outages keeps them.
     pub fn declined(&self) -> BTreeSet<u64> {
         self.shared.lock().declined.clone()
+    }
+
+    /// By the ids of operations that have failed after a redirect, the machine that was asked first. The history names
+    /// the last. Only a workload with a bound on outages keeps them.
+    pub fn misled(&self) -> BTreeMap<u64, String> {
+        self.shared.lock().misled.clone()
     }
 
     /// The choices of one client.

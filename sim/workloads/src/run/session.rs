@@ -43,6 +43,9 @@ impl Client {
         let machine = machine.unwrap_or_else(|| asked.clone());
         if machine != *asked {
             self.run.journal.redirect(id, &machine);
+            if result.is_err() && self.run.workload.max_outage.is_some() {
+                self.run.shared.lock().misled.insert(id, asked.clone());
+            }
         }
         if self.process >= FIRST_READER && matches!(result, Ok(_) | Err(Failure::Declined(_))) {
             self.run.shared.lock().readings.insert((asked.clone(), machine.clone()));

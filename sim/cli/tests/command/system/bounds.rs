@@ -34,6 +34,14 @@ fn two_of_three_must_do_without_the_third() {
 }
 
 #[test]
+fn redirects_to_a_leader_that_is_down_are_an_outage() {
+    let sandbox = Sandbox::new();
+    let file = sandbox.web(3, "max_outage = '1s'\ntimeout = '500ms'\nread = '/sent'");
+    let words = ["Only a minority was away, through `crash` of web-1"];
+    sandbox.assert_after(&file, &CRASH.replace("'web'", "'web-1'"), 1, &words);
+}
+
+#[test]
 fn a_slowness_that_outlasts_the_faults_is_found() {
     let sandbox = Sandbox::new();
     let file = sandbox.web(1, &format!("{BOUNDS}clients = 1\nread = '/slow'"));
