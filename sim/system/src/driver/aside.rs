@@ -117,6 +117,8 @@ impl Aside {
 impl<H: Host> Driver<'_, H> {
     /// Notes the entries that fit a finding at this moment, and the one that would.
     pub(super) fn weigh(&self, mut found: Found, machine: Option<usize>) -> Found {
+        // One that is set aside never reaches the conclusion, and entries do not know the secrets of jobs.
+        found.evidence = self.hide(&found.evidence);
         let life = |index: usize| (&*self.system.machines[index].name, self.host.deaths(index));
         let logs = match machine {
             Some(index) => Some(vec![life(index)]),

@@ -68,7 +68,7 @@ impl<H: Host> Clients<'_, H> {
             Some(_) => declined.contains(&it.id),
             None => matches!(it.outcome, Outcome::Rejected(_)) && CONDITIONAL.contains(&&*it.call.f),
         };
-        let hidden = Vec::from_iter(unexpected.iter().map(|(title, _)| driver.system.secrets.hide(title)));
+        let hidden = Vec::from_iter(unexpected.iter().map(|(title, _)| driver.hide(title)));
         let counts = |function: &str| hidden.iter().all(|it| it != function);
         let names = |is_out: bool| {
             let own = self.load.targets.iter().filter(|index| driver.is_out(**index) == is_out);

@@ -132,9 +132,10 @@ impl Notes {
         last.drain(..last.len().saturating_sub(KEPT_LINES));
         self.aside.hear(system, machine, line, deaths);
         let Some(index) = system.machines.iter().position(|it| it.name == machine) else { return };
+        let secrets = self.outputs.secrets(system);
         let answers = |probe: &Option<Probe>| match probe.as_ref().map(|probe| &probe.question) {
             // A password is masked only where it is a whole word, which it need not be in the line.
-            Some(Question::Log(text)) => [text, &system.secrets.hide(text)]
+            Some(Question::Log(text)) => [text, &secrets.hide(text)]
                 .iter()
                 .any(|text| line.to_lowercase().contains(&text.to_lowercase())),
             _ => false,

@@ -221,6 +221,25 @@ fn they_do_so_for_real_too() {
 }
 
 #[test]
+fn a_finding_that_is_set_aside_shows_no_token() {
+    let forgetful = "[[machine]]\nname = 'box'\nready = { command = 'cat /data/answer', contains = '${output:init}' }\n\
+        command = 'mkdir /data/once && echo ${output:init} >/data/answer || : >/data/answer; exec sleep infinity'\n";
+    let init = job("init", "echo $(echo tok)-0123456789abcdef", "");
+    let known = "[[known]]\nchecker = 'starts-again'\nevidence = 'the answer lacks'\nreason = 'it forgets'\n";
+    let file = format!("faults.recovery = '3s'\n{forgetful}{}{init}{TRUE}{known}", idle("other", "true", ""));
+    let crash = "{ kind = 'crash', nodes = ['box'], at_ms = 500, for_ms = 100 }";
+    let screen = Sandbox::new().replay_on("box", &file, crash, 0);
+    assert!(screen.contains("set aside as known") && !screen.contains("tok-"), "{screen}");
+}
+
+#[test]
+fn a_probe_finds_its_line_although_a_job_has_made_a_secret_of_a_word_in_it() {
+    let db = idle("db", "echo postgres is up", "after = 'init'").replace("'is up'", "'postgres is up'");
+    let init = job("init", "echo app://app:$(echo postgres)@db/app", "");
+    Sandbox::new().test(&format!("{CALM}{db}{init}{TRUE}"), 1, 0);
+}
+
+#[test]
 fn a_separator_of_spaces_makes_words_in_a_list() {
     let count = r#"command = ["sh", "-c", "[ \"$0 $# $4\" = 'db-1;db-2 4 10.0.0.2' ]", "${each db ';': ${name}}",
         "${each db ' ': --join ${host}}"]"#;
