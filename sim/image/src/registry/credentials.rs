@@ -1,7 +1,8 @@
 //! What `docker login` and `podman login` have stored, in their files or with a helper.
 
 use crate::reference::DOCKER_HUB;
-use docker_credential::{CredentialRetrievalError, DockerCredential, get_credential_from_reader};
+use docker_credential::DockerCredential::{self, IdentityToken, UsernamePassword};
+use docker_credential::{CredentialRetrievalError, get_credential_from_reader};
 use std::env;
 use std::fs::File;
 use std::io::BufReader;
@@ -29,6 +30,8 @@ pub(super) fn look_up(registry: &str) -> Result<DockerCredential, &'static str> 
     for (path, key) in files().flat_map(|path| keys.clone().map(move |key| (path.clone(), key))) {
         let Ok(file) = File::open(path) else { continue };
         match get_credential_from_reader(BufReader::new(file), key) {
+            // Some helpers answer so for a registry that they do not know. It would refuse even a public image then.
+            Ok(UsernamePassword(_, secret) | IdentityToken(secret)) if secret.is_empty() => {}
             Ok(found) => return Ok(found),
             Err(CredentialRetrievalError::NoCredentialConfigured) => {}
             Err(CredentialRetrievalError::HelperFailure { .. }) => {

@@ -1,5 +1,8 @@
 //! Pulling, as the OCI distribution specification has it. Nothing is read before it has the digest that names it.
 //!
+//! It is built on `reqwest`, `http-auth` and `docker_credential`, and not on `oci-client`. That makes its own HTTP client,
+//! whose resolver starts threads, and it turns on the feature `log` of `tracing` for every simulation that is built with it.
+//!
 //! | module | what it holds |
 //! |---|---|
 //! | `session` | requests to one repository, and tokens for them |

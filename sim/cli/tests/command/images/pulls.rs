@@ -71,6 +71,7 @@ fn credentials_come_from_docker_a_helper_or_podman_and_are_never_shown() {
     );
     let answer = json!({ "Username": "tester", "Secret": PASSWORD });
     sandbox.install("docker-credential-vault", &format!("test $(cat) = {host} && echo '{answer}'"));
+    sandbox.install("docker-credential-blank", r#"cat >/dev/null; echo '{"Username": "", "Secret": ""}'"#);
     let (docker, podman) = ("home/.docker/config.json", "home/.config/containers/auth.json");
     for (file, text, code, words) in [
         (
@@ -80,6 +81,7 @@ fn credentials_come_from_docker_a_helper_or_podman_and_are_never_shown() {
             "refuses your credentials",
         ),
         (docker, json!({ "credsStore": "broken" }), 2, "helper gives none"),
+        (docker, json!({ "credsStore": "blank" }), 2, "you have none"),
         (docker, json!({ "auths": { &host: { "auth": LOGIN } } }), 0, "pulling"),
         (docker, json!({ "credHelpers": { &host: "vault" } }), 0, "pulling"),
         (podman, json!({ "auths": { &host: { "auth": LOGIN } } }), 0, "pulling"),
