@@ -85,9 +85,9 @@ impl Process {
 
     pub(crate) fn with(&self, addition: Addition) -> Process {
         let mut process = self.clone();
-        // To `sh -c`, more words would be the name and the parameters of the script.
+        // To `sh -c`, more words would be the name and the parameters of the script. An entry point may come before it.
         match &mut process.words[..] {
-            [shell, flag, script] if ["sh", "/bin/sh"].contains(&shell.as_str()) && flag == "-c" => {
+            [.., shell, flag, script] if ["sh", "/bin/sh"].contains(&shell.as_str()) && flag == "-c" => {
                 let quoted = addition.words.iter().map(|word| format!(" '{}'", word.replace('\'', "'\\''")));
                 if !addition.words.is_empty() {
                     *script = script.trim_end().to_owned() + &String::from_iter(quoted);

@@ -57,7 +57,7 @@ pub(super) struct Cluster {
     pub(super) network: Network,
     pub(super) shim: Option<Shim>,
     launcher: Launcher,
-    images: Arc<Unpacked>,
+    pub(super) images: Arc<Unpacked>,
     _scratch: Scratch,
 }
 

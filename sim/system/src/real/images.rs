@@ -55,6 +55,10 @@ impl Unpacked {
         self.0.get(process.image.as_ref()?)
     }
 
+    pub(super) fn image(&self, process: &Process) -> Option<Arc<Image>> {
+        self.get(process).map(|(image, _)| image.clone())
+    }
+
     /// The variables that the image of a process sets.
     pub(super) fn environment(&self, process: &Process) -> impl Iterator<Item = (&String, &String)> {
         self.get(process).into_iter().flat_map(|(image, _)| &image.config().environment)

@@ -139,7 +139,7 @@ impl Cluster {
         let machine = self.version(index);
         let given =
             machine.files.keys().chain(machine.copies.keys()).chain(machine.mounts.keys()).cloned().collect();
-        let wiped = self.nodes[index].host.wipe(given);
+        let wiped = self.nodes[index].host.wipe(given, self.images.image(&machine.process));
         wiped.map_err(|error| Halt::Inconclusive(format!("cannot wipe {}: {error}", machine.name)))?;
         self.set_up(index).await
     }

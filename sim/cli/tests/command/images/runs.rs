@@ -8,6 +8,11 @@ use std::fs;
 use tar::EntryType::{Link, Symlink};
 
 const EVERY_KEY: &str = include_str!("../../../../../tests/manual/images/seedstorm.toml");
+/// What a load needs beside the machine with the image.
+const STORE: &str = "[[machine]]\nname = 'store'\nready = { tcp = 80 }\n\
+    command = ['${seedstorm}', 'example-server', '--listen', '${host}:80', '--data', '${data}']\n\
+    [workload]\nkind = 'set'\nprotocol = 'http'\nport = 80\n\
+    add = 'PUT /items/${value}'\nread = 'GET /items'";
 
 fn with_archive() -> Sandbox {
     let sandbox = Sandbox::new();
@@ -91,12 +96,8 @@ fn a_hostile_archive_runs_for_real_and_writes_nothing_outside_the_cache() {
         (Symlink, "etc/hosts", 0o777, 0, secret.as_bytes()),
     ]));
     sandbox.write("app.tar", image.archive());
-    let store = "[[machine]]\nname = 'store'\nready = { tcp = 80 }\n\
-                 command = ['${seedstorm}', 'example-server', '--listen', '${host}:80', '--data', '${data}']\n\
-                 [workload]\nkind = 'set'\nprotocol = 'http'\nport = 80\n\
-                 add = 'PUT /items/${value}'\nread = 'GET /items'";
     let keys = "arguments = ['sh', '-c', 'cat /var/lib/app/seed; exec sleep 9999']\nready = { log = 'seed' }";
-    sandbox.use_image("app.tar", &format!("{keys}\n{store}"));
+    sandbox.use_image("app.tar", &format!("{keys}\n{STORE}"));
     sandbox.outcome(TEST).shows(0, &[]);
     Outcome::of(&mut sandbox.at_home("load --duration 200ms --settle 100ms --save saved")).assert_load_ran();
     let log = fs::read_to_string(sandbox.path("saved/app.log")).unwrap();
@@ -106,4 +107,30 @@ fn a_hostile_archive_runs_for_real_and_writes_nothing_outside_the_cache() {
         (fs::read_dir(&outside).unwrap().count(), fs::read_to_string(&secret).unwrap()),
         (1, "kept".into())
     );
+}
+
+#[test]
+fn first_words_reach_a_shell_line_behind_an_entry_point() {
+    let sandbox = with_archive();
+    let keys = "arguments = ['/bin/sh', '-c', 'say() { echo told $1; exec sleep 9999; }; say']\n\
+                first_start.words = ['--new']";
+    sandbox.use_image("app.tar", keys);
+    sandbox.outcome(TRACE).shows(0, &["told --new"]);
+}
+
+#[test]
+fn a_real_wipe_leaves_what_the_image_has() {
+    let (sandbox, mut image) = (Sandbox::new(), Image::of_version("1"));
+    image.config["config"]["Volumes"] = serde_json::json!({ "/var/lib/volume": {} });
+    sandbox.write("app.tar", image.archive());
+    let script = "cd /var/lib; mkdir app/made volume/made && echo holds $(cat app/seed); echo more >>app/seed; \
+                  echo is up; exec sleep 9999";
+    let renew =
+        "[[operation]]\nname = 'renew'\nmachine = 'app'\nsteps = [{ wipe = 'app' }, { start = 'app' }]";
+    let keys = format!("arguments = ['sh', '-c', '{script}']\nready = {{ log = 'is up' }}");
+    sandbox.use_image("app.tar", &format!("{keys}\n{STORE}\n{renew}"));
+    let mut load = sandbox.at_home("load --duration 200ms --settle 100ms --save saved");
+    Outcome::of(load.args(["--fault", "at 0s operation renew app"])).assert_load_ran();
+    let log = fs::read_to_string(sandbox.path("saved/app.log")).unwrap();
+    assert_eq!(log.lines().filter(|line| *line == "holds seed").count(), 2, "{log}");
 }

@@ -2,6 +2,7 @@
 //! so none is followed.
 
 use crate::placeholders::DATA;
+use seedstorm_image::Image;
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Component, Path, PathBuf};
@@ -43,20 +44,28 @@ pub(super) fn remove(root: &Path, path: &Path) -> io::Result<()> {
         .or_else(|it| if it.kind() == ErrorKind::NotFound { Ok(()) } else { Err(it) })
 }
 
-pub(super) fn wipe(root: &Path, given: &[PathBuf]) -> io::Result<()> {
-    STORES.iter().try_for_each(|store| empty(root, Path::new(store), given))
+pub(super) fn wipe(root: &Path, given: &[PathBuf], image: Option<&Image>) -> io::Result<()> {
+    STORES.iter().try_for_each(|store| empty(root, Path::new(store), given, image))
 }
 
-fn empty(root: &Path, path: &Path, given: &[PathBuf]) -> io::Result<()> {
+fn empty(root: &Path, path: &Path, given: &[PathBuf], image: Option<&Image>) -> io::Result<()> {
+    let volumes = Vec::from_iter(
+        image.into_iter().flat_map(|image| image.config().volumes.iter().map(|it| image.resolve(it))),
+    );
     for entry in directory(root, path)?.read_dir()? {
         let entry = entry?;
-        let inner = path.join(entry.file_name());
+        let (inner, kind) = (path.join(entry.file_name()), entry.file_type()?);
+        let origin = image.filter(|image| image.has(&inner));
         if given.contains(&inner) {
             continue;
-        } else if !entry.file_type()?.is_dir() {
-            fs::remove_file(entry.path())?;
-        } else if given.iter().any(|kept| kept.starts_with(&inner)) {
-            empty(root, &inner, given)?;
+        } else if !kind.is_dir() {
+            match origin.map(|image| image.read(&inner).filter(|_| kind.is_file())) {
+                None => fs::remove_file(entry.path())?,
+                Some(Some(first)) if fs::read(entry.path())? != first => fs::write(entry.path(), first)?,
+                Some(_) => {}
+            }
+        } else if origin.is_some() || given.iter().chain(&volumes).any(|kept| kept.starts_with(&inner)) {
+            empty(root, &inner, given, image)?;
         } else {
             fs::remove_dir_all(entry.path())?;
         }

@@ -22,12 +22,13 @@ use helper::Role;
 use nix::sched::{CloneFlags, unshare};
 use nix::sys::signal::Signal;
 use parking_lot::Mutex;
+use seedstorm_image::Image;
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Stdio};
-use std::sync::mpsc;
+use std::sync::{Arc, mpsc};
 
 /// `CAP_NET_ADMIN` and `CAP_SYS_ADMIN`.
 const NEEDED_CAPABILITIES: u64 = 1 << 12 | 1 << 21;
@@ -114,10 +115,11 @@ impl Host {
         ask(&self.jobs, move || paths.iter().try_for_each(|path| disk::remove(&root, path)))
     }
 
-    /// Removes what programs have stored, but for the paths that were `given` to them. No program may run on it.
-    pub(super) fn wipe(&self, given: Vec<PathBuf>) -> io::Result<()> {
+    /// Removes what programs have stored, but for the paths that were `given` to them and what their `image` has.
+    /// No program may run on it.
+    pub(super) fn wipe(&self, given: Vec<PathBuf>, image: Option<Arc<Image>>) -> io::Result<()> {
         let root = self.root.clone();
-        ask(&self.jobs, move || disk::wipe(&root, &given))
+        ask(&self.jobs, move || disk::wipe(&root, &given, image.as_deref()))
     }
 
     /// Signals every process on it. False if there is none, which is all that `None` asks.
