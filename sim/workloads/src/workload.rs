@@ -98,6 +98,10 @@ impl Kind {
     }
 }
 
+// Programs count on these, which the trait objects inside would take away. A workload never changes once it is made.
+impl std::panic::UnwindSafe for Workload {}
+impl std::panic::RefUnwindSafe for Workload {}
+
 impl Workload {
     /// Validates a table.
     ///

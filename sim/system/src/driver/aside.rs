@@ -254,5 +254,9 @@ fn ending(line: &str) -> Option<&str> {
 
 /// What is particular about the first line of a finding of `recovery`.
 fn complaint(line: &str) -> Option<&str> {
-    steady_part(line.split_once(" to recover, ").map_or(line, |(_, complaint)| complaint))
+    let complaint = line.split_once(" to recover, ").map_or(line, |(_, complaint)| complaint);
+    // An entry without the request would set aside the failures of all others.
+    let request =
+        complaint.split_inclusive("` was not served").next().filter(|it| it.len() < complaint.len());
+    request.or_else(|| steady_part(complaint))
 }
