@@ -7,7 +7,9 @@ mod machine;
 mod operation;
 mod workloads;
 
-pub(crate) use faults::{FaultsSpec, FileSystem, TriggerSpec, TriggeredFault};
+#[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+pub(crate) use faults::TriggeredFault;
+pub(crate) use faults::{FaultsSpec, FileSystem, TriggerSpec};
 pub(crate) use invariant::{InvariantSpec, When};
 pub(crate) use job::{FirstStartSpec, JobSpec};
 pub(crate) use machine::{Files, LimitsSpec, MachineSpec, OnExit, ProbeSpec, Setup, Signal};
