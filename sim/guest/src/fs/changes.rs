@@ -125,7 +125,12 @@ impl Tree<'_> {
         fail_if(to.exists() && flags & RENAME_NOREPLACE != 0, EEXIST)?;
         fail_if(!is_on_one_mount(from, to) || is_fixed(from), EXDEV)?;
         fail_if(is_fixed(to), if from.is_directory() { EXDEV } else { EISDIR })?;
-        self.copy_up(from)?;
+        let disk = self.copy_up(from)?;
+        // Python does not sync its bytecode, and cannot import a module whose bytecode a power loss has cut short. That
+        // would fail every correct application, over a cache that has been on its real disk since it was installed.
+        if is_bytecode(&to.path) && from.status()?.kind() == S_IFREG {
+            disk.open_at(from.at(), O_RDONLY, 0)?.sync()?;
+        }
         if to.exists() {
             self.copy_up(to)?.rename_at(from.at(), to.at(), flags)?;
         } else {
@@ -139,6 +144,11 @@ impl Tree<'_> {
         self.copy_up(original)?;
         self.create(link, |disk, at| disk.link_at(original.at(), at))
     }
+}
+
+fn is_bytecode(path: &Path) -> bool {
+    path.extension().is_some_and(|it| it == "pyc")
+        && path.parent().is_some_and(|it| it.ends_with("__pycache__"))
 }
 
 fn is_on_one_mount(one: &Found, other: &Found) -> bool {

@@ -116,3 +116,21 @@ duration = "1s"
     let counts = counts.replace("cores = 5", "cores = 5\ncompute_limit = '100ms'");
     sandbox.assert_says(&counts, 1, 2, &["ran for 100ms", "raise `compute_limit`"]);
 }
+
+#[test]
+fn no_power_loss_tears_the_bytecode_that_python_has_cached() {
+    let sandbox = Sandbox::new();
+    sandbox
+        .write("large.py", String::from_iter((0..2000).map(|number| format!("name_{number} = {number}\n"))));
+    let machine = "[[machine]]\nname = 'app'\nready.log = 'is up'\n\
+        command = ['/usr/bin/python3', '-S', '-c', 'import large, time; print(\"is up\"); time.sleep(999)']";
+    sandbox.write("seedstorm.toml", format!("{machine}\n[[invariant]]\nname = 'true'\ncommand = 'true'"));
+    let fault = "{ kind = 'torn_power_loss', node = 'app', keeps_journal = true, at_ms = 10, for_ms = 10 }";
+    for seed in 1..=8 {
+        sandbox.write(
+            "case.toml",
+            format!("scenario = 'app'\nseed = {seed}\nduration_ms = 1500\nfault = [{fault}]"),
+        );
+        assert!(sandbox.line("replay case.toml", 0).contains("took effect 1"));
+    }
+}
