@@ -9,6 +9,8 @@ use seedstorm::{Fault, FaultKind};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Harm {
     Stop,
+    /// A stop that leaves the files of an operation whole, but not yet in their place.
+    Interruption,
     Error,
     Pause,
 }
@@ -46,6 +48,13 @@ const OTHER_STOPS: &[Blow] = &[
     Blow("write", Before, Kind::Crash),
     Blow("log", After, Kind::PowerLoss),
 ];
+/// A power loss would damage or remove what the next try is to meet.
+const INTERRUPTIONS: &[Blow] = &[
+    Blow("rename", Before, Kind::Crash),
+    Blow("rename", After, Kind::Crash),
+    Blow("change", Before, Kind::Crash),
+    Blow("sync", After, Kind::Crash),
+];
 const ERRORS: &[Blow] = &[
     Blow("write", Before, Kind::WriteError),
     Blow("sync", Before, Kind::FailedSync),
@@ -82,6 +91,7 @@ impl Harm {
     pub(super) fn blows(self) -> &'static [&'static [Blow]] {
         match self {
             Harm::Stop => &[BEST_STOPS, OTHER_STOPS],
+            Harm::Interruption => &[INTERRUPTIONS],
             Harm::Error => &[ERRORS],
             Harm::Pause => &[BEST_PAUSES, OTHER_PAUSES],
         }

@@ -186,8 +186,10 @@ impl SystemScenario {
         };
         let surveyed =
             self.surveyed_maintenance(calm.seed, 0, &mut rng).map(|it| Technique::of(it.kind.kind()));
-        let into_it =
-            || self.aimed_at_sites(calm.clone(), (Aim::Recovery(Harm::Stop), round / 3), survey, choice);
+        let at = |harm| self.aimed_at_sites(calm.clone(), (Aim::Recovery(harm), round / 3), survey, choice);
+        // The seeds of `sites` have the other stops inside an operation.
+        let interrupted = || (technique == Technique::Operations).then(|| at(Harm::Interruption)).flatten();
+        let into_it = || interrupted().or_else(|| at(Harm::Stop));
         let aimed = (round % 3 == 1 && surveyed == Some(technique)).then(into_it).flatten();
         if aimed.is_some() || round % 3 == 0 || technique == Technique::Upgrades {
             return aimed;

@@ -165,7 +165,12 @@ impl<'a> Draw<'a> {
     /// All wait from the first fault on. Each stop is followed by another recovery, in which the next site comes.
     fn recovery(&mut self, harm: Harm, first: Fault) -> Option<Drawn> {
         let is_operation = first.kind.kind() == Kind::Operation;
-        let most = if harm == Harm::Pause || is_operation { 2 } else { 7 };
+        let most = match harm {
+            // A second stop would hit the very try that is to show what the first has left.
+            Harm::Interruption => 1,
+            _ if harm == Harm::Pause || is_operation => 2,
+            _ => 7,
+        };
         let rank = |site: &Site| site.after_fault_ms.filter(|_| site.visits == 0).map(|ms| ms as usize);
         let taken = self.take(harm.blows(), most, rank);
         let latest_ms = taken.iter().filter_map(|(site, _)| site.after_fault_ms).max()?;

@@ -112,6 +112,19 @@ fn a_stop_lands_in_the_window_of_an_operation() {
 }
 
 #[test]
+fn an_operation_meets_the_finished_file_of_its_interrupted_try() {
+    let sandbox = Sandbox::new();
+    let machine =
+        "[[machine]]\nname = 'box'\nready.log = 'is up'\ncommand = 'echo is up; exec sleep infinity'\n";
+    // All writes are one call site, so only a stop at the rename leaves the whole file.
+    let compact = "[ \"$(cat /data/new)\" = 123456789 ] && touch /data/stale; : >/data/new; \
+        for n in 1 2 3 4 5 6 7 8 9; do printf $n >>/data/new; done; mv /data/new /data/file";
+    let operation = format!("[[operation]]\nname = 'compact'\nmachine = 'box'\ncommand = '{compact}'\n");
+    let invariant = "[[invariant]]\nname = 'fresh'\nmachine = 'box'\ncommand = '[ ! -e /data/stale ]'\n";
+    sandbox.assert_says(&format!("{machine}{operation}{invariant}"), 8, 1, &["invariant fresh"]);
+}
+
+#[test]
 fn an_operation_that_never_succeeds_is_no_violation_and_no_pass() {
     let sandbox = Sandbox::new();
     let file = |what: &str| {
