@@ -17,6 +17,8 @@ const LAG_NS: u64 = 5_000_000_000;
 
 /// A number of so many digits is an identifier, and cannot be mistaken for another.
 const LONG_NUMBER: usize = 12;
+/// A word of so many letters and digits is a filler, a hash or Base64, and has every small number somewhere.
+const LONG_WORD: usize = 32;
 /// Words after which a number is no value.
 const POSITIONS: [&str; 6] = ["index", "term", "offset", "revision", "line", "code"];
 
@@ -204,7 +206,7 @@ fn has_values(firsts: &Firsts, begin_ns: impl Fn(&u64) -> Option<u64>) -> Option
     (firsts.len() >= FEWEST || !most_are).then(|| most_are && lags[lags.len() / 4] < LAG_NS)
 }
 
-/// Whole numbers with their places, but not the parts of times, versions, addresses and hexadecimal words.
+/// Whole numbers with their places, but not the parts of times, versions, addresses, and long or hexadecimal words.
 fn numbers(bytes: &[u8]) -> impl Iterator<Item = (usize, u64)> {
     let mut next = 0;
     let runs = std::iter::from_fn(move || {
@@ -213,7 +215,11 @@ fn numbers(bytes: &[u8]) -> impl Iterator<Item = (usize, u64)> {
         Some((start, next))
     });
     runs.filter_map(|(start, end)| {
-        let is_part = matches!(bytes[..start], [.., b'0'..=b'9', b'.' | b':' | b'a'..=b'f'])
+        let is_in_word = |byte: &&u8| byte.is_ascii_alphanumeric();
+        let before = bytes[..start].iter().rev().take(LONG_WORD).take_while(is_in_word).count();
+        let after = bytes[end..].iter().take(LONG_WORD).take_while(is_in_word).count();
+        let is_part = before + after >= LONG_WORD
+            || matches!(bytes[..start], [.., b'0'..=b'9', b'.' | b':' | b'a'..=b'f'])
             || matches!(bytes[end..], [b'.' | b':' | b'a'..=b'f', b'0'..=b'9', ..]);
         Some((start, str::from_utf8(&bytes[start..end]).ok().filter(|_| !is_part)?.parse().ok()?))
     })
@@ -246,4 +252,15 @@ fn find_word(bytes: &[u8], word: &str) -> Option<usize> {
         |place: Option<usize>| place.and_then(|it| bytes.get(it)).is_some_and(u8::is_ascii_alphanumeric);
     let mut places = memchr::memmem::find_iter(bytes, word);
     places.find(|place| !is_letter(place.checked_sub(1)) && !is_letter(Some(place + word.len())))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn digits_inside_a_random_filler_are_no_number() {
+        let text = b"item7 = 48QzXkLmPwRtYvNhGsJuKoWq34ZxTrMnLpSvHgQw56, order=12";
+        assert_eq!(Vec::from_iter(numbers(text).map(|(_, number)| number)), [7, 12]);
+    }
 }
