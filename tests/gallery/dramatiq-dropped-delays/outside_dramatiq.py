@@ -1,0 +1,1 @@
+../dramatiq-lost-retry/outside_dramatiq.py
