@@ -79,7 +79,8 @@ fn the_schema_takes_the_gallery_and_refuses_a_wrong_key() {
     for file in
         entries.iter().flat_map(|entry| ["seedstorm.toml", "control.toml"].map(|name| entry.join(name)))
     {
-        sandbox.run(&["plan", "--seed", "1", "--file", file.to_str().unwrap()]).exits_with(0);
+        // A later seed would first run its survey, on a host that has the entry's programs.
+        sandbox.run(&["plan", "--seed", "0", "--file", file.to_str().unwrap()]).exits_with(0);
         let text = std::fs::read_to_string(&file).unwrap();
         schema.validate(&toml::from_str(&text).unwrap()).unwrap();
         assert!(!schema.is_valid(&toml::from_str(&text.replace("[variables]", "[variable]")).unwrap()));
