@@ -20,7 +20,7 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { name: nightly, parts: "", minutes: 120 }
+          - { name: nightly, parts: "", minutes: 240 }
           - { name: yardstick, parts: yardstick, minutes: 240 }
     name: ${{ matrix.name }}
     timeout-minutes: ${{ matrix.minutes }}
