@@ -114,6 +114,10 @@ impl Content {
         rng: &mut Rng,
     ) {
         self.syncing(pages, |content| {
+            // POSIX does not promise that pages are written as a whole.
+            if committed.is_some() {
+                content.note_unsaved();
+            }
             content.keep_some(committed, false, rng);
             content.settle(touched(pages.start, pages.len()), content.age_now());
         });
@@ -128,6 +132,7 @@ impl Content {
         self.ages.resize(self.live.len().div_ceil(SECTOR_BYTES), self.age_now());
         self.settle(0..self.ages.len(), self.age_now());
         self.strays.clear();
+        self.unsaved.clear();
         self.writeback_ns = None;
         lost
     }

@@ -3,12 +3,14 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `loss` | what a power loss or a failed sync leaves of the changes |
+//! | `unsaved` | what a failed sync has left in the cache |
 //! | `range` | a sync of a part of the file |
 //! | `damage` | rot, unreadable sectors, misdirected writes |
 
 mod damage;
 mod loss;
 mod range;
+mod unsaved;
 
 pub(super) use range::{WHOLE, pages_of};
 
@@ -43,6 +45,8 @@ pub(super) struct Content {
     live: Cache,
     durable: Pages,
     pending: Vec<Pending>,
+    /// For each page, the bytes of writes whose sync has failed.
+    unsaved: BTreeMap<usize, Vec<Range<usize>>>,
     /// Something pending changes the length or fills a hole, which takes the journal.
     allocates: bool,
     /// When background writeback takes what is pending.
@@ -137,6 +141,11 @@ impl Content {
     }
 
     fn dirty(&mut self, written: Written, position: u64, grows: bool) {
+        self.dirty_unsaved(written.offset()..written.end(), position);
+        self.queue(written, position, grows);
+    }
+
+    fn queue(&mut self, written: Written, position: u64, grows: bool) {
         let mut allocates = grows;
         for age in self.ages_of(touched(written.offset(), written.len())) {
             allocates |= matches!(std::mem::replace(age, UNSYNCED), HOLE | RESERVED);
@@ -155,8 +164,12 @@ impl Content {
             self.ages.truncate(sectors);
         }
         if len != self.live.len() {
+            let is_cut = len < self.live.len();
             self.ages_of(0..sectors);
             self.live.set_len(len);
+            if is_cut {
+                self.cut_unsaved(len, position);
+            }
             (self.allocates, self.has_changed_since_sync) = (true, true);
             self.pending.push(Pending { position, allocates: true, change: Change::SetLen(len) });
         }

@@ -120,30 +120,39 @@ fn a_mended_or_foreign_error_never_comes() {
     });
 }
 
-#[test]
-fn a_failed_sync_loses_what_it_was_to_keep() {
-    let found: BTreeSet<String> = (0..60)
+/// What can be left if the sync of two sectors fails, and then sector `next` is written and synced.
+fn left_by_a_failed_sync(next: usize) -> BTreeSet<String> {
+    (0..60)
         .map(|seed| {
-            run(seed, Options::default(), |world| async move {
+            run(seed, Options::default(), move |world| async move {
                 let machine = idle(&world, 1);
                 work(&world, machine, prepare).await;
                 world.injure_disk(machine, DiskFault::SyncError { after: 1 });
-                work(&world, machine, || {
+                work(&world, machine, move || {
                     fill(b'b', 0..2)?;
                     assert!(file()?.sync().is_err());
-                    fill(b'c', 2..3)?;
+                    fill(b'c', next..next + 1)?;
                     file()?.sync()
                 })
                 .await;
                 restart(&world, machine, StopKind::Crash).await;
-                assert_eq!(work(&world, machine, letters).await, "bbcaaaaa", "it can still be read");
+                assert!(work(&world, machine, letters).await.starts_with("bb"), "it can still be read");
                 restart(&world, machine, StopKind::Power).await;
                 work(&world, machine, letters).await
             })
         })
-        .collect();
-    let all = ["aacaaaaa", "abcaaaaa", "bacaaaaa", "bbcaaaaa"].map(str::to_owned);
-    assert_eq!(found, BTreeSet::from(all));
+        .collect()
+}
+
+#[test]
+fn a_failed_sync_loses_what_it_was_to_keep() {
+    let all = ["aaaaaaaac", "abaaaaaac", "baaaaaaac", "bbaaaaaac"].map(str::to_owned);
+    assert_eq!(left_by_a_failed_sync(8), BTreeSet::from(all));
+}
+
+#[test]
+fn a_later_write_to_the_same_page_saves_what_a_failed_sync_has_lost() {
+    assert_eq!(left_by_a_failed_sync(2), BTreeSet::from(["bbcaaaaa".to_owned()]));
 }
 
 #[test]
