@@ -1,10 +1,11 @@
 //! The seeds that have an upgrade or an operation. The first of each has nothing else, so that it is seen to work.
 
-use super::SystemScenario;
+use super::swarm::OUTAGE_MS;
+use super::{LEADER, SystemScenario};
 use crate::kinds::Technique;
 use crate::operations::Operation;
 use crate::system::Machine;
-use rt::sim::rng::Rng;
+use rt::sim::rng::{Purpose, Rng};
 use seedstorm::draw::{DrawInput, draw_together};
 use seedstorm::plan::{Group, Kind, LaterKind, NOBODY, Past};
 use seedstorm::{Fault, FaultKind, Plan, Strategy};
@@ -15,6 +16,21 @@ const DOWN_MS: (u64, u64) = (50, 700);
 const INSIDE_MS: u64 = 3000;
 /// By then a fault that waits for a busy site has struck, and nobody has given up on its machine yet.
 const SOON_MS: (u64, u64) = (300, 700);
+/// For so long a machine that is cut off has not noticed it.
+const UNAWARE_MS: u64 = 300;
+
+/// How an operation meets a cut.
+#[derive(Clone, Copy)]
+enum Cut {
+    /// Its machine has just been cut off.
+    Before,
+    /// That happens when it has just begun.
+    During,
+    /// Another machine has just been cut off.
+    Elsewhere,
+}
+
+const CUTS: [Cut; 4] = [Cut::Before, Cut::During, Cut::Before, Cut::Elsewhere];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Upgrade {
@@ -129,6 +145,52 @@ impl SystemScenario {
             plan.faults.extend(self.operation(operation, at_ms, rng));
         }
         plan.faults.sort_by_key(|fault| fault.at_ms);
+    }
+
+    /// In every sixth round of the operations, in place of faults at random times: one machine of several is cut off
+    /// for long. A leader then takes an order that it cannot carry out, and has to take it back later.
+    pub(super) fn operation_beside_a_cut(&self, turn: u64, plan: &Plan) -> Option<Vec<Fault>> {
+        let (all, targets) = (&self.system.operations, self.targets(plan));
+        let (operation, round) = (&all[(turn % all.len() as u64) as usize], turn / all.len() as u64);
+        let may = self.may_draw(Technique::Operations, Kind::Operation)
+            && self.may_draw(Technique::Swarm, Kind::Isolate);
+        if round % 6 != 3 || targets.len() < 2 || !may || self.runs_an_entry_script(operation) {
+            return None;
+        }
+        let rng = &mut Rng::named(plan.seed, Purpose::Plan, "operation beside a cut");
+        let cut = CUTS[(round / 6 % CUTS.len() as u64) as usize];
+        let begin_ms = rng.below(500);
+        let (operation_ms, cut_ms) = match cut {
+            // Some take milliseconds, and some take a second.
+            Cut::During => {
+                let within_ms = 8 << rng.below(8);
+                (begin_ms, begin_ms + rng.below(within_ms))
+            }
+            _ => (begin_ms + rng.below(UNAWARE_MS), begin_ms),
+        };
+        let mut order = self.operation(operation, operation_ms.min(plan.duration_ms), rng)?;
+        let own = order.kind.machines()[0].to_owned();
+        let is_elsewhere = matches!(cut, Cut::Elsewhere) || !targets.contains(&own);
+        let node = match (is_elsewhere, self.has_a_leader_probe()) {
+            (true, true) => LEADER.to_owned(),
+            (true, false) => (*rng.pick(&Vec::from_iter(targets.iter().filter(|it| **it != own)))?).clone(),
+            (false, true) if self.can_begin_anywhere(operation) => {
+                order = order.renamed(&own, LEADER);
+                LEADER.to_owned()
+            }
+            (false, _) => own,
+        };
+        let for_ms = rng.between(OUTAGE_MS.0, OUTAGE_MS.1);
+        let outage = Fault { at_ms: cut_ms.min(plan.duration_ms), for_ms, kind: FaultKind::Isolate { node } };
+        let mut faults = vec![outage, order];
+        faults.sort_by_key(|fault| fault.at_ms);
+        Some(faults)
+    }
+
+    /// The probe may name any machine of one's own, and an order to one that the operation is not for ends the run.
+    fn can_begin_anywhere(&self, operation: &Operation) -> bool {
+        let mut own = self.system.machines.iter().enumerate().filter(|(_, machine)| !machine.is_external);
+        own.all(|(index, _)| operation.courses.iter().any(|course| course.machine == Some(index)))
     }
 
     /// On a machine for which it can begin.

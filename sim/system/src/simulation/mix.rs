@@ -2,11 +2,13 @@
 
 use super::SystemScenario;
 use super::blows::Harm;
+use super::pasts::Beginning;
 use super::sites::Aim;
 use super::survey::Survey;
 use super::techniques::Setting;
 use crate::kinds::{Share, Technique};
 use crate::system::{Faults, System};
+use reports::marks::Age;
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::plan::{Family, Kind, Past};
 use seedstorm::scenario::Choice;
@@ -146,6 +148,11 @@ impl SystemScenario {
         {
             return plan;
         }
+        if let Some(Turn::Of(share, turn)) = turn
+            && let Some(faults) = self.around_a_leader((share.technique, turn), &calm, choice)
+        {
+            return self.beginning_with(Plan { faults, ..calm }, Beginning::Shared(Age::GrownUp), choice);
+        }
         let mut plan = calm;
         for (index, (trigger, _)) in faults.triggers.iter().enumerate() {
             plan.knobs.insert(Plan::trigger_knob(index), rng.between(1, trigger.among.unwrap_or(5)));
@@ -158,12 +165,58 @@ impl SystemScenario {
             let is_brief = !takes_long && !faults.has_duration && faults.triggers.is_empty();
             let duration_ms = if is_brief { BRIEF_MS } else { plan.duration_ms };
             let tried = Plan { duration_ms, ..plan.clone() };
-            let faults = self.faults_of((share, turn), &tried, &mut rng, choice.strategy);
+            let mut faults = self.faults_of((share, turn), &tried, &mut rng, choice.strategy);
             if !faults.is_empty() {
+                if own == Some((share, turn))
+                    && self.is_also_preempted((share.technique, turn), &tried, choice)
+                {
+                    self.preempt_beside(&mut faults, &tried, &mut rng);
+                }
                 return self.with_past(Plan { faults, ..tried }, choice);
             }
         }
         self.with_past(plan, choice)
+    }
+
+    /// Whether the file and the command leave it to the campaign what the swarm's seeds are for.
+    fn has_a_free_hand(&self, choice: Choice) -> bool {
+        let faults = &self.system.faults;
+        let is_plain = faults.is_plain && faults.triggers.is_empty() && !faults.at_start;
+        is_plain && faults.has(Technique::Swarm) && choice.strategy != Strategy::Random
+    }
+
+    /// The faults of the few seeds in which something follows closely on the loss of a leader.
+    fn around_a_leader(
+        &self,
+        (technique, turn): (Technique, u64),
+        plan: &Plan,
+        choice: Choice,
+    ) -> Option<Vec<Fault>> {
+        match technique {
+            _ if !self.has_a_free_hand(choice) => None,
+            Technique::Operations => self.operation_beside_a_cut(turn, plan),
+            _ => self.succession(technique, turn, plan),
+        }
+    }
+
+    /// Each stall tries one place, so preemption goes on finding races when a single machine has met each kind of the
+    /// swarm. From the second family on it joins the seeds with few kinds. They keep their faults, and a program that
+    /// shares no memory is left alone.
+    fn is_also_preempted(&self, (technique, turn): (Technique, u64), plan: &Plan, choice: Choice) -> bool {
+        let has_few_kinds = technique == Technique::Swarm && !turn.is_multiple_of(3);
+        has_few_kinds
+            && self.system.machines.len() == 1
+            && plan.seed >= Past::FAMILY
+            && self.has_a_free_hand(choice)
+    }
+
+    /// From the first of the faults on, so that the run is no longer than it was.
+    fn preempt_beside(&self, faults: &mut Vec<Fault>, plan: &Plan, rng: &mut Rng) {
+        let at_ms = faults.iter().map(|fault| fault.at_ms).min().unwrap_or(0);
+        let rest = Plan { duration_ms: plan.duration_ms.saturating_sub(at_ms).max(1), ..plan.clone() };
+        let share = Share { technique: Technique::Preemption, only: None };
+        let stalls = self.faults_of((share, 0), &rest, rng, Strategy::Swarm);
+        faults.splice(..0, stalls.into_iter().map(|fault| Fault { at_ms, ..fault }));
     }
 
     /// Some seeds of an upgrade or an operation aim: at the sites that their family's survey has met inside one, or they

@@ -2,7 +2,7 @@
 //!
 //! | module | what it holds |
 //! |---|---|
-//! | `mix`, `swarm`, `techniques`, `maintenance` | which faults a seed has |
+//! | `mix`, `swarm`, `succession`, `techniques`, `maintenance` | which faults a seed has |
 //! | `survey`, `sites`, `blows` | the call sites of a system, the seeds that aim at them, and which fault hits which |
 //! | `pasts` | what comes before the faults of a seed |
 //! | `context`, `commands` | what the parts of a run share; how they start programs |
@@ -38,6 +38,7 @@ mod outcome;
 mod pasts;
 mod rate;
 mod sites;
+mod succession;
 mod surroundings;
 mod survey;
 mod swarm;

@@ -11,8 +11,8 @@ use seedstorm::{Fault, FaultKind, Plan, Strategy};
 const ENTRY_CHANCE: f64 = 0.55;
 const KINDS_OF_AN_ENTRY: usize = 3;
 /// An outage outlasts elections and short leases, and the next begins when the system has had time to settle.
-const OUTAGE_MS: (u64, u64) = (5000, 11_000);
-const SETTLING_MS: u64 = 1500;
+pub(super) const OUTAGE_MS: (u64, u64) = (5000, 11_000);
+pub(super) const SETTLING_MS: u64 = 1500;
 
 impl SystemScenario {
     /// `turn` counts the seeds of the swarm.

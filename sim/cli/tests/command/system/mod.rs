@@ -14,6 +14,7 @@ mod gdb;
 mod hangs;
 mod jobs;
 mod known;
+mod leaders;
 mod life_cycle;
 mod operations;
 mod own_client;
