@@ -62,6 +62,13 @@ const ERRORS: &[Blow] = &[
     Blow("rename", Before, Kind::WriteError),
     Blow("change", Before, Kind::WriteError),
 ];
+/// A failed sync is followed by a power loss of its own.
+pub(super) const SURVIVED_ERRORS: &[Blow] = &[
+    Blow("write", Before, Kind::WriteError),
+    Blow("rename", Before, Kind::WriteError),
+    Blow("change", Before, Kind::WriteError),
+];
+pub(super) const AFTER_A_REQUEST: &[Blow] = &[Blow("call", After, Kind::Crash)];
 const BEST_PAUSES: &[Blow] = &[
     Blow("sync", Before, Kind::ThreadPause),
     Blow("call", After, Kind::Pause),

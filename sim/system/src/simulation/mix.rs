@@ -135,13 +135,10 @@ impl SystemScenario {
         if turn == Some(Turn::Survey) {
             return self.survey(calm, choice);
         }
-        if let Some(Turn::Of(Share { technique: Technique::Sites, .. }, turn)) = turn {
-            // One that has no sites passes its seed on.
-            let mut aims =
-                (0..AIMS.len() as u64).filter_map(|later| in_turn(&AIMS, turn.saturating_add(later)));
-            if let Some(plan) = aims.find_map(|aim| self.aimed_at_sites(calm.clone(), aim, survey, choice)) {
-                return plan;
-            }
+        if let Some(Turn::Of(Share { technique: Technique::Sites, .. }, turn)) = turn
+            && let Some(plan) = self.in_turn_at_sites(&calm, (&AIMS, turn), survey, choice)
+        {
+            return plan;
         }
         if let Some(Turn::Of(share, turn)) = turn
             && let Some(plan) = self.maintenance_at_sites(&calm, (share.technique, turn), survey, choice)

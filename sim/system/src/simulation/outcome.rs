@@ -106,7 +106,11 @@ impl Tally {
         let (hit, surveyed) = self.sites;
         hit.into_iter().for_each(|site| coverage.site(site, true));
         if let Some(survey) = surveyed {
-            survey.sites.iter().for_each(|site| coverage.site(site.key(), false));
+            survey
+                .sites
+                .iter()
+                .filter(|site| !site.is_stray)
+                .for_each(|site| coverage.site(site.key(), false));
             coverage.survey(serde_json::json!(survey).to_string());
         }
         for violation in &mut result.violations {

@@ -6,13 +6,15 @@ use super::mix::Turn;
 use super::sites::STALL_MS;
 use crate::driver::Phase;
 use crate::kinds::Technique;
+use crate::spec::OnExit;
+use crate::system::Machine;
 use check::history::Outcome;
 use rt::sim::rng::Rng;
 use seedstorm::guest::sites;
 use seedstorm::plan::Past;
 use seedstorm::{Fault, FaultKind, Plan};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// How long one machine is away: others have to notice it, and choose a leader.
 const AWAY_MS: u64 = 8000;
@@ -36,7 +38,7 @@ pub(super) struct Site {
     pub(super) group: String,
     /// Those of the group that have reached it.
     pub(super) machines: Vec<String>,
-    /// If it is reached before its machine is first ready: how many of its machine's sites came earlier.
+    /// If it is reached in a first start that faults may stop: how many of its machine's sites came earlier.
     pub(super) at_first_start: Option<usize>,
     /// How often it was visited from then until the fault, how often in the second half of that time, and how long after
     /// the start of the load at last.
@@ -45,6 +47,8 @@ pub(super) struct Site {
     pub(super) last_ms: u64,
     /// How long after the beginning of the fault it was first visited.
     pub(super) after_fault_ms: Option<u64>,
+    /// It is another site under a random name that happens to look like a word, and will hardly come again.
+    pub(super) is_stray: bool,
 }
 
 /// The times of a run that tell its sites apart, in the world's milliseconds.
@@ -74,6 +78,22 @@ impl Site {
     /// Whether a system that serves comes there about once a second at least.
     pub(super) fn is_busy(&self) -> bool {
         self.late_visits > 2
+    }
+
+    /// About how long after a start it comes.
+    pub(super) fn wait_ms(&self) -> u64 {
+        self.last_ms / self.visits.max(1) as u64
+    }
+
+    /// Whether it sends a request to others than the members of its own group.
+    pub(super) fn calls_a_service(&self, all: &[Site]) -> bool {
+        let Some(port) = self.port(" to port ") else { return false };
+        let servers = || all.iter().filter(|it| it.port(" from port ") == Some(port));
+        servers().next().is_none() || servers().any(|server| server.group != self.group)
+    }
+
+    fn port(&self, words: &str) -> Option<&str> {
+        self.name.starts_with("send ").then(|| self.name.split_once(words)?.1.split(' ').next())?
     }
 
     /// Some things happen mostly while there is little data, as when a file doubles in size.
@@ -152,6 +172,8 @@ impl Context {
         let machines = BTreeMap::from_iter(machines.filter_map(|it| Some((*placed.get(&it.name)?, it))));
         let is_survey = self.system.turn(plan.seed) == Some(Turn::Survey);
         let stages = is_survey.then(|| self.stages(&plan)).flatten();
+        let is_spared =
+            |group: &str| self.system.machines.iter().any(|it| it.group == group && starts_once(it));
         let (mut hit, mut all, mut earlier) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
         for sites::Site { machine, name, visits_ms, was_hit, .. } in sites::recorded() {
             let Some(machine) = machines.get(&machine) else { continue };
@@ -165,14 +187,15 @@ impl Context {
                 late_visits: 0,
                 last_ms: 0,
                 after_fault_ms: None,
+                is_stray: false,
             };
             hit.extend(was_hit.then(|| site.key()));
             let Some(stages) = &stages else { continue };
             let (site, earlier) =
                 (all.entry(site.key()).or_insert(site), earlier.entry(&machine.name).or_insert(0));
             site.add(&machine.name, &visits_ms, stages);
-            if visits_ms.first().zip(stages.ready_ms.get(&machine.name)).is_some_and(|(ms, ready)| ms < ready)
-            {
+            let ready_ms = stages.ready_ms.get(&machine.name).filter(|_| !is_spared(&machine.group));
+            if visits_ms.first().zip(ready_ms).is_some_and(|(ms, ready)| ms < ready) {
                 site.at_first_start.get_or_insert(*earlier);
             }
             *earlier += 1;
@@ -182,7 +205,7 @@ impl Context {
         let usable =
             all.into_values().filter(|site| site.can_be_hit() && !site.is_of_a_lock_file() && is_safe(site));
         let survey = |stages| Survey {
-            sites: without_crowds(usable.collect()),
+            sites: with_strays_marked(without_crowds(usable.collect())),
             return_ms: self.return_ms(&plan, &stages),
         };
         (hit, stages.map(survey))
@@ -206,6 +229,35 @@ impl Context {
         let fault_ms = plan.faults.last().map_or(end_ms, |fault| load_ms + fault.at_ms);
         Some(Stages { ready_ms, load_ms, fault_ms, end_ms })
     }
+}
+
+/// A job runs once, and is not hit in the middle of that. Nor is the founding of a cluster: whether that is to be repeated
+/// after a crash, only an operator can tell. An image's entry script is a set-up.
+fn starts_once(machine: &Machine) -> bool {
+    machine.on_exit == OnExit::Done || machine.first_start.is_some() || machine.has_entry_script()
+}
+
+/// Of the hexadecimal numbers with two digits, one in seven has only letters, as in `objects/bf` beside `objects/#`.
+fn with_strays_marked(mut sites: Vec<Site>) -> Vec<Site> {
+    let keys = BTreeSet::from_iter(sites.iter().map(Site::key));
+    let may_be_random = |word: &&str| {
+        word.bytes().all(|it| it.is_ascii_hexdigit())
+            || word.bytes().skip(1).any(|it| it.is_ascii_uppercase())
+    };
+    for site in sites.iter_mut().filter(|site| site.visits <= 1 && site.is_on_disk()) {
+        let is_gap = |it: char| !it.is_alphanumeric();
+        let without = |word: &str| {
+            let pieces =
+                site.name.split_inclusive(is_gap).map(|piece| match piece.trim_end_matches(is_gap) {
+                    own if own == word => piece.replacen(word, "#", 1),
+                    _ => piece.to_owned(),
+                });
+            format!("{} {}", site.group, String::from_iter(pieces))
+        };
+        let mut words = site.name.split(is_gap).filter(|word| !word.is_empty()).filter(may_be_random);
+        site.is_stray = words.any(|word| keys.contains(&without(word)));
+    }
+    sites
 }
 
 /// Where names or words vary in a way that their shape does not show, each visit looks like a rare site.

@@ -4,13 +4,26 @@ use crate::Sandbox;
 use std::collections::BTreeSet;
 use std::process::Command;
 
-fn windows() -> Sandbox {
-    let sandbox = Sandbox::new();
-    sandbox.write("windows.c", include_str!("windows.c"));
+fn compiled(name: &str, source: &str) -> Sandbox {
+    let (sandbox, file) = (Sandbox::new(), format!("{name}.c"));
+    sandbox.write(&file, source);
     let mut cc = Command::new("cc");
-    cc.args(["-w", "windows.c", "-o", "windows"]).current_dir(sandbox.path(""));
+    cc.args(["-w", &file, "-o", name]).current_dir(sandbox.path(""));
     assert!(cc.status().unwrap().success());
     sandbox
+}
+
+fn windows() -> Sandbox {
+    compiled("windows", include_str!("windows.c"))
+}
+
+/// A machine that runs `script` at each start, and then does nothing.
+fn idle_after(script: &str, keys: &str) -> String {
+    let machine =
+        format!("name = 'box'\nready.log = 'is up'\ncommand = '{script}; echo is up; exec sleep 999'");
+    format!(
+        "faults.kinds = ['sites']\n[[machine]]\n{machine}\n{keys}\n[[invariant]]\nname = 'true'\ncommand = 'true'"
+    )
 }
 
 fn file(flaw: &str, faults: &str) -> String {
@@ -45,6 +58,51 @@ fn a_window_is_found_while_serving_in_recovery_and_at_the_first_start() {
         );
         assert!(sandbox.line("replay small.toml", 1).contains("the same run as recorded"));
     }
+}
+
+#[test]
+fn a_disk_error_that_the_program_survives_is_followed_by_a_stop() {
+    windows().assert_says(&file("survived", "kinds = ['sites']"), 10, 1, &["the number is damaged"]);
+}
+
+#[test]
+fn one_seed_crashes_a_caller_after_each_of_its_requests() {
+    let file = "faults.kinds = ['sites']\n\
+        [[machine]]\nname = 'db'\ncommand = ['./requests']\nready.log = 'is up'\n\
+        [[machine]]\nname = 'app'\ncommand = ['./requests', '${host:db}']\nready.log = 'is up'\n\
+        after = ['db']\non_exit = 'restart'\n\
+        [[invariant]]\nname = 'true'\ncommand = 'true'";
+    compiled("requests", include_str!("requests.c")).assert_says(
+        file,
+        7,
+        1,
+        &["has died after each request"],
+    );
+}
+
+#[test]
+fn seeds_that_have_no_sites_of_their_own_sort_do_not_repeat_each_other() {
+    let sandbox = Sandbox::new();
+    let script = "for a in k l m n; do for b in w x y z; do : > /data/$a$b; done; done";
+    sandbox.write("seedstorm.toml", idle_after(script, ""));
+    let sites = |seed: u64| {
+        let plan = sandbox.line(&format!("plan --seed {seed}"), 0);
+        BTreeSet::from_iter(plan.lines().filter(|line| line.contains("site = ")).map(str::to_owned))
+    };
+    let (first, second) = (sites(1), sites(2));
+    assert!(!second.is_empty() && first.is_disjoint(&second), "{first:?} {second:?}");
+}
+
+#[test]
+fn sites_that_no_fault_can_hit_are_not_counted() {
+    let sandbox = Sandbox::new();
+    let counts = |names: &str, keys: &str, sites: usize| {
+        let script =
+            format!("for name in {names}; do [ -d /data/$name ] || mkdir /data/$name; done; echo done");
+        sandbox.assert_says(&idle_after(&script, keys), 1, 0, &[&format!("of the {sites} call sites")]);
+    };
+    counts("1a bf log", "", 3);
+    counts("1a bf log", "first_start.env.IS_NEW = '1'", 1);
 }
 
 #[test]

@@ -30,6 +30,18 @@ static void mark(const char *name) {
     must(close(open(name, O_WRONLY | O_CREAT, 0644)) == 0);
 }
 
+// A copy that has failed is soon made good, but in a way that no start can read until the next copy is due.
+static void copy(long round) {
+    static long failed_at = -100;
+    if (round % 50 == 0) {
+        int file = open("copy", O_WRONLY | O_CREAT, 0644);
+        if (file < 0 || write(file, "copy", 4) != 4) failed_at = round;
+        close(file);
+    }
+    if (round == failed_at + 15) mark("lock");
+    if (round == failed_at + 49) must(unlink("lock") == 0);
+}
+
 int main(int count, char **words) {
     flaw = count > 1 ? words[1] : "";
     must(chdir("/data") == 0);
@@ -60,7 +72,8 @@ int main(int count, char **words) {
     must(symlink(pid, "pid") == 0);
     puts("is up");
     fflush(stdout);
-    for (;; usleep(50000)) {
+    for (long round = 1;; round++, usleep(50000)) {
+        if (has("survived")) copy(round);
         number++;
         save(number, number % 25 == 0);
     }

@@ -1,12 +1,13 @@
 //! Faults by call site. A family's survey lists the sites, and some of its other seeds each take the next few of them.
 
+mod sequels;
+
 use super::SystemScenario;
 use super::blows::{AT_FIRST_START, Blow, Harm};
+use super::mix::{Turn, in_turn};
 use super::pasts::Beginning;
 use super::survey::{Site, Survey};
 use crate::kinds::Technique;
-use crate::spec::OnExit;
-use crate::system::Machine;
 use reports::marks::Age;
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::plan::{Kind, LaterKind, Past, When};
@@ -27,7 +28,15 @@ pub(super) enum Aim {
     Serving(Harm),
     /// Those that only the way back from a fault reaches. The seed has that fault first.
     Recovery(Harm),
+    /// Those before a machine is first ready, and then a few of those that serve.
     FirstStart,
+}
+
+/// From which end a seed goes through a list of sites.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Direction {
+    Forwards,
+    Backwards,
 }
 
 /// What the faults of one seed are drawn from.
@@ -37,6 +46,7 @@ struct Draw<'a> {
     step_ms: u64,
     /// How many seeds with this aim have come before.
     turn: u64,
+    direction: Direction,
     rng: Rng,
 }
 
@@ -64,6 +74,28 @@ impl SystemScenario {
         fault.kind.machines().into_iter().filter(move |_| stalls).map(stall)
     }
 
+    /// The plan of a seed whose turn it is among `aims`. One that has no sites passes its seed on to the next. If the seed
+    /// before has come the same way, it has taken that aim's next sites, so this one takes some from the far end.
+    pub(super) fn in_turn_at_sites(
+        &self,
+        calm: &Plan,
+        (aims, turn): (&[Aim], u64),
+        survey: &Survey,
+        choice: Choice,
+    ) -> Option<Plan> {
+        let at = |turn| {
+            let aim = in_turn(aims, turn)?;
+            Some((aim.0, self.aimed_at_sites(calm.clone(), aim, survey, choice)?))
+        };
+        let (aim, plan) = (0..aims.len() as u64).find_map(|later| at(turn.saturating_add(later)))?;
+        let aims_too = |seed| matches!(self.system.turn(seed), Some(Turn::Of(it, _)) if it.technique == Technique::Sites);
+        let has_one_before = (calm.seed - calm.seed % Past::FAMILY..calm.seed).any(aims_too);
+        if has_one_before && at(turn.saturating_sub(1)).is_none() {
+            return self.drawn_at_sites(calm.clone(), (aim, turn, Direction::Backwards), survey, choice);
+        }
+        Some(plan)
+    }
+
     /// The plan of a seed that aims at sites. `None` if there are none for it.
     pub(super) fn aimed_at_sites(
         &self,
@@ -72,9 +104,19 @@ impl SystemScenario {
         survey: &Survey,
         choice: Choice,
     ) -> Option<Plan> {
+        self.drawn_at_sites(plan, (aim, turn, Direction::Forwards), survey, choice)
+    }
+
+    fn drawn_at_sites(
+        &self,
+        plan: Plan,
+        (aim, turn, direction): (Aim, u64, Direction),
+        survey: &Survey,
+        choice: Choice,
+    ) -> Option<Plan> {
         let (sites, step_ms) = (&survey.sites[..], STEP_MS + survey.return_ms);
-        let mut draw =
-            Draw { scenario: self, sites, step_ms, turn, rng: Rng::named(plan.seed, Purpose::Plan, "sites") };
+        let rng = Rng::named(plan.seed, Purpose::Plan, "sites");
+        let mut draw = Draw { scenario: self, sites, step_ms, turn, direction, rng };
         let (faults, needed_ms, beginning) = match aim {
             Aim::Serving(harm) => draw.serving(harm)?,
             Aim::Recovery(harm) => {
@@ -83,7 +125,10 @@ impl SystemScenario {
                     self.survey_fault(&survey, &mut Rng::named(survey.seed, Purpose::Plan, "survey"))?;
                 draw.recovery(harm, first)?
             }
-            Aim::FirstStart => draw.first_start()?,
+            Aim::FirstStart => {
+                let first_start = draw.first_start();
+                draw.with_sequel(first_start, plan.seed)?
+            }
         };
         let mut plan = Plan { faults, duration_ms: plan.duration_ms.min(needed_ms), ..plan };
         // A file may give faults less time than these would take.
@@ -127,6 +172,9 @@ impl<'a> Draw<'a> {
                 );
             }
             all.sort_by_key(|(place, _)| *place);
+            if self.direction == Direction::Backwards {
+                all.reverse();
+            }
             Some(Vec::from_iter(all.into_iter().map(|(_, target)| target))).filter(|all| !all.is_empty())
         };
         let lists = Vec::from_iter(lists.iter().filter_map(targets));
@@ -205,16 +253,8 @@ impl<'a> Draw<'a> {
 
     /// In the order in which they come, so that the start after one stop reaches the next.
     fn first_start(&mut self) -> Option<Drawn> {
-        // A job runs once, and is not hit in the middle of that. Nor is the founding of a cluster: whether that is to
-        // be repeated after a crash, only an operator can tell. An image's entry script is a set-up.
-        let machines = &self.scenario.system.machines;
-        let is_once =
-            |it: &Machine| it.on_exit == OnExit::Done || it.first_start.is_some() || it.has_entry_script();
-        let is_spared = |site: &Site| machines.iter().any(|it| it.group == site.group && is_once(it));
         let mut faults = Vec::new();
-        for (site, blow) in
-            self.take(&AT_FIRST_START, 8, |site| site.at_first_start.filter(|_| !is_spared(site)))
-        {
+        for (site, blow) in self.take(&AT_FIRST_START, 8, |site| site.at_first_start) {
             let (fault, when) = blow.at(site, &mut self.rng)?;
             add(&mut faults, fault, when.in_the_whole_run());
         }
