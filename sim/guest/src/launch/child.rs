@@ -7,6 +7,7 @@ use crate::exit::Exit;
 use crate::tasks::{Process, System};
 use kernel::machine::MachineId;
 use std::rc::Rc;
+use std::sync::{Arc, OnceLock};
 use tokio::sync::oneshot;
 
 /// A program that was started on a simulated machine. Dropping it before it has ended kills its process group.
@@ -14,7 +15,8 @@ use tokio::sync::oneshot;
 pub struct Child {
     life: (MachineId, u32),
     pid: i32,
-    title: String,
+    first_title: String,
+    last_title: Arc<OnceLock<String>>,
     streams: Streams,
     inherits_streams: bool,
     stop_signal: i32,
@@ -46,11 +48,14 @@ impl Child {
         let Command { inherits_streams, stop_signal, .. } = *command;
         let (sender, exit) = oneshot::channel();
         process.on_exit.set(Some(sender));
+        let last_title = Arc::<OnceLock<String>>::default();
+        process.last_title.set(Some(last_title.clone()));
         let life = (process.system.machine, process.system.life);
         Child {
             life,
             pid: process.pid,
-            title: process.title(),
+            first_title: process.title(),
+            last_title,
             streams,
             inherits_streams,
             stop_signal,
@@ -125,7 +130,18 @@ impl Child {
     pub fn epitaph(&self, exit: &Exit) -> String {
         let lines: String =
             self.streams.printed().last_lines.iter().map(|line| format!("\n  | {line:.300}")).collect();
-        format!("{} {exit}{lines}", self.title)
+        format!("{} {exit}{lines}", self.titles()[1])
+    }
+
+    /// Who it was at its start and at its end, such as `sh (pid 100)` and `redis-server (pid 100)`.
+    pub fn titles(&self) -> [&str; 2] {
+        [&self.first_title, self.last_title.get().unwrap_or(&self.first_title)].map(String::as_str)
+    }
+
+    /// A line without a line break is logged only at the program's end. These are such lines that were not its last
+    /// words, each with the number of lines that it has printed on its other stream afterwards.
+    pub fn overtaken_lines(&self) -> Vec<(String, usize)> {
+        self.streams.printed().overtaken.clone()
     }
 
     /// True if another process is on its machine, such as a daemon that it has left behind.

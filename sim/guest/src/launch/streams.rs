@@ -25,6 +25,10 @@ pub(super) struct Printed {
     pub(super) collected: Option<[Vec<u8>; 2]>,
     /// What follows the last line break of each.
     pub(super) unfinished: [Vec<u8>; 2],
+    /// The lines that the other stream has had since each was last written to.
+    lines_since: [usize; 2],
+    /// See [`super::Child::overtaken_lines`].
+    pub(super) overtaken: Vec<(String, usize)>,
     pub(super) last_lines: VecDeque<String>,
     pub(super) reader: Option<Reader>,
     secrets: Secrets,
@@ -122,8 +126,10 @@ impl Streams {
         }
         for piece in bytes.split_inclusive(|byte| *byte == b'\n').flat_map(|line| line.chunks(LONGEST_LINE)) {
             self.printed().unfinished[stream].extend_from_slice(piece);
+            self.printed().lines_since[stream] = 0;
             if piece.ends_with(b"\n") || self.printed().unfinished[stream].len() >= LONGEST_LINE {
                 let line = self.finish_line(system, stream);
+                self.printed().lines_since[1 - stream] += usize::from(!line.is_empty());
                 trigger::observe(system.machine, Deed::Log, || vec![line.as_str().into()]);
                 crate::sites::pass_line(system, &line);
             }
@@ -138,8 +144,14 @@ impl Streams {
         if !self.printed().is_quiet {
             system.log(&line);
         }
-        let last_lines = &mut self.printed().last_lines;
-        last_lines.extend(Some(line.clone()).filter(|line| !line.is_empty()));
+        let Printed { lines_since, overtaken, last_lines, .. } = &mut *self.printed();
+        if !line.is_empty() {
+            let since = lines_since[stream];
+            overtaken.extend((since > 0).then(|| (line.clone(), since)));
+            // It goes where it was printed, or else first. The very first line is about to be dropped.
+            let first = usize::from(last_lines.len() >= LAST_LINES);
+            last_lines.insert(last_lines.len().saturating_sub(since).max(first), line.clone());
+        }
         if last_lines.len() > LAST_LINES {
             // Go's reason comes before the stacks of all its goroutines.
             let is_reason = ["panic: ", "fatal error: "].iter().any(|start| last_lines[0].starts_with(start));

@@ -14,6 +14,7 @@ use std::cell::{Cell, RefCell, RefMut};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::rc::Rc;
+use std::sync::{Arc, OnceLock};
 use tokio::sync::oneshot;
 
 /// The parent of a machine's first processes and of orphans. It does not exist, and reaps at once.
@@ -111,6 +112,8 @@ pub(crate) struct Process {
     pub(crate) announced_ns: Cell<u64>,
     /// Tells the scenario of its end.
     pub(crate) on_exit: Cell<Option<oneshot::Sender<Exit>>>,
+    /// Its title at its end, for whoever has started it: it may have executed another program since.
+    pub(crate) last_title: Cell<Option<Arc<OnceLock<String>>>>,
     /// Tells a debugger of it.
     pub(crate) at_end: Cell<Option<Observer>>,
 }
@@ -142,6 +145,7 @@ impl Process {
             children_cpu_ns: Cell::new(0),
             announced_ns: Cell::new(0),
             on_exit: Cell::new(None),
+            last_title: Cell::new(None),
             at_end: Cell::new(None),
         });
         system.processes.borrow_mut().insert(pid, process.clone());
@@ -248,6 +252,7 @@ impl Process {
         self.at_end.take().into_iter().for_each(|tell| tell(self, &exit));
         let (code, status) = exit.for_parent();
         self.tell_parent(code, status);
+        self.last_title.take().into_iter().for_each(|title| _ = title.set(self.title()));
         // The scenario may have lost interest.
         let _ = self.on_exit.take().map(|scenario| scenario.send(exit));
     }

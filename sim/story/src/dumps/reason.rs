@@ -6,6 +6,8 @@ use super::go;
 /// Sentences at the end of a log among which the reason is looked for. What comes after a reason is a farewell.
 const SENTENCES: usize = 6;
 const MOST_LETTERS: usize = 100;
+/// Words after which a small number says which error it is, and so is the same in every run.
+const CODES: [&str; 7] = ["state", "status", "code", "errcode", "errno", "rc", "signal"];
 /// What marks a reason, the surest first.
 const SIGNS: [&[&str]; 2] = [
     &["panic", "fatal", "assert", "exception", "error:", "corrupt"],
@@ -58,24 +60,42 @@ fn sentences<'a>(lines: &[&'a str]) -> impl Iterator<Item = (&'a str, &'a str)> 
         .filter_map(|line| Some((line, steady_part(line).filter(|part| part.contains(' '))?)))
 }
 
-/// The longest stretch of a line without numbers, paths, names of threads and quoted values.
+/// The longest stretch of a line without numbers, paths, names of threads and quoted values. The code of an error
+/// stays, as in `bad state: 11`.
 pub fn steady_part(line: &str) -> Option<&str> {
-    let (mut longest, mut from, mut at) = ("", 0, 0);
+    let (mut longest, mut from, mut at) = ((0, ""), 0, 0);
+    let (mut before, mut codes) = ("", Vec::new());
     let is_break = |letter: char| letter == '"' || letter.is_control();
     for piece in line.split_inclusive(|letter| letter == ' ' || is_break(letter)) {
         let word = piece.trim_end_matches(|letter| letter == ' ' || is_break(letter));
-        let is_steady = !varies(word);
-        let stretch = if is_steady { line[from..at + word.len()].trim() } else { "" };
-        if stretch.len() > longest.len() {
-            longest = stretch;
+        let is_code = is_code(before, word);
+        codes.extend(is_code.then_some(at + word.len()));
+        let is_steady = is_code || !varies(word);
+        let stretch = if is_steady { line[from..at + word.len()].trim_start() } else { "" };
+        if stretch.trim_end().len() > longest.1.len() {
+            longest = (at + word.len() - stretch.len(), stretch.trim_end());
         }
         at += piece.len();
+        before = if piece.ends_with(is_break) { "" } else { word };
         if !is_steady || piece.ends_with(is_break) {
             from = at;
         }
     }
+    let (start, longest) = longest;
     let end = longest.char_indices().nth(MOST_LETTERS).map_or(longest.len(), |(end, _)| end);
+    let ends = codes.into_iter().filter_map(|end| end.checked_sub(start));
+    let end = ends.filter(|end| *end <= longest.len().min(3 * MOST_LETTERS)).fold(end, usize::max);
     Some(longest[..end].trim_end()).filter(|part| part.chars().filter(|it| it.is_alphabetic()).count() >= 4)
+}
+
+/// `state: 11`, `(os error 5)` or `errno=-5`.
+fn is_code(before: &str, word: &str) -> bool {
+    let (name, number) = word.split_once('=').unwrap_or((before, word));
+    let last =
+        name.trim_end_matches(':').rsplit(|letter: char| !letter.is_alphabetic()).next().unwrap_or_default();
+    // A process id may follow `ERROR`, and a count `error:`.
+    (name == "error" || CODES.iter().any(|code| code.eq_ignore_ascii_case(last)))
+        && number.trim_matches(['(', ')', ',', '.', ':', ';']).parse::<i16>().is_ok()
 }
 
 fn varies(word: &str) -> bool {
@@ -125,6 +145,21 @@ mod tests {
             None
         );
         assert_eq!(of("12:00 7 ok", true), None);
+    }
+
+    #[test]
+    fn the_code_of_an_error_stays_and_other_numbers_go() {
+        let long = format!("{}state 7", "it is in a bad ".repeat(8));
+        for (line, expected) in [
+            ("12:00 [7] server in bad state: 11", "server in bad state: 11"),
+            ("cannot write (os error 5) at 4096", "cannot write (os error 5) at"),
+            ("7 the read has failed, errno=-5", "the read has failed, errno=-5"),
+            ("the record is cut at offset 11", "the record is cut at offset"),
+            ("the log has a bad state: 20260101", "the log has a bad state:"),
+            (&long, &long),
+        ] {
+            assert_eq!(steady_part(line), Some(expected));
+        }
     }
 
     #[test]

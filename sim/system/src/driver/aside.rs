@@ -128,8 +128,8 @@ impl<H: Host> Driver<'_, H> {
                 (found.checker == "recovery").then(|| (0..self.system.machines.len()).map(life).collect())
             }
         };
-        let scene =
-            Scene { checker: &found.checker, evidence: &found.evidence, machine: machine.map(life), logs };
+        let evidence = self.notes().with_synonyms(&found.evidence);
+        let scene = Scene { checker: &found.checker, evidence: &evidence, machine: machine.map(life), logs };
         let candidates = self.notes().aside.candidates(self.system, &scene);
         found.known = self.with_their_faults(candidates);
         found.entry = self.system.offer(&found.checker, &[]);
@@ -160,7 +160,7 @@ impl<H: Host> Driver<'_, H> {
             let (takes_any, is_banner) =
                 (!is_stop || is_fresh && !has_crashed, |it: &str| notes.banners.contain(it));
             let error = life.error_beyond(&found.evidence, |line| steady_part(line).is_some_and(is_banner));
-            found.evidence.extend(error);
+            found.evidence.extend(error.map(|error| format!("\nIts last error:{error}")));
             life.reason(takes_any, is_banner).map(str::to_owned)
         };
         let mut keys = vec![("machine", &*machine.group)];

@@ -5,6 +5,7 @@ use super::{Driver, Halt, Host, Phase};
 use crate::system::{Load, Process};
 use futures::future::{join, join_all};
 use rt::time::timeout;
+use seedstorm_story::dumps::steady_part;
 use seedstorm_workloads::journal::{Entry, Journal};
 use seedstorm_workloads::spec::Kind;
 use seedstorm_workloads::{Client, Run, Target, Workload};
@@ -15,6 +16,8 @@ use std::time::Duration;
 const BACKGROUND_INTERVAL: Duration = Duration::from_secs(1);
 /// A service may answer some requests before it has reached the database that the others need.
 const LATE_REQUESTS: Duration = Duration::from_secs(3);
+/// Of the machines that the clients do not talk to, for a system that does not serve.
+const MOST_ERRORS: usize = 2;
 
 pub(super) enum Source<'a> {
     BuiltIn(Run),
@@ -192,10 +195,28 @@ impl<H: Host> Clients<'_, H> {
     /// What is still wrong when the time for it is up.
     async fn wait_for_service(&self, run: &Run) -> Option<String> {
         timeout(self.driver.recovery(), until(|| run.complaint().is_none())).await.err()?;
-        Some(
-            run.complaint()?
-                + &self.driver.last_lines(&self.driver.system.machines[self.load.targets[0]].name),
-        )
+        let complaint = run.complaint()?;
+        let lines = self.last_lines_for(&complaint);
+        Some(complaint + &lines)
+    }
+
+    /// Those of the machine that has failed last. The mistake may be behind it, so the errors of others follow.
+    fn last_lines_for(&self, complaint: &str) -> String {
+        let (driver, machines) = (self.driver, &self.driver.system.machines);
+        let (mut targets, first) = (self.load.targets.iter().copied(), self.load.targets[0]);
+        let asked =
+            targets.find(|it| complaint.ends_with(&format!("({})", machines[*it].name))).unwrap_or(first);
+        let [own, of_first] = [asked, first].map(|index| driver.last_lines(&machines[index].name));
+        driver.notes().synonyms.extend((asked != first).then(|| [own.clone(), of_first]));
+        let error = |index: usize| {
+            let (name, deaths) = (&machines[index].name, driver.host.deaths(index));
+            let notes = driver.notes();
+            let is_banner = |line: &str| steady_part(line).is_some_and(|part| notes.banners.contain(part));
+            let error = notes.life(name, deaths, 0).error_beyond("", is_banner)?;
+            Some(format!("\nThe last error of {name}:{error}"))
+        };
+        let behind = (0..machines.len()).filter(|index| !self.load.targets.contains(index));
+        [own].into_iter().chain(behind.filter_map(error).take(MOST_ERRORS)).collect()
     }
 
     fn require_of_the_campaign(&self, run: &Run) {

@@ -14,6 +14,8 @@ struct Line {
     at_ns: u64,
     /// The deaths of its machine until then; `None` if the program has been started again since.
     deaths: Option<u32>,
+    /// See [`Log::backdate`].
+    was_overtaken: bool,
 }
 
 #[derive(Default)]
@@ -28,6 +30,8 @@ pub(super) struct Log {
 #[derive(Default)]
 pub(super) struct Life<'a> {
     lines: Vec<&'a str>,
+    /// Those that were overtaken. A good start may print them too, and then nobody ever hears them.
+    unfinished: Vec<&'a str>,
     /// The first line that is recent enough for an error in it to count.
     recent: usize,
     /// When the last one was printed.
@@ -36,7 +40,8 @@ pub(super) struct Life<'a> {
 
 impl Log {
     pub(super) fn push(&mut self, text: &str, at_ns: u64, deaths: u32) {
-        self.last.push_back(Line { text: format!("{text:.2000}"), at_ns, deaths: Some(deaths) });
+        let text = format!("{text:.2000}");
+        self.last.push_back(Line { text, at_ns, deaths: Some(deaths), was_overtaken: false });
         let Some(old) = (self.last.len() > KEPT_LINES).then(|| self.last.pop_front()).flatten() else {
             return;
         };
@@ -48,6 +53,19 @@ impl Log {
         }
     }
 
+    /// A line without a line break is heard when its program has ended. This moves it up by the lines that were printed
+    /// after it.
+    #[cfg(feature = "sim")]
+    pub(super) fn backdate(&mut self, text: &str, lines: usize) {
+        let text = format!("{text:.2000}");
+        let Some(place) = self.last.iter().rposition(|line| line.text == text) else { return };
+        let earlier = place.saturating_sub(lines);
+        let at_ns = self.last[earlier].at_ns;
+        if let Some(line) = self.last.remove(place) {
+            self.last.insert(earlier, Line { at_ns, was_overtaken: true, ..line });
+        }
+    }
+
     pub(super) fn last(&self, count: usize) -> impl Iterator<Item = &str> {
         self.last.iter().skip(self.last.len().saturating_sub(count)).map(|line| &*line.text)
     }
@@ -56,6 +74,7 @@ impl Log {
         let own = Vec::from_iter(self.errors.iter().chain(&self.last).filter(|it| it.deaths == Some(deaths)));
         Life {
             lines: own.iter().map(|line| &*line.text).collect(),
+            unfinished: own.iter().filter(|line| line.was_overtaken).map(|line| &*line.text).collect(),
             recent: own.partition_point(|line| line.at_ns < recent_ns),
             last_ns: own.last().map(|line| line.at_ns),
         }
@@ -70,15 +89,18 @@ impl Log {
 impl<'a> Life<'a> {
     /// See [`reason`].
     pub(super) fn reason(&self, takes_any: bool, is_banner: impl Fn(&str) -> bool) -> Option<&'a str> {
-        reason(&self.lines, self.recent, takes_any, is_banner)
+        let is_routine =
+            |part: &str| is_banner(part) || self.unfinished.iter().any(|line| line.contains(part));
+        reason(&self.lines, self.recent, false, &is_banner)
+            .or_else(|| reason(&self.lines, self.recent, takes_any, is_routine))
     }
 
-    /// Its error with its place, to follow `evidence`, unless that has all of it already.
+    /// Its error with its place, as a quote to follow `evidence`, unless that has all of it already.
     pub(super) fn error_beyond(&self, evidence: &str, is_banner: impl Fn(&str) -> bool) -> Option<String> {
         let recent = &self.lines[self.recent..];
         let error = error_of(recent).filter(|error| !is_banner(recent[error.headline]))?;
         let lines = || error.lines.iter().map(|index| recent[*index]);
         let is_missing = lines().any(|line| !evidence.contains(format!("{line:.300}").trim()));
-        is_missing.then(|| format!("\nIts last error:{}", quoted(lines())))
+        is_missing.then(|| quoted(lines()))
     }
 }

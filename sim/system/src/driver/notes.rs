@@ -69,6 +69,8 @@ pub(crate) struct Notes {
     pub(super) banners: Banners,
 
     pub(crate) aside: Aside,
+    /// A text that evidence may have, and another one in its place that the `evidence` of an entry matches too.
+    pub(super) synonyms: BTreeSet<[String; 2]>,
     /// By the evidence of a violation, the entry that would set it aside, and whether that names only checkers of the
     /// history.
     pub(crate) offers: BTreeMap<String, (String, bool)>,
@@ -145,6 +147,27 @@ impl Notes {
         if answers(&system.machines[index].leads) {
             self.leaders.elect(index, now_ns);
         }
+    }
+
+    /// A machine's program has ended, which has had these titles and has left these lines unfinished.
+    #[cfg(feature = "sim")]
+    pub(crate) fn note_end(
+        &mut self,
+        machine: &str,
+        [first, last]: [&str; 2],
+        overtaken: &[(String, usize)],
+    ) {
+        self.synonyms.extend((first != last).then(|| [last, first].map(str::to_owned)));
+        if let Some(log) = self.logs.get_mut(machine) {
+            overtaken.iter().for_each(|(text, lines)| log.backdate(text, *lines));
+        }
+    }
+
+    /// All the texts in which the `evidence` of an entry is looked for.
+    pub(super) fn with_synonyms(&self, evidence: &str) -> String {
+        let known = self.synonyms.iter().filter(|[text, _]| evidence.contains(text));
+        let others = known.map(|[text, other]| format!("\n{}", evidence.replacen(text, other, 1)));
+        [evidence.to_owned()].into_iter().chain(others).collect()
     }
 
     /// The lines of `history.jsonl`.

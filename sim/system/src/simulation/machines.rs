@@ -47,6 +47,8 @@ impl Context {
             machine.host,
             move || starter.next_start(index),
             move |child, exit| {
+                let name = &context.system.machines[index].name;
+                context.notes().note_end(name, child.titles(), &child.overtaken_lines());
                 let end = ProgramEnd {
                     is_success: exit.success(),
                     has_crashed: matches!(exit, Exit::Crashed(_)),
