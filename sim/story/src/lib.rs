@@ -8,7 +8,7 @@
 //! | [`dumps`] | what programs print when they crash, and their stacks |
 //! | `run`, `words` | all of that as one list of events, and each of them in words |
 //! | `shape`, `operations`, `trail` | events of one sort, of one operation, and of one value |
-//! | `twin` | what a passing run does otherwise |
+//! | `twin`, `lapses` | what a passing run does otherwise, and what a machine has stopped doing |
 //! | `plot`, `entries` | which events are the story, and which the page lists |
 
 pub mod dumps;
@@ -16,6 +16,7 @@ pub mod facts;
 pub mod wire;
 
 mod entries;
+mod lapses;
 mod operations;
 mod plot;
 mod run;
@@ -71,7 +72,7 @@ impl Telling<'_> {
         account.story.notes.extend(account.twin.as_ref().map(passes));
         let cut = "The run was long, so its oldest messages and writes are left out.";
         account.story.notes.extend((self.run.is_cut && !self.run.violations.is_empty()).then(|| cut.into()));
-        account.stacks.clone_from(&self.run.stacks);
+        account.stacks = plot.stacks();
 
         let chosen = entries::choose(
             &run,

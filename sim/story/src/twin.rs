@@ -1,6 +1,7 @@
 //! A failing run beside its twin, which lacks the deciding fault and passes.
 
 use crate::facts::What;
+use crate::lapses::{Lapse, lapses};
 use crate::run::{Id, Run, Source};
 use crate::words::IN_A_CALL;
 use crate::words::units::instant;
@@ -16,6 +17,8 @@ pub(crate) struct Novelties {
     pub(crate) deciding: Option<usize>,
     /// The events of each new shape, in the order of the first ones.
     pub(crate) series: Vec<Vec<Id>>,
+    /// The other way round: what it has stopped doing.
+    pub(crate) lapses: Vec<Lapse>,
     all: BTreeSet<Id>,
 }
 
@@ -46,6 +49,7 @@ impl Novelties {
             deciding: twin.map(|(_, fault)| *fault),
             all: series.iter().flatten().copied().collect(),
             series,
+            lapses: lapses(run, twin.map(|(twin, _)| twin)),
         }
     }
 

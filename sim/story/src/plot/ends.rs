@@ -1,15 +1,11 @@
-//! The error of a program that ends, and the threads of one that hangs.
+//! The error of a program that ends.
 
-use super::{Plot, WIDTH, Weight};
+use super::{Plot, Weight};
 use crate::dumps::error_of;
-use crate::facts::{Fault, Violation, What};
+use crate::facts::{Violation, What};
 use crate::run::Id;
-use crate::words::units::{clip, count};
-use reports::story::{Stacks, Thread};
-use std::collections::BTreeSet;
+use reports::causes::LAST_WORDS;
 
-/// The sorts of threads that get a note.
-const MOST_THREADS: usize = 2;
 /// The machine from which the harness probes all the time.
 const OBSERVER: &str = "observer";
 
@@ -27,29 +23,6 @@ impl Plot<'_> {
             let weight = if is_about_an_end { Weight::Key } else { Weight::Step };
             self.add(end, if is_about_an_end { Weight::Context } else { weight });
             self.tell_error_before(end, weight);
-        }
-        let is_start =
-            |id: &Id| matches!(run.what(*id), Some(What::Starts { .. })) && !run.involves_client(*id);
-        let faults_began_ns = run.facts.faults.first().map_or(u64::MAX, |fault| fault.from_ns);
-        // A spare machine may start for the first time among the faults.
-        let mut started = BTreeSet::new();
-        let mut restarts = Vec::from_iter(run.between(0, self.seen_ns).filter(is_start));
-        restarts.retain(|id| !started.insert(run.events[*id].machine) && run.at(*id) >= faults_began_ns);
-        for (id, weight) in restarts.iter().rev().zip([Weight::Step, Weight::Context]) {
-            // Some faults end with a restart, which has no line of its own.
-            let is_its = |fault: &&Fault| {
-                fault.machines.contains(&run.events[*id].machine) && fault.to_ns == run.at(*id)
-            };
-            let fault = run
-                .facts
-                .faults
-                .iter()
-                .find(is_its)
-                .filter(|it| ["_error", "_full", "_rot"].iter().any(|end| it.kind.ends_with(end)));
-            let words = fault.map_or("starts again".into(), |fault| {
-                format!("is restarted at the end of the {}", fault.kind)
-            });
-            self.add(*id, weight).saying(words);
         }
     }
 
@@ -83,8 +56,15 @@ impl Plot<'_> {
     pub(super) fn tell_error(&mut self, printed: &[Id], weight: Weight) -> Option<Id> {
         let run = self.run;
         let lines = Vec::from_iter(printed.iter().filter_map(|id| run.printed(*id)));
+        let evidence = run.facts.violations.first().filter(|_| weight >= Weight::Key).map(|it| &it.evidence);
+        let reason = evidence.and_then(|it| it.rsplit_once(LAST_WORDS)).and_then(|(_, words)| {
+            printed.iter().rfind(|id| run.printed(**id).is_some_and(|line| line.contains(words)))
+        });
+        reason.into_iter().for_each(|id| _ = self.add(*id, weight));
         let Some(error) = error_of(&lines) else {
-            let last = printed.last().copied().filter(|_| weight >= Weight::Key);
+            // A line without a line break is recorded when its program has ended, however old it is.
+            let whole = printed.iter().rfind(|id| run.events[**id].thread.is_some());
+            let last = reason.or(whole).or(printed.last()).copied().filter(|_| weight >= Weight::Key);
             return last.inspect(|last| _ = self.add(*last, weight));
         };
         let is_news = |place: &String| !lines[error.headline].contains(place.as_str());
@@ -98,32 +78,4 @@ impl Plot<'_> {
         }
         Some(printed[error.headline])
     }
-
-    /// The most telling process comes first, and so do its most telling threads.
-    pub(super) fn note_threads(&mut self) {
-        // A program that answers with errors does not hang.
-        if self.beats.iter().any(|(id, beat)| {
-            beat.weight >= Weight::Odd
-                && self.run.is_answer_to_client(*id)
-                && self.run.message(*id).is_some_and(|it| it.is_error)
-        }) {
-            return;
-        }
-        let all = self.run.facts.stacks.iter().flat_map(|stacks| {
-            let threads = if stacks.own_threads.is_empty() { &stacks.threads } else { &stacks.own_threads };
-            threads.iter().filter(|thread| thread.own_frame.is_some()).map(|thread| waiting(stacks, thread))
-        });
-        self.notes.extend(all.take(MOST_THREADS));
-    }
-}
-
-fn waiting(stacks: &Stacks, thread: &Thread) -> String {
-    let frame = thread.own_frame.and_then(|place| thread.frames.get(place)).map_or("", String::as_str);
-    let others =
-        (thread.count > 1).then(|| format!(" and {} like it", count(u64::from(thread.count - 1), "other")));
-    let (machine, name, others) = (&stacks.machine, &thread.name, others.unwrap_or_default());
-    clip(
-        &format!("On {machine}, {name}{others}: in {frame}, waiting for {}.", thread.waits_for),
-        WIDTH * 3 / 2,
-    )
 }

@@ -210,7 +210,11 @@ impl<'a> Plot<'a> {
             .filter(|(_, beat)| beat.weight >= Weight::Odd)
             .filter_map(|(id, _)| run.printed(*id));
         let is_part = |letter: char| letter.is_alphanumeric() || "/._-$".contains(letter);
-        let words = said.chain([&*violation.evidence]).flat_map(|text| text.split(|letter| !is_part(letter)));
+        // The last lines of a program that runs on are no error.
+        let quoted = if violation.checker == "recovery" { 1 } else { usize::MAX };
+        let words = said
+            .chain(violation.evidence.lines().take(quoted))
+            .flat_map(|text| text.split(|letter| !is_part(letter)));
         // An ordinary word, such as `store`, is not taken for a name.
         let names = BTreeSet::from_iter(
             words.filter(|word| word.len() > 3 && word.contains(|it: char| !it.is_alphabetic())),

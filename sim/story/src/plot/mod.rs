@@ -5,15 +5,21 @@
 //! |---|---|
 //! | `violation` | the operations that contradict each other |
 //! | `faults` | each fault, what it has hit, and what the program did next |
+//! | `calls`, `stalls` | the call that a fault has picked out, and the stalls of a preemption |
 //! | `values` | where a value went, beside where the others went |
 //! | `files`, `syncs` | what became of its file, and whether it was synced |
-//! | `ends` | the error of a crash, and the threads of a hang |
+//! | `ends`, `restarts` | the error of a crash, and who has stopped a program that starts again |
+//! | `hangs` | the machines that are stuck, and their threads |
 //! | `oddities` | errors and repeats that the rest of the run, or the twin, does not have |
 
+mod calls;
 mod ends;
 mod faults;
 mod files;
+mod hangs;
 mod oddities;
+mod restarts;
+mod stalls;
 mod syncs;
 mod values;
 mod violation;
@@ -25,6 +31,7 @@ use crate::words::units::instant;
 use reports::story::{Line, Tone};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// With up to two faults.
 const MOST_LINES: usize = 12;
 /// The letters of a line, apart from what is said about it.
 const WIDTH: usize = 170;
@@ -66,6 +73,9 @@ pub(crate) struct Plot<'a> {
     /// That of the line which says where a lost value went: `Key` if a fault took it.
     fate: Option<Weight>,
     beats: BTreeMap<Id, Beat>,
+    most_lines: usize,
+    /// The machines that keep the system from recovering, the likeliest first.
+    stuck: Vec<&'a str>,
     pub(crate) notes: Vec<String>,
     /// The events that have a value which is followed.
     pub(crate) related: BTreeSet<Id>,
@@ -73,7 +83,7 @@ pub(crate) struct Plot<'a> {
 
 impl<'a> Plot<'a> {
     pub(crate) fn of(run: &'a Run<'a>, novelties: &'a Novelties) -> Self {
-        let (fate, beats, notes, related) = Default::default();
+        let (fate, beats, stuck, notes, related) = Default::default();
         let mut plot = Plot {
             run,
             trails: Trails::of(run),
@@ -81,19 +91,23 @@ impl<'a> Plot<'a> {
             seen_ns: run.facts.end_ns,
             fate,
             beats,
+            most_lines: MOST_LINES,
+            stuck,
             notes,
             related,
         };
         let Some(violation) = run.facts.violations.first() else { return plot };
         let subject = plot.tell_violation(violation);
         plot.tell_ends(violation);
+        plot.tell_restarts();
+        plot.tell_stuck_machines();
         plot.tell_values(&subject);
         plot.tell_oddities(&subject);
         let is_about_a_file =
             subject.operations.is_empty() && subject.values.is_empty() && plot.tell_named_files(violation);
         plot.tell_losses(&subject, is_about_a_file);
         plot.note_threads();
-        plot.tell_faults(&subject);
+        plot.tell_faults(violation, &subject);
         plot
     }
 
@@ -112,7 +126,8 @@ impl<'a> Plot<'a> {
         order.sort_by_key(|(_, beat)| (std::cmp::Reverse(beat.weight), beat.number));
         let mut chosen = BTreeSet::new();
         for (id, beat) in order {
-            if chosen.insert(*id) && beat.weight < Weight::Frame && self.told(&chosen).len() > MOST_LINES {
+            if chosen.insert(*id) && beat.weight < Weight::Frame && self.told(&chosen).len() > self.most_lines
+            {
                 chosen.remove(id);
             }
         }

@@ -132,6 +132,8 @@ impl Plot<'_> {
         };
         let is_to_the_same = |all: &&Vec<Id>| all.len() > 1 && run.events[all[0]].to == run.events[all[1]].to;
         let repeats = shapes.values().filter(differ).flat_map(|texts| texts.values().filter(is_to_the_same));
+        let began_ns = run.facts.faults.first().map_or(0, |fault| fault.from_ns);
+        let repeats = repeats.filter(|all| run.at(all[1]) >= began_ns);
         let Some(all) = repeats.min_by_key(|all| all[1]) else { return };
         for &id in &all[..2] {
             let end = |id: Id| run.message(id).map(|it| it.from);

@@ -74,9 +74,12 @@ impl<'a> Plot<'a> {
     }
 
     /// The read that decides comes after a long wait for a late write. The first to lack the value is nearer the cause,
-    /// unless the system has gone on working on it.
+    /// unless the system has gone on working on it, or the fault was still to come.
     fn first_to_lack(&self, value: u64, violation: &Violation) -> Option<usize> {
         let since_ns = leading_instant(violation.evidence.split_once("lacked it since ")?.1)?;
+        let faults = &self.run.facts.faults;
+        let fault = self.novelties.deciding.and_then(|place| faults.get(place)).or(faults.first());
+        fault.is_none_or(|fault| fault.from_ns <= since_ns).then_some(())?;
         let trail = self.trails.follow(self.run, &Value::Number(value));
         trail.last().is_none_or(|last| self.run.at(last.event) <= since_ns).then_some(())?;
         let is_then = |it: &Operation| {

@@ -1,5 +1,7 @@
 //! Which run of a failure is told, where its story is shown, and what searches say of themselves.
 
+mod lines;
+
 use crate::{Outcome, Sandbox};
 use reports::model::SeedResult;
 use std::path::Path;

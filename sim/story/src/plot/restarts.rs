@@ -1,0 +1,93 @@
+//! Programs that start again, and who had stopped them.
+
+use super::faults::{MOST_FAULTS, calls_of};
+use super::{Plot, Weight};
+use crate::facts::{Fault, What};
+use crate::operations::{is_near, leading_number};
+use crate::run::Id;
+use crate::words::units::{duration, instant};
+use std::collections::BTreeMap;
+
+/// Parts of the names of the faults whose own lines say that they stop a program.
+const STOPS: [&str; 8] =
+    ["crash", "restart", "terminate", "power_loss", "wipe", "ruin", "grade", "operation"];
+/// Faults that end with a restart.
+const DAMAGES: [&str; 3] = ["bit_rot", "latent_sector_error", "misdirected_write"];
+
+impl Plot<'_> {
+    pub(super) fn tell_restarts(&mut self) {
+        let run = self.run;
+        let is_start =
+            |id: &Id| matches!(run.what(*id), Some(What::Starts { .. })) && !run.involves_client(*id);
+        let faults_began_ns = run.facts.faults.first().map_or(u64::MAX, |fault| fault.from_ns);
+        // A spare machine may start for the first time among the faults.
+        let mut latest = BTreeMap::new();
+        let starts = run.between(0, self.seen_ns).filter(is_start);
+        let mut lives =
+            Vec::from_iter(starts.filter_map(|id| Some((latest.insert(run.events[id].machine, id)?, id))));
+        lives.retain(|(_, next)| run.at(*next) >= faults_began_ns);
+        for (&(start, next), weight) in lives.iter().rev().zip([Weight::Step, Weight::Context]) {
+            let (words, weight) = match self.stop_by_a_fault(next).or_else(|| self.own_end(start, next)) {
+                Some(words) => (words, weight),
+                // No other line tells of this stop.
+                None => match self.stop_after_the_faults(next) {
+                    Some(words) => (words, Weight::Odd),
+                    None => ("starts again".into(), weight),
+                },
+            };
+            self.add(next, weight).saying(words);
+        }
+    }
+
+    fn stop_by_a_fault(&self, next: Id) -> Option<String> {
+        let (faults, event) = (&self.run.facts.faults, self.run.events[next]);
+        let words = |fault: &Fault| {
+            let (kind, is_over) = (&*fault.kind, is_near(fault.to_ns, event.at_ns));
+            let is_there = fault.machines.is_empty() || fault.machines.contains(&event.machine);
+            if !is_there || !is_over && !(fault.from_ns..fault.to_ns).contains(&event.at_ns) {
+                None
+            } else if kind == "failed_sync" {
+                is_over.then(|| "starts again after a power loss".to_owned())
+            } else if kind == "read_error" || is_over && DAMAGES.contains(&kind) {
+                Some(format!("is restarted as a part of the {kind}"))
+            } else if kind == "client_crash" || !STOPS.iter().any(|part| kind.contains(part)) {
+                None
+            } else if faults.len() > MOST_FAULTS {
+                Some(format!("starts again after the {kind} of {}", instant(fault.from_ns)))
+            } else {
+                Some("starts again".to_owned())
+            }
+        };
+        faults.iter().find_map(words)
+    }
+
+    /// The ends of its children are recorded too. Their process ids are higher.
+    fn own_end(&self, start: Id, next: Id) -> Option<String> {
+        let run = self.run;
+        let life = (start..next).filter(|id| run.events[*id].machine == run.events[next].machine);
+        let first = life.clone().filter_map(|id| run.events[id].thread).min().map_or(u64::MAX, u64::from);
+        let ends = Vec::from_iter(life.clone().filter_map(|id| match run.what(id)? {
+            What::Ends { program, how } => Some((id, program, how)),
+            _ => None,
+        }));
+        let pid = |program: &str| leading_number(program.rsplit_once("(pid ")?.1);
+        let own = ends.iter().find(|(_, program, _)| pid(program).is_none_or(|pid| pid <= first))?;
+        // It may have left a daemon behind.
+        let is_last = |end: Id| life.clone().all(|id| id < end || run.events[id].to.is_none());
+        let (end, _, how) =
+            if own.2 == "exit code 0" { ends.last().filter(|it| is_last(it.0))? } else { own };
+        Some(format!("starts again, {} after it has ended with {how}", duration(run.at(next) - run.at(*end))))
+    }
+
+    fn stop_after_the_faults(&self, next: Id) -> Option<String> {
+        let (faults, event) = (&self.run.facts.faults, self.run.events[next]);
+        let is_of_the_disk = |fault: &&Fault| {
+            calls_of(&fault.kind).iter().any(|call| ["read", "write", "sync"].contains(call))
+                && fault.machines.contains(&event.machine)
+        };
+        let kind = &faults.iter().rfind(is_of_the_disk)?.kind;
+        faults.iter().all(|fault| fault.to_ns <= event.at_ns).then(|| {
+            format!("is killed and started again by Seedstorm, as an operator would do after the {kind}")
+        })
+    }
+}
