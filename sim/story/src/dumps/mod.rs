@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `errors` | the lines of a log that hold the error of a crash |
 //! | `reason` | the words of it that are the same in every run |
+//! | `memory` | whether a program has given up, or died of a memory fault |
 //! | `threads` | the threads of hung processes: folded, ordered and bounded |
 //! | `go`, `java`, `python` | the stacks of each runtime |
 //! | `frame` | a frame, and whose code it is |
@@ -13,6 +14,7 @@ mod errors;
 mod frame;
 mod go;
 mod java;
+mod memory;
 mod python;
 mod reason;
 #[cfg(test)]
@@ -20,5 +22,6 @@ mod tests;
 mod threads;
 
 pub use errors::{Error, ErrorKind, error_of, opens_an_error};
+pub use memory::Omens;
 pub use reason::{reason, steady_part};
 pub use threads::{Language, NativeThread, Process, Wait, WaitKind, is_stuck, stacks_of};

@@ -5,6 +5,7 @@ use super::history::History;
 use crate::driver::Notes;
 use crate::system::System;
 use parking_lot::Mutex;
+use seedstorm_story::dumps::Omens;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, PipeWriter, Read, Write};
 use std::path::Path;
@@ -19,6 +20,8 @@ pub(super) struct Log {
     writer: PipeWriter,
     /// How often its machine was stopped. What a program has said counts only until then.
     deaths: Arc<AtomicU32>,
+    /// Of its program's latest start.
+    pub(super) omens: Arc<Mutex<Omens>>,
 }
 
 impl Log {
@@ -31,14 +34,17 @@ impl Log {
         let mut saved = save.map(|directory| create(directory.join(format!("{name}.log")))).transpose()?;
         let deaths = Arc::<AtomicU32>::default();
         let (machine, shared) = (name.to_owned(), deaths.clone());
+        let omens = Arc::<Mutex<Omens>>::default();
+        let heard = omens.clone();
         let take = move |line: &str| {
+            heard.lock().hear(line, history.now_ns());
             let line = notes.lock().outputs.secrets(&system).hide(line);
             // A full disk must not stop the program that prints.
             let _ = saved.as_mut().map(|file| file.write_all(format!("{line}\n").as_bytes()));
             notes.lock().hear(&system, &machine, &line, shared.load(Ordering::Acquire), history.now_ns());
         };
         let writer = listen(take).map_err(|source| RealError::Machine { name: name.to_owned(), source })?;
-        Ok(Log { writer, deaths })
+        Ok(Log { writer, deaths, omens })
     }
 
     pub(super) fn stream(&self) -> io::Result<Stdio> {

@@ -10,6 +10,7 @@ use crate::system::Machine;
 use futures::future::try_join_all;
 use nix::sys::signal::Signal;
 use parking_lot::Mutex;
+use seedstorm_story::dumps::Omens;
 use std::convert::Infallible;
 use std::io;
 use std::path::PathBuf;
@@ -177,6 +178,7 @@ impl Cluster {
         // The last life may have said it while it was being stopped.
         self.notes.lock().announced.remove(&index);
         self.notes.lock().starts.count(index, node.log.deaths());
+        *node.log.omens.lock() = Omens::default();
         let spawn = || node.host.spawn(&launch, node.log.stream()?, node.log.stream()?);
         state.program = spawn().map_err(|error| self.cannot_start(&launch, &error)).ok();
     }
@@ -255,11 +257,16 @@ impl Cluster {
         }
         let exit = state.exit?;
         let has_company = node.host.signal_all(None).unwrap_or(false);
+        let status = match exit {
+            Exit::Code(code) => u8::try_from(code).ok().filter(|code| *code > 0),
+            Exit::Signal(signal) => Some(128 + signal as u8),
+        };
+        let is_memory_fault = node.log.omens.lock().is_memory_fault(status, self.history.now_ns());
         (!(state.is_daemon && has_company)).then(|| ProgramEnd {
             is_success: exit == Exit::Code(0),
             has_crashed: exit.code().is_none(),
             has_company,
-            is_excused: state.is_excused,
+            is_excused: state.is_excused && !is_memory_fault,
             ending: format!("it {exit}{}", self.notes.lock().last_lines(&self.system.machines[index].name)),
         })
     }

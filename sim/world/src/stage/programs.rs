@@ -3,9 +3,11 @@
 use super::Stage;
 use crate::Nemesis;
 use guest::{Child, Command, Exit, Output, SpawnError};
+use parking_lot::Mutex;
 use rt::net::TcpStream;
 use rt::sim::machine::MachineId;
 use rt::time::{Instant, sleep, timeout};
+use seedstorm_story::dumps::Omens;
 use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -43,7 +45,7 @@ impl Stage {
     /// takes a [`guest::Command`] or a `std::process::Command`. Other machines find it by `name`.
     ///
     /// A program that crashes, or exits with another code than 0 without being asked to, is a violation. Only if its
-    /// disk has failed it is it started again instead, as an init system would.
+    /// disk has failed it is it started again instead, as an init system would, unless it has died of a memory fault.
     ///
     /// ```
     /// use seedstorm::guest::Command;
@@ -68,7 +70,7 @@ impl Stage {
     }
 
     /// As [`Stage::program`], where `decide` says what follows when the program ends although nobody has asked it to
-    /// and its disk has not failed it.
+    /// and it has not given up over its disk.
     #[track_caller]
     pub fn supervised(
         &self,
@@ -91,7 +93,16 @@ impl Stage {
         decide: impl Fn(&Child, &Exit) -> AfterExit + Clone + Send + Sync + 'static,
     ) -> MachineId {
         let (stage, is_finished) = (self.clone(), Arc::<AtomicBool>::default());
-        let life = move || stage.clone().keep_running(next.clone(), decide.clone(), is_finished.clone());
+        let omens = Arc::<Mutex<Omens>>::default();
+        let (own, heard) = (name.to_owned(), omens.clone());
+        guest::inspect::on_output(move |line| {
+            if line.machine == own {
+                heard.lock().hear(line.text, line.at_ns);
+            }
+        });
+        let life = move || {
+            stage.clone().keep_running(next.clone(), decide.clone(), is_finished.clone(), omens.clone())
+        };
         self.machine_at(name, address, life)
     }
 
@@ -132,12 +143,22 @@ impl Stage {
         std::future::pending().await
     }
 
+    /// Whether its disk or a name lookup has failed a program, and it has then ended on purpose.
+    fn has_given_up(&self, machine: MachineId, child: &Child, exit: &Exit, omens: &Mutex<Omens>) -> bool {
+        let has_failed = |it: &Nemesis| it.has_disk_failed(machine) | it.has_lookup_failed(machine);
+        // A success has left a daemon behind, whose own end nobody has seen.
+        let status = (!exit.success()).then(|| exit.shell_code());
+        (child.met_disk_error() || self.nemesis.get().is_some_and(has_failed))
+            && !omens.lock().is_memory_fault(status, self.world.now_ns())
+    }
+
     /// One life of the machine.
     async fn keep_running(
         self,
         next_command: impl Fn() -> Option<Command>,
         decide: impl Fn(&Child, &Exit) -> AfterExit,
         is_finished: Arc<AtomicBool>,
+        omens: Arc<Mutex<Omens>>,
     ) -> io::Result<()> {
         let (ending, machine) = (self.world.listen_for_the_end()?, self.world.current_machine()?);
         let mut looping_since = Instant::now();
@@ -147,6 +168,7 @@ impl Stage {
                 break;
             };
             let started = Instant::now();
+            *omens.lock() = Omens::default();
             let mut child = match command.spawn() {
                 Ok(child) => child,
                 Err(SpawnError::Machine(_)) => {
@@ -160,8 +182,7 @@ impl Stage {
                 () = ending.asked() => child.terminate(),
             }
             let exit = child.wait().await;
-            let has_failed = |it: &Nemesis| it.has_disk_failed(machine) | it.has_lookup_failed(machine);
-            let is_excused = || child.met_disk_error() || self.nemesis.get().is_some_and(has_failed);
+            let is_excused = || self.has_given_up(machine, &child, &exit, &omens);
             let mut next = if ending.times() > 0 && !matches!(exit, Exit::Crashed(_)) {
                 AfterExit::Leave
             } else if !exit.success() && is_excused() {

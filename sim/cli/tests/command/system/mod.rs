@@ -6,6 +6,7 @@ mod campaigns;
 mod cases;
 mod causes;
 mod checks;
+mod disk_errors;
 mod drivers;
 mod entry_scripts;
 mod export;
