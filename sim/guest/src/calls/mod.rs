@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `table`, `strace` | how a call is declared, and how it is shown |
 //! | `run`, `local` | the life of a thread: run, trap, answer; calls that the stub answers |
+//! | `ruts` | a thread that repeats the same calls in vain |
 //! | `stalls` | a thread at a breakpoint |
 //! | `stretch`, `parking` | the way to the next trap, with the compute limit; threads that wait in loops |
 //! | `processes`, `exec`, `identity`, `machine` | processes, programs, users, and what they learn of their machine |
@@ -42,6 +43,7 @@ mod prctl;
 mod priorities;
 mod processes;
 mod run;
+mod ruts;
 mod sigio;
 mod signals;
 mod sockets;

@@ -164,6 +164,8 @@ impl Thread {
         if self.has_signal() {
             return self.repeat_call().or(Ok(()));
         }
+        self.count_if_it_sends(number, arguments[0] as i32);
+        let began_ns = self.system.world.now_ns();
         let outcome = match inspect::call_listener() {
             Some(listen) => Box::pin(self.traced(number, arguments, &*listen)).await,
             None => self.answer(number, arguments).await,
@@ -189,9 +191,13 @@ impl Thread {
             self.registers.borrow_mut()[REG_RAX] = result;
             self.note_habit(number, arguments, result.cast_signed());
         }
+        let pause_ns = result.and_then(|it| self.note_call(number, arguments, it.cast_signed(), began_ns));
         if trigger::take_fired() {
             self.serve_pause().await;
             yield_now().await;
+        }
+        if let Some(pause_ns) = pause_ns {
+            self.system.clock.sleep(pause_ns).await;
         }
         self.maybe_preempt(number).await;
         Ok(())

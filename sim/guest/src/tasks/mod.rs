@@ -8,12 +8,14 @@
 //! | `settings`, `pidfd` | what they can set about themselves; descriptors for processes |
 //! | `signals` | sending and taking signals |
 //! | `futex` | who waits on which word |
+//! | `rut` | the latest calls of a thread, if they were in vain |
 //! | `schedule` | where the seed preempts and stalls threads |
 
 mod credentials;
 mod futex;
 mod pidfd;
 mod process;
+mod rut;
 mod schedule;
 mod settings;
 mod signals;
@@ -24,6 +26,7 @@ pub(crate) use credentials::{Credentials, capability};
 pub(crate) use futex::FutexKey;
 pub(crate) use pidfd::PidFd;
 pub(crate) use process::{Inherited, Process, Program};
+pub(crate) use rut::{Answered, PATIENCE, Rut};
 pub(crate) use settings::{Controls, Priorities};
 pub(crate) use signals::{Action, Disposition, SignalFd, UNBLOCKABLE};
 pub(crate) use system::{Hardware, Segment, System};

@@ -82,6 +82,8 @@ pub(crate) struct System {
     pub(crate) in_transit: Rc<InTransit>,
     /// A system call has failed with `EIO` or `ENOSPC`.
     pub(crate) met_disk_error: Cell<bool>,
+    /// How often its programs have sent something to another machine.
+    pub(crate) sends: Cell<u64>,
     pub(crate) meter: Rc<Meter>,
     /// CPU time of its guests on the host. No seed decides it.
     ticks: Cell<u64>,
@@ -134,6 +136,7 @@ impl System {
             segments: RefCell::default(),
             in_transit: Rc::default(),
             met_disk_error: Cell::new(false),
+            sends: Cell::new(0),
             ticks: Cell::new(0),
             // Other numbers in each life, unless a fault wants a stale pid file to name a live process.
             last_pid: Cell::new(99 + 1000 * (life.saturating_sub(repeats as u32) % 1000) as i32),

@@ -1,7 +1,7 @@
 //! A thread: saved registers, and a future that runs them.
 
 use super::signals::Pending;
-use super::{FutexKey, Priorities, Process, System};
+use super::{FutexKey, Priorities, Process, Rut, System};
 use crate::abi::{Registers, Result, Stop};
 use crate::host::{Memory, forget_excerpts};
 use crate::memory::Space;
@@ -75,6 +75,7 @@ pub(crate) struct Thread {
     /// How many of its latest calls have only yielded.
     pub(crate) yields: Cell<u32>,
     pub(crate) habits: Cell<Habits>,
+    pub(crate) rut: RefCell<Rut>,
     has_ended: Cell<bool>,
     waker: RefCell<Waker>,
     /// Kept here and not in its task, so that what it holds is closed at the very moment of its death.
@@ -99,6 +100,7 @@ impl Thread {
             priorities: Cell::default(),
             yields: Cell::new(0),
             habits: Cell::default(),
+            rut: RefCell::default(),
             has_ended: Cell::new(false),
             waker: RefCell::new(Waker::noop().clone()),
             life: Cell::new(None),

@@ -98,6 +98,20 @@ fn system_of(world: &World, machine: MachineId) -> Option<Rc<System>> {
     System::find(machine, world.deaths(machine))
 }
 
+/// A sentence about a thread of the machine that repeats the same system calls in vain, and is slowed down for that.
+pub fn spin(world: &World, machine: MachineId) -> Option<String> {
+    let system = system_of(world, machine)?;
+    let threads = system.threads.borrow();
+    threads
+        .values()
+        .find_map(|it| Some(format!("{} spins: {}", it.process.title(), it.rut.borrow().describe()?)))
+}
+
+/// How often the programs of a machine have sent something to another, since it was last stopped.
+pub fn sends(world: &World, machine: MachineId) -> u64 {
+    system_of(world, machine).map_or(0, |system| system.sends.get())
+}
+
 /// The processes of a machine. Call it on the simulation's thread, and not in the turn of a guest.
 pub fn look(world: &World, machine: MachineId) -> Vec<Process> {
     let Some(system) = system_of(world, machine) else { return Vec::new() };

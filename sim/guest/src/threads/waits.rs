@@ -17,7 +17,8 @@ pub(super) fn of(thread: &Thread, peers: &Peers) -> Wait {
         return Wait::new(WaitKind::Reply, "SIGCONT: it is stopped");
     }
     let Some((call, since_ns)) = thread.call.get() else {
-        return Wait::new(WaitKind::Reply, "nothing: it runs");
+        let words = thread.rut.borrow().describe().unwrap_or_else(|| "it runs".to_owned());
+        return Wait::new(WaitKind::Reply, format!("nothing: {words}"));
     };
     let arguments = thread.registers.borrow().arguments();
     let wait = in_call(thread, peers, call, arguments)

@@ -51,6 +51,11 @@ pub(crate) trait Host: FaultRecord {
         false
     }
 
+    /// A sentence about a program of the machine that repeats the same system calls in vain.
+    fn spin(&self, _machine: usize) -> Option<String> {
+        None
+    }
+
     /// Runs a task where no fault hits it or its links.
     async fn observe<T: Send + 'static>(&self, task: impl Future<Output = T> + Send + 'static) -> Option<T>;
 

@@ -58,6 +58,9 @@ pub(crate) use review::Found;
 use std::time::Duration;
 pub(crate) use stretches::Spell;
 
+/// The checkers that wait for the system.
+const WAITS: [&str; 2] = ["recovery", "starts-again"];
+
 /// It has no state of its own, so a host can make one wherever it has something to report.
 pub(crate) struct Driver<'a, H> {
     host: &'a H,
@@ -95,7 +98,23 @@ impl<'a, H: Host> Driver<'a, H> {
         self.violation_on(None, checker, evidence)
     }
 
+    /// A sentence for each machine on which a program spins. That is no finding, but may explain one.
+    fn spins(&self) -> Vec<String> {
+        let machines = self.system.machines.iter().enumerate();
+        machines
+            .filter_map(|(index, it)| Some(format!("on {}, {}", it.name, self.host.spin(index)?)))
+            .collect()
+    }
+
+    fn with_spins(&self, checker: &str, mut evidence: String) -> String {
+        if WAITS.contains(&checker) {
+            evidence.extend(self.spins().iter().map(|spin| format!("\nMeanwhile, {spin}.")));
+        }
+        evidence
+    }
+
     fn violation_on(&self, machine: Option<usize>, checker: &str, evidence: String) -> Halt {
+        let evidence = self.with_spins(checker, evidence);
         let at_ns = self.host.now_ns().saturating_sub(self.host.origin_ns());
         let found = Found { checker: checker.to_owned(), at_ns, evidence, ..Found::default() };
         Halt::Violation(self.weigh(found, machine).into())
@@ -104,12 +123,12 @@ impl<'a, H: Host> Driver<'a, H> {
     /// Something has failed that was never seen to work, so the mistake may be the file's. It is a violation only if
     /// the same run works without faults.
     pub(crate) fn suspect(&self, checker: &str, evidence: String) -> Halt {
-        self.notes().has_waited_in_vain |= ["recovery", "starts-again"].contains(&checker);
+        self.notes().has_waited_in_vain |= WAITS.contains(&checker);
         if checker != "no-stop" && self.is_any_down() {
             // It will be excused, and needs no control.
             return self.violation(checker, evidence);
         } else if !self.host.has_had_faults() {
-            return Halt::Inconclusive(format!("without any fault, {evidence}"));
+            return Halt::Inconclusive(format!("without any fault, {}", self.with_spins(checker, evidence)));
         } else if !H::CAN_RUN_CONTROL {
             return Halt::Inconclusive(evidence);
         }

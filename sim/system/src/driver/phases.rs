@@ -196,8 +196,9 @@ impl<H: Host> Driver<'_, H> {
         conclusion.violations.extend(found);
         last.into_iter().for_each(|halt| conclusion.take(halt));
         conclusion.violations.append(&mut self.notes().breaches);
-        let versions = self.versions();
-        self.notes().remarks.extend(versions);
+        let spins = if conclusion.violations.is_empty() { self.spins() } else { Vec::new() };
+        let remarks = Vec::from_iter(spins.iter().map(|spin| self.hide(spin)).chain(self.versions()));
+        self.notes().remarks.extend(remarks);
         if conclusion.has_failed_closed {
             self.notes().remarks.insert("the damaged machine refuses to serve".to_owned());
         } else if self.notes().aside.cut_short.is_none() {

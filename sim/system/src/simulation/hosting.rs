@@ -62,6 +62,11 @@ impl Host for Context {
             && (self.stage.nemesis().fault_log().spans.iter()).any(|span| span.has_hit(name, Group::Damage))
     }
 
+    fn spin(&self, machine: usize) -> Option<String> {
+        let world = self.stage.world();
+        guest::threads::spin(world, world.machine_named(&self.system.machines[machine].name)?)
+    }
+
     async fn observe<T: Send + 'static>(&self, task: impl Future<Output = T> + Send + 'static) -> Option<T> {
         self.on(self.observer(), task).await
     }
