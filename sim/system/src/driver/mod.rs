@@ -9,12 +9,15 @@
 //! | `jobs`, `starts` | what runs once before the workload; what goes with each start of a program |
 //! | `operator`, `roster` | upgrades and operations; the members and their versions |
 //! | `clients`, `own_client`, `suite` | a workload, until the system has recovered |
+//! | `aftermath` | a program that has met a disk error, until it is restarted |
 //! | `final_reads`, `progress` | reading every machine, for as long as one is catching up |
 //! | `review`, `invariants`, `queries` | from a history to findings; the user's own checks |
 //! | `bounds`, `stretches`, `outages` | bounds on outages and latency: the times that count, and what is measured |
 //! | `aside`, `log`, `banners` | known findings, and going on after one; what a program has printed, and why it has ended |
 //! | `patience`, `quotes` | waiting, and trying again; output in messages |
 
+#[cfg(feature = "sim")]
+mod aftermath;
 mod aside;
 mod banners;
 mod bounds;
@@ -44,6 +47,8 @@ mod stretches;
 mod suite;
 
 use crate::system::System;
+#[cfg(feature = "sim")]
+pub(crate) use aftermath::Signs;
 pub(crate) use aside::FaultRecord;
 #[cfg(feature = "sim")]
 pub(crate) use aside::Scene;

@@ -7,7 +7,7 @@ use crate::System;
 use crate::driver::Phase;
 use crate::spec::{TriggerSpec, TriggeredFault};
 use futures::channel::mpsc;
-use seedstorm::plan::{Cue, Group, When};
+use seedstorm::plan::{Cue, When};
 use seedstorm::{Fault, FaultKind, Nemesis, Plan};
 use std::sync::Arc;
 
@@ -63,7 +63,7 @@ impl Context {
         self.stage.set_nemesis(nemesis);
     }
 
-    /// Returns when the last one has ended and every machine runs.
+    /// Returns when the last one has ended.
     pub(super) async fn carry_out_the_plan(&self) {
         // Triggers that have stayed knobs are known from the start.
         let (stage, mut of_knobs) = (&self.stage, Plan { faults: Vec::new(), ..self.stage.plan() });
@@ -73,14 +73,6 @@ impl Context {
             () = stage.follow_plan(of_knobs.faults, self.system.faults.at_start) => {}
             () = self.follow_orders() => {}
         }
-        let spans = stage.nemesis().fault_log().spans;
-        for (name, machine) in stage.machines() {
-            // As an operator would, for a store that has stopped writing.
-            if spans.iter().any(|span| span.has_hit(&name, Group::FailedCalls)) {
-                stage.world().crash(machine);
-            }
-        }
-        stage.heal();
     }
 
     fn planned_faults(&self) -> Vec<Fault> {

@@ -171,7 +171,7 @@ impl Host for Context {
     async fn inject_faults(&self) -> Result<(), Halt> {
         self.sync_first_starts().await;
         self.carry_out_the_plan().await;
-        Ok(())
+        self.restart_after_disk_errors().await
     }
 
     fn has_had_faults(&self) -> bool {

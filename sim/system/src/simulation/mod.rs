@@ -9,6 +9,7 @@
 //! | `surroundings` | what a case records of the environment |
 //! | `outcome`, `hosting` | one run, as a campaign and as the driver ask for it |
 //! | `machines`, `faults`, `operator` | the system itself, and what is done to it |
+//! | `restarts` | what follows a disk error when the faults have ended |
 //! | `entry_scripts` | the first start of an image, which is a set-up |
 //! | `clients`, `rate`, `history` | the machines of the workloads, their pace, and their records |
 //! | `hangs` | the threads of a system that does not answer |
@@ -37,6 +38,7 @@ mod operator;
 mod outcome;
 mod pasts;
 mod rate;
+mod restarts;
 mod sites;
 mod succession;
 mod surroundings;
@@ -98,7 +100,8 @@ impl SystemScenario {
         let past = past.into_iter().filter(|_| !system.faults.at_start);
         let rates = system.loads.iter().map(|load| Knob { name: load.knob(rate::RATE).leak(), ..rate });
         let idle = [count, rate].into_iter().filter(|_| system.loads.is_empty());
-        let knobs = clients.chain(rates).chain(idle).chain(triggers).chain(past).collect();
+        let knobs =
+            clients.chain(rates).chain(idle).chain(triggers).chain(past).chain([restarts::KNOB]).collect();
         SystemScenario {
             name: system.name.clone().leak(),
             launcher: Launcher::new(&system).into(),
@@ -154,9 +157,11 @@ impl Scenario for SystemScenario {
 
     fn plan(&self, seed: u64, choice: Choice) -> Plan {
         let calm = self.calm(seed);
-        let Some(profile) = choice.faults else { return self.mixed(calm, choice, &Default::default()) };
+        let Some(profile) = choice.faults else {
+            return self.with_its_restarts(self.mixed(calm, choice, &Default::default()));
+        };
         let faults = draw_together(choice.strategy, seed, &self.input(&calm, survivable(profile)));
-        self.with_past(Plan { faults, ..calm }, choice)
+        self.with_its_restarts(self.with_past(Plan { faults, ..calm }, choice))
     }
 
     fn survey_for(&self, seed: u64, choice: Choice) -> Option<u64> {
@@ -168,7 +173,8 @@ impl Scenario for SystemScenario {
     }
 
     fn plan_after_survey(&self, seed: u64, choice: Choice, findings: &str) -> Plan {
-        self.mixed(self.calm(seed), choice, &serde_json::from_str(findings).unwrap_or_default())
+        let survey = serde_json::from_str(findings).unwrap_or_default();
+        self.with_its_restarts(self.mixed(self.calm(seed), choice, &survey))
     }
 
     fn branches(&self) -> bool {

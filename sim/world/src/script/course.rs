@@ -1,5 +1,6 @@
 //! Until where two runs are the same run, told from their plans alone.
 
+use super::AFTER_DISK_ERROR;
 use crate::plan::{Fault, Past, Plan};
 use rt::sim::rng::Reseed;
 use serde::{Deserialize, Serialize};
@@ -72,8 +73,8 @@ impl Course {
     /// All that a run knows from its start.
     fn beginning(&self) -> impl PartialEq {
         let Course { plan, reseed, keeps_events } = self;
-        let knobs =
-            Vec::from_iter(plan.knobs.iter().filter(|(name, _)| !Past::KNOBS.contains(&name.as_str())));
+        let is_read_later = |name: &str| Past::KNOBS.contains(&name) || name == AFTER_DISK_ERROR;
+        let knobs = Vec::from_iter(plan.knobs.iter().filter(|(name, _)| !is_read_later(name)));
         let uncounted = |fault: &Fault| fault.when().map(|when| fault.clone().aimed(&when.nth(1)));
         let waiting = Vec::from_iter(self.for_the_whole_run().map(uncounted));
         (&plan.scenario, plan.start(), knobs, waiting, reseed.is_some(), keeps_events)
@@ -89,7 +90,8 @@ fn timed(plan: &Plan) -> Vec<&Fault> {
 
 fn first_difference_ms(plans: [&Plan; 2]) -> u64 {
     let own_future = plans.map(|plan| Some((plan.past()?.branch_ms, plan.seed, plan.world)));
-    let end_ms = unless_equal(plans.map(|plan| Some(plan.duration_ms)), |ms| *ms);
+    let end_ms =
+        unless_equal(plans.map(|plan| Some((plan.duration_ms, plan.knobs.get(AFTER_DISK_ERROR)))), |it| it.0);
     let [one, other] = plans.map(timed);
     let pairs = (0..one.len().max(other.len())).map(|place| [one.get(place), other.get(place)]);
     let faults = pairs.map(|pair| unless_equal(pair, |fault| fault.at_ms));
@@ -137,6 +139,9 @@ mod tests {
         assert_eq!(ms(&whole, &course(1, &[100, 300])), Some(500));
         let shorter = Course { plan: Plan { duration_ms: 600, ..whole.plan.clone() }, ..whole.clone() };
         assert_eq!(ms(&whole, &shorter), Some(600));
+        let mut patient = whole.clone();
+        patient.plan.knobs.insert(AFTER_DISK_ERROR.into(), 1);
+        assert_eq!(ms(&whole, &patient), Some(900));
         assert_eq!(ms(&whole, &course(2, &[500, 100, 300])), None);
         assert_eq!(ms(&whole, &Course { keeps_events: true, ..whole.clone() }), None);
 

@@ -19,6 +19,9 @@ pub(crate) const STRETCH_MS: u64 = 100;
 /// Between two moments at which a run can be forked.
 pub(crate) const BEAT: Duration = Duration::from_millis(50);
 
+/// A knob that a run may read only when its load has ended. So plans that differ in it share their runs until then.
+pub const AFTER_DISK_ERROR: &str = "after_disk_error";
+
 /// A wish for a snapshot.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Stop {

@@ -18,6 +18,7 @@ use crate::nemesis::{Nemesis, client_name};
 pub use crate::plan::CRASH_POINT;
 use crate::plan::NOBODY;
 use crate::record::{Histories, Recorder};
+pub use crate::script::AFTER_DISK_ERROR;
 use crate::timeline::Lanes;
 use parking_lot::{Mutex, MutexGuard};
 #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]

@@ -46,3 +46,43 @@ fn a_program_may_give_up_but_a_memory_fault_is_no_way_to_stop() {
         assert!(screen.contains("violated no-stop") && screen.contains(words), "{screen}");
     }
 }
+
+#[test]
+fn a_program_may_refuse_until_its_restart_but_must_answer() {
+    let (sandbox, knob) = (built(), "after_disk_error = 1");
+    assert!(
+        sandbox.fail_a_write("['./db', 'read-only']", knob, "", 0).contains("db is killed and restarted")
+    );
+    assert!(
+        sandbox
+            .fail_a_write("['./db', 'hang']", knob, "", 1)
+            .contains("recovery: db hangs after a disk error")
+    );
+    assert!(sandbox.fail_a_write("['./db', 'hang']", "", "", 0).contains("db is killed and restarted"));
+    sandbox.write(
+        "seedstorm.toml",
+        sandbox.read("seedstorm.toml").replace("faults.", "faults.kinds = 'disk'\nfaults."),
+    );
+    assert!(sandbox.line("plan --seed 1", 0).contains(knob));
+}
+
+#[test]
+fn a_program_that_serves_again_is_judged_with_what_it_has_left_behind() {
+    let (sandbox, knob) = (built(), "after_disk_error = 2");
+    let tidy =
+        "[[invariant]]\nname = 'tidy'\nmachine = 'db'\ncommand = 'test ! -e /dev/shm/mess'\nwhen = 'finally'";
+    let screen = sandbox.fail_a_write("['./db', 'leak']", knob, tidy, 1);
+    assert!(screen.contains("violated invariant tidy") && screen.contains("is not restarted"), "{screen}");
+    sandbox.fail_a_write("['./db', 'read-only']", knob, tidy, 0);
+}
+
+#[test]
+fn a_loop_of_system_calls_is_named_unless_it_gets_somewhere() {
+    let sandbox = built();
+    let screen = sandbox.fail_a_write("['./db', 'spin']", "after_disk_error = 1", "", 1);
+    for words in ["db (pid 100) spins: it has repeated write(2, …)", "| job not ready"] {
+        assert!(screen.contains(words), "{screen}");
+    }
+    // Slowed down, its last 10,000 rounds would take longer than it has to start.
+    assert!(!sandbox.fail_a_write("['./db', 'busy']", "", "", 0).contains("spins"));
+}
