@@ -78,14 +78,33 @@ impl<'a> Cause<'a> {
         let Some(wide) = self.shown.marks(Topic::WideOffer).next() else {
             return self.shown.marks(Topic::Offer).next().map(str::to_owned);
         };
-        let has_met = |seed: &SeedResult, kind: &str| {
-            seed.faults.iter().any(|it| is_alike(&it.kind, kind) && it.bit > 0)
+        let after = |kind: &&str| wide.replace("\nreason = ", &format!("\nfault = {kind:?}\nreason = "));
+        let entries = self.deciding_kinds().map(|kinds| Vec::from_iter(kinds.iter().map(after)).join("\n\n"));
+        Some(entries.unwrap_or_else(|| wide.to_owned()))
+    }
+
+    /// Kinds of faults of which each of its seeds has met one: the deciding one, and harder ones in its place.
+    fn deciding_kinds(&self) -> Option<Vec<&'a str>> {
+        let met =
+            |seed: &'a SeedResult| seed.faults.iter().filter(|it| it.bit > 0).map(|it| it.kind.as_str());
+        let seeds = || std::iter::once(self.shown).chain(self.others.iter().copied());
+        let deciding = |seed: &'a SeedResult| {
+            let kinds = match &seed.smallest {
+                Some(SmallestCase { decided_by: Some(kind), .. }) => vec![kind.as_str()],
+                Some(case) => case.faults.iter().map(String::as_str).collect(),
+                None => met(seed).collect(),
+            };
+            kinds.first().copied().filter(|first| kinds.iter().all(|it| is_alike(it, first)))
         };
-        let fits_all =
-            |kind: &&str| has_met(self.shown, kind) && self.others.iter().all(|it| has_met(it, kind));
-        let kind = self.shown.smallest.as_ref().and_then(|case| case.decided_by.as_deref()).filter(fits_all);
-        let fault = kind.map(|kind| format!("\nfault = {kind:?}")).unwrap_or_default();
-        Some(wide.replace("\nreason = ", &format!("{fault}\nreason = ")))
+        let first =
+            if self.shown.smallest.is_some() { deciding(self.shown) } else { seeds().find_map(deciding) }?;
+        let mut kinds = vec![first];
+        for seed in seeds() {
+            if !met(seed).any(|had| kinds.iter().any(|kind| counts_as(had, kind))) {
+                kinds.push(met(seed).find(|had| stands_for(had, first))?);
+            }
+        }
+        Some(kinds)
     }
 
     /// `3 more seeds fail the same way: 18, 61 and 1 more`, if there are others.
@@ -133,6 +152,23 @@ impl<'a> Cause<'a> {
     }
 }
 
+/// The plain stop that is part of a kind of fault, or else that kind.
+fn stop_in(kind: &str) -> &str {
+    match kind {
+        "container_restart" => "crash",
+        "failed_sync" => "power_loss",
+        "upgrade" | "full_upgrade" | "downgrade" => "terminate",
+        other => other,
+    }
+}
+
+/// Whether a fault of the kind `had` is one that the `fault` of a `[[known]]` entry names. A harder stop is not: what a
+/// power loss destroys may be another bug than what a crash does.
+pub fn counts_as(had: &str, named: &str) -> bool {
+    let are_full = [had, named].iter().all(|kind| ["disk_full", "disks_full"].contains(kind));
+    is_alike(had, named) || is_alike(stop_in(had), named) || are_full
+}
+
 /// Whether a fault of the kind `had` does to a system what one of the kind `needed` does, and perhaps more.
 pub fn stands_for(had: &str, needed: &str) -> bool {
     const STOPS: [&[&str]; 3] = [
@@ -141,13 +177,8 @@ pub fn stands_for(had: &str, needed: &str) -> bool {
         &["power_loss", "power_loss_at_write", "torn_power_loss"],
     ];
     const CUTS: [&str; 5] = ["cut_symmetric", "cut_one_way", "isolate", "bridge", "majorities_ring"];
-    let stop = match had {
-        "container_restart" => "crash",
-        "failed_sync" => "power_loss",
-        "upgrade" | "full_upgrade" | "downgrade" => "terminate",
-        other => other,
-    };
-    let [hard, least] = [stop, needed].map(|kind| STOPS.iter().position(|alike| alike.contains(&kind)));
+    let [hard, least] =
+        [stop_in(had), needed].map(|kind| STOPS.iter().position(|alike| alike.contains(&kind)));
     let are_among = |kinds: &[&str]| kinds.contains(&had) && kinds.contains(&needed);
     had == needed
         || least.is_some() && hard >= least

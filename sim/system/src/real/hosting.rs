@@ -11,7 +11,7 @@ use crate::driver::{
 use crate::system::{Load, Process, System};
 use futures::future::{join, join_all};
 use parking_lot::MutexGuard;
-use reports::causes::is_alike;
+use reports::causes::counts_as;
 use seedstorm_load::{CancelToken, Started};
 use seedstorm_plan::Fault;
 use seedstorm_template::secrets::Secrets;
@@ -106,7 +106,7 @@ impl FaultRecord for RealHost<'_> {
     fn has_taken_effect(&self, kind: &str) -> bool {
         let elapsed_ms = self.now_ns().saturating_sub(self.origin_ns()) / 1_000_000;
         self.has_load_begun.get()
-            && self.faults.iter().any(|it| is_alike(it.kind.name(), kind) && it.at_ms <= elapsed_ms)
+            && self.faults.iter().any(|it| counts_as(it.kind.name(), kind) && it.at_ms <= elapsed_ms)
     }
 }
 

@@ -3,7 +3,7 @@
 use super::context::Context;
 use crate::System;
 use crate::driver::{Driver, FaultRecord, Found, Notes};
-use reports::causes::is_alike;
+use reports::causes::counts_as;
 use reports::marks::known_entry;
 use seedstorm::Finding;
 use seedstorm::scenario::{Coverage, Outcome};
@@ -18,7 +18,7 @@ impl FaultRecord for Context {
                 .fault_log()
                 .counts
                 .iter()
-                .any(|(had, it)| is_alike(had, kind) && it.bit > 0)
+                .any(|(had, it)| counts_as(had, kind) && it.bit > 0)
     }
 }
 

@@ -159,6 +159,19 @@ fn a_run_goes_on_to_its_final_reads_and_its_invariants() {
 }
 
 #[test]
+fn an_entry_is_offered_with_its_fault_and_covers_the_variants_of_that() {
+    let sandbox = Sandbox::new();
+    let file = machine("a", NO_SNAPSHOT) + TRUE + &entry("no-stop", "fault = 'crash'");
+    sandbox.strike(&file, &[("power_loss", "'a'")], 1);
+    let plan = sandbox.read("plan.toml").replace("power_loss", "container_restart");
+    sandbox.write("plan.toml", plan.replace("nodes = ['a']", "node = 'a'"));
+    assert!(sandbox.line("replay plan.toml --seed-wall-limit 1h", 0).contains("SET ASIDE"));
+
+    let file = format!("{}{}{SET}", HEAD.replace("crash", "power_loss"), forgetful(STORE));
+    sandbox.assert_says(&file, 8, 1, &["checker = \"lost-write\" fault = \"power_loss\""]);
+}
+
+#[test]
 fn a_known_assertion_does_not_stand_for_a_later_one() {
     let assertion = |details: &str| {
         format!(
