@@ -171,6 +171,8 @@ pub(crate) struct ClientEnd {
     /// The line at which it was stopped.
     pub(crate) error: Option<LineError>,
     pub(crate) is_success: bool,
+    /// It was asked to end, and has not within its grace.
+    pub(crate) was_killed: bool,
     /// How, with its last lines.
     pub(crate) ending: String,
 }

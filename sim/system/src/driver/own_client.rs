@@ -36,6 +36,15 @@ impl<H: Host> Clients<'_, H> {
             let stop = until(|| is_final() || driver.notes().of(self.load).wants_new_clients != is_new);
             let ended = self.call(process, number, transcript, stop).await;
             let Some(ended) = ended.filter(|ended| ended.error.is_none()) else { break };
+            if ended.was_killed {
+                let remark = format!(
+                    "a client was killed because it had not ended {GRACE:?} after SIGTERM, so its open operations \
+                     count as unknown, and what it had yet to print was not checked"
+                );
+                let remark = driver.system.about(self.load, &remark);
+                driver.notes().hints.insert(format!("In some seed, {remark}."));
+                driver.notes().remarks.insert(remark);
+            }
             transcript = ended.transcript;
             let has_worked = self.with_history(|history| history[first..].iter().any(is_ok));
             pause = if has_worked { PAUSES.0 } else { PAUSES.1.min(pause * 2) };

@@ -116,6 +116,7 @@ impl Cluster {
         transcript.end_run_with(is_success, &stamps);
         let how = exit.map_or("was killed".to_owned(), |exit| exit.to_string());
         let ending = format!("it {how}{}", self.notes.lock().last_lines(CLIENTS));
-        Some(ClientEnd { transcript, error, is_success, ending })
+        let was_killed = exit.is_none() && error.is_none();
+        Some(ClientEnd { transcript, error, is_success, was_killed, ending })
     }
 }

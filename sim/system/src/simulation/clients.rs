@@ -147,12 +147,18 @@ impl Context {
             }
         }
         // Whether or not it has ended, what it has started must not print on.
-        let _ = timeout(GRACE, child.wait()).await;
+        let was_killed = timeout(GRACE, child.wait()).await.is_err() && down.is_none();
         child.kill();
         let exit = child.wait().await;
         let (mut transcript, error) = heard.lock().take()?;
         transcript.end_run_with(exit.success(), &history);
         OptionFuture::from(down.map(sleep)).await;
-        Some(ClientEnd { transcript, error, is_success: exit.success(), ending: child.epitaph(&exit) })
+        Some(ClientEnd {
+            transcript,
+            error,
+            is_success: exit.success(),
+            was_killed,
+            ending: child.epitaph(&exit),
+        })
     }
 }

@@ -254,3 +254,20 @@ fn test_commands_run_as_their_prefixes_say() {
     add("main/anytime_a", "sleep 9999");
     sandbox.assert_says(&file, 1, 2, &["main/anytime_a did not end"]);
 }
+
+#[test]
+fn a_client_that_outstays_its_grace_is_named() {
+    let sandbox = Sandbox::new();
+    let script = r#"[ $SEEDSTORM_PHASE = final ] && exit
+trap "$1" TERM
+printf '{"type":"%s","f":"ping"}\n' invoke ok invoke ok
+while sleep 0.5; do :; done"#;
+    sandbox.write("client.sh", script);
+    for (handler, is_killed) in [("exit", false), ("true", true)] {
+        let workload = format!(
+            "[workload]\nkind = 'availability'\nclients = 1\ncommand = ['sh', 'client.sh', '{handler}']"
+        );
+        let screen = sandbox.test(&shell("echo up", &workload).replace("'crash'", "[]"), 1, 0);
+        assert_eq!(screen.contains("had not ended 2s after SIGTERM"), is_killed, "{screen}");
+    }
+}
