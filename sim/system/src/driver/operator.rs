@@ -7,7 +7,8 @@ use super::{Driver, Halt, Host};
 use crate::operations::{Course, Operation, Step};
 use crate::system::Addition;
 use futures::future::{OptionFuture, join_all};
-use seedstorm_plan::LaterKind;
+use rt::time::Instant;
+use seedstorm_plan::{Kind, LaterKind};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -220,8 +221,10 @@ impl<H: Host> Driver<'_, H> {
     ) -> Result<(), String> {
         let (limit, name) = (self.recovery(), format!("operation {}", operation.name));
         // Faults may keep it from succeeding for as long as they last.
-        let backoff = Backoff::new(self.system.faults.duration + limit);
+        let (backoff, began) = (Backoff::new(self.system.faults.duration + limit), Instant::now());
+        let mut tries = 0;
         loop {
+            tries += 1;
             let ending = match self.host.run_command(&name, machine, words, limit).await {
                 Some(output) if output.code == Some(0) => return Ok(()),
                 // What a shell exits with if it cannot run a program.
@@ -232,6 +235,13 @@ impl<H: Host> Driver<'_, H> {
                 Some(output) => output.ending,
                 None => "did not come to its end".to_owned(),
             };
+            let is_calm = || self.host.spells().iter().all(|spell| spell.kind == Kind::Operation);
+            if tries >= CALM_TRIES && began.elapsed() >= limit / 3 && is_calm() {
+                let advice = "(if it only needs longer, raise `recovery`)";
+                return Err(format!(
+                    "was tried {tries} times without any other fault {advice}, and {ending}"
+                ));
+            }
             if !operation.has_steps || !backoff.again().await {
                 return Err(ending);
             }
@@ -253,3 +263,5 @@ impl<H: Host> Driver<'_, H> {
 
 /// Between two tries of a step at least. Starting a program is dear.
 const RETRY: Duration = Duration::from_millis(500);
+/// Without a fault to blame, a step is given up after so many tries, once a third of `recovery` has passed.
+const CALM_TRIES: u32 = 10;

@@ -207,3 +207,13 @@ fn mistakes_are_told_with_their_lines() {
         );
     }
 }
+
+#[test]
+fn a_step_that_never_works_is_given_up_early_if_no_fault_is_to_blame() {
+    let sandbox = Sandbox::new();
+    let machine = "[[machine]]\nname = 'store'\ncommand = ['sleep', 'infinity']\n";
+    let operation = "[[operation]]\nname = 'mend'\nmachine = 'store'\nsteps = [{ command = 'exit 3' }]\n";
+    sandbox.write("seedstorm.toml", format!("{machine}{operation}{TRUE}"));
+    let screen = sandbox.operate("mend", "store", 0);
+    assert!(screen.contains("times without any other fault") && screen.contains("code 3"), "{screen}");
+}
