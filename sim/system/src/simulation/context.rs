@@ -111,6 +111,8 @@ impl Context {
         if self.system.faults.has_surveys() {
             seedstorm::guest::sites::record();
         }
+        let shared = self.shared.clone();
+        self.stage.on_failed_start(move |reason| shared.notes.lock().halt(Halt::Inconclusive(reason)));
         self.read_logs();
         self.read_assertions();
 

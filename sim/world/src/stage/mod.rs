@@ -66,6 +66,8 @@ struct State {
     scripted: Option<scripted::Scripted>,
     /// The client on which [`Stage::output`] runs programs.
     shell: Option<MachineId>,
+    /// See [`Stage::on_failed_start`].
+    on_failed_start: Option<Arc<dyn Fn(String) + Send + Sync>>,
 }
 
 impl Stage {

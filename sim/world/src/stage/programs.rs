@@ -138,6 +138,20 @@ impl Stage {
         }
     }
 
+    /// Tells `listen` of each machine whose program cannot be started, such as one that is not installed. That machine
+    /// then does nothing, and the scenario decides the verdict. Without this, the run ends as a harness fault.
+    pub fn on_failed_start(&self, listen: impl Fn(String) + Send + Sync + 'static) {
+        self.state().on_failed_start = Some(Arc::new(listen));
+    }
+
+    async fn fail_to_start<T>(&self, error: SpawnError) -> T {
+        let listen =
+            self.state().on_failed_start.clone().filter(|_| !matches!(error, SpawnError::Harness(_)));
+        let Some(listen) = listen else { return self.abandon(error).await };
+        listen(error.to_string());
+        std::future::pending().await
+    }
+
     async fn abandon<T>(&self, reason: impl ToString) -> T {
         self.world.abandon_run(reason.to_string());
         std::future::pending().await
@@ -175,7 +189,7 @@ impl Stage {
                     sleep(RESTART).await;
                     continue;
                 }
-                Err(error) => self.abandon(error).await,
+                Err(error) => self.fail_to_start(error).await,
             };
             rt::select! {
                 _ = child.wait() => {}

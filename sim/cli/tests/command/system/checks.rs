@@ -33,7 +33,10 @@ fn a_file_that_does_not_work_is_inconclusive_at_once() {
     let (sandbox, store) = (Sandbox::new(), format!("faults.recovery = '2s'\n{STORE}{SET}"));
     for (file, words) in [
         (shell("echo bad flag; exit 2", TRUE), &["ended before the system was ready", "| bad flag"][..]),
-        (store.replace("${seedstorm}", "no-such-server"), &["cannot find the program \"no-such-server\""]),
+        (
+            store.replace("${seedstorm}", "no-such-server"),
+            &["undecided: cannot find the program \"no-such-server\""],
+        ),
         (
             store.replace("${host}", "127.0.0.1"),
             &["store did not become ready", "| listening on 127.0.0.1:80"],
