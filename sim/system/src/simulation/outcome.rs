@@ -19,9 +19,9 @@ fn salvage<T: Default>(kept: &Mutex<T>) -> T {
 impl SystemScenario {
     /// If the driver suspects the file, the same seed runs without its faults too. A failure counts only if that works.
     pub(super) fn run_with_control(&self, trial: Trial) -> Outcome {
-        let wall_limit = trial.keep().wall_limit;
+        let (wall_limit, is_wanted) = (trial.keep().wall_limit, trial.control());
         let (mut outcome, control) = self.simulate(trial);
-        if let Some(control) = control {
+        if let Some(control) = control.filter(|_| is_wanted()) {
             let mut calm = Plan { faults: Vec::new(), ..outcome.plan.clone() };
             calm.knobs.retain(|knob, _| {
                 knob.starts_with(CLIENT_COUNT)

@@ -2,6 +2,7 @@
 
 use super::order::{Answer, Order, Room, Wish, saved};
 use super::task::{FOR_EVER, slot};
+use super::unrepeated::{changed_between, note};
 use super::{SweepOptions, Task, WorkerSlot, failure_files};
 use crate::Run;
 use crate::stage::BOOT_TIMES;
@@ -14,9 +15,6 @@ use std::time::{Duration, Instant};
 const LAST_WORDS: Duration = Duration::from_secs(3);
 /// Of a run that used up its wall time, events are kept for this long: all of them would fit into no memory.
 const SAMPLE: Duration = Duration::from_secs(2);
-
-const UNFAITHFUL: &str = "A run that went on from a snapshot did not replay from the start, which is a bug of \
-    Seedstorm. Its result is that of the replay. SEEDSTORM_SNAPSHOTS=off runs every seed from the start.";
 
 /// Says of a failure whether its second run has to begin at the start, and not at a snapshot.
 pub(super) type IsNew<'a> = &'a (dyn Fn(&SeedResult) -> bool + Sync);
@@ -93,11 +91,15 @@ pub(super) fn run_again(
             let reason = match attempt(options, slot, &Task { artifacts: None, ..task.clone() }) {
                 Ok(again) if unrepeated(&found, &again).is_none() => None,
                 Ok(mut again) if found.is_branch => {
-                    again.evidence.notes.insert(UNFAITHFUL.to_owned());
+                    let note = note(options, slot, task, [&found, &again]);
+                    again.evidence.notes.insert(note);
                     let has_held = again.result.verdict == SeedVerdict::Held;
                     return if has_held { Some(again) } else { run_again(options, slot, task, again, true) };
                 }
-                Ok(again) => unrepeated(&found, &again),
+                Ok(again) => unrepeated(&found, &again).map(|reason| match changed_between(&found, &again) {
+                    Some(path) => format!("{path} has changed on the host, and {reason}"),
+                    None => reason,
+                }),
                 Err(reason) => Some(format!("a failure could not be replayed: {}", reason?)),
             };
             found.is_replayed = true;
@@ -142,10 +144,19 @@ fn replayed_from_its_case(options: &SweepOptions, task: Task) -> Task {
 
 /// Runs a plan from the start for its record, even after Ctrl-C, which ends a search and not the saving of what it has
 /// found. The worker makes it, because that may be another build than this process. Gives the plan as it was run, too.
-pub(super) fn record_of(options: &SweepOptions, task: Task, wish: Option<Wish>) -> Option<Answer> {
+pub(super) fn record_of(
+    options: &SweepOptions,
+    task: Task,
+    had: &SeedResult,
+    wish: Option<Wish>,
+) -> Option<Answer> {
     let options = SweepOptions { cancel: Default::default(), ..options.clone() };
-    place(&options, &mut slot(&options), Order { records: true, from_start: true, wish, ..Order::of(task) })
-        .ok()
+    place(
+        &options,
+        &mut slot(&options),
+        Order { records: true, from_start: true, wish, ..Order::again(task, had) },
+    )
+    .ok()
 }
 
 /// Runs a task once more, for the files of the failure that it had. `None` if keeping every event exceeds the limits;
@@ -167,7 +178,7 @@ fn record(
     from_start: bool,
 ) -> Option<Answer> {
     let wall_limit = failed.harness_fault.as_deref().is_some_and(stuck::is_out_of_time).then_some(SAMPLE);
-    place(options, slot, Order { wall_limit, from_start, ..Order::of(task.clone()) }).ok()
+    place(options, slot, Order { wall_limit, from_start, ..Order::again(task.clone(), failed) }).ok()
 }
 
 /// The result of a task that is run from the start; else why there is none, or `None` if it was cancelled.
@@ -177,6 +188,16 @@ pub(super) fn attempt(
     task: &Task,
 ) -> Result<Answer, Option<String>> {
     place(options, slot, Order { from_start: true, ..Order::of(task.clone()) })
+}
+
+/// What comes of an order, if only that it has no result; `None` if it was cancelled.
+pub(super) fn answer_to(
+    options: &SweepOptions,
+    slot: &mut Option<WorkerSlot>,
+    order: Order,
+) -> Option<Answer> {
+    let task = order.task.clone();
+    place(options, slot, order).map_or_else(|reason| Some(task.harness_fault(reason?).into()), Some)
 }
 
 pub(super) fn place(

@@ -89,6 +89,18 @@ pub fn fingerprint(result: &SeedResult) -> String {
     format!("{seed} {event_hash} {events} {ok}/{rejected}/{unknown} {verdict:?}")
 }
 
+/// Has `run` carry out a task so that it leaves its events, and gives their lines.
+pub(super) fn events_of(
+    task: &Task,
+    run: impl FnOnce(Task) -> Result<SeedResult, String>,
+) -> Result<Vec<String>, String> {
+    let directory = tempfile::tempdir().map_err(|error| format!("no temporary directory: {error}"))?;
+    let result = run(Task { artifacts: Some(directory.path().into()), ..task.clone() })?;
+    let file = among(&result.artifacts, EVENTS).ok_or_else(|| result.artifacts.concat())?;
+    let text = std::fs::read_to_string(file).map_err(|error| format!("{}: {error}", file.display()))?;
+    Ok(text.lines().map(str::to_owned).collect())
+}
+
 /// Runs seeds once more, in worker processes that have run nothing else.
 struct Again<'a> {
     options: SweepOptions,
@@ -112,12 +124,7 @@ impl Again<'_> {
     }
 
     fn events(&self, worker: &mut Option<WorkerSlot>, seed: u64) -> Result<Vec<String>, String> {
-        let directory = tempfile::tempdir().map_err(|error| format!("no temporary directory: {error}"))?;
-        let result =
-            self.run(worker, &Task { artifacts: Some(directory.path().into()), ..self.task(seed) })?;
-        let file = among(&result.artifacts, EVENTS).ok_or_else(|| result.artifacts.concat())?;
-        let text = std::fs::read_to_string(file).map_err(|error| format!("{}: {error}", file.display()))?;
-        Ok(text.lines().map(str::to_owned).collect())
+        events_of(&self.task(seed), |task| self.run(worker, &task))
     }
 }
 

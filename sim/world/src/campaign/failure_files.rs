@@ -137,7 +137,7 @@ pub(super) fn write_recorded_case(
         return Ok(None);
     }
     let task = Task { replay: program.replay_case_line(file, build), ..Task::bare(options, plan.clone()) };
-    let run = |wish| attempt::record_of(options, task.clone(), wish);
+    let run = |wish| attempt::record_of(options, task.clone(), result, wish);
     let granted = wish.and_then(|wish| run(Some(wish))).filter(|answer| Record::can_hold(&answer.result));
     let Some(answer) = granted.or_else(|| run(None)) else { return Ok(None) };
     if let Some((record, as_run)) = answer.record.as_ref().zip(answer.plan.as_ref()) {

@@ -13,7 +13,7 @@
 //! | [`determinism`] | every seed again, in a fresh process |
 //! | [`failure_files`] | what a failing seed leaves behind |
 //! | [`record`], [`host_files`], [`system_file`] | the run that a case has recorded, and all that it depends on |
-//! | `task`, `order`, `attempt` | one run: what is asked, what a worker answers, and when that can be reported |
+//! | `task`, `order`, `attempt`, `unrepeated` | one run: what is asked, what a worker answers, and when that can be reported |
 //! | `pool`, `worker`, `snapshots` | the process that it runs in, and the forks that spare it a beginning |
 //!
 //! Seeds run in worker processes, so that one that hangs, dies or eats memory costs no other.
@@ -53,6 +53,7 @@ pub mod system_file;
 mod task;
 mod triage;
 mod twin;
+mod unrepeated;
 mod worker;
 
 pub(crate) use attempt::keep_files;

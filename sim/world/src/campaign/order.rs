@@ -12,7 +12,7 @@ use reports::model::{SeedResult, SeedVerdict};
 use rt::sim::edges::{self, Edge};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 use std::{fs, io};
 
 /// Its JSON is a [`Task`] with more keys.
@@ -31,6 +31,12 @@ pub(super) struct Order {
     pub(super) room: Option<Room>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) wish: Option<Wish>,
+    /// A failure counts without its [control](Trial::control), which has run already or will if it matters.
+    #[serde(default)]
+    pub(super) skips_control: bool,
+    /// A fork is ended then, whatever a boot or a control is allowed beyond the limit of wall time.
+    #[serde(default)]
+    pub(super) deadline: Option<SystemTime>,
 }
 
 /// What is wanted of the events of a run, in place of the files of a seed.
@@ -86,6 +92,12 @@ pub(crate) struct Answer {
     /// A run from the start has had this result.
     #[serde(default)]
     pub(super) is_replayed: bool,
+    /// Of a fork: when it, or the run of its first snapshot, began to read the host's files.
+    #[serde(default)]
+    pub(super) booted: Option<SystemTime>,
+    /// Its failure counts only with a [control](Trial::control).
+    #[serde(default)]
+    pub(super) needs_control: bool,
 }
 
 impl From<SeedResult> for Answer {
@@ -96,7 +108,13 @@ impl From<SeedResult> for Answer {
 
 impl Order {
     pub(super) fn of(task: Task) -> Self {
-        Order { task, wall_limit: None, records: false, from_start: false, room: None, wish: None }
+        let (wall_limit, records, from_start, room, wish, skips_control, deadline) = Default::default();
+        Order { task, wall_limit, records, from_start, room, wish, skips_control, deadline }
+    }
+
+    /// For a task that has had this result.
+    pub(super) fn again(task: Task, had: &SeedResult) -> Self {
+        Order { skips_control: had.verdict == SeedVerdict::Violated, ..Order::of(task) }
     }
 
     pub(super) fn keep(&self) -> Keep {
@@ -106,7 +124,8 @@ impl Order {
     }
 
     pub(super) fn trial(&self) -> Trial {
-        Trial::new(self.task.plan.clone(), self.keep()).replayed_by(self.task.replay.clone())
+        let trial = Trial::new(self.task.plan.clone(), self.keep()).replayed_by(self.task.replay.clone());
+        trial.skipping_control(self.skips_control)
     }
 
     /// Runs it in this process.
@@ -125,7 +144,11 @@ impl Order {
         let outcome = self.leave(outcome, &scenario.program, record.as_ref());
         let record = record.filter(|_| self.records);
         let plan = (self.records || outcome.result.harness_fault.is_some()).then_some(outcome.plan);
-        let (evidence, has_hung) = (witness.take(), witness.ending().has_hung);
+        let (mut evidence, has_hung) = (witness.take(), witness.ending().has_hung);
+        evidence
+            .host_files
+            .extend(witness.ending().host_files.iter().filter_map(|it| Some(it.to_str()?.to_owned())));
+        let needs_control = witness.ending().needs_control;
         let (result, struck_ns) = (outcome.result, witness.ending().struck_ns);
         Answer {
             result,
@@ -135,6 +158,7 @@ impl Order {
             has_hung,
             record,
             struck_ns,
+            needs_control,
             ..Answer::default()
         }
     }

@@ -16,7 +16,7 @@ use reports::causes::causes;
 use reports::model::{SeedResult, SeedVerdict, SimulationReport, ViolationReport};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 /// A campaign that runs for a time may look into its failures for so much longer.
 const OVERTIME: Duration = Duration::from_secs(60);
@@ -201,7 +201,8 @@ impl<'a> Campaign<'a> {
             let Some(entry) = report.seeds.iter_mut().find(|entry| entry.seed == plan.seed) else { return };
             let evidence = Evidence { has_programs: true, ..Evidence::default() };
             let as_found = SeedResult { violations, ..entry.clone() };
-            let found = Answer { evidence, is_branch: true, ..Answer::from(as_found.clone()) };
+            let booted = SystemTime::now().checked_sub(self.began.elapsed());
+            let found = Answer { evidence, booted, is_branch: true, ..Answer::from(as_found.clone()) };
             let task = Task { replay: entry.replay.clone(), ..Task::bare(self.options, plan) };
             let Some(again) = run_again(self.options, &mut self.crew.take(0), &task, found, true) else {
                 return;

@@ -24,6 +24,9 @@ pub(crate) struct Evidence {
     /// Stock programs ran, whose determinism cannot be enforced in full.
     #[serde(default)]
     pub(crate) has_programs: bool,
+    /// The host's files and directories that they have read.
+    #[serde(default)]
+    pub(crate) host_files: BTreeSet<String>,
     /// By the line that sets a trigger: its words, and whether it has fired.
     #[serde(default)]
     pub(crate) triggers: BTreeMap<String, (String, bool)>,
@@ -71,6 +74,7 @@ impl Evidence {
         }
         self.scenario = self.scenario.take().or(other.scenario);
         self.entered.extend(other.entered);
+        self.host_files.extend(other.host_files);
         self.declared.extend(other.declared);
         self.notes.extend(other.notes);
         for (gap, is_met) in other.requirements {
@@ -146,6 +150,8 @@ pub(crate) struct Ending {
     pub(crate) stalled: crate::nemesis::Stalled,
     /// When the first of the faults that wait in the whole run has struck.
     pub(crate) struck_ns: Option<u64>,
+    /// Its scenario has asked for a control.
+    pub(crate) needs_control: bool,
 }
 
 impl Witness {

@@ -135,6 +135,7 @@ pub struct Trial {
     begin: Option<Box<dyn FnOnce() + Send>>,
     begin_each: Option<Arc<dyn Fn() + Send + Sync>>,
     tests_rust: bool,
+    skips_control: bool,
 }
 
 /// What a fork of a run may go on with.
@@ -167,6 +168,7 @@ impl Trial {
             begin: None,
             begin_each: None,
             tests_rust: true,
+            skips_control: false,
         }
     }
 
@@ -227,6 +229,20 @@ impl Trial {
         Coverage(self.witness())
     }
 
+    /// A function to call after the run if its failure counts only with a control, which is the same seed without faults.
+    /// It tells whether to run that: a campaign needs it only once for a failure.
+    pub fn control(&self) -> impl Fn() -> bool + use<> {
+        let (witness, is_skipped) = (self.witness(), self.skips_control);
+        move || {
+            witness.ending().needs_control = true;
+            !is_skipped
+        }
+    }
+
+    pub(crate) fn skipping_control(self, skips_control: bool) -> Self {
+        Trial { skips_control, ..self }
+    }
+
     /// Names the command that runs it again.
     #[must_use]
     pub fn replayed_by(self, replay: String) -> Self {
@@ -263,7 +279,7 @@ impl Trial {
         if self.begin.is_some() {
             return run(self);
         }
-        let Trial { keep, began, forks, tests_rust, .. } = self;
+        let Trial { keep, began, forks, tests_rust, skips_control, .. } = self;
         let (plan, replay, begin_each) = (self.plan.clone(), self.replay.clone(), self.begin_each.clone());
         let (witness, attempt) = (self.witness(), self.ties.attempt.clone());
         let mut first = Some(self);
@@ -277,8 +293,14 @@ impl Trial {
             (*witness.evidence(), *witness.ending()) = Default::default();
             let trial = Trial::new(plan, keep).replayed_by(replay.clone());
             let ties = Ties { attempt, witness: witness.clone(), ..trial.ties() };
-            let mut outcome =
-                run(Trial { ties, forks, tests_rust, begin_each: begin_each.clone(), ..trial })?;
+            let mut outcome = run(Trial {
+                ties,
+                forks,
+                tests_rust,
+                skips_control,
+                begin_each: begin_each.clone(),
+                ..trial
+            })?;
             outcome.result.wall_seconds = began.elapsed().as_secs_f64();
             Ok(outcome)
         })

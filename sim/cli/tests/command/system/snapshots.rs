@@ -106,3 +106,35 @@ fn no_process_outlives_a_command_or_a_worker_that_is_killed() {
         command.wait().unwrap();
     }
 }
+
+/// It looks into the directory of the report as it boots, where the first failure then leaves its files.
+fn looking_at_the_report(look: &str) -> Sandbox {
+    let (sandbox, faults) = (Sandbox::new(), "faults = { kinds = ['crash'], duration = '1s' }");
+    let script = format!("[ -e /data/born ] && exit 1; : > /data/born; {look}; echo is up; exec sleep 999");
+    let machine = format!("[[machine]]\nname = 'box'\nready.log = 'is up'\ncommand = '{script}'");
+    sandbox.write("seedstorm.toml", format!("{faults}\n{machine}\n{TRUE}"));
+    sandbox
+}
+
+const FOUR_SEEDS: &str = "test --seeds 4 --jobs 1 --no-shrink --seed-wall-limit 1h --out out";
+
+#[test]
+fn a_snapshot_is_dropped_once_a_host_file_that_it_has_read_has_changed() {
+    let hashes = ["on", "off"].map(|switch| {
+        let sandbox = looking_at_the_report("echo out/*");
+        let screen = sandbox.line_with_snapshots(switch, FOUR_SEEDS, 1);
+        let screen = Vec::from_iter(screen.split_whitespace()).join(" ");
+        assert_eq!(screen.contains("/out has changed on the host"), switch == "on", "{screen}");
+        assert!(!screen.contains("bug of Seedstorm"), "{screen}");
+        Vec::from_iter(sandbox.seeds().into_iter().map(|seed| seed.event_hash))
+    });
+    assert_eq!(hashes[0], hashes[1]);
+}
+
+#[test]
+fn a_branch_that_does_not_replay_is_named() {
+    let sandbox = looking_at_the_report("[ -e out/failures ] && sync");
+    let screen = sandbox.line(FOUR_SEEDS, 1);
+    let second = sandbox.seeds().into_iter().filter(|seed| !seed.violations.is_empty()).nth(1).unwrap().seed;
+    assert!(screen.contains(&format!("Seed {second} went on from a snapshot")), "{screen}");
+}

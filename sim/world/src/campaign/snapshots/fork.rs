@@ -1,5 +1,7 @@
 //! The life of a fork. It runs its job to the end and is gone, or it stops on the way and makes forks of its own.
 
+use super::super::order::Answer;
+use super::super::unrepeated::changed_since;
 use super::channel::{Channel, Job, News};
 use crate::scenario::{Selection, Ties, Trial};
 use crate::script::{Position, Sequel};
@@ -10,7 +12,7 @@ use rt::sim::fork::{self, Side};
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 /// How often a snapshot waits for the guests that its forks have dismissed.
 const REAPING: Duration = Duration::from_millis(100);
@@ -20,13 +22,16 @@ const REAPING: Duration = Duration::from_millis(100);
 struct Fork {
     scenario: Selection,
     channel: Arc<Mutex<Channel>>,
+    booted: SystemTime,
 }
 
 /// Runs a job from the start, in a fork of the worker.
 pub(super) fn boot(scenario: &Selection, mut channel: Channel) -> ! {
     let Ok(Job { order, stops }) = report_ready(&mut channel) else { fork::end_copy() };
-    let (fork, trial) =
-        (Fork { scenario: scenario.clone(), channel: Arc::new(channel.into()) }, order.trial());
+    let (fork, trial) = (
+        Fork { scenario: scenario.clone(), channel: Arc::new(channel.into()), booted: SystemTime::now() },
+        order.trial(),
+    );
     let (own, ties, mut began) = (fork.clone(), trial.ties(), Instant::now());
     let camera = move |world: &World, position: &Position, worth: Duration| {
         let sequel = (began.elapsed() >= worth).then(|| own.stand_still(world, position, &ties))??;
@@ -52,7 +57,7 @@ impl Fork {
     fn finish(&self, order: &super::Order, trial: Trial) -> ! {
         // A panic must not lead back into the code of the worker.
         if let Ok(answer) = catch_unwind(AssertUnwindSafe(|| order.carry_out_as(trial, &self.scenario))) {
-            self.tell(&News::Done(answer.into()));
+            self.tell(&News::Done(Answer { booted: Some(self.booted), ..answer }.into()));
         }
         fork::end_copy()
     }
@@ -81,14 +86,17 @@ impl Fork {
 
     /// Forks for each channel that comes, and returns in the fork, which has that channel as its own.
     fn fork_on_demand(&self) {
-        let mut own = self.channel.lock();
+        let (mut own, read) = (self.channel.lock(), guest::host_files());
         loop {
             fork::reap();
             if !own.has_news_within(REAPING) {
                 continue;
             }
             let Some(mut channel) = own.receive_channel() else { fork::end_copy() };
-            match fork::copy_process() {
+            // Its programs remember the host as it was, and a run from the start would not.
+            let outdated = changed_since(&read, self.booted)
+                .map(|path| io::Error::other(format!("{} has changed on the host", path.display())));
+            match outdated.map_or_else(fork::copy_process, Err) {
                 Ok(Side::Original) => {}
                 Ok(Side::Copy) => return *own = channel,
                 // If the worker is gone, the next look at its channel says so.

@@ -2,7 +2,8 @@
 //! snapshot, which is an earlier run that stands still.
 //!
 //! Snapshots are only a cache. A fork is the run that its plan has from the start (see `script`), so it does not matter
-//! which snapshots there are, and where a fork fails the run is made from the start.
+//! which snapshots there are, and where a fork fails the run is made from the start. It fails if a file of the host that
+//! the snapshot has read has changed since.
 //!
 //! | module | what it holds |
 //! |---|---|
@@ -21,10 +22,11 @@ use super::memory::{resident_bytes, too_much};
 use super::order::{Answer, Order, Room};
 use crate::scenario::Selection;
 use crate::script::{Course, Position};
+use crate::stuck::KILLED;
 use channel::{Channel, Job, News};
 use rt::sim::fork::{Side, adopt_orphans, copy_process, end_all_copies, reap};
 use rustix::process::{Pid, Signal, kill_process_group};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 use std::{env, fs, io};
 use store::{Id, Store};
 
@@ -143,9 +145,11 @@ fn died() -> io::Error {
     io::Error::other("the process of a run has died, perhaps for lack of memory")
 }
 
-/// Waits for the end of a fork, and brings that about if it takes too much memory.
+/// Waits for the end of a fork, and brings that about if it takes too much memory or passes its deadline.
 fn watch(mut channel: Channel, pid: Pid, order: &Order, obstacle: &mut Option<String>) -> io::Result<End> {
     let limit_bytes = order.room.map_or(u64::MAX, |room| room.memory_bytes);
+    let is_late = || order.deadline.is_some_and(|deadline| SystemTime::now() >= deadline);
+    let too_late = || is_late().then(|| format!("{KILLED}the search has no time left"));
     loop {
         if channel.has_news_within(LOOK) {
             match channel.receive().map_err(|_| died())? {
@@ -156,7 +160,9 @@ fn watch(mut channel: Channel, pid: Pid, order: &Order, obstacle: &mut Option<St
                 News::CannotFork(why) => *obstacle = Some(why),
                 News::Ready { .. } => return Err(died()),
             }
-        } else if let Some(reason) = too_much(resident_bytes(pid.as_raw_pid().unsigned_abs()), limit_bytes) {
+        } else if let Some(reason) =
+            too_much(resident_bytes(pid.as_raw_pid().unsigned_abs()), limit_bytes).or_else(too_late)
+        {
             kill_process_group(pid, Signal::KILL)?;
             return Ok(End::Done(Box::new(order.task.harness_fault(reason).into())));
         }
