@@ -113,7 +113,7 @@ fn gather(seed: &mut SeedResult, from: &Path, to: &Path) -> io::Result<()> {
 
 /// What an earlier campaign has derived from a seed's case would pass for this one's. Mostly there is nothing.
 pub(crate) fn remove_derived(directory: &Path) {
-    for stale in ["smallest.toml", "smallest.html", "explained.toml", "explained.html"] {
+    for stale in ["smallest.toml", "another.toml", "smallest.html", "explained.toml", "explained.html"] {
         let _ = fs::remove_file(directory.join(stale));
     }
 }

@@ -2,13 +2,13 @@
 
 use super::one::print_story;
 use super::payloads::Payloads;
-use super::shrink::{read_case, set_aside, shortfall};
+use super::shrink::{read_case, set_aside, shortfall, tell_of_another};
 use crate::job::endless_bar;
 use anyhow::Context;
 use clap::Args;
 use seedstorm::campaign::explain::{search, told};
 use seedstorm::campaign::failure_files::write_complete_case;
-use seedstorm::campaign::shrink::shrink;
+use seedstorm::campaign::shrink::{Smaller, smaller};
 use seedstorm::scenario::Program;
 use seedstorm_console::{print, println};
 use std::fs;
@@ -59,13 +59,14 @@ impl ExplainCase {
         };
         let page = self.timeline.unwrap_or_else(|| self.case.with_file_name("explained.html"));
         let (mut plan, mut case, mut left) = (given.clone(), self.case.clone(), self.lasts);
-        let mut of_shrinking = None;
+        let mut of_shrinking = Vec::new();
         if !self.no_shrink {
             bar.set_message("shrinking");
             left -= self.lasts / 3;
-            let found = shrink(&options, &given, self.lasts / 3, || bar.inc(1));
-            let (smaller, result) = found.with_context(passes)?;
-            of_shrinking = shortfall(&given, &smaller, &options).filter(|_| !smaller.is_complete);
+            let found = smaller(&options, &given, self.lasts / 3, 0, || bar.inc(1));
+            let Smaller { shrunk: smaller, result, another, .. } = found.with_context(passes)?;
+            of_shrinking.extend(shortfall(&given, &smaller, &options).filter(|_| !smaller.is_complete));
+            of_shrinking.extend(tell_of_another(another.as_ref(), &page, &result, &options));
             if smaller.plan != given {
                 (plan, case) = (smaller.plan, page.with_extension("toml"));
                 write_complete_case(&case, &plan, &result, &options)

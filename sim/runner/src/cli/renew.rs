@@ -2,16 +2,16 @@
 
 use super::payloads::Payloads;
 use super::seeds::WallLimit;
-use super::shrink::read_case;
+use super::shrink::{case_beside, read_case};
 use crate::job::endless_bar;
 use anyhow::{Context, bail};
 use clap::Args;
-use seedstorm::campaign::failure_files::write_complete_case;
+use seedstorm::campaign::failure_files::write_case;
 use seedstorm::campaign::record::Record;
 use seedstorm::campaign::renew::{Renewal, renew};
 use seedstorm::campaign::{Limits, SweepOptions, Workers};
 use seedstorm::scenario::Program;
-use seedstorm_console::{println, read_text};
+use seedstorm_console::{eprintln, println, read_text};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -64,19 +64,26 @@ impl RenewCase {
         };
         let checker = self.checker.or(checker_of(&read_text(&self.case)?));
         let bar = endless_bar("plans");
-        let Renewal { found, tries, others, .. } = renew(&options, &plan, checker.as_deref(), || bar.inc(1));
+        let renewal = renew(&options, &plan, checker.as_deref(), || bar.inc(1));
+        let Renewal { found, tries, others, other_cases, .. } = &renewal;
         bar.finish_and_clear();
         others.iter().for_each(|(words, count)| println!("{count} of {tries} runs {words}"));
+        let file = self.out.unwrap_or_else(|| self.case.with_file_name("renewed.toml"));
+        for (checker, (plan, result)) in other_cases {
+            let other = case_beside(&file, checker);
+            match write_case(&other, plan, result, program, &options.build) {
+                Ok(()) => println!("The first run that violated {checker} is saved as {}", other.display()),
+                Err(error) => eprintln!("warning: cannot write {}: {error}", other.display()),
+            }
+        }
         let Some((found, result)) = found else {
             let (what, case) = (checker.as_deref().unwrap_or("anything"), self.case.display());
             bail!(
                 "none of {tries} runs near {case} violated {what}: the bug is fixed, or it takes more --seeds and --for"
             );
         };
-        let file = self.out.unwrap_or_else(|| self.case.with_file_name("renewed.toml"));
-        write_complete_case(&file, &found, &result, &options)
-            .with_context(|| format!("cannot write {}", file.display()))?;
-        match found == plan {
+        renewal.write_case(&file, &options).with_context(|| format!("cannot write {}", file.display()))?;
+        match *found == plan {
             true => println!("The case fails as it is."),
             false => println!("Found again with seed {}, after {tries} runs.", found.seed),
         }

@@ -2,12 +2,13 @@
 
 use super::one::{print_story, read_plan, warn};
 use super::payloads::Payloads;
-use crate::job::endless_bar;
+use crate::progress::timed_bar;
 use anyhow::Context;
 use clap::Args;
+use reports::model::SeedResult;
 use seedstorm::Plan;
 use seedstorm::campaign::failure_files::SMALLEST;
-use seedstorm::campaign::shrink::shrink;
+use seedstorm::campaign::shrink::{Smaller, save_another, smaller};
 use seedstorm::campaign::story::write_told_case;
 use seedstorm::campaign::{SweepOptions, Task, run_all};
 use seedstorm::scenario::{Program, is_open};
@@ -15,14 +16,17 @@ use seedstorm::shrink::Shrunk;
 use seedstorm_console::{CancelToken, eprintln, println};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
-use std::time::Duration;
+use std::time::{Duration, Instant};
+
+/// After the search: for a control, for the run without the deciding fault, and for the record.
+const LAST_RUNS: u32 = 3;
 
 /// The flags of `shrink`.
 #[derive(Args)]
 pub struct ShrinkCase {
     /// A case file that fails.
     case: PathBuf,
-    /// Wall time for the search.
+    /// Wall time for all of it.
     #[arg(long = "for", value_name = "TIME", default_value = "60s", value_parser = humantime::parse_duration)]
     lasts: Duration,
     /// The file for the smallest plan [default: smallest.toml beside the case file].
@@ -43,6 +47,29 @@ pub(super) fn read_case(program: &Program, file: &Path) -> anyhow::Result<(Plan,
 /// `a.html` for `a.toml`, and never the case file itself.
 fn page_beside(case: &Path) -> PathBuf {
     case.with_extension(if case.extension().is_some_and(|it| it == "html") { "page.html" } else { "html" })
+}
+
+/// `a-WORDS.toml` for `a.toml`.
+pub(super) fn case_beside(case: &Path, words: &str) -> PathBuf {
+    let words = words.replace(|letter: char| !letter.is_ascii_alphanumeric(), "-");
+    case.with_file_name(format!(
+        "{}-{words:.60}.toml",
+        case.file_stem().unwrap_or_default().to_string_lossy()
+    ))
+}
+
+/// Saves a plan of another cause beside the smallest `case`, and gives what is to be said of it.
+pub(super) fn tell_of_another(
+    another: Option<&Plan>,
+    case: &Path,
+    result: &SeedResult,
+    options: &SweepOptions,
+) -> Option<String> {
+    let file = case_beside(case, "another");
+    let saved = save_another(&file, another?, result, options);
+    Some(
+        saved.unwrap_or_else(|error| format!("A case of another cause is lost: {}: {error}", file.display())),
+    )
 }
 
 /// What to say of a case that does not fail only because its findings are known.
@@ -85,21 +112,31 @@ impl ShrinkCase {
     pub fn run(self, program: &Program) -> anyhow::Result<u8> {
         let program = &self.payloads.applied_to(program);
         let (plan, options) = read_case(program, &self.case)?;
-        let bar = endless_bar("plans");
-        let found = shrink(&options, &plan, self.lasts, || bar.inc(1));
+        let (began, bar) = (Instant::now(), timed_bar("plans", self.lasts));
+        let found = smaller(&options, &plan, self.lasts, LAST_RUNS, || bar.inc(1));
         bar.finish_and_clear();
-        let (smallest, result) = found.with_context(|| {
+        let Smaller { shrunk: smallest, result, another, run_takes, .. } = found.with_context(|| {
             let why = set_aside(&options, &plan)
                 .unwrap_or_else(|| "does not fail, or not in time: there is nothing to shrink".into());
             format!("{} {why}", self.case.display())
         })?;
         let file = self.out.unwrap_or_else(|| self.case.with_file_name(SMALLEST));
         let page = page_beside(&file);
-        let story = write_told_case([&file, &page], (&smallest, &result), &options, self.lasts)
+        let for_the_twin = self.lasts.saturating_sub(began.elapsed() + run_takes);
+        if for_the_twin.is_zero() {
+            let seconds = run_takes.as_secs_f64();
+            eprintln!(
+                "The time is up, and a run takes about {seconds:.1} s. One more records the case and tells its story."
+            );
+        }
+        let story = write_told_case([&file, &page], (&smallest, &result), &options, for_the_twin)
             .with_context(|| format!("cannot write {}", file.display()))?;
         let (left, before) = (smallest.plan.faults.len(), plan.faults.len());
         println!("{}: {left} of {before} faults are left after {} runs", smallest.law, smallest.tries);
         shortfall(&plan, &smallest, &options).iter().for_each(|sentence| println!("{sentence}"));
+        tell_of_another(another.as_ref(), &file, &result, &options)
+            .iter()
+            .for_each(|sentence| println!("{sentence}"));
         if let Some(story) = story {
             print_story(&story);
             match &story.page {

@@ -1,7 +1,7 @@
 //! The workers of a campaign. They stay from its seeds to its last search, and so do their snapshots.
 
-use super::attempt::{place, run_next};
-use super::order::Order;
+use super::attempt::{answer_to, place};
+use super::order::{Answer, Order};
 use super::task::slot;
 use super::{SweepOptions, Task, WorkerSlot, Workers};
 use crate::Plan;
@@ -10,7 +10,7 @@ use parking_lot::{Mutex, MutexGuard};
 use reports::model::{MemoryUse, SeedResult};
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, OnceLock};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 /// A slot for each job. Clones share them.
 #[derive(Clone)]
@@ -74,6 +74,31 @@ impl<'a> Runner<'a> {
         continued: Option<Continued>,
         lasts: Duration,
     ) -> Option<SeedResult> {
+        self.answer(plan, continued, lasts, false).map(|answer| answer.result)
+    }
+
+    /// The same for a variation of a plan that is known to fail, where no control is run.
+    pub(super) fn vary(
+        &self,
+        plan: &Plan,
+        continued: Option<Continued>,
+        lasts: Duration,
+    ) -> Option<SeedResult> {
+        self.answer(plan, continued, lasts, true).map(|answer| answer.result)
+    }
+
+    /// The wall time since it began.
+    pub(super) fn elapsed(&self) -> Duration {
+        self.began.elapsed()
+    }
+
+    pub(super) fn answer(
+        &self,
+        plan: &Plan,
+        continued: Option<Continued>,
+        lasts: Duration,
+        skips_control: bool,
+    ) -> Option<Answer> {
         let mut worker = self.crew.take(self.job);
         let limit = |worker: &mut Option<WorkerSlot>, most: Duration| {
             if let (Some(worker), Workers::Processes { limits, .. }) = (worker, &self.options.workers) {
@@ -81,16 +106,17 @@ impl<'a> Runner<'a> {
             }
         };
         let longest = self.longest.get().copied().unwrap_or(Duration::MAX);
-        limit(&mut worker, longest.min(lasts.saturating_sub(self.began.elapsed())));
-        let task = || Task { continued, ..Task::bare(self.options, plan.clone()) };
-        let began = Instant::now();
-        let result =
-            run_next(&SweepOptions { lasts: None, ..self.options.clone() }, began, &mut worker, task);
+        let left = lasts.saturating_sub(self.elapsed());
+        limit(&mut worker, longest.min(left));
+        let task = Task { continued, ..Task::bare(self.options, plan.clone()) };
+        let (began, deadline) = (Instant::now(), SystemTime::now().checked_add(left));
+        let order = Order { skips_control, deadline, ..Order::of(task) };
+        let answer = (!self.is_cancelled()).then(|| answer_to(self.options, &mut worker, order)).flatten();
         limit(&mut worker, Duration::MAX);
         // One branch says nothing about the next, which may have to boot.
         if !self.options.scenario.scenario.branches() {
             self.longest.get_or_init(|| began.elapsed() * 5 + Duration::from_secs(5));
         }
-        result.map(|answer| answer.result)
+        answer
     }
 }

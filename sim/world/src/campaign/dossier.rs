@@ -218,7 +218,11 @@ mod tests {
         let (mut dossier, first) = (Dossier::default(), plan(0, &["crash"]));
         dossier.add(&first, 0, &failed(&first));
         assert_eq!(dossier.unexplained().map(|failure| failure.plan.seed), Some(0));
-        dossier.learn(0, Some(Essence { plan: first, needs: None, has_passed_at_another_age: true }), drawn);
+        dossier.learn(
+            0,
+            Some(Essence { plan: first, another: None, needs: None, has_passed_at_another_age: true }),
+            drawn,
+        );
         dossier
     }
 
@@ -253,7 +257,7 @@ mod tests {
         first.faults.extend(plan(0, &["pause"]).faults);
         (0..3).for_each(|_| dossier.add(&crash, 0, &SeedResult::default()));
         dossier.add(&first, 0, &young(&first));
-        let essence = Essence { plan: first, needs: None, has_passed_at_another_age: true };
+        let essence = Essence { plan: first, another: None, needs: None, has_passed_at_another_age: true };
         dossier.learn(0, Some(essence), |seed| plan(seed, &["isolate"]));
         let needs = |dossier: &Dossier| dossier.get(0).unwrap().result.needs();
         assert_eq!((dossier.avoids(&crash), needs(&dossier)), (false, None));

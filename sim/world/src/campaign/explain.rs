@@ -122,9 +122,9 @@ impl<F: Fn() + Sync> Runs for Cases<'_, F> {
     fn run(&self, plan: &Plan, continued: Option<Continued>) -> Option<Account> {
         (self.ran)();
         // Without the result of the plan itself there would be nothing to show for the time.
-        let is_needed = plan == self.given && continued.is_none() && self.scenario.scenario.branches();
-        let lasts = if is_needed { Duration::MAX } else { self.lasts };
-        let result = self.runner.run(plan, Some(continued.unwrap_or(NEVER)), lasts)?;
+        let is_given = plan == self.given && continued.is_none();
+        let lasts = if is_given && self.scenario.scenario.branches() { Duration::MAX } else { self.lasts };
+        let result = self.runner.answer(plan, Some(continued.unwrap_or(NEVER)), lasts, !is_given)?.result;
         self.has_cut.fetch_or(is_cut_short(&result), Ordering::Relaxed);
         account(result)
     }

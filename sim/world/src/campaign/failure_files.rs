@@ -17,6 +17,8 @@ use std::{fs, io};
 pub const CASE: &str = "case.toml";
 /// Beside it, the smallest plan that fails the same way.
 pub const SMALLEST: &str = "smallest.toml";
+/// Beside it, a plan that has failed the same check with other faults.
+pub const ANOTHER: &str = "another.toml";
 /// Beside it, the operations of clients.
 pub const HISTORY: &str = "history.jsonl";
 /// Beside it, every event.
@@ -69,7 +71,7 @@ pub(super) fn keep_told(
 ) -> io::Result<Vec<String>> {
     let directory = directory_of(directory, &told.outcome.plan);
     // Those of an earlier campaign would pass for this one's. Usually there are none.
-    for stale in [SMALLEST, "smallest.html", "explained.toml", "explained.html"] {
+    for stale in [SMALLEST, ANOTHER, "smallest.html", "explained.toml", "explained.html"] {
         let _ = fs::remove_file(directory.join(stale));
     }
     save_told(&directory, told, program, build)

@@ -6,7 +6,7 @@
 //! | `phases` | a whole [`Campaign`], which gets past the failures that it knows |
 //! | `dossier`, `triage` | their causes, and what each of them needs |
 //! | `crew`, `dealer` | its workers, and which of them runs which seed |
-//! | [`shrink`] | the smallest plan that fails the same way |
+//! | [`shrink`], `smaller` | the smallest plan that fails the same way |
 //! | [`renew`] | a plan near an older one that fails as that did |
 //! | [`explain`] | why it fails |
 //! | [`story`], `twin` | how it came to fail, beside the same run without the deciding fault |
@@ -44,6 +44,7 @@ mod pool;
 pub mod record;
 pub mod renew;
 pub mod shrink;
+mod smaller;
 #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 mod snapshots;
 pub mod story;

@@ -186,7 +186,8 @@ impl<'a> Campaign<'a> {
         let start = |seed| {
             let dossier = self.dossier.lock();
             let failure = dossier.get(seed)?;
-            Some(shrink::Start { job: failure.job, plan: failure.essence.as_ref()?.plan.clone() })
+            let triage::Essence { plan, another, .. } = failure.essence.clone()?;
+            Some(shrink::Start { job: failure.job, plan, another })
         };
         shrink::shrink_each_cause(self.options, &self.crew, report, start, lasts, tried);
     }

@@ -3,15 +3,19 @@
 //! Any change of a program or of the harness shifts the timing of a run, and a narrow case then passes although its bug
 //! is still there. Its faults are still the best guess, so they are tried with other seeds and at slightly other times.
 
-use super::attempt::run_next;
+use super::attempt::{answer_to, is_over};
+use super::order::{Answer, Order};
+use super::record::Record;
 use super::task::slot;
-use super::{SweepOptions, Task, WorkerSlot, in_parallel_while};
-use crate::Plan;
+use super::{SweepOptions, Task, WorkerSlot, failure_files, in_parallel_while};
 use crate::plan::WorldKnobs;
 use crate::stackless::from_any_stack;
+use crate::{Plan, Run};
 use reports::model::SeedResult;
 use rt::sim::rng::{Purpose, Rng};
 use std::collections::BTreeMap;
+use std::io;
+use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
@@ -33,6 +37,23 @@ pub struct Renewal {
     pub tries: u64,
     /// The results of those that did not pass either, by what they say.
     pub others: BTreeMap<String, u64>,
+    /// By each other checker that was violated, the first plan that did so, and its result.
+    pub other_cases: BTreeMap<String, (Plan, SeedResult)>,
+    /// The record of what was found, and its plan with all that the run has written into it.
+    recorded: Option<(Record, Plan)>,
+}
+
+impl Renewal {
+    /// Writes what was found as a complete case, without another run.
+    ///
+    /// # Errors
+    /// If the file cannot be written, or nothing was found.
+    pub fn write_case(&self, file: &Path, options: &SweepOptions) -> io::Result<()> {
+        let ((_, result), (record, plan)) =
+            self.found.as_ref().zip(self.recorded.as_ref()).ok_or(io::ErrorKind::NotFound)?;
+        failure_files::write_case(file, plan, result, &options.scenario.program, &options.build)?;
+        record.write_into(file)
+    }
 }
 
 /// Runs `plan`, and then plans near it, until one violates `checker`, or any if none is named. `options` says how many
@@ -46,32 +67,58 @@ pub fn renew(options: &SweepOptions, plan: &Plan, checker: Option<&str>, tried: 
     let mut tidy = plan.clone();
     options.scenario.scenario.tidy(&mut tidy, plan);
     let work = |slot: &mut Option<WorkerSlot>, number: u64| {
-        if first.load(Ordering::Relaxed) < number {
+        if first.load(Ordering::Relaxed) < number || is_over(options, began) {
             return None;
         }
         let varied = if number == 0 { plan.clone() } else { vary(&tidy, number) };
         let is_valid = options.scenario.scenario.check(&varied).is_ok();
         let plan = if is_valid { varied } else { Plan { seed: varied.seed, ..plan.clone() } };
-        // With a replay line, a failure of stock programs counts only if it repeats.
-        let task = || Task { artifacts: None, ..Task::of_seed(options, plan.clone(), false) };
-        let result = run_next(options, began, slot, task)?.result;
-        if fails(&result) {
+        let task = Task { artifacts: None, ..Task::of_seed(options, plan.clone(), false) };
+        let answer = run(options, slot, task, number == 0, fails)?;
+        if fails(&answer.result) {
             first.fetch_min(number, Ordering::Relaxed);
         }
-        Some((number, plan, result))
+        Some((number, plan, answer))
     };
-    let mut renewal = Renewal { found: None, tries: 0, others: BTreeMap::new() };
-    let done = |(number, plan, result): (u64, Plan, SeedResult)| {
+    let (others, other_cases) = Default::default();
+    let mut renewal = Renewal { found: None, tries: 0, others, other_cases, recorded: None };
+    let done = |(number, plan, answer): (u64, Plan, Answer)| {
+        let Answer { result, record, plan: as_run, .. } = answer;
         tried();
         renewal.tries += 1;
         if number == first.load(Ordering::Relaxed) {
-            renewal.found = Some((plan, result));
+            (renewal.found, renewal.recorded) = (Some((plan, result)), record.zip(as_run));
         } else if let Some(words) = complaint(&result).filter(|_| !fails(&result)) {
             *renewal.others.entry(words).or_default() += 1;
+            if let Some(checker) = result.violations.first().map(|found| found.judge.clone()) {
+                renewal.other_cases.entry(checker).or_insert((plan, result));
+            }
         }
     };
     in_parallel_while(options.jobs, 0..options.seeds, || slot(options), work, done);
     renewal
+}
+
+/// A failure counts only if it repeats, and the run in which it does so gives its record. The case itself has failed
+/// before, so one run of it does.
+fn run(
+    options: &SweepOptions,
+    slot: &mut Option<WorkerSlot>,
+    task: Task,
+    is_the_case: bool,
+    fails: impl Fn(&SeedResult) -> bool,
+) -> Option<Answer> {
+    let recorded = |order| Order { records: true, from_start: true, ..order };
+    if is_the_case {
+        return answer_to(options, slot, recorded(Order::of(task)));
+    }
+    let found = answer_to(options, slot, Order::of(task.clone()))?;
+    if !fails(&found.result) {
+        return Some(found);
+    }
+    let again = answer_to(options, slot, recorded(Order::again(task.clone(), &found.result)))?;
+    let unrepeated = Run::from(&found.result).unrepeated(&Run::from(&again.result));
+    Some(unrepeated.map_or(again, |reason| task.harness_fault(reason).into()))
 }
 
 fn complaint(result: &SeedResult) -> Option<String> {

@@ -2,20 +2,22 @@
 
 use super::SweepOptions;
 use super::crew::{Crew, Runner};
-use super::failure_files::{self, CASE, OF_THE_RUN, SMALLEST};
+use super::failure_files::{self, ANOTHER, CASE, OF_THE_RUN, SMALLEST};
 use super::order::Destination;
+pub use super::smaller::Smaller;
+use super::smaller::search;
 use super::story::{add_note, wish_for};
 use super::twin::{Decider, Twin};
 use crate::Plan;
 use crate::scenario::results::laws;
-use crate::shrink::{Shrink, Shrunk};
+use crate::shrink::Shrunk;
 use reports::causes::causes;
-use reports::model::{SeedResult, SeedVerdict, SimulationReport, SmallestCase};
+use reports::model::{SeedResult, SeedVerdict, SimulationReport, SmallestCase, ViolationReport};
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
+use std::{fs, io};
 
 /// A search that has less time is not worth starting.
 const SHORTEST: Duration = Duration::from_secs(2);
@@ -35,30 +37,41 @@ pub fn shrink(
     lasts: Duration,
     tried: impl Fn() + Sync,
 ) -> Option<(Shrunk, SeedResult)> {
-    shrink_with(&Runner::new(options), plan, lasts, tried)
+    search(&Runner::new(options), plan, (lasts, 0), tried).map(|found| (found.shrunk, found.result))
 }
 
-fn shrink_with(
-    runner: &Runner<'_>,
+/// The same with all that it has found. It leaves time within `lasts` for `spare_runs` that are as long as that of `plan`.
+pub fn smaller(
+    options: &SweepOptions,
     plan: &Plan,
     lasts: Duration,
+    spare_runs: u32,
     tried: impl Fn() + Sync,
-) -> Option<(Shrunk, SeedResult)> {
-    let options = runner.options;
-    let scenario = options.scenario.program.select_for(plan).ok()?.scenario;
-    let (check, counts) = (|plan: &Plan| scenario.check(plan), scenario.counts());
-    let (jobs, cancel) = (options.jobs, options.cancel.clone());
-    let search = Shrink { jobs, lasts, counts: &counts, check: &check, cancel, ..Shrink::default() };
-    let attempt = |other: &Plan| {
-        tried();
-        // Without the result of the plan itself there would be nothing to show for the time.
-        let lasts = if other == plan && scenario.branches() { Duration::MAX } else { lasts };
-        runner.run(other, None, lasts).as_ref().map(laws).unwrap_or_default()
-    };
-    let mut shrunk = search.run(plan, attempt)?;
-    scenario.tidy(&mut shrunk.plan, plan);
-    let result = runner.run(&shrunk.plan, None, Duration::MAX).unwrap_or_default();
-    Some((shrunk, result))
+) -> Option<Smaller> {
+    search(&Runner::new(options), plan, (lasts, spare_runs), tried)
+}
+
+/// Saves [`Smaller::another`], and gives a sentence about it. `result` is that of the smallest plan.
+///
+/// # Errors
+/// If the file cannot be written.
+pub fn save_another(
+    file: &Path,
+    plan: &Plan,
+    result: &SeedResult,
+    options: &SweepOptions,
+) -> io::Result<String> {
+    let judge = result.violations.first().map(|found| found.judge.clone()).unwrap_or_default();
+    let evidence = "it fails without the fault that decides the case beside it".to_owned();
+    let violations = vec![ViolationReport { judge, evidence, ..ViolationReport::default() }];
+    let result = SeedResult { violations, ..SeedResult::default() };
+    failure_files::write_case(file, plan, &result, &options.scenario.program, &options.build)?;
+    let kinds =
+        Vec::from_iter(BTreeSet::from_iter(plan.faults.iter().map(|fault| fault.kind.name()))).join(", ");
+    let name = file.file_name().unwrap_or_default().to_string_lossy();
+    Ok(format!(
+        "The same check also failed with other faults ({kinds}), which may be another bug: see {name}."
+    ))
 }
 
 /// Where the search for a seed begins, if not at its case file.
@@ -66,6 +79,8 @@ pub(super) struct Start {
     pub(super) plan: Plan,
     /// The job that has its snapshots.
     pub(super) job: usize,
+    /// See [`Smaller::another`].
+    pub(super) another: Option<Plan>,
 }
 
 /// Looks for the smallest case of each cause that a sweep has found, in `lasts` altogether.
@@ -151,6 +166,8 @@ struct Minimized {
     case: SmallestCase,
     /// Its run, if that has been told and has left its files.
     told: Option<SeedResult>,
+    /// A sentence about a plan of another cause that has turned up.
+    of_another: Option<String>,
 }
 
 impl Search<'_> {
@@ -165,13 +182,15 @@ impl Search<'_> {
         // A scenario whose faults are all scripted leaves a plan without a length.
         let plan =
             Plan::from_toml(&fs::read_to_string(case).ok()?).ok().filter(|plan| plan.duration_ms > 0)?;
-        let start = start.unwrap_or_else(|| Start { plan: plan.clone(), job: 0 });
+        let start = start.unwrap_or_else(|| Start { plan: plan.clone(), job: 0, another: None });
         let runner = Runner::with(options, crew, start.job);
-        let (shrunk, result) = shrink_with(&runner, &start.plan, lasts, tried)?;
+        let Smaller { shrunk, result, another, .. } = search(&runner, &start.plan, (lasts, 0), tried)?;
         let file = case.with_file_name(SMALLEST);
         // It is safe before anything else is run.
         let (program, build) = (&options.scenario.program, &options.build);
         failure_files::write_case(&file, &shrunk.plan, &result, program, build).ok()?;
+        let save = |plan| save_another(&case.with_file_name(ANOTHER), &plan, &result, options).ok();
+        let of_another = start.another.or(another).and_then(save);
         let tells = tells && result.verdict == SeedVerdict::Violated;
         let twin = tells.then(|| Twin::search(&runner, &shrunk.plan, lasts));
         let decided_by = match &twin {
@@ -186,7 +205,7 @@ impl Search<'_> {
         let case =
             SmallestCase { faults, faults_before: plan.faults.len() as u64, decided_by, replay, explain };
         let told = run.filter(|run| run.story().is_some_and(|story| story.page.is_some()));
-        Some(Minimized { file, case, told })
+        Some(Minimized { file, case, told, of_another })
     }
 }
 
@@ -196,8 +215,9 @@ impl Minimized {
     fn put_into(self, seed: &mut SeedResult) {
         seed.artifacts.insert(0, self.file.display().to_string());
         seed.smallest = Some(self.case);
+        self.told.iter().filter_map(SeedResult::story).for_each(|story| seed.set_story(&story));
+        self.of_another.iter().for_each(|sentence| add_note(seed, sentence));
         let Some(run) = self.told else { return add_note(seed, UNRECORDED) };
-        run.story().iter().for_each(|story| seed.set_story(story));
         if run.event_hash != seed.event_hash {
             add_note(seed, OTHER_RUN);
         }
@@ -217,7 +237,6 @@ mod tests {
     use super::*;
     use crate::campaign::fixture::{fragile, options, staged};
     use crate::campaign::sweep;
-    use reports::model::ViolationReport;
 
     #[test]
     fn a_finding_that_shrinking_leaves_out_stays_in_the_report() {
@@ -231,7 +250,8 @@ mod tests {
         };
         let mut seed = with(&[("lost-write", "7 is lost"), ("invariant", "charged twice")]);
         let told = Some(with(&[("lost-write", "1 is lost")]));
-        Minimized { file: SMALLEST.into(), case: SmallestCase::default(), told }.put_into(&mut seed);
+        Minimized { file: SMALLEST.into(), case: SmallestCase::default(), told, of_another: None }
+            .put_into(&mut seed);
         let evidence = Vec::from_iter(seed.violations.iter().map(|it| it.evidence.as_str()));
         assert_eq!(evidence, ["1 is lost", "Only in case.toml: charged twice"]);
     }

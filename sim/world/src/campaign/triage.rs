@@ -27,6 +27,8 @@ const GROWN_MS: u64 = 5000;
 #[derive(Clone)]
 pub(super) struct Essence {
     pub(super) plan: Plan,
+    /// One that has failed the same check with other faults.
+    pub(super) another: Option<Plan>,
     pub(super) needs: Option<Needs>,
     /// Its faults were tried there, and did not fail in this way.
     pub(super) has_passed_at_another_age: bool,
@@ -45,12 +47,12 @@ pub(super) fn examine(
             return vec![law.clone()];
         }
         tried();
-        runner.run(plan, None, Duration::MAX).as_ref().map(findings).unwrap_or_default()
+        runner.vary(plan, None, Duration::MAX).as_ref().map(findings).unwrap_or_default()
     };
     let check = |plan: &Plan| options.scenario.scenario.check(plan);
     let (jobs, cancel) = (options.jobs, options.cancel.clone());
     let search = Shrink { jobs, lasts, tries: MOST_TRIES, check: &check, cancel, ..Shrink::default() };
-    let plan = search.essence(&failure.plan, attempt)?;
+    let (plan, another) = search.essence(&failure.plan, attempt)?;
     let (age, has_passed) = (age_of(&plan), AtomicBool::new(false));
     let fails = |plan: &Plan| {
         check(plan).ok().filter(|()| began.elapsed() < lasts)?;
@@ -61,7 +63,7 @@ pub(super) fn examine(
         Some(fails)
     };
     let needs = needs(&plan, jobs, fails);
-    Some(Essence { plan, needs, has_passed_at_another_age: has_passed.into_inner() })
+    Some(Essence { plan, another, needs, has_passed_at_another_age: has_passed.into_inner() })
 }
 
 /// Runs the same faults on a young and on a grown-up system, with one seed after the other. `fails` is `None` where a run

@@ -70,7 +70,7 @@ impl Decider {
             if Some(plan) == failing {
                 return false;
             }
-            let result = runner.run(plan, None, lasts);
+            let result = runner.vary(plan, None, lasts);
             has_gaps.set(has_gaps.get() || result.as_ref().is_none_or(is_cut_short));
             result.is_some_and(|result| result.verdict == SeedVerdict::Held)
         };
@@ -102,11 +102,15 @@ impl Twin {
         Twin { decider, beside: Beside::default(), directory: tempfile::tempdir().ok() }
     }
 
-    /// Looks for it. Apart from its own run, that takes at most `lasts`.
+    /// Looks for it. Apart from its own run, that takes at most `lasts`. Without any time, nothing is run.
     pub(super) fn search(runner: &Runner<'_>, plan: &Plan, lasts: Duration) -> Self {
         let Some(last) = plan.faults.iter().min_by_key(|fault| Reverse(fault.at_ms)) else {
             return Twin::new(Decider::None);
         };
+        if lasts.is_zero() {
+            return Twin::of(runner, plan, Decider::Unknown);
+        }
+        let began = runner.elapsed();
         // Mostly the last fault decides, and then one run both finds the twin and records it.
         let mut twin = Twin::new(Decider::Fault(last.clone()));
         let failing = match twin.record(runner, plan, Some(last)) {
@@ -114,7 +118,8 @@ impl Twin {
             Some(SeedVerdict::Violated) => Some(without(plan, Some(last))),
             _ => None,
         };
-        Twin::of(runner, plan, Decider::search(runner, plan, lasts, failing.as_ref()))
+        let left = lasts.saturating_sub(runner.elapsed() - began);
+        Twin::of(runner, plan, Decider::search(runner, plan, left, failing.as_ref()))
     }
 
     /// Records the twin that `decider` names. If no single fault decides, that is the run without any.
@@ -141,7 +146,8 @@ impl Twin {
     fn record(&mut self, runner: &Runner<'_>, plan: &Plan, lacking: Option<&Fault>) -> Option<SeedVerdict> {
         let file = self.directory.as_ref()?.path().join("twin");
         let order = Order::of(Task::bare(runner.options, without(plan, lacking)));
-        let order = Order { wish: Some(Wish::Facts(file.clone())), from_start: true, ..order };
+        let order =
+            Order { wish: Some(Wish::Facts(file.clone())), from_start: true, skips_control: true, ..order };
         let verdict = runner.place(order)?.verdict;
         self.beside.twin = (verdict == SeedVerdict::Held).then(|| (file, lacking.cloned()));
         Some(verdict)

@@ -5,6 +5,10 @@
 //! them, their length and strength, machines and clients, knobs. A smaller plan is run, and kept if it breaks the same
 //! law; that it breaks another one does not count.
 //!
+//! Nor does it count if another kind of fault decides, since two bugs may break one law. The fault that decides is the
+//! one up to which the plan must be carried out to fail. A smaller plan has to need one of that kind or of a milder one,
+//! as [`reports::causes`] tells them, or none at all.
+//!
 //! A fault that is left out shifts everything after it, and a bug of timing may hide although the fault had nothing to
 //! do with it. So the plan without it is tried with a few other seeds, too, before the fault is taken for a needed one.
 //!
@@ -119,12 +123,24 @@ impl Shrink<'_> {
     /// breaks, as [`crate::Verdict::laws`] does. `None` if `plan` breaks none. However the search ends, it gives the
     /// smallest plan so far.
     pub fn run(&self, plan: &Plan, attempt: impl Fn(&Plan) -> Vec<String> + Sync) -> Option<Shrunk> {
-        let search = Search::new(self, plan.clone(), attempt);
-        search.begin().map(Search::finish)
+        self.run_noting_another(plan, attempt).map(|(shrunk, _)| shrunk)
+    }
+
+    /// The same, with the first plan that has broken the law without the kind of fault that decides.
+    pub(crate) fn run_noting_another(
+        &self,
+        plan: &Plan,
+        attempt: impl Fn(&Plan) -> Vec<String> + Sync,
+    ) -> Option<(Shrunk, Option<Plan>)> {
+        Search::new(self, plan.clone(), attempt).begin().map(Search::finish)
     }
 
     /// Only leaves out faults, and the time after the last one. What is left has the same history for as long as it can.
-    pub(crate) fn essence(&self, plan: &Plan, attempt: impl Fn(&Plan) -> Vec<String> + Sync) -> Option<Plan> {
+    pub(crate) fn essence(
+        &self,
+        plan: &Plan,
+        attempt: impl Fn(&Plan) -> Vec<String> + Sync,
+    ) -> Option<(Plan, Option<Plan>)> {
         Search::new(self, plan.clone(), attempt).begin().map(Search::essence)
     }
 }

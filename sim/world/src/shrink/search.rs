@@ -16,39 +16,93 @@ pub(super) struct Search<'a, F> {
     plan: Plan,
     law: String,
     tries: u64,
-    /// Plans that do not fail in this way.
+    /// Plans that do not break the law.
     in_vain: BTreeSet<String>,
+    /// The kind of the fault that decides.
+    decider: Option<&'static str>,
+    /// Plans that break it and do not need such a fault, and the first one of them that has none.
+    of_other_causes: BTreeSet<String>,
+    another: Option<Plan>,
 }
 
 impl<'a, F: Fn(&Plan) -> Vec<String> + Sync> Search<'a, F> {
     pub(super) fn new(shrink: &'a Shrink<'a>, plan: Plan, attempt: F) -> Self {
-        let (began, law, in_vain) = (Instant::now(), String::new(), BTreeSet::new());
-        Search { shrink, attempt, began, plan, law, tries: 0, in_vain }
+        let (began, (law, in_vain, decider, of_other_causes, another)) = (Instant::now(), Default::default());
+        Search { shrink, attempt, began, plan, law, tries: 0, in_vain, decider, of_other_causes, another }
     }
 
     /// Runs the plan as it is; `None` if it breaks no law.
     pub(super) fn begin(mut self) -> Option<Self> {
         self.law = (self.attempt)(&self.plan).into_iter().next()?;
         self.tries = 1;
+        self.decider = self.find_decider();
         Some(self)
     }
 
-    pub(super) fn finish(mut self) -> Shrunk {
+    /// Leaves out the last faults, all of them at first. That keeps the history until then, so the cause stays.
+    fn find_decider(&mut self) -> Option<&'static str> {
+        let (whole, places) = (self.plan.clone(), steps::in_time(&self.plan));
+        let (mut fewest, mut enough, mut count) = (0, places.len(), 0);
+        while fewest < enough {
+            let plan = steps::only(&whole, &places[..count]);
+            match self.fails(&plan)? {
+                true => (self.plan, enough) = (plan, count),
+                false => fewest = count + 1,
+            }
+            count = fewest.midpoint(enough);
+        }
+        places[..enough].last().map(|place| whole.faults[*place].kind.name())
+    }
+
+    /// Whether a plan breaks the law; `None` if the search is over.
+    fn fails(&mut self, plan: &Plan) -> Option<bool> {
+        let text = plan.to_toml();
+        if self.in_vain.contains(&text) || (self.shrink.check)(plan).is_err() {
+            return Some(false);
+        } else if self.of_other_causes.contains(&text) {
+            return Some(true);
+        } else if self.is_over() {
+            return None;
+        }
+        self.tries += 1;
+        let fails = (self.attempt)(plan).contains(&self.law);
+        self.in_vain.extend((!fails).then_some(text));
+        // A run that was cut short has not passed.
+        (fails || !self.is_cancelled()).then_some(fails)
+    }
+
+    /// What a plan has beside the kind of fault that decides; `None` if that is nothing.
+    fn rest_of(&self, plan: &Plan) -> Option<Plan> {
+        Some(steps::without_kind(plan, self.decider?)).filter(|rest| !rest.faults.is_empty())
+    }
+
+    /// Whether a plan that breaks the law needs the kind of fault that decides; `None` if the search is over.
+    fn has_the_cause(&mut self, plan: &Plan) -> Option<bool> {
+        let Some(rest) = self.rest_of(plan) else { return Some(true) };
+        if rest != *plan && !self.fails(&rest)? {
+            return Some(true);
+        }
+        self.of_other_causes.extend([plan, &rest].map(Plan::to_toml));
+        self.another.get_or_insert(rest);
+        Some(false)
+    }
+
+    pub(super) fn finish(mut self) -> (Shrunk, Option<Plan>) {
         loop {
             let before = self.plan.clone();
             self.go_round();
             let is_over = self.is_over();
             if is_over || self.plan == before {
-                let Search { plan, law, tries, .. } = self;
-                return Shrunk { plan, law, tries, is_complete: !is_over };
+                let Search { plan, law, tries, another, .. } = self;
+                return (Shrunk { plan, law, tries, is_complete: !is_over }, another);
             }
         }
     }
 
-    pub(super) fn essence(mut self) -> Plan {
+    pub(super) fn essence(mut self) -> (Plan, Option<Plan>) {
         self.leave_out_faults();
         self.take(steps::ending_sooner);
-        self.plan
+        (self.plan, self.another)
     }
 
     fn leave_out_faults(&mut self) {
@@ -94,15 +148,22 @@ impl<'a, F: Fn(&Plan) -> Vec<String> + Sync> Search<'a, F> {
             candidates.dedup_by(|next, one| next.plan == one.plan);
             let Some(number) = self.first_that_fails(&candidates) else { return };
             let taken = candidates.swap_remove(number);
-            (self.plan, from) = (taken.plan, taken.place);
+            if self.has_the_cause(&taken.plan) == Some(true) {
+                (self.plan, from) = (taken.plan, taken.place);
+            }
         }
     }
 
     fn worth_a_try(&self, candidate: Candidate) -> Option<Candidate> {
         let Candidate { place, plan } = candidate;
         let plan = steps::carried_out(plan, self.shrink.check)?;
-        let is_new = plan != self.plan && !self.in_vain.contains(&plan.to_toml());
-        is_new.then_some(Candidate { place, plan })
+        let text = plan.to_toml();
+        let is_new =
+            plan != self.plan && !self.in_vain.contains(&text) && !self.of_other_causes.contains(&text);
+        // All that it could show is another cause, and one of those is enough.
+        let is_beside_the_point =
+            self.another.is_some() && self.rest_of(&plan).is_some_and(|rest| rest == plan);
+        (is_new && !is_beside_the_point).then_some(Candidate { place, plan })
     }
 
     /// The first candidate that breaks the law. Those before it have been run, whatever the others came to.

@@ -2,6 +2,7 @@
 
 use crate::plan::{Fault, FaultKind, Kind, Knob, Past, Plan, PlanError, WorldKnobs};
 use crate::stackless::from_any_stack;
+use reports::causes::stands_for;
 use serde_json::{Map, Value};
 
 /// A smaller plan.
@@ -57,6 +58,26 @@ pub(super) fn without(plan: &Plan, neighbours: usize) -> Vec<Candidate> {
         Candidate { place, plan }
     };
     places.map(without).collect()
+}
+
+/// The places of its faults, in the order in which they begin.
+pub(super) fn in_time(plan: &Plan) -> Vec<usize> {
+    let mut places = Vec::from_iter(0..plan.faults.len());
+    places.sort_by_key(|place| plan.faults[*place].at_ms);
+    places
+}
+
+/// With the faults at these places alone.
+pub(super) fn only(plan: &Plan, places: &[usize]) -> Plan {
+    let kept = plan.faults.iter().enumerate().filter(|(place, _)| places.contains(place));
+    Plan { faults: kept.map(|(_, fault)| fault.clone()).collect(), ..plan.clone() }
+}
+
+/// Without the faults of this kind, and those that are milder forms of it.
+pub(super) fn without_kind(plan: &Plan, kind: &str) -> Plan {
+    let mut plan = plan.clone();
+    plan.faults.retain(|fault| !stands_for(kind, fault.kind.name()));
+    plan
 }
 
 /// Without a fault, and with another seed: the same faults in another history.

@@ -28,6 +28,7 @@ mod secrets;
 mod setups;
 mod several;
 mod shell;
+mod shrinking;
 mod sites;
 mod snapshots;
 mod spins;
