@@ -164,7 +164,7 @@ fn disk(rng: &mut Rng, kind: Kind, places: Places<'_>) -> Option<FaultKind> {
         // From none at all to some hundred pages; all machines mostly, a majority now and then.
         Kind::DisksFull => {
             let (all, magnitude) = (all_of(rng, places), rng.between(1, 20));
-            let nodes = if rng.chance(0.7) { all } else { some(rng, places) };
+            let nodes = if rng.chance(0.7) { once(all) } else { some(rng, places) };
             FaultKind::DisksFull { nodes, free_bytes: rng.below(1 << magnitude) }
         }
         Kind::SlowDisk => {
@@ -251,11 +251,17 @@ fn some(rng: &mut Rng, places: Places<'_>) -> Vec<String> {
         return vec![one(rng, places)];
     }
     let all = places.machines.len() as u64;
-    match rng.below(10) {
+    once(match rng.below(10) {
         0..6 => vec![one(rng, places)],
         6..9 => shuffled(rng, places.machines).into_iter().take((all / 2 + 1) as usize).collect(),
         _ => places.machines.to_vec(),
-    }
+    })
+}
+
+/// A lone machine is among the places twice, so that a cut has two sides.
+fn once(mut machines: Vec<String>) -> Vec<String> {
+    machines.dedup();
+    machines
 }
 
 /// One machine against all others, either way round. (A selector may be among the others, too: nothing lies between a
