@@ -5,6 +5,7 @@
 //! points: whoever wants those asks [`SeedResult::points`] or [`is_mark`].
 
 use crate::model::{Expected, SeedResult};
+use std::collections::BTreeMap;
 
 const PREFIX: &str = "(seedstorm) ";
 
@@ -23,6 +24,8 @@ pub(crate) enum Topic {
     Offer,
     WideOffer,
     Note,
+    /// A hash and a name.
+    Input,
     /// As JSON.
     Story,
 }
@@ -39,6 +42,7 @@ impl Topic {
             Topic::Offer => "entry: ",
             Topic::WideOffer => "wide entry: ",
             Topic::Note => "note: ",
+            Topic::Input => "input: ",
             Topic::Story => "story: ",
         }
     }
@@ -228,6 +232,28 @@ impl Expected {
         if !self.states.contains(&key) {
             self.states.push(key);
         }
+    }
+
+    /// Adds a program or a variable that a shard has run with, for [`crate::shards::merge`] to compare.
+    pub fn add_input(&mut self, name: &str, hash: u64) {
+        self.add_mark(Topic::Input, &format!("{hash:016x} {name}"));
+    }
+
+    /// Of merged shards: replaces their inputs by a note, if any is not the same in all that have it.
+    pub(crate) fn with_inputs_compared(mut self) -> Expected {
+        let mut hashes = BTreeMap::<String, usize>::new();
+        for (_, name) in self.marks(Topic::Input).filter_map(|input| input.split_once(' ')) {
+            *hashes.entry(name.to_owned()).or_default() += 1;
+        }
+        self.states.retain(|state| Topic::Input.value(state).is_none());
+        let others = Vec::from_iter(hashes.into_iter().filter(|(_, count)| *count > 1).map(|(name, _)| name));
+        if !others.is_empty() {
+            self.add_note(&format!(
+                "The shards did not all run the same: they differ in {}. Each seed counts only for what its own shard had.",
+                crate::format::list(&others, 5)
+            ));
+        }
+        self
     }
 
     /// Replaces the notes by those of a campaign's shards. A note may count what its shard did, so it says whose it is.

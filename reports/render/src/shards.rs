@@ -126,7 +126,8 @@ fn merged(parts: Vec<Part>, kept: usize) -> Report {
         expected: parts
             .iter()
             .fold(first.simulation.expected.clone(), |all, part| all.merged(&part.simulation.expected))
-            .with_notes_of(&expected),
+            .with_notes_of(&expected)
+            .with_inputs_compared(),
         memory: memory(&parts),
         missing_shards: missing(&parts),
         ..SimulationReport::default()

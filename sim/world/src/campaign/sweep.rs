@@ -97,6 +97,10 @@ impl Campaign<'_> {
         let has_surveys = (0..Past::FAMILY).any(|seed| scenario.survey_for(seed, *choice).is_some());
         let sites = evidence.sites_hit(self.options.shard).filter(|_| has_surveys);
         evidence.notes.iter().chain(&sites).for_each(|note| report.expected.add_note(note));
+        let surroundings = self.options.shard.and(self.options.scenario.program.surroundings.as_ref());
+        for (name, hash) in surroundings.into_iter().flat_map(|it| it.inputs(&evidence.host_files)) {
+            report.expected.add_input(&name, hash);
+        }
         // A seed that failed may have ended before its faults, and says more than a gap does.
         if report.seeds.iter().all(|seed| seed.verdict == SeedVerdict::Held) {
             evidence.gaps().iter().for_each(|gap| report.expected.add_gap(gap));

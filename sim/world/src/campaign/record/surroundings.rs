@@ -64,6 +64,19 @@ impl Surroundings {
         placed.or_else(|| (!name.as_os_str().as_encoded_bytes().starts_with(b"${")).then(|| name.into()))
     }
 
+    /// By their names, hashes of the variables, the images, and those files among `read` that are programs or the user's own.
+    pub(in crate::campaign) fn inputs(&self, read: &BTreeSet<String>) -> Vec<(String, u64)> {
+        let hash = |text: &str| guest::fingerprint_of_bytes(text.as_bytes());
+        let variables =
+            self.described().into_iter().map(|(name, value)| (format!("the variable {name}"), hash(&value)));
+        let images = self.images.iter().map(|(name, digest)| (format!("the image {name}"), hash(digest)));
+        let files = read.iter().map(Path::new).filter(|path| path.is_file()).filter_map(|path| {
+            let name = Some(self.name_of(path)).filter(|name| name.starts_with("${") || is_program(path))?;
+            Some((name, guest::fingerprint(path).ok()?))
+        });
+        variables.chain(images).chain(files).collect()
+    }
+
     /// What is known of each variable, in words.
     pub(super) fn described(&self) -> BTreeMap<&str, String> {
         let set = self.variables.iter().map(|(name, value)| (name.as_str(), format!("{value:?}")));
@@ -71,4 +84,8 @@ impl Surroundings {
         let secret = self.secrets.iter().map(|name| (name.as_str(), "a secret".to_owned()));
         set.chain(unset).chain(secret).collect()
     }
+}
+
+fn is_program(path: &Path) -> bool {
+    path.parent().is_some_and(|parent| parent.ends_with("bin") || parent.ends_with("sbin"))
 }
