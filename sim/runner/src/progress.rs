@@ -1,6 +1,7 @@
 //! How far a long command has come: a bar in a terminal, and a plain line now and then in a log.
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use seedstorm::campaign::status;
 use seedstorm_console::eprintln;
 use std::io::IsTerminal;
 use std::time::Duration;
@@ -53,14 +54,25 @@ impl Work {
     fn drawn(&self) -> ProgressBar {
         let pieces = &self.pieces;
         let (length, template) = match self.end {
-            End::Count(all) => {
-                (all, format!("{{msg:32}} [{{bar:40}}] {{pos}}/{{len}} {pieces}, {{per_sec}}, {{eta}} left"))
-            }
-            _ => (0, format!("{{msg:32}} {{spinner}} {{pos}} {pieces} in {{elapsed}}, {{per_sec}}{{left}}")),
+            End::Count(all) => (
+                all,
+                format!(
+                    "{{msg:32}} [{{bar:40}}] {{pos}}/{{len}} {pieces}, {{per_sec}}, {{eta}} left{{boot}}"
+                ),
+            ),
+            _ => (
+                0,
+                format!(
+                    "{{msg:32}} {{spinner}} {{pos}} {pieces} in {{elapsed}}, {{per_sec}}{{left}}{{boot}}"
+                ),
+            ),
         };
         // A template that did not parse would still count.
         let mut style =
             ProgressStyle::with_template(&template).unwrap_or_else(|_| ProgressStyle::default_bar());
+        style = style.with_key("boot", |state: &indicatif::ProgressState, text: &mut dyn std::fmt::Write| {
+            let _ = text.write_str(&if state.pos() == 0 { boot() } else { String::new() });
+        });
         if let End::Time(lasts) = self.end {
             let left = move |state: &indicatif::ProgressState, text: &mut dyn std::fmt::Write| {
                 let _ = write!(text, ", {} left", rounded(lasts.saturating_sub(state.elapsed())));
@@ -90,7 +102,7 @@ impl Work {
         let all = if let End::Count(all) = self.end { format!(" of {all}") } else { String::new() };
         let mut parts = vec![format!("{done}{all} {} done in {}", self.pieces, rounded(elapsed))];
         match message {
-            "" if done == 0 => parts.push("the system is starting".into()),
+            "" if done == 0 => parts.push(format!("the system is starting{}", boot())),
             "" => {}
             message => parts.push(message.into()),
         }
@@ -106,6 +118,11 @@ impl Work {
         }
         format!("progress: {}", parts.join("; "))
     }
+}
+
+/// What a boot waits for, to follow other words.
+fn boot() -> String {
+    status::latest().map(|words| format!(": {words}")).unwrap_or_default()
 }
 
 /// `45s`, `3m 20s` or `2h 5m`.

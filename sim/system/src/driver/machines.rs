@@ -142,6 +142,13 @@ impl<H: Host> Driver<'_, H> {
         until(|| self.notes().outputs.can_fill(machine.texts_of_its_readiness())).await;
         let (name, backoff, was_up) = (&machine.name, Backoff::new(self.recovery()), self.notes().was_up);
         loop {
+            #[cfg(feature = "sim")]
+            if !was_up {
+                let seconds = self.host.now_ns() as f64 / 1e9;
+                seedstorm::campaign::status::tell(|| {
+                    format!("{name} is not ready after {seconds:.1} simulated seconds")
+                });
+            }
             let is_finished = self.notes().finished.contains(&index);
             let answer = match &machine.ready {
                 _ if self.is_down(index) || self.is_out(index) => return None,
@@ -164,6 +171,8 @@ impl<H: Host> Driver<'_, H> {
                     let deaths = self.host.deaths(index);
                     self.notes().banners.note_ready(index, deaths);
                     self.notes().roster.were_ready.insert(index);
+                    #[cfg(feature = "sim")]
+                    seedstorm::campaign::status::clear();
                     return None;
                 }
                 Err(_) if self.is_down(index) => return None,

@@ -14,6 +14,7 @@
 //! | [`failure_files`] | what a failing seed leaves behind |
 //! | [`record`], [`host_files`], [`system_file`] | the run that a case has recorded, and all that it depends on |
 //! | `task`, `order`, `attempt`, `unrepeated` | one run: what is asked, what a worker answers, and when that can be reported |
+//! | [`status`] | what a slow boot waits for |
 //! | `pool`, `worker`, `snapshots` | the process that it runs in, and the forks that spare it a beginning |
 //!
 //! Seeds run in worker processes, so that one that hangs, dies or eats memory costs no other.
@@ -47,6 +48,7 @@ pub mod shrink;
 mod smaller;
 #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 mod snapshots;
+pub mod status;
 pub mod story;
 mod surveys;
 mod sweep;

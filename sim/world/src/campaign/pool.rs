@@ -1,7 +1,7 @@
 //! A slot for a worker process: started when it is needed, watched while it works, replaced when it dies.
 
 use super::memory::{resident_bytes, too_much};
-use super::{ANSWER, Limits};
+use super::{ANSWER, Limits, status};
 use crate::stuck::KILLED;
 use parking_lot::Mutex;
 use reports::model::MemoryUse;
@@ -223,7 +223,7 @@ fn lines(input: impl Read) -> impl Iterator<Item = String> {
 }
 
 fn listen(errors: impl Read, heard: &Mutex<VecDeque<String>>) {
-    for line in lines(errors) {
+    for line in lines(errors).filter(|line| !status::hear(line)) {
         let mut heard = heard.lock();
         heard.push_back(line.chars().take(300).collect());
         if heard.len() > LAST_WORDS {

@@ -20,6 +20,7 @@ pub fn serve_tasks(
 ) -> io::Result<()> {
     #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
     let mut snapshots = super::snapshots::Snapshots::default();
+    super::status::become_worker();
     serve(input, output, |order: Order| {
         let order = Order { wall_limit: order.wall_limit.or(Some(FOR_EVER)), ..order };
         #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
