@@ -64,7 +64,7 @@ impl<'a> Cause<'a> {
         let told = |seed: &SeedResult| seed.story().filter(|story| !story.is_empty());
         told(self.shown).or_else(|| {
             let (seed, mut story) = self.others.iter().find_map(|it| Some((it.seed, told(it)?)))?;
-            story.notes.push(format!("This is the story of seed {seed}, which fails the same way."));
+            story.notes.push(format!("This is the story of seed {seed}, which fails the same check."));
             Some(story)
         })
     }
@@ -111,8 +111,8 @@ impl<'a> Cause<'a> {
     pub(crate) fn others_text(&self, most: usize) -> Option<String> {
         let seeds = &self.seeds()[1..];
         let (number, verb) = (crate::format::plural(seeds.len() as u64, "more seed"), fail(seeds.len()));
-        (!seeds.is_empty())
-            .then(|| format!("{number} {verb} the same way: {}", crate::format::list(seeds, most)))
+        let how = likeness(self.others.iter().copied());
+        (!seeds.is_empty()).then(|| format!("{number} {verb} {how}: {}", crate::format::list(seeds, most)))
     }
 
     fn add(&mut self, seed: &'a SeedResult) {
@@ -141,14 +141,25 @@ impl<'a> Cause<'a> {
             (Some(own), None, Some(age)) => own.is_met_at(age),
             _ => true,
         };
-        let has_said_why = seed.violations.first().is_some_and(|found| found.evidence.contains(LAST_WORDS));
         let had = Vec::from_iter(seed.faults.iter().map(|fault| fault.kind.as_str()));
         let is_like = |own: &SmallestCase| match &seed.smallest {
             Some(other) => includes(own, other) || includes(other, own),
             None => has_all(&had, own),
         };
         let mut cases = std::iter::once(&self.shown).chain(&self.others).map_while(|it| it.smallest.as_ref());
-        has_what_it_needs && (has_said_why || self.shown.smallest.is_none() || cases.any(is_like))
+        has_what_it_needs && (has_said_why(seed) || self.shown.smallest.is_none() || cases.any(is_like))
+    }
+}
+
+fn has_said_why(seed: &SeedResult) -> bool {
+    seed.violations.first().is_some_and(|found| found.evidence.contains(LAST_WORDS))
+}
+
+/// How seeds of a cause fail, as far as that is known: the faults that one has say little of those that it needs.
+pub(crate) fn likeness<'a>(mut seeds: impl Iterator<Item = &'a SeedResult>) -> &'static str {
+    match seeds.all(|seed| seed.smallest.is_some() || has_said_why(seed) || seed.violations.is_empty()) {
+        true => "the same way",
+        false => "the same check, perhaps for another cause",
     }
 }
 
@@ -313,7 +324,10 @@ mod tests {
             ..SimulationReport::default()
         };
         let causes = causes(&report);
-        assert_eq!(causes[0].others_text(2).unwrap(), "3 more seeds fail the same way: 2, 3 and 1 more");
+        assert_eq!(
+            causes[0].others_text(2).unwrap(),
+            "3 more seeds fail the same check, perhaps for another cause: 2, 3 and 1 more"
+        );
         assert_eq!(
             seed(1, "", &["a"; 9], Some(&["a"])).smallest.unwrap().text(),
             "minimized to 1 of 9 faults: a"

@@ -163,6 +163,10 @@ mod tests {
         let run = run(&crate::sample::pull_request::bad());
         assert_eq!(run["results"].as_array().unwrap().len(), 1);
         let text = run["results"][0]["message"]["text"].as_str().unwrap();
-        assert!(text.contains("1 more seed fails the same way: 342") && text.contains("Seed 18: "), "{text}");
+        assert!(
+            text.contains("1 more seed fails the same check, perhaps for another cause: 342")
+                && text.contains("Seed 18: "),
+            "{text}"
+        );
     }
 }

@@ -62,11 +62,11 @@ pub(crate) fn simulate_until(
     // It also ends seeds that are under way.
     let options = SweepOptions { cancel: cancel.clone().flag(), ..options.clone() };
     let campaign = if shrink { Campaign::new(&options).learning() } else { Campaign::new(&options) };
-    let mut simulation = sweep_with_progress(&campaign, &options, is_last);
+    let mut simulation = sweep_with_progress(&campaign, &options, &is_last);
     if shrink {
         let bar = endless_bar("runs");
         bar.set_message("looking into failures");
-        campaign.look_behind(&mut simulation, || bar.inc(1));
+        campaign.look_behind_until(&mut simulation, is_last, || bar.inc(1));
         bar.finish_and_clear();
         shrink_with_progress(&campaign, &mut simulation);
     }

@@ -7,7 +7,7 @@
 
 mod load;
 
-use crate::causes::causes;
+use crate::causes::{causes, likeness};
 use crate::format::{inert, instant};
 use crate::known::PASTE;
 use crate::marks::Topic;
@@ -76,8 +76,9 @@ fn simulation_suite(report: &Report, simulation: &SimulationReport, half: &Half)
         let story = cause.story().map(|story| format!("\n{}", story.text()));
         let own = Vec::from_iter(story.into_iter().chain(cause.needs_text().map(str::to_owned)).chain(entry));
         of_cause.insert(std::ptr::from_ref(cause.shown), own);
-        let same = vec![format!("It fails the same way as seed {}.", cause.shown.seed)];
-        of_cause.extend(cause.others.iter().map(|seed| (std::ptr::from_ref(*seed), same.clone())));
+        let same =
+            |seed| format!("Like seed {}, it fails {}.", cause.shown.seed, likeness([seed].into_iter()));
+        of_cause.extend(cause.others.iter().map(|seed| (std::ptr::from_ref(*seed), vec![same(*seed)])));
     }
     for seed in &simulation.seeds {
         let cause = of_cause.remove(&std::ptr::from_ref(seed)).unwrap_or_default();

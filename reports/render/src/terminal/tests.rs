@@ -107,7 +107,7 @@ fn the_smallest_case_goes_before_the_seed_that_it_comes_from() {
         "minimized to 1 of 12 faults: crash",
         "cargo storm replay out/seed-18/smallest.toml",
         "cargo storm replay --scenario cluster --seed 18",
-        "1 more seed fails the same way: 30",
+        "1 more seed fails the same check, perhaps for another cause: 30",
     ];
     assert!(text.contains(&lines.join("\n    ")), "{text}");
     assert!(text.contains("next: cargo storm explain out/seed-18/smallest.toml"), "{text}");

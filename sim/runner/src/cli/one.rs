@@ -145,8 +145,9 @@ pub(super) fn warn(program: &Program, record: &Record) {
     record.warning(program.surroundings.as_ref()).iter().for_each(|warning| eprintln!("{warning}"));
 }
 
-/// Makes a harness fault of a replay that differs for no reason. Other differences are told.
-fn account_for(comparison: Comparison, outcome: &mut Outcome) {
+/// Makes a harness fault of a replay that differs for no reason. Gives the lines that tell of other differences.
+fn account_for(comparison: Comparison, outcome: &mut Outcome) -> Vec<String> {
+    let mut lines = Vec::new();
     match comparison {
         Comparison::Other { recorded, reasons } if reasons.is_empty() => {
             let result = &mut outcome.result;
@@ -157,8 +158,8 @@ fn account_for(comparison: Comparison, outcome: &mut Outcome) {
             ));
         }
         Comparison::Other { recorded, reasons } => {
-            eprintln!("warning: this is not the recorded run, which was {recorded}. What differs:");
-            reasons.iter().for_each(|reason| eprintln!("  {reason}"));
+            lines.push(format!("warning: this is not the recorded run, which was {recorded}. What differs:"));
+            lines.extend(reasons.iter().map(|reason| format!("  {reason}")));
             let has_passed = outcome.result.verdict == SeedVerdict::Held && !outcome.result.is_set_aside();
             let has_begun = |fault: &Fault| {
                 outcome.result.faults.iter().any(|count| count.kind == fault.kind.name() && count.fired > 0)
@@ -177,11 +178,12 @@ fn account_for(comparison: Comparison, outcome: &mut Outcome) {
                         .into(),
                 );
             } else if recorded.starts_with("FAIL") && has_passed {
-                eprintln!("If none of that is a fix, `renew` searches for the failure again.");
+                lines.push("If none of that is a fix, `renew` searches for the failure again.".to_owned());
             }
         }
         _ => outcome.remarks.push("the same run as recorded".to_owned()),
     }
+    lines
 }
 
 impl<const FILE: bool> super::NamesCase for RunSeed<FILE> {
@@ -246,12 +248,15 @@ impl<const FILE: bool> Replay<FILE> {
         let inputs = trial.inputs();
         let mut outcome = picked.scenario.run_trial(trial)?;
         let record = self.save.as_ref().map(|_| Record::of_run(program, &outcome, &inputs()));
-        match picked.record.compare(program, &outcome, &inputs()) {
+        let differences = match picked.record.compare(program, &outcome, &inputs()) {
             Some(comparison) => account_for(comparison, &mut outcome),
-            None if picked.record.has_run() => warn(program, &picked.record),
-            None => {}
-        }
+            None if picked.record.has_run() => {
+                Vec::from_iter(picked.record.warning(program.surroundings.as_ref()))
+            }
+            None => Vec::new(),
+        };
         let code = print_outcome(&outcome);
+        differences.iter().for_each(|line| eprintln!("{line}"));
         self.copy_out.run(&picked, keep, &outcome)?;
         let workers = Workers::here(Limits { wall: *self.wall.seed_wall_limit, ..Limits::default() });
         let options = SweepOptions { workers, ..SweepOptions::new(picked.scenario) };

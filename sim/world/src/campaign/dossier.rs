@@ -89,6 +89,13 @@ impl Dossier {
         self.failures.get(&seed)
     }
 
+    /// Forgets the failures of all other seeds.
+    pub(super) fn keep_only(&mut self, is_kept: impl Fn(u64) -> bool) {
+        self.failures.retain(|seed, _| is_kept(*seed));
+        self.examined.retain(|seed, _| is_kept(*seed));
+        self.regroup();
+    }
+
     /// The first failure that no cause explains.
     pub(super) fn unexplained(&self) -> Option<&Failure> {
         self.get(*self.waiting.first()?).filter(|_| self.examined.len() < MOST_EXAMINED)

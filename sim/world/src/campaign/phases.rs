@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 use reports::causes::causes;
 use reports::model::{SeedResult, SeedVerdict, SimulationReport, ViolationReport};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 
 /// A campaign that runs for a time may look into its failures for so much longer.
@@ -133,12 +133,28 @@ impl<'a> Campaign<'a> {
     /// Finds out what each cause needs. Then, in a campaign with a number of seeds, each seed that has only met a cause
     /// again is run without the faults for that. A failure that no cause explains takes the place of the seed's first one.
     pub fn look_behind(&self, report: &mut SimulationReport, tried: impl Fn() + Sync) {
-        let options = self.options;
+        self.look_behind_until(report, |_| false, tried);
+    }
+
+    /// The same, where a failure may be the last. If the report has such a one already, only what that needs is found out.
+    pub fn look_behind_until(
+        &self,
+        report: &mut SimulationReport,
+        is_last: impl Fn(&SeedResult) -> bool,
+        tried: impl Fn() + Sync,
+    ) {
+        let (options, has_ended) = (self.options, AtomicBool::new(report.seeds.iter().any(&is_last)));
+        let goes_on = || !has_ended.load(Ordering::Relaxed);
+        if !goes_on() {
+            self.dossier
+                .lock()
+                .keep_only(|seed| report.seeds.iter().any(|it| it.seed == seed && is_last(it)));
+        }
         self.examine(&tried);
         let mut plans = self.dossier.lock().second_tries();
         // Only its case file can replay such a run.
-        plans.retain(|_| options.lasts.is_none() && options.artifacts.is_some());
-        let (plan, mut failed) = (|number: u64| &plans[number as usize], BTreeMap::new());
+        plans.retain(|_| goes_on() && options.lasts.is_none() && options.artifacts.is_some());
+        let (plan, mut failed, mut ran) = (|number: u64| &plans[number as usize], BTreeMap::new(), 0);
         let work = |job, number| {
             tried();
             Some((
@@ -149,13 +165,11 @@ impl<'a> Campaign<'a> {
         };
         let dealer =
             Dealer::new(0..plans.len() as u64, options.jobs, |number| plan(number).seed / Past::FAMILY);
-        dealer.deal(
-            || true,
-            work,
-            |(number, job, result)| {
-                failed.extend((result.verdict == SeedVerdict::Violated).then_some((number, (job, result))));
-            },
-        );
+        dealer.deal(goes_on, work, |(number, job, result)| {
+            ran += 1;
+            has_ended.fetch_or(is_last(&result), Ordering::Relaxed);
+            failed.extend((result.verdict == SeedVerdict::Violated).then_some((number, (job, result))));
+        });
         for (number, (job, result)) in failed {
             let entry = report.seeds.iter_mut().find(|entry| entry.seed == result.seed);
             let Some(entry) = entry.filter(|_| !self.dossier.lock().explains(&result)) else { continue };
@@ -167,9 +181,8 @@ impl<'a> Campaign<'a> {
             *entry = answer.result;
             self.examine(&tried);
         }
-        if !plans.is_empty() {
-            let count =
-                if plans.len() == 1 { "One seed".to_owned() } else { format!("{} seeds", plans.len()) };
+        if ran > 0 {
+            let count = if ran == 1 { "One seed".to_owned() } else { format!("{ran} seeds") };
             report.expected.add_note(&format!(
                 "{count} met a cause that was known already, and ran again without its faults to look behind it."
             ));

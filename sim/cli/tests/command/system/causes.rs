@@ -138,3 +138,35 @@ fn a_long_crash_loop_is_restarted_less_and_less_often() {
     let pauses = Vec::from_iter(seconds.windows(2).map(|pair| (pair[1] - pair[0]) as u32));
     assert!(pauses.is_sorted() && pauses[19] == 1 && pauses.last() == Some(&10), "{pauses:?}");
 }
+
+const ONCE: &str = "[ -e born ] && exit 1; : > born; echo is up; exec sleep 9999";
+
+#[test]
+fn seeds_that_were_not_examined_are_not_said_to_fail_the_same_way() {
+    let sandbox = Sandbox::new();
+    sandbox.write("seedstorm.toml", file("'crash'", ONCE));
+    let (screen, _) = sandbox.causes("--seeds 3 --no-shrink", 1);
+    assert!(
+        screen.contains("the same check, perhaps for another cause") && !screen.contains("same way"),
+        "{screen}"
+    );
+}
+
+#[test]
+fn a_campaign_that_fails_fast_does_not_look_behind_what_is_known() {
+    let sandbox = Sandbox::new();
+    let script = "
+        [ -e born ] && echo 'fatal: it was killed' && exit 1; [ -e left ] && echo 'fatal: it has left' && exit 1
+        trap 'mv born left; exit' TERM; : > born; echo is up; sleep 9999 & wait";
+    let known = "[[known]]\nchecker = 'no-stop'\nlog = 'it was killed'\nreason = 'a test'\n";
+    let file = file("'crash', 'slow_disk', 'terminate'", script).replace("'1s'", "'5s'");
+    sandbox.write("seedstorm.toml", file + known);
+    sandbox.causes("--seeds 16 --no-shrink", 1);
+    let failed =
+        Vec::from_iter(sandbox.seeds().iter().filter(|it| !it.violations.is_empty()).map(|it| it.seed));
+    let widest = failed.windows(2).max_by_key(|pair| pair[1] - pair[0]).unwrap();
+    let (screen, causes) =
+        sandbox.causes(&format!("--first-seed {} --seeds 16 --fail-fast", widest[0] + 1), 1);
+    assert!(screen.contains("set aside as known") && !screen.contains("ran again"), "{screen}");
+    assert_eq!(causes.len(), 1);
+}

@@ -1,6 +1,6 @@
-//! What `shrink` and `renew` keep of a failure, and what they spend on it.
+//! What `shrink` and `renew` keep of a failure, and what cases and shards say of their inputs.
 
-use crate::Sandbox;
+use crate::{Outcome, Sandbox};
 
 /// Two bugs that end it without a word: a crash while it has moved `a` away, and a power loss before `b` is synced.
 const TWO_BUGS: &str = r#"
@@ -59,4 +59,47 @@ fn renew_keeps_a_run_that_violates_another_checker() {
     );
     assert!(sandbox.line("renew renewed-no-stop.toml", 0).contains("The case fails as it is."));
     assert!(sandbox.line("replay renewed.toml", 1).contains("the same run as recorded"));
+}
+
+#[test]
+fn a_replay_names_few_of_many_changed_files() {
+    let sandbox = with_case(&[]);
+    let write = |text: &str| (0..8).for_each(|number| sandbox.write(&format!("parts/{number}"), text));
+    write("");
+    sandbox.write("seedstorm.toml", TWO_BUGS.replace("cd /data", "cat parts/*; cd /data"));
+    sandbox.line("replay case.toml --save saved", 0);
+    write("changed");
+    let outcome = sandbox.run(&["replay", "saved/case.toml"]);
+    assert!(outcome.stderr.contains("parts/2\n  changed: 5 more files\n"), "{outcome:#?}");
+}
+
+#[test]
+fn no_drawn_fault_names_a_lone_machine_twice() {
+    let sandbox = with_case(&[]);
+    sandbox.write("seedstorm.toml", TWO_BUGS.replace("recovery = '3s'", "kinds = ['disks_full', 'crash']"));
+    let plans = String::from_iter((0..6).map(|seed| sandbox.line(&format!("plan --seed {seed}"), 0)));
+    assert!(plans.contains("disks_full") && !plans.contains("\"box\", \"box\""), "{plans}");
+}
+
+#[test]
+fn merged_shards_say_that_they_had_other_programs_or_variables() {
+    let sandbox = with_case(&[]);
+    let machine = "[[machine]]\nname = 'box'\nready.log = 'is up'\ncommand = 'sh run.sh ${env:MODE}'\n";
+    sandbox
+        .write("seedstorm.toml", format!("{machine}{}", &TWO_BUGS[TWO_BUGS.find("[[invariant").unwrap()..]));
+    let merged = |modes: [&str; 2]| {
+        for (number, mode) in (1..).zip(modes) {
+            sandbox.write("run.sh", format!("echo is up {mode}; exec sleep 999"));
+            let line = format!(
+                "test --seeds 2 --faults calm --seed-wall-limit 1h --shard {number}/2 --out {number}"
+            );
+            Outcome::of(sandbox.command(&Vec::from_iter(line.split(' '))).env("MODE", mode)).exits_with(0);
+        }
+        let screen = sandbox.line("merge 1/report.json 2/report.json", 0);
+        Vec::from_iter(screen.split_whitespace()).join(" ")
+    };
+    assert!(!merged(["a", "a"]).contains("did not all run"));
+    let screen = merged(["a", "b"]);
+    assert!(screen.contains("did not all run the same: they differ in ${dir}/run.sh"), "{screen}");
+    assert!(screen.contains("the variable MODE"), "{screen}");
 }

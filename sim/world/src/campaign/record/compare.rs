@@ -3,10 +3,10 @@
 use super::files::Look;
 use super::{Record, Run, Surroundings, verdict};
 use crate::scenario::{Inputs, Outcome, Program};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// So many files are named, and the others counted.
-const MOST_FILES: usize = 12;
+const MOST_FILES: usize = 3;
 
 /// What a replay is to the recorded run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -114,10 +114,17 @@ fn differences(recorded: &Surroundings, here: &Surroundings) -> Vec<String> {
     variables.chain(searched).chain(images).collect()
 }
 
-fn shortened(mut files: Vec<String>) -> Vec<String> {
-    if let more @ 2.. = files.len().saturating_sub(MOST_FILES) {
-        files.truncate(MOST_FILES);
-        files.push(format!("and {more} more files"));
+/// Each line begins with what has become of its file, such as `changed`. Of each of those, the first few are kept.
+fn shortened(files: Vec<String>) -> Vec<String> {
+    let mut by_word = BTreeMap::<String, Vec<String>>::new();
+    for line in files {
+        by_word.entry(line.split([':', ' ']).next().unwrap_or_default().to_owned()).or_default().push(line);
     }
-    files
+    for (word, lines) in &mut by_word {
+        if let more @ 2.. = lines.len().saturating_sub(MOST_FILES) {
+            lines.truncate(MOST_FILES);
+            lines.push(format!("{word}: {more} more files"));
+        }
+    }
+    by_word.into_values().flatten().collect()
 }
