@@ -88,7 +88,7 @@ impl Thread {
 
     /// Before a call. One that sends to another machine is a sign of life.
     pub(super) fn count_if_it_sends(&self, number: u64, fd: i32) {
-        use Sysno::*;
+        use Sysno::{sendfile, sendmmsg, sendmsg, sendto, write, writev};
         if !matches!(
             Sysno::new(number as usize),
             Some(write | writev | sendto | sendmsg | sendmmsg | sendfile)
