@@ -146,7 +146,7 @@ impl SystemScenario {
             return plan;
         }
         if let Some(Turn::Of(share, turn)) = turn
-            && let Some(faults) = self.around_a_leader((share.technique, turn), &calm, choice)
+            && let Some(faults) = self.timed_pairs((share.technique, turn), &calm, choice)
         {
             return self.beginning_with(Plan { faults, ..calm }, Beginning::Shared(Age::GrownUp), choice);
         }
@@ -182,8 +182,8 @@ impl SystemScenario {
         is_plain && faults.has(Technique::Swarm) && choice.strategy != Strategy::Random
     }
 
-    /// The faults of the few seeds in which something follows closely on the loss of a leader.
-    fn around_a_leader(
+    /// The faults of the few seeds in which one thing has to follow closely on another, which chance seldom does.
+    fn timed_pairs(
         &self,
         (technique, turn): (Technique, u64),
         plan: &Plan,
@@ -192,6 +192,7 @@ impl SystemScenario {
         match technique {
             _ if !self.has_a_free_hand(choice) => None,
             Technique::Operations => self.operation_beside_a_cut(turn, plan),
+            Technique::Calls => self.late_commits(turn, plan),
             _ => self.succession(technique, turn, plan),
         }
     }

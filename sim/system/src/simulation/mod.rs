@@ -2,7 +2,7 @@
 //!
 //! | module | what it holds |
 //! |---|---|
-//! | `mix`, `swarm`, `succession`, `techniques`, `maintenance` | which faults a seed has |
+//! | `mix`, `swarm`, `succession`, `late_commits`, `techniques`, `maintenance` | which faults a seed has |
 //! | `survey`, `sites`, `blows` | the call sites of a system, the seeds that aim at them, and which fault hits which |
 //! | `pasts` | what comes before the faults of a seed |
 //! | `context`, `commands` | what the parts of a run share; how they start programs |
@@ -31,6 +31,7 @@ mod history;
 mod hosting;
 mod inventory;
 mod known;
+mod late_commits;
 mod machines;
 mod maintenance;
 mod mix;

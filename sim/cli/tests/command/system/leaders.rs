@@ -1,4 +1,4 @@
-//! What a plain campaign does around a leader, and how a single machine gets more preemption.
+//! What a plain campaign does around a leader and during a commit, and how a single machine gets more preemption.
 
 use crate::Sandbox;
 use seedstorm::Plan;
@@ -114,6 +114,26 @@ fn an_operation_is_sent_to_a_leader_that_has_just_been_cut_off() {
         let faults = sandbox.drawn(&file, 10);
         let node = faults[0].strip_prefix("isolate box-").unwrap();
         assert_eq!(faults[1..], [format!("operation box-{node}")]);
+    }
+}
+
+#[test]
+fn a_caller_loses_its_connection_and_then_its_life_while_a_commit_waits_for_the_disk() {
+    let sandbox = Sandbox::new();
+    let app =
+        format!("[[machine]]\nname = 'app'\nafter = ['box']\nready.log = 'is up'\ncommand = '{IDLE}'\n");
+    let faults = sandbox.drawn(&(group(1, IDLE, "") + &app), 18);
+    let expected = [
+        "stalled_disk box",
+        "stalled_disk app",
+        "reset_connections box app",
+        "stalled_disk box",
+        "crash app",
+    ];
+    assert_eq!(faults[..5], expected);
+    let plan = Plan::from_toml(&sandbox.line("plan --seed 18", 0)).unwrap();
+    for (stall, blow) in [(0, 2), (3, 4)].map(|(stall, blow)| (&plan.faults[stall], &plan.faults[blow])) {
+        assert!(stall.at_ms < blow.at_ms && blow.at_ms + blow.for_ms < stall.at_ms + stall.for_ms);
     }
 }
 
