@@ -54,7 +54,8 @@ pub(super) fn note(
         );
     }
     let mut events = |from_start| {
-        let run = |task| place(options, slot, Order { from_start, skips_control: true, ..Order::of(task) });
+        let mut run =
+            |task| place(options, slot, Order { from_start, skips_control: true, ..Order::of(task) });
         events_of(task, |task| run(task).map(|answer| answer.result).map_err(Option::unwrap_or_default)).ok()
     };
     let difference = events(false).zip(events(true)).and_then(|(one, other)| first_difference(one, other));
