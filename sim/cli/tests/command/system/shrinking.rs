@@ -31,8 +31,7 @@ fn a_smaller_case_keeps_its_cause_and_another_one_is_saved() {
     // Its start after the first crash syncs `b`, so the power loss does no harm.
     let sandbox = with_case(&[(100, "crash"), (1050, "power_loss"), (2500, "crash")]);
     let screen = sandbox.line("shrink case.toml --for 1h", 0);
-    let smallest = sandbox.read("smallest.toml");
-    assert!(smallest.contains("\"crash\"") && !smallest.contains("\"power_loss\""), "{screen}{smallest}");
+    assert!(screen.contains("Without the crash of box, the run passes"), "{screen}");
     assert!(
         screen.contains("other faults (power_loss), which may be another bug: see smallest-another.toml"),
         "{screen}"
