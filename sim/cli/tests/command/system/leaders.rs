@@ -124,10 +124,10 @@ fn a_caller_loses_its_connection_and_then_its_life_while_a_commit_waits_for_the_
         format!("[[machine]]\nname = 'app'\nafter = ['box']\nready.log = 'is up'\ncommand = '{IDLE}'\n");
     let faults = sandbox.drawn(&(group(1, IDLE, "") + &app), 18);
     let expected = [
-        "stalled_disk box",
+        "stalled_disk box-1",
         "stalled_disk app",
-        "reset_connections box app",
-        "stalled_disk box",
+        "reset_connections box-1 app",
+        "stalled_disk box-1",
         "crash app",
     ];
     assert_eq!(faults[..5], expected);
