@@ -11,14 +11,13 @@ use seedstorm::scenario::{Coverage, Outcome};
 impl FaultRecord for Context {
     fn has_taken_effect(&self, kind: &str) -> bool {
         // Asking for the nemesis before all machines are placed would appoint the stage's own.
-        self.stage.machines().len() >= self.system.machines.len()
-            && self
-                .stage
-                .nemesis()
-                .fault_log()
-                .counts
-                .iter()
-                .any(|(had, it)| counts_as(had, kind) && it.bit > 0)
+        if self.stage.machines().len() < self.system.machines.len() {
+            return false;
+        }
+        let (log, now_ns) = (self.stage.nemesis().fault_log(), self.stage.world().now_ns());
+        // Of a fault that is under way, it is not known yet.
+        log.spans.iter().any(|span| span.to_ns == now_ns && counts_as(span.kind, kind))
+            || log.counts.iter().any(|(had, it)| counts_as(had, kind) && it.bit > 0)
     }
 }
 
