@@ -1,6 +1,7 @@
 //! The simulation as the driver's host.
 
 use super::context::Context;
+use super::history::in_order;
 use super::rate::Pace;
 use crate::driver::{ClientCall, ClientEnd, Halt, Host, Notes, Output, Phase, Spell, TestCommands};
 use crate::system::{Load, Process, System};
@@ -37,7 +38,7 @@ impl Host for Context {
     }
 
     fn with_history<T>(&self, load: &Load, look: impl FnOnce(&[Entry]) -> T) -> T {
-        look(&self.operations[load.index].history())
+        look(&in_order(self.operations[load.index].history()))
     }
 
     fn start(&self, machine: usize) {

@@ -93,3 +93,22 @@ fn its_command_may_have_paths_and_addresses() {
         assert!(sandbox.seeds()[0].operations.ok > 5);
     }
 }
+
+#[test]
+fn a_read_that_follows_its_write_at_once_must_see_it() {
+    let client = r#"[ $SEEDSTORM_PHASE = final ] && exit
+ask() { echo "{\"type\":\"invoke\",\"f\":\"$1\",\"value\":$2}"; }
+ok() { echo "{\"type\":\"ok\",\"f\":\"$1\",\"value\":$2}"; }
+ask write 1; sleep 0.01; ok write 1; sleep 0.01
+ask write 2; sleep 0.01; printf '%s\n' "$(ok write 2; ask read null)" | cat; sleep 0.01; ok read $1
+exec sleep 999"#;
+    let sandbox = Sandbox::new();
+    sandbox.write("client.sh", client);
+    for (seen, code) in [(2, 0), (1, 1)] {
+        let file = format!(
+            "faults = {{ kinds = [], duration = '1s' }}\n[[machine]]\nname = 'db'\ncommand = ['sleep', '999']\n\
+             [workload]\nkind = 'register'\nclients = 1\ncommand = ['sh', 'client.sh', '{seen}']"
+        );
+        sandbox.test(&file, 1, code);
+    }
+}
