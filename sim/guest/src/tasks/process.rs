@@ -176,7 +176,7 @@ impl Process {
     /// For messages: `redis-server (pid 100)`.
     pub(crate) fn title(&self) -> String {
         let program = self.state().program.clone();
-        let called = crate::fs::path_of(program.arguments.first().map_or(&[], Vec::as_slice));
+        let called = crate::fs::path_of(called(&program.arguments));
         let name = called.file_name().or(program.path.file_name()).unwrap_or_default();
         format!("{} (pid {})", name.to_string_lossy().escape_debug(), self.pid)
     }
@@ -326,4 +326,18 @@ impl Process {
     pub(crate) fn reap(&self) {
         let _zombie = self.system.processes.borrow_mut().remove(&self.pid);
     }
+}
+
+/// The first of a command's words, or the program that it has the dynamic linker run.
+fn called(arguments: &[Vec<u8>]) -> &[u8] {
+    let Some((first, mut rest)) = arguments.split_first() else { return &[] };
+    if !first.ends_with(b"ld-linux-x86-64.so.2") {
+        return first;
+    }
+    while let [option, later @ ..] = rest
+        && option.starts_with(b"--")
+    {
+        rest = later.get(usize::from(option != b"--inhibit-cache")..).unwrap_or_default();
+    }
+    rest.first().unwrap_or(first)
 }
