@@ -4,10 +4,10 @@
 use crate::run::{Id, Run};
 use crate::wire::Protocol;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-/// So many requests make a habit: later ones in the twin, or without a twin those before the first fault.
-const FEWEST: (usize, usize) = (3, 5);
+/// So many requests make a habit: before the first fault, and in the twin after the run's last one.
+const FEWEST: (usize, usize) = (5, 3);
 
 /// The last request of its shape, and how many there were.
 #[derive(Clone, Copy)]
@@ -39,28 +39,33 @@ impl Run<'_> {
     }
 }
 
-/// The most frequent request comes first.
+/// One for each machine, the most frequent request first.
 pub(crate) fn lapses(run: &Run<'_>, twin: Option<&Run<'_>>) -> Vec<Lapse> {
     // Where bytes were left out, a request may have lost its shape.
     let Some(half_time_ns) = run.half_time_ns().filter(|_| !run.facts.is_cut) else { return Vec::new() };
     let twin = twin.map(|twin| (twin, twin.requests_by_shape()));
-    let began_ns = run.facts.faults.first().map_or(0, |fault| fault.from_ns);
-    let lapse = |(shape, all): (String, Vec<Id>)| {
-        let last = all.last().copied().filter(|last| run.at(*last) < half_time_ns)?;
-        let is_habit = match &twin {
-            Some((twin, shapes)) => {
-                shapes.get(&shape)?.iter().filter(|id| twin.at(**id) > run.at(last)).count() >= FEWEST.0
-            }
-            None => {
-                let calm = Vec::from_iter(all.iter().map(|id| run.at(*id)).filter(|at_ns| *at_ns < began_ns));
-                let gap_ns = calm.windows(2).map(|pair| pair[1] - pair[0]).max()?;
-                // What a program asks only while it starts was over before the faults.
-                calm.len() >= FEWEST.1 && calm.last()? + 2 * gap_ns >= began_ns
-            }
-        };
-        is_habit.then_some(Lapse { last, times: all.len() })
+    let in_twin = |shape: &str, after_ns: u64| {
+        let (twin, shapes) = twin.as_ref()?;
+        Some(shapes.get(shape).into_iter().flatten().filter(|id| twin.at(**id) > after_ns).count())
     };
-    let mut lapses = Vec::from_iter(run.requests_by_shape().into_iter().filter_map(lapse));
+    let began_ns = run.facts.faults.first().map_or(0, |fault| fault.from_ns);
+    let (mut of_the_run, mut of_the_twin) = (Vec::new(), Vec::new());
+    for (shape, all) in run.requests_by_shape() {
+        let Some(last) = all.last().copied().filter(|last| run.at(*last) < half_time_ns) else { continue };
+        let calm = Vec::from_iter(all.iter().map(|id| run.at(*id)).filter(|at_ns| *at_ns < began_ns));
+        let gap_ns = calm.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or(0);
+        // What a program asks only while it starts was over before the faults.
+        let went_on = calm.last().is_some_and(|at_ns| at_ns + 2 * gap_ns >= began_ns);
+        if calm.len() >= FEWEST.0 && went_on && in_twin(&shape, began_ns) != Some(0) {
+            of_the_run.push(Lapse { last, times: all.len() });
+        } else if in_twin(&shape, run.at(last)) >= Some(FEWEST.1) {
+            of_the_twin.push(Lapse { last, times: all.len() });
+        }
+    }
+    // The twin has other faults, and may only have connected more often. It counts where the faults begin early.
+    let (mut lapses, mut machines) =
+        (if of_the_run.is_empty() { of_the_twin } else { of_the_run }, BTreeSet::new());
     lapses.sort_by_key(|lapse| (Reverse(lapse.times), lapse.last));
+    lapses.retain(|lapse| machines.insert(run.events[lapse.last].machine));
     lapses
 }

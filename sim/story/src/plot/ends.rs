@@ -33,7 +33,8 @@ impl Plot<'_> {
             run.events[*id].machine == machine && matches!(run.what(*id), Some(What::Starts { .. }))
         };
         let start = (0..end).rev().find(is_start).unwrap_or(0);
-        let last = run.between(0, run.at(end)).end;
+        // A line without a line break is recorded just after the end.
+        let last = run.between(0, run.at(end) + 1_000_000).end;
         let printed = Vec::from_iter(
             (start..last).filter(|id| run.events[*id].machine == machine && run.printed(*id).is_some()),
         );

@@ -14,6 +14,8 @@ use std::collections::BTreeSet;
 pub(super) const MOST_FAULTS: usize = 6;
 /// Of more, so many have a line, and so many others are named in a note.
 const OF_MANY: (usize, usize) = (3, 12);
+/// Tell the calls that a full disk fails from those of another fault at the same time.
+const LACKS_ROOM: [&str; 2] = ["No space", "room"];
 /// A fault that comes so near a line of the story is told before others.
 const SOON_NS: u64 = 20_000_000;
 
@@ -89,8 +91,10 @@ impl Plot<'_> {
                 let is_there = |machine: &usize| {
                     *machine == run.events[*id].machine || mishap.is_some() && run.name(*machine) == about
                 };
+                let lacks_room = LACKS_ROOM.iter().any(|words| result.contains(words));
                 calls.contains(&call.as_str())
                     && mishap.is_none_or(|words| result.contains(words))
+                    && (call == "sync" || fault.kind.ends_with("_full") == lacks_room)
                     && fault.machines.iter().any(is_there)
             };
             let mut all =

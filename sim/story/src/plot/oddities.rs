@@ -42,6 +42,8 @@ impl Plot<'_> {
         errors.sort_by_key(|series| (!is_lasting(series), run.involves_client(series[0]), series[0]));
         // A fault makes requests fail in any system. That matters where the complaint is that they fail.
         let is_outage = subject.is_outage;
+        // Where a machine is stuck, errors that have passed are not the reason.
+        errors.retain(|series| novelties.lapses.is_empty() || is_lasting(series));
         errors.retain(|series| is_outage || is_lasting(series) && !run.involves_client(series[0]));
         for (series, weight) in
             errors.into_iter().zip(if is_outage { [Weight::Odd, Weight::Step] } else { [Weight::Context; 2] })

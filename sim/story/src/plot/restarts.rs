@@ -83,6 +83,7 @@ impl Plot<'_> {
         let (faults, event) = (&self.run.facts.faults, self.run.events[next]);
         let is_of_the_disk = |fault: &&Fault| {
             calls_of(&fault.kind).iter().any(|call| ["read", "write", "sync"].contains(call))
+                && fault.kind != "failed_sync"
                 && fault.machines.contains(&event.machine)
         };
         let kind = &faults.iter().rfind(is_of_the_disk)?.kind;

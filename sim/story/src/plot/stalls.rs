@@ -44,8 +44,8 @@ impl Plot<'_> {
                 (_, Some(_)) if run.payloads => "prints: ".to_owned(),
                 _ => String::new(),
             };
-            self.add(id, Weight::Frame)
-                .remarking(format!(", while another one {does}{}", run.brief(deed, WIDTH / 2)));
+            let words = self.write_in_words(deed).unwrap_or_else(|| run.brief(deed, WIDTH / 2));
+            self.add(id, Weight::Frame).remarking(format!(", while another one {does}{words}"));
         }
         self.add(nearest, if overtaken.is_some() { Weight::Odd } else { Weight::Frame });
         if all.len() > 2 {

@@ -106,6 +106,10 @@ fn a_reason_keeps_its_code_and_a_program_has_its_last_name_while_earlier_entries
     let has = ["seems to be: server in bad state: 11", "by itself: false (pid 100) exited with code 1"];
     assert_has(&replayed(&file, &[]), &has, &[]);
 
+    let linked =
+        file.replace("exec false", "exec /lib64/ld-linux-x86-64.so.2 --library-path /lib /bin/false");
+    assert_has(&replayed(&linked, &[]), &has, &[]);
+
     let sandbox = Sandbox::new();
     sandbox.write("plan.toml", "scenario = 'db'\nseed = 0\nduration_ms = 1500");
     for (keys, is_known) in [
