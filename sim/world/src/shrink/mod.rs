@@ -7,7 +7,8 @@
 //!
 //! Nor does it count if another kind of fault decides, since two bugs may break one law. The fault that decides is the
 //! one up to which the plan must be carried out to fail. A smaller plan has to need one of that kind or of a milder one,
-//! as [`reports::causes`] tells them, or none at all.
+//! as [`reports::causes`] tells them, or none at all. Only if the faults that are left beside it in the end fail without
+//! it, and none is a harder form of it, is it taken for one that has merely shifted the timing.
 //!
 //! A fault that is left out shifts everything after it, and a bug of timing may hide although the fault had nothing to
 //! do with it. So the plan without it is tried with a few other seeds, too, before the fault is taken for a needed one.

@@ -4,6 +4,7 @@ use super::steps::{self, Candidate};
 use super::{Shrink, Shrunk};
 use crate::campaign::in_parallel_while;
 use crate::plan::Plan;
+use reports::causes::stands_for;
 use rt::time::Instant;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -91,12 +92,35 @@ impl<'a, F: Fn(&Plan) -> Vec<String> + Sync> Search<'a, F> {
         loop {
             let before = self.plan.clone();
             self.go_round();
+            if self.plan == before {
+                self.doubt_the_decider();
+            }
             let is_over = self.is_over();
             if is_over || self.plan == before {
                 let Search { plan, law, tries, another, .. } = self;
                 return (Shrunk { plan, law, tries, is_complete: !is_over }, another);
             }
         }
+    }
+
+    /// A fault may decide only by the timing that it gives. That is likely if the smallest plan cannot do without its
+    /// other faults, while they can do without it. The plan that has it is kept as another one.
+    fn doubt_the_decider(&mut self) {
+        let Some((kind, rest)) = self.decider.zip(self.rest_of(&self.plan)) else { return };
+        // Whatever a mild fault breaks, a harder one has more ways to break.
+        if rest.faults.iter().any(|fault| stands_for(fault.kind.name(), kind)) {
+            return;
+        }
+        (self.decider, self.of_other_causes) = Default::default();
+        let candidates = steps::in_any_history(&rest).into_iter().filter_map(|it| self.worth_a_try(it));
+        let mut candidates = Vec::from_iter(candidates);
+        self.decider = match self.first_that_fails(&candidates) {
+            Some(number) => {
+                self.another = Some(std::mem::replace(&mut self.plan, candidates.swap_remove(number).plan));
+                self.find_decider()
+            }
+            None => Some(kind),
+        };
     }
 
     pub(super) fn essence(mut self) -> (Plan, Option<Plan>) {

@@ -262,7 +262,12 @@ pub(super) fn all_as_usual(plan: &Plan, counts: &[Knob]) -> Vec<Candidate> {
     if usual == *plan {
         return Vec::new();
     }
-    let with = |seed| Candidate { place: 0, plan: Plan { seed, ..usual.clone() } };
+    in_any_history(&usual)
+}
+
+/// The same plan, with its own seed and with others.
+pub(super) fn in_any_history(plan: &Plan) -> Vec<Candidate> {
+    let with = |seed| Candidate { place: 0, plan: Plan { seed, ..plan.clone() } };
     std::iter::once(plan.seed).chain(0..OTHER_SEEDS).map(with).collect()
 }
 
