@@ -17,8 +17,11 @@ use seedstorm::campaign::{Limits, SweepOptions, Workers, failure_files};
 use seedstorm::scenario::{Keep, Outcome, Program, Selection, Trial};
 use seedstorm::stackless::from_any_stack;
 use seedstorm::{Plan, PlanError};
-use seedstorm_console::{eprintln, print, println, read_text};
+use seedstorm_console::{CancelToken, eprintln, print, println, read_text};
 use std::path::{Path, PathBuf};
+
+/// Whoever has waited this long for a run is told that another one follows.
+const WORTH_A_WORD_S: f64 = 5.0;
 
 /// The flags of `run`.
 #[derive(Args)]
@@ -259,7 +262,12 @@ impl<const FILE: bool> Replay<FILE> {
         differences.iter().for_each(|line| eprintln!("{line}"));
         self.copy_out.run(&picked, keep, &outcome)?;
         let workers = Workers::here(Limits { wall: *self.wall.seed_wall_limit, ..Limits::default() });
-        let options = SweepOptions { workers, ..SweepOptions::new(picked.scenario) };
+        let mut options = SweepOptions { workers, ..SweepOptions::new(picked.scenario) };
+        let runs_again = outcome.result.verdict == SeedVerdict::Violated && (self.save.is_some() || !events);
+        if runs_again && outcome.result.wall_seconds >= WORTH_A_WORD_S {
+            options.cancel = CancelToken::on_ctrl_c().flag();
+            eprintln!("Its story takes further runs. Ctrl-C skips them, and keeps this verdict.");
+        }
         let Some((directory, record)) = self.save.as_ref().zip(record) else {
             let story = match outcome.result.verdict {
                 SeedVerdict::Violated if events => Some(Told::alone(outcome, program).account.story),

@@ -102,3 +102,11 @@ fn merged_shards_say_that_they_had_other_programs_or_variables() {
     assert!(screen.contains("did not all run the same: they differ in ${dir}/run.sh"), "{screen}");
     assert!(screen.contains("the variable MODE"), "{screen}");
 }
+
+#[test]
+fn a_set_up_that_fails_is_run_for_one_seed() {
+    let sandbox = with_case(&[]);
+    sandbox.write("seedstorm.toml", TWO_BUGS.replace("ready.log", "setup = 'exit 1'\nready.log"));
+    let screen = sandbox.line("test --seeds 5 --jobs 1 --seed-wall-limit 1h --out out", 2);
+    assert!(sandbox.seeds().len() == 1 && screen.contains("the set-up failed"), "{screen}");
+}
