@@ -66,6 +66,20 @@ fn a_disk_error_that_the_program_survives_is_followed_by_a_stop() {
 }
 
 #[test]
+fn a_first_start_that_always_fails_does_not_hide_what_follows_it() {
+    let sandbox = Sandbox::new();
+    let script = ": > /data/early; (while sleep 1; do echo 1 > /data/late; done &)";
+    sandbox.write("seedstorm.toml", idle_after(script, ""));
+    for (seed, stops_the_first_start) in [(6, true), (14, false)] {
+        let plan = sandbox.line(&format!("plan --seed {seed}"), 0);
+        assert!(
+            plan.contains("write_error") && plan.contains("whole_run") == stops_the_first_start,
+            "{plan}"
+        );
+    }
+}
+
+#[test]
 fn one_seed_crashes_a_caller_after_each_of_its_requests() {
     let file = "faults.kinds = ['sites']\n\
         [[machine]]\nname = 'db'\ncommand = ['./requests']\nready.log = 'is up'\n\

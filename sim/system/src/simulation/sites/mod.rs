@@ -20,6 +20,8 @@ const STEP_MS: u64 = 400;
 pub(super) const STALL_MS: u64 = 100;
 /// The load goes on for so long after the last fault is due.
 const TAIL_MS: u64 = 700;
+/// So many stops hit one first start.
+const MOST_AT_FIRST_START: usize = 8;
 
 /// Which sites a seed aims at.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -254,7 +256,7 @@ impl<'a> Draw<'a> {
     /// In the order in which they come, so that the start after one stop reaches the next.
     fn first_start(&mut self) -> Option<Drawn> {
         let mut faults = Vec::new();
-        for (site, blow) in self.take(&AT_FIRST_START, 8, |site| site.at_first_start) {
+        for (site, blow) in self.take(&AT_FIRST_START, MOST_AT_FIRST_START, |site| site.at_first_start) {
             let (fault, when) = blow.at(site, &mut self.rng)?;
             add(&mut faults, fault, when.in_the_whole_run());
         }

@@ -1,9 +1,9 @@
 //! What the seeds that stop a first start go on with, once the system serves. Their own faults are over by then, so
 //! they have the time for two classes that the mixed faults of other seeds would drown.
 
-use super::{Draw, Drawn, STEP_MS, TAIL_MS};
+use super::{Draw, Drawn, MOST_AT_FIRST_START, STEP_MS, TAIL_MS};
 use crate::kinds::Technique;
-use crate::simulation::blows::{AFTER_A_REQUEST, SURVIVED_ERRORS};
+use crate::simulation::blows::{AFTER_A_REQUEST, AT_FIRST_START, SURVIVED_ERRORS};
 use crate::simulation::pasts::Beginning;
 use crate::simulation::survey::Site;
 use reports::marks::Age;
@@ -30,10 +30,19 @@ impl Draw<'_> {
             (callers, errors) => callers.or(errors),
         };
         let Some((later, needed_ms)) = sequel else { return first_start };
+        let first_start = first_start.filter(|_| !self.spares_the_first_start());
         let (mut faults, _, beginning) =
             first_start.unwrap_or((Vec::new(), 0, Beginning::Shared(Age::GrownUp)));
         faults.extend(later);
         Some((faults, needed_ms, beginning))
+    }
+
+    /// Many programs do not survive a stop of their first start, and would never come to the sequel. So every other round
+    /// goes without it, once each of its sites has had its turn.
+    fn spares_the_first_start(&self) -> bool {
+        let sites = self.sites.iter().filter(|site| site.at_first_start.is_some() && site.is_on_disk());
+        let round = self.turn / AT_FIRST_START.len() as u64;
+        round % 2 == 1 && round >= sites.count().div_ceil(MOST_AT_FIRST_START) as u64
     }
 
     /// A worker or an application dies after each of its requests in turn, while its database goes on.
