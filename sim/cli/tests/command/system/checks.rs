@@ -263,7 +263,7 @@ fn a_client_that_outstays_its_grace_is_named() {
     let sandbox = Sandbox::new();
     let script = r#"[ $SEEDSTORM_PHASE = final ] && exit
 trap "$1" TERM
-printf '{"type":"%s","f":"ping"}\n' invoke ok invoke ok
+for type in invoke ok; do printf '{"type":"%s","f":"ping"}\n' $type; sleep 0.1; done
 while sleep 0.5; do :; done"#;
     sandbox.write("client.sh", script);
     for (handler, is_killed) in [("exit", false), ("true", true)] {
