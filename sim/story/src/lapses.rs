@@ -8,6 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// So many requests make a habit: before the first fault, and in the twin after the run's last one.
 const FEWEST: (usize, usize) = (5, 3);
+/// Kinds of requests that come with all sorts of work, and so do not say which has stopped.
+const FRAMING: [&str; 6] = ["MULTI", "EXEC", "BEGIN", "COMMIT", "ROLLBACK", "PING"];
 
 /// The last request of its shape, and how many there were.
 #[derive(Clone, Copy)]
@@ -65,7 +67,10 @@ pub(crate) fn lapses(run: &Run<'_>, twin: Option<&Run<'_>>) -> Vec<Lapse> {
     // The twin has other faults, and may only have connected more often. It counts where the faults begin early.
     let (mut lapses, mut machines) =
         (if of_the_run.is_empty() { of_the_twin } else { of_the_run }, BTreeSet::new());
-    lapses.sort_by_key(|lapse| (Reverse(lapse.times), lapse.last));
+    let is_framing = |id: Id| {
+        run.message(id).is_some_and(|it| FRAMING.iter().any(|kind| kind.eq_ignore_ascii_case(&it.kind)))
+    };
+    lapses.sort_by_key(|lapse| (is_framing(lapse.last), Reverse(lapse.times), lapse.last));
     lapses.retain(|lapse| machines.insert(run.events[lapse.last].machine));
     lapses
 }
