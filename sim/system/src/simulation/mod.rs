@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `mix`, `swarm`, `succession`, `late_commits`, `techniques`, `maintenance` | which faults a seed has |
 //! | `survey`, `sites`, `blows` | the call sites of a system, the seeds that aim at them, and which fault hits which |
+//! | `sequels` | callers that die and errors that a stop follows, after the stops of a first start |
 //! | `pasts` | what comes before the faults of a seed |
 //! | `context`, `commands` | what the parts of a run share; how they start programs |
 //! | `surroundings` | what a case records of the environment |
@@ -40,6 +41,7 @@ mod outcome;
 mod pasts;
 mod rate;
 mod restarts;
+mod sequels;
 mod sites;
 mod succession;
 mod surroundings;

@@ -1,7 +1,5 @@
 //! Faults by call site. A family's survey lists the sites, and some of its other seeds each take the next few of them.
 
-mod sequels;
-
 use super::SystemScenario;
 use super::blows::{AT_FIRST_START, Blow, Harm};
 use super::mix::{Turn, in_turn};
@@ -15,13 +13,13 @@ use seedstorm::scenario::Choice;
 use seedstorm::{Fault, FaultKind, Plan};
 
 /// Between two faults of a seed, beyond the time that the system takes to serve again.
-const STEP_MS: u64 = 400;
+pub(super) const STEP_MS: u64 = 400;
 /// For so long before a power loss, disks may take nothing. Whatever is acknowledged meanwhile is then lost for certain.
 pub(super) const STALL_MS: u64 = 100;
 /// The load goes on for so long after the last fault is due.
-const TAIL_MS: u64 = 700;
+pub(super) const TAIL_MS: u64 = 700;
 /// So many stops hit one first start.
-const MOST_AT_FIRST_START: usize = 8;
+pub(super) const MOST_AT_FIRST_START: usize = 8;
 
 /// Which sites a seed aims at.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,20 +34,20 @@ pub(super) enum Aim {
 
 /// From which end a seed goes through a list of sites.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Direction {
+pub(super) enum Direction {
     Forwards,
     Backwards,
 }
 
 /// What the faults of one seed are drawn from.
-struct Draw<'a> {
-    scenario: &'a SystemScenario,
-    sites: &'a [Site],
-    step_ms: u64,
+pub(super) struct Draw<'a> {
+    pub(super) scenario: &'a SystemScenario,
+    pub(super) sites: &'a [Site],
+    pub(super) step_ms: u64,
     /// How many seeds with this aim have come before.
-    turn: u64,
-    direction: Direction,
-    rng: Rng,
+    pub(super) turn: u64,
+    pub(super) direction: Direction,
+    pub(super) rng: Rng,
 }
 
 impl SystemScenario {
@@ -141,7 +139,7 @@ impl SystemScenario {
 }
 
 /// The faults of a seed, how long its load has to last, and what comes before.
-type Drawn = (Vec<Fault>, u64, Beginning);
+pub(super) type Drawn = (Vec<Fault>, u64, Beginning);
 
 /// Two faults at one call would be one, so a second one for a site waits for its next visit.
 fn add(faults: &mut Vec<Fault>, fault: Fault, when: When) {
@@ -154,7 +152,7 @@ fn add(faults: &mut Vec<Fault>, fault: Fault, when: When) {
 impl<'a> Draw<'a> {
     /// The seed's share of the sites that `rank` gives a place, the lowest first, each with its blow. Seeds take turns
     /// among the lists and go round each. Within a list the blows take turns, so that a seed has some of each.
-    fn take(
+    pub(super) fn take(
         &self,
         lists: &[&[Blow]],
         most: usize,

@@ -1,11 +1,11 @@
 //! What the seeds that stop a first start go on with, once the system serves. Their own faults are over by then, so
 //! they have the time for two classes that the mixed faults of other seeds would drown.
 
-use super::{Draw, Drawn, MOST_AT_FIRST_START, STEP_MS, TAIL_MS};
+use super::blows::{AFTER_A_REQUEST, AT_FIRST_START, SURVIVED_ERRORS};
+use super::pasts::Beginning;
+use super::sites::{Draw, Drawn, MOST_AT_FIRST_START, STEP_MS, TAIL_MS};
+use super::survey::Site;
 use crate::kinds::Technique;
-use crate::simulation::blows::{AFTER_A_REQUEST, AT_FIRST_START, SURVIVED_ERRORS};
-use crate::simulation::pasts::Beginning;
-use crate::simulation::survey::Site;
 use reports::marks::Age;
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::{Fault, FaultKind};
