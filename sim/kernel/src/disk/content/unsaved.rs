@@ -60,8 +60,8 @@ mod tests {
         log
     }
 
-    /// How many of 100 seeds have lost something in the first page, and in the second.
-    fn losses(committed: Option<u64>, change: impl Fn(&mut Content)) -> [usize; 2] {
+    /// Whether any of 100 seeds has lost something in the first page, and in the second.
+    fn losses(committed: Option<u64>, change: impl Fn(&mut Content)) -> [bool; 2] {
         let lost = |seed, page: usize| {
             let mut log = failed(seed, committed);
             change(&mut log);
@@ -71,7 +71,7 @@ mod tests {
             log.durable.read(page * PAGE_BYTES, &mut durable);
             live != durable
         };
-        [0, 1].map(|page| (0..100).filter(|seed| lost(*seed, page)).count())
+        [0, 1].map(|page| (0..100).any(|seed| lost(seed, page)))
     }
 
     #[test]
@@ -79,9 +79,9 @@ mod tests {
         let ext4 = Some(u64::MAX);
         let append = |log: &mut Content| log.write(PAGE_BYTES + 100, &[3; 10], 1);
         let cut = |log: &mut Content| _ = log.set_len(PAGE_BYTES + 50, 1);
-        assert!(matches!(losses(ext4, |_| ()), [1.., 1..]));
-        assert!(matches!(losses(ext4, append), [1.., 0]));
-        assert!(matches!(losses(ext4, cut), [1.., 0]));
-        assert!(matches!(losses(None, append), [1.., 1..]), "POSIX promises nothing");
+        assert_eq!(losses(ext4, |_| ()), [true, true]);
+        assert_eq!(losses(ext4, append), [true, false]);
+        assert_eq!(losses(ext4, cut), [true, false]);
+        assert_eq!(losses(None, append), [true, true], "POSIX promises nothing");
     }
 }
