@@ -1,10 +1,14 @@
-"""Shows on real processes what DBOS does if it loses a COMMIT that is still under way.
+"""Shows on real processes what DBOS does if it loses a COMMIT that is still under way, or if a write is refused.
 
-Usage: python outside_dbos.py claim|checkpoint|restart [--initdb PATH] [--postgres PATH]
+Usage: python outside_dbos.py claim|checkpoint|restart|io-error|read-only [--initdb PATH] [--postgres PATH]
 
 It needs a Python that has dbos. As root, put `unshare --user` before the command. PostgreSQL runs on loopback.
-Its commits wait for 15 seconds, because a synchronous standby is away. Meanwhile a proxy closes the application's
-connections, or with `restart` the application is killed and started again.
+
+In the first three, commits wait for 15 seconds, because a synchronous standby is away. Meanwhile a proxy closes the
+application's connections, or with `restart` the application is killed and started again.
+
+With `io-error`, writes to the table of outcomes fail for 5 seconds. That needs strace, and the right to attach it.
+With `read-only`, the database is read-only for 5 seconds.
 """
 
 import argparse
@@ -35,7 +39,7 @@ def application(url: str) -> None:
     DBOS.launch()
     DBOS.register_queue("orders", polling_interval_sec=2)
     print("launched", flush=True)
-    is_direct = input() == "checkpoint"
+    is_direct = input() not in ("claim", "restart")
     with SetWorkflowID("order-1"):
         if is_direct:
             DBOS.start_workflow(workflow, True)
@@ -85,7 +89,8 @@ def show(options: argparse.Namespace, directory: str, stack: contextlib.ExitStac
         port = free.getsockname()[1]
     quiet: dict[str, Any] = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL, "cwd": directory}
     subprocess.run([options.initdb, "-D", "db", "-U", "postgres", "--no-sync"], check=True, **quiet)
-    stack.enter_context(running(options.postgres, "-D", "db", "-h", "127.0.0.1", "-p", str(port), "-k", "", **quiet))
+    settings = ["-D", "db", "-h", "127.0.0.1", "-p", str(port), "-k", ""]
+    server = stack.enter_context(running(options.postgres, *settings, **quiet))
     time.sleep(3)
     admin = psycopg.connect(f"host=127.0.0.1 port={port} user=postgres", autocommit=True)
     proxy = Proxy(port)
@@ -95,8 +100,8 @@ def show(options: argparse.Namespace, directory: str, stack: contextlib.ExitStac
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "bufsize": 1}
         return stack.enter_context(running(sys.executable, __file__, url, **pipes))
 
-    def await_standby(name: str) -> None:
-        admin.execute(f"ALTER SYSTEM SET synchronous_standby_names = '{name}'")
+    def configure(setting: str, value: str) -> None:
+        admin.execute(f"ALTER SYSTEM SET {setting} = '{value}'")
         admin.execute("SELECT pg_reload_conf()")
         time.sleep(0.2)
 
@@ -104,17 +109,31 @@ def show(options: argparse.Namespace, directory: str, stack: contextlib.ExitStac
     app.stdout.readline()
     print(options.what, file=app.stdin)
     app.stdout.readline()
-    await_standby("away")
-    print(file=app.stdin)
-    time.sleep(5)
-    print("waiting:", admin.execute("SELECT query FROM pg_stat_activity WHERE wait_event = 'SyncRep'").fetchall())
-    if options.what == "restart":
-        app.kill()
-        start()
+    if options.what == "io-error":
+        table = admin.execute("SELECT pg_relation_filepath('dbos.workflow_output')").fetchall()[0][0]
+        backends = [f"--attach={pid}" for (pid,) in admin.execute("SELECT pid FROM pg_stat_activity")]
+        failing = ["-P", f"{directory}/db/{table}", "-e", "inject=pwrite64,pwritev:error=EIO"]
+        with running("strace", "-fqq", "-e", "signal=none", f"--attach={server.pid}", *backends, *failing):
+            time.sleep(2)
+            print(file=app.stdin)
+            time.sleep(5)
+    elif options.what == "read-only":
+        configure("default_transaction_read_only", "on")
+        print(file=app.stdin)
+        time.sleep(5)
+        configure("default_transaction_read_only", "off")
     else:
-        proxy.close_connections()
-    time.sleep(10)
-    await_standby("")
+        configure("synchronous_standby_names", "away")
+        print(file=app.stdin)
+        time.sleep(5)
+        print("waiting:", admin.execute("SELECT query FROM pg_stat_activity WHERE wait_event = 'SyncRep'").fetchall())
+        if options.what == "restart":
+            app.kill()
+            start()
+        else:
+            proxy.close_connections()
+        time.sleep(10)
+        configure("synchronous_standby_names", "")
     time.sleep(30)
     print("30 s later:", admin.execute("SELECT workflow_uuid, status FROM dbos.workflow_status").fetchall())
 
@@ -123,7 +142,7 @@ if sys.argv[1:] and sys.argv[1].startswith("postgresql:"):
     application(sys.argv[1])
 else:
     parser = argparse.ArgumentParser()
-    parser.add_argument("what", choices=["claim", "checkpoint", "restart"])
+    parser.add_argument("what", choices=["claim", "checkpoint", "restart", "io-error", "read-only"])
     parser.add_argument("--initdb", default="initdb")
     parser.add_argument("--postgres", default="postgres")
     with tempfile.TemporaryDirectory() as temporary, contextlib.ExitStack() as started:
