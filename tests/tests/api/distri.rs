@@ -71,7 +71,7 @@ fn nodes_find_each_other_and_trust_the_keys_that_nodes_told() {
     });
     let client = Bytes::new(ClientOptions::new(vec![addresses[0].clone()]));
     let stranger = ClientOptions { secret: Some(SECRET), ..ClientOptions::new(addresses.clone()) };
-    let stranger = Bytes::new(ClientOptions { deadline: std::time::Duration::from_secs(5), ..stranger });
+    let stranger = Bytes::new(stranger);
     wait::until("all nodes are known", || {
         runtime().block_on(async { client.learn_nodes().await.is_ok_and(|nodes| nodes.len() == 3) })
     });
@@ -80,8 +80,11 @@ fn nodes_find_each_other_and_trust_the_keys_that_nodes_told() {
     let mut expected = addresses.clone();
     expected.sort();
     assert_eq!(known, expected, "one address was enough");
-    let refused = runtime().block_on(stranger.send_data(vec![], "UpdateInfo"));
-    assert!(refused.unwrap_err().to_string().contains("not-a-node"));
+    // One try for each node: a request that is repeated ends with a timeout if its deadline cuts the last try short.
+    for (address, answer) in runtime().block_on(stranger.collect_stats()) {
+        let refusal = answer.unwrap_err().to_string();
+        assert!(refusal.contains("not-a-node"), "{address}: {refusal}");
+    }
 }
 
 fn http_and_bytes_are_the_same_services(site: &Peers) {
