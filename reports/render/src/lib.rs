@@ -7,8 +7,10 @@
 //! | module | what it is |
 //! |---|---|
 //! | [`model`] | the data; its JSON form is `report.json` |
+//! | `record` | the typed facts of runs, which that data carries |
 //! | [`verdict`] | what the data amounts to, and the exit code |
 //! | [`causes`] | failures that seem to have one cause |
+//! | `fault_kinds` | which kinds of faults stand for each other |
 //! | [`marks`] | facts about runs that the model has no field for |
 //! | `known` | what all formats say of findings that are set aside, and of ages and notes |
 //! | `by_request` | what all formats say of a step's requests, limits and errors |
@@ -44,6 +46,8 @@ pub mod causes;
 pub mod comparison;
 pub mod knee;
 pub mod model;
+#[doc(hidden)]
+pub mod record;
 pub mod verdict;
 
 pub mod annotations;
@@ -65,6 +69,7 @@ mod by_request;
 mod changes;
 pub mod cycle;
 pub mod extremes;
+mod fault_kinds;
 mod findings;
 mod folded;
 mod format;

@@ -28,6 +28,8 @@ pub(crate) enum Topic {
     Input,
     /// As JSON.
     Story,
+    /// As JSON; see [`crate::record`].
+    Record,
 }
 
 impl Topic {
@@ -44,6 +46,7 @@ impl Topic {
             Topic::Note => "note: ",
             Topic::Input => "input: ",
             Topic::Story => "story: ",
+            Topic::Record => "record: ",
         }
     }
 

@@ -1,0 +1,107 @@
+//! How records travel in the frozen types, which programs build field by field and so can get no new ones.
+//!
+//! What a frozen field says is kept there alone, since programs may change it. The rest is one [mark](crate::marks).
+
+use super::{CampaignRecord, Excuse, Finding, NoResult, Obstacle, RunRecord, Signature};
+use crate::marks::Topic;
+use crate::model::{SeedResult, SeedVerdict, SimulationReport, ViolationReport};
+
+/// What [`SeedResult::harness_fault`] begins with.
+const PREFIXES: [(Obstacle, &str); 4] = [
+    (Obstacle::Inconclusive, "undecided: "),
+    (Obstacle::Stuck, "stuck: "),
+    (Obstacle::OutOfTime, "out of time: "),
+    (Obstacle::Killed, "wall time limit: "),
+];
+
+impl Obstacle {
+    /// With this reason, as a frozen type has it.
+    pub fn frozen(self, reason: &str) -> String {
+        let prefix = PREFIXES.iter().find(|(kind, _)| *kind == self).map_or("", |(_, prefix)| prefix);
+        format!("{prefix}{reason}")
+    }
+
+    /// The inverse of [`Obstacle::frozen`].
+    pub fn of_frozen(text: &str) -> (Obstacle, &str) {
+        let known = PREFIXES.iter().find_map(|(kind, prefix)| Some((*kind, text.strip_prefix(prefix)?)));
+        known.unwrap_or((Obstacle::Harness, text))
+    }
+}
+
+impl SeedResult {
+    /// What has kept it from a result, if anything.
+    #[doc(hidden)]
+    pub fn obstacle(&self) -> Option<Obstacle> {
+        self.harness_fault.as_deref().map(|text| Obstacle::of_frozen(text).0)
+    }
+
+    /// Its record. That of an earlier release has only what the frozen fields tell.
+    #[doc(hidden)]
+    pub fn record(&self) -> RunRecord {
+        let rest = self.marks(Topic::Record).next().and_then(|json| serde_json::from_str(json).ok());
+        let mut record: RunRecord = rest.unwrap_or_default();
+        let (mut signed, excused): (Vec<_>, Vec<_>) =
+            record.findings.into_iter().partition(|finding| finding.excuse.is_none());
+        let finding = |violation: &ViolationReport| {
+            let place = signed.iter().position(|it| it.signature.checker == violation.judge);
+            let signature =
+                place.map_or_else(|| Signature::of(&violation.judge), |it| signed.remove(it).signature);
+            Finding { signature, violation: violation.clone(), excuse: None }
+        };
+        record.findings = self.violations.iter().map(finding).chain(excused).collect();
+        record.cut_short = self.marks(Topic::CutShort).next().map(str::to_owned);
+        let unexplained = (self.verdict == SeedVerdict::HarnessFault).then_some("no reason given");
+        let obstacle = self.harness_fault.as_deref().or(unexplained).map(Obstacle::of_frozen);
+        record.no_result = obstacle.map(|(kind, reason)| NoResult { kind, reason: reason.to_owned() });
+        record
+    }
+
+    /// Replaces its record, and with that its verdict.
+    #[doc(hidden)]
+    pub fn set_record(&mut self, mut record: RunRecord) {
+        self.verdict = record.verdict();
+        self.harness_fault = record.no_result.take().map(|it| it.kind.frozen(&it.reason));
+        self.violations.clear();
+        let topics = [Topic::Record, Topic::SetAside, Topic::HasKnown, Topic::CutShort];
+        self.reached.retain(|key, _| topics.iter().all(|topic| topic.value(key).is_none()));
+        for Finding { violation, excuse, .. } in &mut record.findings {
+            match excuse {
+                None => self.violations.push(std::mem::take(violation)),
+                Some(Excuse::Known { entries }) => entries.iter().for_each(|it| self.add_set_aside(it)),
+                Some(_) => {}
+            }
+        }
+        record.cut_short.take().iter().for_each(|why| self.set_cut_short(why));
+        if record != RunRecord::default() {
+            self.set_mark(Topic::Record, &serde_json::to_string(&record).unwrap_or_default());
+        }
+    }
+
+    /// Changes its record.
+    #[doc(hidden)]
+    pub fn amend(&mut self, change: impl FnOnce(&mut RunRecord)) {
+        let mut record = self.record();
+        change(&mut record);
+        self.set_record(record);
+    }
+}
+
+impl SimulationReport {
+    /// What belongs to none of its seeds.
+    #[doc(hidden)]
+    pub fn record(&self) -> CampaignRecord {
+        let json = self.expected.marks(Topic::Record).next();
+        json.and_then(|json| serde_json::from_str(json).ok()).unwrap_or_default()
+    }
+
+    /// Changes that.
+    #[doc(hidden)]
+    pub fn amend(&mut self, change: impl FnOnce(&mut CampaignRecord)) {
+        let mut record = self.record();
+        change(&mut record);
+        self.expected.states.retain(|state| Topic::Record.value(state).is_none());
+        if record != CampaignRecord::default() {
+            self.expected.add_mark(Topic::Record, &serde_json::to_string(&record).unwrap_or_default());
+        }
+    }
+}

@@ -1,0 +1,19 @@
+//! The typed facts of a run and of a campaign. Features add to them, and [`crate::verdict`] alone decides.
+//!
+//! Internal: its Rust items may change in any release. Their JSON is part of `report.json`, and stable.
+//!
+//! | module | what it holds |
+//! |---|---|
+//! | `run` | the record of one run, and its verdict |
+//! | `signature` | what tells one cause from another |
+//! | `campaign` | what belongs to no seed: kept cases, and how strict the campaign is |
+//! | `compat` | how both travel in the frozen types of [`crate::model`] |
+
+mod campaign;
+mod compat;
+mod run;
+mod signature;
+
+pub use campaign::{CampaignRecord, CaseOutcome, KeptCase};
+pub use run::{AbnormalEnd, Check, Excuse, Finding, NoResult, Obstacle, PlannedFault, RunRecord, Warning};
+pub use signature::Signature;
