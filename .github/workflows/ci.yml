@@ -219,8 +219,8 @@ jobs:
           PATH="$tools/bin:$PATH" cargo deny check advisories
 
   api:
-    # The public API of the packages that are published, against the last release. Before the first one, changes that
-    # break callers are shown and fail nothing.
+    # The public API of the packages that are published, against the last release. Until a release has a tag, what it
+    # finds fails nothing: the tool takes a re-export from another package for a missing item, and tests/frozen decides.
     runs-on: ubuntu-latest
     timeout-minutes: 60
     env:
@@ -245,26 +245,20 @@ jobs:
           key: cargo-semver-checks-${{ runner.os }}-${{ steps.rust.outputs.version }}
 
       - name: Compare
-        env:
-          BEFORE: ${{ github.event.pull_request.base.sha || github.event.before }}
         run: |
           tools="$HOME/.cache/seedstorm/tools"
           if [ ! -x "$tools/bin/cargo-semver-checks" ]; then
             RUSTFLAGS='' cargo install cargo-semver-checks --locked --root "$tools"
           fi
           released="$(git describe --tags --abbrev=0 2>/dev/null || true)"
-          baseline="${released:-$(git merge-base HEAD "$BEFORE" || true)}"
-          if [ -z "$baseline" ]; then
-            echo "::notice title=Nothing to compare with::This is the first push, or what was there before it is gone."
-            exit 0
-          fi
+          baseline="${released:-6911aa84}"
           listed="$(.ci/packages comparable "$baseline")"
           mapfile -t names <<<"$listed"
           status=0
           PATH="$tools/bin:$PATH" cargo semver-checks --all-features --baseline-rev "$baseline" \
             "${names[@]/#/--package=}" || status=$?
           if [ "$status" -ne 0 ] && [ -z "$released" ]; then
-            echo "::warning title=The public API has changed::See the log of this job. Nothing is released yet."
+            echo "::warning title=The public API has changed::See the log of this job. tests/frozen decides."
             status=0
           fi
           exit "$status"

@@ -5,6 +5,7 @@
 
 mod cases;
 mod flags;
+mod of_6911aa84;
 mod reports;
 mod systems;
 

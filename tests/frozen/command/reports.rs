@@ -6,7 +6,7 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
 
 /// Every key of `old` is in `new`, with the same value.
-fn assert_kept(path: &str, old: &Value, new: &Value) {
+pub fn assert_kept(path: &str, old: &Value, new: &Value) {
     match old {
         Value::Object(keys) => {
             keys.iter().for_each(|(key, old)| assert_kept(&format!("{path}/{key}"), old, &new[key]))
@@ -20,7 +20,7 @@ fn assert_kept(path: &str, old: &Value, new: &Value) {
 
 /// The object at each of these pointers has the keys that it had.
 #[track_caller]
-fn assert_keys(old: &Value, new: &Value, pointers: &[&str]) {
+pub fn assert_keys(old: &Value, new: &Value, pointers: &[&str]) {
     for pointer in pointers {
         for key in old.pointer(pointer).unwrap().as_object().unwrap().keys() {
             assert!(new.pointer(&format!("{pointer}/{key}")).is_some(), "{pointer}/{key} is gone: {new}");
@@ -29,7 +29,7 @@ fn assert_keys(old: &Value, new: &Value, pointers: &[&str]) {
 }
 
 /// Answers 200 on the loopback interface until the tests end.
-fn serve() -> String {
+pub fn serve() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}/", listener.local_addr().unwrap());
     std::thread::spawn(move || {
