@@ -99,3 +99,22 @@ fn no_guest_outlives_a_killed_harness() {
         std::thread::sleep(Duration::from_millis(10));
     }
 }
+
+#[test]
+fn a_datagram_socket_has_the_edges_of_room_that_linux_gives_it() {
+    let script = r#"/usr/bin/python3 -Sc '
+from select import *
+from socket import *
+udp = [socket(type=SOCK_DGRAM) for _ in range(2)]
+udp[1].bind(("127.0.0.1", 0))
+udp[0].connect(udp[1].getsockname())
+for sender, receiver in udp, socketpair(type=SOCK_DGRAM):
+    edges = epoll()
+    edges.register(sender, EPOLLOUT | EPOLLET)
+    send, receive, rest = lambda: sender.send(b"x"), lambda: receiver.recv(1), lambda: 0
+    print([(step(), len(edges.poll(0)))[1] for step in (rest, rest, send, rest, send, receive, receive, rest)])
+'"#;
+    let native = Command::new("sh").args(["-c", script]).output().unwrap();
+    assert!(native.status.success(), "{native:?}");
+    assert_eq!(exec("", script).1, String::from_utf8(native.stdout).unwrap());
+}

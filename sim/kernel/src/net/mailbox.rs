@@ -1,9 +1,11 @@
 //! The receive buffer of a datagram socket.
 
 use super::address::Address;
+use super::readiness::Waiters;
 use bytes::Bytes;
 use std::collections::VecDeque;
 use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
 
 /// Headers of a datagram: Ethernet, IP and UDP. Counted in queues as well.
 pub(super) const HEADERS_BYTES: usize = 42;
@@ -34,8 +36,8 @@ pub(super) struct Datagram {
 /// A datagram that has arrived.
 pub(super) struct Letter {
     pub(super) from: Address,
-    /// The number of the socket that sent it, if that is a Unix socket.
-    pub(super) sender: Option<u64>,
+    /// The number and the writers of the socket that sent it, if that is a Unix socket.
+    pub(super) sender: Option<(u64, Arc<Waiters>)>,
     pub(super) envelope: Envelope,
     pub(super) bytes: Bytes,
 }
@@ -67,11 +69,14 @@ impl Mailbox {
     pub(super) fn pop(&mut self) {
         if let Some(letter) = self.waiting.pop_front() {
             self.used_bytes -= HEADERS_BYTES + letter.bytes.len();
+            // Linux charges it to its sender until now.
+            letter.sender.inspect(|(_, writers)| writers.ring());
         }
     }
 
     pub(super) fn rename_sender(&mut self, sender: u64, address: &Address) {
-        let letters = self.waiting.iter_mut().filter(|letter| letter.sender == Some(sender));
+        let letters =
+            self.waiting.iter_mut().filter(|letter| matches!(letter.sender, Some((id, _)) if id == sender));
         letters.for_each(|letter| letter.from = address.clone());
     }
 }

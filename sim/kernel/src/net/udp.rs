@@ -127,6 +127,8 @@ impl World {
             let arrives = self.send_datagram((here, machine), datagram.clone());
             self.note_datagram((here, machine), &datagram, arrives);
         }
+        // The datagram has left the send buffer, which Linux reports as new room.
+        endpoint.writers.ring();
         Ok(bytes.len())
     }
 

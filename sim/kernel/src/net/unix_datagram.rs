@@ -119,7 +119,7 @@ impl World {
             } else {
                 port.mailbox.push(Letter {
                     from,
-                    sender: Some(endpoint.id),
+                    sender: Some((endpoint.id, endpoint.writers.clone())),
                     envelope: Envelope { tag, ..Envelope::default() },
                     bytes: Bytes::copy_from_slice(bytes),
                 });
