@@ -21,13 +21,19 @@ impl World {
     /// Lets the disk's delay pass, and what its faults add.
     pub async fn wait_for_disk(&self) {
         let Ok(machine) = self.current_machine() else { return };
+        self.wait_for_healthy_disk().await;
+        self.hold_disk_work(machine).await;
+    }
+
+    /// Lets the delay pass that the disk has without faults.
+    #[doc(hidden)]
+    pub async fn wait_for_healthy_disk(&self) {
         let delay = {
             let mut state = self.state();
             let (min, max) = state.disk_delays;
             state.disk_rng.duration(min, max)
         };
         Sleep::new(self.clock.now_instant() + delay).await;
-        self.hold_disk_work(machine).await;
     }
 
     /// Lets the disk operations of `call` count towards the machine's crash point. `None` if that was reached: the

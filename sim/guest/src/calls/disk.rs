@@ -44,6 +44,27 @@ calls! { |thread|
 }
 
 impl Thread {
+    /// A program that has learnt that its disk fails or is full may give up.
+    pub(super) fn note_disk_error(&self, has_learnt: bool) {
+        self.system.met_disk_error.update(|met| met || has_learnt && !self.process.is_spared());
+    }
+
+    async fn wait_for_disk(&self) {
+        self.system.world.wait_for_healthy_disk().await;
+        self.hold_disk_work().await;
+    }
+
+    async fn hold_disk_work(&self) {
+        if !self.process.is_spared() {
+            self.system.world.hold_disk_work(self.system.machine).await;
+        }
+    }
+
+    /// The call site of a change that is about to be made, if a fault may aim at it.
+    async fn approach(&self, deed: Deed, paths: impl FnOnce() -> Vec<PathBuf>) -> Result<Option<String>> {
+        if self.process.is_spared() { Ok(None) } else { self.reach_site(deed, paths).await }
+    }
+
     /// A change that has waited for the disk.
     fn apply<T>(
         &self,
@@ -51,10 +72,15 @@ impl Thread {
         paths: impl FnOnce() -> Vec<PathBuf>,
         change: impl FnOnce() -> Result<T>,
     ) -> Result<T> {
+        if self.process.is_spared() {
+            return change();
+        }
         let Some(changed) = self.system.world.at_crash_point(self.system.machine, change) else {
             trigger::note_fired();
             return Err(Stop::NoReturn);
         };
+        // A call that has written a part, such as `sendfile`, reports only how much that was.
+        self.note_disk_error(matches!(changed, Err(Stop::Errno(EIO | ENOSPC))));
         changed.inspect(|_| {
             trigger::observe(self.system.machine, deed, paths);
             site.inspect(|site| sites::pass_change(&self.system, deed, site));
@@ -71,8 +97,8 @@ impl Thread {
             return change(&self.tree(), &places);
         }
         let (world, before_ns) = (&self.system.world, self.system.world.now_ns());
-        world.hold_disk_work(self.system.machine).await;
-        let site = self.reach_site(deed, || places.iter().map(|found| found.path.clone()).collect()).await?;
+        self.hold_disk_work().await;
+        let site = self.approach(deed, || places.iter().map(|found| found.path.clone()).collect()).await?;
         // Other threads may have changed them meanwhile.
         for place in places.iter_mut().filter(|_| world.now_ns() != before_ns) {
             *place = self.tree().find(&place.path, false)?;
@@ -97,11 +123,11 @@ impl Thread {
         }
         // A write to the page cache takes no time, unless a fault holds it up.
         match file.flags() & O_DSYNC {
-            0 => self.system.world.hold_disk_work(self.system.machine).await,
-            _ => self.system.world.wait_for_disk().await,
+            0 => self.hold_disk_work().await,
+            _ => self.wait_for_disk().await,
         }
         let paths = || vec![description.file.name()];
-        self.apply((deed, self.reach_site(deed, paths).await?), paths, || change(file))
+        self.apply((deed, self.approach(deed, paths).await?), paths, || change(file))
     }
 
     pub(super) async fn sync_file(
@@ -109,9 +135,9 @@ impl Thread {
         file: &OpenFile,
         sync: impl FnOnce(&OpenFile) -> io::Result<()>,
     ) -> Result<()> {
-        self.system.world.wait_for_disk().await;
+        self.wait_for_disk().await;
         let paths = || Vec::from_iter(file.path());
-        self.apply((Deed::Sync, self.reach_site(Deed::Sync, paths).await?), paths, || Ok(sync(file)?))
+        self.apply((Deed::Sync, self.approach(Deed::Sync, paths).await?), paths, || Ok(sync(file)?))
     }
 
     async fn sync(&self, fd: i32, is_full: bool) -> Result<()> {
@@ -157,9 +183,9 @@ impl Thread {
     }
 
     async fn sync_disk(&self) -> Result<()> {
-        self.system.world.wait_for_disk().await;
+        self.wait_for_disk().await;
         let paths = || vec!["/".into()];
-        let site = self.reach_site(Deed::Sync, paths).await?;
+        let site = self.approach(Deed::Sync, paths).await?;
         self.apply((Deed::Sync, site), paths, || Ok(self.tree().disk(Path::new("/")).sync_all()?))
     }
 
@@ -168,6 +194,7 @@ impl Thread {
         let kind = Mount::of(path).magic;
         let disk = self.tree().disk(path);
         let (unfilled, all) = disk.space()?;
+        self.note_disk_error(unfilled < all);
         let [free, all] =
             [unfilled.min(all.saturating_sub(disk.used_bytes()?)), all].map(|bytes| bytes / PAGE);
         const FLAGS_ARE_VALID: u64 = 0x20;

@@ -137,8 +137,11 @@ impl Thread {
         let write = |bytes: &[u8]| offset.map_or_else(|| file.write(bytes), |at| file.write_at(at, bytes));
         match file.on_disk() {
             Some(_) => {
-                self.change_file(fd, Deed::Write, |file| write(self.within_size_limit(file, bytes, offset)?))
-                    .await
+                let store = |file: &OpenFile| {
+                    let allowed = self.within_size_limit(file, bytes, offset)?;
+                    write(allowed).inspect(|count| self.note_disk_error(*count < allowed.len()))
+                };
+                self.change_file(fd, Deed::Write, store).await
             }
             None => self.write_all(&description, bytes, 0, write).await,
         }
@@ -188,6 +191,7 @@ impl Thread {
             }
         }
         if let Some(socket) = description.downcast::<Socket>().filter(|it| it.inner.family() != Family::Unix)
+            && !self.process.is_spared()
         {
             trigger::observe(self.system.machine, Deed::Message, || vec![Default::default()]);
             let peer = || socket.inner.peer_address().map_or(0, |peer| peer.ip().port());

@@ -66,6 +66,7 @@ impl Thread {
         let mut caller = Caller::new(uid, gid);
         // No process has number 0: `Process::close` releases record locks, not the disk.
         (caller.pid, caller.umask, caller.groups) = (0, state.umask, state.credentials.groups.clone());
+        caller.is_spared = state.is_spared;
         Tree { mounts: &self.system.mounts, caller, generated: self }
     }
 

@@ -173,7 +173,7 @@ impl Thread {
         let result = match outcome {
             Ok(value) => Some(value),
             Err(Stop::Errno(errno)) => {
-                self.system.met_disk_error.update(|met| met || matches!(errno, libc::EIO | libc::ENOSPC));
+                self.note_disk_error(matches!(errno, libc::EIO | libc::ENOSPC));
                 Some(-errno as u64)
             }
             Err(Stop::Interrupted { restarts }) if self.next_handler_interrupts(restarts) => {

@@ -18,7 +18,8 @@ pub(super) enum Hit {
 
 impl Thread {
     fn order(&self) -> Option<Rc<Order>> {
-        Order::in_force(self.system.machine).filter(|_| self.system.hardware.patches_code)
+        Order::in_force(self.system.machine)
+            .filter(|_| self.system.hardware.patches_code && !self.process.is_spared())
     }
 
     /// Before it runs.

@@ -1,7 +1,7 @@
 //! The read-only layer of a machine: a root, paths that the host shares, and files that a scenario gives.
 
 use super::image::Image;
-use super::node::{Generated, Node};
+use super::node::{Content, Generated, Node};
 use super::on_host;
 use super::questions::Question;
 use std::collections::{BTreeMap, BTreeSet};
@@ -47,6 +47,8 @@ pub(crate) struct Base {
     pub(crate) keeps_owners: bool,
     /// Directories that exist whatever the root holds.
     pub(crate) volumes: BTreeSet<PathBuf>,
+    /// When the files at and below these paths replaced those of another version.
+    pub(crate) installed_s: BTreeMap<PathBuf, u64>,
 }
 
 pub(super) fn is_kernels(path: &Path) -> bool {
@@ -64,8 +66,8 @@ impl Base {
     pub(crate) fn new(root: Root) -> Self {
         let zone = [("/etc/localtime".into(), Node::Link(UTC.into())), (UTC.into(), Node::text(utc()))];
         let files = if matches!(root, Root::Host) { zone.into() } else { BTreeMap::new() };
-        let (shares, mounts, unlisted, volumes) = Default::default();
-        Base { root, shares, mounts, files, unlisted, keeps_owners: false, volumes }
+        let (shares, mounts, unlisted, volumes, installed_s) = Default::default();
+        Base { root, shares, mounts, files, unlisted, keeps_owners: false, volumes, installed_s }
     }
 
     /// Shares a program or a directory of programs if the host has it where guests do not look, such as in `/tmp`. One
@@ -125,7 +127,19 @@ impl Base {
             })
             .or_else(|| self.image(path)?.get(path))
             .or_else(|| self.fixed().any(|fixed| fixed.starts_with(path)).then_some(Node::Directory))
-            .map(|node| self.backdated(path, node))
+            .map(|node| self.redated(path, self.backdated(path, node)))
+    }
+
+    /// A cache on the disk, such as Python's bytecode, tells by a file's time and size that it is stale.
+    fn redated(&self, path: &Path, mut node: Node) -> Node {
+        if let Node::File { modified_s, content, .. } = &mut node
+            && let Some((top, at_s)) = self.installed_s.iter().rfind(|(top, _)| path.starts_with(top))
+            // Generated files have times of their own, and an image's bytecode fits that image.
+            && (top == path || !matches!(content, Content::Bytes(_)) && !self.is_compiled_python(path))
+        {
+            *modified_s = *at_s;
+        }
+        node
     }
 
     /// Nothing may seem to be from the future, nor show when it was checked out.

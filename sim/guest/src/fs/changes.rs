@@ -16,7 +16,7 @@ use std::time::{Duration, UNIX_EPOCH};
 impl Tree<'_> {
     fn for_copies(&self, [uid, gid]: [u32; 2]) -> Disk {
         let mut caller = Caller::new(uid, gid);
-        caller.umask = 0;
+        (caller.umask, caller.is_spared) = (0, self.caller.is_spared);
         self.mounts.disk.for_caller(caller)
     }
 
@@ -47,7 +47,7 @@ impl Tree<'_> {
     fn make_copy(&self, found: &Found) -> Result<()> {
         let (status, [uid, gid]) = (found.status()?, found.owner);
         if found.path.parent().is_none() && status.owner != [uid, gid] {
-            self.mounts.disk.chown_at(found.at(), Some(uid), Some(gid))?;
+            self.for_copies([0; 2]).chown_at(found.at(), Some(uid), Some(gid))?;
         }
         let Some(node) = found.node() else { return Ok(()) };
         // In a container, an owner may have no right to the directory above. So root makes the copy, and hands it over.
@@ -76,7 +76,7 @@ impl Tree<'_> {
         fail_if(found.exists(), EEXIST)?;
         self.prepare_parent(found)?;
         if matches!(found.upper, Upper::Whiteout) {
-            self.mounts.disk.unlink_at(found.at())?;
+            self.for_copies([0; 2]).unlink_at(found.at())?;
         }
         let made = make(&self.disk(&found.path), At::root(&found.path));
         self.cover(found)?;
@@ -99,7 +99,7 @@ impl Tree<'_> {
         }
         let new = self.find(&old.path, false)?;
         match new.upper {
-            Upper::Absent => Ok(self.mounts.disk.symlink_at(Path::new(WHITEOUT), new.at())?),
+            Upper::Absent => Ok(self.for_copies([0; 2]).symlink_at(Path::new(WHITEOUT), new.at())?),
             _ if new.is_directory() => self.children(&new)?.iter().try_for_each(|child| self.cover(child)),
             _ => Ok(()),
         }
@@ -114,7 +114,7 @@ impl Tree<'_> {
             let children = self.children(found)?;
             fail_if(children.iter().any(Found::exists), ENOTEMPTY)?;
             let mut whiteouts = children.iter().filter(|child| matches!(child.upper, Upper::Whiteout));
-            whiteouts.try_for_each(|child| self.mounts.disk.unlink_at(child.at()))?;
+            whiteouts.try_for_each(|child| self.for_copies([0; 2]).unlink_at(child.at()))?;
         }
         if found.is_on_disk() {
             let disk = self.disk(&found.path);

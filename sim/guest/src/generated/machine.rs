@@ -104,7 +104,8 @@ pub(super) fn generate(thread: &Thread, path: &str) -> Option<Node> {
         Line(text) => Node::text(format!("{text}\n")),
         Text(text) | Accounts(text) => Node::text(text(&thread.system) + "\n"),
         Resolver(text) => {
-            let can_look_up = thread.system.world.can_look_up(thread.system.machine);
+            let can_look_up =
+                thread.process.is_spared() || thread.system.world.can_look_up(thread.system.machine);
             let content = Content::Bytes((text(&thread.system, can_look_up) + "\n").into_bytes().into());
             // Go tells by the time alone that it has changed.
             Node::File { content, mode: 0o644, modified_s: u64::from(!can_look_up) }

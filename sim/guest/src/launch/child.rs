@@ -85,7 +85,11 @@ impl Child {
 
     /// Sends the same signal to all other processes of its machine, such as a daemon that it has left behind.
     pub fn terminate_company(&self) {
-        self.send(self.stop_signal, |process| process.pid != self.pid);
+        self.send(self.stop_signal, |process| self.is_accompanied_by(process));
+    }
+
+    fn is_accompanied_by(&self, process: &Process) -> bool {
+        process.pid != self.pid && !process.is_spared()
     }
 
     /// Kills it, and what is left of its process group.
@@ -146,8 +150,9 @@ impl Child {
 
     /// True if another process is on its machine, such as a daemon that it has left behind.
     pub fn has_company(&self) -> bool {
-        self.system()
-            .is_some_and(|system| !system.processes_where(|process| process.pid != self.pid).is_empty())
+        self.system().is_some_and(|system| {
+            !system.processes_where(|process| self.is_accompanied_by(process)).is_empty()
+        })
     }
 
     /// True if its standard error ends in the middle of a line.
@@ -155,7 +160,7 @@ impl Child {
         !self.streams.printed().unfinished[1].is_empty()
     }
 
-    /// True if its machine's disk has answered a program with `EIO` or `ENOSPC`, after which giving up is right.
+    /// True if its machine's disk has given a program an error or told it that it is full, after which giving up is right.
     pub fn met_disk_error(&self) -> bool {
         self.system().is_some_and(|system| system.met_disk_error.get())
     }

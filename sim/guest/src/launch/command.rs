@@ -24,6 +24,8 @@ pub struct Command {
     pub(super) inherits_streams: bool,
     pub(super) stop_signal: i32,
     pub(super) is_quiet: bool,
+    pub(super) is_spared: bool,
+    pub(super) installed_s: BTreeMap<PathBuf, u64>,
     pub(super) secrets: Vec<String>,
     pub(super) files: BTreeMap<PathBuf, Arc<[u8]>>,
     /// A path of the host, and where it appears if not at the same place.
@@ -67,6 +69,8 @@ impl Command {
             inherits_streams: false,
             stop_signal: libc::SIGTERM,
             is_quiet: false,
+            is_spared: false,
+            installed_s: BTreeMap::new(),
             secrets: Vec::new(),
             files: BTreeMap::new(),
             shares: Vec::new(),
@@ -132,6 +136,20 @@ impl Command {
     /// Keeps what it prints out of the log, as suits a probe that runs again and again.
     pub fn quiet(self) -> Self {
         Command { is_quiet: true, ..self }
+    }
+
+    /// It only looks at its machine. No fault aims at it or at its children, and those of the disk, of name lookups and
+    /// of single threads pass them by. They still share the machine's life, clock and links.
+    #[doc(hidden)]
+    pub fn spared(self) -> Self {
+        Command { is_spared: true, ..self }
+    }
+
+    /// The machine has got its files at and below this path at this time, in seconds since 1970.
+    #[doc(hidden)]
+    pub fn installed_at(mut self, on_machine: impl AsRef<Path>, wall_s: u64) -> Self {
+        self.installed_s.insert(on_machine.as_ref().into(), wall_s);
+        self
     }
 
     /// A text that the log shows as `***` wherever the program prints it. A short word or a number is left

@@ -105,7 +105,7 @@ impl Command {
         let space = Space::new(system.next_id(), system.hardware.patches_code).map_err(refused())?;
         let mut inherited = Inherited::first(&system, pid, self.owner);
         inherited.credentials.groups.extend(self.container.iter().flat_map(|it| &it.groups));
-        inherited.is_quiet = self.is_quiet;
+        (inherited.is_quiet, inherited.is_spared) = (self.is_quiet, self.is_spared);
         let process = Process::new(&system, pid, None, inherited);
         let thread = Thread::new(&process, pid, Rc::new(space), Default::default());
         let loaded = streams.open(&thread, self).map_err(refused()).and_then(|()| self.load(&thread));
@@ -202,6 +202,8 @@ impl Command {
         let volumes = Vec::from_iter(volumes.map(|place| canonical(place)));
         base.borrow_mut().volumes.extend(volumes);
         base.borrow_mut().unlisted.extend(self.unlisted.iter().cloned());
+        let installed = Vec::from_iter(self.installed_s.iter().map(|(path, at)| (canonical(path), *at)));
+        base.borrow_mut().installed_s.extend(installed);
         for (path, bytes) in &self.files {
             let (place, mode) = (canonical(path), if bytes.starts_with(b"#!") { 0o700 } else { 0o600 });
             base.borrow_mut()

@@ -33,6 +33,7 @@ pub(super) struct Printed {
     pub(super) reader: Option<Reader>,
     secrets: Secrets,
     is_quiet: bool,
+    is_spared: bool,
 }
 
 type Reader = Box<dyn FnMut(&[u8]) -> bool + Send>;
@@ -67,6 +68,7 @@ impl Streams {
         let (process, is_inherited) = (&thread.process, command.inherits_streams);
         let group = process.pid;
         self.printed().is_quiet = command.is_quiet;
+        self.printed().is_spared = command.is_spared;
         command.secrets.iter().for_each(|secret| self.printed().secrets.insert(secret));
         match &command.input {
             Some(bytes) => {
@@ -130,8 +132,10 @@ impl Streams {
             if piece.ends_with(b"\n") || self.printed().unfinished[stream].len() >= LONGEST_LINE {
                 let line = self.finish_line(system, stream);
                 self.printed().lines_since[1 - stream] += usize::from(!line.is_empty());
-                trigger::observe(system.machine, Deed::Log, || vec![line.as_str().into()]);
-                crate::sites::pass_line(system, &line);
+                if !self.printed().is_spared {
+                    trigger::observe(system.machine, Deed::Log, || vec![line.as_str().into()]);
+                    crate::sites::pass_line(system, &line);
+                }
             }
         }
         Ok(())

@@ -46,6 +46,8 @@ pub(crate) struct Inherited {
     pub(crate) controls: Controls,
     /// It belongs to a probe, which runs all the time and is expected to fail.
     pub(crate) is_quiet: bool,
+    /// See [`crate::Command::spared`].
+    pub(crate) is_spared: bool,
 }
 
 impl Inherited {
@@ -69,6 +71,7 @@ impl Inherited {
             session: pid,
             controls: Controls::default(),
             is_quiet: false,
+            is_spared: false,
         }
     }
 }
@@ -119,6 +122,10 @@ pub(crate) struct Process {
 }
 
 impl Process {
+    pub(crate) fn is_spared(&self) -> bool {
+        self.state().is_spared
+    }
+
     pub(crate) fn new(system: &Rc<System>, pid: i32, parent: Option<i32>, state: Inherited) -> Rc<Self> {
         let process = Rc::new(Process {
             system: system.clone(),

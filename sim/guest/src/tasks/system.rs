@@ -29,7 +29,7 @@ thread_local! {
     static REPEATING: RefCell<BTreeSet<(MachineId, u32)>> = const { RefCell::new(BTreeSet::new()) };
 }
 
-/// Whether a program on the machine has been told `EIO` or `ENOSPC` since that last started.
+/// Whether a program on the machine has been told of a disk error or a full disk since that last started.
 pub fn has_met_a_disk_error(world: &World, machine: MachineId) -> bool {
     System::find(machine, world.deaths(machine)).is_some_and(|system| system.met_disk_error.get())
 }
@@ -80,7 +80,7 @@ pub(crate) struct System {
     pub(crate) fifos: RefCell<BTreeMap<FileId, Weak<Pipe>>>,
     pub(crate) segments: RefCell<BTreeMap<i32, Segment>>,
     pub(crate) in_transit: Rc<InTransit>,
-    /// A system call has failed with `EIO` or `ENOSPC`.
+    /// A system call has failed with `EIO` or `ENOSPC`, or has shown in another way that the disk is full.
     pub(crate) met_disk_error: Cell<bool>,
     /// How often its programs have sent something to another machine.
     pub(crate) sends: Cell<u64>,

@@ -21,6 +21,9 @@ pub struct Caller {
     pub groups: Vec<u32>,
     /// Permission bits that new files and directories do not get.
     pub umask: u32,
+    /// It meets no injected error and no full disk, and its operations count towards none.
+    #[doc(hidden)]
+    pub is_spared: bool,
 }
 
 impl Default for Caller {
@@ -40,7 +43,7 @@ pub(super) struct Access {
 impl Caller {
     /// Process 1 of a user, with a umask of `0o022`.
     pub fn new(uid: u32, gid: u32) -> Self {
-        Caller { pid: 1, uid, gid, groups: Vec::new(), umask: 0o022 }
+        Caller { pid: 1, uid, gid, groups: Vec::new(), umask: 0o022, is_spared: false }
     }
 
     pub(super) fn is_root(&self) -> bool {

@@ -40,7 +40,7 @@ impl View {
         let _nobodys = crate::profile::nobodys();
         let image = if crate::afterlife::is_dead() { None } else { self.image() };
         let mut image = image.ok_or_else(|| io::Error::other("the process that opened this is dead"))?;
-        let result = act(&mut image, &self.caller);
+        let result = image.as_met_by(&self.caller, |image| act(image, &self.caller));
         let bitten = image.take_bitten();
         drop(image);
         if !bitten.is_empty()
@@ -68,7 +68,7 @@ impl View {
         let _nobodys = crate::profile::nobodys();
         if let Some(mut image) = self.image() {
             closer.into_iter().for_each(|closer| image.locks.close(closer));
-            image.close(ino);
+            image.as_met_by(&self.caller, |image| image.close(ino));
         }
     }
 }

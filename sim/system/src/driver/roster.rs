@@ -20,6 +20,8 @@ pub(crate) struct Roster {
     pub(super) upgraded: BTreeSet<usize>,
     /// Their version has changed since they last started.
     pub(crate) newly_installed: BTreeSet<usize>,
+    /// When a simulated machine last got another version, in seconds of its own clock.
+    pub(crate) installed_s: BTreeMap<usize, u64>,
     pub(super) additions: BTreeMap<usize, Addition>,
     /// Their first start is over.
     pub(super) were_ready: BTreeSet<usize>,

@@ -8,7 +8,7 @@ use rt::sim::machine::MachineId;
 use rt::time::timeout;
 use seedstorm::guest::inspect::RECORDS;
 use seedstorm::guest::{Command, Output, SpawnError};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 impl Context {
@@ -65,7 +65,7 @@ impl Context {
     /// `words` on one of the system's machines. Whichever command comes first after a restart boots it.
     pub(super) fn command_on(&self, index: usize, words: &[String]) -> Command {
         let machine = self.notes().roster.version(&self.system, index);
-        self.installed(machine, &machine.process, words)
+        self.dated(index, self.installed(machine, &machine.process, words))
     }
 
     /// What the machine runs when it starts now.
@@ -77,9 +77,29 @@ impl Context {
         let machine = self.notes().roster.version(&self.system, index);
         let (process, deaths) = (machine.process.with(addition), Host::deaths(self, index));
         self.notes().starts.count(index, deaths);
-        self.uncover_files(index);
+        self.finish_installing(index);
         self.note_start(index, machine, &process);
-        Some(self.installed(machine, &process, &process.words))
+        Some(self.dated(index, self.installed(machine, &process, &process.words)))
+    }
+
+    /// What an upgrade or a downgrade has replaced is as new as that.
+    fn dated(&self, index: usize, command: Command) -> Command {
+        let Some(at_s) = self.notes().roster.installed_s.get(&index).copied() else { return command };
+        let first = &self.system.machines[index];
+        let has_two_images =
+            first.next.as_ref().is_some_and(|next| next.process.image != first.process.image);
+        let replaced = self.replaced_files(index).chain(has_two_images.then(|| "/".into()));
+        replaced.fold(command, |command, path| command.installed_at(path, at_s))
+    }
+
+    /// The places of the `files` in which a machine's versions differ.
+    fn replaced_files(&self, index: usize) -> impl Iterator<Item = PathBuf> {
+        let first = &self.system.machines[index];
+        let copies = first.next.iter().flat_map(|next| &next.copies);
+        let copies = copies.filter(|(place, source)| first.copies.get(*place) != Some(source));
+        let written =
+            first.files_of_one_version().into_iter().flat_map(|path| self.launcher.places.of_file(path));
+        written.chain(copies.map(|(place, _)| place.clone()))
     }
 
     fn note_start(&self, index: usize, version: &Machine, process: &Process) {
@@ -97,18 +117,25 @@ impl Context {
     }
 
     /// A program may have rewritten one of its `files`. That copy on its disk would hide the file of a new version.
-    fn uncover_files(&self, index: usize) {
-        let changed = self.system.machines[index].files_of_one_version();
-        if changed.is_empty() || !self.notes().roster.newly_installed.contains(&index) {
+    fn finish_installing(&self, index: usize) {
+        if !self.notes().roster.newly_installed.contains(&index) {
             return;
         }
         let Ok(disk) = self.stage.world().disk() else { return };
-        for path in changed.into_iter().flat_map(|path| self.launcher.places.of_file(path)) {
+        for path in self.replaced_files(index) {
             if disk.remove(&path).is_ok() {
                 path.parent().into_iter().for_each(|parent| drop(disk.sync_dir(parent)));
             }
         }
-        self.notes().roster.newly_installed.remove(&index);
+        let (now_s, roster) =
+            (self.stage.world().machine_wall_ms(self.machine(index)) / 1000, &mut self.notes().roster);
+        roster.newly_installed.remove(&index);
+        // Two versions never share a second, whatever the clock does.
+        roster
+            .installed_s
+            .entry(index)
+            .and_modify(|last_s| *last_s = now_s.max(*last_s + 1))
+            .or_insert(now_s);
     }
 
     pub(super) fn installed(&self, machine: &Machine, process: &Process, words: &[String]) -> Command {

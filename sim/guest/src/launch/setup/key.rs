@@ -52,6 +52,8 @@ fn add_step(step: &Command, unlisted_by_all: &BTreeSet<PathBuf>, hash: &mut Xxh3
         inherits_streams,
         stop_signal,
         is_quiet,
+        is_spared,
+        installed_s,
         secrets,
         files,
         shares,
@@ -64,6 +66,7 @@ fn add_step(step: &Command, unlisted_by_all: &BTreeSet<PathBuf>, hash: &mut Xxh3
     } = step;
     (program.as_os_str(), arguments, environment, directory.as_os_str(), owner, input).hash(hash);
     (inherits_streams, stop_signal, is_quiet, secrets, format!("{hardware:?}")).hash(hash);
+    (is_spared, Vec::from_iter(installed_s.iter().map(|(path, at)| (path.as_os_str(), at)))).hash(hash);
     root.as_deref().map(Path::as_os_str).hash(hash);
     container
         .as_ref()

@@ -1,6 +1,7 @@
 //! Faults as the disk meets them: where damage lands, and which operation an error strikes.
 
 use super::Image;
+use crate::disk::caller::Caller;
 use crate::disk::errno::error;
 use crate::disk::fault::{DiskFault, Operation};
 use crate::disk::inode::Ino;
@@ -70,6 +71,16 @@ impl Image {
             frozen.mend(injection);
         }
         self.faults.end(injection)
+    }
+
+    /// Does `act` with the faults and the crash point that are in force for this caller.
+    pub(in crate::disk) fn as_met_by<T>(&mut self, who: &Caller, act: impl FnOnce(&mut Self) -> T) -> T {
+        let lifted = who.is_spared.then(|| (std::mem::take(&mut self.faults), self.armed.take()));
+        let output = act(self);
+        if let Some(lifted) = lifted {
+            (self.faults, self.armed) = lifted;
+        }
+        output
     }
 
     pub(in crate::disk) fn slowness(&self, rng: &mut Rng, bites: &mut Bites) -> Option<Duration> {
