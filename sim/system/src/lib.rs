@@ -8,6 +8,7 @@
 //! | `container` | programs that run as their image has it |
 //! | `outputs`, `quoting` | the values that jobs hand on, and how they stand in a script |
 //! | `known` | findings that are set aside, and the entries that reports offer |
+//! | `redaction` | the secrets that an export keeps back |
 //! | [`draft`] | a first file, for `seedstorm init` |
 //! | `driver` | one run of a system, from its start to its verdict, on either of the next two hosts |
 //! | `simulation` | simulated machines, and a system as a scenario; with the feature `sim` |
@@ -35,6 +36,8 @@ mod placeholders;
 mod quoting;
 #[cfg(all(feature = "real", target_os = "linux"))]
 pub mod real;
+#[doc(hidden)]
+pub mod redaction;
 mod resolve;
 #[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 mod simulation;

@@ -1,9 +1,16 @@
 //! What somebody else has to know of a system: its files, its programs, and what they must not see.
 
 use super::SystemScenario;
+use super::context::Context;
+use crate::redaction::Redaction;
+use crate::redaction::masked;
+
 use crate::launcher::text::words_of;
 use crate::system::Process;
+use parking_lot::Mutex;
+use seedstorm::{Plan, PlanError, Verdict};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 impl SystemScenario {
     /// The file that it extends, if any, and last its own.
@@ -28,14 +35,22 @@ impl SystemScenario {
 
     /// The bytes of a file without them, at the same length; `None` if it has none.
     pub fn mask(&self, bytes: &[u8]) -> Option<Vec<u8>> {
-        let secrets = &self.system.secrets;
-        secrets.all().next()?;
-        let (mut masked, mut start) = (bytes.to_vec(), 0);
-        for chunk in bytes.utf8_chunks() {
-            secrets.places(chunk.valid()).into_iter().for_each(|place| masked[start..][place].fill(b'*'));
-            start += chunk.valid().len() + chunk.invalid().len();
+        Some(masked(&self.system.secrets, bytes)).filter(|masked| masked != bytes)
+    }
+
+    /// Begins with the secrets of the file, and with those that its jobs hand on under `plan`.
+    #[doc(hidden)]
+    pub fn redaction(&self, plan: &Plan) -> Result<Redaction, PlanError> {
+        let known = Arc::new(Mutex::new(self.system.secrets.clone()));
+        if !self.system.outputs.is_empty() {
+            let known = known.clone();
+            self.run_for(plan.clone(), move |context: Context, scenario: SystemScenario| async move {
+                let _ = context.clone().play(&scenario).await;
+                known.lock().clone_from(context.notes().outputs.secrets(&scenario.system));
+                Verdict::Held
+            })?;
         }
-        (masked != bytes).then_some(masked)
+        Ok(Redaction::new(std::mem::take(&mut known.lock())))
     }
 
     /// The programs that its machines start, each with a machine that has it. Of a script, those words count that name one

@@ -6,11 +6,14 @@
 //! | `names` | which names, and which of their values, are those of secrets |
 //! | [`find`] | where secrets stand in a value, a command or a file |
 //! | `settings`, `logins`, `commands` | the forms that they have there |
+//! | `files` | which files hold credentials, and the tokens in any other |
 //! | `encodings` | how a program may spell one when it repeats it |
 //! | `known` | those that are known, and a text without them |
 
 mod commands;
 mod encodings;
+#[doc(hidden)]
+pub mod files;
 pub mod find;
 mod known;
 mod logins;

@@ -25,7 +25,7 @@ const STRUCTURED: &str = "json yaml yml toml xml ini conf cfg cnf acl properties
 /// A value this long and without a space is taken to be generated.
 pub(super) const GENERATED_BYTES: usize = 16;
 
-fn has(list: &str, word: &str) -> bool {
+pub(super) fn has(list: &str, word: &str) -> bool {
     list.split(' ').any(|known| known.eq_ignore_ascii_case(word))
 }
 

@@ -2,9 +2,12 @@
 //! that is given away: the content of a file that was read, the size of one that was looked up, and the name of one that
 //! was listed.
 
+use super::secrets::Secrets;
+use seedstorm::campaign::MIB;
 use seedstorm::campaign::record::{Inputs, Surroundings};
 use seedstorm_system::SystemScenario;
-use std::collections::BTreeMap;
+use seedstorm_system::redaction::{Author, Redaction, is_known_for_credentials};
+use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
@@ -28,8 +31,6 @@ pub(super) struct Files {
     needs: BTreeMap<PathBuf, Need>,
     /// What the receiver has to provide: those that do not fit, and links into the home directory.
     pub(super) left_out: Vec<PathBuf>,
-    /// Those in which a secret was replaced, by their paths in the export.
-    pub(super) masked: Vec<PathBuf>,
 }
 
 fn home() -> Option<PathBuf> {
@@ -91,7 +92,7 @@ impl Files {
             }
         }
         let system = [below(directory), system_files.last().map(|file| below(file)).unwrap_or_default()];
-        Files { top, system, needs, left_out, masked: Vec::new() }
+        Files { top, system, needs, left_out }
     }
 
     pub(super) fn system_directory(&self) -> &Path {
@@ -110,7 +111,37 @@ impl Files {
             .count()
     }
 
-    pub(super) fn copy_to(&mut self, files: &Path, system: &SystemScenario) -> io::Result<()> {
+    /// Shows it each of the user's files that the run has read, also by a link and whether or not it is copied.
+    pub(super) fn teach(
+        &self,
+        redaction: &mut Redaction,
+        inputs: &Inputs,
+        system: &SystemScenario,
+    ) -> io::Result<()> {
+        let read = BTreeSet::from_iter(&inputs.read);
+        // The secrets of a system file are known, and its requests have keys that are none.
+        let known = Vec::from_iter(system.system_files().flat_map(|file| file.canonicalize()));
+        for path in BTreeSet::from_iter(inputs.read.iter().chain(&inputs.seen)) {
+            let is_own =
+                |below: &&Path| self.needs.contains_key(*below) || self.left_out.iter().any(|it| it == below);
+            let own = path.strip_prefix(&self.top).ok().filter(is_own);
+            if let Some(name) = own.or(is_known_for_credentials(path).then_some(path))
+                && let Ok(real) = path.canonicalize()
+                && real.is_file()
+                && (read.contains(path) || read.contains(&real))
+                && !known.contains(&real)
+            {
+                // What is too large for an export is no file of settings.
+                let is_copied = self.needs.contains_key(name);
+                if is_copied || real.metadata()?.len() <= MIB {
+                    redaction.learn(Author::User, name, &fs::read(real)?);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn copy_to(&self, files: &Path, secrets: &mut Secrets) -> io::Result<()> {
         fs::create_dir_all(files.join(self.system_directory()))?;
         let mut links = Vec::new();
         for (path, need) in &self.needs {
@@ -127,10 +158,10 @@ impl Files {
                 }
             } else {
                 if *need == Need::Content && found.is_file() {
-                    let bytes = fs::read(from)?;
-                    let masked = system.mask(&bytes);
-                    self.masked.extend(masked.is_some().then(|| Path::new("files").join(path)));
-                    fs::write(&to, masked.unwrap_or(bytes))?;
+                    fs::write(
+                        &to,
+                        secrets.file(Author::User, &Path::new("files").join(path), fs::read(from)?),
+                    )?;
                 } else {
                     fs::File::create(&to)?.set_len(if *need == Need::Size { found.len() } else { 0 })?;
                 }

@@ -4,12 +4,14 @@
 //! |---|---|
 //! | `place` | the directory, and whether it may be written |
 //! | `files` | the user's files that a replay needs |
+//! | `secrets` | what is kept back of them, of the disk and of the logs |
 //! | `versions` | the programs, and what they say of themselves |
 //! | `readme` | the report |
 
 mod files;
 mod place;
 mod readme;
+mod secrets;
 mod versions;
 
 use anyhow::{Context, bail};
@@ -18,6 +20,7 @@ use files::Files;
 use place::Place;
 use readme::Readme;
 use reports::model::SeedVerdict;
+use secrets::Secrets;
 use seedstorm::campaign::record::{Comparison, Inputs, Record};
 use seedstorm::campaign::story::Told;
 use seedstorm::campaign::{Limits, MIB, SweepOptions, Workers, failure_files};
@@ -26,6 +29,7 @@ use seedstorm::scenario::{Keep, Program, Trial};
 use seedstorm_console::{eprintln, println, read_text};
 use seedstorm_runner::cli::flags::NamedRun;
 use seedstorm_runner::cli::{NamesCase, Payloads};
+use seedstorm_system::redaction::Author;
 use seedstorm_system::{FailedStart, SystemScenario};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -45,6 +49,9 @@ pub(crate) struct Export {
     /// The most that is copied of your own files, in MiB. The report names those that do not fit.
     #[arg(long, value_name = "MIB", default_value_t = 32)]
     files_limit_mib: u32,
+    /// Copy your files and the disk as they are, with .env files, private keys, credentials and tokens.
+    #[arg(long)]
+    with_secrets: bool,
     /// The wall time after which a run is given up.
     #[arg(long, value_name = "TIME", default_value_t = Limits::default().wall.into())]
     seed_wall_limit: humantime::Duration,
@@ -83,25 +90,42 @@ impl Export {
         self.warn_of_another_run(program, &told, &inputs)?;
 
         let (plan, here) = (&told.outcome.plan, system.surroundings());
-        let mut files = Files::of(system, &inputs, &here, u64::from(self.files_limit_mib) * MIB);
+        let files = Files::of(system, &inputs, &here, u64::from(self.files_limit_mib) * MIB);
         let first = told.outcome.result.violations.first();
         let start = first.map(|it| system.failed_start(plan.clone(), it, files.system_directory()));
         let start = start.transpose()?.flatten();
         let programs = versions::of(system, plan, &inputs, &here)?;
 
+        let mut secrets = if self.with_secrets {
+            Secrets::default()
+        } else {
+            find_secrets(system, &files, &inputs, &told, start.as_ref())?
+        };
+
         place.clear()?;
         let out = place.path();
         let cannot_write = || format!("cannot write to {}", out.display());
-        files.copy_to(&out.join("files"), system).with_context(cannot_write)?;
+        files.copy_to(&out.join("files"), &mut secrets).with_context(cannot_write)?;
         save_run(out, program, &files, &told, &inputs).with_context(cannot_write)?;
         hide_paths(out, system).with_context(cannot_write)?;
+        secrets.mask_the_run(out).with_context(cannot_write)?;
         if let Some(start) = start.as_ref().filter(|_| program.payloads) {
-            files.masked.extend(save_start(out, start, system).with_context(cannot_write)?);
+            save_start(out, start, &mut secrets).with_context(cannot_write)?;
         }
         let difference = self.try_replay(out)?;
         let (start, payloads) = (start.as_ref(), program.payloads);
-        let readme =
-            Readme { system, here: &here, told: &told, programs, files, start, payloads, difference, out };
+        let readme = Readme {
+            system,
+            here: &here,
+            told: &told,
+            programs,
+            files,
+            secrets,
+            start,
+            payloads,
+            difference,
+            out,
+        };
         fs::write(out.join("README.md"), readme.text()).with_context(cannot_write)?;
         println!("{}", readme.summary());
         Ok(0)
@@ -129,6 +153,32 @@ impl Export {
     }
 }
 
+/// Those of the system and its jobs, and those that its files, its disk and its logs give away.
+fn find_secrets(
+    system: &SystemScenario,
+    files: &Files,
+    inputs: &Inputs,
+    told: &Told,
+    start: Option<&FailedStart>,
+) -> anyhow::Result<Secrets> {
+    let mut redaction = system.redaction(&told.outcome.plan)?;
+    files.teach(&mut redaction, inputs, system).context("cannot look for secrets in your files")?;
+    for (path, bytes) in start.into_iter().flat_map(files_of_disk) {
+        redaction.learn(Author::Run, &path, &bytes);
+    }
+    let log = Vec::from_iter(told.outcome.recording.events.iter().filter_map(|event| event.what.output()));
+    redaction.learn(Author::Run, failure_files::OUTPUT.as_ref(), log.join("\n").as_bytes());
+    Ok(Secrets::kept_back_by(redaction))
+}
+
+/// By their paths in the export.
+fn files_of_disk(start: &FailedStart) -> impl Iterator<Item = (PathBuf, Vec<u8>)> {
+    start.disk.entries().filter_map(|(path, entry)| match entry {
+        SnapshotEntry::File(bytes) => Some((Path::new("disk").join(path), bytes)),
+        _ => None,
+    })
+}
+
 /// The case, the page and the logs, as if the run had been that of the copied files.
 fn save_run(
     out: &Path,
@@ -153,20 +203,11 @@ fn hide_paths(out: &Path, system: &SystemScenario) -> std::io::Result<()> {
     Ok(())
 }
 
-/// Gives the files in which a secret had to be masked.
-fn save_start(out: &Path, start: &FailedStart, system: &SystemScenario) -> std::io::Result<Vec<PathBuf>> {
+fn save_start(out: &Path, start: &FailedStart, secrets: &mut Secrets) -> std::io::Result<()> {
     seedstorm::guest::copy_out(&start.disk, &out.join("disk"))?;
-    let mut masked = Vec::new();
-    for (path, entry) in start.disk.entries() {
-        if let SnapshotEntry::File(bytes) = entry
-            && let Some(bytes) = system.mask(&bytes)
-        {
-            let path = Path::new("disk").join(path);
-            fs::write(out.join(&path), bytes)?;
-            masked.push(path);
-        }
+    for (path, bytes) in files_of_disk(start) {
+        fs::write(out.join(&path), secrets.file(Author::Run, &path, bytes))?;
     }
-    fs::write(out.join("run.sh"), &start.script)?;
-    fs::set_permissions(out.join("run.sh"), fs::Permissions::from_mode(0o755))?;
-    Ok(masked)
+    fs::write(out.join("run.sh"), secrets.text(Author::User, &start.script))?;
+    fs::set_permissions(out.join("run.sh"), fs::Permissions::from_mode(0o755))
 }

@@ -2,6 +2,7 @@
 //! alone.
 
 use super::files::{Files, without_own_paths};
+use super::secrets::Secrets;
 use super::versions::Programs;
 use super::{REPLAY, SAME};
 use reports::model::{FaultBand, ViolationReport};
@@ -10,6 +11,7 @@ use seedstorm::campaign::failure_files::{CASE, EVENTS, HISTORY, OUTPUT, TIMELINE
 use seedstorm::campaign::record::Surroundings;
 use seedstorm::campaign::story::Told;
 use seedstorm_console::read_text;
+use seedstorm_system::redaction::Author;
 use seedstorm_system::{FailedStart, SystemScenario};
 use std::path::{Path, PathBuf};
 
@@ -37,6 +39,7 @@ pub(super) struct Readme<'a> {
     pub(super) told: &'a Told,
     pub(super) programs: Programs,
     pub(super) files: Files,
+    pub(super) secrets: Secrets,
     pub(super) start: Option<&'a FailedStart>,
     pub(super) payloads: bool,
     /// What a replay of the export has said, if it was another run.
@@ -62,14 +65,14 @@ impl Readme<'_> {
     /// A paragraph and its block; nothing if there are no lines.
     fn block(&self, introduction: &str, lines: impl IntoIterator<Item = String>) -> String {
         let text = self.system.hide(&Vec::from_iter(lines).join("\n"));
-        let text = without_own_paths(text, self.out, self.system);
+        let text = without_own_paths(self.secrets.text(Author::Run, &text), self.out, self.system);
         let indented = |line: &str| format!("    {:.LONGEST_LINE$}", line.replace(char::is_control, " "));
         let lines = Vec::from_iter(text.lines().map(|line| indented(line).trim_end().to_owned()));
         if text.is_empty() { text } else { format!("{introduction}\n\n{}\n\n", lines.join("\n")) }
     }
 
     pub(super) fn text(&self) -> String {
-        let account = reports::markdown::account(&self.told.account);
+        let account = self.secrets.text(Author::Run, &reports::markdown::account(&self.told.account));
         let account = if account.is_empty() { account } else { format!("{}\n\n", account.trim_end()) };
         let parts = [
             self.violations(),
@@ -196,7 +199,8 @@ impl Readme<'_> {
                 .to_owned(),
             self.block("Export these variables, whose values are secret:", self.here.secrets.iter().cloned()),
             self.block("Put these into `files`. They were too large, or links into a home directory:", paths(&self.files.left_out)),
-            self.block("In these files, asterisks stand for a secret:", paths(&self.files.masked)),
+            self.block("These files hold credentials, so asterisks stand for their content. Put in your own:", paths(&self.secrets.withheld)),
+            self.block("In these files, asterisks stand for a secret:", paths(&self.secrets.masked)),
         ]
         .concat()
     }
@@ -227,8 +231,11 @@ impl Readme<'_> {
                 list(&self.files.left_out)
             ));
         }
-        if !self.files.masked.is_empty() {
-            lines.push(format!("  secrets are masked in {}", list(&self.files.masked)));
+        for (what, files) in [
+            ("left out as credentials, unless you pass --with-secrets:", &self.secrets.withheld),
+            ("secrets are masked in", &self.secrets.masked),
+        ] {
+            lines.extend((!files.is_empty()).then(|| format!("  {what} {}", list(files))));
         }
         lines.push(match &self.difference {
             None => format!("  `{REPLAY}` there gives {SAME}"),
@@ -236,9 +243,12 @@ impl Readme<'_> {
                 format!("  warning: `{REPLAY}` there does not give the recorded run; README.md says why")
             }
         });
-        lines.push(
-            "Only the secrets that Seedstorm knows are hidden. Read it before you pass it on.".to_owned(),
-        );
+        let caveat = if self.secrets.are_included() {
+            "It holds your secrets, as --with-secrets asks"
+        } else {
+            "Only the secrets that Seedstorm recognises are hidden"
+        };
+        lines.push(format!("{caveat}. Read it before you pass it on."));
         lines.join("\n")
     }
 }

@@ -110,3 +110,38 @@ fn it_replaces_only_its_own_and_leaves_out_what_it_is_told_to() {
     assert!(sandbox.read("export/mine") == "kept" && !sandbox.path("export/disk").exists());
     assert_lacks(&sandbox.path("export"), &["a stale lock", sandbox.0.path().to_str().unwrap()]);
 }
+
+#[test]
+fn credentials_and_tokens_stay_out_unless_they_are_asked_for() {
+    let sandbox = sandbox();
+    let key = format!("-----BEGIN {0}-----\nbWFkZS11cC1rZXktbGluZQ\n-----END {0}-----\n", "PRIVATE KEY");
+    let files = [
+        (".env", "\u{feff}PORT=80\r\nSHOP=made-up-0123456789\r\nMAIL_PASSWORD=walrus\r\n"),
+        ("server.pem", &key),
+        ("secrets/mail", "open-sesame\n"),
+        ("app.yaml", "api_token: swordfish\n"),
+        ("code.py", "token = read(token_file)\nSECRET = 'written-in-4-code'\n"),
+    ];
+    files.iter().for_each(|(name, text)| sandbox.write(&format!("shop/app/{name}"), text));
+    let spill = format!("{{ cat {}; echo $FROM_JOB; }} | tee /data/copy;", files.map(|it| it.0).join(" "));
+    sandbox.write("shop/app/serve", SERVE.replace("ls;", &spill));
+    let job =
+        "env.FROM_JOB = '${output:init}'\n[[job]]\nname = 'init'\ncommand = 'printf handed-on-%s 0123456789'";
+    sandbox
+        .write("shop/app/seedstorm.toml", SYSTEM.replace("[[invariant]]", &format!("{job}\n[[invariant]]")));
+    let secrets =
+        ["made-up-01", "walrus", "bWFkZS11cC", "open-sesame", "swordfish", "in-4-code", "handed-on-01"];
+
+    let said = run(&sandbox, EXPORT).exits_with(0);
+    assert_lacks(&sandbox.path("export"), &secrets);
+    for name in files.map(|it| it.0).into_iter().chain(["disk/data/copy", "output.log"]) {
+        assert!(said.contains(name) && sandbox.read("export/README.md").contains(name), "{name}: {said}");
+    }
+    assert!(sandbox.read("export/files/app/.env").contains("PORT=80\r\nSHOP=***"));
+    assert!(sandbox.read("export/files/app/code.py").starts_with("token = read(token_file)\n"));
+    run(&sandbox, "replay export/case.toml --seed-wall-limit 1h").exits_with(1);
+
+    let said = run(&sandbox, &format!("{EXPORT} --with-secrets")).exits_with(0);
+    assert!(said.contains("gives the same run as recorded"), "{said}");
+    assert!(secrets.iter().all(|secret| sandbox.read("export/disk/data/copy").contains(secret)));
+}

@@ -1,0 +1,89 @@
+//! Keeps secrets out of the files of an export, and remembers which files that has changed.
+
+use seedstorm::campaign::failure_files::{CASE, EVENTS, HISTORY, OUTPUT, TIMELINE};
+use seedstorm_system::redaction::{Author, Redaction};
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+/// All paths begin at the export. The default changes nothing.
+#[derive(Default)]
+pub(super) struct Secrets {
+    redaction: Option<Redaction>,
+    /// Files of credentials, whose content is left out.
+    pub(super) withheld: Vec<PathBuf>,
+    /// Other files in which a secret was replaced.
+    pub(super) masked: Vec<PathBuf>,
+}
+
+impl Secrets {
+    pub(super) fn kept_back_by(redaction: Redaction) -> Self {
+        Secrets { redaction: Some(redaction), ..Secrets::default() }
+    }
+
+    pub(super) fn are_included(&self) -> bool {
+        self.redaction.is_none()
+    }
+
+    /// What the export gets of a file.
+    pub(super) fn file(&mut self, author: Author, path: &Path, bytes: Vec<u8>) -> Vec<u8> {
+        let Some(redaction) = &self.redaction else { return bytes };
+        let (shown, list) = match redaction.stand_in(&bytes) {
+            Some(stand_in) => (stand_in, &mut self.withheld),
+            None => (redaction.mask(author, &bytes), &mut self.masked),
+        };
+        list.extend((shown != bytes).then(|| path.to_owned()));
+        shown
+    }
+
+    pub(super) fn text(&self, author: Author, text: &str) -> String {
+        let masked = self.redaction.as_ref().map(|it| it.mask(author, text.as_bytes()));
+        String::from_utf8_lossy(masked.as_deref().unwrap_or(text.as_bytes())).into_owned()
+    }
+
+    /// The run has hidden only the secrets that its system file names.
+    pub(super) fn mask_the_run(&mut self, out: &Path) -> io::Result<()> {
+        for name in [OUTPUT, EVENTS, HISTORY, TIMELINE, CASE].into_iter().filter(|it| out.join(it).exists()) {
+            let text = fs::read_to_string(out.join(name))?;
+            let shown = match name {
+                HISTORY => self.json(&text),
+                TIMELINE => self.page(&text),
+                CASE => text.split_inclusive('\n').map(|line| self.line_of_case(line)).collect(),
+                _ => self.text(Author::Run, &text),
+            };
+            if shown != text {
+                fs::write(out.join(name), shown)?;
+                self.masked.push(name.into());
+            }
+        }
+        Ok(())
+    }
+
+    /// Its evidence quotes the run. The rest names machines and files, as the user's own files do.
+    fn line_of_case(&self, line: &str) -> String {
+        let is_evidence = line.starts_with("# ") && !line.starts_with("# System ");
+        self.text(if is_evidence { Author::Run } else { Author::User }, line)
+    }
+
+    /// Only its strings: a password may be a number that is also a time.
+    fn json(&self, text: &str) -> String {
+        let (mut is_in_string, mut is_escaped) = (false, false);
+        let choose = |(byte, masked): (u8, u8)| {
+            let is_quote = byte == b'"' && !is_escaped;
+            (is_in_string, is_escaped) = (is_in_string != is_quote, byte == b'\\' && !is_escaped);
+            if is_in_string && !is_quote { masked } else { byte }
+        };
+        let bytes = Vec::from_iter(text.bytes().zip(self.text(Author::Run, text).bytes()).map(choose));
+        String::from_utf8_lossy(&bytes).into_owned()
+    }
+
+    /// Its text and its data, but not its code.
+    fn page(&self, text: &str) -> String {
+        let part = |part: &str| {
+            let (markup, element) =
+                part.split_at(part.find("<script").or(part.find("<style")).unwrap_or(part.len()));
+            let is_data = element.starts_with("<script id");
+            self.text(Author::Run, markup) + &if is_data { self.json(element) } else { element.to_owned() }
+        };
+        text.split_inclusive("</script>").flat_map(|it| it.split_inclusive("</style>")).map(part).collect()
+    }
+}
