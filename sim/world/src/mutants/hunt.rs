@@ -1,13 +1,14 @@
 //! A folder of known bugs, a test that sweeps seeds, and a table of what it finds.
 
 use super::{Ended, Mutant, MutantError, Workshop};
-use std::fmt;
+use crate::sweep::summary::{SUMMARIES, Summary};
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
+use std::{fmt, fs};
 
 /// Puts the known bugs of any crate back, one at a time, and runs a test with each: a `#[seedstorm::test]`, or
-/// one that prints a [`crate::Sweep`] and fails if that does not hold.
+/// one that makes a [`crate::Sweep`] and fails if that does not hold.
 ///
 /// ```no_run
 /// use seedstorm::mutants::Hunt;
@@ -74,8 +75,8 @@ impl Hunt {
         controlled.dedup_by_key(|mutant| test(mutant));
         workshop.next_batch(&mut Vec::new())?;
         for mutant in controlled {
-            let Ended { has_passed, output } = cargo_test(&workshop, &test(mutant), None)?;
-            if !has_passed || !output.contains(" seeds passed") {
+            let (Ended { has_passed, output }, sweeps) = cargo_test(&workshop, &test(mutant), None)?;
+            if !has_passed || !sweeps.iter().any(|sweep| sweep.has_held) {
                 return Err(no_answer(mutant, "has no sweep that passes, even without the bug", &output));
             }
         }
@@ -91,21 +92,30 @@ impl Hunt {
 }
 
 fn hunt(workshop: &Workshop, arguments: &str, mutant: Mutant) -> Result<Hunted, MutantError> {
-    let built = cargo_test(workshop, &format!("--no-run {arguments}"), None)?;
+    let (built, _) = cargo_test(workshop, &format!("--no-run {arguments}"), None)?;
     if !built.has_passed {
         return Err(no_answer(&mutant, "does not compile", &built.output));
     }
     let began = Instant::now();
-    let Ended { has_passed, output } = cargo_test(workshop, arguments, Some(&mutant))?;
-    let found = Found::read(&output).filter(|_| !has_passed);
+    let (Ended { has_passed, output }, sweeps) = cargo_test(workshop, arguments, Some(&mutant))?;
+    let found = Found::among(sweeps).filter(|_| !has_passed);
     if !has_passed && found.is_none() {
         return Err(no_answer(&mutant, "fails without violating an invariant", &output));
     }
     Ok(Hunted { mutant, found, took: began.elapsed() })
 }
 
-fn cargo_test(workshop: &Workshop, arguments: &str, on: Option<&Mutant>) -> Result<Ended, MutantError> {
-    workshop.run(workshop.cargo("test").args(arguments.split_whitespace()).args(["--", "--show-output"]), on)
+fn cargo_test(
+    workshop: &Workshop,
+    arguments: &str,
+    on: Option<&Mutant>,
+) -> Result<(Ended, Vec<Summary>), MutantError> {
+    let file = workshop.target().join("sweeps.jsonl");
+    let unusable = |source| MutantError::File { path: file.clone(), source };
+    fs::write(&file, "").map_err(unusable)?;
+    let mut cargo = workshop.cargo("test");
+    cargo.args(arguments.split_whitespace()).args(["--", "--show-output"]).env(SUMMARIES, &file);
+    Ok((workshop.run(&mut cargo, on)?, Summary::read_all(&file).map_err(unusable)?))
 }
 
 fn no_answer(mutant: &Mutant, what: &'static str, said: &str) -> MutantError {
@@ -113,14 +123,14 @@ fn no_answer(mutant: &Mutant, what: &'static str, said: &str) -> MutantError {
 }
 
 impl Found {
-    /// From the text of the first [`crate::Sweep`] that did not hold.
-    fn read(said: &str) -> Option<Found> {
-        let (runs, share) = said.split_once(" failed;")?.0.rsplit_once('\n')?;
-        let violated = |line: &str| line.rsplit_once("seed ")?.1.strip_suffix(" FAIL")?.parse().ok();
-        let mut lines = runs.lines();
-        let seed = lines.find_map(violated)?;
-        let (share, evidence) = (share.to_owned(), lines.next()?.trim().to_owned());
-        Some(Found { share, seed, evidence })
+    /// From the first sweep in which a seed has failed.
+    fn among(sweeps: Vec<Summary>) -> Option<Found> {
+        let Summary { seeds, failed, violation, .. } = sweeps.into_iter().find(|sweep| sweep.failed > 0)?;
+        violation.map(|(seed, evidence)| Found {
+            share: format!("{failed} of {seeds} seeds"),
+            seed,
+            evidence,
+        })
     }
 }
 
@@ -172,13 +182,13 @@ mod tests {
             let scenario = move |stage: Stage| async move {
                 rt::always!(stage.seed() < violated_from, "example: the seed is small");
             };
-            crate::sweep(0..5, scenario).to_string()
+            Summary::of(&crate::sweep(0..5, scenario))
         };
-        let found = Found::read(&said(3)).unwrap();
+        let found = Found::among(vec![said(5), said(3)]).unwrap();
         assert_eq!((found.seed, &*found.share), (3, "2 of 5 seeds"));
         assert!(found.evidence.contains("the seed is small"), "{found:?}");
-        assert_eq!(Found::read(&said(5)), None);
-        let hung = "seed 1 gave no result: it hung\n1 of 5 seeds failed; 0 simulated seconds";
-        assert_eq!(Found::read(&format!("{hung}\n{}", said(3))), None);
+        assert_eq!(Found::among(vec![said(5)]), None);
+        let hung = Summary { violation: None, ..said(4) };
+        assert_eq!(Found::among(vec![hung, said(3)]), None);
     }
 }

@@ -1,5 +1,7 @@
 //! Many seeds of a scenario, as many at a time as there are processors.
 
+pub(crate) mod summary;
+
 use crate::campaign::in_parallel_while;
 use crate::evidence::Evidence;
 use crate::nemesis::Counts;
@@ -104,13 +106,15 @@ impl Sweep {
         runs.sort_by_key(|run| run.seed);
         let needs_evidence = !is_replay && runs.iter().all(|run| run.verdict == Verdict::Held);
         let gaps = if needs_evidence { evidence.gaps() } else { Vec::new() };
-        Sweep {
+        let sweep = Sweep {
             runs,
             replay: None,
             gaps,
             skipped: 0,
             points: evidence.points().iter().map(|site| site.name()).collect(),
-        }
+        };
+        summary::publish(&sweep);
+        sweep
     }
 
     /// Says how many seeds were asked for.
