@@ -77,6 +77,15 @@ impl Preemption {
 }
 
 impl Preempting {
+    /// A function that tells, on the simulation's thread, how often it has stalled a thread so far.
+    #[doc(hidden)]
+    pub fn counter(&self) -> impl Fn() -> u64 + Send + use<> {
+        let place = self.0;
+        move || {
+            ORDERS.with_borrow(|orders| orders.get(place).map_or(0, |it| it.stalls.borrow().values().sum()))
+        }
+    }
+
     /// Gives how often it has stalled a thread. A stall that is under way takes its time.
     pub fn end(self) -> u64 {
         let Some(order) = ORDERS.with_borrow(|orders| orders.get(self.0).cloned()) else { return 0 };

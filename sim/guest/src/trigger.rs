@@ -1,6 +1,7 @@
 //! Faults by state: something happens at the moment at which a program writes, syncs, renames, logs or sends.
 
 use kernel::machine::MachineId;
+use seedstorm_plan::model::CallSite;
 use std::cell::{Cell, LazyCell, RefCell};
 use std::fmt;
 use std::path::PathBuf;
@@ -39,6 +40,8 @@ pub(crate) enum Deed {
 pub struct Trigger {
     deed: Deed,
     pattern: String,
+    /// What the pattern names, if it waits at a call site.
+    site: Option<CallSite>,
     nth: u64,
 }
 
@@ -51,7 +54,7 @@ struct Armed {
 
 impl Trigger {
     fn new(deed: Deed, pattern: &str) -> Self {
-        Trigger { deed, pattern: pattern.to_owned(), nth: 1 }
+        Trigger { deed, pattern: pattern.to_owned(), site: None, nth: 1 }
     }
 
     /// A write to a file.
@@ -86,12 +89,12 @@ impl Trigger {
 
     /// A call at the site of this name. Without the brackets at its end, the name stands for any stack.
     pub fn site(name: &str) -> Self {
-        Trigger::new(Deed::Site, name)
+        Trigger { site: name.parse().ok(), ..Trigger::new(Deed::Site, name) }
     }
 
     /// The moment before a change of the disk at that site has its effect.
     pub fn before_site(name: &str) -> Self {
-        Trigger::new(Deed::BeforeSite, name)
+        Trigger { site: name.parse().ok(), ..Trigger::new(Deed::BeforeSite, name) }
     }
 
     /// The `nth` such moment, counted from 1 and across restarts.
@@ -114,9 +117,6 @@ impl Trigger {
     fn matches(&self, subject: &str) -> bool {
         match self.deed {
             Deed::Log | Deed::Message => subject.contains(&self.pattern),
-            Deed::Site | Deed::BeforeSite => subject
-                .strip_prefix(&self.pattern)
-                .is_some_and(|rest| rest.is_empty() || rest.starts_with(" [")),
             _ => WildMatch::new(&self.pattern).matches(subject),
         }
     }
@@ -152,17 +152,32 @@ impl fmt::Display for Deed {
 /// A program has done something to these paths, or with this text. True if a trigger has acted for the last time.
 pub(crate) fn observe(machine: MachineId, deed: Deed, subjects: impl FnOnce() -> Vec<PathBuf>) -> bool {
     let subjects = LazyCell::new(|| subjects().iter().map(|it| it.display().to_string()).collect::<Vec<_>>());
+    fire(machine, deed, |trigger| {
+        subjects.iter().any(|it| trigger.matches(it)).then(|| subjects.join(" to "))
+    })
+}
+
+/// The same for a call site, before its call or after it.
+pub(crate) fn observe_site(machine: MachineId, moment: Deed, reached: &CallSite) -> bool {
+    fire(machine, moment, |trigger| {
+        let aim = trigger.site.as_ref().filter(|aim| aim.covers(reached))?;
+        // Words that the aim conceals stay concealed.
+        Some(CallSite { stack: reached.stack, ..aim.clone() }.to_string())
+    })
+}
+
+/// `subject` gives words for what has happened, if a trigger waits for it.
+fn fire(machine: MachineId, deed: Deed, subject: impl Fn(&Trigger) -> Option<String>) -> bool {
     // Taken out, because an action may arm the next trigger.
     let mut armed = ARMED.take();
     let waiting = armed.len();
     CALLER.set(Some(machine));
     armed.retain_mut(|Armed { machine: watched, trigger, act }| {
-        if *watched != machine || !trigger.is_about(deed) || !subjects.iter().any(|it| trigger.matches(it)) {
-            return true;
-        }
+        let is_watched = *watched == machine && trigger.is_about(deed);
+        let Some(subject) = is_watched.then(|| subject(trigger)).flatten() else { return true };
         trigger.nth = trigger.nth.saturating_sub(1);
         kernel::task::release_counter();
-        let stays = trigger.nth > 0 || act(format!("{deed} {}", subjects.join(" to ")).trim_end());
+        let stays = trigger.nth > 0 || act(format!("{deed} {subject}").trim_end());
         HAS_FIRED.set(HAS_FIRED.get() || !stays);
         stays
     });

@@ -4,8 +4,7 @@
 //! what else the scenario says that it knows. Leaves out how a fault is carried out
 //! (`seedstorm::nemesis`) and which ones a seed draws (`seedstorm::draw`).
 
-use crate::later::Names;
-use crate::table::kinds;
+use crate::table::{Names, kinds};
 use crate::{Edge, Group, Zone};
 use serde::{Deserialize, Serialize};
 
@@ -129,139 +128,144 @@ impl KindInfo {
     }
 }
 
+// Each has its name, the fields that name machines, and all its fields.
 kinds! {
     Network {
         /// No packet passes between two sides, in either direction.
-        CutSymmetric "cut_symmetric" { left: Vec<String>, right: Vec<String> }
+        CutSymmetric "cut_symmetric" [left, right] { left: Vec<String>, right: Vec<String> }
         /// No packet passes from one side to the other; the way back is free.
-        CutOneWay "cut_one_way" { from: Vec<String>, to: Vec<String> }
+        CutOneWay "cut_one_way" [from, to] { from: Vec<String>, to: Vec<String> }
         /// A machine loses its links to all others of the cluster. Clients still reach it.
-        Isolate "isolate" { node: String }
+        Isolate "isolate" [node] { node: String }
         /// Two sides reach each other only through one machine that both still see.
-        Bridge "bridge" { left: Vec<String>, right: Vec<String>, bridge: String }
+        Bridge "bridge" [left, right, bridge] { left: Vec<String>, right: Vec<String>, bridge: String }
         /// Each machine sees a majority, and no two see the same one: a ring of neighbours.
-        MajoritiesRing "majorities_ring" { nodes: Vec<String> }
+        MajoritiesRing "majorities_ring" [nodes] { nodes: Vec<String> }
         /// A link holds every packet and lets them go in order at the end.
-        Clog "clog" { from: Vec<String>, to: Vec<String> }
+        Clog "clog" [from, to] { from: Vec<String>, to: Vec<String> }
         /// A cut that comes and goes.
-        Flapping "flapping" { left: Vec<String>, right: Vec<String>, period_ms: u64 }
+        Flapping "flapping" [left, right] { left: Vec<String>, right: Vec<String>, period_ms: u64 }
         /// A link with other latencies.
-        SlowLink "slow_link" { from: Vec<String>, to: Vec<String>, shape: Shape, typical_ms: u64, worst_ms: u64 }
+        SlowLink "slow_link" [from, to] {
+            from: Vec<String>, to: Vec<String>, shape: Shape, typical_ms: u64, worst_ms: u64
+        }
         /// A link loses packets; TCP sends them again, later and later.
-        LossyLink "lossy_link" { from: Vec<String>, to: Vec<String>, loss_percent: u64 }
+        LossyLink "lossy_link" [from, to] { from: Vec<String>, to: Vec<String>, loss_percent: u64 }
         /// A link has little bandwidth and a queue that overflows.
-        ThinLink "thin_link" { from: Vec<String>, to: Vec<String>, bytes_per_s: u64, queue_bytes: u64 }
+        ThinLink "thin_link" [from, to] {
+            from: Vec<String>, to: Vec<String>, bytes_per_s: u64, queue_bytes: u64
+        }
         /// Open connections are reset, and new ones hang, are refused or are reset at once.
-        BlockedConnects "blocked_connects" { from: Vec<String>, to: Vec<String>, how: Blocked }
+        BlockedConnects "blocked_connects" [from, to] { from: Vec<String>, to: Vec<String>, how: Blocked }
         /// All connections between two sides are reset once.
-        ResetConnections "reset_connections" { left: Vec<String>, right: Vec<String> }
+        ResetConnections "reset_connections" [left, right] { left: Vec<String>, right: Vec<String> }
         /// A middlebox forgets all connections between two sides: both ends believe in them, and nothing
         /// passes any more. New ones work.
-        ForgottenConnections "forgotten_connections" { left: Vec<String>, right: Vec<String> }
+        ForgottenConnections "forgotten_connections" [left, right] { left: Vec<String>, right: Vec<String> }
     }
     Leader {
         /// A machine is isolated until the selector that named it means another one, which then takes its place:
         /// so whoever is elected is cut off `after_ms` later.
-        DeposedLeaders "deposed_leaders" { node: String, after_ms: u64 }
+        DeposedLeaders "deposed_leaders" [node] { node: String, after_ms: u64 }
     }
     Process {
         /// Processes are killed (`kill -9`) and start again. What was written survives; their sockets are closed.
-        Crash "crash" { nodes: Vec<String> }
+        Crash "crash" [nodes] { nodes: Vec<String> }
         /// Machines lose power and start again. What was not synced may be lost or torn; peers hear
         /// nothing.
-        PowerLoss "power_loss" { nodes: Vec<String> }
+        PowerLoss "power_loss" [nodes] { nodes: Vec<String> }
         /// A machine loses power at the n-th disk operation from now, in the middle of a transaction.
-        PowerLossAtWrite "power_loss_at_write" { node: String, operations: u64 }
+        PowerLossAtWrite "power_loss_at_write" [node] { node: String, operations: u64 }
         /// A process is stopped (`SIGSTOP`) and goes on.
-        Pause "pause" { node: String }
+        Pause "pause" [node] { node: String }
         /// A machine comes back with an empty disk: it must not be taken for the one that it was.
-        Wipe "wipe" { node: String }
+        Wipe "wipe" [node] { node: String }
         /// Machines are killed and started one after the other, each down for `down_ms`.
-        RollingRestart "rolling_restart" { nodes: Vec<String>, down_ms: u64 }
+        RollingRestart "rolling_restart" [nodes] { nodes: Vec<String>, down_ms: u64 }
         /// Processes are asked to end (`SIGTERM`), and start again some time after they have.
-        Terminate "terminate" { nodes: Vec<String> }
+        Terminate "terminate" [nodes] { nodes: Vec<String> }
         /// The same one after the other, each down for `down_ms`.
-        RollingTerminate "rolling_terminate" { nodes: Vec<String>, down_ms: u64 }
+        RollingTerminate "rolling_terminate" [nodes] { nodes: Vec<String>, down_ms: u64 }
     }
     Disk {
         /// The process restarts, and the n-th read from now fails, once.
-        ReadError "read_error" { node: String, after: u64 }
+        ReadError "read_error" [node] { node: String, after: u64 }
         /// The n-th write or change of a name from now fails, once.
-        WriteError "write_error" { node: String, after: u64 }
+        WriteError "write_error" [node] { node: String, after: u64 }
         /// The n-th sync from now fails, once, and what it should have made durable is lost.
-        SyncError "sync_error" { node: String, after: u64 }
+        SyncError "sync_error" [node] { node: String, after: u64 }
         /// The disk has room for `free_bytes` more. The machine can ask how much there is.
-        DiskFull "disk_full" { node: String, free_bytes: u64 }
+        DiskFull "disk_full" [node] { node: String, free_bytes: u64 }
         /// The same on several machines at once: equal disks fill together.
-        DisksFull "disks_full" { nodes: Vec<String>, free_bytes: u64 }
+        DisksFull "disks_full" [nodes] { nodes: Vec<String>, free_bytes: u64 }
         /// Disk operations take this much longer.
-        SlowDisk "slow_disk" { node: String, min_ms: u64, max_ms: u64 }
+        SlowDisk "slow_disk" [node] { node: String, min_ms: u64, max_ms: u64 }
         /// Disk operations do not return until the end.
-        StalledDisk "stalled_disk" { node: String }
+        StalledDisk "stalled_disk" [node] { node: String }
         /// Bits flip in sectors that were synced long ago; the process is restarted at the end.
-        BitRot "bit_rot" { node: String, sectors: u64 }
+        BitRot "bit_rot" [node] { node: String, sectors: u64 }
         /// Sectors cannot be read any more; the process is restarted at the end.
-        LatentSectorError "latent_sector_error" { node: String, sectors: u64 }
+        LatentSectorError "latent_sector_error" [node] { node: String, sectors: u64 }
         /// The n-th write from now lands elsewhere in its file; the process is restarted at the end.
-        MisdirectedWrite "misdirected_write" { node: String, after: u64 }
+        MisdirectedWrite "misdirected_write" [node] { node: String, after: u64 }
     }
     Clock {
         /// The wall clock is off by this much for a while.
-        ClockOffset "clock_offset" { node: String, ms: i64 }
+        ClockOffset "clock_offset" [node] { node: String, ms: i64 }
         /// The wall clock jumps by this much and stays so.
-        ClockJump "clock_jump" { node: String, ms: i64 }
+        ClockJump "clock_jump" [node] { node: String, ms: i64 }
         /// The clocks run fast or slow.
-        ClockDrift "clock_drift" { node: String, ppm: i64 }
+        ClockDrift "clock_drift" [node] { node: String, ppm: i64 }
         /// The wall clock jumps back and forth.
-        ClockStrobe "clock_strobe" { node: String, ms: i64, period_ms: u64 }
+        ClockStrobe "clock_strobe" [node] { node: String, ms: i64, period_ms: u64 }
     }
     Processor {
         /// The processor is so many times slower: all work and every turn of a task takes longer.
-        SlowCpu "slow_cpu" { node: String, times: u64 }
+        SlowCpu "slow_cpu" [node] { node: String, times: u64 }
     }
     Stranger {
         /// A second process runs under the machine's id at another address, with an empty data directory or a
         /// copied one that is half as old as the fault is long.
-        Impostor "impostor" { node: String, folder: Folder }
+        Impostor "impostor" [node] { node: String, folder: Folder }
         /// Somebody greets the machine correctly, as another member, and then lies to it.
-        Liar "liar" { node: String, what: Lie }
+        Liar "liar" [node] { node: String, what: Lie }
         /// A client wears the machine out with many connections that come to nothing.
-        Hostile "hostile" { node: String, how: Hostility }
+        Hostile "hostile" [node] { node: String, how: Hostility }
     }
     Version {
         /// An older version is started on the machine's data directory, and then its own again.
-        Rollback "rollback" { node: String }
+        Rollback "rollback" [node] { node: String }
     }
     Ruin {
         /// Disks rot wholly, on as many machines as are named: nothing needs to survive, and nothing wrong
         /// may be served.
-        Ruin "ruin" { nodes: Vec<String>, how: Order }
+        Ruin "ruin" [nodes] { nodes: Vec<String>, how: Order }
     };
 
-    // Each has its family, and the fields that name machines.
+    // These have no variant in `FaultKind`, and each names its family.
     later {
         /// A request arrives, and its reply is lost. The connection is silent until the end, and is then reset.
         LostReply "lost_reply" Network [from, to] {
-            from: Vec<String>, #[serde(default)] to: Vec<String>, #[serde(default = "crate::later::first")] nth: u64
+            from: Vec<String>, #[serde(default)] to: Vec<String>, #[serde(default = "one")] nth: u64
         }
         /// A request is held while other connections pass. It arrives at the end, even if its caller has given up.
         HeldRequest "held_request" Network [from, to] {
-            from: Vec<String>, #[serde(default)] to: Vec<String>, #[serde(default = "crate::later::first")] nth: u64
+            from: Vec<String>, #[serde(default)] to: Vec<String>, #[serde(default = "one")] nth: u64
         }
         /// A request arrives, and no reply ever comes. New connections work.
         HungConnection "hung_connection" Network [from, to] {
-            from: Vec<String>, #[serde(default)] to: Vec<String>, #[serde(default = "crate::later::first")] nth: u64
+            from: Vec<String>, #[serde(default)] to: Vec<String>, #[serde(default = "one")] nth: u64
         }
         /// An external machine answers a call, and all further ones until the end, with an HTTP error. With
         /// `applied` they have taken effect.
         ErrorReply "error_reply" Network [node] {
             node: String, status: u64, #[serde(default)] applied: bool,
-            #[serde(default = "crate::later::first")] nth: u64
+            #[serde(default = "one")] nth: u64
         }
         /// The machine cannot look up the names of others: its name server does not answer.
         FailedLookup "failed_lookup" Network [node] { node: String }
         /// A client dies when it has sent a request, and starts again at the end.
-        ClientCrash "client_crash" Network [node] { node: String, #[serde(default = "crate::later::first")] nth: u64 }
+        ClientCrash "client_crash" Network [node] { node: String, #[serde(default = "one")] nth: u64 }
 
         /// This much time passes for everybody at once: all clocks leap ahead, and the timers in between fire.
         TimePasses "time_passes" Clock [] { ms: u64 }
@@ -274,7 +278,7 @@ kinds! {
             node: String,
             choice: u64,
             max_ms: u64,
-            #[serde(default = "crate::later::whole")]
+            #[serde(default = "one")]
             part: u64,
             #[serde(default, skip_serializing_if = "Vec::is_empty")]
             stalled_in: Vec<String>,
@@ -301,9 +305,14 @@ kinds! {
     }
 }
 
+/// The first call, and the part of a preemption that has all functions.
+fn one() -> u64 {
+    1
+}
+
 /// The largest strength of every number, so that a plan stays within what a run can show.
-pub(crate) const HOUR_MS: u64 = 3_600_000;
-pub(crate) const YEARS_MS: u64 = 100 * 365 * 24 * HOUR_MS;
+const HOUR_MS: u64 = 3_600_000;
+const YEARS_MS: u64 = 100 * 365 * 24 * HOUR_MS;
 
 /// A number of a fault with its allowed range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -318,138 +327,72 @@ pub struct Limited {
     pub high: u64,
 }
 
-/// The names of machines in a kind, by shared or by mutable reference.
-macro_rules! machines {
-    ($kind:expr, $iter:ident) => {{
-        use FaultKind as F;
-        let is_later = $kind.is_later();
-        match $kind {
-            F::CutSymmetric { left: a, right: b }
-            | F::ResetConnections { left: a, right: b }
-            | F::ForgottenConnections { left: a, right: b }
-            | F::Flapping { left: a, right: b, .. }
-            | F::CutOneWay { from: a, to: b }
-            | F::Clog { from: a, to: b }
-            | F::SlowLink { from: a, to: b, .. }
-            | F::LossyLink { from: a, to: b, .. }
-            | F::ThinLink { from: a, to: b, .. }
-            | F::BlockedConnects { from: a, to: b, .. } => a.$iter().chain(b).collect(),
-            F::Bridge { left, right, bridge } => {
-                left.$iter().chain(right).chain((!is_later).then_some(bridge)).collect()
-            }
-            F::Crash { nodes }
-            | F::PowerLoss { nodes }
-            | F::MajoritiesRing { nodes }
-            | F::Terminate { nodes }
-            | F::Ruin { nodes, .. }
-            | F::RollingTerminate { nodes, .. }
-            | F::DisksFull { nodes, .. }
-            | F::RollingRestart { nodes, .. } => nodes.$iter().collect(),
-            F::Isolate { node }
-            | F::DeposedLeaders { node, .. }
-            | F::PowerLossAtWrite { node, .. }
-            | F::Pause { node }
-            | F::Wipe { node }
-            | F::ReadError { node, .. }
-            | F::WriteError { node, .. }
-            | F::SyncError { node, .. }
-            | F::DiskFull { node, .. }
-            | F::SlowDisk { node, .. }
-            | F::StalledDisk { node }
-            | F::BitRot { node, .. }
-            | F::LatentSectorError { node, .. }
-            | F::MisdirectedWrite { node, .. }
-            | F::ClockOffset { node, .. }
-            | F::ClockJump { node, .. }
-            | F::ClockDrift { node, .. }
-            | F::ClockStrobe { node, .. }
-            | F::SlowCpu { node, .. }
-            | F::Impostor { node, .. }
-            | F::Liar { node, .. }
-            | F::Hostile { node, .. }
-            | F::Rollback { node } => vec![node],
-        }
-    }};
-}
-
-impl FaultKind {
-    /// Machines it names. In an aimed fault, see [`crate::Fault::unaimed`] first.
-    pub fn machines(&self) -> Vec<&str> {
-        let names: Vec<&String> = machines!(self, iter);
-        names.into_iter().map(String::as_str).collect()
-    }
-
-    /// The same, to be changed.
-    pub fn machines_mut(&mut self) -> Vec<&mut String> {
-        machines!(self, iter_mut)
-    }
-
-    /// True if it hits the links between two lists of machines, which may have clients on them.
+impl Action {
+    /// See [`FaultKind::has_sides`].
     pub fn has_sides(&self) -> bool {
-        self.family() == Family::Network
-            && !matches!(self, FaultKind::Isolate { .. } | FaultKind::MajoritiesRing { .. })
+        self.kind().family() == Family::Network
+            && !matches!(self, Action::Isolate { .. } | Action::MajoritiesRing { .. })
     }
 
-    /// True if it may take a machine's synced data away: only a minority may suffer that at a time.
-    pub fn damages(&self) -> bool {
-        Group::Damage.has(self.kind())
-    }
-
-    /// True if it spoils what lies on a disk, which may come to light long after.
+    /// See [`FaultKind::spoils`].
     pub fn spoils(&self) -> bool {
-        (self.damages() && self.family() == Family::Disk) || self.is_beyond()
-    }
-
-    /// True if it lies beyond what the protocol promises to survive: then the promise is another one, see
-    /// `check::ruin`.
-    pub fn is_beyond(&self) -> bool {
-        self.family() == Family::Ruin
+        let family = self.kind().family();
+        family == Family::Disk && Group::Damage.has(self.kind()) || family == Family::Ruin
     }
 
     /// Its numbers with their ranges.
     pub fn numbers(&self) -> Vec<Limited> {
-        use FaultKind as F;
-        if let Some(later) = self.later() {
-            return later.numbers();
-        }
+        use Action as A;
         let n = |field, value, low, high| Limited { field, value, low, high };
         let signed = |field, value: i64, high| n(field, value.unsigned_abs(), 1, high);
         match self {
-            F::DeposedLeaders { after_ms, .. } => vec![n("after_ms", *after_ms, 0, HOUR_MS)],
-            F::Flapping { period_ms, .. } => vec![n("period_ms", *period_ms, 1, HOUR_MS)],
-            F::SlowLink { typical_ms, worst_ms, .. } => {
+            A::DeposedLeaders { after_ms, .. } => vec![n("after_ms", *after_ms, 0, HOUR_MS)],
+            A::Flapping { period_ms, .. } => vec![n("period_ms", *period_ms, 1, HOUR_MS)],
+            A::SlowLink { typical_ms, worst_ms, .. } => {
                 let worst = n("worst_ms", *worst_ms, (*typical_ms).max(1), 600_000);
                 vec![n("typical_ms", *typical_ms, 0, 600_000), worst]
             }
-            F::LossyLink { loss_percent, .. } => vec![n("loss_percent", *loss_percent, 1, 100)],
-            F::ThinLink { bytes_per_s, queue_bytes, .. } => {
+            A::LossyLink { loss_percent, .. } => vec![n("loss_percent", *loss_percent, 1, 100)],
+            A::ThinLink { bytes_per_s, queue_bytes, .. } => {
                 vec![
                     n("bytes_per_s", *bytes_per_s, 100, 1 << 40),
                     n("queue_bytes", *queue_bytes, 1500, 1 << 40),
                 ]
             }
-            F::PowerLossAtWrite { operations, .. } => vec![n("operations", *operations, 1, 1 << 32)],
-            F::RollingRestart { down_ms, .. } | F::RollingTerminate { down_ms, .. } => {
+            A::PowerLossAtWrite { operations, .. } => vec![n("operations", *operations, 1, 1 << 32)],
+            A::RollingRestart { down_ms, .. } | A::RollingTerminate { down_ms, .. } => {
                 vec![n("down_ms", *down_ms, 1, HOUR_MS)]
             }
-            F::ReadError { after, .. }
-            | F::WriteError { after, .. }
-            | F::SyncError { after, .. }
-            | F::MisdirectedWrite { after, .. } => vec![n("after", *after, 1, 1 << 32)],
-            F::DiskFull { free_bytes, .. } | F::DisksFull { free_bytes, .. } => {
+            A::ReadError { after, .. }
+            | A::WriteError { after, .. }
+            | A::SyncError { after, .. }
+            | A::MisdirectedWrite { after, .. } => vec![n("after", *after, 1, 1 << 32)],
+            A::DiskFull { free_bytes, .. } | A::DisksFull { free_bytes, .. } => {
                 vec![n("free_bytes", *free_bytes, 0, 1 << 40)]
             }
-            F::SlowDisk { min_ms, max_ms, .. } => {
+            A::SlowDisk { min_ms, max_ms, .. } => {
                 vec![n("min_ms", *min_ms, 0, HOUR_MS), n("max_ms", *max_ms, (*min_ms).max(1), HOUR_MS)]
             }
-            F::BitRot { sectors, .. } | F::LatentSectorError { sectors, .. } => {
+            A::BitRot { sectors, .. } | A::LatentSectorError { sectors, .. } => {
                 vec![n("sectors", *sectors, 1, 1 << 20)]
             }
-            F::ClockOffset { ms, .. } | F::ClockJump { ms, .. } => vec![signed("ms", *ms, YEARS_MS)],
-            F::ClockDrift { ppm, .. } => vec![signed("ppm", *ppm, 500_000)],
-            F::SlowCpu { times, .. } => vec![n("times", *times, 2, 1000)],
-            F::ClockStrobe { ms, period_ms, .. } => {
+            A::ClockOffset { ms, .. } | A::ClockJump { ms, .. } => vec![signed("ms", *ms, YEARS_MS)],
+            A::ClockDrift { ppm, .. } => vec![signed("ppm", *ppm, 500_000)],
+            A::SlowCpu { times, .. } => vec![n("times", *times, 2, 1000)],
+            A::ClockStrobe { ms, period_ms, .. } => {
                 vec![signed("ms", *ms, YEARS_MS), n("period_ms", *period_ms, 1, HOUR_MS)]
+            }
+            A::LostReply { nth, .. }
+            | A::HeldRequest { nth, .. }
+            | A::HungConnection { nth, .. }
+            | A::ClientCrash { nth, .. } => vec![n("nth", *nth, 1, 1 << 32)],
+            A::ErrorReply { status, nth, .. } => {
+                vec![n("status", *status, 400, 599), n("nth", *nth, 1, 1 << 32)]
+            }
+            A::TimePasses { ms } => vec![n("ms", *ms, 1, YEARS_MS)],
+            A::TimePassesUntil { before_ms, .. } => vec![n("before_ms", *before_ms, 0, HOUR_MS)],
+            A::Preemption { max_ms, part, .. } => {
+                vec![n("max_ms", *max_ms, 1, 60_000), n("part", *part, 1, u32::MAX.into())]
             }
             _ => Vec::new(),
         }

@@ -3,21 +3,22 @@
 //! A plan replays without its seed's draws, so it can be read, edited and kept. The seed still decides
 //! everything else (latencies, scheduling, workload).
 
-mod aim;
 mod calendar;
+mod compat;
 mod error;
 mod fault;
 mod group;
 mod knobs;
-mod later;
+#[doc(hidden)]
+pub mod model;
 mod past;
 mod table;
 mod when;
 #[cfg(feature = "sim")]
 mod world;
 
-pub use aim::{CRASH_POINT, NEW_POINT, POINT, THERE, is_aimed};
 pub use calendar::{Edge, START_DATE, Zone, date_in_digits};
+pub use compat::aims::{CRASH_POINT, NEW_POINT, POINT, THERE, is_aimed};
 pub use error::{Key, PlanError};
 pub use fault::{
     Blocked, Family, FaultKind, Folder, Hostility, Kind, KindInfo, LaterKind, Lie, Limited, Order, Shape,
@@ -98,7 +99,7 @@ impl Default for WorldKnobs {
 
 /// A fault with its time. It ends by itself after `for_ms`. It may also [wait for a moment](Fault::aimed).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(try_from = "aim::Written", into = "aim::Written")]
+#[serde(try_from = "compat::aims::Written", into = "compat::aims::Written")]
 pub struct Fault {
     /// When it starts, from the start of the load.
     pub at_ms: u64,

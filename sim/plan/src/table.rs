@@ -1,9 +1,52 @@
 //! Makes the types of faults, their names and their form in a file from one table, which is in `fault`.
 
+/// A field that names machines.
+pub(crate) trait Names {
+    fn names(&self) -> &[String];
+    fn names_mut(&mut self) -> &mut [String];
+}
+
+impl Names for String {
+    fn names(&self) -> &[String] {
+        std::slice::from_ref(self)
+    }
+
+    fn names_mut(&mut self) -> &mut [String] {
+        std::slice::from_mut(self)
+    }
+}
+
+impl Names for Vec<String> {
+    fn names(&self) -> &[String] {
+        self
+    }
+
+    fn names_mut(&mut self) -> &mut [String] {
+        self
+    }
+}
+
 macro_rules! kinds {
+    (@machines $visibility:vis $shared:ident $mutable:ident $($variant:ident [$($field:ident),*])+) => {
+        /// The machines that it names.
+        $visibility fn $shared(&self) -> Vec<&str> {
+            let fields: Vec<&[String]> = match self {
+                $(Self::$variant { $($field,)* .. } => vec![$($field.names()),*],)+
+            };
+            fields.into_iter().flatten().map(String::as_str).collect()
+        }
+
+        /// The same, to be changed.
+        $visibility fn $mutable(&mut self) -> Vec<&mut String> {
+            let fields: Vec<&mut [String]> = match self {
+                $(Self::$variant { $($field,)* .. } => vec![$($field.names_mut()),*],)+
+            };
+            fields.into_iter().flatten().collect()
+        }
+    };
     ($($family:ident { $(
         $(#[doc = $about:literal])+
-        $variant:ident $name:literal { $($field:ident: $type:ty),+ }
+        $variant:ident $name:literal [$($named:ident),+] { $($field:ident: $type:ty),+ }
     )+ })+;
     later { $(
         $(#[doc = $later_about:literal])+
@@ -13,7 +56,7 @@ macro_rules! kinds {
         /// What goes wrong. A [`LaterKind`] travels in it too: see [`FaultKind::later`].
         #[allow(missing_docs, reason = "fields are named after what they are; the variant says the rest")]
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-        #[serde(from = "Written", into = "Written")]
+        #[serde(from = "Action", into = "Action")]
         pub enum FaultKind {
             $($($(#[doc = $about])+ $variant { $($field: $type),+ },)+)+
         }
@@ -27,28 +70,39 @@ macro_rules! kinds {
             $($(#[doc = $later_about])+ $later { $($later_field: $later_type),+ },)+
         }
 
-        /// Either of them, as a file has it.
-        #[derive(Serialize, Deserialize)]
+        /// What goes wrong, with a variant for every kind. A file has this form.
+        #[allow(missing_docs, reason = "`Kind` describes the variants")]
+        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(tag = "kind", rename_all = "snake_case", expecting = "internally tagged enum FaultKind")]
-        enum Written {
+        pub enum Action {
             $($($variant { $($field: $type),+ },)+)+
             $($later { $($(#[$attribute])* $later_field: $later_type),+ },)+
         }
 
-        impl From<Written> for FaultKind {
-            fn from(written: Written) -> Self {
-                match written {
-                    $($(Written::$variant { $($field),+ } => FaultKind::$variant { $($field),+ },)+)+
-                    $(Written::$later { $($later_field),+ } => LaterKind::$later { $($later_field),+ }.into(),)+
+        impl Action {
+            /// Which kind it is.
+            pub fn kind(&self) -> Kind {
+                match self {
+                    $($(Action::$variant { .. } => Kind::$variant,)+)+
+                    $(Action::$later { .. } => Kind::$later,)+
                 }
             }
-        }
 
-        impl From<FaultKind> for Written {
-            fn from(kind: FaultKind) -> Self {
-                match (kind.later(), kind) {
-                    $((Some(LaterKind::$later { $($later_field),+ }), _) => Written::$later { $($later_field),+ },)+
-                    $($((None, FaultKind::$variant { $($field),+ }) => Written::$variant { $($field),+ },)+)+
+            kinds!(@machines pub machines machines_mut $($($variant [$($named),+])+)+ $($later [$($machines),*])+);
+
+            /// The variant of the same name, in whichever frozen type has one.
+            pub(crate) fn into_namesake(self) -> Result<FaultKind, LaterKind> {
+                match self {
+                    $($(Action::$variant { $($field),+ } => Ok(FaultKind::$variant { $($field),+ }),)+)+
+                    $(Action::$later { $($later_field),+ } => Err(LaterKind::$later { $($later_field),+ }),)+
+                }
+            }
+
+            /// The way back.
+            pub(crate) fn of_namesake(frozen: Result<FaultKind, LaterKind>) -> Self {
+                match frozen {
+                    $($(Ok(FaultKind::$variant { $($field),+ }) => Action::$variant { $($field),+ },)+)+
+                    $(Err(LaterKind::$later { $($later_field),+ }) => Action::$later { $($later_field),+ },)+
                 }
             }
         }
@@ -104,15 +158,6 @@ macro_rules! kinds {
             pub fn kind(&self) -> Kind {
                 match self { $(LaterKind::$later { .. } => Kind::$later),+ }
             }
-
-            pub(crate) fn machines_mut(&mut self) -> Vec<&mut String> {
-                match self {
-                    $(LaterKind::$later { $($machines,)* .. } => {
-                        let fields: Vec<&mut [String]> = vec![$($machines.names()),*];
-                        fields.into_iter().flatten().collect()
-                    })+
-                }
-            }
         }
 
         impl FaultKind {
@@ -122,23 +167,7 @@ macro_rules! kinds {
             /// Their names.
             pub const NAMES: &[&str] = &[$($($name),+),+];
 
-            /// Which kind it is.
-            pub fn kind(&self) -> Kind {
-                if let Some(later) = self.later() {
-                    return later.kind();
-                }
-                match self { $($(FaultKind::$variant { .. } => Kind::$variant),+),+ }
-            }
-
-            /// Name of the kind.
-            pub fn name(&self) -> &'static str {
-                self.kind().name()
-            }
-
-            /// What it hits.
-            pub fn family(&self) -> Family {
-                self.kind().family()
-            }
+            kinds!(@machines pub(crate) names names_mut $($($variant [$($named),+])+)+);
 
             /// Those of [`FaultKind::NAMES`] that are of this family.
             pub fn names_of(family: Family) -> &'static [&'static str] {

@@ -1,4 +1,4 @@
-//! The moment that an aimed fault waits for, as data. Leaves out how a fault holds it (`aim`).
+//! The moment that an aimed fault waits for, as data. Leaves out how a fault holds it (`compat`).
 
 use serde::{Deserialize, Serialize};
 use std::fmt;

@@ -1,6 +1,5 @@
 //! Which groups, kinds and techniques `kinds` and `without` of `[faults]` may name, and what a plain file gets.
 
-use reports::causes::is_alike;
 use seedstorm_plan::{Family, Group, Kind};
 use seedstorm_workloads::spec::{Mistake, unknown};
 
@@ -68,6 +67,14 @@ impl Technique {
             Family::Version => Technique::Upgrades,
             _ => Technique::Sites,
         }
+    }
+
+    /// A clause that names those which the environment has switched off.
+    #[cfg(feature = "sim")]
+    pub(crate) fn switched_off() -> Option<String> {
+        let names =
+            Vec::from_iter(Technique::ALL.into_iter().filter(|it| !it.is_switched_on()).map(Technique::name));
+        (!names.is_empty()).then(|| format!("{TECHNIQUES} switched off {}", names.join(", ")))
     }
 
     fn is_switched_on(self) -> bool {
@@ -166,19 +173,8 @@ impl Mix {
                 Entry::Share(Share { technique, .. }) => mix.shares.retain(|it| it.technique != technique),
             }
         }
-        // Nobody who leaves out power losses wants one in the middle of a write.
-        let is_meant = |kind: &Kind| {
-            let parts = match kind {
-                Kind::ThreadPause => &[Kind::Pause][..],
-                Kind::ContainerRestart => &[Kind::Crash],
-                Kind::FailedSync => &[Kind::PowerLoss, Kind::WriteError],
-                stop if stop.family() == Family::Process => std::slice::from_ref(stop),
-                _ => &[],
-            };
-            mix.without
-                .iter()
-                .any(|named| *named == kind.name() || parts.iter().any(|it| is_alike(named, it.name())))
-        };
+        let named = Vec::from_iter(mix.without.iter().copied().filter_map(Kind::named));
+        let is_meant = |kind: &Kind| named.iter().any(|named| kind.is_left_out_with(*named));
         mix.without = Kind::ALL.iter().copied().filter(is_meant).map(Kind::name).collect();
         mix.groups.iter_mut().for_each(|kinds| kinds.retain(|kind| !mix.without.contains(kind)));
         mix.groups.retain(|kinds| !kinds.is_empty());

@@ -193,6 +193,7 @@ impl<T> Observed<T> {
         let (faults, stops) = (stage.fault_log(), stage.stops());
         let (sites, broken_laws, profile) = (world.site_counts(), world.broken_laws(), world.take_profile());
         testify(stage.witness(), &faults, &sites);
+        stage.witness().ending().begun = Some(stage.faults_begun());
         stage.timeline().note_end(world, || stage.machines().into_keys().collect());
         let recording = world.recording();
         let trace = world.trace();

@@ -1,11 +1,11 @@
 //! A fault at a call site, for a program that has been built again: its stacks are others then.
 
-use crate::plan::{Cue, Fault};
+use crate::plan::Fault;
 
 /// The same fault at that call from any stack. `None` unless it waits for one stack.
 pub fn from_any_stack(fault: &Fault) -> Option<Fault> {
-    let mut when = fault.when()?;
-    let (Cue::Site(name) | Cue::BeforeSite(name)) = &mut when.cue else { return None };
-    name.truncate(name.rfind(" [").filter(|_| name.ends_with(']'))?);
-    Some(fault.clone().aimed(&when))
+    let when = fault.when()?;
+    let mut site = when.site()?;
+    site.stack.take()?;
+    Some(fault.clone().aimed(&when.at_site(&site)))
 }

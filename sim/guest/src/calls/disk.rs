@@ -9,6 +9,7 @@ use crate::tasks::Thread;
 use crate::trigger::{self, Deed};
 use kernel::disk::OpenFile;
 use libc::*;
+use seedstorm_plan::model::CallSite;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -68,7 +69,7 @@ impl Thread {
     /// A change that has waited for the disk.
     fn apply<T>(
         &self,
-        (deed, site): (Deed, Option<String>),
+        (deed, site): (Deed, Option<CallSite>),
         paths: impl FnOnce() -> Vec<PathBuf>,
         change: impl FnOnce() -> Result<T>,
     ) -> Result<T> {

@@ -1,11 +1,9 @@
 //! Call sites: the distinct places at which programs write, sync, rename, send and log.
 //!
-//! A site's name says what is done, to which path or port, and in brackets a hash of the stack:
-//! `sync /data/wal/#.log [3f09a1c4]`. A message adds a hash of its first words after a `~`. A line of a log has its first
-//! words, and no stack. So the code of an interpreter, which has one stack for everything, is still told apart. Looking at
-//! sites changes nothing in a run.
+//! Looking at sites changes nothing in a run.
 
 mod shape;
+mod table;
 
 use crate::abi::{Result, Stop};
 use crate::crash::frames;
@@ -13,39 +11,23 @@ use crate::tasks::{System, Thread};
 use crate::trigger::{self, Deed};
 use kernel::machine::MachineId;
 use kernel::processor::yield_now;
+use seedstorm_plan::model::{self, CallSite};
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
+pub use table::Site;
+use table::Table;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// Further out, stacks differ by who has called the same code.
 const FRAMES: usize = 12;
-/// Visits within so many milliseconds count as one.
-const VISIT_MS: u64 = 100;
-const MOST_VISITS: usize = 600;
-const MOST_SITES: usize = 4000;
 /// From here on, Linux hands out ports to those who dial.
 const EPHEMERAL_PORTS: u16 = 32768;
 
-/// A call site of one machine.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct Site {
-    /// Whose it is.
-    pub machine: MachineId,
-    /// As a fault that waits for it has it.
-    pub name: String,
-    /// When it was visited, in the world's time. Visits within a tenth of a second count as one.
-    pub visits_ms: Vec<u64>,
-    /// A fault has begun there.
-    pub was_hit: bool,
-}
-
 #[derive(Default)]
 struct State {
-    /// In the order of their first visits. `None` unless they are recorded.
-    sites: Option<Vec<Site>>,
-    places: BTreeMap<MachineId, BTreeMap<String, usize>>,
+    /// `None` unless sites are recorded.
+    table: Option<Table>,
     /// Machines that have made, removed or resized a file since their last sync. The next one has more at stake.
     has_changed: BTreeSet<MachineId>,
 }
@@ -56,63 +38,53 @@ thread_local! {
 
 /// Keeps the sites of this run from now on, for [`recorded`].
 pub fn record() {
-    STATE.with_borrow_mut(|state| _ = state.sites.get_or_insert_default());
+    STATE.with_borrow_mut(|state| _ = state.table.get_or_insert_default());
 }
 
 /// The sites so far, in the order of their first visits.
 pub fn recorded() -> Vec<Site> {
-    STATE.with_borrow(|state| state.sites.clone().unwrap_or_default())
+    STATE.with_borrow(|state| state.table.as_ref().map(|table| table.sites.clone()).unwrap_or_default())
+}
+
+/// Whether a machine has had so many that [`recorded`] lacks some.
+#[doc(hidden)]
+pub fn were_thinned(machine: MachineId) -> bool {
+    STATE.with_borrow(|state| state.table.as_ref().is_some_and(|table| table.thinned.contains(&machine)))
 }
 
 fn is_wanted() -> bool {
-    STATE.with_borrow(|state| state.sites.is_some()) || trigger::waits_for_a_site()
+    STATE.with_borrow(|state| state.table.is_some()) || trigger::waits_for_a_site()
 }
 
-fn note(system: &System, name: &str, is_visit: bool, was_hit: bool) {
-    STATE.with_borrow_mut(|State { sites, places, .. }| {
-        let (Some(sites), places) = (sites, places.entry(system.machine).or_default()) else { return };
-        let site = match places.get(name) {
-            Some(place) => &mut sites[*place],
-            None if sites.len() >= MOST_SITES && !was_hit => return,
-            None => {
-                let place = *places.entry(name.to_owned()).or_insert(sites.len());
-                sites.push(Site {
-                    machine: system.machine,
-                    name: name.to_owned(),
-                    visits_ms: Vec::new(),
-                    was_hit,
-                });
-                &mut sites[place]
-            }
-        };
-        site.was_hit |= was_hit;
-        let now_ms = system.world.now_ns() / 1_000_000;
-        let is_new = site.visits_ms.last().is_none_or(|last_ms| now_ms >= last_ms + VISIT_MS);
-        site.visits_ms.extend((is_visit && is_new && site.visits_ms.len() < MOST_VISITS).then_some(now_ms));
-    });
+fn note(system: &System, call: &CallSite, change: impl FnOnce(&mut Site)) {
+    STATE
+        .with_borrow_mut(|state| state.table.as_mut().map(|table| change(table.entry(system.machine, call))));
 }
 
 /// The call at a site has had its effect.
-pub(crate) fn pass(system: &System, name: &str) {
-    let was_hit = trigger::observe(system.machine, Deed::Site, || vec![name.into()]);
-    note(system, name, true, was_hit);
+fn pass(system: &System, call: &CallSite) {
+    let was_hit = trigger::observe_site(system.machine, Deed::Site, call);
+    note(system, call, |site| {
+        site.was_hit |= was_hit;
+        site.visit(system.world.now_ns() / 1_000_000);
+    });
 }
 
 /// A program has printed a line.
 pub(crate) fn pass_line(system: &System, line: &str) {
     if let Some(words) = is_wanted().then(|| shape::of_line(line)).filter(|words| !words.is_empty()) {
-        pass(system, &format!("log {words}"));
+        pass(system, &CallSite::new(model::Deed::Log, words));
     }
 }
 
 /// The same for the disk, which has to know what is unsynced.
-pub(crate) fn pass_change(system: &System, deed: Deed, name: &str) {
+pub(crate) fn pass_change(system: &System, deed: Deed, call: &CallSite) {
     STATE.with_borrow_mut(|state| match deed {
         Deed::Change => _ = state.has_changed.insert(system.machine),
         Deed::Sync => _ = state.has_changed.remove(&system.machine),
         _ => {}
     });
-    pass(system, name);
+    pass(system, call);
 }
 
 impl Thread {
@@ -129,30 +101,36 @@ impl Thread {
         offsets.fold(0, |hash, offset| xxh3_64_with_seed(&offset.to_le_bytes(), hash)) as u32
     }
 
-    /// It is about to change the disk. Gives the site's name, unless nobody looks at sites.
+    /// It is about to change the disk. Gives the site, unless nobody looks at sites.
     pub(crate) async fn reach_site(
         &self,
         deed: Deed,
         paths: impl FnOnce() -> Vec<PathBuf>,
-    ) -> Result<Option<String>> {
+    ) -> Result<Option<CallSite>> {
         if !is_wanted() {
             return Ok(None);
         }
         let system = &*self.system;
         let paths = Vec::from_iter(paths().iter().map(|path| shape::of_path(&path.to_string_lossy())));
-        let follows =
+        let follows_change =
             deed == Deed::Sync && STATE.with_borrow(|state| state.has_changed.contains(&system.machine));
-        let after = if follows { " after a change" } else { "" };
-        let name = format!("{deed} {}{after} [{:08x}]", paths.join(" to "), self.stack_hash());
-        if trigger::observe(system.machine, Deed::BeforeSite, || vec![name.as_str().into()]) {
-            note(system, &name, false, true);
+        let deed = match deed {
+            Deed::Write => model::Deed::Write,
+            Deed::Sync => model::Deed::Sync,
+            Deed::Rename => model::Deed::Rename,
+            _ => model::Deed::Change,
+        };
+        let stack = Some(self.stack_hash());
+        let call = CallSite { stack, follows_change, ..CallSite::new(deed, paths.join(" to ")) };
+        if trigger::observe_site(system.machine, Deed::BeforeSite, &call) {
+            note(system, &call, |site| site.was_hit = true);
             if system.world.deaths(system.machine) != system.life {
                 yield_now().await;
                 return Err(Stop::NoReturn);
             }
             self.serve_pause().await;
         }
-        Ok(Some(name))
+        Ok(Some(call))
     }
 
     /// It has sent a message from one port to another.
@@ -161,17 +139,14 @@ impl Thread {
             return;
         }
         let (shown, kind) = shape::of_message(bytes);
-        let port = match ports() {
-            [_, peer @ 1..EPHEMERAL_PORTS] => format!("to port {peer} "),
-            [own @ 1..EPHEMERAL_PORTS, _] => format!("from port {own} "),
-            _ => String::new(),
+        let (deed, port) = match ports() {
+            [_, peer @ 1..EPHEMERAL_PORTS] => (model::Deed::Call, Some(peer)),
+            [own @ 1..EPHEMERAL_PORTS, _] => (model::Deed::Reply, Some(own)),
+            _ => (model::Deed::Reply, None),
         };
-        let sort =
-            (!kind.is_empty()).then(|| format!("~{:04x} ", xxh3_64_with_seed(kind.as_bytes(), 0) as u16));
-        pass(
-            &self.system,
-            &format!("send {shown}{port}{}[{:08x}]", sort.unwrap_or_default(), self.stack_hash()),
-        );
+        let sort = (!kind.is_empty()).then(|| xxh3_64_with_seed(kind.as_bytes(), 0) as u16);
+        let stack = Some(self.stack_hash());
+        pass(&self.system, &CallSite { stack, port, sort, ..CallSite::new(deed, shown) });
     }
 
     /// Stands still, if a fault has asked for that.

@@ -53,10 +53,10 @@ pub(super) fn of_message(bytes: &[u8]) -> (String, String) {
     match (first.next(), first.next()) {
         (Some(method), Some(path)) if METHODS.contains(&method) && path.starts_with('/') => {
             let path = of_path(path);
-            (format!("{method} /{} ", path.split('/').nth(1).unwrap_or_default()), path)
+            (format!("{method} /{}", path.split('/').nth(1).unwrap_or_default()), path)
         }
         (Some("HTTP/1.1" | "HTTP/1.0"), Some(status)) if status.parse::<u16>().is_ok() => {
-            (format!("HTTP {status} "), String::new())
+            (format!("HTTP {status}"), String::new())
         }
         _ => (String::new(), words(&head, WORDS_OF_A_MESSAGE)),
     }
@@ -74,7 +74,7 @@ mod tests {
         let line = "17:M 03 Feb 2031 10:00:01.123 * DB saved on disk by worker7";
         assert_eq!(of_line(line), "saved disk");
         let request = of_message(b"POST /orders/17/pay?token=abcdef HTTP/1.1\r\n");
-        assert_eq!(request, ("POST /orders ".into(), "/orders/#/pay".into()));
+        assert_eq!(request, ("POST /orders".into(), "/orders/#/pay".into()));
         assert_eq!(of_message(b"*2\r\n$4\r\nAUTH\r\n$6\r\nsesame\r\n").0, "");
         assert_eq!(of_message(&[0x17, 3, 3, 0x80, 0x91, b'a', b'b', b'c', 0xff]), Default::default());
     }

@@ -10,9 +10,10 @@ use crate::kinds::{Share, Technique};
 use crate::system::{Faults, System};
 use reports::marks::Age;
 use rt::sim::rng::{Purpose, Rng};
-use seedstorm::plan::{Family, Kind, Past};
+use seedstorm::plan::model::{Property, Step};
+use seedstorm::plan::{Kind, Past};
 use seedstorm::scenario::Choice;
-use seedstorm::{Fault, Plan, Strategy};
+use seedstorm::{Plan, Strategy};
 
 /// How often a technique draws before it is taken to have nothing for this system.
 const TRIES: usize = 20;
@@ -148,7 +149,7 @@ impl SystemScenario {
         if let Some(Turn::Of(share, turn)) = turn
             && let Some(faults) = self.timed_pairs((share.technique, turn), &calm, choice)
         {
-            return self.beginning_with(Plan { faults, ..calm }, Beginning::Shared(Age::GrownUp), choice);
+            return self.beginning_with(calm.with_steps(faults), Beginning::Shared(Age::GrownUp), choice);
         }
         let mut plan = calm;
         for (index, (trigger, _)) in faults.triggers.iter().enumerate() {
@@ -169,7 +170,7 @@ impl SystemScenario {
                 {
                     self.preempt_beside(&mut faults, &tried, &mut rng);
                 }
-                return self.with_past(Plan { faults, ..tried }, choice);
+                return self.with_past(tried.with_steps(faults), choice);
             }
         }
         self.with_past(plan, choice)
@@ -188,7 +189,7 @@ impl SystemScenario {
         (technique, turn): (Technique, u64),
         plan: &Plan,
         choice: Choice,
-    ) -> Option<Vec<Fault>> {
+    ) -> Option<Vec<Step>> {
         match technique {
             _ if !self.has_a_free_hand(choice) => None,
             Technique::Operations => self.operation_beside_a_cut(turn, plan),
@@ -209,12 +210,12 @@ impl SystemScenario {
     }
 
     /// From the first of the faults on, so that the run is no longer than it was.
-    fn preempt_beside(&self, faults: &mut Vec<Fault>, plan: &Plan, rng: &mut Rng) {
+    fn preempt_beside(&self, faults: &mut Vec<Step>, plan: &Plan, rng: &mut Rng) {
         let at_ms = faults.iter().map(|fault| fault.at_ms).min().unwrap_or(0);
         let rest = Plan { duration_ms: plan.duration_ms.saturating_sub(at_ms).max(1), ..plan.clone() };
         let share = Share { technique: Technique::Preemption, only: None };
         let stalls = self.faults_of((share, 0), &rest, rng, Strategy::Swarm);
-        faults.splice(..0, stalls.into_iter().map(|fault| Fault { at_ms, ..fault }));
+        faults.splice(..0, stalls.into_iter().map(|fault| Step { at_ms, ..fault }));
     }
 
     /// Some seeds of an upgrade or an operation aim: at the sites that their family's survey has met inside one, or they
@@ -235,8 +236,7 @@ impl SystemScenario {
             Technique::Upgrades if turn > 4 => turn - 1,
             _ => return None,
         };
-        let surveyed =
-            self.surveyed_maintenance(calm.seed, 0, &mut rng).map(|it| Technique::of(it.kind.kind()));
+        let surveyed = self.surveyed_maintenance(calm.seed, 0, &mut rng).map(|it| Technique::of(it.kind()));
         let at = |harm| self.aimed_at_sites(calm.clone(), (Aim::Recovery(harm), round / 3), survey, choice);
         // The seeds of `sites` have the other stops inside an operation.
         let interrupted = || (technique == Technique::Operations).then(|| at(Harm::Interruption)).flatten();
@@ -257,7 +257,7 @@ impl SystemScenario {
         plan: &Plan,
         rng: &mut Rng,
         strategy: Strategy,
-    ) -> Vec<Fault> {
+    ) -> Vec<Step> {
         if share.technique == Technique::Swarm {
             return self.swarm(turn, plan, rng, strategy);
         }
@@ -268,16 +268,13 @@ impl SystemScenario {
                 Technique::Upgrades => self.upgrades(turn, plan, &mut rng),
                 _ => self.operations(turn, plan, &mut rng),
             };
-            let is_own = |kind: Kind| kind.family() == Family::Version;
-            faults.retain(|it| {
-                !is_own(it.kind.kind()) || self.may_draw(Technique::of(it.kind.kind()), it.kind.kind())
-            });
+            let is_own = |kind: Kind| kind.has(Property::Operated);
+            faults.retain(|it| !is_own(it.kind()) || self.may_draw(Technique::of(it.kind()), it.kind()));
             faults.sort_by_key(|fault| fault.at_ms);
             return faults;
         }
-        let is_wanted = |fault: &Fault| {
-            share.only.is_none_or(|kind| fault.kind.kind() == kind)
-                && self.may_draw(share.technique, fault.kind.kind())
+        let is_wanted = |fault: &Step| {
+            share.only.is_none_or(|kind| fault.kind() == kind) && self.may_draw(share.technique, fault.kind())
         };
         let draw = |_| Vec::from_iter(share.technique.draw(&mut rng, &setting).into_iter().filter(is_wanted));
         let mut faults = (0..TRIES).map(draw).find(|faults| !faults.is_empty()).unwrap_or_default();

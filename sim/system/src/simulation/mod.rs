@@ -3,7 +3,7 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `mix`, `swarm`, `succession`, `late_commits`, `techniques`, `maintenance` | which faults a seed has |
-//! | `survey`, `sites`, `blows` | the call sites of a system, the seeds that aim at them, and which fault hits which |
+//! | `survey`, `sifting`, `sites`, `blows` | the call sites of a system, and which seeds and faults aim at which |
 //! | `sequels` | callers that die and errors that a stop follows, after the stops of a first start |
 //! | `pasts` | what comes before the faults of a seed |
 //! | `context`, `commands` | what the parts of a run share; how they start programs |
@@ -42,6 +42,7 @@ mod pasts;
 mod rate;
 mod restarts;
 mod sequels;
+mod sifting;
 mod sites;
 mod succession;
 mod surroundings;

@@ -8,7 +8,7 @@ use super::survey::Site;
 use crate::kinds::Technique;
 use reports::marks::Age;
 use rt::sim::rng::{Purpose, Rng};
-use seedstorm::{Fault, FaultKind};
+use seedstorm::plan::model::{Action, Step};
 
 const MOST_REQUESTS: usize = 10;
 const MOST_ERRORS: usize = 2;
@@ -16,7 +16,7 @@ const MOST_ERRORS: usize = 2;
 const SURVIVED_MS: (u64, u64) = (1000, 3000);
 
 /// Faults, and how long the load has to last for them.
-type Sequel = (Vec<Fault>, u64);
+type Sequel = (Vec<Step>, u64);
 
 impl Draw<'_> {
     /// Adds to the faults of a first start, or stands in for them. Where both classes apply, callers get two seeds in
@@ -58,7 +58,7 @@ impl Draw<'_> {
             let at_ms = if site.is_busy() { next_ms + self.rng.below(STEP_MS / 2) } else { 0 };
             next_ms += if site.is_busy() { self.step_ms } else { 0 };
             needed_ms = needed_ms.max(next_ms).max(site.wait_ms());
-            faults.push(Fault { at_ms, ..fault }.aimed(&when));
+            faults.push(Step { at_ms, ..fault }.aimed(when));
         }
         (!faults.is_empty()).then_some((faults, needed_ms + TAIL_MS))
     }
@@ -73,23 +73,23 @@ impl Draw<'_> {
         let (mut faults, mut next_ms) = (Vec::new(), 0);
         for (site, blow) in self.take(&[SURVIVED_ERRORS], MOST_ERRORS, rank) {
             let (fault, when) = blow.at(site, &mut self.rng)?;
-            let kind = self.any_stop(when.on.clone()?)?;
+            let action = self.any_stop(when.on.clone()?)?;
             let at_ms = next_ms + site.wait_ms() + self.rng.between(SURVIVED_MS.0, SURVIVED_MS.1);
-            faults.push(Fault { at_ms: next_ms, ..fault }.aimed(&when));
-            faults.push(Fault { at_ms, for_ms: self.rng.between(20, 300), kind });
+            faults.push(Step { at_ms: next_ms, ..fault }.aimed(when));
+            faults.push(Step::new(at_ms, self.rng.between(20, 300), action));
             next_ms = at_ms + self.step_ms;
         }
         (!faults.is_empty()).then_some((faults, next_ms + TAIL_MS))
     }
 
     /// Mostly a crash: an orderly stop may save what was only in memory, and a power loss has losses of its own.
-    fn any_stop(&mut self, node: String) -> Option<FaultKind> {
+    fn any_stop(&mut self, node: String) -> Option<Action> {
         let nodes = || vec![node.clone()];
         let mut stops = vec![
-            FaultKind::Crash { nodes: nodes() },
-            FaultKind::Crash { nodes: nodes() },
-            FaultKind::Terminate { nodes: nodes() },
-            FaultKind::PowerLoss { nodes: nodes() },
+            Action::Crash { nodes: nodes() },
+            Action::Crash { nodes: nodes() },
+            Action::Terminate { nodes: nodes() },
+            Action::PowerLoss { nodes: nodes() },
         ];
         stops.retain(|stop| self.scenario.may_draw(Technique::Sites, stop.kind()));
         self.rng.pick(&stops).cloned()

@@ -8,9 +8,10 @@ use super::survey::{Site, Survey};
 use crate::kinds::Technique;
 use reports::marks::Age;
 use rt::sim::rng::{Purpose, Rng};
-use seedstorm::plan::{Kind, LaterKind, Past, When};
+use seedstorm::Plan;
+use seedstorm::plan::model::{Action, Step};
+use seedstorm::plan::{Kind, Past, When};
 use seedstorm::scenario::Choice;
-use seedstorm::{Fault, FaultKind, Plan};
 
 /// Between two faults of a seed, beyond the time that the system takes to serve again.
 pub(super) const STEP_MS: u64 = 400;
@@ -55,7 +56,7 @@ impl SystemScenario {
     pub(super) fn survey(&self, mut plan: Plan, choice: Choice) -> Plan {
         let mut rng = Rng::named(plan.seed, Purpose::Plan, "survey");
         if let Some(fault) = self.survey_fault(&plan, &mut rng) {
-            plan.faults.extend(self.stalls_before(&fault).chain([fault.clone()]));
+            plan.faults.extend(self.stalls_before(&fault).chain([fault.clone()]).map(Into::into));
         }
         let end_ms = plan.faults.last().map_or(0, |fault| fault.at_ms + fault.for_ms);
         plan.duration_ms = plan.duration_ms.min(end_ms + TAIL_MS);
@@ -64,14 +65,13 @@ impl SystemScenario {
     }
 
     /// Stalled disks for the machines of a power loss, which last until just after it.
-    fn stalls_before<'a>(&self, fault: &'a Fault) -> impl Iterator<Item = Fault> + 'a {
-        let stalls =
-            fault.kind.kind() == Kind::PowerLoss && self.may_draw(Technique::Sites, Kind::StalledDisk);
+    fn stalls_before<'a>(&self, fault: &'a Step) -> impl Iterator<Item = Step> + 'a {
+        let stalls = fault.kind() == Kind::PowerLoss && self.may_draw(Technique::Sites, Kind::StalledDisk);
         let stall = |node: &str| {
-            let kind = FaultKind::StalledDisk { node: node.to_owned() };
-            Fault { at_ms: fault.at_ms - STALL_MS, for_ms: STALL_MS + 1, kind }
+            let action = Action::StalledDisk { node: node.to_owned() };
+            Step::new(fault.at_ms - STALL_MS, STALL_MS + 1, action)
         };
-        fault.kind.machines().into_iter().filter(move |_| stalls).map(stall)
+        fault.action.machines().into_iter().filter(move |_| stalls).map(stall)
     }
 
     /// The plan of a seed whose turn it is among `aims`. One that has no sites passes its seed on to the next. If the seed
@@ -130,7 +130,7 @@ impl SystemScenario {
                 draw.with_sequel(first_start, plan.seed)?
             }
         };
-        let mut plan = Plan { faults, duration_ms: plan.duration_ms.min(needed_ms), ..plan };
+        let mut plan = Plan { duration_ms: plan.duration_ms.min(needed_ms), ..plan }.with_steps(faults);
         // A file may give faults less time than these would take.
         plan.faults.iter_mut().for_each(|fault| fault.at_ms = fault.at_ms * plan.duration_ms / needed_ms);
         plan.faults.sort_by_key(|fault| fault.at_ms);
@@ -139,14 +139,16 @@ impl SystemScenario {
 }
 
 /// The faults of a seed, how long its load has to last, and what comes before.
-pub(super) type Drawn = (Vec<Fault>, u64, Beginning);
+pub(super) type Drawn = (Vec<Step>, u64, Beginning);
 
 /// Two faults at one call would be one, so a second one for a site waits for its next visit.
-fn add(faults: &mut Vec<Fault>, fault: Fault, when: When) {
-    let earlier =
-        faults.iter().filter_map(Fault::when).filter(|other| other.cue == when.cue && other.on == when.on);
+fn add(faults: &mut Vec<Step>, fault: Step, when: When) {
+    let earlier = faults
+        .iter()
+        .filter_map(|it| it.when.as_ref())
+        .filter(|other| other.cue == when.cue && other.on == when.on);
     let nth = earlier.count() as u64 + 1;
-    faults.push(fault.aimed(&when.nth(nth)));
+    faults.push(fault.aimed(when.nth(nth)));
 }
 
 impl<'a> Draw<'a> {
@@ -159,7 +161,7 @@ impl<'a> Draw<'a> {
         rank: impl Fn(&Site) -> Option<usize>,
     ) -> Vec<(&'a Site, Blow)> {
         let mut ranked = Vec::from_iter(self.sites.iter().filter_map(|site| Some((rank(site)?, site))));
-        ranked.sort_by_key(|(rank, site)| (*rank, &site.name, &site.group));
+        ranked.sort_by_cached_key(|(rank, site)| (*rank, site.call.to_string(), &site.group));
         let targets = |blows: &&[Blow]| {
             let mut all = Vec::new();
             for blow in blows.iter().filter(|blow| self.scenario.may_draw(Technique::Sites, blow.2)) {
@@ -204,15 +206,15 @@ impl<'a> Draw<'a> {
             let at_ms = next_ms + self.rng.below(STEP_MS / 2);
             next_ms += if harm == Harm::Pause { fault.for_ms } else { self.step_ms };
             needed_ms = needed_ms.max(at_ms + STEP_MS);
-            faults.push(Fault { at_ms, ..fault }.aimed(&when.nth(self.rng.between(1, 3))));
+            faults.push(Step { at_ms, ..fault }.aimed(when.nth(self.rng.between(1, 3))));
         }
         let age = if is_young { Age::FirstStart } else { Age::GrownUp };
         (!faults.is_empty()).then_some((faults, needed_ms + TAIL_MS, Beginning::Shared(age)))
     }
 
     /// All wait from the first fault on. Each stop is followed by another recovery, in which the next site comes.
-    fn recovery(&mut self, harm: Harm, first: Fault) -> Option<Drawn> {
-        let is_operation = first.kind.kind() == Kind::Operation;
+    fn recovery(&mut self, harm: Harm, first: Step) -> Option<Drawn> {
+        let is_operation = first.kind() == Kind::Operation;
         let most = match harm {
             // A second stop would hit the very try that is to show what the first has left.
             Harm::Interruption => 1,
@@ -225,30 +227,30 @@ impl<'a> Draw<'a> {
         let mut faults = vec![self.first_of_a_pair(&first, &taken).unwrap_or(first.clone())];
         for (site, blow) in &taken {
             let (fault, when) = blow.at(site, &mut self.rng)?;
-            add(&mut faults, Fault { at_ms: first.at_ms, ..fault }, when);
+            add(&mut faults, Step { at_ms: first.at_ms, ..fault }, when);
         }
         let mut needed_ms = first.at_ms + latest_ms + self.step_ms.min(2 * STEP_MS) * faults.len() as u64;
         // A stop ends a command. The next one comes to the other site, and meets what was left behind.
         for _ in taken.iter().filter(|_| self.is_one_command(&first)) {
-            faults.push(Fault { at_ms: needed_ms + self.step_ms, ..first.clone() });
+            faults.push(Step { at_ms: needed_ms + self.step_ms, ..first.clone() });
             needed_ms += self.step_ms + latest_ms + TAIL_MS;
         }
         Some((faults, needed_ms, Beginning::Shared(Age::GrownUp)))
     }
 
-    fn is_one_command(&self, fault: &Fault) -> bool {
-        let Some(LaterKind::Operation { name, .. }) = fault.kind.later() else { return false };
+    fn is_one_command(&self, fault: &Step) -> bool {
+        let Some(name) = fault.action.operation() else { return false };
         self.scenario.system.operations.iter().any(|it| it.name == name && !it.has_steps)
     }
 
     /// In every other seed, a stop of the survey waits for a site too, so that recovery has something to repair.
-    fn first_of_a_pair(&mut self, first: &Fault, taken: &[(&Site, Blow)]) -> Option<Fault> {
+    fn first_of_a_pair(&mut self, first: &Step, taken: &[(&Site, Blow)]) -> Option<Step> {
         let is_busy = |site: &&Site| site.is_busy() && site.is_on_disk() && site.group == taken[0].0.group;
         let site = *self.rng.pick(&Vec::from_iter(self.sites.iter().filter(is_busy)))?;
         let blows = Vec::from_iter(Harm::Stop.blows()[0].iter().filter(|blow| blow.fits(site)));
         let (_, when) = self.rng.pick(&blows)?.at(site, &mut self.rng)?;
-        let stops_it = first.kind.machines().contains(&when.on.as_deref()?);
-        (stops_it && self.rng.chance(0.5)).then(|| first.clone().aimed(&when))
+        let stops_it = first.action.machines().contains(&when.on.as_deref()?);
+        (stops_it && self.rng.chance(0.5)).then(|| first.clone().aimed(when))
     }
 
     /// In the order in which they come, so that the start after one stop reaches the next.

@@ -6,8 +6,9 @@ use super::swarm::{OUTAGE_MS, SETTLING_MS};
 use super::{LEADER, SystemScenario};
 use crate::kinds::Technique;
 use rt::sim::rng::{Purpose, Rng};
+use seedstorm::Plan;
+use seedstorm::plan::model::{Action, Step};
 use seedstorm::plan::{Cue, Kind, When};
-use seedstorm::{Fault, FaultKind, Plan};
 
 /// The first outage is short, so that a system with quick elections has time for another.
 const FIRST_OUTAGE_MS: (u64, u64) = (3000, 3500);
@@ -43,7 +44,7 @@ impl SystemScenario {
     /// The faults of a seed that is taken from its technique, whose `turn` is skipped. So it is one that draws at
     /// random, and follows no list. A group without a probe may have no leader at all, and gives only one seed of a
     /// family.
-    pub(super) fn succession(&self, technique: Technique, turn: u64, plan: &Plan) -> Option<Vec<Fault>> {
+    pub(super) fn succession(&self, technique: Technique, turn: u64, plan: &Plan) -> Option<Vec<Step>> {
         let has_probe = self.has_a_leader_probe();
         let number = match technique {
             Technique::Preemption if has_probe && turn % 2 == 1 => turn - 1,
@@ -63,7 +64,7 @@ impl SystemScenario {
             Fate::Stopped => draw.stops(&self.targets(plan), may(Kind::PowerLoss)),
             Fate::Paused => draw.pauses(),
         };
-        (!faults.is_empty() && faults.iter().all(|fault| may(fault.kind.kind()))).then_some(faults)
+        (!faults.is_empty() && faults.iter().all(|fault| may(fault.kind()))).then_some(faults)
     }
 
     pub(super) fn has_a_leader_probe(&self) -> bool {
@@ -89,7 +90,7 @@ impl Draw {
     /// The leader is cut off from `all`, and each member is stopped at one of its next syncs. Those that have lost
     /// their leader sync nothing until they elect another, so that needs no probe, which would learn of the winner too
     /// late.
-    fn stops(&mut self, all: &[String], may_lose_power: bool) -> Vec<Fault> {
+    fn stops(&mut self, all: &[String], may_lose_power: bool) -> Vec<Step> {
         let (mut faults, mut at_ms, mut round) = (Vec::new(), self.rng.below(500), 0);
         let sync = || When::new(Cue::Sync("*".into()));
         while at_ms + WRITE_MS <= self.duration_ms {
@@ -99,17 +100,17 @@ impl Draw {
             // By the second sync a follower has the write. The leader still hears that and answers its client, but can
             // tell no follower that the write counts.
             let to = Vec::from_iter(all.iter().filter(|name| **name != leader).cloned());
-            let kind = FaultKind::CutOneWay { from: vec![leader.clone()], to };
-            faults.push(Fault { at_ms, for_ms, kind }.aimed(&sync().nth(2)));
-            faults.push(Fault { at_ms: cut_ms, for_ms, kind: FaultKind::Isolate { node: leader.clone() } });
+            let action = Action::CutOneWay { from: vec![leader.clone()], to };
+            faults.push(Step::new(at_ms, for_ms, action).aimed(sync().nth(2)));
+            faults.push(Step::new(cut_ms, for_ms, Action::Isolate { node: leader.clone() }));
 
             let nth = SYNCS[((self.turn % SYNCS.len() as u64) as usize + round) % SYNCS.len()];
             for member in self.members.iter().filter(|name| **name != leader) {
                 let nodes = vec![member.clone()];
-                let kind =
-                    if may_lose_power { FaultKind::PowerLoss { nodes } } else { FaultKind::Crash { nodes } };
-                let stop = Fault { at_ms: cut_ms, for_ms: self.rng.between(DOWN_MS.0, DOWN_MS.1), kind };
-                faults.push(stop.aimed(&sync().on(member).nth(nth)));
+                let action =
+                    if may_lose_power { Action::PowerLoss { nodes } } else { Action::Crash { nodes } };
+                let stop = Step::new(cut_ms, self.rng.between(DOWN_MS.0, DOWN_MS.1), action);
+                faults.push(stop.aimed(sync().on(member).nth(nth)));
             }
             (at_ms, round) = (cut_ms + for_ms + SETTLING_MS, round + 1);
         }
@@ -118,7 +119,7 @@ impl Draw {
 
     /// The leader is paused until it has a successor. That is paused too, and the first wakes: when the successor's
     /// lease has run out as well, or at once. A file whose leases are long has a long `duration`.
-    fn pauses(&mut self) -> Vec<Fault> {
+    fn pauses(&mut self) -> Vec<Step> {
         let (leader, rng) = (self.leader(0), &mut self.rng);
         let second_ms = rng.between(self.duration_ms / 2, self.duration_ms);
         let first_ms = rng.below(500).min(second_ms);
@@ -128,8 +129,7 @@ impl Draw {
         };
         let others = Vec::from_iter(self.members.iter().filter(|name| **name != leader));
         let successor = self.guess.and_then(|_| rng.pick(&others)).map_or(LEADER, |name| name.as_str());
-        let pause =
-            |at_ms, for_ms, node: &str| Fault { at_ms, for_ms, kind: FaultKind::Pause { node: node.into() } };
+        let pause = |at_ms, for_ms, node: &str| Step::new(at_ms, for_ms, Action::Pause { node: node.into() });
         vec![
             pause(first_ms, second_ms - first_ms + both_ms, &leader),
             pause(second_ms, both_ms + rng.between(OVERLAP_MS.0, OVERLAP_MS.1), successor),

@@ -3,6 +3,7 @@
 use super::SystemScenario;
 use super::context::Context;
 use super::mix::Turn;
+use super::sifting::Spared;
 use super::sites::STALL_MS;
 use crate::driver::Phase;
 use crate::kinds::Technique;
@@ -10,18 +11,15 @@ use crate::spec::OnExit;
 use crate::system::Machine;
 use check::history::Outcome;
 use rt::sim::rng::Rng;
+use seedstorm::Plan;
 use seedstorm::guest::sites;
 use seedstorm::plan::Past;
-use seedstorm::{Fault, FaultKind, Plan};
+use seedstorm::plan::model::{Action, CallSite, Deed, Step};
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// How long one machine is away: others have to notice it, and choose a leader.
 const AWAY_MS: u64 = 8000;
-/// More sites than this with one stack and one visit each differ in something random, and will not come again.
-const CROWD: usize = 5;
-/// So many lines of a group's log are kept of those while it serves, and as many of the others.
-const MOST_LINES: usize = 50;
 
 /// What a survey has found.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -34,7 +32,7 @@ pub(super) struct Survey {
 /// A call site of a group of machines.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Site {
-    pub(super) name: String,
+    pub(super) call: CallSite,
     pub(super) group: String,
     /// Those of the group that have reached it.
     pub(super) machines: Vec<String>,
@@ -63,16 +61,7 @@ struct Stages {
 
 impl Site {
     pub(super) fn key(&self) -> String {
-        format!("{} {}", self.group, self.name)
-    }
-
-    /// `write`, `sync`, `rename`, `change` or `log`; for a message, `call` or `reply`.
-    pub(super) fn deed(&self) -> &str {
-        match self.name.split(' ').next().unwrap_or_default() {
-            "send" if self.name.contains(" to port ") => "call",
-            "send" => "reply",
-            deed => deed,
-        }
+        format!("{} {}", self.group, self.call)
     }
 
     /// Whether a system that serves comes there about once a second at least.
@@ -87,13 +76,13 @@ impl Site {
 
     /// Whether it sends a request to others than the members of its own group.
     pub(super) fn calls_a_service(&self, all: &[Site]) -> bool {
-        let Some(port) = self.port(" to port ") else { return false };
-        let servers = || all.iter().filter(|it| it.port(" from port ") == Some(port));
+        let Some(port) = self.port(Deed::Call) else { return false };
+        let servers = || all.iter().filter(|it| it.port(Deed::Reply) == Some(port));
         servers().next().is_none() || servers().any(|server| server.group != self.group)
     }
 
-    fn port(&self, words: &str) -> Option<&str> {
-        self.name.starts_with("send ").then(|| self.name.split_once(words)?.1.split(' ').next())?
+    fn port(&self, deed: Deed) -> Option<u16> {
+        self.call.port.filter(|_| self.call.deed == deed)
     }
 
     /// Some things happen mostly while there is little data, as when a file doubles in size.
@@ -102,7 +91,7 @@ impl Site {
     }
 
     pub(super) fn is_on_disk(&self) -> bool {
-        !["call", "reply", "log"].contains(&self.deed())
+        self.call.deed.is_on_disk()
     }
 
     fn add(&mut self, machine: &str, visits_ms: &[u64], stages: &Stages) {
@@ -124,34 +113,35 @@ impl Site {
     }
 
     /// A program that finds its pid file empty cannot know whether another is starting, and does right to refuse.
-    fn is_of_a_lock_file(&self) -> bool {
-        self.is_on_disk() && [".pid ", ".lock "].iter().any(|ending| self.name.contains(ending))
+    pub(super) fn is_of_a_lock_file(&self) -> bool {
+        self.is_on_disk()
+            && self.call.object.split(' ').any(|path| path.ends_with(".pid") || path.ends_with(".lock"))
     }
 
-    fn can_be_hit(&self) -> bool {
+    pub(super) fn can_be_hit(&self) -> bool {
         self.visits > 0 || self.after_fault_ms.is_some() || self.at_first_start.is_some() && self.is_on_disk()
     }
 }
 
 impl SystemScenario {
     /// The fault of a survey. Families take turns, so that each way back into service is seen.
-    pub(super) fn survey_fault(&self, plan: &Plan, rng: &mut Rng) -> Option<Fault> {
+    pub(super) fn survey_fault(&self, plan: &Plan, rng: &mut Rng) -> Option<Step> {
         if let Some(fault) = self.surveyed_maintenance(plan.seed, STALL_MS, rng) {
             return Some(fault);
         }
         let (input, nodes) = (self.input(plan, Vec::new()), self.targets(plan));
         let node = input.selectors.first().or_else(|| rng.pick(&nodes))?.clone();
         let all = [
-            (300, FaultKind::PowerLoss { nodes: nodes.clone() }),
-            (AWAY_MS, FaultKind::Pause { node: node.clone() }),
-            (300, FaultKind::Crash { nodes: nodes.clone() }),
-            (AWAY_MS, FaultKind::Crash { nodes: vec![node] }),
-            (300, FaultKind::Terminate { nodes }),
+            (300, Action::PowerLoss { nodes: nodes.clone() }),
+            (AWAY_MS, Action::Pause { node: node.clone() }),
+            (300, Action::Crash { nodes: nodes.clone() }),
+            (AWAY_MS, Action::Crash { nodes: vec![node] }),
+            (300, Action::Terminate { nodes }),
         ];
         let first = (plan.seed / Past::FAMILY % all.len() as u64) as usize;
         let in_turn = all.iter().cycle().skip(first).take(all.len());
-        let mut allowed = in_turn.filter(|(_, kind)| self.may_draw(Technique::Sites, kind.kind()));
-        allowed.next().cloned().map(|(for_ms, kind)| Fault { at_ms: STALL_MS + rng.below(200), for_ms, kind })
+        let mut allowed = in_turn.filter(|(_, action)| self.may_draw(Technique::Sites, action.kind()));
+        allowed.next().cloned().map(|(for_ms, action)| Step::new(STALL_MS + rng.below(200), for_ms, action))
     }
 
     /// The machines that faults may stop.
@@ -167,6 +157,7 @@ impl Context {
     /// The sites of this run that faults have hit, by their keys; and all that they could hit, if it is a survey.
     pub(super) fn sites(&self, scenario: &SystemScenario) -> (Vec<String>, Option<Survey>) {
         let (plan, placed) = (self.stage.plan(), self.stage.machines());
+        self.system.omissions().into_iter().for_each(|clause| self.omit(clause));
         let names = scenario.targets(&plan);
         let machines = self.system.machines.iter().filter(|it| names.contains(&it.name));
         let machines = BTreeMap::from_iter(machines.filter_map(|it| Some((*placed.get(&it.name)?, it))));
@@ -175,11 +166,11 @@ impl Context {
         let is_spared =
             |group: &str| self.system.machines.iter().any(|it| it.group == group && starts_once(it));
         let (mut hit, mut all, mut earlier) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
-        for sites::Site { machine, name, visits_ms, was_hit, .. } in sites::recorded() {
+        for sites::Site { machine, call, visits_ms, was_hit, .. } in sites::recorded() {
             let Some(machine) = machines.get(&machine) else { continue };
             let (group, machines) = (machine.group.clone(), Vec::new());
             let site = Site {
-                name,
+                call,
                 group,
                 machines,
                 at_first_start: None,
@@ -194,18 +185,21 @@ impl Context {
             let (site, earlier) =
                 (all.entry(site.key()).or_insert(site), earlier.entry(&machine.name).or_insert(0));
             site.add(&machine.name, &visits_ms, stages);
-            let ready_ms = stages.ready_ms.get(&machine.name).filter(|_| !is_spared(&machine.group));
-            if visits_ms.first().zip(ready_ms).is_some_and(|(ms, ready)| ms < ready) {
-                site.at_first_start.get_or_insert(*earlier);
+            if visits_ms.first().zip(stages.ready_ms.get(&machine.name)).is_some_and(|(ms, ready)| ms < ready)
+            {
+                if !is_spared(&machine.group) {
+                    site.at_first_start.get_or_insert(*earlier);
+                } else if site.is_on_disk() {
+                    self.omit_sites(&site.group, Spared::FirstStart);
+                }
             }
             *earlier += 1;
         }
-        // A case file would have the name.
-        let is_safe = |site: &Site| self.notes().outputs.secrets(&self.system).hide(&site.name) == site.name;
-        let usable =
-            all.into_values().filter(|site| site.can_be_hit() && !site.is_of_a_lock_file() && is_safe(site));
+        for (_, machine) in machines.iter().filter(|(id, _)| is_survey && sites::were_thinned(**id)) {
+            self.omit_sites(&machine.group, Spared::TooMany);
+        }
         let survey = |stages| Survey {
-            sites: with_strays_marked(without_crowds(usable.collect())),
+            sites: self.sifted(all.into_values().collect()),
             return_ms: self.return_ms(&plan, &stages),
         };
         (hit, stages.map(survey))
@@ -235,51 +229,4 @@ impl Context {
 /// after a crash, only an operator can tell. An image's entry script is a set-up.
 fn starts_once(machine: &Machine) -> bool {
     machine.on_exit == OnExit::Done || machine.first_start.is_some() || machine.has_entry_script()
-}
-
-/// Of the hexadecimal numbers with two digits, one in seven has only letters, as in `objects/bf` beside `objects/#`.
-fn with_strays_marked(mut sites: Vec<Site>) -> Vec<Site> {
-    let keys = BTreeSet::from_iter(sites.iter().map(Site::key));
-    let may_be_random = |word: &&str| {
-        word.bytes().all(|it| it.is_ascii_hexdigit())
-            || word.bytes().skip(1).any(|it| it.is_ascii_uppercase())
-    };
-    for site in sites.iter_mut().filter(|site| site.visits <= 1 && site.is_on_disk()) {
-        let is_gap = |it: char| !it.is_alphanumeric();
-        let without = |word: &str| {
-            let pieces =
-                site.name.split_inclusive(is_gap).map(|piece| match piece.trim_end_matches(is_gap) {
-                    own if own == word => piece.replacen(word, "#", 1),
-                    _ => piece.to_owned(),
-                });
-            format!("{} {}", site.group, String::from_iter(pieces))
-        };
-        let mut words = site.name.split(is_gap).filter(|word| !word.is_empty()).filter(may_be_random);
-        site.is_stray = words.any(|word| keys.contains(&without(word)));
-    }
-    sites
-}
-
-/// Where names or words vary in a way that their shape does not show, each visit looks like a rare site.
-fn without_crowds(mut sites: Vec<Site>) -> Vec<Site> {
-    let stack = |site: &Site| {
-        let stack = site.name.rsplit_once(" [").map_or("", |(_, stack)| stack);
-        (site.group.clone(), site.deed().to_owned(), stack.to_owned())
-    };
-    let is_single = |site: &Site| site.visits == 1 && site.deed() != "log";
-    let mut singles = BTreeMap::new();
-    sites
-        .iter()
-        .filter(|site| is_single(site))
-        .for_each(|site| *singles.entry(stack(site)).or_insert(0) += 1);
-    sites.retain(|site| !is_single(site) || singles[&stack(site)] <= CROWD);
-
-    sites.sort_by_key(|site| std::cmp::Reverse(site.visits));
-    let mut lines = BTreeMap::new();
-    sites.retain(|site| {
-        let count = lines.entry((site.group.clone(), site.visits > 0)).or_insert(0);
-        *count += usize::from(site.deed() == "log");
-        site.deed() != "log" || *count <= MOST_LINES
-    });
-    sites
 }

@@ -5,7 +5,8 @@ use super::mix::in_turn;
 use rt::sim::rng::Rng;
 use seedstorm::draw::{DrawInput, draw_together};
 use seedstorm::plan::Family;
-use seedstorm::{Fault, FaultKind, Plan, Strategy};
+use seedstorm::plan::model::{Action, Step};
+use seedstorm::{Plan, Strategy};
 
 /// How likely it is that a seed has an entry of `kinds`, and how many of a group's kinds it then has.
 const ENTRY_CHANCE: f64 = 0.55;
@@ -16,7 +17,7 @@ pub(super) const SETTLING_MS: u64 = 1500;
 
 impl SystemScenario {
     /// `turn` counts the seeds of the swarm.
-    pub(super) fn swarm(&self, turn: u64, plan: &Plan, rng: &mut Rng, strategy: Strategy) -> Vec<Fault> {
+    pub(super) fn swarm(&self, turn: u64, plan: &Plan, rng: &mut Rng, strategy: Strategy) -> Vec<Step> {
         let takes_turns = self.system.faults.is_plain && strategy != Strategy::Random;
         let outages = (takes_turns && turn % 3 == 1).then(|| self.outages(turn / 3, plan, rng));
         let mut faults = outages.filter(|faults| !faults.is_empty()).unwrap_or_else(|| {
@@ -24,34 +25,34 @@ impl SystemScenario {
                 true => self.few_kinds(turn - turn / 3 - 1, rng),
                 false => self.many_kinds(rng, strategy),
             };
-            draw_together(Strategy::Random, plan.seed, &self.input(plan, kinds))
+            Step::all_of(&draw_together(Strategy::Random, plan.seed, &self.input(plan, kinds)))
         });
         // Only its links can be hit.
         let own = self.targets(plan);
         for external in self.system.machines.iter().filter(|machine| machine.is_external) {
-            for fault in faults.iter_mut().filter(|fault| fault.kind.family() != Family::Network) {
-                rng.pick(&own).into_iter().for_each(|other| *fault = fault.renamed(&external.name, other));
+            for fault in faults.iter_mut().filter(|fault| fault.kind().family() != Family::Network) {
+                rng.pick(&own).into_iter().for_each(|other| fault.action.rename(&external.name, other));
             }
         }
         faults
     }
 
     /// One machine of several is away for long, the leader if there is one, and nothing else happens.
-    fn outages(&self, turn: u64, plan: &Plan, rng: &mut Rng) -> Vec<Fault> {
+    fn outages(&self, turn: u64, plan: &Plan, rng: &mut Rng) -> Vec<Step> {
         let (DrawInput { selectors, .. }, own) = (self.input(plan, Vec::new()), self.targets(plan));
         let (mut faults, mut at_ms) = (Vec::new(), rng.below(500));
         while at_ms <= plan.duration_ms && own.len() > 1 {
             let node = selectors.first().or_else(|| rng.pick(&own)).cloned().unwrap_or_default();
-            let kind = match turn % 5 {
-                0 | 3 => FaultKind::Pause { node },
-                1 | 4 => FaultKind::StalledDisk { node },
-                _ => FaultKind::Isolate { node },
+            let action = match turn % 5 {
+                0 | 3 => Action::Pause { node },
+                1 | 4 => Action::StalledDisk { node },
+                _ => Action::Isolate { node },
             };
             let for_ms = rng.between(OUTAGE_MS.0, OUTAGE_MS.1);
-            faults.push(Fault { at_ms, for_ms, kind });
+            faults.push(Step::new(at_ms, for_ms, action));
             at_ms += for_ms + SETTLING_MS;
         }
-        faults.retain(|fault| !self.system.faults.without.contains(&fault.kind.name()));
+        faults.retain(|fault| !self.system.faults.without.contains(&fault.kind().name()));
         faults
     }
 

@@ -62,6 +62,6 @@ impl Surveys {
             }
         };
         told.notes.extend(findings.is_empty().then(|| FRUITLESS.to_owned()));
-        Some((scenario.plan_after_survey(seed, *choice, &findings), told))
+        Some((options.scenario.plan_after_survey(seed, &findings), told))
     }
 }

@@ -94,8 +94,14 @@ impl Campaign<'_> {
         let (mut report, evidence) = self.sweep_with_evidence(&patience, done);
         report.expected.states.extend(evidence.declared.iter().cloned());
         let Selection { scenario, choice, .. } = &self.options.scenario;
-        let has_surveys = (0..Past::FAMILY).any(|seed| scenario.survey_for(seed, *choice).is_some());
-        let sites = evidence.sites_hit(self.options.shard).filter(|_| has_surveys);
+        let has_surveys = |choice| (0..Past::FAMILY).any(|seed| scenario.survey_for(seed, choice).is_some());
+        let sites = match has_surveys(*choice) {
+            true => evidence.sites_hit(self.options.shard),
+            false => has_surveys(Default::default()).then(|| {
+                let flag = if choice.faults.is_some() { "--faults" } else { "--strategy guided" };
+                format!("No fault aimed at a call site, because of {flag}.")
+            }),
+        };
         evidence.notes.iter().chain(&sites).for_each(|note| report.expected.add_note(note));
         let surroundings = self.options.shard.and(self.options.scenario.program.surroundings.as_ref());
         for (name, hash) in surroundings.into_iter().flat_map(|it| it.inputs(&evidence.host_files)) {

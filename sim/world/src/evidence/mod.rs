@@ -148,6 +148,10 @@ pub(crate) struct Ending {
     /// A line for each crash point that it was told to list, or to lose power at.
     pub(crate) crash_points: Vec<String>,
     pub(crate) stalled: crate::nemesis::Stalled,
+    /// What it notes of a fault must not quote a request.
+    pub(crate) hides_payloads: bool,
+    /// `None` if its thread could not tell any more.
+    pub(crate) begun: Option<crate::nemesis::Begun>,
     /// When the first of the faults that wait in the whole run has struck.
     pub(crate) struck_ns: Option<u64>,
     /// Its scenario has asked for a control.

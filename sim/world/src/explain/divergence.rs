@@ -2,7 +2,8 @@
 
 use super::{Account, Moment, Recording, Runs, Search};
 use crate::campaign::in_parallel_while;
-use crate::plan::{Fault, FaultKind, Kind, NOBODY, Plan};
+use crate::plan::model::Step;
+use crate::plan::{Fault, Plan};
 use rt::sim::trace::Event;
 use serde::Serialize;
 use std::sync::atomic::Ordering;
@@ -91,18 +92,8 @@ impl Search<'_> {
     }
 }
 
-/// The same fault at the same moment, which hits nobody. To leave it out could end the load sooner.
 fn harmless(fault: &Fault) -> Fault {
-    let mut harmless = fault.unaimed();
-    // One that hits everybody has no machines to take away.
-    if matches!(harmless.kind.kind(), Kind::TimePasses | Kind::TimePassesUntil) {
-        harmless.kind = FaultKind::Pause { node: NOBODY.into() };
-    }
-    harmless.kind.machines_mut().into_iter().for_each(|name| NOBODY.clone_into(name));
-    match fault.when() {
-        Some(when) => harmless.aimed(&when),
-        None => harmless,
-    }
+    Step::from(fault).harmless().into()
 }
 
 fn part(fault: &Fault, with: &Recording, without: &Recording, runs: &dyn Runs) -> Option<Divergence> {
@@ -130,6 +121,7 @@ mod tests {
     use super::*;
     use crate::FaultKind;
     use crate::draw::one_of_each;
+    use crate::plan::NOBODY;
 
     #[test]
     fn what_looks_the_same_is_no_difference_to_a_reader() {

@@ -1,7 +1,8 @@
 //! An explanation as a text of one screen.
 
 use super::{Divergence, Explained, Explanation, Moment, PointOfNoReturn, Sign, SignKind};
-use crate::plan::{Fault, FaultKind, LaterKind, NOBODY};
+use crate::plan::model::{Action, Step};
+use crate::plan::{Fault, NOBODY};
 use std::fmt;
 
 /// Lines of the evidence.
@@ -16,8 +17,9 @@ fn seconds(ns: u64) -> f64 {
 /// `crash of worker-2, 1.200 s after the start of the load, for 0.500 s`.
 fn fault_text(fault: &Fault) -> String {
     let (at, lasts) = (fault.at_ms as f64 / 1e3, fault.for_ms as f64 / 1e3);
-    let (kind, machines) = (fault.kind.name(), hit(&fault.unaimed().kind));
-    let moment = match fault.when() {
+    let Step { action, when, .. } = fault.into();
+    let (kind, machines) = (action.kind().name(), hit(&action));
+    let moment = match when {
         Some(when) if when.whole_run => format!("at {when}"),
         Some(when) => format!("at {when}, waiting from {at:.3} s after the start of the load"),
         None => format!("{at:.3} s after the start of the load"),
@@ -26,50 +28,40 @@ fn fault_text(fault: &Fault) -> String {
 }
 
 /// Whom a fault hits; of a link, with its sides and its direction.
-fn hit(kind: &FaultKind) -> String {
-    use FaultKind as F;
-    match kind.later() {
-        Some(LaterKind::TimePasses { ms }) => {
-            return format!(
-                "for everybody by {} h {} min {} s",
-                ms / 3_600_000,
-                ms / 60_000 % 60,
-                ms / 1000 % 60
-            );
+fn hit(action: &Action) -> String {
+    use Action as A;
+    match action {
+        A::TimePasses { ms } => {
+            format!("for everybody by {} h {} min {} s", ms / 3_600_000, ms / 60_000 % 60, ms / 1000 % 60)
         }
-        Some(LaterKind::TimePassesUntil { edge, zone, .. }) => return format!("just before {edge} ({zone})"),
-        Some(
-            LaterKind::LostReply { from, to, nth }
-            | LaterKind::HeldRequest { from, to, nth }
-            | LaterKind::HungConnection { from, to, nth },
-        ) => {
+        A::TimePassesUntil { edge, zone, .. } => format!("just before {edge} ({zone})"),
+        A::LostReply { from, to, nth }
+        | A::HeldRequest { from, to, nth }
+        | A::HungConnection { from, to, nth } => {
             let to = if to.is_empty() { "any machine".to_owned() } else { to.join(" or ") };
-            return format!("of call {nth} from {} to {to}", from.join(" or "));
+            format!("of call {nth} from {} to {to}", from.join(" or "))
         }
-        Some(LaterKind::ErrorReply { node, status, applied, nth }) => {
-            let when = if applied { "after" } else { "before" };
-            return format!("{status} from {node}, {when} its call {nth} takes effect");
+        A::ErrorReply { node, status, applied, nth } => {
+            let when = if *applied { "after" } else { "before" };
+            format!("{status} from {node}, {when} its call {nth} takes effect")
         }
-        Some(LaterKind::ClientCrash { node, nth }) => return format!("of {node} in its call {nth}"),
-        Some(LaterKind::Operation { name, node }) if node == NOBODY => return format!("{name:?}"),
-        Some(LaterKind::Operation { name, node }) => return format!("{name:?} on {node}"),
-        Some(LaterKind::Preemption { node, stalled_in, .. }) if !stalled_in.is_empty() => {
-            return format!("of {node} in {}", stalled_in.join(", ").replace(char::is_control, " "));
+        A::ClientCrash { node, nth } => format!("of {node} in its call {nth}"),
+        A::Operation { name, node } if node == NOBODY => format!("{name:?}"),
+        A::Operation { name, node } => format!("{name:?} on {node}"),
+        A::Preemption { node, stalled_in, .. } if !stalled_in.is_empty() => {
+            format!("of {node} in {}", stalled_in.join(", ").replace(char::is_control, " "))
         }
-        _ => {}
-    }
-    match kind {
-        F::CutOneWay { from, to }
-        | F::Clog { from, to }
-        | F::SlowLink { from, to, .. }
-        | F::LossyLink { from, to, .. }
-        | F::ThinLink { from, to, .. }
-        | F::BlockedConnects { from, to, .. } => format!("from {} to {}", from.join(", "), to.join(", ")),
-        F::CutSymmetric { left, right }
-        | F::ResetConnections { left, right }
-        | F::ForgottenConnections { left, right }
-        | F::Flapping { left, right, .. } => format!("between {} and {}", left.join(", "), right.join(", ")),
-        _ => format!("of {}", kind.machines().join(", ")),
+        A::CutOneWay { from, to }
+        | A::Clog { from, to }
+        | A::SlowLink { from, to, .. }
+        | A::LossyLink { from, to, .. }
+        | A::ThinLink { from, to, .. }
+        | A::BlockedConnects { from, to, .. } => format!("from {} to {}", from.join(", "), to.join(", ")),
+        A::CutSymmetric { left, right }
+        | A::ResetConnections { left, right }
+        | A::ForgottenConnections { left, right }
+        | A::Flapping { left, right, .. } => format!("between {} and {}", left.join(", "), right.join(", ")),
+        _ => format!("of {}", action.machines().join(", ")),
     }
 }
 
@@ -211,7 +203,7 @@ mod tests {
     #[test]
     fn a_fault_of_a_link_has_a_direction() {
         let (from, to) = (vec!["a".to_owned()], vec!["b".to_owned(), "c".to_owned()]);
-        assert_eq!(hit(&FaultKind::CutOneWay { from: from.clone(), to }), "from a to b, c");
-        assert_eq!(hit(&FaultKind::Crash { nodes: from }), "of a");
+        assert_eq!(hit(&Action::CutOneWay { from: from.clone(), to }), "from a to b, c");
+        assert_eq!(hit(&Action::Crash { nodes: from }), "of a");
     }
 }

@@ -5,7 +5,8 @@
 //! without it.
 
 use super::Nemesis;
-use crate::plan::{Cue, Fault, THERE, When};
+use crate::plan::model::Step;
+use crate::plan::{Cue, When};
 use crate::timeline::Lanes;
 use guest::Trigger;
 use parking_lot::Mutex;
@@ -38,11 +39,11 @@ pub(crate) struct Watch {
 impl Watch {
     /// For a fault whose `at_ms` counts from `start_ns`. `None` unless it waits for a stock program.
     pub(crate) fn of(
-        fault: &Fault,
+        fault: &Step,
         start_ns: u64,
         act: impl FnOnce(&str, &str) + Send + 'static,
     ) -> Option<Self> {
-        let When { cue, on, nth, .. } = fault.when()?;
+        let When { cue, on, nth, .. } = fault.when.clone()?;
         let trigger = match &cue {
             Cue::Write(pattern) => Trigger::write(pattern),
             Cue::Sync(pattern) => Trigger::sync(pattern),
@@ -118,12 +119,13 @@ impl Nemesis {
     }
 
     /// Marks those moments in this timeline.
-    pub(crate) fn mark_in(&self, lanes: Lanes) {
-        self.state().lanes = lanes;
+    pub(crate) fn mark_in(&self, lanes: Lanes, hides_payloads: bool) {
+        let mut state = self.state();
+        (state.lanes, state.hides_payloads) = (lanes, hides_payloads);
     }
 
     /// `None` unless the fault waits for a stock program. Its time counts from `start_ns`.
-    pub(super) fn lie_in_wait(&self, fault: &Fault, start_ns: u64) -> Option<Ambush> {
+    pub(super) fn lie_in_wait(&self, fault: &Step, start_ns: u64) -> Option<Ambush> {
         let ((tell, struck), nemesis, aimed) = (oneshot::channel(), self.clone(), fault.clone());
         let act = move |there: &str, what: &str| drop(tell.send(nemesis.strike(&aimed, there, what)));
         let watch = Watch::of(fault, start_ns, act)?;
@@ -133,15 +135,16 @@ impl Nemesis {
     }
 
     /// Begins a fault in the middle of a system call on the machine `there`, and gives the rest of it.
-    pub(crate) fn strike(&self, fault: &Fault, there: &str, what: &str) -> Option<JoinHandle<()>> {
-        let (nemesis, fault) = (self.clone(), self.meet(fault, there, what));
-        self.world.interject(async move { nemesis.carry_out_one(&fault).await }).map(Into::into)
+    pub(crate) fn strike(&self, fault: &Step, there: &str, what: &str) -> Option<JoinHandle<()>> {
+        self.meet(fault, what);
+        let (nemesis, fault, there) = (self.clone(), fault.clone(), there.to_owned());
+        self.world.interject(async move { nemesis.carry_out_one(&fault, Some(&there)).await }).map(Into::into)
     }
 
-    /// The fault as it is to begin now, or once its coverage point is reached. `None` if that is not reached.
+    /// The machine that has reached a fault's coverage point, if one does.
     /// Where the load has an end, no point is waited for much longer than that.
-    pub(super) async fn wait_for_point(&self, fault: Fault, load_ends: Option<Instant>) -> Option<Fault> {
-        let Some(When { cue, on, nth, .. }) = fault.when() else { return Some(fault) };
+    pub(super) async fn wait_for_point(&self, fault: &Step, load_ends: Option<Instant>) -> Option<String> {
+        let When { cue, on, nth, .. } = fault.when.clone()?;
         let name = if let Cue::Point(name) = &cue { Some(name.as_str()) } else { None };
         let among = self.watched(on.as_deref());
         let reached = self.world.nth_point(name, among.iter().map(|(_, machine)| *machine).collect(), nth);
@@ -150,7 +153,8 @@ impl Nemesis {
         let (machine, site) =
             time::timeout(if name.is_some() { left } else { NEW }, reached).await.ok()??;
         let (there, _) = among.iter().find(|(_, known)| *known == machine)?;
-        Some(self.meet(&fault, there, &format!("{there} reaches {}", site.name())))
+        self.meet(fault, &format!("{there} reaches {}", site.name()));
+        Some(there.clone())
     }
 
     fn watched(&self, on: Option<&str>) -> Vec<(String, MachineId)> {
@@ -160,12 +164,11 @@ impl Nemesis {
         }
     }
 
-    /// Notes that the moment of a fault has come, and gives what is to be carried out.
-    fn meet(&self, fault: &Fault, there: &str, what: &str) -> Fault {
+    /// Notes that the moment of a fault has come.
+    fn meet(&self, fault: &Step, what: &str) {
         let mut state = self.state();
-        state.met.extend(fault.when());
-        state.lanes.note_aim(fault, what);
-        fault.unaimed().renamed(THERE, there)
+        state.met.extend(fault.when.clone());
+        state.lanes.note_aim(&fault.clone().into(), what);
     }
 }
 

@@ -1,8 +1,10 @@
 //! Faults of disks.
 
 use super::{Effect, Nemesis};
-use crate::plan::{FaultKind, Order};
+use crate::plan::model::{Property, Restart};
+use crate::plan::{Kind, Order};
 use rt::sim::disk::DiskFault;
+use rt::sim::machine::MachineId;
 use rt::time;
 use std::time::Duration;
 
@@ -10,31 +12,35 @@ use std::time::Duration;
 const RESTART: Duration = Duration::from_millis(100);
 
 impl Nemesis {
-    pub(super) async fn disturb_disk(&self, kind: &FaultKind, pause: Duration) -> Effect {
-        if let FaultKind::DisksFull { nodes, free_bytes } = kind {
-            let (machines, free_bytes) = (self.find_all(nodes), *free_bytes);
-            let fill = |machine: &_| self.world.injure_disk(*machine, DiskFault::Full { free_bytes });
-            let injections = machines.iter().map(fill).collect();
-            return self.for_a_while(machines, injections, pause).await;
-        }
-        let machine = kind.machines().first().and_then(|name| self.find(name));
-        let (Some(machine), Some(fault)) = (machine, disk_fault(kind)) else { return Effect::default() };
+    pub(super) async fn fill_disks(
+        &self,
+        machines: Vec<MachineId>,
+        free_bytes: u64,
+        pause: Duration,
+    ) -> Effect {
+        let fill = |machine: &_| self.world.injure_disk(*machine, DiskFault::Full { free_bytes });
+        let injections = machines.iter().map(fill).collect();
+        self.for_a_while(machines, injections, pause).await
+    }
+
+    pub(super) async fn disturb_disk(
+        &self,
+        kind: Kind,
+        machine: Option<MachineId>,
+        fault: DiskFault,
+        pause: Duration,
+    ) -> Effect {
+        let Some(machine) = machine else { return Effect::default() };
         let injection = self.world.injure_disk(machine, fault);
-        let slow = matches!(kind, FaultKind::SlowDisk { .. } | FaultKind::StalledDisk { .. });
-        if !slow && !matches!(kind, FaultKind::DiskFull { .. }) {
+        let slow = kind.has(Property::SlowsDisk);
+        if !slow && !kind.has(Property::FillsDisk) {
             self.may_fail(machine, injection);
         }
-        if matches!(kind, FaultKind::ReadError { .. }) {
+        if kind.restart() == Some(Restart::Beforehand) {
             // A process that runs reads little: its cache holds what it needs.
             self.restart(machine, RESTART).await;
         }
-        let lies_hidden = matches!(
-            kind,
-            FaultKind::BitRot { .. }
-                | FaultKind::LatentSectorError { .. }
-                | FaultKind::MisdirectedWrite { .. }
-        );
-        if lies_hidden {
+        if kind.restart() == Some(Restart::Afterwards) {
             time::sleep(pause).await;
             self.restart(machine, RESTART).await;
             // What is damaged stays damaged; a write that has not yet gone astray will not any more.
@@ -48,16 +54,14 @@ impl Nemesis {
         if slow {
             self.unhinder(machine);
         }
-        Effect { away: matches!(kind, FaultKind::StalledDisk { .. }), ..effect }
+        Effect { away: kind.has(Property::Freezes), ..effect }
     }
 
     /// Ruins disks beyond what is promised to be survived: the atlas is not asked.
-    pub(super) async fn ruin(&self, kind: &FaultKind, pause: Duration) -> Effect {
-        let FaultKind::Ruin { nodes, how } = kind else { return Effect::default() };
-        let mut machines = self.find_all(nodes);
+    pub(super) async fn ruin(&self, mut machines: Vec<MachineId>, how: Order, pause: Duration) -> Effect {
         machines.sort_unstable();
         machines.dedup();
-        let together = *how == Order::Together;
+        let together = how == Order::Together;
         let turns = if together { 1 } else { machines.len().max(1) };
         let turn = pause / u32::try_from(turns).unwrap_or(u32::MAX);
         let mut injections = Vec::new();
@@ -82,21 +86,3 @@ impl Nemesis {
 
 /// Of every disk that is ruined; most are smaller.
 const RUINED_SECTORS: u64 = 4096;
-
-fn disk_fault(kind: &FaultKind) -> Option<DiskFault> {
-    let millis = Duration::from_millis;
-    Some(match *kind {
-        FaultKind::ReadError { after, .. } => DiskFault::ReadError { after },
-        FaultKind::WriteError { after, .. } => DiskFault::WriteError { after },
-        FaultKind::SyncError { after, .. } => DiskFault::SyncError { after },
-        FaultKind::DiskFull { free_bytes, .. } => DiskFault::Full { free_bytes },
-        FaultKind::SlowDisk { min_ms, max_ms, .. } => {
-            DiskFault::Slow { min: millis(min_ms), max: millis(max_ms) }
-        }
-        FaultKind::StalledDisk { .. } => DiskFault::Stall,
-        FaultKind::BitRot { sectors, .. } => DiskFault::Rot { sectors },
-        FaultKind::LatentSectorError { sectors, .. } => DiskFault::LatentSectorError { sectors },
-        FaultKind::MisdirectedWrite { after, .. } => DiskFault::MisdirectedWrite { after },
-        _ => return None,
-    })
-}

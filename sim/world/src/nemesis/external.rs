@@ -1,7 +1,8 @@
 //! Machines that stand for somebody else's service. Faults hit the way to them, and nothing else.
 
 use super::Nemesis;
-use crate::plan::{Family, Fault, NOBODY};
+use crate::plan::model::Action;
+use crate::plan::{Family, NOBODY};
 use rt::sim::machine::MachineId;
 use std::sync::Arc;
 
@@ -16,9 +17,10 @@ impl Nemesis {
         self.external.iter().any(|name| self.machines.get(name) == Some(&machine))
     }
 
-    /// The fault without what it would do to one of them.
-    pub(super) fn sparing_external(&self, fault: &Fault) -> Fault {
-        let spared = self.external.iter().filter(|_| fault.kind.family() != Family::Network);
-        spared.fold(fault.clone(), |fault, name| fault.renamed(name, NOBODY))
+    /// Takes out what it would do to one of them.
+    pub(super) fn spare_external(&self, action: &mut Action) {
+        if action.kind().family() != Family::Network {
+            self.external.iter().for_each(|name| action.rename(name, NOBODY));
+        }
     }
 }

@@ -1,6 +1,7 @@
 //! Carries a plan out, and counts what it did: *armed* when the plan holds a fault, *fired* when it began
 //! on a machine, *bit* when it changed something that a node could observe.
 
+mod actions;
 mod aim;
 mod calls;
 mod clients;
@@ -10,7 +11,6 @@ mod external;
 mod hooks;
 mod network;
 mod operator;
-mod passing;
 mod preemption;
 mod process;
 mod processor;
@@ -18,9 +18,11 @@ mod schedule;
 mod site;
 mod standstill;
 mod stranger;
+mod strikes;
 
 use crate::atlas::Atlas;
-use crate::plan::{CLIENTS, Family, Fault, FaultKind, Group, Kind, When};
+use crate::plan::model::{Action, Step};
+use crate::plan::{CLIENTS, Family, Group, Kind, THERE, When};
 use crate::timeline::Lanes;
 pub(crate) use aim::Watch;
 pub(crate) use clients::client_name;
@@ -35,6 +37,8 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
+use strikes::Strike;
+pub(crate) use strikes::{Begun, fates, planned_fault};
 
 /// Finds the machine that a selector such as `@leader:1` means now; `None` if there is none now.
 pub type Resolve = Arc<dyn Fn(&str) -> Option<String> + Send + Sync>;
@@ -133,7 +137,8 @@ struct Effect {
 
 /// A fault of links that is in force, and has to reach the clients that start meanwhile.
 struct Standing {
-    kind: FaultKind,
+    action: Action,
+    strike: Strike,
     hit: Vec<MachineId>,
     links: Vec<(MachineId, MachineId)>,
     injections: Vec<Injection>,
@@ -163,7 +168,11 @@ struct State {
     met: Vec<When>,
     /// Where those are marked.
     lanes: Lanes,
+    /// No request is named there.
+    hides_payloads: bool,
     stands_still: bool,
+    /// The faults that have begun.
+    strikes: Vec<(Step, Strike)>,
 }
 
 /// How long a process may take to end when it is asked to; a server waits 5 s for requests under way, and a
@@ -186,6 +195,8 @@ pub struct Nemesis {
     stop_bound: Duration,
     may_stop_slowly: bool,
     state: Arc<Mutex<State>>,
+    /// That of the fault which this clone carries out.
+    strike: Strike,
 }
 
 impl Nemesis {
@@ -206,6 +217,7 @@ impl Nemesis {
             stop_bound,
             may_stop_slowly: false,
             state: Arc::default(),
+            strike: Strike::default(),
         }
     }
 
@@ -276,6 +288,7 @@ impl Nemesis {
 
     /// A disk may fail its process with this from now on.
     fn may_fail(&self, machine: MachineId, injection: Injection) {
+        self.strike.follow(&[injection]);
         self.state().failures.entry(machine).or_default().insert(injection, 0);
     }
 
@@ -288,55 +301,42 @@ impl Nemesis {
         self.let_go(machine);
     }
 
-    async fn carry_out_one(&self, fault: &Fault) {
-        self.unless_standing_still(self.inflict(fault)).await;
+    /// `there` is the machine at which its moment has come.
+    async fn carry_out_one(&self, planned: &Step, there: Option<&str>) {
+        let mut step = Step { when: None, ..planned.clone() };
+        there.inspect(|there| step.action.rename(THERE, there));
+        self.spare_external(&mut step.action);
+        self.unless_standing_still(self.for_one(planned).inflict(&step)).await;
     }
 
-    async fn inflict(&self, fault: &Fault) {
-        let fault = &self.sparing_external(fault);
-        let (kind, from_ns) = (fault.kind.name(), self.world.now_ns());
+    async fn inflict(&self, step: &Step) {
+        let (action, kind, from_ns) = (&step.action, step.kind().name(), self.world.now_ns());
         let named = |name: &str| match name {
             CLIENTS => self.all_clients().into_iter().map(|(name, _)| name).collect(),
             name => Vec::from_iter(self.resolved(name)),
         };
-        let machines = fault.kind.machines().into_iter().flat_map(named).collect();
+        let machines = action.machines().into_iter().flat_map(named).collect();
         let begun = FaultSpan { kind, machines, reach: Reach::Far, from_ns, to_ns: from_ns };
         self.state().under_way.push(begun.clone());
-        self.state().lanes.note_fault(fault, &begun.machines, from_ns);
-        let pause = Duration::from_millis(fault.for_ms);
-        let effect = if fault.kind.damages() && !self.is_permitted(fault) {
-            Effect::default()
-        } else if let Some(later) = fault.kind.later() {
-            match later.kind().family() {
-                Family::Network => self.disturb_calls(&later, pause).await,
-                Family::Clock => self.let_time_pass(&later, pause).await,
-                Family::Processor => self.preempt(&later, pause).await,
-                Family::Version => self.operate(fault, pause).await,
-                _ => self.hit_a_call(&later, pause).await,
-            }
-        } else {
-            match fault.kind.family() {
-                Family::Network | Family::Leader => self.disturb_network(&fault.kind, pause).await,
-                Family::Process => self.disturb_processes(&fault.kind, pause).await,
-                Family::Disk => self.disturb_disk(&fault.kind, pause).await,
-                Family::Clock => self.disturb_clock(&fault.kind, pause).await,
-                Family::Processor => self.disturb_processor(&fault.kind, pause).await,
-                Family::Stranger | Family::Version => self.bring_in(&fault.kind, pause).await,
-                Family::Ruin => self.ruin(&fault.kind, pause).await,
-            }
+        self.state().lanes.note_fault(&step.clone().into(), &begun.machines, from_ns);
+        let damages = Group::Damage.has(step.kind());
+        let effect = match damages && !self.is_permitted(action) {
+            true => Effect::default(),
+            false => self.act(action, Duration::from_millis(step.for_ms)).await,
         };
-        if fault.kind.spoils() {
+        self.strike.end(effect.bit);
+        if action.spoils() {
             let hit = effect.hit.iter().filter_map(|id| self.name_of(*id));
             self.state().fault_log.spoiled.extend(hit);
         }
-        let lasting = fault.kind.damages() || fault.kind.is_beyond();
+        let lasting = damages || step.kind().family() == Family::Ruin;
         let reach = if lasting { Reach::Lasting } else { self.reach(&effect) };
         self.count(begun, effect, reach);
     }
 
     /// Damage hits one machine, and only if the protocol promises to survive it now.
-    fn is_permitted(&self, fault: &Fault) -> bool {
-        let names = fault.kind.machines();
+    fn is_permitted(&self, action: &Action) -> bool {
+        let names = action.machines();
         let found = names.first().and_then(|name| self.resolved(name));
         let mut atlas = self.atlas.lock();
         found.is_some_and(|name| self.machines.contains_key(&name) && atlas.permit(&name))
@@ -433,6 +433,7 @@ impl Nemesis {
 
     /// Waits, ends the injections, and tells what they came to.
     async fn for_a_while(&self, hit: Vec<MachineId>, injections: Vec<Injection>, pause: Duration) -> Effect {
+        self.strike.follow(&injections);
         time::sleep(pause).await;
         for injection in &injections {
             self.world.mend(*injection);

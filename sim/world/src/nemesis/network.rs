@@ -2,7 +2,8 @@
 
 use super::clients::means_clients;
 use super::{Effect, Nemesis, Standing};
-use crate::plan::{Blocked, FaultKind, Shape};
+use crate::plan::model::{Action, Property};
+use crate::plan::{Blocked, Shape};
 use rt::sim::injection::Injection;
 use rt::sim::machine::MachineId;
 use rt::sim::net::{Connects, Latency, Link};
@@ -14,38 +15,41 @@ use std::time::Duration;
 type Links = Vec<(MachineId, MachineId)>;
 
 impl Nemesis {
-    pub(super) async fn disturb_network(&self, kind: &FaultKind, pause: Duration) -> Effect {
-        if let FaultKind::DeposedLeaders { node, after_ms } = kind {
-            return self.depose(node, Duration::from_millis(*after_ms), pause).await;
-        }
-        let may_grow = kind.has_sides() && kind.machines().into_iter().any(means_clients);
-        let found = self.links(kind).or_else(|| may_grow.then(Default::default));
+    pub(super) async fn disturb_links(&self, action: &Action, pause: Duration) -> Effect {
+        let may_grow = action.has_sides() && action.machines().into_iter().any(means_clients);
+        let found = self.links(action).or_else(|| may_grow.then(Default::default));
         let Some((hit, links)) = found else { return Effect::default() };
-        let standing = Standing { kind: kind.clone(), hit, links, injections: Vec::new() };
+        let standing = Standing {
+            action: action.clone(),
+            strike: self.strike.clone(),
+            hit,
+            links,
+            injections: Vec::new(),
+        };
         let place = {
             let all = &mut self.state().standing;
             all.push(None);
             all.len() - 1
         };
-        if let FaultKind::Flapping { period_ms, .. } = kind {
+        if let Action::Flapping { period_ms, .. } = action {
             return self.flap(place, standing, Duration::from_millis(*period_ms), pause).await;
         }
         let Standing { hit, links, injections, .. } = self.keep_up(place, standing, pause).await;
         let linked = self.linked(&links);
         // All its links in one direction are enough.
-        let cut = matches!(kind, FaultKind::Isolate { .. } | FaultKind::Clog { .. })
-            || matches!(kind, FaultKind::CutSymmetric { .. } | FaultKind::CutOneWay { .. });
+        let cut = action.kind().has(Property::Silences);
         Effect { hit, injections, away: cut && linked.is_some(), linked, bit: false }
     }
 
     /// Injects a fault, waits, and mends it. Gives it back with what [`Nemesis::admit_client`] has added meanwhile.
     async fn keep_up(&self, place: usize, mut standing: Standing, pause: Duration) -> Standing {
-        let (kind, before) = (standing.kind.clone(), standing.injections.len());
-        standing.injections.extend(self.inject(&kind, &standing.links));
+        let (action, before) = (standing.action.clone(), standing.injections.len());
+        standing.injections.extend(self.inject(&action, &standing.links));
+        standing.strike.follow(&standing.injections[before..]);
         self.state().standing[place] = Some(standing);
         time::sleep(pause).await;
         let ended = self.state().standing[place].take();
-        let ended = ended.unwrap_or_else(|| unreachable!("{kind:?} was ended twice"));
+        let ended = ended.unwrap_or_else(|| unreachable!("{action:?} was ended twice"));
         for injection in &ended.injections[before..] {
             self.world.mend(*injection);
         }
@@ -57,15 +61,13 @@ impl Nemesis {
         let places = self.state().standing.len();
         for place in 0..places {
             let Some(mut standing) = self.state().standing[place].take() else { continue };
-            // These two hit the connections of one moment.
-            let is_over = matches!(
-                standing.kind,
-                FaultKind::ResetConnections { .. } | FaultKind::ForgottenConnections { .. }
-            );
-            let (hit, mut links) = self.links(&standing.kind).filter(|_| !is_over).unwrap_or_default();
+            let is_over = standing.action.kind().has(Property::Momentary);
+            let (hit, mut links) = self.links(&standing.action).filter(|_| !is_over).unwrap_or_default();
             links.retain(|(from, to)| *from == client || *to == client);
             if !links.is_empty() {
-                standing.injections.extend(self.inject(&standing.kind, &links));
+                let injections = self.inject(&standing.action, &links);
+                standing.strike.follow(&injections);
+                standing.injections.extend(injections);
                 standing.links.extend(links);
                 standing.hit = hit;
             }
@@ -73,16 +75,16 @@ impl Nemesis {
         }
     }
 
-    fn inject(&self, kind: &FaultKind, links: &Links) -> Vec<Injection> {
-        let injection = match kind {
-            FaultKind::Clog { .. } => self.world.clog(links),
-            FaultKind::BlockedConnects { how, .. } => {
+    fn inject(&self, action: &Action, links: &Links) -> Vec<Injection> {
+        let injection = match action {
+            Action::Clog { .. } => self.world.clog(links),
+            Action::BlockedConnects { how, .. } => {
                 let blocked = self.world.block_connects(links, connects(*how));
                 // Or nobody would want a new one. A client that does not dial again has still felt this.
                 return vec![blocked, self.world.reset_connections(links)];
             }
-            FaultKind::ResetConnections { .. } => self.world.reset_connections(links),
-            FaultKind::ForgottenConnections { .. } => self.world.forget_connections(links),
+            Action::ResetConnections { .. } => self.world.reset_connections(links),
+            Action::ForgottenConnections { .. } => self.world.forget_connections(links),
             other => match link(other) {
                 Some(link) => self.world.degrade(links, link),
                 None => self.world.cut_links(links),
@@ -105,25 +107,25 @@ impl Nemesis {
     }
 
     /// Machines and directions that a fault names; `None` if a selector finds nobody now.
-    fn links(&self, kind: &FaultKind) -> Option<(Vec<MachineId>, Links)> {
-        use FaultKind as F;
-        let (one, other, both_ways) = match kind {
-            F::CutSymmetric { left, right }
-            | F::Flapping { left, right, .. }
-            | F::ResetConnections { left, right }
-            | F::ForgottenConnections { left, right }
-            | F::Bridge { left, right, .. } => (self.side(left), self.side(right), true),
-            F::CutOneWay { from, to }
-            | F::Clog { from, to }
-            | F::SlowLink { from, to, .. }
-            | F::LossyLink { from, to, .. }
-            | F::ThinLink { from, to, .. }
-            | F::BlockedConnects { from, to, .. } => (self.side(from), self.side(to), false),
-            F::Isolate { node } => {
+    fn links(&self, action: &Action) -> Option<(Vec<MachineId>, Links)> {
+        use Action as A;
+        let (one, other, both_ways) = match action {
+            A::CutSymmetric { left, right }
+            | A::Flapping { left, right, .. }
+            | A::ResetConnections { left, right }
+            | A::ForgottenConnections { left, right }
+            | A::Bridge { left, right, .. } => (self.side(left), self.side(right), true),
+            A::CutOneWay { from, to }
+            | A::Clog { from, to }
+            | A::SlowLink { from, to, .. }
+            | A::LossyLink { from, to, .. }
+            | A::ThinLink { from, to, .. }
+            | A::BlockedConnects { from, to, .. } => (self.side(from), self.side(to), false),
+            A::Isolate { node } => {
                 let one = self.find(node)?;
                 return Some((vec![one], pairs(&[one], &self.others(one), true)));
             }
-            F::MajoritiesRing { nodes } => {
+            A::MajoritiesRing { nodes } => {
                 let nodes = self.find_all(nodes);
                 let links = strangers_in_ring(&nodes);
                 // In a ring of three everybody is everybody's neighbour.
@@ -136,7 +138,7 @@ impl Nemesis {
     }
 
     /// Isolates whoever `node` means, one at a time.
-    async fn depose(&self, node: &str, after: Duration, pause: Duration) -> Effect {
+    pub(super) async fn depose(&self, node: &str, after: Duration, pause: Duration) -> Effect {
         /// Between two looks at who that is.
         const LOOK: Duration = Duration::from_millis(5);
         let end = Instant::now() + pause;
@@ -149,6 +151,7 @@ impl Nemesis {
                 if let Some(before) = injections.last() {
                     self.world.mend(*before);
                 }
+                self.strike.follow(&[cut]);
                 hit.push(leader);
                 injections.push(cut);
             }
@@ -168,12 +171,12 @@ impl Nemesis {
     async fn flap(&self, place: usize, mut standing: Standing, period: Duration, pause: Duration) -> Effect {
         // Without a pause no time would pass.
         let (end, half) = (Instant::now() + pause, period.max(Duration::from_millis(1)) / 2);
-        let may_grow = standing.kind.machines().into_iter().any(means_clients);
+        let may_grow = standing.action.machines().into_iter().any(means_clients);
         let mut machines = self.world.machine_names().len();
         while Instant::now() < end {
             // A client may have started while the links were whole.
             if may_grow && std::mem::replace(&mut machines, self.world.machine_names().len()) != machines {
-                (standing.hit, standing.links) = self.links(&standing.kind).unwrap_or_default();
+                (standing.hit, standing.links) = self.links(&standing.action).unwrap_or_default();
             }
             standing = self.keep_up(place, standing, half).await;
             time::sleep(half).await;
@@ -182,10 +185,10 @@ impl Nemesis {
     }
 }
 
-fn link(kind: &FaultKind) -> Option<Link> {
+fn link(action: &Action) -> Option<Link> {
     let millis = Duration::from_millis;
-    Some(match kind {
-        FaultKind::SlowLink { shape, typical_ms, worst_ms, .. } => {
+    Some(match action {
+        Action::SlowLink { shape, typical_ms, worst_ms, .. } => {
             let (typical, worst) = (millis(*typical_ms), millis(*worst_ms));
             let latency = match shape {
                 Shape::Fixed => Latency::Fixed(typical),
@@ -199,10 +202,10 @@ fn link(kind: &FaultKind) -> Option<Link> {
             };
             Link { latency: Some(latency), ..Link::default() }
         }
-        FaultKind::LossyLink { loss_percent, .. } => {
+        Action::LossyLink { loss_percent, .. } => {
             Link { loss: *loss_percent as f64 / 100.0, ..Link::default() }
         }
-        FaultKind::ThinLink { bytes_per_s, queue_bytes, .. } => Link {
+        Action::ThinLink { bytes_per_s, queue_bytes, .. } => Link {
             bandwidth_bytes_per_s: Some(*bytes_per_s),
             queue_bytes: Some(*queue_bytes),
             ..Link::default()

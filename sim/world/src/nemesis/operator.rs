@@ -2,20 +2,23 @@
 //! other faults can overlap with them.
 
 use super::{Effect, Nemesis};
-use crate::plan::{Fault, NOBODY};
+use crate::plan::NOBODY;
+use crate::plan::model::Action;
 use rt::sim::machine::MachineId;
 use std::time::Duration;
 
 impl Nemesis {
-    pub(super) async fn operate(&self, fault: &Fault, pause: Duration) -> Effect {
-        let mut resolved = fault.clone();
-        for name in fault.kind.machines().into_iter().filter(|name| *name != NOBODY) {
+    pub(super) async fn operate(&self, action: &Action, pause: Duration) -> Effect {
+        let mut resolved = action.clone();
+        for name in action.machines().into_iter().filter(|name| *name != NOBODY) {
             let Some(machine) = self.resolved(name) else { return Effect::default() };
-            resolved = resolved.renamed(name, &machine);
+            resolved.rename(name, &machine);
         }
-        let operating = resolved.kind.later().and_then(|kind| self.hooks.operate(self, &kind, pause));
+        let operating =
+            resolved.clone().into_later_kind().and_then(|kind| self.hooks.operate(self, &kind, pause));
         let Some(operating) = operating else { return Effect::default() };
-        let hit = resolved.kind.machines().into_iter().filter_map(|name| self.find(name)).collect();
+        self.strike.note(true);
+        let hit = resolved.machines().into_iter().filter_map(|name| self.find(name)).collect();
         Effect { hit, bit: operating.await, ..Effect::default() }
     }
 

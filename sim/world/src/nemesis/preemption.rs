@@ -1,8 +1,10 @@
 //! Threads that are stalled between system calls.
 
 use super::{Effect, Nemesis};
-use crate::plan::{LaterKind, Plan};
+use crate::plan::Plan;
+use crate::plan::model::Action;
 use guest::Preemption;
+use rt::sim::machine::MachineId;
 use rt::time;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,11 +16,18 @@ const MOST_RECORDED: usize = 6;
 pub(crate) type Stalled = BTreeMap<u64, Vec<String>>;
 
 impl Nemesis {
-    pub(super) async fn preempt(&self, kind: &LaterKind, pause: Duration) -> Effect {
-        let LaterKind::Preemption { node, choice, max_ms, part, .. } = kind else { return Effect::default() };
-        let Some(machine) = self.find(node) else { return Effect::default() };
-        let preempting =
-            Preemption::new(*choice, Duration::from_millis(*max_ms)).in_part(*part).begin(machine);
+    pub(super) async fn preempt(
+        &self,
+        machine: Option<MachineId>,
+        choice: u64,
+        max_ms: u64,
+        part: u64,
+        pause: Duration,
+    ) -> Effect {
+        let Some(machine) = machine else { return Effect::default() };
+        let preempting = Preemption::new(choice, Duration::from_millis(max_ms)).in_part(part).begin(machine);
+        let stalls = preempting.counter();
+        self.strike.probe(move |_| stalls() > 0);
         self.hinder(machine);
         time::sleep(pause).await;
         self.unhinder(machine);
@@ -28,16 +37,10 @@ impl Nemesis {
 
 /// The plan with a record of where its run has stalled threads.
 pub(crate) fn with_stalls(mut plan: Plan, stalled: &Stalled) -> Plan {
-    for fault in &mut plan.faults {
-        let mut plain = fault.unaimed();
-        let Some(mut later) = plain.kind.later() else { continue };
-        let LaterKind::Preemption { choice, stalled_in, .. } = &mut later else { continue };
-        *stalled_in = stalled.get(choice).into_iter().flatten().take(MOST_RECORDED).cloned().collect();
-        plain.kind = later.into();
-        *fault = match fault.when() {
-            Some(when) => plain.aimed(&when),
-            None => plain,
-        };
-    }
+    plan.change_steps(|step| {
+        if let Action::Preemption { choice, stalled_in, .. } = &mut step.action {
+            *stalled_in = stalled.get(choice).into_iter().flatten().take(MOST_RECORDED).cloned().collect();
+        }
+    });
     plan
 }

@@ -1,34 +1,13 @@
 //! Faults of processes and machines.
 
 use super::{Effect, Hang, Nemesis};
-use crate::plan::FaultKind;
 use rt::sim::machine::{Asked, MachineId, StopKind};
 use rt::time;
 use std::time::Duration;
 
 impl Nemesis {
-    pub(super) async fn disturb_processes(&self, kind: &FaultKind, pause: Duration) -> Effect {
-        match kind {
-            FaultKind::Crash { nodes } => self.stop(self.find_all(nodes), StopKind::Crash, pause).await,
-            FaultKind::PowerLoss { nodes } => self.stop(self.find_all(nodes), StopKind::Power, pause).await,
-            FaultKind::PowerLossAtWrite { node, operations } => {
-                self.stop_at_write(self.find(node), *operations, pause).await
-            }
-            FaultKind::Pause { node } => self.pause(self.find(node), pause).await,
-            FaultKind::Wipe { node } => self.wipe(self.find(node), pause).await,
-            FaultKind::RollingRestart { nodes, down_ms } => {
-                self.roll(&self.find_all(nodes), Duration::from_millis(*down_ms), pause).await
-            }
-            FaultKind::Terminate { nodes } => self.terminate(self.find_all(nodes), pause).await,
-            FaultKind::RollingTerminate { nodes, down_ms } => {
-                self.roll_politely(&self.find_all(nodes), Duration::from_millis(*down_ms), pause).await
-            }
-            _ => Effect::default(),
-        }
-    }
-
     /// Asks processes to end, and starts them again some time after all have.
-    async fn terminate(&self, machines: Vec<MachineId>, pause: Duration) -> Effect {
+    pub(super) async fn terminate(&self, machines: Vec<MachineId>, pause: Duration) -> Effect {
         self.terminate_and(machines, pause, || {}).await
     }
 
@@ -46,6 +25,7 @@ impl Nemesis {
             self.hold_down(machine);
             bit |= self.world.terminate(machine) != Asked::Nobody;
         }
+        self.strike.note(bit);
         for &machine in &machines {
             self.wait_for_end(machine, asked_ns).await;
         }
@@ -75,7 +55,12 @@ impl Nemesis {
         self.world.crash(machine);
     }
 
-    async fn roll_politely(&self, machines: &[MachineId], down: Duration, pause: Duration) -> Effect {
+    pub(super) async fn roll_politely(
+        &self,
+        machines: &[MachineId],
+        down: Duration,
+        pause: Duration,
+    ) -> Effect {
         let mut effect = Effect::default();
         let between = pause / u32::try_from(machines.len().max(1)).unwrap_or(u32::MAX);
         for &machine in machines {
@@ -107,18 +92,25 @@ impl Nemesis {
             // A machine whose process is dead already still has a page cache to lose.
             bit |= lost_writes() > before;
         }
+        self.strike.note(bit);
         time::sleep(pause).await;
         machines.iter().for_each(|machine| self.let_go(*machine));
         Effect { hit: machines, bit, away: true, ..Effect::default() }
     }
 
-    async fn stop_at_write(&self, machine: Option<MachineId>, operations: u64, pause: Duration) -> Effect {
+    pub(super) async fn stop_at_write(
+        &self,
+        machine: Option<MachineId>,
+        operations: u64,
+        pause: Duration,
+    ) -> Effect {
         let Some(machine) = machine.filter(|machine| self.world.is_running(*machine)) else {
             return Effect::default();
         };
         self.hold_down(machine);
         let reached = || self.world.disk_counters(machine).crash_points;
         let before = reached();
+        self.strike.probe(move |world| world.disk_counters(machine).crash_points > before);
         self.world.arm_crash_point(machine, operations, StopKind::Power);
         time::sleep(pause).await;
         self.world.disarm_crash_point(machine);
@@ -128,9 +120,10 @@ impl Nemesis {
         Effect { hit: vec![machine], bit, ..Effect::default() }
     }
 
-    async fn pause(&self, machine: Option<MachineId>, pause: Duration) -> Effect {
+    pub(super) async fn pause(&self, machine: Option<MachineId>, pause: Duration) -> Effect {
         let Some(machine) = machine else { return Effect::default() };
         let bit = self.world.pause(machine);
+        self.strike.note(bit);
         self.hinder(machine);
         time::sleep(pause).await;
         self.unhinder(machine);
@@ -139,18 +132,19 @@ impl Nemesis {
         Effect { hit: vec![machine], bit, away: bit && lasted, ..Effect::default() }
     }
 
-    async fn wipe(&self, machine: Option<MachineId>, pause: Duration) -> Effect {
+    pub(super) async fn wipe(&self, machine: Option<MachineId>, pause: Duration) -> Effect {
         let Some(machine) = machine else { return Effect::default() };
         self.hold_down(machine);
         self.world.power_loss(machine);
         self.world.wipe_disk(machine);
+        self.strike.note(true);
         time::sleep(pause).await;
         self.let_go(machine);
         Effect { hit: vec![machine], bit: true, ..Effect::default() }
     }
 
     /// One after the other, with an equal pause between them.
-    async fn roll(&self, machines: &[MachineId], down: Duration, pause: Duration) -> Effect {
+    pub(super) async fn roll(&self, machines: &[MachineId], down: Duration, pause: Duration) -> Effect {
         let mut effect = Effect::default();
         let between = pause / u32::try_from(machines.len().max(1)).unwrap_or(u32::MAX);
         for &machine in machines {

@@ -4,6 +4,7 @@
 use super::Nemesis;
 use super::aim::Ambush;
 use super::clients::means_clients;
+use crate::plan::model::Step;
 use crate::plan::{Fault, THERE};
 use crate::script::Stretch;
 use rt::time::{self, Instant};
@@ -113,9 +114,9 @@ impl Nemesis {
     }
 
     /// Has those lie in wait that wait for a stock program, and gives the others in their order.
-    fn take_up(&self, faults: &[Fault], start_ns: u64, ambushes: &mut Vec<Ambush>) -> Vec<Fault> {
+    fn take_up(&self, faults: &[Fault], start_ns: u64, ambushes: &mut Vec<Ambush>) -> Vec<Step> {
         let mut timed = Vec::new();
-        for fault in faults.iter().filter(|fault| !fault.is_for_the_whole_run()) {
+        for fault in Step::all_of(faults).iter().filter(|fault| !fault.is_for_the_whole_run()) {
             self.count_as_planned(fault);
             match self.lie_in_wait(fault, start_ns) {
                 Some(ambush) => ambushes.push(ambush),
@@ -126,20 +127,19 @@ impl Nemesis {
         timed
     }
 
-    fn count_as_planned(&self, fault: &Fault) {
-        let (when, plain) = (fault.when(), fault.unaimed());
+    fn count_as_planned(&self, Step { action, when, .. }: &Step) {
         let may_come =
-            |name: &&str| *name == THERE && when.is_some() || fault.kind.has_sides() && means_clients(name);
+            |name: &&str| *name == THERE && when.is_some() || action.has_sides() && means_clients(name);
         let watched = when.as_ref().and_then(|when| when.on.as_deref());
-        for name in plain.kind.machines().into_iter().filter(|name| !may_come(name)).chain(watched) {
+        for name in action.machines().into_iter().filter(|name| !may_come(name)).chain(watched) {
             self.find(name);
         }
-        self.state().fault_log.counts.entry(fault.kind.name()).or_default().armed += 1;
+        self.state().fault_log.counts.entry(action.kind().name()).or_default().armed += 1;
     }
 
     async fn inject_in_order<'a>(
         &'a self,
-        faults: Vec<Fault>,
+        faults: Vec<Step>,
         under_way: &mut UnderWay<'a>,
         start: Instant,
         load_ends: Option<Instant>,
@@ -147,8 +147,9 @@ impl Nemesis {
         for fault in faults {
             under_way.go_on_until(start + Duration::from_millis(fault.at_ms)).await;
             under_way.0.push(Box::pin(async move {
-                if let Some(fault) = self.wait_for_point(fault, load_ends).await {
-                    self.carry_out_one(&fault).await;
+                let there = self.wait_for_point(&fault, load_ends).await;
+                if fault.when.is_none() || there.is_some() {
+                    self.carry_out_one(&fault, there.as_deref()).await;
                 }
             }));
         }

@@ -1,36 +1,24 @@
 //! Processes that do not belong: a second one under a living id, a peer that lies, an older version.
 
 use super::{Effect, Nemesis};
-use crate::plan::{FaultKind, Folder};
+use crate::plan::Folder;
+use crate::plan::model::Action;
 use rt::sim::machine::MachineId;
 use rt::time;
 use std::time::Duration;
 
 impl Nemesis {
-    pub(super) async fn bring_in(&self, kind: &FaultKind, pause: Duration) -> Effect {
-        let name = kind.machines().first().and_then(|name| self.resolved(name));
+    pub(super) async fn bring_in(&self, action: &Action, pause: Duration) -> Effect {
+        let name = action.machines().first().and_then(|name| self.resolved(name));
         let Some((name, machine)) = name.and_then(|name| self.find(&name).map(|machine| (name, machine)))
         else {
             return Effect::default();
         };
-        match kind {
-            FaultKind::Rollback { .. } => self.roll_back(&name, machine, pause).await,
-            _ => self.run_strangers(kind, &name, machine, pause).await,
-        }
-    }
-
-    async fn run_strangers(
-        &self,
-        kind: &FaultKind,
-        name: &str,
-        machine: MachineId,
-        pause: Duration,
-    ) -> Effect {
-        let strangers = self.hooks.strangers(kind, name);
+        let strangers = self.hooks.strangers(&action.clone().into(), &name);
         if strangers.is_empty() {
             return Effect::default();
         }
-        let copied = matches!(kind, FaultKind::Impostor { folder: Folder::Copied, .. });
+        let copied = matches!(action, Action::Impostor { folder: Folder::Copied, .. });
         let mut left = pause;
         if copied {
             // A back-up is older than what is there when it is restored.
@@ -51,7 +39,9 @@ impl Nemesis {
         Effect { hit: vec![machine], bit, ..Effect::default() }
     }
 
-    async fn roll_back(&self, name: &str, machine: MachineId, pause: Duration) -> Effect {
+    pub(super) async fn roll_back(&self, machine: Option<MachineId>, pause: Duration) -> Effect {
+        let Some(machine) = machine else { return Effect::default() };
+        let name = &self.name_of(machine).unwrap_or_else(|| self.world.host(machine).0);
         self.hold_down(machine);
         self.world.crash(machine);
         let older = self.hooks.older(name);
@@ -59,6 +49,7 @@ impl Nemesis {
         if !older {
             return Effect::default();
         }
+        self.strike.note(true);
         time::sleep(pause).await;
         self.hold_down(machine);
         self.world.crash(machine);

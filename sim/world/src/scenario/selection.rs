@@ -1,6 +1,7 @@
 //! One scenario of a program, with the faults and the strategy of a campaign.
 
 use super::{Choice, Keep, Outcome, Program, Scenario, Target, Trial, is_open, payloads};
+use crate::plan::When;
 use crate::{Plan, PlanError, Strategy};
 use reports::model::BuildInfo;
 use std::sync::Arc;
@@ -14,6 +15,19 @@ pub struct Selection {
     pub scenario: Arc<dyn Scenario>,
     /// Its faults and strategy.
     pub choice: Choice,
+}
+
+impl Program {
+    /// Where payloads are not wanted, the plan with hashes in place of the words of its call sites. Its run is the same.
+    #[doc(hidden)]
+    pub fn concealing(&self, mut plan: Plan) -> Plan {
+        plan.change_steps(|step| {
+            if let Some(site) = step.when.as_ref().and_then(When::site).filter(|_| !self.payloads) {
+                step.when = step.when.take().map(|when| when.at_site(&site.concealed()));
+            }
+        });
+        plan
+    }
 }
 
 impl Selection {
@@ -47,7 +61,11 @@ impl Selection {
         let trial = Trial::new(self.plan(survey), Keep::default());
         let witness = trial.witness();
         self.run_trial(trial)?;
-        Ok(self.scenario.plan_after_survey(seed, self.choice, &witness.take().survey.unwrap_or_default()))
+        Ok(self.plan_after_survey(seed, &witness.take().survey.unwrap_or_default()))
+    }
+
+    pub(crate) fn plan_after_survey(&self, seed: u64, findings: &str) -> Plan {
+        self.program.concealing(self.scenario.plan_after_survey(seed, self.choice, findings))
     }
 
     /// The same with its faults written out. An open plan is run to learn them.
@@ -74,8 +92,12 @@ impl Selection {
     pub fn run_trial(&self, trial: Trial) -> Result<Outcome, PlanError> {
         let scenario = self.program.select_for(trial.plan())?.scenario;
         let witness = trial.witness();
-        let mut outcome = trial.in_attempts(|trial| scenario.run(trial))?;
+        let mut outcome = trial.in_attempts(|trial| {
+            witness.ending().hides_payloads = !self.program.payloads;
+            scenario.run(trial)
+        })?;
         if !self.program.payloads {
+            outcome.plan = self.program.concealing(outcome.plan);
             payloads::leave_out(&mut outcome, &self.program);
             let notes = &mut witness.evidence().notes;
             *notes = notes.iter().map(|note| payloads::first_clause(note)).collect();

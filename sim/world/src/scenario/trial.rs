@@ -377,6 +377,9 @@ impl Trial {
             false => Default::default(),
         };
         let plan = if drawn.is_some() { source.written_into(self.plan) } else { self.plan };
+        if let Some(begun) = self.ties.witness.ending().begun.take().filter(|_| !self.tests_rust) {
+            result.amend(|record| record.faults = crate::nemesis::fates(&plan.steps(), begun));
+        }
         let plan = crate::nemesis::with_stalls(plan, &self.ties.witness.ending().stalled);
         let Observed { events, machines: names, .. } = observed;
         let remarks = std::mem::take(&mut self.ties.witness.ending().crash_points);

@@ -1,6 +1,7 @@
 //! What may be smaller in a plan, in the order in which it is tried.
 
-use crate::plan::{Fault, FaultKind, Kind, Knob, Past, Plan, PlanError, WorldKnobs};
+use crate::plan::model::{Action, Property, Step};
+use crate::plan::{Fault, Kind, Knob, Past, Plan, PlanError, WorldKnobs};
 use crate::stackless::from_any_stack;
 use reports::causes::stands_for;
 use serde_json::{Map, Value};
@@ -161,22 +162,14 @@ pub(super) fn fewer(plan: &Plan, counts: &[Knob]) -> Vec<Candidate> {
 
 /// With a plain restart in place of a change of version, so that one which stays is needed.
 pub(super) fn in_the_same_version(plan: &Plan) -> Vec<Candidate> {
-    let changes = [Kind::Upgrade, Kind::FullUpgrade, Kind::Downgrade];
-    let restart = |(place, fault): (usize, &Fault)| {
-        let plain = fault.unaimed();
-        let nodes = plain.kind.machines().into_iter().map(str::to_owned).collect();
-        let restart = Fault { kind: FaultKind::Terminate { nodes }, ..plain };
+    let restart = |(place, step): (usize, Step)| {
+        let nodes = step.action.machines().into_iter().map(str::to_owned).collect();
         let mut plan = plan.clone();
-        plan.faults[place] =
-            fault.when().map_or_else(|| restart.clone(), |when| restart.clone().aimed(&when));
+        plan.faults[place] = Step { action: Action::Terminate { nodes }, ..step }.into();
         Candidate { place, plan }
     };
-    plan.faults
-        .iter()
-        .enumerate()
-        .filter(|(_, fault)| changes.contains(&fault.kind.kind()))
-        .map(restart)
-        .collect()
+    let steps = plan.steps().into_iter().enumerate();
+    steps.filter(|(_, step)| step.kind().has(Property::ChangesVersion)).map(restart).collect()
 }
 
 /// With shorter and weaker faults, and such that hit fewer machines.

@@ -273,7 +273,7 @@ impl Stage {
             None
         };
         let nemesis = Nemesis::new(self.world.clone(), machines, Arc::new(resolve)).with_atlas(atlas);
-        nemesis.mark_in(self.timeline());
+        nemesis.mark_in(self.timeline(), self.witness.ending().hides_payloads);
         nemesis
     }
 
@@ -283,7 +283,7 @@ impl Stage {
     /// # Panics
     /// If there is one already.
     pub fn set_nemesis(&self, nemesis: Nemesis) {
-        nemesis.mark_in(self.timeline());
+        nemesis.mark_in(self.timeline(), self.witness.ending().hides_payloads);
         assert!(self.nemesis.set(nemesis).is_ok(), "faults have begun already");
     }
 

@@ -11,11 +11,13 @@ pub(crate) mod passing;
 mod steps;
 
 use super::Setting;
+use crate::System;
 use crate::system::Machine;
 use rt::sim::rng::Rng;
-use seedstorm::{Fault, FaultKind};
+use seedstorm::plan::Kind;
+use seedstorm::plan::model::{Action, Step};
 
-pub(super) fn draw(rng: &mut Rng, setting: &Setting<'_>) -> Vec<Fault> {
+pub(super) fn draw(rng: &mut Rng, setting: &Setting<'_>) -> Vec<Step> {
     let system = setting.system;
     let (may_step, may_pass) = (!clues::promises_a_lifetime(system), passing::is_fair(system));
     let mut faults = match setting.turn % 6 {
@@ -34,6 +36,18 @@ pub(super) fn draw(rng: &mut Rng, setting: &Setting<'_>) -> Vec<Fault> {
     faults
 }
 
+pub(super) fn omissions(system: &System) -> Vec<String> {
+    let all = [
+        clues::promises_a_lifetime(system)
+            .then_some("no clock was stepped, because the file promises how long something lasts"),
+        passing::would_expire_a_token(system)
+            .then_some("no hours passed, because clients keep a token from their set-up"),
+        clues::may_make_certificates(system)
+            .then_some("no months passed, because certificates of the system might expire"),
+    ];
+    all.into_iter().flatten().map(str::to_owned).collect()
+}
+
 impl Setting<'_> {
     /// The user's own machines, as far as faults hit them.
     fn timekeepers(&self) -> Vec<&Machine> {
@@ -42,7 +56,7 @@ impl Setting<'_> {
     }
 
     fn may_crash(&self) -> bool {
-        self.system.faults.groups.iter().any(|kinds| kinds.contains(&"crash"))
+        self.system.faults.groups.iter().any(|kinds| kinds.contains(&Kind::Crash.name()))
     }
 
     /// A moment in the first fifth of the faults' time, so that the load goes on after it.
@@ -51,7 +65,7 @@ impl Setting<'_> {
     }
 }
 
-fn crash(machines: &[&Machine], at_ms: u64, for_ms: u64) -> Fault {
+fn crash(machines: &[&Machine], at_ms: u64, for_ms: u64) -> Step {
     let nodes = machines.iter().map(|it| it.name.clone()).collect();
-    Fault { at_ms, for_ms, kind: FaultKind::Crash { nodes } }
+    Step::new(at_ms, for_ms, Action::Crash { nodes })
 }

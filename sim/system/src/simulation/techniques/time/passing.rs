@@ -4,8 +4,8 @@ use super::{Setting, clues, crash};
 use crate::System;
 use crate::kinds::Technique;
 use rt::sim::rng::{Purpose, Rng};
-use seedstorm::Fault;
-use seedstorm::plan::{Edge, Kind, LaterKind, START_DATE, Zone, date_in_digits};
+use seedstorm::plan::model::{Action, Step};
+use seedstorm::plan::{Edge, Kind, START_DATE, Zone, date_in_digits};
 
 /// A little more than the usual lifetimes of tokens and sessions. No more than a day passes under running programs: a
 /// timer with a fixed rate makes up for every tick that it has missed.
@@ -28,38 +28,37 @@ const AFTER_MS: u64 = 2500;
 const EARLIEST_MS: u64 = 1_639_958_400_000;
 
 /// Built-in clients log in once, so they could not go on with a token that has expired.
+pub(super) fn would_expire_a_token(system: &System) -> bool {
+    system.faults.is_plain && system.loads.iter().any(|load| load.workload.extracts_in_its_setup())
+}
+
 pub(super) fn is_fair(system: &System) -> bool {
-    let keeps_a_token = system.loads.iter().any(|load| load.workload.extracts_in_its_setup());
-    let is_asked_for = !system.faults.is_plain;
-    (is_asked_for || !keeps_a_token) && !system.faults.without.contains(&Kind::TimePasses.name())
+    !would_expire_a_token(system) && !system.faults.without.contains(&Kind::TimePasses.name())
 }
 
 /// Under programs that keep running, so that all they have fetched expires and the day that they know ends.
-pub(super) fn a_day_and_midnight(rng: &mut Rng, setting: &Setting<'_>) -> Vec<Fault> {
+pub(super) fn a_day_and_midnight(rng: &mut Rng, setting: &Setting<'_>) -> Vec<Step> {
     let (at_ms, before_ms) = (setting.early_ms(rng) / 2, rng.between(1000, 1500));
-    let day = LaterKind::TimePasses { ms: 25 * 3_600_000 };
+    let day = Action::TimePasses { ms: 25 * 3_600_000 };
     let zone = zone(rng, setting.system, Edge::Midnight, 0.0);
-    let midnight = LaterKind::TimePassesUntil { edge: Edge::Midnight, zone, before_ms };
-    vec![
-        Fault { at_ms, for_ms: AFTER_MS, kind: day.into() },
-        Fault { at_ms: 2 * at_ms + 500, for_ms: before_ms + AFTER_MS, kind: midnight.into() },
-    ]
+    let midnight = Action::TimePassesUntil { edge: Edge::Midnight, zone, before_ms };
+    vec![Step::new(at_ms, AFTER_MS, day), Step::new(2 * at_ms + 500, before_ms + AFTER_MS, midnight)]
 }
 
 /// Once or twice, so that what was renewed expires again, and sometimes with a restart afterwards.
-pub(super) fn for_hours(rng: &mut Rng, setting: &Setting<'_>) -> Vec<Fault> {
+pub(super) fn for_hours(rng: &mut Rng, setting: &Setting<'_>) -> Vec<Step> {
     let (mut faults, mut at_ms) = (Vec::new(), 0);
     for _ in 0..rng.between(1, 2) {
         at_ms += setting.early_ms(rng);
         let ms = rng.pick(&MINUTES).map_or(1, |minutes| minutes * 60_000);
-        faults.push(Fault { at_ms, for_ms: AFTER_MS, kind: LaterKind::TimePasses { ms }.into() });
+        faults.push(Step::new(at_ms, AFTER_MS, Action::TimePasses { ms }));
     }
     faults.extend(restart(rng, setting, at_ms));
     faults
 }
 
 /// Until a few seconds before an edge. The fault lasts beyond that, and so the load does.
-pub(super) fn until_an_edge(rng: &mut Rng, setting: &Setting<'_>) -> Vec<Fault> {
+pub(super) fn until_an_edge(rng: &mut Rng, setting: &Setting<'_>) -> Vec<Step> {
     let (system, at_ms) = (setting.system, setting.early_ms(rng));
     let may_go_far =
         (setting.may_crash() || !system.faults.is_plain) && !clues::may_make_certificates(system);
@@ -71,23 +70,23 @@ pub(super) fn until_an_edge(rng: &mut Rng, setting: &Setting<'_>) -> Vec<Fault> 
         faults.push(crash(&machines, at_ms, 100));
         before_ms += rng.between(1000, 3500);
     }
-    let kind = LaterKind::TimePassesUntil { edge, zone: zone(rng, system, edge, 0.15), before_ms }.into();
-    faults.push(Fault { at_ms, for_ms: before_ms + AFTER_MS, kind });
+    let action = Action::TimePassesUntil { edge, zone: zone(rng, system, edge, 0.15), before_ms };
+    faults.push(Step::new(at_ms, before_ms + AFTER_MS, action));
     faults.extend(restart(rng, setting, at_ms + before_ms));
     faults
 }
 
 /// When the time of a fault has passed, or its edge has come.
-pub(super) fn over_ms(fault: &Fault) -> u64 {
-    match fault.kind.later() {
-        Some(LaterKind::TimePassesUntil { before_ms, .. }) => fault.at_ms + before_ms + 200,
-        Some(_) => fault.at_ms + 200,
-        None => 0,
+pub(super) fn over_ms(fault: &Step) -> u64 {
+    match fault.action {
+        Action::TimePassesUntil { before_ms, .. } => fault.at_ms + before_ms + 200,
+        Action::TimePasses { .. } => fault.at_ms + 200,
+        _ => 0,
     }
 }
 
 /// In one seed of four, a machine has to read what it has written on both sides of this moment.
-fn restart(rng: &mut Rng, setting: &Setting<'_>, after_ms: u64) -> Option<Fault> {
+fn restart(rng: &mut Rng, setting: &Setting<'_>, after_ms: u64) -> Option<Step> {
     let machine = *rng.pick(&setting.timekeepers())?;
     let at_ms = (after_ms + rng.between(500, 2000)).min(setting.input.duration_ms);
     (setting.may_crash() && rng.chance(0.25)).then(|| crash(&[machine], at_ms, rng.between(100, 800)))

@@ -3,8 +3,8 @@
 use super::{Setting, clues, crash};
 use crate::system::Machine;
 use rt::sim::rng::Rng;
+use seedstorm::plan::model::{Action, Step};
 use seedstorm::plan::{Cue, When};
-use seedstorm::{Fault, FaultKind};
 
 /// Steps of one seed.
 const STEPS: u64 = 3;
@@ -12,7 +12,7 @@ const STEPS: u64 = 3;
 const SKEW_MS: u64 = 240;
 
 /// Steps of one machine's clock from `from_ms` on, most of them back, and in the middle of a request.
-pub(super) fn while_busy(rng: &mut Rng, setting: &Setting<'_>, from_ms: u64) -> Vec<Fault> {
+pub(super) fn while_busy(rng: &mut Rng, setting: &Setting<'_>, from_ms: u64) -> Vec<Step> {
     let Some((machine, peers)) = one_with_its_peers(rng, setting) else { return Vec::new() };
     // As a leap second or a bad time server does it.
     let is_together = peers.len() == 1 || rng.chance(0.5);
@@ -40,21 +40,20 @@ pub(super) fn while_busy(rng: &mut Rng, setting: &Setting<'_>, from_ms: u64) -> 
         .map(|cue| When::new(cue).on(&machine.name).nth(rng.between(1, 6)));
         let stays = rng.chance(0.3);
         for node in hit.iter().map(|it| it.name.clone()) {
-            let kind =
-                if stays { FaultKind::ClockJump { node, ms } } else { FaultKind::ClockOffset { node, ms } };
-            faults.push(when.iter().fold(Fault { at_ms, for_ms, kind }, Fault::aimed));
+            let action =
+                if stays { Action::ClockJump { node, ms } } else { Action::ClockOffset { node, ms } };
+            faults.push(Step { at_ms, for_ms, action, when: when.clone() });
         }
     }
     faults
 }
 
 /// A machine comes up with a clock that is behind the data on its disk, until NTP sets it right.
-pub(super) fn behind_after_a_restart(rng: &mut Rng, setting: &Setting<'_>) -> Vec<Fault> {
+pub(super) fn behind_after_a_restart(rng: &mut Rng, setting: &Setting<'_>) -> Vec<Step> {
     let Some((machine, peers)) = one_with_its_peers(rng, setting) else { return Vec::new() };
     let (at_ms, down_ms) = (setting.early_ms(rng), rng.between(100, 800));
     let (ms, for_ms) = (-rng.between(2000, 20_000).cast_signed(), down_ms + rng.between(3000, 6000));
-    let behind =
-        |it: &&Machine| Fault { at_ms, for_ms, kind: FaultKind::ClockOffset { node: it.name.clone(), ms } };
+    let behind = |it: &&Machine| Step::new(at_ms, for_ms, Action::ClockOffset { node: it.name.clone(), ms });
     std::iter::once(crash(&[machine], at_ms, down_ms)).chain(peers.iter().map(behind)).collect()
 }
 
