@@ -62,7 +62,7 @@ impl Thread {
     }
 
     /// The call site of a change that is about to be made, if a fault may aim at it.
-    async fn approach(&self, deed: Deed, paths: impl FnOnce() -> Vec<PathBuf>) -> Result<Option<String>> {
+    async fn approach(&self, deed: Deed, paths: impl FnOnce() -> Vec<PathBuf>) -> Result<Option<CallSite>> {
         if self.process.is_spared() { Ok(None) } else { self.reach_site(deed, paths).await }
     }
 
