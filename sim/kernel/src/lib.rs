@@ -201,6 +201,7 @@ pub(crate) struct State {
     sites: sites::Sites,
     new_disks: disk::NewDisks,
     disk_rng: Rng,
+    sparing: Option<disk::Sparing>,
     node_rng: Rng,
     /// What is still to come.
     reseed: Option<Reseed>,
@@ -236,6 +237,7 @@ impl World {
                 node_rng: Rng::new(seed, Purpose::Node),
                 reseed: options.reseed,
                 is_reseeded: false,
+                sparing: None,
                 short_io_chance: options.short_io_chance,
                 disk_delays: (options.disk_delay_min, options.disk_delay_max),
             }),

@@ -231,13 +231,18 @@ impl World {
         let mut lost_writes = 0;
         let (node, was_paused) = {
             let mut state = self.state();
-            let super::State { machines, disk_rng, .. } = &mut *state;
+            let super::State { machines, disk_rng, sparing, .. } = &mut *state;
             let machine = &mut machines[id.index()];
             if stop_kind == StopKind::Power {
                 machine.powered = false;
                 let mut disk = machine.disk.lock();
                 let before = disk.counters.lost_writes;
-                disk.power_loss(self.now_ns(), disk_rng);
+                let now_ns = self.now_ns();
+                match sparing.as_ref().filter(|it| it.at_ns <= now_ns) {
+                    Some(it) => disk
+                        .power_loss_sparing(now_ns, disk_rng, |path| it.spares(now_ns, &machine.name, path)),
+                    None => disk.power_loss(now_ns, disk_rng),
+                }
                 lost_writes = disk.counters.lost_writes - before;
             }
             if !machine.running {

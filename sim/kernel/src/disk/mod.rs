@@ -9,6 +9,7 @@
 //! | `inode`, `journal`, `locks` | inodes, their changes that are not durable, advisory locks |
 //! | `snapshot`, `snapshot_bytes` | a copy of all files, also for another process |
 //! | `fault` | what can be injected, and what is in force |
+//! | `sparing` | which files a power loss is to spare, as an experiment |
 //! | `image` | the whole disk: the system calls, writeback, the crash point |
 //! | `view`, `file`, `handle` | the disk and its open files as one incarnation of a machine sees them |
 //! | `world` | which disk a task writes to, its faults, what is done to it from outside |
@@ -41,6 +42,7 @@ mod model;
 mod pages;
 mod snapshot;
 mod snapshot_bytes;
+mod sparing;
 mod stat;
 mod view;
 mod world;
@@ -55,6 +57,8 @@ pub use locks::{LockKind, LockOwner, RecordLock};
 pub use model::DiskModel;
 use parking_lot::{Mutex, MutexGuard};
 pub use snapshot::{Snapshot, SnapshotEntry};
+#[doc(hidden)]
+pub use sparing::{Spared, Sparing};
 pub use stat::{Entry, FileKind, SetTime, Stat};
 use std::sync::Arc;
 use tokio::sync::Notify;

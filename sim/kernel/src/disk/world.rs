@@ -1,7 +1,7 @@
 //! Disks in a world: which one a task writes to, their faults, and what is done to them from outside.
 
 use super::view::View;
-use super::{Caller, Disk, DiskFault, DiskModel, Snapshot};
+use super::{Caller, Disk, DiskFault, DiskModel, Snapshot, Sparing};
 use crate::acts::What;
 use crate::injection::Injection;
 use crate::machine::MachineId;
@@ -13,6 +13,12 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 impl World {
+    /// Has power losses spare files, from a moment that has not come yet.
+    #[doc(hidden)]
+    pub fn set_sparing(&self, sparing: Option<Sparing>) {
+        self.state.lock().sparing = sparing;
+    }
+
     /// The disk of the machine that the current task runs on.
     pub fn disk(&self) -> io::Result<Disk> {
         let machine = self.current_machine()?;

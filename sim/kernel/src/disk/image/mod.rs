@@ -9,6 +9,7 @@
 //! | `data` | reads, writes and space |
 //! | `durability` | syncs, commits and writeback |
 //! | `recovery` | what a power loss leaves; back-ups |
+//! | `sparing` | a power loss that spares some files |
 //! | `faults` | errors and damage |
 //! | `noting` | what is noted of all that, where events are kept |
 //!
@@ -24,6 +25,7 @@ mod open;
 mod recovery;
 mod rename;
 mod resolve;
+mod sparing;
 
 pub(super) use data::FILE_BYTES;
 

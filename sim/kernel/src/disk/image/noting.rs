@@ -12,7 +12,7 @@ use std::path::PathBuf;
 
 /// The names and the bytes that programs see. It shares the disk's pages.
 pub(super) struct Sight {
-    names: BTreeMap<PathBuf, Ino>,
+    pub(super) names: BTreeMap<PathBuf, Ino>,
     files: BTreeMap<Ino, Pages>,
 }
 

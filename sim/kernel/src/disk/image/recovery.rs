@@ -33,12 +33,12 @@ impl Image {
         before.into_iter().for_each(|before| self.note_losses(before));
     }
 
-    fn used(&self) -> usize {
+    pub(super) fn used(&self) -> usize {
         self.inodes.values().filter(|inode| inode.is_in_use()).map(Inode::space).sum()
     }
 
     /// Makes the durable names the live ones, and drops whatever they do not reach.
-    fn mount(&mut self) {
+    pub(super) fn mount(&mut self) {
         (self.commit_ns, self.writeback_ns, self.locks) = (NEVER, NEVER, Locks::default());
         self.busy.clear();
         let mut unreached = std::mem::take(&mut self.inodes);

@@ -7,6 +7,7 @@
 //! | [`properties`] | what each model may leave of drawn changes |
 //! | [`torn_records`] | services with bugs that only a faithful disk shows |
 //! | [`renames`] | a new file in the place of the old one, and each sync that it needs |
+//! | [`sparing`] | a power loss that spares some files |
 //! | [`inodes`] | space, errors of names, times, the order of listings |
 //! | [`faults`] | errors, slowness and damage |
 //! | [`crash_points`] | death at a disk operation counted in advance |
@@ -18,4 +19,5 @@ mod faults;
 mod inodes;
 mod properties;
 mod renames;
+mod sparing;
 mod torn_records;
