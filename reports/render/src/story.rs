@@ -31,6 +31,10 @@ pub struct Story {
     pub notes: Vec<String>,
     /// The file of its page, as [`SeedResult::artifacts`] names files.
     pub page: Option<String>,
+    /// Power losses have damaged several files, and no search has asked yet which of them matters.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_its_file: bool,
 }
 
 /// A line of a story.

@@ -71,6 +71,7 @@ pub(crate) fn simulate_until(
         shrink_with_progress(&campaign, &mut simulation);
     }
     campaign.replay_what_is_shown(&mut simulation);
+    campaign.complete_stories(&mut simulation);
     drop(campaign);
     Report { interrupted: cancel.is_cancelled(), ..campaign::report(options.build, began, simulation) }
 }

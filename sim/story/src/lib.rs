@@ -3,19 +3,25 @@
 //!
 //! | module | what it holds |
 //! |---|---|
-//! | [`facts`] | what was recorded |
+//! | [`facts`], `kinds` | what was recorded, and the properties of its faults |
 //! | [`wire`] | the bytes of connections, read as messages |
 //! | [`dumps`] | what programs print when they crash, and their stacks |
 //! | `run`, `words` | all of that as one list of events, and each of them in words |
 //! | `shape`, `operations`, `trail` | events of one sort, of one operation, and of one value |
+//! | `tokens`, `counters` | the words in which values were sent, and numbers in files that only look like values |
+//! | `damage` | the files that power losses have damaged |
 //! | `twin`, `lapses` | what a passing run does otherwise, and what a machine has stopped doing |
 //! | `plot`, `entries` | which events are the story, and which the page lists |
 
+#[doc(hidden)]
+pub mod damage;
 pub mod dumps;
 pub mod facts;
 pub mod wire;
 
+mod counters;
 mod entries;
+mod kinds;
 mod lapses;
 mod operations;
 mod plot;
@@ -23,12 +29,15 @@ mod run;
 mod shape;
 #[cfg(test)]
 mod tests;
+mod tokens;
 mod trail;
 mod twin;
 mod words;
 
+use damage::Blame;
 use facts::Facts;
 use plot::Plot;
+use reports::record::Finding;
 use reports::story::{Account, Line, Twin};
 use run::Run;
 use twin::Novelties;
@@ -55,11 +64,17 @@ impl Telling<'_> {
 
     /// The same, and what hides the secrets that the run's messages reveal in other texts.
     pub fn tell_with_masks(&self) -> (Account, Masks) {
+        self.tell_knowing(&[], None)
+    }
+
+    /// The same with what facts have no place for: the `findings` behind their violations, and the damage that matters.
+    #[doc(hidden)]
+    pub fn tell_knowing(&self, findings: &[Finding], blame: Option<&Blame>) -> (Account, Masks) {
         let secrets = &self.run.secrets.0;
         let run = Run::new(self.run, secrets, self.payloads);
         let twin = self.twin.map(|(facts, fault)| (Run::new(facts, secrets, self.payloads), fault));
         let novelties = Novelties::of(&run, twin.as_ref());
-        let (plot, mut account) = (Plot::of(&run, &novelties), Account::default());
+        let (plot, mut account) = (Plot::of(&run, &novelties, findings, blame), Account::default());
         (account.story.lines, account.story.notes) = (plot.lines(), plot.notes.clone());
         account.twin = twin.and_then(|twin| twin::compare(&run, &twin, &novelties));
         let passes = |twin: &Twin| {
@@ -72,6 +87,7 @@ impl Telling<'_> {
         account.story.notes.extend(account.twin.as_ref().map(passes));
         let cut = "The run was long, so its oldest messages and writes are left out.";
         account.story.notes.extend((self.run.is_cut && !self.run.violations.is_empty()).then(|| cut.into()));
+        account.story.lacks_its_file = plot.lacks_its_file();
         account.stacks = plot.stacks();
 
         let chosen = entries::choose(

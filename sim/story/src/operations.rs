@@ -2,6 +2,7 @@
 
 use crate::facts::{Operation, Violation};
 use crate::run::{Id, Run};
+use reports::model::WindowOperation;
 use serde_json::Value;
 
 /// The whole number with which a text begins.
@@ -17,6 +18,10 @@ pub(crate) fn written(operation: &Operation) -> Option<u64> {
     value.as_u64().or_else(|| value.as_array().filter(|pair| pair.len() == 2)?[1].as_u64())
 }
 
+pub(crate) fn is_read(operation: &Operation) -> bool {
+    serde_json::from_str::<Value>(&operation.line).is_ok_and(|line| line["call"]["f"] == "read")
+}
+
 /// The moment in `1.426 s`, with which a text begins.
 pub(crate) fn leading_instant(text: &str) -> Option<u64> {
     Some((text.split_once(" s")?.0.parse::<f64>().ok()? * 1e9) as u64)
@@ -28,28 +33,14 @@ pub(crate) fn is_near(one_ns: u64, other_ns: u64) -> bool {
 }
 
 impl Run<'_> {
-    /// Places in the operations, in the order in which the evidence names them.
-    pub(crate) fn named_by(&self, violation: &Violation) -> Vec<usize> {
-        let all = || self.facts.operations.iter().enumerate();
+    /// Places in the operations. Each workload numbers its own, so the times in the `window` tell them apart.
+    pub(crate) fn named_by(&self, violation: &Violation, window: &[WindowOperation]) -> Vec<usize> {
         let mut named = Vec::new();
-        let mut add = |place: Option<usize>| named.extend(place.filter(|place| !named.contains(place)));
-        for rest in violation.evidence.split("operation ").skip(1) {
-            // Each workload numbers its own operations, so the time of the call tells them apart.
-            let begin_ns = rest.split(", ").find_map(leading_instant);
-            let numbered =
-                all().filter(|(_, it)| it.name.is_some_and(|(_, id)| Some(id) == leading_number(rest)));
-            add(numbered
-                .min_by_key(|(_, it)| begin_ns.map(|ns| it.begin_ns.abs_diff(ns)))
-                .map(|(place, _)| place));
-        }
-        for word in violation.evidence.split(|letter: char| !letter.is_alphanumeric()) {
-            let number = word.strip_prefix('T').and_then(|number| number.parse().ok());
-            add(number.and_then(|number: u64| {
-                all().position(|(_, it)| it.name.is_some_and(|(_, id)| id == number))
-            }));
-        }
-        for name in &violation.operations {
-            add(all().position(|(_, it)| it.name == Some(*name)));
+        for (number, name) in violation.operations.iter().enumerate() {
+            let alike = self.facts.operations.iter().enumerate().filter(|(_, it)| it.name == Some(*name));
+            let nearest = alike
+                .min_by_key(|(_, it)| window.get(number).map(|drawn| drawn.begin_ns.abs_diff(it.begin_ns)));
+            named.extend(nearest.map(|(place, _)| place).filter(|place| !named.contains(place)));
         }
         named
     }

@@ -1,7 +1,7 @@
 //! A run as one list of events, in which a message stands for the calls that have carried it.
 
 use crate::facts::{End, Facts, What};
-use crate::wire::{self, Masks, Message, Protocol};
+use crate::wire::{self, Masks, Message, Part, Protocol};
 use seedstorm_template::secrets::Secrets;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -18,6 +18,8 @@ pub(crate) struct Run<'a> {
     /// For the secrets that only its messages reveal.
     pub(crate) masks: Masks,
     messages: Vec<Message>,
+    /// By message.
+    parts: Vec<Vec<Part>>,
     /// By message: its event, and the message that first answers it.
     links: Vec<(Id, Option<usize>)>,
     /// The last message of each end that may be a reply, although it is not known to what.
@@ -47,7 +49,7 @@ pub(crate) enum Source {
 
 impl<'a> Run<'a> {
     pub(crate) fn new(facts: &'a Facts, secrets: &Secrets, payloads: bool) -> Self {
-        let (mut messages, masks) = wire::messages_and_masks(facts);
+        let (mut messages, parts, masks) = wire::decode(facts);
         for message in messages.iter_mut().filter(|_| secrets.all().next().is_some()) {
             (message.text, message.detail) = (secrets.hide(&message.text), secrets.hide(&message.detail));
         }
@@ -73,7 +75,7 @@ impl<'a> Run<'a> {
                 }
             }
         }
-        Run { facts, events, payloads, masks, messages, links, strays }
+        Run { facts, events, payloads, masks, messages, parts, links, strays }
     }
 
     pub(crate) fn at(&self, id: Id) -> u64 {
@@ -97,6 +99,16 @@ impl<'a> Run<'a> {
     pub(crate) fn message(&self, id: Id) -> Option<&Message> {
         let Source::Fact(_, Some(place)) = self.events[id].source else { return None };
         Some(&self.messages[place])
+    }
+
+    /// The reads with which a message has been taken in.
+    pub(crate) fn parts(&self, id: Id) -> &[Part] {
+        let Source::Fact(_, Some(place)) = self.events[id].source else { return &[] };
+        &self.parts[place]
+    }
+
+    pub(crate) fn first_read_ns(&self, id: Id) -> Option<u64> {
+        Some(self.parts(id).first()?.at_ns)
     }
 
     /// What happened, unless it is a message or none of the facts.

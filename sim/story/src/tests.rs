@@ -113,7 +113,7 @@ impl Store {
             checker,
             at_ns: Some(3005 * MS),
             evidence,
-            operations: vec![],
+            operations: vec![(1, 9), (1, 10)],
         });
         store.facts
     }
@@ -269,6 +269,16 @@ fn a_serial_number_that_takes_the_place_of_a_lost_value_is_not_taken_for_it() {
         !format!("{story:?}").contains("the value 19") && !story.notes.concat().contains("still in"),
         "{story:?}"
     );
+}
+
+#[test]
+fn of_several_damaged_files_none_is_named_without_an_experiment() {
+    let mut facts = Store::losing_19(false);
+    let what = What::LosesData { file: 2, path: "/data/index".into(), lengths: (9, 0), ranges: vec![] };
+    facts.facts.push(Fact { at_ns: 2000 * MS, machine: DB, thread: None, what });
+    facts.facts.sort_by_key(|fact| fact.at_ns);
+    let story = told(&facts).story.text();
+    assert!(story.contains("unsynced changes of 2 files are lost") && !story.contains("/data"), "{story}");
 }
 
 #[test]

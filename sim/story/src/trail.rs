@@ -1,24 +1,24 @@
 //! Follows values through the messages, files and log lines of all machines.
 //!
-//! A workload's values are small numbers, and so are lengths, indices and ports. What tells them apart is the text before
-//! them: `"order":` is followed by values if the numbers after it are values, none of which comes before its operation.
+//! A value that was sent within a word, as in `item-7`, is followed as that word. Others are small numbers, and so are
+//! lengths, indices and ports. What tells them apart is the text before them: `"order":` is followed by values if the
+//! numbers after it are values, none of which comes before its operation. In a file, they must also be no counter.
 
+use crate::counters::{FEWEST, Firsts, Series, is_in_hand};
 use crate::facts::What;
 use crate::operations::written;
 use crate::run::{Id, Run};
+use crate::shape::without_numbers;
+use crate::tokens::{Tokens, numbers};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 /// The letters before a number that say what it is.
 const CONTEXT: usize = 10;
-/// With fewer numbers, nothing is known about a context.
-const FEWEST: usize = 4;
 /// Values come to most places within this time. A counter that lags behind them falls back further.
 const LAG_NS: u64 = 5_000_000_000;
 
 /// A number of so many digits is an identifier, and cannot be mistaken for another.
 const LONG_NUMBER: usize = 12;
-/// A word of so many letters and digits is a filler, a hash or Base64, and has every small number somewhere.
-const LONG_WORD: usize = 32;
 /// Words after which a number is no value.
 const POSITIONS: [&str; 6] = ["index", "term", "offset", "revision", "line", "code"];
 
@@ -31,15 +31,6 @@ pub(crate) enum Value {
     Word(String),
 }
 
-impl Value {
-    pub(crate) fn name(&self) -> String {
-        match self {
-            Value::Number(number) => number.to_string(),
-            Value::Word(word) => word.clone(),
-        }
-    }
-}
-
 /// An event that has a value, and the byte of its payload at which that stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Sighting {
@@ -50,12 +41,13 @@ pub(crate) struct Sighting {
 pub(crate) struct Trails {
     /// Each value that one operation alone writes, with that operation.
     pub(crate) writers: BTreeMap<u64, usize>,
+    pub(crate) tokens: Tokens,
     /// In order of time, and once for each event.
     numbers: BTreeMap<u64, Vec<Sighting>>,
 }
 
-/// The first sighting of each number after one context.
-type Firsts = HashMap<u64, u64>;
+/// A group of machines, a kind of event, and the text before a number.
+type Context<'a> = (&'a str, u8, [u8; CONTEXT]);
 
 impl Run<'_> {
     /// What a program has sent, stored or printed with this event.
@@ -83,6 +75,14 @@ impl Trails {
         let writers = BTreeMap::from_iter(
             all.into_iter().filter(|(_, all)| all.len() == 1).map(|(it, all)| (it, all[0])),
         );
+        let mut trails = Trails { tokens: Tokens::of(run, &writers), writers, numbers: BTreeMap::new() };
+        trails.numbers = trails.sightings(run);
+        trails
+    }
+
+    fn sightings(&self, run: &Run<'_>) -> BTreeMap<u64, Vec<Sighting>> {
+        let Trails { writers, tokens, .. } = self;
+        let mut words = Vec::new();
         let begin_ns = |number: &u64| Some(run.facts.operations[*writers.get(number)?].begin_ns);
         let (mut contexts, mut found) = (HashMap::<_, Firsts>::new(), Vec::new());
         for event in run.all().filter(|id| !writers.is_empty() && !run.is_answer_to_client(*id)) {
@@ -90,7 +90,12 @@ impl Trails {
             for (place, number) in numbers(payload) {
                 let context = context_of(run, &Sighting { event, place });
                 contexts.entry(context).or_default().entry(number).or_insert(at_ns);
-                if begin_ns(&number).is_some_and(|begin_ns| begin_ns <= at_ns) {
+                if begin_ns(&number).is_none_or(|begin_ns| begin_ns > at_ns) {
+                    continue;
+                }
+                if tokens.is_word_at(number, payload, place) {
+                    words.push((number, Sighting { event, place }));
+                } else if tokens.is_plain(number) {
                     found.push((number, Sighting { event, place }, context));
                 }
             }
@@ -98,11 +103,10 @@ impl Trails {
         let verdicts = HashMap::<_, _>::from_iter(
             contexts.iter().map(|(key, firsts)| (*key, has_values(firsts, begin_ns))),
         );
+        found.retain(|(.., context)| verdicts[context] != Some(false));
+        self.drop_counters(run, &mut found);
         let mut numbers = BTreeMap::<u64, Vec<Sighting>>::new();
-        let rivals = Rivals::of(
-            run,
-            found.iter().filter(|(.., context)| verdicts[context] != Some(false)).map(|(_, it, _)| it),
-        );
+        let rivals = Rivals::of(run, found.iter().map(|(_, it, _)| it));
         for (number, sighting, context) in found.into_iter().filter(|(_, it, _)| !rivals.outrank(run, it)) {
             // In a short run, or in a line that is printed once, only its time speaks for it.
             let operation = &run.facts.operations[writers[&number]];
@@ -121,7 +125,70 @@ impl Trails {
                 trail.push(sighting);
             }
         }
-        Trails { writers, numbers }
+        for (number, sighting) in words.into_iter().rev() {
+            numbers.entry(number).or_default().insert(0, sighting);
+        }
+        for trail in numbers.values_mut() {
+            trail.sort_by_key(|it| it.event);
+            trail.dedup_by_key(|it| it.event);
+        }
+        numbers
+    }
+
+    /// Leaves out the numbers in files that may be something else.
+    fn drop_counters(&self, run: &Run<'_>, found: &mut Vec<(u64, Sighting, Context<'_>)>) {
+        let shape = |id| match run.what(id)? {
+            What::Writes { path, .. } => Some((id, without_numbers(path, usize::MAX))),
+            _ => None,
+        };
+        let files = HashMap::<Id, String>::from_iter(run.all().filter_map(shape));
+        let mut places = HashMap::<_, (Firsts, u64)>::new();
+        for (number, Sighting { event, .. }, context) in &*found {
+            if let Some(file) = files.get(event) {
+                let (firsts, last_ns) = places.entry((file, *context)).or_default();
+                *last_ns = run.at(*event);
+                firsts.entry(*number).or_insert(*last_ns);
+            }
+        }
+        let series =
+            HashMap::<_, _>::from_iter(places.iter().map(|(place, (firsts, last_ns))| {
+                (*place, Series::of(firsts, run, &self.writers, *last_ns))
+            }));
+        let proven = Vec::from_iter(
+            places
+                .iter()
+                .filter(|(place, _)| series[*place] == Series::Values)
+                .map(|(place, (firsts, _))| (place.1.0, firsts)),
+        );
+        found.retain(|(number, Sighting { event, place }, context)| {
+            let Some(file) = files.get(event) else { return true };
+            // Where the machine's values skip this one, a series that has it counts something else.
+            let skips = |(group, firsts): &(&str, &Firsts)| {
+                *group == context.0
+                    && !firsts.contains_key(number)
+                    && firsts.contains_key(&number.saturating_add(1))
+            };
+            match series[&(file, *context)] {
+                Series::Values => true,
+                Series::Sparse => false,
+                Series::Regular => {
+                    self.tokens.ends_with_a_sent_word(&run.payload(*event).unwrap_or_default()[..*place])
+                        && !proven.iter().any(skips)
+                        && is_in_hand(
+                            run,
+                            &run.facts.operations[self.writers[number]],
+                            places[&(file, *context)].0[number],
+                        )
+                }
+            }
+        });
+    }
+
+    pub(crate) fn name(&self, value: &Value) -> String {
+        match value {
+            Value::Number(number) => self.tokens.name(*number),
+            Value::Word(word) => word.clone(),
+        }
     }
 
     pub(crate) fn follow(&self, run: &Run<'_>, value: &Value) -> Vec<Sighting> {
@@ -206,26 +273,7 @@ fn has_values(firsts: &Firsts, begin_ns: impl Fn(&u64) -> Option<u64>) -> Option
     (firsts.len() >= FEWEST || !most_are).then(|| most_are && lags[lags.len() / 4] < LAG_NS)
 }
 
-/// Whole numbers with their places, but not the parts of times, versions, addresses, and long or hexadecimal words.
-fn numbers(bytes: &[u8]) -> impl Iterator<Item = (usize, u64)> {
-    let mut next = 0;
-    let runs = std::iter::from_fn(move || {
-        let start = next + bytes[next..].iter().position(u8::is_ascii_digit)?;
-        next = start + bytes[start..].iter().take_while(|byte| byte.is_ascii_digit()).count();
-        Some((start, next))
-    });
-    runs.filter_map(|(start, end)| {
-        let is_in_word = |byte: &&u8| byte.is_ascii_alphanumeric();
-        let before = bytes[..start].iter().rev().take(LONG_WORD).take_while(is_in_word).count();
-        let after = bytes[end..].iter().take(LONG_WORD).take_while(is_in_word).count();
-        let is_part = before + after >= LONG_WORD
-            || matches!(bytes[..start], [.., b'0'..=b'9', b'.' | b':' | b'a'..=b'f'])
-            || matches!(bytes[end..], [b'.' | b':' | b'a'..=b'f', b'0'..=b'9', ..]);
-        Some((start, str::from_utf8(&bytes[start..end]).ok().filter(|_| !is_part)?.parse().ok()?))
-    })
-}
-
-fn context_of<'a>(run: &'a Run<'_>, &Sighting { event, place }: &Sighting) -> (&'a str, u8, [u8; CONTEXT]) {
+fn context_of<'a>(run: &'a Run<'_>, &Sighting { event, place }: &Sighting) -> Context<'a> {
     (
         run.group(run.events[event].machine),
         run.kind(event) as u8,
@@ -252,15 +300,4 @@ fn find_word(bytes: &[u8], word: &str) -> Option<usize> {
         |place: Option<usize>| place.and_then(|it| bytes.get(it)).is_some_and(u8::is_ascii_alphanumeric);
     let mut places = memchr::memmem::find_iter(bytes, word);
     places.find(|place| !is_letter(place.checked_sub(1)) && !is_letter(Some(place + word.len())))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn digits_inside_a_random_filler_are_no_number() {
-        let text = b"item7 = 48QzXkLmPwRtYvNhGsJuKoWq34ZxTrMnLpSvHgQw56, order=12";
-        assert_eq!(Vec::from_iter(numbers(text).map(|(_, number)| number)), [7, 12]);
-    }
 }

@@ -93,7 +93,7 @@ pub fn account(writes: u64) -> Account {
         only_failing: log.collect(),
     };
     let notes = vec!["Without the power_loss of db, the same run passes.".to_owned()];
-    let story = Story { lines, notes, page: Some(PAGE.into()) };
+    let story = Story { lacks_its_file: false, lines, notes, page: Some(PAGE.into()) };
     Account { story, entries, left_out: 0, twin: Some(twin), stacks: vec![stacks()] }
 }
 

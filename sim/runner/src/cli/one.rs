@@ -270,7 +270,7 @@ impl<const FILE: bool> Replay<FILE> {
         }
         let Some((directory, record)) = self.save.as_ref().zip(record) else {
             let story = match outcome.result.verdict {
-                SeedVerdict::Violated if events => Some(Told::alone(outcome, program).account.story),
+                SeedVerdict::Violated if events => Some(Told::with_its_file(outcome, &options).account.story),
                 SeedVerdict::Violated => story_of(&options, &picked.plan),
                 _ => None,
             };

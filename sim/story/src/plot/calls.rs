@@ -4,14 +4,15 @@ use super::{Plot, Weight};
 use crate::facts::{End, Fact, Fault, What};
 use crate::run::{Id, Source};
 use crate::words::units::{duration, instant};
+use seedstorm_plan::Kind;
 
 /// Words of what becomes of a request, by the kinds of faults that wait for one.
-pub(super) fn mishap_of(kind: &str) -> Option<&'static str> {
-    Some(match kind {
-        "lost_reply" | "hung_connection" => "its reply is lost",
-        "held_request" => "it is held up",
-        "error_reply" => "a gateway answers",
-        "client_crash" => "its connection breaks",
+pub(super) fn mishap_of(fault: &Fault) -> Option<&'static str> {
+    Some(match fault.known_kind()? {
+        Kind::LostReply | Kind::HungConnection => "its reply is lost",
+        Kind::HeldRequest => "it is held up",
+        Kind::ErrorReply => "a gateway answers",
+        Kind::ClientCrash => "its connection breaks",
         _ => return None,
     })
 }
@@ -81,7 +82,7 @@ impl<'a> Plot<'a> {
             run.name(event.machine),
             instant(event.at_ns)
         );
-        if fault.kind != "error_reply" && !self.notes.contains(&note) {
+        if !fault.is(Kind::ErrorReply) && !self.notes.contains(&note) {
             self.notes.push(note);
         }
     }

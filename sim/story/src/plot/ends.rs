@@ -39,14 +39,16 @@ impl Plot<'_> {
             (start..last).filter(|id| run.events[*id].machine == machine && run.printed(*id).is_some()),
         );
         let error = self.tell_error(&printed, weight).unwrap_or(end);
-        let is_read =
-            |id: &Id| run.message(*id).and_then(|it| it.read_ns).is_some_and(|ns| ns <= run.at(error));
-        let heard = (start..error)
-            .rev()
-            .filter(|id| run.events[*id].to == Some(machine) && run.name(run.events[*id].machine) != OBSERVER)
-            .find(is_read);
+        // It may have read only a part, and need not read in the order of sending.
+        let last_read = |id: Id| {
+            let part = run.parts(id).iter().rfind(|part| part.at_ns <= run.at(error))?;
+            let is_routine = run.name(run.events[id].machine) == OBSERVER && run.parts_in_words(id).is_none();
+            (!is_routine).then_some((part.at_ns, id))
+        };
+        let heard =
+            (start..error).filter(|id| run.events[*id].to == Some(machine)).filter_map(last_read).max();
         // What it heard long before has little to do with it.
-        if let Some(heard) = heard.filter(|id| run.at(error) - run.at(*id) < 100_000_000) {
+        if let Some((_, heard)) = heard.filter(|(read_ns, _)| run.at(error) - read_ns < 100_000_000) {
             // A stream answers a request of long ago.
             let asked = Some(run.request_of(heard)).filter(|id| run.at(heard) - run.at(*id) < 1_000_000_000);
             self.add(asked.unwrap_or(heard), Weight::Odd.min(weight));

@@ -3,10 +3,13 @@
 use super::calls::mishap_of;
 use super::violation::Subject;
 use super::{Plot, Weight};
+use crate::damage::lost_path;
 use crate::facts::{Fault, Violation, What};
 use crate::run::{Id, Source};
 use crate::words::units::instant;
 use reports::story::Tone;
+use seedstorm_plan::model::{Call, Property, Restart};
+use seedstorm_plan::{Family, Kind};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
@@ -19,17 +22,15 @@ const LACKS_ROOM: [&str; 2] = ["No space", "room"];
 /// A fault that comes so near a line of the story is told before others.
 const SOON_NS: u64 = 20_000_000;
 
-/// The calls that a kind of fault makes fail.
-pub(super) fn calls_of(kind: &str) -> &'static [&'static str] {
-    match kind {
-        _ if mishap_of(kind).is_some() => &["request"],
-        "failed_lookup" => &["lookup"],
-        "sync_error" | "failed_sync" => &["sync"],
-        "read_error" | "latent_sector_error" => &["read"],
-        "write_error" | "disk_full" | "disks_full" => {
-            &["write", "create", "open", "rename", "remove", "resize"]
-        }
-        _ => &[],
+/// The calls that a fault makes fail, as facts name them.
+fn calls_of(fault: &Fault) -> &'static [&'static str] {
+    match fault.fails() {
+        Some(Call::Request) => &["request"],
+        Some(Call::Lookup) => &["lookup"],
+        Some(Call::Sync) => &["sync"],
+        Some(Call::Read) => &["read"],
+        Some(Call::Write) => &["write", "create", "open", "rename", "remove", "resize"],
+        None => &[],
     }
 }
 
@@ -41,7 +42,7 @@ impl Plot<'_> {
         // One that has waited for a call in vain has done nothing.
         let counts = |(place, fault): &(usize, &Fault)| {
             fault.from_ns <= violation.at_ns.unwrap_or(run.facts.end_ns)
-                && (mishap_of(&fault.kind).is_none() || !failures[*place].is_empty() || decides(*place))
+                && (mishap_of(fault).is_none() || !failures[*place].is_empty() || decides(*place))
         };
         let rank = |(place, fault): (usize, &'_ Fault)| {
             let is_near = self.is_near_a_line(fault, &failures[place]);
@@ -85,7 +86,7 @@ impl Plot<'_> {
     fn failures(&self) -> Vec<Vec<Id>> {
         let (run, mut taken) = (self.run, BTreeSet::new());
         let of = |fault: &Fault| {
-            let (calls, mishap) = (calls_of(&fault.kind), mishap_of(&fault.kind));
+            let (calls, mishap) = (calls_of(fault), mishap_of(fault));
             let is_its = |id: &Id| {
                 let Some(What::CallFails { call, about, result }) = run.what(*id) else { return false };
                 let is_there = |machine: &usize| {
@@ -94,13 +95,13 @@ impl Plot<'_> {
                 let lacks_room = LACKS_ROOM.iter().any(|words| result.contains(words));
                 calls.contains(&call.as_str())
                     && mishap.is_none_or(|words| result.contains(words))
-                    && (call == "sync" || fault.kind.ends_with("_full") == lacks_room)
+                    && (call == "sync" || fault.has(Property::FillsDisk) == lacks_room)
                     && fault.machines.iter().any(is_there)
             };
             let mut all =
                 run.between(fault.from_ns, if calls.is_empty() { 0 } else { fault.to_ns }).filter(is_its);
             // These hit a single call each, and several may wait at once.
-            let hits_one = mishap.is_some() && fault.kind != "error_reply";
+            let hits_one = mishap.is_some() && !fault.is(Kind::ErrorReply);
             if hits_one { Vec::from_iter(all.find(|id| taken.insert(*id))) } else { all.collect() }
         };
         run.facts.faults.iter().map(of).collect()
@@ -124,10 +125,10 @@ impl Plot<'_> {
                     self.tell_sender(request, fault);
                 }
             }
-            None if is_main && fault.kind != "failed_lookup" => self.tell_next_of_thread(failure),
+            None if is_main && !fault.is(Kind::FailedLookup) => self.tell_next_of_thread(failure),
             None => {}
         }
-        if fault.kind == "failed_sync" {
+        if fault.cuts_power() {
             self.tell_loss_after(fault, failure);
         }
     }
@@ -136,13 +137,13 @@ impl Plot<'_> {
     fn tell_loss_after(&mut self, fault: &Fault, failure: Id) {
         let run = self.run;
         let Some(What::CallFails { about, .. }) = run.what(failure) else { return };
-        let lost_path =
-            |id: Id| match run.what(id).filter(|_| fault.machines.contains(&run.events[id].machine))? {
-                What::LosesData { path, .. } | What::LosesName { path, .. } => Some((id, path)),
-                _ => None,
-            };
-        let losses = run.between(run.at(failure), fault.to_ns).filter_map(lost_path);
-        if let Some((loss, _)) = losses.min_by_key(|(_, path)| *path != about) {
+        let is_its = |id: &Id| {
+            fault.machines.contains(&run.events[*id].machine)
+                && run.what(*id).and_then(lost_path) == Some(about)
+        };
+        if let Some(loss) =
+            run.between(run.at(failure), fault.to_ns).find(is_its).filter(|id| self.may_blame(*id))
+        {
             self.add(loss, Weight::Context);
         }
         if let Some(loss) = self.join_loss(fault, "loses power") {
@@ -158,31 +159,34 @@ impl Plot<'_> {
                 && !run.involves_client(*id)
                 && (fault.machines.is_empty() || fault.machines.contains(&run.events[*id].machine))
         };
-        let moves_clocks = fault.kind.starts_with("time_passes") || fault.kind.starts_with("clock_");
+        let moves_clocks = fault.known_kind().is_some_and(|kind| kind.family() == Family::Clock);
         if !failures.is_empty() {
             self.tell_failure(fault, failures, is_main);
         } else if let Some(jump) =
             run.between(fault.from_ns, fault.from_ns).find(is_jump).filter(|_| moves_clocks)
         {
-            let all = run.find(Source::Fault(place)).filter(|_| fault.kind.starts_with("time"));
+            let all = run.find(Source::Fault(place)).filter(|_| fault.has(Property::PassesTime));
             let text = run.text(jump);
             self.add(all.unwrap_or(jump), weight).saying(if all.is_some() {
                 text.replace("its clock jumps", "time passes: all clocks jump")
             } else {
                 text
             });
-        } else if fault.kind != "preemption" || !self.tell_stalls(fault, subject) {
+        } else if !fault.is(Kind::Preemption) || !self.tell_stalls(fault, subject) {
             let Some(id) = run.find(Source::Fault(place)) else { return };
             let sentence = run.text(id);
-            match (fault.kind.contains("power_loss") && fault.machines.len() == 1)
+            match (fault.cuts_power() && fault.machines.len() == 1)
                 .then(|| self.join_loss(fault, &sentence))
                 .flatten()
             {
                 Some(loss) => self.add(loss, weight),
-                None if mishap_of(&fault.kind).is_some() => {
+                None if mishap_of(fault).is_some() => {
                     self.add(id, weight).remarking(", but no call is hit".into())
                 }
-                None => self.add(id, weight),
+                None => {
+                    let damage = self.damage_in_words(fault);
+                    self.add(id, weight).remarking(damage)
+                }
             };
             let is_call = |id: &Id| {
                 run.events[*id].to == Some(run.events[*id].machine)
@@ -192,11 +196,11 @@ impl Plot<'_> {
             let last = run
                 .between(fault.from_ns, fault.to_ns)
                 .rev()
-                .filter(|_| fault.kind == "operation")
+                .filter(|_| fault.is(Kind::Operation))
                 .find(is_call);
             last.into_iter().for_each(|last| _ = self.add(last, Weight::Odd));
             // What wakes up just before a violation has a part in it.
-            let wakes = ["pause", "thread_pause", "stalled_disk"].contains(&fault.kind.as_str())
+            let wakes = fault.has(Property::Freezes)
                 && self.seen_ns.checked_sub(fault.to_ns).is_some_and(|ns| ns < 10 * SOON_NS);
             run.find(Source::FaultEnd(place))
                 .filter(|_| wakes)
@@ -209,14 +213,9 @@ impl Plot<'_> {
     fn join_loss(&mut self, fault: &Fault, words: &str) -> Option<Id> {
         let run = self.run;
         let is_loss = |id: &Id| {
-            matches!(run.what(*id), Some(What::LosesData { .. } | What::LosesName { .. }))
-                && fault.machines.contains(&run.events[*id].machine)
+            run.what(*id).and_then(lost_path).is_some() && fault.machines.contains(&run.events[*id].machine)
         };
-        let until_ns = if fault.kind == "failed_sync" || fault.kind == "power_loss_at_write" {
-            fault.to_ns
-        } else {
-            fault.from_ns
-        };
+        let until_ns = if fault.restart() == Some(Restart::AtOnce) { fault.from_ns } else { fault.to_ns };
         let (loss, beat) = self
             .beats
             .range_mut(run.between(fault.from_ns, until_ns))

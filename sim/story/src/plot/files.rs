@@ -3,20 +3,20 @@
 use super::syncs::Spot;
 use super::violation::Subject;
 use super::{Plot, Weight};
-use crate::facts::{Operation, Violation, What};
+use crate::damage::{Blame, lost_path};
+use crate::facts::{Violation, What};
 use crate::run::Id;
 use crate::trail::{Sighting, Value};
 use crate::words::file_of;
 use crate::words::units::{clip, count};
+use seedstorm_plan::Kind;
+use seedstorm_plan::model::Property;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Of the files that a value was written to.
 const MOST_FILES: usize = 3;
 /// The letters of a long line that are quoted before a value.
 const LEAD: usize = 60;
-
-/// Faults that change files without a fact that says where.
-const DAMAGE: [&str; 5] = ["wipe", "ruin", "bit_rot", "latent_sector_error", "misdirected_write"];
 
 impl<'a> Plot<'a> {
     /// The writes of a value, and what became of each.
@@ -30,14 +30,18 @@ impl<'a> Plot<'a> {
             _ => None,
         };
         let (mut spots, mut files) = (Vec::from_iter(trail.iter().filter_map(spot)), BTreeSet::new());
-        spots.retain(|(spot, _)| files.insert((run.events[spot.write].machine, spot.file)));
+        let is_suspect = self.suspects();
+        spots.retain(|(spot, _)| {
+            is_suspect(spot.file) && files.insert((run.events[spot.write].machine, spot.file))
+        });
         if spots.is_empty() {
             return self.tell_writes_during(subject);
         }
         // A program that rewrites its file has the value in each version. Only the last one can lose it.
         let place_of = |spot: &Spot<'a>| (run.events[spot.write].machine, spot.path);
         let last = BTreeMap::from_iter(spots.iter().map(|(spot, _)| (place_of(spot), spot.write)));
-        let (name, weight) = (value.name(), if subject.is_loss { Weight::Odd } else { Weight::Context });
+        let (name, weight) =
+            (self.trails.name(value), if subject.is_loss { Weight::Odd } else { Weight::Context });
         let name = run.quote(|| name).unwrap_or("in question".into());
         for (spot, place) in
             spots.iter().filter(|(spot, _)| last[&place_of(spot)] == spot.write).take(MOST_FILES)
@@ -66,40 +70,8 @@ impl<'a> Plot<'a> {
         format!(": {}", clip(&shown, 100))
     }
 
-    /// For a value that cannot be seen in files: what the server wrote while its operation was under way.
-    pub(super) fn tell_writes_during(&mut self, subject: &Subject<'_>) {
-        let run = self.run;
-        let Some(Operation { begin_ns, end_ns, .. }) = subject.operations.first() else { return };
-        let Some(server) = run.requests_of(subject.operations[0]).first().and_then(|id| run.events[*id].to)
-        else {
-            return;
-        };
-        let spot = |write: Id| match run.what(write) {
-            Some(What::Writes { file, path, offset, .. }) if run.events[write].machine == server => {
-                Some(Spot { write, file: *file, path, offset: *offset })
-            }
-            _ => None,
-        };
-        match run.between(*begin_ns, end_ns.unwrap_or(*begin_ns)).rev().find_map(spot) {
-            Some(spot) => {
-                let text = self.write_in_words(spot.write);
-                self.add(spot.write, if subject.is_loss { Weight::Odd } else { Weight::Context }).text = text;
-                if subject.is_loss {
-                    self.tell_fate(&spot, None);
-                }
-            }
-            None if subject.is_loss => {
-                self.notes.push(format!(
-                    "No write to a file of {} was recorded between that request and its reply.",
-                    run.name(server)
-                ));
-            }
-            None => {}
-        }
-    }
-
     /// Follows a byte until it is lost, overwritten or removed, or else says that it is still there.
-    fn tell_fate(&mut self, spot: &Spot<'a>, name: Option<&str>) {
+    pub(super) fn tell_fate(&mut self, spot: &Spot<'a>, name: Option<&str>) {
         let (mut path, mut paths, mut link) = (spot.path, vec![spot.path], None);
         for (id, what) in self.after(spot.write, self.seen_ns) {
             let is_its = file_of(what).is_some_and(|(file, _)| file == spot.file);
@@ -138,11 +110,11 @@ impl<'a> Plot<'a> {
                 _ => spot.is_lost_with(what),
             };
             if ends_it {
-                let weight = if matches!(what, What::LosesData { .. } | What::LosesName { .. }) {
-                    Weight::Key
-                } else {
-                    Weight::Odd
-                };
+                let is_loss = lost_path(what).is_some();
+                if is_loss && !self.may_blame(id) {
+                    return;
+                }
+                let weight = if is_loss { Weight::Key } else { Weight::Odd };
                 self.add(id, weight)
                     .remarking(name.map(|name| format!("; {name} was there")).unwrap_or_default());
                 self.fate = self.fate.max((name.is_some() || weight == Weight::Key).then_some(weight));
@@ -161,8 +133,9 @@ impl<'a> Plot<'a> {
     /// An operator may wipe any machine.
     fn may_be_damaged(&self, machine: usize) -> bool {
         let mut faults = self.run.facts.faults.iter();
-        faults
-            .any(|it| it.kind == "operation" || DAMAGE.contains(&&*it.kind) && it.machines.contains(&machine))
+        faults.any(|it| {
+            it.is(Kind::Operation) || it.has(Property::AltersFiles) && it.machines.contains(&machine)
+        })
     }
 
     /// What a file was given before it took the place of another.
@@ -175,34 +148,12 @@ impl<'a> Plot<'a> {
         write.into_iter().for_each(|write| _ = self.add(write, Weight::Odd));
     }
 
-    /// What power losses and failed syncs took, unless it is known what became of a value.
-    pub(super) fn tell_losses(&mut self, subject: &Subject<'_>, is_about_a_file: bool) {
-        let run = self.run;
-        let lost_path = |id| match run.what(id)? {
-            What::LosesData { path, .. } | What::LosesName { path, .. } => Some((id, path.as_str())),
-            _ => None,
-        };
-        let mut losses = Vec::from_iter(
-            run.between(0, self.seen_ns).filter_map(lost_path).filter(|_| self.fate.is_none()),
-        );
-        let is_told = |path: &str| {
-            self.beats.keys().any(|id| run.what(*id).and_then(file_of).is_some_and(|it| it.1 == path))
-        };
-        losses.sort_by_key(|(id, path)| std::cmp::Reverse((is_told(path), run.at(*id))));
-        losses.retain(|(_, path)| !is_about_a_file || is_told(path));
-        let is_likely = subject.is_loss || subject.operations.is_empty();
-        let weights =
-            if is_likely { [Weight::Odd, Weight::Context] } else { [Weight::Step, Weight::Context] };
-        for ((id, path), weight) in losses.iter().zip(weights) {
-            self.add(*id, weight);
-            if weight == Weight::Odd {
-                self.tell_last_changes(*id, run.events[*id].machine, path, Weight::Step);
-            }
+    /// The last changes of a file that an error names, as a whole or by its last part. Gives its path.
+    pub(super) fn tell_named_files(&mut self, violation: &Violation) -> Option<&'a str> {
+        // An experiment knows better than an error.
+        if let Some(Blame::File { .. }) = self.blame {
+            return None;
         }
-    }
-
-    /// The last changes of a file that an error names, as a whole or by its last part; whether there is one.
-    pub(super) fn tell_named_files(&mut self, violation: &Violation) -> bool {
         let run = self.run;
         let said = self
             .beats
@@ -224,10 +175,7 @@ impl<'a> Plot<'a> {
         };
         let before = run.between(0, self.seen_ns);
         let changed = |id: Id| Some((run.events[id].machine, run.what(id).and_then(file_of)?.1));
-        let Some((machine, path)) = before.clone().rev().filter_map(changed).find(|(_, path)| is_named(path))
-        else {
-            return false;
-        };
+        let (machine, path) = before.clone().rev().filter_map(changed).find(|(_, path)| is_named(path))?;
         self.tell_last_changes(before.end, machine, path, Weight::Odd);
         // What was put behind a write that had failed is still there.
         let is_its_failure =
@@ -243,7 +191,7 @@ impl<'a> Plot<'a> {
                 self.add(write, Weight::Odd);
             }
         }
-        true
+        Some(path)
     }
 
     pub(super) fn write_in_words(&self, write: Id) -> Option<String> {
@@ -253,7 +201,7 @@ impl<'a> Plot<'a> {
     }
 
     /// The last change of each sort that a file had before an event.
-    fn tell_last_changes(&mut self, before: Id, machine: usize, path: &str, weight: Weight) {
+    pub(super) fn tell_last_changes(&mut self, before: Id, machine: usize, path: &str, weight: Weight) {
         let run = self.run;
         let earlier = || {
             (0..before)

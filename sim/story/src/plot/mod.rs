@@ -8,6 +8,8 @@
 //! | `calls`, `stalls` | the call that a fault has picked out, and the stalls of a preemption |
 //! | `values` | where a value went, beside where the others went |
 //! | `files`, `syncs` | what became of its file, and whether it was synced |
+//! | `handling` | what was written for a request whose value no file shows |
+//! | `losses` | what power losses have taken, and which of it matters |
 //! | `ends`, `restarts` | the error of a crash, and who has stopped a program that starts again |
 //! | `hangs` | the machines that are stuck, and their threads |
 //! | `oddities` | errors and repeats that the rest of the run, or the twin, does not have |
@@ -16,7 +18,9 @@ mod calls;
 mod ends;
 mod faults;
 mod files;
+mod handling;
 mod hangs;
+mod losses;
 mod oddities;
 mod restarts;
 mod stalls;
@@ -24,10 +28,12 @@ mod syncs;
 mod values;
 mod violation;
 
+use crate::damage::{Blame, Damage};
 use crate::run::{Id, Run};
 use crate::trail::Trails;
 use crate::twin::Novelties;
 use crate::words::units::instant;
+use reports::record::Finding;
 use reports::story::{Line, Tone};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -68,6 +74,11 @@ pub(crate) struct Plot<'a> {
     run: &'a Run<'a>,
     trails: Trails,
     novelties: &'a Novelties,
+    /// The typed side of the run's violations, in their order, as far as it is known.
+    findings: &'a [Finding],
+    /// Up to the first of them.
+    damage: Vec<Damage>,
+    blame: Option<&'a Blame>,
     /// When the first violation was first seen.
     seen_ns: u64,
     /// That of the line which says where a lost value went: `Key` if a fault took it.
@@ -82,12 +93,20 @@ pub(crate) struct Plot<'a> {
 }
 
 impl<'a> Plot<'a> {
-    pub(crate) fn of(run: &'a Run<'a>, novelties: &'a Novelties) -> Self {
+    pub(crate) fn of(
+        run: &'a Run<'a>,
+        novelties: &'a Novelties,
+        findings: &'a [Finding],
+        blame: Option<&'a Blame>,
+    ) -> Self {
         let (fate, beats, stuck, notes, related) = Default::default();
         let mut plot = Plot {
             run,
             trails: Trails::of(run),
             novelties,
+            findings,
+            damage: Vec::new(),
+            blame,
             seen_ns: run.facts.end_ns,
             fate,
             beats,
@@ -97,15 +116,17 @@ impl<'a> Plot<'a> {
             related,
         };
         let Some(violation) = run.facts.violations.first() else { return plot };
+        plot.damage = Damage::all_in(run.facts);
+        plot.damage.retain(|it| violation.at_ns.is_none_or(|seen_ns| it.at_ns <= seen_ns));
         let subject = plot.tell_violation(violation);
         plot.tell_ends(violation);
         plot.tell_restarts();
         plot.tell_stuck_machines();
         plot.tell_values(&subject);
         plot.tell_oddities(&subject);
-        let is_about_a_file =
-            subject.operations.is_empty() && subject.values.is_empty() && plot.tell_named_files(violation);
-        plot.tell_losses(&subject, is_about_a_file);
+        let may_name_a_file = subject.operations.is_empty() && subject.values.is_empty();
+        let named = may_name_a_file.then(|| plot.tell_named_files(violation)).flatten();
+        plot.tell_losses(&subject, named);
         plot.note_threads();
         plot.tell_faults(violation, &subject);
         plot
@@ -171,7 +192,10 @@ impl<'a> Plot<'a> {
         let (run, beat) = (self.run, self.beats.get(&id));
         let width = if run.message(id).is_some() { WIDTH * 3 / 4 } else { WIDTH };
         let mut text = beat.and_then(|it| it.text.clone()).unwrap_or_else(|| run.brief(id, width));
-        if let Some(message) = run.message(id).filter(|message| message.read_ns.is_none()) {
+        // How a client of the workload reads says nothing about the system.
+        if let Some(parts) = run.parts_in_words(id).filter(|_| !run.is_answer_to_client(id)) {
+            text += &format!(" ({parts})");
+        } else if let Some(message) = run.message(id).filter(|message| message.read_ns.is_none()) {
             text += if message.arrives_ns.is_some() { " (never read)" } else { " (never arrives)" };
         }
         text += beat.map_or("", |it| &it.remark);

@@ -1,18 +1,13 @@
 //! Programs that start again, and who had stopped them.
 
-use super::faults::{MOST_FAULTS, calls_of};
+use super::faults::MOST_FAULTS;
 use super::{Plot, Weight};
 use crate::facts::{Fault, What};
 use crate::operations::{is_near, leading_number};
 use crate::run::Id;
 use crate::words::units::{duration, instant};
+use seedstorm_plan::model::{Call, Restart};
 use std::collections::BTreeMap;
-
-/// Parts of the names of the faults whose own lines say that they stop a program.
-const STOPS: [&str; 8] =
-    ["crash", "restart", "terminate", "power_loss", "wipe", "ruin", "grade", "operation"];
-/// Faults that end with a restart.
-const DAMAGES: [&str; 3] = ["bit_rot", "latent_sector_error", "misdirected_write"];
 
 impl Plot<'_> {
     pub(super) fn tell_restarts(&mut self) {
@@ -45,18 +40,18 @@ impl Plot<'_> {
             let (kind, is_over) = (&*fault.kind, is_near(fault.to_ns, event.at_ns));
             let is_there = fault.machines.is_empty() || fault.machines.contains(&event.machine);
             if !is_there || !is_over && !(fault.from_ns..fault.to_ns).contains(&event.at_ns) {
-                None
-            } else if kind == "failed_sync" {
-                is_over.then(|| "starts again after a power loss".to_owned())
-            } else if kind == "read_error" || is_over && DAMAGES.contains(&kind) {
-                Some(format!("is restarted as a part of the {kind}"))
-            } else if kind == "client_crash" || !STOPS.iter().any(|part| kind.contains(part)) {
-                None
-            } else if faults.len() > MOST_FAULTS {
-                Some(format!("starts again after the {kind} of {}", instant(fault.from_ns)))
-            } else {
-                Some("starts again".to_owned())
+                return None;
             }
+            Some(match fault.restart()? {
+                Restart::Afterwards if !is_over => return None,
+                Restart::Afterwards if fault.cuts_power() => "starts again after a power loss".to_owned(),
+                Restart::Beforehand | Restart::Afterwards => format!("is restarted as a part of the {kind}"),
+                _ if faults.len() > MOST_FAULTS => {
+                    format!("starts again after the {kind} of {}", instant(fault.from_ns))
+                }
+                // The fault's own line says that it stops the program.
+                Restart::AtOnce | Restart::Meanwhile => "starts again".to_owned(),
+            })
         };
         faults.iter().find_map(words)
     }
@@ -82,8 +77,8 @@ impl Plot<'_> {
     fn stop_after_the_faults(&self, next: Id) -> Option<String> {
         let (faults, event) = (&self.run.facts.faults, self.run.events[next]);
         let is_of_the_disk = |fault: &&Fault| {
-            calls_of(&fault.kind).iter().any(|call| ["read", "write", "sync"].contains(call))
-                && fault.kind != "failed_sync"
+            matches!(fault.fails(), Some(Call::Read | Call::Write | Call::Sync))
+                && !fault.cuts_power()
                 && fault.machines.contains(&event.machine)
         };
         let kind = &faults.iter().rfind(is_of_the_disk)?.kind;

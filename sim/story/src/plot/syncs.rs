@@ -5,11 +5,10 @@ use crate::facts::{Fault, What};
 use crate::run::Id;
 use crate::words::file_of;
 use crate::words::units::instant;
+use seedstorm_plan::model::{Property, Restart};
 
 /// A sync is recorded when it ends. On a healthy disk, that is so soon after the write that it follows.
 const SYNC_NS: u64 = 100_000_000;
-/// Faults that end a program at their beginning.
-const STOPS: [&str; 4] = ["crash", "container_restart", "power_loss", "torn_power_loss"];
 
 /// A byte of a file, from its write on.
 pub(super) struct Spot<'a> {
@@ -83,16 +82,15 @@ impl<'a> Plot<'a> {
     fn unsynced(&self, write: Id, until_ns: u64) -> &'static str {
         let (run, event) = (self.run, self.run.events[write]);
         let faults = || run.facts.faults.iter().filter(|it| it.machines.contains(&event.machine));
-        let stops = |it: &&Fault| STOPS.contains(&&*it.kind) && (event.at_ns..until_ns).contains(&it.from_ns);
+        let stops = |it: &&Fault| {
+            it.restart() == Some(Restart::AtOnce) && (event.at_ns..until_ns).contains(&it.from_ns)
+        };
         let stop_ns = faults().find(stops).map_or(until_ns, |it| it.from_ns);
         let is_before_sync = |it: &Fault| {
             it.from_ns == stop_ns && it.moment.as_ref().is_some_and(|it| it.starts_with("just before sync"))
         };
-        let slows = |it: &Fault| {
-            ["slow_disk", "stalled_disk"].contains(&&*it.kind)
-                && it.from_ns <= stop_ns
-                && event.at_ns <= it.to_ns
-        };
+        let slows =
+            |it: &Fault| it.has(Property::SlowsDisk) && it.from_ns <= stop_ns && event.at_ns <= it.to_ns;
         let file = run.what(write).and_then(file_of).map(|(file, _)| file);
         // A pool of threads may do each step of one write on another one.
         let goes_on = |id: Id| match run.what(id) {
@@ -108,7 +106,7 @@ impl<'a> Plot<'a> {
             ""
         } else if had_time || (write + 1..run.between(0, stop_ns).end).any(goes_on) {
             ", and does not sync"
-        } else if faults().any(|it| it.from_ns == stop_ns && !it.kind.contains("power_loss")) {
+        } else if faults().any(|it| it.from_ns == stop_ns && !it.cuts_power()) {
             // What a process has written outlives it, synced or not.
             ""
         } else {

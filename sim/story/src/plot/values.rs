@@ -2,6 +2,7 @@
 
 use super::violation::Subject;
 use super::{Plot, WIDTH, Weight};
+use crate::damage::Blame;
 use crate::facts::What;
 use crate::run::Id;
 use crate::trail::{Sighting, Value};
@@ -49,7 +50,10 @@ impl Plot<'_> {
             if is_main {
                 self.tell_storage(value, trail, subject);
             }
-            if let (true, Value::Number(number)) = (is_main && self.fate != Some(Weight::Key), value) {
+            if let (true, Value::Number(number)) = (
+                is_main && self.fate != Some(Weight::Key) && !matches!(self.blame, Some(Blame::File { .. })),
+                value,
+            ) {
                 let shapes = BTreeSet::from_iter(trail.iter().map(|it| self.run.shape(it.event)));
                 self.note_missing_step(*number, &shapes, &habits, others);
             }
@@ -142,14 +146,20 @@ impl Plot<'_> {
         reply.is_some_and(|reply| !reply.is_error && reply.read_ns.is_some())
     }
 
-    /// Where bytes were left out, a value may have been among them.
-    fn is_kept_whole(&self, shape: &str) -> bool {
+    /// It may have been among bytes that were left out, or stand where it was not recognized.
+    fn is_surely_absent(&self, value: u64, shape: &str) -> bool {
         let run = self.run;
         let is_cut = |id: &Id| match run.what(*id) {
             Some(What::Writes { bytes, .. }) => bytes.length > bytes.kept.len() as u64,
             _ => run.message(*id).is_some_and(|it| it.text.contains('…')),
         };
-        !run.facts.is_cut && !run.all().filter(is_cut).any(|id| run.shape(id) == shape)
+        let begin_ns = run.facts.operations[self.trails.writers[&value]].begin_ns;
+        let may_have = |id: &Id| matches!(run.what(*id), Some(What::Writes { bytes, .. }) if self.trails.tokens.is_in(value, &bytes.kept));
+        !run.facts.is_cut
+            && !run
+                .between(begin_ns, u64::MAX)
+                .filter(|id| is_cut(id) || may_have(id))
+                .any(|id| run.shape(id) == shape)
     }
 
     /// The first place to which nearly all other values came, and this one never.
@@ -164,18 +174,19 @@ impl Plot<'_> {
         let missing = habits.iter().filter(|(shape, habit)| is_usual(habit) && !shapes.contains(*shape));
         if let Some((shape, habit)) = missing
             .min_by_key(|(_, habit)| habit.lag_ns)
-            .filter(|(shape, _)| self.run.payloads && self.is_kept_whole(shape))
+            .filter(|(shape, _)| self.run.payloads && self.is_surely_absent(value, shape))
         {
             let shown = clip(&self.run.masks.hide(shape), WIDTH / 2);
+            let name = self.run.masks.hide(&self.trails.tokens.name(value));
             let all = count(others as u64, "other acknowledged value");
             self.notes
-                .push(format!("{} of {all} were also seen in `{shown}`; {value} never was.", habit.values));
+                .push(format!("{} of {all} were also seen in `{shown}`; {name} never was.", habit.values));
             // A file that is written in one piece shows when the value was passed over.
             let (run, begin_ns) = (self.run, self.run.facts.operations[self.trails.writers[&value]].begin_ns);
             let is_write = |id: &Id| run.what(*id).and_then(file_of).is_some() && run.shape(*id) == *shape;
             if let Some(write) = run.between(begin_ns, self.seen_ns).find(is_write) {
                 let text = self.write_in_words(write);
-                self.add(write, Weight::Odd).remarking(format!(" (without {value})")).text = text;
+                self.add(write, Weight::Odd).remarking(format!(" (without {name})")).text = text;
             }
         }
     }

@@ -23,7 +23,8 @@ pub(super) struct Subject<'a> {
 
 impl<'a> Plot<'a> {
     pub(super) fn tell_violation(&mut self, violation: &Violation) -> Subject<'a> {
-        let (run, mut named) = (self.run, self.run.named_by(violation));
+        let window = self.findings.first().map_or(&[][..], |it| &it.violation.window);
+        let (run, mut named) = (self.run, self.run.named_by(violation, window));
         let all = &run.facts.operations;
         self.seen_ns = violation.at_ns.unwrap_or(run.facts.end_ns);
         let lost = named
@@ -48,6 +49,7 @@ impl<'a> Plot<'a> {
         match (lost.filter(|_| named.len() == 2), last) {
             (Some(value), Some(read)) => {
                 let (asked, shown) = (clip(&run.text(read), WIDTH / 2), run.reply_to(read).unwrap_or(read));
+                let value = run.quote(|| self.trails.tokens.name(value)).unwrap_or_else(|| value.to_string());
                 self.beats.remove(&read);
                 self.add(shown, Weight::Frame).saying(format!("{asked}: {value} is missing")).tone =
                     Some(Tone::Violation);

@@ -28,6 +28,7 @@ mod tests;
 pub use masks::Masks;
 pub use previews::preview;
 pub use said::Protocol;
+pub(crate) use stream::Part;
 
 use crate::facts::{End, Facts, What};
 use previews::size;
@@ -71,6 +72,12 @@ pub fn messages(facts: &Facts) -> Vec<Message> {
 
 /// The same, and what hides their secrets in other texts of the run, such as its lines of output.
 pub fn messages_and_masks(facts: &Facts) -> (Vec<Message>, Masks) {
+    let (messages, _, masks) = decode(facts);
+    (messages, masks)
+}
+
+/// The same, with the parts in which each message was read.
+pub(crate) fn decode(facts: &Facts) -> (Vec<Message>, Vec<Vec<Part>>, Masks) {
     let streams = streams(facts);
     let mut all = Vec::new();
     for (connection, streams) in &streams {
@@ -84,6 +91,12 @@ pub fn messages_and_masks(facts: &Facts) -> (Vec<Message>, Masks) {
         places[first + said.place] = place;
         said.detail.iter().chain([&said.text]).for_each(|line| masks.learn(line));
     }
+    let parts = all
+        .iter()
+        .map(|(connection, _, said)| {
+            streams[connection][usize::from(!said.is_client)].read.parts(&said.range)
+        })
+        .collect();
     let finish = |(connection, first, said): (usize, usize, Said)| {
         let stream = &streams[&connection][usize::from(!said.is_client)];
         let end = Some(said.range.end).filter(|_| !said.is_cut_off);
@@ -102,7 +115,7 @@ pub fn messages_and_masks(facts: &Facts) -> (Vec<Message>, Masks) {
             kind: said.kind,
         }
     };
-    (all.into_iter().map(finish).collect(), masks)
+    (all.into_iter().map(finish).collect(), parts, masks)
 }
 
 /// By connection: what the client has sent, and what the server has.

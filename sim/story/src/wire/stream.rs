@@ -14,6 +14,14 @@ pub(super) struct Write {
     pub(super) end: u64,
 }
 
+/// A read of a message.
+#[derive(Clone, Copy)]
+pub(crate) struct Part {
+    /// How much of it the receiver has by then.
+    pub(crate) bytes: u64,
+    pub(crate) at_ns: u64,
+}
+
 /// Bytes without a gap.
 struct Run {
     start: u64,
@@ -30,6 +38,13 @@ impl Progress {
         if self.0.last().is_none_or(|(last, _)| total > *last) {
             self.0.push((total, at_ns));
         }
+    }
+
+    /// The steps that have brought bytes of this range.
+    pub(super) fn parts(&self, range: &Range<u64>) -> Vec<Part> {
+        let later = &self.0[self.0.partition_point(|(total, _)| *total <= range.start)..];
+        let steps = later.iter().take(later.partition_point(|(total, _)| *total < range.end) + 1);
+        steps.map(|&(total, at_ns)| Part { bytes: total.min(range.end) - range.start, at_ns }).collect()
     }
 
     pub(super) fn reached_ns(&self, total: u64) -> Option<u64> {

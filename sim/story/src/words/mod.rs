@@ -73,6 +73,7 @@ impl Run<'_> {
                 (Some(arrives_ns), None) => format!("arrives at {}, and is never read", instant(arrives_ns)),
                 (None, None) => "never arrives".into(),
             });
+            lines.extend(self.parts_in_words(id));
             let request = message.answers.map(|_| self.request_of(id));
             lines.extend(
                 request.map(|it| format!("answers {} of {}", clip(&self.text(it), 80), instant(self.at(it)))),
@@ -82,6 +83,18 @@ impl Run<'_> {
             lines.push(self.facts.faults[place].settings.clone());
         }
         lines.join("\n")
+    }
+
+    /// For a message that its receiver has not got with one read.
+    pub(crate) fn parts_in_words(&self, id: Id) -> Option<String> {
+        let (message, parts) = (self.message(id)?, self.parts(id));
+        let (first, last, length) = (parts.first()?.bytes, parts.last()?.bytes, message.length);
+        match message.read_ns {
+            None if last < length => Some(format!("only a part is read: {last} of {length} bytes")),
+            None => Some("only this part is read".to_owned()),
+            Some(_) => (first < length)
+                .then(|| format!("read in {} parts, at first {first} of {length} bytes", parts.len())),
+        }
     }
 
     pub(crate) fn kind(&self, id: Id) -> EntryKind {
@@ -200,8 +213,13 @@ pub(crate) fn file_of(what: &What) -> Option<(u64, &str)> {
 }
 
 fn loss(path: &str, (before, after): (u64, u64), ranges: &[LostRange]) -> String {
-    let lengths =
-        if before == after { String::new() } else { format!("; its length goes from {before} to {after}") };
+    let lengths = if before > 0 && after == 0 {
+        "; the file is empty".to_owned()
+    } else if before == after {
+        String::new()
+    } else {
+        format!("; its length goes from {before} to {after}")
+    };
     let Some(first) = ranges.first() else {
         return format!("{path} loses a change that was not synced{lengths}");
     };

@@ -68,8 +68,9 @@ pub fn told(
         None if explained.untried_faults > 0 && explained.is_out_of_time => Decider::Unknown,
         None => Decider::None,
     };
-    let twin = Twin::of(&Runner::new(options), plan, decider);
-    Ok(Told::beside(outcome, &options.scenario.program, &twin.beside))
+    let runner = Runner::new(options);
+    let twin = Twin::of(&runner, plan, decider);
+    Ok(Told::with_blame(outcome, &runner, &twin.beside))
 }
 
 /// The timeline of `plan` as a page, with the moments that its explanation has found, and the result of its run.

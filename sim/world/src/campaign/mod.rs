@@ -10,6 +10,7 @@
 //! | [`renew`] | a plan near an older one that fails as that did |
 //! | [`explain`] | why it fails |
 //! | [`story`], `twin` | how it came to fail, beside the same run without the deciding fault |
+//! | `blame` | which of the files that a power loss has damaged matters |
 //! | [`determinism`] | every seed again, in a fresh process |
 //! | [`failure_files`] | what a failing seed leaves behind |
 //! | [`record`], [`host_files`], [`system_file`] | the run that a case has recorded, and all that it depends on |
@@ -27,6 +28,7 @@
 #![allow(clippy::disallowed_methods, reason = "runs around simulations, in processes and threads of its own")]
 
 mod attempt;
+mod blame;
 mod crew;
 mod dealer;
 pub mod determinism;

@@ -9,7 +9,9 @@ use crate::evidence::Evidence;
 use crate::scenario::results::finding;
 use crate::scenario::{Keep, Outcome, Program, Selection, Trial};
 use reports::model::{SeedResult, SeedVerdict};
+use rt::sim::disk::Sparing;
 use rt::sim::edges::{self, Edge};
+use seedstorm_story::damage::Damage;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
@@ -37,6 +39,8 @@ pub(super) struct Order {
     /// A fork is ended then, whatever a boot or a control is allowed beyond the limit of wall time.
     #[serde(default)]
     pub(super) deadline: Option<SystemTime>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) sparing: Option<Sparing>,
 }
 
 /// What is wanted of the events of a run, in place of the files of a seed.
@@ -44,8 +48,10 @@ pub(super) struct Order {
 pub(super) enum Wish {
     /// Its facts in this file, if it passes.
     Facts(PathBuf),
+    /// The files that its power losses have damaged, as JSON in this file.
+    Damage(PathBuf),
     /// Its story in the result. With a `law`, only if it breaks that, and then the story is about that violation.
-    Story { beside: Beside, law: Option<String>, to: Destination },
+    Story { beside: Box<Beside>, law: Option<String>, to: Destination },
 }
 
 /// Where a run that is told is saved.
@@ -109,7 +115,7 @@ impl From<SeedResult> for Answer {
 impl Order {
     pub(super) fn of(task: Task) -> Self {
         let (wall_limit, records, from_start, room, wish, skips_control, deadline) = Default::default();
-        Order { task, wall_limit, records, from_start, room, wish, skips_control, deadline }
+        Order { task, wall_limit, records, from_start, room, wish, skips_control, deadline, sparing: None }
     }
 
     /// For a task that has had this result.
@@ -123,9 +129,17 @@ impl Order {
         Keep { events, timeline, continued, wall_limit, ..Keep::default() }
     }
 
+    #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+    pub(super) fn course(&self) -> crate::script::Course {
+        crate::script::Course {
+            sparing: self.sparing.clone(),
+            ..self.keep().course_of(self.task.plan.clone())
+        }
+    }
+
     pub(super) fn trial(&self) -> Trial {
         let trial = Trial::new(self.task.plan.clone(), self.keep()).replayed_by(self.task.replay.clone());
-        trial.skipping_control(self.skips_control)
+        trial.skipping_control(self.skips_control).sparing(self.sparing.clone())
     }
 
     /// Runs it in this process.
@@ -178,6 +192,14 @@ impl Order {
                     // Without them, the story has no twin.
                     let _ = fs::write(file, facts_of(&outcome).to_bytes());
                 }
+                return outcome;
+            }
+            (Some(Wish::Damage(file)), _) => {
+                // Without it, the story blames no file.
+                let _ = fs::write(
+                    file,
+                    serde_json::to_vec(&Damage::all_in(&facts_of(&outcome))).unwrap_or_default(),
+                );
                 return outcome;
             }
             (Some(Wish::Story { beside, law, to }), _) => {

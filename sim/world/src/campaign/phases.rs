@@ -6,7 +6,7 @@ use super::dealer::Dealer;
 use super::dossier::{Dossier, findings};
 use super::order::Answer;
 use super::surveys::Surveys;
-use super::{SweepOptions, Task, shrink, triage};
+use super::{SweepOptions, Task, shrink, story, triage};
 use crate::Plan;
 use crate::evidence::Evidence;
 use crate::plan::Past;
@@ -203,6 +203,18 @@ impl<'a> Campaign<'a> {
             Some(shrink::Start { job: failure.job, plan, another })
         };
         shrink::shrink_each_cause(self.options, &self.crew, report, start, lasts, tried);
+    }
+
+    /// Finds the damaged file that matters for each cause that was not minimized. The others have it already.
+    #[doc(hidden)]
+    pub fn complete_stories(&self, report: &mut SimulationReport) {
+        let shown = BTreeSet::from_iter(causes(report).iter().map(|cause| cause.shown.seed));
+        let runner = Runner::with(self.options, &self.crew, 0);
+        for seed in report.seeds.iter_mut().filter(|it| shown.contains(&it.seed) && it.smallest.is_none()) {
+            if let Some(story) = story::retell(&runner, seed) {
+                seed.set_story(&story);
+            }
+        }
     }
 
     /// Replays from the start each failure that the report shows, unless that has been done.

@@ -6,7 +6,7 @@ use super::failure_files::{self, ANOTHER, CASE, OF_THE_RUN, SMALLEST};
 use super::order::Destination;
 pub use super::smaller::Smaller;
 use super::smaller::search;
-use super::story::{add_note, wish_for};
+use super::story::{NO_TIME, add_note, wish_for};
 use super::twin::{Decider, Twin};
 use crate::Plan;
 use crate::scenario::results::laws;
@@ -26,7 +26,6 @@ const FEWEST_TRIES: f64 = 5.0;
 
 const OTHER_RUN: &str =
     "Times and values are those of smallest.toml, and differ in the seed's own case.toml.";
-const NO_TIME: &str = "There was no time left to minimize this run. `shrink` does that.";
 const UNRECORDED: &str = "This is the seed's own run: the events of the minimized one could not be kept.";
 
 /// The smallest plan that fails as `plan` does, and the result of its run; `None` if `plan` violates nothing. Calls `tried`
@@ -198,7 +197,7 @@ impl Search<'_> {
             None => Decider::search(&runner, &shrunk.plan, lasts, None).kind(),
         };
         let to = Destination::Directory(case.parent()?.to_owned());
-        let wish = twin.as_ref().map(|twin| wish_for(&shrunk, twin, to));
+        let wish = twin.as_ref().map(|twin| wish_for(&runner, &shrunk, twin, to));
         let run = failure_files::write_recorded_case(&file, &shrunk.plan, &result, options, wish).ok()?;
         let faults = shrunk.plan.faults.iter().map(|fault| fault.kind.name().to_owned()).collect();
         let (replay, explain) = (program.replay_case_line(&file, build), program.explain_line(&file, build));

@@ -6,7 +6,8 @@
 use super::crew::Runner;
 use super::order::{Destination, Order, Wish};
 use super::twin::{Beside, Twin};
-use super::{Limits, SweepOptions, Task, Workers, failure_files};
+use super::{SweepOptions, Task, blame, failure_files};
+use crate::plan::model::Stop;
 use crate::scenario::{Keep, Outcome, Program};
 use crate::shrink::Shrunk;
 use crate::{Plan, PlanError};
@@ -14,6 +15,7 @@ use reports::model::{BuildInfo, SeedResult, SeedVerdict};
 use reports::recording::What;
 use reports::story::{Account, Story};
 use seedstorm_story::Telling;
+use seedstorm_story::damage::Damage;
 use seedstorm_story::facts::Facts;
 use seedstorm_story::wire::Masks;
 use std::io;
@@ -22,6 +24,7 @@ use std::path::Path;
 use std::time::Duration;
 
 const UNTOLD: &str = "The story of this run could not be told, which is a bug of Seedstorm.";
+pub(super) const NO_TIME: &str = "There was no time left to minimize this run. `shrink` does that.";
 const UNFINISHED: &str =
     "Shrinking ended early, so a smaller plan may fail too. `shrink` searches for longer.";
 
@@ -42,15 +45,37 @@ pub struct Told {
 /// # Errors
 /// [`PlanError`] if the plan cannot be carried out.
 pub fn tell(options: &SweepOptions, plan: &Plan, replay: String) -> Result<Told, PlanError> {
-    let keep = Keep { events: true, wall_limit: Some(wall_limit(options)), ..Keep::default() };
+    let keep = Keep { events: true, wall_limit: Some(options.seed_wall_limit()), ..Keep::default() };
     Ok(Told::beside_its_twin(options.scenario.run(plan.clone(), keep, replay)?, options))
 }
 
 /// The story of `plan` without a twin, from a run in a worker; `None` if that does not fail.
 pub fn story_of(options: &SweepOptions, plan: &Plan) -> Option<Story> {
-    let wish = Wish::Story { beside: Beside::default(), law: None, to: Destination::Nowhere };
-    let order = Order { wish: Some(wish), from_start: true, ..Order::of(Task::bare(options, plan.clone())) };
-    Runner::new(options).place(order)?.story()
+    let runner = Runner::new(options);
+    let story =
+        run_told(&runner, Task::bare(options, plan.clone()), Beside::default(), Destination::Nowhere)?;
+    retold(&runner, Task::bare(options, plan.clone()), &story, Destination::Nowhere).or(Some(story))
+}
+
+fn run_told(runner: &Runner<'_>, task: Task, beside: Beside, to: Destination) -> Option<Story> {
+    let wish = Some(Wish::Story { beside: beside.into(), law: None, to });
+    runner.place(Order { wish, from_start: true, ..Order::of(task) })?.story()
+}
+
+/// The story with the file that matters, if it has several damaged ones.
+fn retold(runner: &Runner<'_>, task: Task, story: &Story, to: Destination) -> Option<Story> {
+    let blame = story.lacks_its_file.then(|| blame::of_plan(runner, &task.plan, None))??;
+    run_told(runner, task, Beside { blame: Some(blame), ..Beside::default() }, to)
+}
+
+/// Does that for a seed that was not minimized, and replaces its page.
+pub(super) fn retell(runner: &Runner<'_>, seed: &SeedResult) -> Option<Story> {
+    let (story, case) = (seed.story()?, failure_files::among(&seed.artifacts, failure_files::CASE)?);
+    let plan = Plan::from_toml(&std::fs::read_to_string(case).ok()?).ok()?;
+    let task = Task { replay: seed.replay.clone(), ..Task::bare(runner.options, plan) };
+    let mut again = retold(runner, task, &story, Destination::Page(story.page.as_ref()?.into()))?;
+    again.notes.extend(story.notes.into_iter().filter(|note| note == NO_TIME));
+    Some(again)
 }
 
 /// Writes what shrinking has found as [`failure_files::write_complete_case`] does, and its story as `page`. The search
@@ -65,16 +90,21 @@ pub fn write_told_case(
     lasts: Duration,
 ) -> io::Result<Option<Story>> {
     let has_failed = result.verdict == SeedVerdict::Violated;
-    let twin = has_failed.then(|| Twin::search(&Runner::new(options), &shrunk.plan, lasts));
-    let wish = twin.as_ref().map(|twin| wish_for(shrunk, twin, Destination::Page(page.to_owned())));
+    let runner = Runner::new(options);
+    let twin = has_failed.then(|| Twin::search(&runner, &shrunk.plan, lasts));
+    let wish = twin.as_ref().map(|twin| wish_for(&runner, shrunk, twin, Destination::Page(page.to_owned())));
     let run = failure_files::write_recorded_case(case, &shrunk.plan, result, options, wish)?;
     Ok(run.and_then(|run| run.story()))
 }
 
-pub(super) fn wish_for(shrunk: &Shrunk, twin: &Twin, to: Destination) -> Wish {
+/// If the plan has a power loss, this takes the runs that find the file which matters.
+pub(super) fn wish_for(runner: &Runner<'_>, shrunk: &Shrunk, twin: &Twin, to: Destination) -> Wish {
     let mut beside = twin.beside.clone();
+    if shrunk.plan.faults.iter().any(|fault| fault.kind.kind().stop() == Some(Stop::Power)) {
+        beside.blame = blame::of_plan(runner, &shrunk.plan, Some(&shrunk.law));
+    }
     beside.notes.extend((!shrunk.is_complete).then(|| UNFINISHED.to_owned()));
-    Wish::Story { beside, law: Some(shrunk.law.clone()), to }
+    Wish::Story { beside: beside.into(), law: Some(shrunk.law.clone()), to }
 }
 
 /// Adds a sentence below the story of a seed, if it has one.
@@ -82,13 +112,6 @@ pub(super) fn add_note(seed: &mut SeedResult, sentence: &str) {
     if let Some(mut story) = seed.story() {
         story.notes.push(sentence.to_owned());
         seed.set_story(&story);
-    }
-}
-
-fn wall_limit(options: &SweepOptions) -> Duration {
-    match &options.workers {
-        Workers::Processes { limits, .. } => limits.wall,
-        Workers::Threads => Limits::default().wall,
     }
 }
 
@@ -108,8 +131,25 @@ impl Told {
         if outcome.result.verdict != SeedVerdict::Violated {
             return Told::alone(outcome, program);
         }
-        let twin = Twin::search(&Runner::new(options), &outcome.plan, wall_limit(options));
-        Told::beside(outcome, program, &twin.beside)
+        let runner = Runner::new(options);
+        let twin = Twin::search(&runner, &outcome.plan, options.seed_wall_limit());
+        Told::with_blame(outcome, &runner, &twin.beside)
+    }
+
+    /// Without a twin. It takes further runs only if power losses have damaged several files.
+    #[doc(hidden)]
+    pub fn with_its_file(outcome: Outcome, options: &SweepOptions) -> Self {
+        let told = Told::alone(outcome, &options.scenario.program);
+        if !told.account.story.lacks_its_file {
+            return told;
+        }
+        Told::with_blame(told.outcome, &Runner::new(options), &Beside::default())
+    }
+
+    pub(super) fn with_blame(outcome: Outcome, runner: &Runner<'_>, beside: &Beside) -> Self {
+        let damage = Damage::all_in(&facts_of(&outcome));
+        let blame = blame::of_damage(runner, &outcome.plan, (&outcome.result, 0), damage);
+        Told::beside(outcome, &runner.options.scenario.program, &Beside { blame, ..beside.clone() })
     }
 
     pub(super) fn beside(mut outcome: Outcome, program: &Program, beside: &Beside) -> Self {
@@ -120,8 +160,9 @@ impl Told {
             twin: twin.as_ref().map(|(facts, place)| (facts, *place)),
             payloads: program.payloads,
         };
+        let findings = Vec::from_iter(outcome.result.record().violations().cloned());
         // It reads whatever programs have sent. A mistake in that must not cost the failure its files.
-        let told = catch_unwind(AssertUnwindSafe(|| telling.tell_with_masks()));
+        let told = catch_unwind(AssertUnwindSafe(|| telling.tell_knowing(&findings, beside.blame.as_ref())));
         let (mut account, masks) = told.unwrap_or_else(|_| {
             let mut account = Account::default();
             account.story.notes.push(UNTOLD.to_owned());

@@ -64,6 +64,15 @@ impl Workers {
     }
 }
 
+impl SweepOptions {
+    pub(super) fn seed_wall_limit(&self) -> Duration {
+        match &self.workers {
+            Workers::Processes { limits, .. } => limits.wall,
+            Workers::Threads => Limits::default().wall,
+        }
+    }
+}
+
 impl Task {
     /// A plan that its seed draws.
     pub fn of_seed(options: &SweepOptions, plan: Plan, timeline: bool) -> Self {

@@ -8,6 +8,7 @@ use super::order::{Order, Wish};
 use crate::explain::{deciding_fault, without};
 use crate::{Fault, Plan, stuck};
 use reports::model::{SeedResult, SeedVerdict};
+use seedstorm_story::damage::Blame;
 use seedstorm_story::facts::Facts;
 use serde::{Deserialize, Serialize};
 use std::cell::Cell;
@@ -19,13 +20,16 @@ use tempfile::TempDir;
 
 const OUT_OF_TIME: &str = "The search for the deciding fault ran out of time. `explain` searches for longer.";
 const INTERRUPTED: &str = "The search for the deciding fault was interrupted. `explain` searches again.";
+const FAILS_ANYWAY: &str = "The run also fails without any fault.";
 const NONE_DECIDES: &str = "No single fault was found without which the run passes.";
 
 /// What a story is told with, besides its own run.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Beside {
     /// The file with the facts of the twin, and the fault that it lacks; `None`: it lacks all.
-    twin: Option<(PathBuf, Option<Fault>)>,
+    pub(super) twin: Option<(PathBuf, Option<Fault>)>,
+    /// What sparing files has shown, if that was tried.
+    pub(super) blame: Option<Blame>,
     /// Sentences about the searches that have led to the run.
     pub(super) notes: Vec<String>,
 }
@@ -130,11 +134,11 @@ impl Twin {
                 twin.record(runner, plan, Some(fault));
                 None
             }
-            Decider::None if plan.faults.len() > 1 => {
-                twin.record(runner, plan, None);
-                Some(NONE_DECIDES)
-            }
-            Decider::None => plan.faults.first().map(|_| NONE_DECIDES),
+            Decider::None if plan.faults.is_empty() => None,
+            Decider::None => match twin.record(runner, plan, None) {
+                Some(SeedVerdict::Violated) => Some(FAILS_ANYWAY),
+                _ => Some(NONE_DECIDES),
+            },
             Decider::Unknown if runner.is_cancelled() => Some(INTERRUPTED),
             Decider::Unknown => Some(OUT_OF_TIME),
         };

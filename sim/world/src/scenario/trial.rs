@@ -17,6 +17,7 @@ use guest::spins::SpinLoop;
 use reports::model::{OperationCounts, SeedResult, SeedVerdict, ViolationReport};
 use reports::recording::Recording;
 use reports::story::Stacks;
+use rt::sim::disk::Sparing;
 use rt::sim::fork::Orphan;
 use rt::sim::trace::{Event, Origin};
 use rt::sim::{Options, SimulationError};
@@ -148,7 +149,7 @@ enum Forks {
 
 impl Keep {
     pub(crate) fn course_of(self, plan: Plan) -> Course {
-        Course { plan, reseed: self.continued.map(Into::into), keeps_events: self.events }
+        Course { plan, reseed: self.continued.map(Into::into), sparing: None, keeps_events: self.events }
     }
 }
 
@@ -243,6 +244,11 @@ impl Trial {
         Trial { skips_control, ..self }
     }
 
+    pub(crate) fn sparing(self, sparing: Option<Sparing>) -> Self {
+        self.ties.script.set_sparing(sparing);
+        self
+    }
+
     /// Names the command that runs it again.
     #[must_use]
     pub fn replayed_by(self, replay: String) -> Self {
@@ -282,6 +288,7 @@ impl Trial {
         let Trial { keep, began, forks, tests_rust, skips_control, .. } = self;
         let (plan, replay, begin_each) = (self.plan.clone(), self.replay.clone(), self.begin_each.clone());
         let (witness, attempt) = (self.witness(), self.ties.attempt.clone());
+        let sparing = self.ties.script.sparing();
         let mut first = Some(self);
         attempt.repeat(|attempt| {
             if let Some(first) = first.take() {
@@ -291,7 +298,7 @@ impl Trial {
             plan.knobs.extend(attempt.known().iter().map(SpinLoop::to_knob));
             // The caller holds this witness, and is to learn of the last attempt alone.
             (*witness.evidence(), *witness.ending()) = Default::default();
-            let trial = Trial::new(plan, keep).replayed_by(replay.clone());
+            let trial = Trial::new(plan, keep).replayed_by(replay.clone()).sparing(sparing.clone());
             let ties = Ties { attempt, witness: witness.clone(), ..trial.ties() };
             let mut outcome = run(Trial {
                 ties,
@@ -422,6 +429,7 @@ impl Trial {
         let begin_each = self.begin_each.clone();
         let running = start(seed, options, witness.clone(), remains.clone(), async move |stage| {
             plan.start_date_ms().into_iter().for_each(|ms| stage.world().set_date_ms(ms));
+            stage.world().set_sparing(script.sparing());
             if !tests_rust {
                 stage.world().pass_time_for_stock_programs_only();
             }

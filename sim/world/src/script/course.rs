@@ -2,6 +2,7 @@
 
 use super::AFTER_DISK_ERROR;
 use crate::plan::{Fault, Past, Plan};
+use rt::sim::disk::Sparing;
 use rt::sim::rng::Reseed;
 use serde::{Deserialize, Serialize};
 
@@ -11,6 +12,7 @@ pub(crate) struct Course {
     pub(crate) plan: Plan,
     /// With one, a run also counts its log lines.
     pub(crate) reseed: Option<Reseed>,
+    pub(crate) sparing: Option<Sparing>,
     pub(crate) keeps_events: bool,
 }
 
@@ -61,7 +63,8 @@ impl Course {
             |(one, other): (&Fault, &Fault)| unless_equal([one, other].map(Fault::when), |when| when.nth);
         (beginning == others).then(|| Parting {
             ms: first_difference_ms([&self.plan, &other.plan]),
-            ns: unless_equal(both.map(|course| course.reseed), |reseed| reseed.at_ns),
+            ns: unless_equal(both.map(|course| course.reseed), |reseed| reseed.at_ns)
+                .min(unless_equal(both.map(|course| course.sparing.as_ref()), |sparing| sparing.at_ns)),
             nth: self.for_the_whole_run().zip(other.for_the_whole_run()).map(nth).collect(),
         })
     }
@@ -72,7 +75,7 @@ impl Course {
 
     /// All that a run knows from its start.
     fn beginning(&self) -> impl PartialEq {
-        let Course { plan, reseed, keeps_events } = self;
+        let Course { plan, reseed, keeps_events, .. } = self;
         let is_read_later = |name: &str| Past::KNOBS.contains(&name) || name == AFTER_DISK_ERROR;
         let knobs = Vec::from_iter(plan.knobs.iter().filter(|(name, _)| !is_read_later(name)));
         let uncounted = |fault: &Fault| fault.when().map(|when| fault.clone().aimed(&when.nth(1)));
@@ -120,7 +123,7 @@ mod tests {
             (times.iter().map(pause).collect(), WorldKnobs::of_seed(seed), Default::default());
         let world = WorldKnobs { buggify: false, ..world };
         let plan = Plan { scenario: "s".into(), seed, duration_ms: 900, world, knobs, faults };
-        Course { plan, reseed: None, keeps_events: false }
+        Course { plan, reseed: None, sparing: None, keeps_events: false }
     }
 
     fn after(course: Course, past: Past) -> Course {

@@ -10,6 +10,7 @@ use crate::plan::{Fault, Plan};
 pub(crate) use course::{Course, Parting, Position};
 use parking_lot::Mutex;
 use rt::sim::World;
+use rt::sim::disk::Sparing;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
@@ -77,6 +78,14 @@ impl Script {
 
     pub(crate) fn plan(&self) -> Plan {
         self.0.lock().course.plan.clone()
+    }
+
+    pub(crate) fn sparing(&self) -> Option<Sparing> {
+        self.0.lock().course.sparing.clone()
+    }
+
+    pub(crate) fn set_sparing(&self, sparing: Option<Sparing>) {
+        self.0.lock().course.sparing = sparing;
     }
 
     pub(crate) fn with_plan<T>(&self, look: impl FnOnce(&Plan) -> T) -> T {

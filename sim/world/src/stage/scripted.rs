@@ -105,6 +105,7 @@ impl Stage {
         };
         if let Some(course) = script.pass(&self.world, &here, &next) {
             self.world.set_reseed(course.reseed);
+            self.world.set_sparing(course.sparing.clone());
             self.aim_anew(course.for_the_whole_run());
         }
     }

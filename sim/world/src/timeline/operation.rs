@@ -2,6 +2,7 @@
 
 use reports::recording::OperationKind;
 use serde_json::Value;
+use std::fmt::Display;
 
 /// A call and its outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,6 +19,11 @@ pub struct Operation {
     pub text: String,
 }
 
+/// What a checker calls an operation.
+pub(super) fn name_in_evidence(client: impl Display, id: impl Display) -> String {
+    format!("operation {id} of client {client}")
+}
+
 /// An operation in words, from its line in a history.
 ///
 /// ```
@@ -30,8 +36,7 @@ pub fn operation_text(line: &Value) -> String {
         let value = keys.iter().find_map(|key| line.get(key)).filter(|value| !value.is_null());
         value.map_or_else(|| "call".to_owned(), |value| value.to_string().replace('"', ""))
     };
-    // As a checker's evidence names it.
     let name = line.get("id").zip(line.get("client"));
-    let name = name.map_or_else(String::new, |(id, client)| format!("operation {id} of client {client}: "));
+    let name = name.map_or_else(String::new, |(id, client)| format!("{}: ", name_in_evidence(client, id)));
     format!("{name}{} → {}", plain(["call", "request"]), plain(["outcome", "status"]))
 }

@@ -73,7 +73,7 @@ impl Fork {
             guests.copy_into_fork()?;
             let orphan = world.go_on_in_copy()?;
             let Job { order, stops } = report_ready(&mut self.channel.lock())?;
-            let (course, trial) = (order.keep().course_of(order.task.plan.clone()), order.trial());
+            let (course, trial) = (order.course(), order.trial());
             let (own, trial) = (self.clone(), trial.adopting(orphan, ties.clone()));
             std::thread::Builder::new().stack_size(8 << 20).spawn(move || own.finish(&order, trial))?;
             io::Result::Ok(Sequel { course, stops })

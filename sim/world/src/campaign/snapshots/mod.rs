@@ -62,12 +62,7 @@ impl Snapshots {
         let mut obstacle = env::var_os(SWITCH).filter(|it| it == "off").map(|_| format!("{SWITCH} is off"));
         let mut answer = None;
         if obstacle.is_none() && !order.from_start {
-            match self.run(
-                scenario,
-                order,
-                Some(order.keep().course_of(order.task.plan.clone())),
-                &mut obstacle,
-            ) {
+            match self.run(scenario, order, Some(order.course()), &mut obstacle) {
                 Ok(done) => answer = Some(done),
                 Err(error) => {
                     self.store.clear();

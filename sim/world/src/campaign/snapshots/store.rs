@@ -84,6 +84,7 @@ impl<H> Store<H> {
             let mut likely = Vec::from_iter(self.recent.iter().filter_map(by_time));
             likely.extend((!likely.is_empty()).then(|| at_ms(0)));
             likely.extend(course.reseed.map(|reseed| Parting { ns: reseed.at_ns, ..Parting::NEVER }));
+            likely.extend(course.sparing.iter().map(|it| Parting { ns: it.at_ns, ..Parting::NEVER }));
             let worth = (fork_cost * WORTH_FORKS).mul_f64(DEEPER.powi(line.len() as i32));
             stops.extend(likely.into_iter().map(|before| (before, worth)));
         }
@@ -138,7 +139,12 @@ mod tests {
     fn course(seed: u64) -> Course {
         let (world, knobs, faults) = Default::default();
         let plan = Plan { scenario: "s".into(), seed, duration_ms: 900, world, knobs, faults };
-        Course { plan: plan.after(Past::grown(seed / 25, 5000)), reseed: None, keeps_events: false }
+        Course {
+            plan: plan.after(Past::grown(seed / 25, 5000)),
+            reseed: None,
+            sparing: None,
+            keeps_events: false,
+        }
     }
 
     fn at(read_ms: u64) -> Position {

@@ -11,7 +11,7 @@ mod faults;
 mod masking;
 
 use super::lanes::Added;
-use super::operation::Operation;
+use super::operation::{Operation, name_in_evidence};
 use super::order::{Order, SCENARIO};
 use crate::observe::Observed;
 use reports::model::{SeedResult, ViolationReport};
@@ -85,7 +85,6 @@ pub(crate) fn recall(result: &SeedResult, history: &[String]) -> Option<Facts> {
         let run = latest.iter().find(|run| run.event_hash == result.event_hash)?;
         Some((run.facts.clone(), run.mask.clone()))
     })?;
-    facts.violations = result.violations.iter().map(violation).collect();
     // A scenario that builds its outcome itself has a line for each of its operations.
     if facts.operations.len() == history.len() {
         let bare =
@@ -93,16 +92,24 @@ pub(crate) fn recall(result: &SeedResult, history: &[String]) -> Option<Facts> {
         bare.for_each(|(operation, line)| (operation.name, operation.line) = (name_in(line), line.clone()));
     }
     facts.operations.sort_by_key(|operation| operation.begin_ns);
+    facts.violations = result.violations.iter().map(|it| violation(it, &facts.operations)).collect();
     masking::apply(&mut facts, &mask);
     Some(facts)
 }
 
-fn violation(report: &ViolationReport) -> Violation {
+fn violation(report: &ViolationReport, all: &[facts::Operation]) -> Violation {
+    let mut operations = Vec::from_iter(report.window.iter().map(|it| (it.client.into(), it.id)));
+    // The `Finding` of a scenario in Rust is frozen, and has only its sentence in which to name operations.
+    if operations.is_empty() {
+        let is_named =
+            |&(client, id): &(u64, u64)| report.evidence.contains(&(name_in_evidence(client, id) + " "));
+        operations.extend(all.iter().filter_map(|it| it.name).filter(is_named));
+    }
     Violation {
         checker: report.judge.clone(),
         at_ns: report.at_seconds.map(|seconds| (seconds * 1e9).round() as u64),
         evidence: report.evidence.clone(),
-        operations: report.window.iter().map(|operation| (operation.client.into(), operation.id)).collect(),
+        operations,
     }
 }
 

@@ -77,7 +77,7 @@ fn replayed(file: &str, faults: &[&str]) -> String {
 }
 
 #[track_caller]
-fn assert_has(screen: &str, has: &[&str], lacks: &[&str]) {
+pub(super) fn assert_has(screen: &str, has: &[&str], lacks: &[&str]) {
     let wrong =
         has.iter().filter(|it| !screen.contains(**it)).chain(lacks.iter().filter(|it| screen.contains(**it)));
     assert_eq!(Vec::from_iter(wrong), [&""; 0], "{screen}");

@@ -1,6 +1,7 @@
 //! Which run of a failure is told, where its story is shown, and what searches say of themselves.
 
 mod lines;
+mod proofs;
 
 use crate::{Outcome, Sandbox};
 use reports::model::SeedResult;
