@@ -29,10 +29,8 @@ pub fn lines(report: &Report) -> String {
             None => groups.push((entry, 0)),
         }
     }
-    let (errors, warnings): (Vec<_>, Vec<_>) = groups
-        .into_iter()
-        .map(|((_, first), more)| (first, more))
-        .partition(|(first, _)| first.seed.is_some());
+    let (errors, warnings): (Vec<_>, Vec<_>) =
+        groups.into_iter().map(|((_, first), more)| (first, more)).partition(|(first, _)| !first.is_warning);
     let shown = errors.into_iter().take(MOST).chain(warnings.into_iter().take(MOST));
     let verdict = Verdict::of(report);
     let halves = [("simulation", &verdict.simulation), ("load", &verdict.load)];
@@ -51,7 +49,7 @@ pub fn lines(report: &Report) -> String {
 }
 
 fn line(finding: &Located<'_>, more: usize) -> String {
-    let level = if finding.seed.is_some() { "error" } else { "warning" };
+    let level = if finding.is_warning { "warning" } else { "error" };
     let place = finding.place.as_ref();
     let place = place.map(|place| format!("file={},line={},", property(&place.file), place.line));
     let mut text = finding.text.clone();
@@ -61,7 +59,7 @@ fn line(finding: &Located<'_>, more: usize) -> String {
     if let Some(seed) = finding.seed {
         text += &format!("\n{}", seed.replay);
     }
-    let (place, title) = (place.unwrap_or_default(), property(finding.rule));
+    let (place, title) = (place.unwrap_or_default(), property(&finding.rule));
     format!("::{level} {place}title={title}::{}\n", data(&text))
 }
 

@@ -1,4 +1,4 @@
-//! One cause, one entry: failures that break the same law by the same check, need the same kinds of faults, and
+//! One cause, one entry: failures that have the same signature, need the same kinds of faults, and
 //! part from a run that holds at the same kind of fault. A power loss is a crash too, and a program that ends with the
 //! same words has the same cause, whatever the faults were.
 //!
@@ -8,11 +8,17 @@
 pub use crate::fault_kinds::{counts_as, is_alike, stands_for};
 use crate::marks::{Age, Needs, Topic};
 use crate::model::{SeedResult, SeedVerdict, SimulationReport, SmallestCase};
+pub use crate::record::LAST_WORDS;
+use crate::record::{Offer, Signature};
 use crate::story::Story;
 use crate::totals::failing;
+use std::collections::BTreeSet;
 
-/// In the evidence of a program's end, what precedes the reason that it has printed. That is a part of the law.
-pub const LAST_WORDS: &str = "\nIts reason seems to be: ";
+/// Above an entry that nothing could narrow.
+const TOO_WIDE: &str =
+    "# No single fault is known to decide, so this may also hide other bugs of its checker.";
+/// The kind of fault that runs an `[[operation]]`.
+const OPERATION: &str = "operation";
 
 /// Seeds that did not hold, for one reason as it seems.
 #[derive(Clone, Debug, PartialEq)]
@@ -28,19 +34,19 @@ pub struct Cause<'a> {
 pub fn causes(simulation: &SimulationReport) -> Vec<Cause<'_>> {
     let mut seeds: Vec<(usize, &SeedResult)> = failing(simulation).into_iter().enumerate().collect();
     seeds.sort_by_key(|(_, seed)| (seed.smallest.is_none(), seed.artifacts.is_empty()));
-    let mut causes: Vec<(usize, Cause<'_>)> = Vec::new();
+    let mut causes: Vec<(usize, bool, Cause<'_>)> = Vec::new();
     for (place, seed) in seeds {
-        match causes.iter_mut().find(|(_, cause)| cause.explains(seed)) {
-            Some((first, cause)) => {
+        match causes.iter_mut().find(|(_, is_exact, cause)| cause.explains(seed, *is_exact)) {
+            Some((first, _, cause)) => {
                 *first = place.min(*first);
                 cause.add(seed);
             }
-            None => causes.push((place, Cause { shown: seed, others: Vec::new() })),
+            None => causes.push((place, has_said_why(seed), Cause { shown: seed, others: Vec::new() })),
         }
     }
-    causes.iter_mut().for_each(|(_, cause)| cause.others.sort_by_key(|seed| seed.seed));
-    causes.sort_by_key(|(first, _)| *first);
-    causes.into_iter().map(|(_, cause)| cause).collect()
+    causes.iter_mut().for_each(|(.., cause)| cause.others.sort_by_key(|seed| seed.seed));
+    causes.sort_by_key(|(first, ..)| *first);
+    causes.into_iter().map(|(.., cause)| cause).collect()
 }
 
 impl<'a> Cause<'a> {
@@ -74,8 +80,63 @@ impl<'a> Cause<'a> {
         self.needs().map(Needs::sentence)
     }
 
+    /// What it is known by; `None` for runs without a result.
+    #[doc(hidden)]
+    pub fn signature(&self) -> Option<Signature> {
+        let own = self.shown.record().violations().next()?.signature.clone();
+        let kind = self.deciding_kinds().filter(|_| !own.is_exact()).and_then(|kinds| kinds.first().copied());
+        Some(kind.map_or_else(|| own.clone(), |kind| self.narrowed(&own, kind)))
+    }
+
+    /// One line, for the list of causes.
+    pub(crate) fn title(&self) -> Option<String> {
+        let signature = self.signature()?;
+        // A scenario in Rust says more in its law.
+        let is_bare = signature.of_one_run().parts().next().is_none();
+        let checker = law(self.shown).filter(|_| is_bare).unwrap_or(&signature.checker).to_owned();
+        Some(Signature { checker, ..signature }.to_string())
+    }
+
+    fn narrowed(&self, signature: &Signature, kind: &str) -> Signature {
+        let all = std::iter::once(&self.shown).chain(&self.others).map(|seed| operations(seed));
+        let common = (kind == OPERATION).then(|| all.reduce(|one, other| &one & &other)).flatten();
+        // Without a name that all of its seeds share, it is better too narrow than too wide.
+        let operation =
+            common.and_then(|mut names| names.pop_first().or_else(|| operations(self.shown).pop_first()));
+        Signature { fault: Some(kind.to_owned()), operation, ..signature.clone() }
+    }
+
+    /// The command that copies its case to the kept ones; `None` unless it is of a system file.
+    pub(crate) fn keep_command(&self, simulation: &SimulationReport) -> Option<String> {
+        let (case, checker) =
+            (self.shown.artifacts.iter().find(|it| it.ends_with(".toml"))?, self.signature()?.checker);
+        let record = Some(simulation.record()).filter(|record| record.system_file.is_some())?;
+        let name = checker.replace(|letter: char| !letter.is_ascii_alphanumeric(), "-");
+        let kept = format!(
+            "{}/{name:.40}-{:.8}.toml",
+            record.cases_directory.as_deref().unwrap_or("cases").trim_end_matches('/'),
+            self.shown.event_hash
+        );
+        shlex::try_join(["install", "-Dm644", case, &kept]).ok()
+    }
+
     /// The `[[known]]` entries that set it aside, in TOML; `None` unless it is of a system file.
     pub fn entry(&self) -> Option<String> {
+        let offers = self.shown.record().offers;
+        let Some(first) = offers.first() else { return self.entry_of_marks() };
+        let text = |offers: Vec<Offer>| Vec::from_iter(offers.iter().map(Offer::to_string)).join("\n\n");
+        let after = |kind| {
+            offers.iter().map(move |it| Offer { signature: self.narrowed(&it.signature, kind), ..it.clone() })
+        };
+        Some(match self.deciding_kinds() {
+            _ if !first.is_wide => text(offers),
+            Some(kinds) => text(kinds.into_iter().flat_map(after).collect()),
+            None => format!("{TOO_WIDE}\n{}", text(offers)),
+        })
+    }
+
+    /// From the text that an earlier release, or a program, has given to [`SeedResult::offer_entry`].
+    fn entry_of_marks(&self) -> Option<String> {
         let Some(wide) = self.shown.marks(Topic::WideOffer).next() else {
             return self.shown.marks(Topic::Offer).next().map(str::to_owned);
         };
@@ -108,6 +169,12 @@ impl<'a> Cause<'a> {
         Some(kinds)
     }
 
+    /// `seed 3 and 12 more`.
+    pub(crate) fn seeds_text(&self) -> String {
+        let more = (!self.others.is_empty()).then(|| format!(" and {} more", self.others.len()));
+        format!("seed {}{}", self.shown.seed, more.unwrap_or_default())
+    }
+
     /// `3 more seeds fail the same way: 18, 61 and 1 more`, if there are others.
     pub(crate) fn others_text(&self, most: usize) -> Option<String> {
         let seeds = &self.seeds()[1..];
@@ -127,7 +194,7 @@ impl<'a> Cause<'a> {
         self.others.push(if is_smaller { std::mem::replace(&mut self.shown, seed) } else { seed });
     }
 
-    fn explains(&self, seed: &SeedResult) -> bool {
+    fn explains(&self, seed: &SeedResult, is_exact: bool) -> bool {
         if law(seed).is_none() && seed.harness_fault.is_some() {
             // Lines of a log may follow, with the date of each seed.
             let [one, other] =
@@ -148,12 +215,25 @@ impl<'a> Cause<'a> {
             None => has_all(&had, own),
         };
         let mut cases = std::iter::once(&self.shown).chain(&self.others).map_while(|it| it.smallest.as_ref());
-        has_what_it_needs && (has_said_why(seed) || self.shown.smallest.is_none() || cases.any(is_like))
+        let has_its_operations = || {
+            let needs_one =
+                self.shown.smallest.iter().flat_map(|case| &case.faults).any(|kind| kind == OPERATION);
+            !needs_one || operations(seed).is_superset(&operations(self.shown))
+        };
+        has_what_it_needs
+            && (is_exact || self.shown.smallest.is_none() || cases.any(is_like) && has_its_operations())
     }
 }
 
 fn has_said_why(seed: &SeedResult) -> bool {
-    seed.violations.first().is_some_and(|found| found.evidence.contains(LAST_WORDS))
+    seed.record().violations().next().is_some_and(|found| found.signature.is_exact())
+}
+
+/// The names of the operations that a seed needs, or else of those that it has met.
+fn operations(seed: &SeedResult) -> BTreeSet<String> {
+    let record = seed.record();
+    let met = record.faults.into_iter().filter_map(|fault| fault.met_ns.and(fault.operation));
+    if seed.smallest.is_some() { record.needed_operations } else { met.collect() }
 }
 
 /// How seeds of a cause fail, as far as that is known: the faults that one has say little of those that it needs.

@@ -7,6 +7,7 @@ use crate::by_request::{decisive, found_text};
 use crate::causes::{Cause, causes};
 use crate::format::clip;
 use crate::model::{CodePlace, LoadReport, SeedResult, SeedVerdict, SimulationReport, StepBreakdown};
+use crate::record::CaseOutcome;
 use crate::totals::Campaign;
 use crate::verdict::{Half, HalfVerdict};
 
@@ -20,13 +21,24 @@ pub(crate) const MOST_LETTERS: usize = 2_000;
 /// One thing to look at.
 pub(crate) struct Located<'a> {
     /// The judge, or what stands for it.
-    pub rule: &'a str,
+    pub rule: String,
+    /// It fails nothing.
+    pub is_warning: bool,
+    /// What it is known by from one campaign to the next.
+    pub signature: Option<String>,
     /// In the words of who found it, as far as there is room for them.
     pub text: String,
     /// `None` if nothing was saved.
     pub place: Option<CodePlace>,
     /// The seed that shows it; `None` for what no seed shows.
     pub seed: Option<&'a SeedResult>,
+}
+
+impl Located<'_> {
+    fn error(rule: &str, text: &str, place: Option<CodePlace>) -> Self {
+        let (rule, text) = (rule.to_owned(), clip(text, MOST_LETTERS));
+        Located { rule, is_warning: false, signature: None, text, place, seed: None }
+    }
 }
 
 /// Everything, in the order in which it matters, each with the number of its cause.
@@ -36,7 +48,7 @@ pub(crate) fn located(simulation: &SimulationReport) -> Vec<(Option<usize>, Loca
         let all = of_shown(&cause).into_iter().chain(cause.others.into_iter().flat_map(of_seed));
         found.extend(all.map(|finding| (Some(number), finding)));
     }
-    found.extend(never_reached(simulation).into_iter().map(|finding| (None, finding)));
+    found.extend(beside_causes(simulation).into_iter().map(|finding| (None, finding)));
     found
 }
 
@@ -54,9 +66,9 @@ pub(crate) fn by_cause(simulation: &SimulationReport) -> Vec<Located<'_>> {
     let firsts = causes(simulation).into_iter().filter_map(|cause| {
         let mut first = of_shown(&cause).into_iter().next()?;
         first.text.extend(cause.others_text(10).map(|others| format!("\n{others}.")));
-        Some(first)
+        Some(Located { signature: cause.title(), ..first })
     });
-    firsts.chain(never_reached(simulation)).collect()
+    firsts.chain(beside_causes(simulation)).collect()
 }
 
 /// What a load that has failed says about the service: its verdict, and the limits and requests behind a miss.
@@ -77,22 +89,30 @@ pub(crate) fn of_load(load: &LoadReport, breakdowns: &[StepBreakdown], half: &Ha
             found.push(("load-errors", format!("At {at}: {}.", view.failure_text(&failed))));
         }
     }
-    let located = |(rule, text): (&'static str, String)| Located {
-        rule,
-        text: clip(&text, MOST_LETTERS),
-        place: None,
-        seed: None,
-    };
-    found.into_iter().map(located).collect()
+    found.into_iter().map(|(rule, text)| Located::error(rule, &text, None)).collect()
 }
 
-fn never_reached(simulation: &SimulationReport) -> Vec<Located<'_>> {
-    let mut found = Vec::new();
+/// Kept cases, warnings, and coverage points that were never reached.
+fn beside_causes(simulation: &SimulationReport) -> Vec<Located<'_>> {
+    let (record, mut found) = (simulation.record(), Vec::new());
+    for case in record.cases.iter().filter(|case| case.outcome <= CaseOutcome::Unproven) {
+        let first = case.telling_run().and_then(|run| run.violations.first());
+        let details =
+            first.map(|it| &it.evidence).into_iter().chain(case.telling_run().map(|run| &run.replay));
+        let text = details.fold(case.text(), |text, line| text + "\n" + line);
+        let place = CodePlace { file: case.file.clone(), line: 1 };
+        found.push(Located::error(first.map_or("kept-case", |it| &it.judge), &text, Some(place)));
+    }
+    for seen in simulation.warnings() {
+        let (signature, is_warning) = (&seen.warning.signature, !record.denies_warnings);
+        let error = Located::error(&signature.checker, &seen.text(), None);
+        found.push(Located { is_warning, signature: Some(signature.to_string()), seed: seen.seed, ..error });
+    }
     let expected = &simulation.expected;
     for state in Campaign::of(simulation).missing.counted().states {
         let text = format!("No seed reached this coverage point: {state}");
         let place = expected.places.get(&state).cloned();
-        found.push(Located { rule: NEVER_REACHED, text, place, seed: None });
+        found.push(Located { is_warning: true, ..Located::error(NEVER_REACHED, &text, place) });
     }
     found
 }
@@ -103,14 +123,12 @@ fn of_seed(seed: &SeedResult) -> Vec<Located<'_>> {
         Some(CodePlace { file: case.clone(), line: 1 })
     };
     if seed.verdict == SeedVerdict::HarnessFault {
-        let text = clip(seed.harness_fault.as_deref().unwrap_or("no reason given"), MOST_LETTERS);
-        return vec![Located { rule: HARNESS_FAULT, text, place: saved(), seed: Some(seed) }];
+        let text = seed.harness_fault.as_deref().unwrap_or("no reason given");
+        return vec![Located { seed: Some(seed), ..Located::error(HARNESS_FAULT, text, saved()) }];
     }
-    let violations = seed.violations.iter().map(|violation| Located {
-        rule: &violation.judge,
-        text: clip(&violation.evidence, MOST_LETTERS),
-        place: violation.place.clone().or_else(saved),
+    let violations = seed.violations.iter().map(|it| Located {
         seed: Some(seed),
+        ..Located::error(&it.judge, &it.evidence, it.place.clone().or_else(saved))
     });
     violations.collect()
 }

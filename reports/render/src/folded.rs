@@ -1,12 +1,21 @@
 //! Long campaigns: results come in one by one, and most of those that held are only summed up.
 
-use crate::marks::Topic;
+use crate::marks::{Topic, is_of_one_run};
 use crate::model::{Folded, SeedResult, SeedVerdict, SimulationReport};
 
 impl SimulationReport {
-    /// Takes in a result. All that did not hold stay whole, and so do the first `kept` that did.
+    /// Takes in a result. All that did not hold stay whole, and so do the first `kept` that did, and the first with
+    /// each warning.
     pub fn add(&mut self, result: SeedResult, kept: usize) {
-        if result.verdict != SeedVerdict::Held || self.seeds.len() < kept || result.timeline.is_some() {
+        let is_new = |warning| {
+            let key = Topic::Warning.key(warning);
+            self.seeds.iter().all(|seed| !seed.reached.contains_key(&key))
+        };
+        if result.verdict != SeedVerdict::Held
+            || result.marks(Topic::Warning).any(is_new)
+            || self.seeds.len() < kept
+            || result.timeline.is_some()
+        {
             self.seeds.push(result);
         } else {
             self.folded.get_or_insert_default().add(&result);
@@ -35,8 +44,8 @@ impl Folded {
             total.bit += fault.bit;
             total.seeds += u64::from(fault.fired > 0);
         }
-        // Other marks add up. A story is long, and is about one run alone.
-        for (state, times) in result.reached.iter().filter(|(key, _)| Topic::Story.value(key).is_none()) {
+
+        for (state, times) in result.reached.iter().filter(|(key, _)| !is_of_one_run(key)) {
             let total = self.reached.entry(state.clone()).or_default();
             *total = (total.0 + times, total.1 + u64::from(*times > 0));
         }

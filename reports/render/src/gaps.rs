@@ -6,12 +6,14 @@
 use crate::marks::is_mark;
 use crate::model::{Expected, SeedResult};
 
+use crate::record::Obstacle;
+
 const PREFIX: &str = "no evidence: ";
 
 impl SeedResult {
     /// It has no result because it showed nothing, and not because the harness failed.
     pub fn is_undecided(&self) -> bool {
-        self.harness_fault.as_ref().is_some_and(|reason| reason.starts_with("undecided: "))
+        self.obstacle() == Some(Obstacle::Inconclusive)
     }
 }
 

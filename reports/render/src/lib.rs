@@ -13,6 +13,7 @@
 //! | `fault_kinds` | which kinds of faults stand for each other |
 //! | [`marks`] | facts about runs that the model has no field for |
 //! | `known` | what all formats say of findings that are set aside, and of ages and notes |
+//! | `warnings`, `overview` | what is suspicious and not proven; the list that a report opens with |
 //! | `by_request` | what all formats say of a step's requests, limits and errors |
 //! | `repeats` | what counts of a rate that was driven several times |
 //! | [`knee`] | where a load bends, by three rules |
@@ -78,6 +79,7 @@ pub mod histograms;
 pub mod journey;
 mod known;
 mod listed;
+mod overview;
 mod repeats;
 mod score;
 pub mod shards;
@@ -91,6 +93,7 @@ mod story_text;
 mod subject;
 mod totals;
 pub mod trend;
+mod warnings;
 pub mod window;
 
 #[doc(hidden)]

@@ -30,9 +30,19 @@ pub(crate) enum Topic {
     Story,
     /// As JSON; see [`crate::record`].
     Record,
+    /// The signature of a warning, what was left out, and a finding that does not count.
+    Warning,
+    Omission,
+    Excused,
+    /// An entry, and on the next line a signature that it has set aside.
+    Covered,
 }
 
 impl Topic {
+    /// Those that only a record writes.
+    pub(crate) const OF_A_RECORD: [Topic; 5] =
+        [Topic::Record, Topic::Warning, Topic::Omission, Topic::Excused, Topic::Covered];
+
     fn word(self) -> &'static str {
         match self {
             Topic::Age => "age: ",
@@ -47,6 +57,10 @@ impl Topic {
             Topic::Input => "input: ",
             Topic::Story => "story: ",
             Topic::Record => "record: ",
+            Topic::Warning => "warning: ",
+            Topic::Omission => "omission: ",
+            Topic::Excused => "excused: ",
+            Topic::Covered => "covered: ",
         }
     }
 
@@ -68,6 +82,12 @@ pub fn is_mark(key: &str) -> bool {
 /// Whether a key of [`SeedResult::reached`] holds [`SeedResult::story`].
 pub fn is_story(key: &str) -> bool {
     Topic::Story.value(key).is_some()
+}
+
+/// Whether a key of [`SeedResult::reached`] is long and about one run alone, so that nothing may add it up.
+#[doc(hidden)]
+pub fn is_of_one_run(key: &str) -> bool {
+    is_story(key) || Topic::Record.value(key).is_some()
 }
 
 /// Whether a key of [`SeedResult::reached`] holds what [`SeedResult::offer_entry`] was given.
@@ -121,7 +141,7 @@ pub enum Needs {
 impl Needs {
     const ALL: [Needs; 4] = [Needs::FirstStart, Needs::GrownUp, Needs::EarlierFaults, Needs::AnyAge];
 
-    fn word(self) -> &'static str {
+    pub(crate) fn word(self) -> &'static str {
         match self {
             Needs::FirstStart => "first start",
             Needs::GrownUp => "grown up",
@@ -242,21 +262,14 @@ impl Expected {
         self.add_mark(Topic::Input, &format!("{hash:016x} {name}"));
     }
 
-    /// Of merged shards: replaces their inputs by a note, if any is not the same in all that have it.
-    pub(crate) fn with_inputs_compared(mut self) -> Expected {
+    /// Of merged shards: takes out their inputs, and gives the names of those that are not the same in all that have them.
+    pub(crate) fn take_differing_inputs(&mut self) -> Vec<String> {
         let mut hashes = BTreeMap::<String, usize>::new();
         for (_, name) in self.marks(Topic::Input).filter_map(|input| input.split_once(' ')) {
             *hashes.entry(name.to_owned()).or_default() += 1;
         }
         self.states.retain(|state| Topic::Input.value(state).is_none());
-        let others = Vec::from_iter(hashes.into_iter().filter(|(_, count)| *count > 1).map(|(name, _)| name));
-        if !others.is_empty() {
-            self.add_note(&format!(
-                "The shards did not all run the same: they differ in {}. Each seed counts only for what its own shard had.",
-                crate::format::list(&others, 5)
-            ));
-        }
-        self
+        hashes.into_iter().filter(|(_, count)| *count > 1).map(|(name, _)| name).collect()
     }
 
     /// Replaces the notes by those of a campaign's shards. A note may count what its shard did, so it says whose it is.

@@ -3,7 +3,7 @@
 //! GitHub refuses a file in which a result has no location, so what no line stands for points at the scenario's file,
 //! or else at the report. Leaves out everything that held.
 
-use crate::findings::{Located, NEVER_REACHED, by_cause, of_load};
+use crate::findings::{Located, by_cause, of_load};
 use crate::json::JsonError;
 use crate::model::{Report, StepBreakdown};
 use crate::verdict::Verdict;
@@ -32,7 +32,7 @@ pub fn to_bytes_by_request(
     }
     let source = source.unwrap_or(crate::bundle::DATA);
     found.truncate(MOST_RESULTS);
-    let mut names: Vec<&str> = found.iter().map(|finding| finding.rule).collect();
+    let mut names: Vec<&str> = found.iter().map(|finding| &*finding.rule).collect();
     names.sort_unstable();
     names.dedup();
     let results: Vec<Value> = found.iter().map(|finding| result(finding, &names, source)).collect();
@@ -70,13 +70,16 @@ fn result(finding: &Located<'_>, names: &[&str], source: &str) -> Value {
     let mut result = json!({
         "ruleId": finding.rule,
         "ruleIndex": names.iter().position(|name| *name == finding.rule),
-        "level": if finding.rule == NEVER_REACHED { "warning" } else { "error" },
+        "level": if finding.is_warning { "warning" } else { "error" },
         "message": { "text": finding.text.clone() + &replay.unwrap_or_default() },
     });
     let place = finding.place.as_ref().filter(|place| !place.file.is_empty());
     let (file, line) = place.map_or((source, 1), |place| (place.file.as_str(), place.line.max(1)));
     let place = json!({ "artifactLocation": { "uri": uri(file) }, "region": { "startLine": line } });
     result["locations"] = json!([{ "physicalLocation": place }]);
+    if let Some(signature) = &finding.signature {
+        result["partialFingerprints"] = json!({ "signature/v1": signature });
+    }
     if let Some(seed) = finding.seed {
         result["properties"] = json!({ "seed": seed.seed, "replay": seed.replay });
     }

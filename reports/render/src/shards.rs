@@ -5,6 +5,7 @@
 
 pub use crate::model::Shard;
 use crate::model::{BuildInfo, MemoryUse, Report, SCHEMA_VERSION, SeedResult, SimulationReport};
+use crate::record::{Signature, Warning};
 use std::collections::BTreeSet;
 use thiserror::Error;
 
@@ -80,7 +81,13 @@ fn part((name, mut report): (String, Report)) -> Result<Part, MergeError> {
 }
 
 fn same_campaign(one: &Part, other: &Part) -> Result<(), MergeError> {
-    let different = identity(one).into_iter().zip(identity(other)).find(|(here, there)| here != there);
+    // Reports of earlier releases do not say.
+    let file = |part: &Part| Some(("the hash of the system file", part.simulation.record().system_file?));
+    let different = identity(one)
+        .into_iter()
+        .zip(identity(other))
+        .chain(file(one).zip(file(other)))
+        .find(|(here, there)| here != there);
     let Some(((what, here), (_, there))) = different else { return Ok(()) };
     let (one, other) = (&one.name, &other.name);
     let difference = format!("{what} is {here} in the first and {there} in the second");
@@ -126,12 +133,12 @@ fn merged(parts: Vec<Part>, kept: usize) -> Report {
         expected: parts
             .iter()
             .fold(first.simulation.expected.clone(), |all, part| all.merged(&part.simulation.expected))
-            .with_notes_of(&expected)
-            .with_inputs_compared(),
+            .with_notes_of(&expected),
         memory: memory(&parts),
         missing_shards: missing(&parts),
         ..SimulationReport::default()
     };
+    merge_records(&mut simulation, &parts);
     let mut report = Report {
         schema_version: SCHEMA_VERSION,
         build,
@@ -152,6 +159,20 @@ fn merged(parts: Vec<Part>, kept: usize) -> Report {
     results.into_iter().for_each(|result| simulation.add(result, kept));
     report.simulation = Some(simulation);
     report
+}
+
+fn merge_records(simulation: &mut SimulationReport, parts: &[Part]) {
+    let differing = simulation.expected.take_differing_inputs();
+    let text = format!(
+        "The shards did not all run the same: they differ in {}. Each seed counts only for what its own shard had.",
+        crate::format::list(&differing, 5)
+    );
+    simulation.amend(|record| {
+        parts.iter().for_each(|part| record.merge(part.simulation.record()));
+        record.warnings.extend(
+            (!differing.is_empty()).then(|| Warning { signature: Signature::of("shards-differ"), text }),
+        );
+    });
 }
 
 /// Shards that have no report here, one of a run that was ended early, or one without any seed.

@@ -44,12 +44,39 @@ impl Exit {
         }
     }
 
+    /// What `Display` shows, without an address and a backtrace.
+    #[doc(hidden)]
+    pub fn summary(&self) -> String {
+        match self {
+            Exit::Crashed(crash) => format!("crashed with {}", signal_name(crash.signal)),
+            other => other.to_string(),
+        }
+    }
+
+    /// Neither a success, nor a signal by which programs tell each other to end.
+    pub(crate) fn is_abnormal(&self) -> bool {
+        match self {
+            Exit::Code(code) => *code != 0,
+            Exit::Killed(signal) | Exit::Crashed(Crash { signal, .. }) => {
+                ![libc::SIGHUP, libc::SIGINT, libc::SIGQUIT, libc::SIGPIPE, libc::SIGTERM].contains(signal)
+            }
+        }
+    }
+
     /// The `si_code` and `si_status` of its parent's `SIGCHLD`.
     pub(crate) fn for_parent(&self) -> (i32, i32) {
         match self {
             Exit::Code(code) => (libc::CLD_EXITED, (*code).into()),
             Exit::Killed(signal) | Exit::Crashed(Crash { signal, .. }) => (libc::CLD_KILLED, *signal),
         }
+    }
+}
+
+impl Crash {
+    /// Whether the program has sent itself a signal that only a bad access brings, as a handler does at its end.
+    #[doc(hidden)]
+    pub fn is_raised_again(&self) -> bool {
+        matches!(self.signal, libc::SIGSEGV | libc::SIGBUS) && self.address.is_none()
     }
 }
 

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 type Listener = Rc<dyn Fn(&Line<'_>)>;
 
+type EndListener = Box<dyn Fn(End<'_>)>;
 type RecordListener = Box<dyn Fn(&[u8])>;
 
 /// A file of every machine that keeps nothing: its lines go to [`on_record`], so no crash or full disk loses one.
@@ -21,6 +22,7 @@ pub(crate) const OUTPUT_DIRECTORY: &str = "/dev/seedstorm";
 
 thread_local! {
     static RECORD: RefCell<Option<RecordListener>> = const { RefCell::new(None) };
+    static ENDS: RefCell<Option<EndListener>> = const { RefCell::new(None) };
     static OUTPUT: RefCell<Vec<Listener>> = const { RefCell::new(Vec::new()) };
     static CALLS: RefCell<Option<Listener>> = const { RefCell::new(None) };
     static CORES: RefCell<Option<PathBuf>> = const { RefCell::new(None) };
@@ -97,6 +99,30 @@ pub fn on_call(listen: impl Fn(&Line<'_>) + 'static) {
 /// Calls `listen` with each line that is written to [`RECORDS`], in a task of the machine that writes it.
 pub fn on_record(listen: impl Fn(&[u8]) + 'static) {
     RECORD.set(Some(Box::new(listen)));
+}
+
+/// A process that has ended abnormally.
+#[doc(hidden)]
+#[non_exhaustive]
+pub struct End<'a> {
+    pub machine: &'a str,
+    pub program: String,
+    pub exit: &'a crate::Exit,
+    /// Another process has started it, and not the scenario.
+    pub is_child: bool,
+    /// Its machine's disk has answered some program with an error.
+    pub has_met_a_disk_error: bool,
+}
+
+/// Calls `listen` with each such process, but for those of probes.
+#[doc(hidden)]
+pub fn on_end(listen: impl Fn(End<'_>) + 'static) {
+    ENDS.set(Some(Box::new(listen)));
+}
+
+pub(crate) fn ended(end: End<'_>) {
+    release_counter();
+    ENDS.with_borrow(|listener| listener.as_ref().map(|listen| listen(end)));
 }
 
 pub(crate) fn record(line: &[u8]) {

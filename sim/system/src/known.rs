@@ -1,24 +1,25 @@
-//! `[[known]]`: findings that are set aside, and the entry that a report offers for a finding.
+//! `[[known]]`: findings that are set aside.
 //!
 //! What a run does after such a finding is in `driver::aside`.
 
 use crate::spec::KnownSpec;
 use crate::system::System;
+use reports::record::{Offer, Signature, quoted};
 use seedstorm_plan::Kind;
 use seedstorm_template::lexer::{self, Piece};
 use seedstorm_workloads::spec::{Mistake, unknown};
 
 const MOST_ENTRIES: usize = 100;
-const ASK_FOR_A_REASON: &str = "why it is accepted, such as a link to its issue";
 
 /// One entry. Its texts have their secrets hidden, as have the lines and findings that they are compared with.
 pub(crate) struct Known {
-    pub(crate) checker: String,
+    /// Without its machine.
+    pub(crate) signature: Signature,
     pub(crate) log: Option<String>,
     pub(crate) evidence: Option<String>,
     /// The names of machines; empty for any.
     pub(crate) machines: Vec<String>,
-    pub(crate) fault: Option<&'static str>,
+
     /// All of the above, for reports.
     pub(crate) name: String,
     pub(crate) reason: String,
@@ -47,20 +48,32 @@ impl System {
             return Err(Mistake::at("log", "`log` is a part of one line, and cannot hold a line break"));
         }
         if spec.reason.trim().is_empty() {
-            return Err(Mistake::at("reason", format!("`reason` is empty; say {ASK_FOR_A_REASON}")));
+            return Err(Mistake::at("reason", format!("`reason` is empty; say {}", Offer::REASON)));
         }
-        let checker = text("checker", &spec.checker)?;
-        let mut name = checker.clone();
-        name.extend(spec.machine.iter().map(|machine| format!(" on {machine}")));
-        name.extend(spec.fault.iter().map(|kind| format!(" after {kind}")));
+        let workloads = Vec::from_iter(self.loads.iter().map(|load| &*load.name));
+        let operations = Vec::from_iter(self.operations.iter().map(|operation| &*operation.name));
+        let kinds = Vec::from_iter(Kind::ALL.iter().map(|kind| kind.name()));
+        let signature = Signature {
+            checker: text("checker", &spec.checker)?,
+            // The findings of a file's only workload do not name it.
+            workload: one_of(("workload", "workload"), &spec.workload, &workloads)?
+                .filter(|_| workloads.len() > 1),
+            machine: None,
+            error: optional("error", &spec.error)?,
+            function: optional("function", &spec.function)?,
+            request: optional("request", &spec.request)?,
+            fault: one_of(("fault", "kind of fault"), &spec.fault, &kinds)?,
+            operation: one_of(("operation", "operation"), &spec.operation, &operations)?,
+        };
+        let mut name = Signature { machine: spec.machine.clone(), ..signature.clone() }.to_string();
         name.extend(log.iter().map(|text| format!(", log {}", quoted(text))));
         name.extend(evidence.iter().map(|text| format!(", evidence {}", quoted(text))));
         Ok(Known {
             machines: spec.machine.as_deref().map(|name| self.called(name)).transpose()?.unwrap_or_default(),
-            fault: spec.fault.as_deref().map(kind).transpose()?,
+
             name: name.replace(char::is_control, " "),
             reason: self.secrets.hide(spec.reason.trim()).replace(char::is_control, " "),
-            checker,
+            signature,
             log,
             evidence,
         })
@@ -78,22 +91,15 @@ impl System {
             false => Ok(names),
         }
     }
-
-    /// An entry to paste, with these keys beside its checker.
-    pub(crate) fn offer(&self, checker: &str, keys: &[(&str, &str)]) -> String {
-        let keys = [&[("checker", checker)], keys, &[("reason", ASK_FOR_A_REASON)]].concat();
-        let line = |(key, text): (&str, &str)| {
-            format!("\n{key} = {}", quoted(&self.secrets.hide(text).replace('$', "${$}")))
-        };
-        format!("[[known]]{}", String::from_iter(keys.into_iter().map(line)))
-    }
 }
 
-fn kind(name: &str) -> Result<&'static str, Mistake> {
-    let kinds = || Kind::ALL.iter().map(|kind| kind.name());
-    kinds()
-        .find(|kind| *kind == name)
-        .ok_or_else(|| Mistake::at("fault", unknown("kind of fault", name, kinds())))
+fn one_of((key, noun): (&str, &str), name: &Option<String>, all: &[&str]) -> Result<Option<String>, Mistake> {
+    match name {
+        Some(name) if !all.contains(&name.as_str()) => {
+            Err(Mistake::at(key, unknown(noun, name, all.iter().copied())))
+        }
+        _ => Ok(name.clone()),
+    }
 }
 
 /// What a string stands for, once its variables are filled in.
@@ -111,16 +117,6 @@ fn plain_text(key: &str, text: &str) -> Result<String, Mistake> {
         )),
     };
     lexer::pieces(text).map(meant).collect()
-}
-
-/// A basic string of TOML.
-fn quoted(text: &str) -> String {
-    let letter = |letter: char| match letter {
-        '"' | '\\' => format!("\\{letter}"),
-        _ if letter.is_control() => format!("\\u{:04X}", u32::from(letter)),
-        _ => letter.to_string(),
-    };
-    format!("\"{}\"", String::from_iter(text.chars().map(letter)))
 }
 
 #[cfg(test)]
@@ -143,9 +139,11 @@ mod tests {
         })]
         #[test]
         fn an_offered_entry_is_read_as_it_was_meant(text in r#"a(\$\{v\}|\$\{env:X\}|[$\{\}"'\\#\t\x1b\x7f é])*"#) {
-            let entry = read("").unwrap().offer(&text, &[("log", &text), ("evidence", &text)]);
-            let Known { checker, log, evidence, .. } = read(&entry).unwrap().known.remove(0);
-            prop_assert_eq!([Some(checker), log, evidence], [(); 3].map(|()| Some(text.clone())));
+            let [error, function, request, log] = [(); 4].map(|()| Some(text.clone()));
+            let signature = Signature { error, function, request, ..Signature::of(&text) };
+            let offer = Offer { signature, log, is_wide: false };
+            let Known { signature, log, .. } = read(&offer.to_string()).unwrap().known.remove(0);
+            prop_assert_eq!((signature, log), (offer.signature, offer.log));
         }
     }
 

@@ -177,6 +177,12 @@ impl Workload {
         self.settings.timeout
     }
 
+    /// How long one of its operations may pause between its steps.
+    #[doc(hidden)]
+    pub fn pauses(&self) -> Duration {
+        if self.script.is_some() { seedstorm_load::Script::THINK_MAX } else { Duration::ZERO }
+    }
+
     /// A watch needs somebody else to write.
     pub fn fewest_clients(&self) -> u8 {
         1 + u8::from(self.has("watch"))

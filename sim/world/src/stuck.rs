@@ -1,19 +1,16 @@
 //! Runs that do not end: how their diagnosis is worded, and when a sweep gives up on them.
 //!
-//! Such a run has no result, so it is a [`Verdict::Fault`](crate::Verdict::Fault). Its reason begins with what tells it
-//! from other faults, also in a report that was read back.
+//! Such a run has no result, so it is a [`Verdict::Fault`](crate::Verdict::Fault). An [`Obstacle`] tells it from other
+//! faults.
 
 use guest::inspect::Usage;
 use parking_lot::Mutex;
+use reports::record::Obstacle;
 use rt::sim::SimulationError;
 use rt::sim::stuck::Diagnosis;
 use std::time::Duration;
 
-const STUCK: &str = "stuck: ";
-const OUT_OF_TIME: &str = "out of time: ";
-/// Begins the reason of a run whose worker was killed for its time, before it could say what it was doing.
 pub(crate) const KILLED: &str = "wall time limit: ";
-
 /// In the reason of a run, from [`guest::SpawnError::Setup`]. No seed has a say in a set-up.
 const FAILED_SETUP: &str = "the set-up failed: ";
 
@@ -30,11 +27,12 @@ pub(crate) fn reason(
 ) -> String {
     let reason = format!("{diagnosis}\n({error})");
     if *error != SimulationError::Hung(wall_limit) {
-        return format!("{STUCK}{reason}");
+        return Obstacle::Stuck.frozen(&reason);
     }
     let (summary, details) = reason.split_once('\n').unwrap_or((&reason, ""));
     let details = without_own_tasks(details);
-    format!("{OUT_OF_TIME}{summary}\n{}{details}", where_the_time_went(usage).unwrap_or_default())
+    Obstacle::OutOfTime
+        .frozen(&format!("{summary}\n{}{details}", where_the_time_went(usage).unwrap_or_default()))
 }
 
 /// A slow run is not stuck, so where the harness's own tasks wait says nothing to its user.
@@ -85,22 +83,23 @@ fn where_the_time_went(mut usage: Vec<Usage>) -> Option<String> {
 
 /// The summary of a run that was stuck, which every replay repeats. One that ran out of wall time has none.
 pub(crate) fn summary(reason: &str) -> Option<&str> {
-    reason.strip_prefix(STUCK)?.lines().next()
+    let (Obstacle::Stuck, diagnosis) = Obstacle::of_frozen(reason) else { return None };
+    diagnosis.lines().next()
 }
 
 /// True if it was still running at its limit of wall time.
 pub(crate) fn is_out_of_time(reason: &str) -> bool {
-    reason.starts_with(OUT_OF_TIME)
+    Obstacle::of_frozen(reason).0 == Obstacle::OutOfTime
 }
 
 /// True if more wall time might have given it a result.
 pub(crate) fn has_met_its_wall_limit(reason: &str) -> bool {
-    is_out_of_time(reason) || reason.starts_with(KILLED)
+    matches!(Obstacle::of_frozen(reason).0, Obstacle::OutOfTime | Obstacle::Killed)
 }
 
 /// True for the reason of a run that did not end, either way.
 pub(crate) fn did_not_end(reason: &str) -> bool {
-    reason.starts_with(STUCK) || is_out_of_time(reason)
+    matches!(Obstacle::of_frozen(reason).0, Obstacle::Stuck | Obstacle::OutOfTime)
 }
 
 /// Decides when a sweep stops early. A rare stuck seed does not end a long campaign: only once such seeds have taken

@@ -30,6 +30,10 @@ enum Wanted {
 }
 
 impl Expected {
+    pub(super) fn has_checks(&self) -> bool {
+        !self.statuses.is_empty() || self.contains.is_some() || !self.json.is_empty()
+    }
+
     /// Checks have placeholders only `in_flow`, where there are a user's own values to look for.
     pub(super) fn new(entry: &Entry, names: &Names, in_flow: bool) -> Result<Self, Fault> {
         let mut json = Vec::new();

@@ -55,9 +55,14 @@ pub struct Setback {
     pub reason: Option<String>,
     /// No request of the part came before it.
     pub is_first: bool,
+    /// Its `status`, `contains` or `json` says what a good reply is.
+    pub is_checked: bool,
 }
 
 impl Script {
+    #[doc(hidden)]
+    pub const THINK_MAX: Duration = THINK_MAX;
+
     /// Reads a file, whose `${env:NAME}` are those of `variables`. Every request gets `headers`.
     ///
     /// # Errors
@@ -204,6 +209,7 @@ impl Witness for Log<'_> {
             failure,
             reason: outcome.reason.map(str::to_owned),
             is_first: self.answers == 0,
+            is_checked: self.scenario.load[kind].expected.has_checks(),
         });
         self.answers += 1;
     }

@@ -8,6 +8,7 @@
 //! |---|---|
 //! | `header` | both verdicts, build, interruption |
 //! | `simulation`, `seeds`, `faults`, `violations`, `window` | the campaign |
+//! | `record` | the list of causes, kept cases and warnings; what was checked |
 //! | `story` | the lines of a story, here and on the page of a run |
 //! | `timeline` | a failing seed's timeline: link, frame, table of faults |
 //! | `load`, `over_time`, `percentiles`, `knee`, `steps`, `consistency`, `under_load` | the load run |
@@ -40,6 +41,7 @@ mod load;
 pub mod loads;
 mod over_time;
 mod percentiles;
+mod record;
 pub mod recording;
 mod requests;
 pub mod score;
@@ -90,6 +92,7 @@ fn render(report: &Report, breakdowns: &[StepBreakdown], exists: &dyn Fn(&str) -
         (header::panel(report, &verdict, embedded.is_some(), requests::has_panel(breakdowns)))
         main {
             @if let Some(simulation) = &report.simulation {
+                (record::overview_panel(simulation))
                 (simulation::section(simulation, &verdict.simulation, embedded, exists))
             }
             @if let Some(load) = &report.load {

@@ -1,6 +1,5 @@
 //! Small parts that several panels use: verdict marks, figures, chart frames, commands.
 
-use crate::model::SeedVerdict;
 use crate::verdict::HalfVerdict;
 use maud::{Markup, html};
 
@@ -58,12 +57,7 @@ pub(super) fn due() -> Markup {
 
 /// How a seed ended, as a badge.
 pub(super) fn seed_badge(seed: &crate::model::SeedResult) -> Markup {
-    let verdict = match seed.verdict {
-        SeedVerdict::HarnessFault if seed.is_undecided() => HalfVerdict::Vacuous,
-        SeedVerdict::Held => HalfVerdict::Held,
-        SeedVerdict::Violated => HalfVerdict::Violated,
-        SeedVerdict::HarnessFault => HalfVerdict::HarnessFault,
-    };
+    let verdict = crate::verdict::of_run(seed, false);
     badge(Tone::of(verdict), verdict.label())
 }
 

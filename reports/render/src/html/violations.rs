@@ -6,8 +6,9 @@ use super::timeline::{self, Embedded, Exists};
 use super::{story, window};
 use crate::causes::{Cause, causes};
 use crate::format::{capital, instant, list, plural};
-use crate::known::PASTE;
+use crate::known::{KEEP, PASTE};
 use crate::model::{SeedResult, SeedVerdict, SimulationReport, ViolationReport};
+use crate::record::Obstacle;
 use maud::{Markup, html};
 use std::collections::BTreeSet;
 
@@ -42,7 +43,7 @@ pub(super) fn panel(
             h3 { "Failures" }
             div.cards {
                 @for (index, cause) in causes.iter().take(MOST_CARDS).enumerate() {
-                    (card(cause, embedded.filter(|embedded| embedded.cause == index), exists))
+                    (card(cause, simulation,  embedded.filter(|embedded| embedded.cause == index), exists))
                 }
             }
             @if !rest.is_empty() {
@@ -52,7 +53,12 @@ pub(super) fn panel(
     }
 }
 
-fn card(cause: &Cause<'_>, embedded: Option<Embedded<'_>>, exists: Exists<'_>) -> Markup {
+fn card(
+    cause: &Cause<'_>,
+    simulation: &SimulationReport,
+    embedded: Option<Embedded<'_>>,
+    exists: Exists<'_>,
+) -> Markup {
     let seed = cause.shown;
     let timeline = timeline::path(seed, exists);
     // One bug may violate an invariant a hundred times.
@@ -75,7 +81,7 @@ fn card(cause: &Cause<'_>, embedded: Option<Embedded<'_>>, exists: Exists<'_>) -
             }
             @if let Some(reason) = &seed.harness_fault {
                 p.evidence { (reason) }
-                @if reason.starts_with("stuck: ") {
+                @if seed.obstacle() == Some(Obstacle::Stuck) {
                     p.remark { "The run did not end, so nothing was checked. Look at the tasks named above." }} @else if seed.is_undecided() {
                     p.remark { "The run shows neither that the system is correct nor that it is not." }
 
@@ -96,6 +102,7 @@ fn card(cause: &Cause<'_>, embedded: Option<Embedded<'_>>, exists: Exists<'_>) -
                 (command("Explain the failure", &case.explain))
             }
             (command("Replay", &seed.replay))
+            @if let Some(line) = cause.keep_command(simulation) { (command(KEEP, &line)) }
             @if let Some(entry) = cause.entry() { (command(PASTE, &entry)) }
             @if !seed.artifacts.is_empty() {
                 p.label { "Saved files" }

@@ -9,9 +9,10 @@ mod load;
 
 use crate::causes::{causes, likeness};
 use crate::format::{inert, instant};
-use crate::known::PASTE;
+use crate::known::{KEEP, PASTE};
 use crate::marks::Topic;
 use crate::model::{Report, SeedResult, SeedVerdict, SimulationReport, StepBreakdown};
+use crate::record::CaseOutcome;
 use crate::verdict::{Half, HalfVerdict, Verdict};
 use quick_junit::{NonSuccessKind, Property, Report as Document, TestCase, TestCaseStatus, TestSuite};
 use std::collections::{HashMap, HashSet};
@@ -73,8 +74,11 @@ fn simulation_suite(report: &Report, simulation: &SimulationReport, half: &Half)
     let mut of_cause = HashMap::new();
     for cause in &causes {
         let entry = cause.entry().map(|entry| format!("{PASTE}:\n{entry}"));
+        let keep = cause.keep_command(simulation).map(|command| format!("{KEEP}:\n{command}"));
         let story = cause.story().map(|story| format!("\n{}", story.text()));
-        let own = Vec::from_iter(story.into_iter().chain(cause.needs_text().map(str::to_owned)).chain(entry));
+        let own = Vec::from_iter(
+            story.into_iter().chain(cause.needs_text().map(str::to_owned)).chain(keep).chain(entry),
+        );
         of_cause.insert(std::ptr::from_ref(cause.shown), own);
         let same =
             |seed| format!("Like seed {}, it fails {}.", cause.shown.seed, likeness([seed].into_iter()));
@@ -84,6 +88,7 @@ fn simulation_suite(report: &Report, simulation: &SimulationReport, half: &Half)
         let cause = of_cause.remove(&std::ptr::from_ref(seed)).unwrap_or_default();
         suite.add_test_case(seed_case(&simulation.scenario, seed, cause));
     }
+    suite.add_test_cases(beside_seeds(simulation));
     let remarks = simulation.remarks().into_iter().map(|remark| remark.text);
     let remarks = Vec::from_iter(simulation.ages_text().into_iter().chain(remarks));
     if !remarks.is_empty() {
@@ -99,7 +104,11 @@ fn simulation_suite(report: &Report, simulation: &SimulationReport, half: &Half)
         let has_gaps = simulation.expected.gaps().next().is_some();
         let is_cut_short = report.interrupted || simulation.ran() < simulation.seeds_requested;
         let is_all_known = simulation.held_with(Topic::CutShort) == simulation.ran();
-        let name = if has_gaps || is_cut_short || is_all_known {
+        let name = if simulation.record().count(CaseOutcome::Unproven) > 0
+            || has_gaps
+            || is_cut_short
+            || is_all_known
+        {
             "the campaign is conclusive"
         } else {
             "every fault bit"
@@ -107,6 +116,32 @@ fn simulation_suite(report: &Report, simulation: &SimulationReport, half: &Half)
         suite.add_test_case(TestCase::new(name, error(&half.sentence, "Vacuous")));
     }
     suite
+}
+
+/// A case for each kept case and each warning.
+fn beside_seeds(simulation: &SimulationReport) -> Vec<TestCase> {
+    let (record, mut cases) = (simulation.record(), Vec::new());
+    for kept in &record.cases {
+        let mut status = match kept.outcome {
+            CaseOutcome::Fails => non_success(NonSuccessKind::Failure, &kept.text(), "KeptCase"),
+            CaseOutcome::Unproven => error(&kept.text(), "Vacuous"),
+            CaseOutcome::Outdated | CaseOutcome::SetAside => skipped(&kept.text()),
+            CaseOutcome::Fixed => TestCaseStatus::success(),
+        };
+        if let Some(run) = kept.telling_run() {
+            status.set_description(failure_text(run, Vec::new()));
+        }
+        cases.push(TestCase::new(format!("kept case {}", kept.file), status));
+    }
+    for seen in simulation.warnings() {
+        let status = match record.denies_warnings {
+            true => non_success(NonSuccessKind::Failure, &seen.text(), "Warning"),
+            false => skipped(&seen.text()),
+        };
+        cases.push(TestCase::new(format!("warning {}", seen.warning.signature), status));
+    }
+    cases.iter_mut().for_each(|case| _ = case.set_classname(format!("simulation.{}", simulation.scenario)));
+    cases
 }
 
 fn seed_case(scenario: &str, seed: &SeedResult, of_cause: Vec<String>) -> TestCase {

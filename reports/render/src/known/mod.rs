@@ -1,12 +1,15 @@
 //! What all forms say of `[[known]]` entries, and of a campaign beside its verdict.
 
-use crate::format::{count, plural};
+use crate::format::{count, list, plural};
 use crate::marks::{Age, Topic};
 use crate::model::{Judged, SeedResult, SeedVerdict, SimulationReport};
 use std::collections::BTreeMap;
 
 /// What stands above an entry to paste.
 pub(crate) const PASTE: &str = "To set it aside, add this to the system file";
+
+/// And above the command that keeps a case.
+pub(crate) const KEEP: &str = "To keep it as a regression test, for `--cases`";
 
 /// A sentence about a campaign that does not change its verdict.
 pub(crate) struct Remark {
@@ -24,7 +27,11 @@ impl SeedResult {
 
 impl SimulationReport {
     /// By value, the runs that have a mark of this topic, folded ones too.
-    fn runs_with(&self, topic: Topic, counts: impl Fn(&SeedResult) -> bool) -> BTreeMap<&str, u64> {
+    pub(crate) fn runs_with(
+        &self,
+        topic: Topic,
+        counts: impl Fn(&SeedResult) -> bool,
+    ) -> BTreeMap<&str, u64> {
         let folded = self.folded.iter().flat_map(|folded| &folded.reached);
         let folded = folded.filter_map(|(key, (_, seeds))| Some((topic.value(key)?, *seeds)));
         let whole = self.seeds.iter().filter(|seed| counts(seed)).flat_map(|seed| seed.marks(topic));
@@ -87,8 +94,35 @@ impl SimulationReport {
         let cut_short = cut_short
             .into_iter()
             .map(|(why, runs)| format!("What went wrong earlier cut {} short: {why}.", plural(runs, "run")));
-        let others = cut_short.chain(self.expected.notes().map(str::to_owned));
-        self.known_entries().map(entry).chain(others.map(|text| Remark { text, is_warning: false })).collect()
+        let counted = |topic, words: &'static str| {
+            let all = self.runs_with(topic, |_| true).into_iter();
+            all.map(move |(what, runs)| {
+                format!("{words} {}: {}.", plural(runs, "run"), what.trim_end_matches('.'))
+            })
+        };
+        let others =
+            cut_short.chain(counted(Topic::Excused, "Not counted in")).chain(counted(Topic::Omission, "In"));
+        let others = others.chain(self.expected.notes().map(str::to_owned));
+        let entries = self.known_entries().map(entry).chain(self.wide_entries());
+        entries.chain(others.map(|text| Remark { text, is_warning: false })).collect()
+    }
+
+    /// An entry that has set aside several signatures may hide a second bug.
+    fn wide_entries(&self) -> impl Iterator<Item = Remark> {
+        let mut covered = BTreeMap::<_, Vec<_>>::new();
+        for (entry, signature) in
+            self.runs_with(Topic::Covered, |_| true).into_keys().filter_map(|it| it.split_once('\n'))
+        {
+            covered.entry(entry).or_default().push(signature);
+        }
+        covered.into_iter().filter(|(_, all)| all.len() > 1).map(|(entry, all)| Remark {
+            text: format!(
+                "The known entry {entry} covers what may be {} bugs: {}.",
+                all.len(),
+                list(&all, 5)
+            ),
+            is_warning: true,
+        })
     }
 }
 

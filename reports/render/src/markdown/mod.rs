@@ -13,9 +13,10 @@ use crate::changes::{changes, clean_seeds, is_comparable};
 use crate::extremes::Extremes;
 use crate::findings::MOST_LETTERS;
 use crate::format::{capital, clip, count, duration, instant, list, plural, rate};
-use crate::known::PASTE;
+use crate::known::{KEEP, PASTE};
 use crate::listed::{Listed, listed};
 use crate::model::{Report, SimulationReport, StepBreakdown, ViolationReport};
+use crate::overview::{Item, overview};
 use crate::totals::{Campaign, highest_carried, is_closed_loop};
 use crate::verdict::{HalfVerdict, Verdict};
 pub use account::account;
@@ -64,6 +65,7 @@ fn verdicts(report: &Report, before: Option<&Report>) -> String {
         let of = if scenario.is_empty() { String::new() } else { format!(" ({})", cell(scenario)) };
         out += &format!("- {name}{of} **{}**: {}\n", half.verdict.label(), cell(&half.sentence));
     }
+    out.extend(report.simulation.as_ref().map(overview_lines));
     if let Some(simulation) =
         report.simulation.as_ref().filter(|_| verdict.simulation.verdict == HalfVerdict::Held)
     {
@@ -90,6 +92,17 @@ fn verdicts(report: &Report, before: Option<&Report>) -> String {
         out += &failing_seeds(simulation);
     }
     out
+}
+
+fn overview_lines(simulation: &SimulationReport) -> String {
+    let items = overview(simulation);
+    let line = |item: &Item| {
+        let parts = [&item.text].into_iter().chain(&item.evidence).chain(&item.replay);
+        format!("- {}\n", Vec::from_iter(parts.map(|part| cell(&clip(part, MOST_LETTERS)))).join("\n  - "))
+    };
+    let rest = items.len().saturating_sub(MOST_NAMES);
+    let rest = (rest > 0).then(|| format!("- and {rest} more, listed in the HTML report\n"));
+    items.iter().take(MOST_NAMES).map(line).chain(rest).collect()
 }
 
 /// What seeds that all held say about bugs that nobody knows.
@@ -232,6 +245,7 @@ fn failing_seeds(simulation: &SimulationReport) -> String {
         out += &failing_seed(cause);
         out.extend(cause.needs_text().map(|text| format!("\n{text}\n")));
         out += &cause.others_text(100).map_or_else(String::new, |text| format!("\n{text}.\n"));
+        out.extend(cause.keep_command(simulation).map(|it| format!("\n{KEEP}:\n\n{}", fenced("sh", &it))));
         out.extend(cause.entry().map(|entry| format!("\n{PASTE}:\n\n{}", fenced("toml", &entry))));
     }
     let rest: Vec<u64> = causes.iter().skip(MOST_SEEDS).flat_map(Cause::seeds).collect();

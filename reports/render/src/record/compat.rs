@@ -1,11 +1,14 @@
 //! How records travel in the frozen types, which programs build field by field and so can get no new ones.
 //!
 //! What a frozen field says is kept there alone, since programs may change it. The rest is one [mark](crate::marks).
+//! Further marks list what has to add up over folded seeds and shards, or what earlier releases have written.
 
 use super::{CampaignRecord, Excuse, Finding, NoResult, Obstacle, RunRecord, Signature};
 use crate::marks::Topic;
 use crate::model::{SeedResult, SeedVerdict, SimulationReport, ViolationReport};
 
+/// In the evidence of a program's end, what precedes the reason that it has printed. That is a part of the law.
+pub const LAST_WORDS: &str = "\nIts reason seems to be: ";
 /// What [`SeedResult::harness_fault`] begins with.
 const PREFIXES: [(Obstacle, &str); 4] = [
     (Obstacle::Inconclusive, "undecided: "),
@@ -28,6 +31,12 @@ impl Obstacle {
     }
 }
 
+/// The signature of a violation that has come without one.
+fn unsigned(ViolationReport { judge, evidence, .. }: &ViolationReport) -> Signature {
+    let error = evidence.rsplit_once(LAST_WORDS).map(|(_, words)| words.to_owned());
+    Signature { error, ..Signature::of(judge) }
+}
+
 impl SeedResult {
     /// What has kept it from a result, if anything.
     #[doc(hidden)]
@@ -44,8 +53,7 @@ impl SeedResult {
             record.findings.into_iter().partition(|finding| finding.excuse.is_none());
         let finding = |violation: &ViolationReport| {
             let place = signed.iter().position(|it| it.signature.checker == violation.judge);
-            let signature =
-                place.map_or_else(|| Signature::of(&violation.judge), |it| signed.remove(it).signature);
+            let signature = place.map_or_else(|| unsigned(violation), |it| signed.remove(it).signature);
             Finding { signature, violation: violation.clone(), excuse: None }
         };
         record.findings = self.violations.iter().map(finding).chain(excused).collect();
@@ -62,14 +70,29 @@ impl SeedResult {
         self.verdict = record.verdict();
         self.harness_fault = record.no_result.take().map(|it| it.kind.frozen(&it.reason));
         self.violations.clear();
-        let topics = [Topic::Record, Topic::SetAside, Topic::HasKnown, Topic::CutShort];
-        self.reached.retain(|key, _| topics.iter().all(|topic| topic.value(key).is_none()));
-        for Finding { violation, excuse, .. } in &mut record.findings {
+        self.reached.retain(|key, _| !Topic::OF_A_RECORD.iter().any(|topic| topic.value(key).is_some()));
+        let mut marks = Vec::from_iter(record.omissions.iter().map(|it| Topic::Omission.key(it)));
+        marks.extend(record.warnings.iter().map(|it| Topic::Warning.key(&it.signature.to_string())));
+        for Finding { signature, violation, excuse } in &mut record.findings {
             match excuse {
                 None => self.violations.push(std::mem::take(violation)),
-                Some(Excuse::Known { entries }) => entries.iter().for_each(|it| self.add_set_aside(it)),
-                Some(_) => {}
+                Some(Excuse::Known { entries }) => {
+                    entries.iter().for_each(|entry| self.add_set_aside(entry));
+                    marks.extend(
+                        entries.iter().map(|entry| Topic::Covered.key(&format!("{entry}\n{signature}"))),
+                    );
+                }
+                Some(excuse) => {
+                    marks.push(Topic::Excused.key(&format!("`{}`, because {excuse}", signature.checker)))
+                }
             }
+        }
+        self.reached.extend(marks.into_iter().map(|mark| (mark, 1)));
+        if let Some(first) = record.offers.first() {
+            self.offer_entry(
+                &Vec::from_iter(record.offers.iter().map(ToString::to_string)).join("\n\n"),
+                first.is_wide,
+            );
         }
         record.cut_short.take().iter().for_each(|why| self.set_cut_short(why));
         if record != RunRecord::default() {

@@ -5,15 +5,20 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `run` | the record of one run, and its verdict |
-//! | `signature` | what tells one cause from another |
+//! | `signature`, `offer` | what tells one cause from another, and its `[[known]]` entry |
 //! | `campaign` | what belongs to no seed: kept cases, and how strict the campaign is |
 //! | `compat` | how both travel in the frozen types of [`crate::model`] |
 
 mod campaign;
 mod compat;
+mod offer;
 mod run;
 mod signature;
+#[cfg(test)]
+mod tests;
 
 pub use campaign::{CampaignRecord, CaseOutcome, KeptCase};
+pub use compat::LAST_WORDS;
+pub use offer::{Offer, quoted};
 pub use run::{AbnormalEnd, Check, Excuse, Finding, NoResult, Obstacle, PlannedFault, RunRecord, Warning};
 pub use signature::Signature;

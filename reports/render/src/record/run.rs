@@ -1,9 +1,10 @@
 //! The record of one run, and the verdict that follows from it.
 
-use super::Signature;
+use super::{Offer, Signature};
 use crate::model::{SeedVerdict, ViolationReport};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
+use std::fmt;
 
 /// All that the verdict of a run rests on. Its texts have their secrets hidden.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -25,6 +26,12 @@ pub struct RunRecord {
     pub cut_short: Option<String>,
     /// Why it is no pass even without a finding.
     pub no_result: Option<NoResult>,
+    /// The `[[known]]` entries that would set its first failure aside.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub offers: Vec<Offer>,
+    /// The names of the operations in its minimized plan, if it has one.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub needed_operations: BTreeSet<String>,
 }
 
 impl RunRecord {
@@ -128,6 +135,26 @@ pub enum Excuse {
     Supervised,
     /// The file says to ignore the assertion.
     Ignored,
+    /// The same seed fails in the same place without its faults, so the system file is probably wrong.
+    FailsWithoutFaults,
+}
+
+/// A clause that can follow "because".
+impl fmt::Display for Excuse {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Known { entries } => write!(f, "it is known as {}", entries.join("; ")),
+            Self::MachineDown { machine } => write!(f, "a known finding has left {machine} down"),
+            Self::HalfDone { operation } => write!(f, "the operation `{operation}` was left half done"),
+            Self::Expired => f.write_str("so much time had passed that the data may have expired"),
+            Self::FailedCall => f.write_str("a program may give up after a disk error or a failed lookup"),
+            Self::WrongClock => f.write_str("a program may refuse to start beside a wrong clock"),
+            Self::Damaged => f.write_str("a machine with a damaged disk may refuse to run"),
+            Self::Supervised => f.write_str("the machine has `on_exit = \"restart\"`"),
+            Self::Ignored => f.write_str("the system file ignores that assertion"),
+            Self::FailsWithoutFaults => f.write_str("that does not work without faults either"),
+        }
+    }
 }
 
 /// Something suspicious. It fails a campaign only with `--deny-warnings`.

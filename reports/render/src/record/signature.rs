@@ -14,7 +14,7 @@ pub struct Signature {
     /// Its workload, if the file has several.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub workload: Option<String>,
-    /// The group of the machine that it is about.
+    /// The group of the machine that it is about, unless a function or last words say more.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub machine: Option<String>,
     /// The exception or the last words of a program, or else how that has ended.
@@ -38,6 +38,26 @@ impl Signature {
     /// One that has only its checker.
     pub fn of(checker: &str) -> Self {
         Signature { checker: checker.to_owned(), ..Signature::default() }
+    }
+
+    /// Whether a program's end has said why, or where. It is then one cause, whatever faults have led to it.
+    pub fn is_exact(&self) -> bool {
+        self.function.is_some() || self.error.is_some() && self.machine.is_none()
+    }
+
+    /// Its parts beside the checker, each under its key in `[[known]]`.
+    pub fn parts(&self) -> impl Iterator<Item = (&'static str, &str)> {
+        let Signature { checker: _, workload, machine, error, function, request, fault, operation } = self;
+        let parts = [
+            ("workload", workload),
+            ("machine", machine),
+            ("error", error),
+            ("function", function),
+            ("request", request),
+            ("fault", fault),
+            ("operation", operation),
+        ];
+        parts.into_iter().filter_map(|(key, part)| Some((key, part.as_deref()?)))
     }
 
     /// The part that a single run shows.

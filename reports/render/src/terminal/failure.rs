@@ -4,9 +4,9 @@ use super::paint::{Colour, Paint, plain};
 use super::{WIDTH, wrap};
 use crate::causes::Cause;
 use crate::format::{clip, instant};
-use crate::known::PASTE;
+use crate::known::{KEEP, PASTE};
 use crate::listed::{Listed, listed};
-use crate::model::{SeedResult, SeedVerdict, ViolationReport};
+use crate::model::{SeedResult, SeedVerdict, SimulationReport, ViolationReport};
 use crate::story::{Story, Tone};
 use crate::story_text::{heads, one_line};
 
@@ -53,7 +53,7 @@ fn story_lines(story: &Story, paint: Paint) -> Vec<String> {
 }
 
 /// A seed, its story, the commands that show it again, and how many fail alike.
-pub(super) fn one_cause(cause: &Cause<'_>, paint: Paint) -> Vec<String> {
+pub(super) fn one_cause(cause: &Cause<'_>, simulation: &SimulationReport, paint: Paint) -> Vec<String> {
     let mut lines = failing_seed(cause.shown, paint);
     if let Some(case) = &cause.shown.smallest {
         lines.push(clip(&format!("    {}", plain(&case.text())), WIDTH));
@@ -71,6 +71,10 @@ pub(super) fn one_cause(cause: &Cause<'_>, paint: Paint) -> Vec<String> {
     let commands = commands.filter(|command| !command.is_empty());
     lines.extend(commands.map(|command| format!("    {}", paint.bold(command))));
     lines.extend(cause.others_text(8).map(|text| clip(&format!("    {text}"), WIDTH)));
+    if let Some(command) = cause.keep_command(simulation) {
+        lines.push(format!("    {}", paint.dim(&format!("{KEEP}:"))));
+        lines.push(format!("      {}", plain(&command)));
+    }
     if let Some(entry) = cause.entry() {
         lines.push(format!("    {}", paint.dim(&format!("{PASTE}:"))));
         lines.extend(entry.lines().map(|line| format!("      {}", plain(line)).trim_end().to_owned()));

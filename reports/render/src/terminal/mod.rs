@@ -9,6 +9,7 @@ use crate::causes::{Cause, causes};
 use crate::format::{clip, count, duration, list, plural, rate};
 use crate::known::Remark;
 use crate::model::{Report, SimulationReport, StepBreakdown};
+use crate::overview::overview;
 use crate::totals::Campaign;
 use crate::verdict::{Half, HalfVerdict, Verdict};
 
@@ -27,7 +28,9 @@ pub const DUE: &str = "Latency counts from the moment a request was due.";
 const WIDTH: usize = 100;
 /// Causes of failures that are spelled out.
 const MOST_CAUSES: usize = 3;
-/// With those that get a line each, unless they have a story.
+/// Lines of the list below the verdict.
+const MOST_ITEMS: usize = 12;
+/// Causes that are spelled out if they have a story.
 const MOST_NAMED_CAUSES: usize = 10;
 
 /// What the screen needs to know besides the report.
@@ -50,6 +53,7 @@ pub fn screen_by_request(report: &Report, breakdowns: &[StepBreakdown], options:
     let paint = Paint { on: options.colour };
     let mut lines = heading(report, &verdict, paint);
     if let Some(simulation) = &report.simulation {
+        lines.extend(overview_lines(simulation, paint));
         lines.extend(simulation_lines(simulation, paint));
     }
     if let Some(load) = &report.load {
@@ -100,6 +104,26 @@ fn colour_of(verdict: HalfVerdict) -> Colour {
     }
 }
 
+fn overview_lines(simulation: &SimulationReport, paint: Paint) -> Vec<String> {
+    let (mut items, mut lines) = (overview(simulation), Vec::new());
+    items.sort_by_key(|item| item.verdict == Some(HalfVerdict::Held));
+    lines.extend(items.first().map(|_| String::new()));
+    for item in items.iter().take(MOST_ITEMS) {
+        let colour = item.verdict.map_or(Colour::Yellow, colour_of);
+        for (index, line) in wrap(&item.text, WIDTH - 4, 6).iter().enumerate() {
+            lines.push(format!("{}{}", if index == 0 { "  " } else { "    " }, paint.colour(colour, line)));
+        }
+        let evidence = item.evidence.iter().flat_map(|text| wrap(text, WIDTH - 4, 3));
+        lines.extend(
+            evidence.chain(item.replay.iter().map(|it| paint.bold(it))).map(|line| format!("    {line}")),
+        );
+    }
+    if items.len() > MOST_ITEMS {
+        lines.push(format!("  and {} more, in the report", items.len() - MOST_ITEMS));
+    }
+    lines
+}
+
 fn simulation_lines(simulation: &SimulationReport, paint: Paint) -> Vec<String> {
     let campaign = Campaign::of(simulation);
     let mut lines = vec![String::new()];
@@ -136,8 +160,8 @@ fn simulation_lines(simulation: &SimulationReport, paint: Paint) -> Vec<String> 
     let mut rest = Vec::new();
     for (number, cause) in causes.iter().enumerate() {
         if number < MOST_CAUSES || number < MOST_NAMED_CAUSES && cause.story().is_some() {
-            lines.extend(failure::one_cause(cause, paint));
-        } else if cause.shown.law.is_empty() || number >= MOST_NAMED_CAUSES {
+            lines.extend(failure::one_cause(cause, simulation, paint));
+        } else if cause.shown.law.is_empty() || cause.title().is_some() || number >= MOST_NAMED_CAUSES {
             rest.extend(cause.seeds());
         } else {
             let text = format!("  another cause, in seed {}: {}", list(&cause.seeds(), 2), cause.shown.law);

@@ -5,11 +5,15 @@
 //! and a load run that was interrupted below its target has no verdict. Leaves out how a verdict looks;
 //! that is each form's own business.
 
+mod simulation;
+
 use crate::comparison::LoadChange;
-use crate::format::{capital, clip, count, list, percent, plural, rate};
-use crate::model::{LoadConsistency, LoadReport, LoadStep, Report, SimulationReport, Validity};
+use crate::format::{capital, clip, count, percent, plural, rate};
+use crate::model::{LoadConsistency, LoadReport, LoadStep, Report, Validity};
 use crate::repeats::{at_rate, lowest_failing};
-use crate::totals::{Campaign, goodput, highest_carried, is_closed_loop, is_valid};
+use crate::totals::{goodput, highest_carried, is_closed_loop, is_valid};
+use simulation::judge_simulation;
+pub use simulation::of_run;
 
 /// How one half ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,6 +49,17 @@ impl HalfVerdict {
             Self::LoadMissed => "TARGET MISSED",
             Self::LoadInvalid => "LOAD INVALID",
             Self::LoadWorse => "WORSE",
+        }
+    }
+
+    /// See [`Verdict::exit_code`].
+    #[doc(hidden)]
+    pub fn exit_code(self) -> u8 {
+        match self {
+            Self::Held => 0,
+            Self::Violated => 1,
+            Self::HarnessFault | Self::Vacuous | Self::NotRun => 2,
+            Self::LoadMissed | Self::LoadInvalid | Self::LoadWorse => 3,
         }
     }
 
@@ -115,12 +130,7 @@ impl Verdict {
     /// 0 held, 1 violated, 2 harness fault, a vacuous campaign or nothing shown at all, 3 load target missed, not
     /// measurable, or carried worse than before.
     pub fn exit_code(&self) -> u8 {
-        match self.overall() {
-            HalfVerdict::Held => 0,
-            HalfVerdict::Violated => 1,
-            HalfVerdict::HarnessFault | HalfVerdict::Vacuous | HalfVerdict::NotRun => 2,
-            HalfVerdict::LoadMissed | HalfVerdict::LoadInvalid | HalfVerdict::LoadWorse => 3,
-        }
+        self.overall().exit_code()
     }
 }
 
@@ -186,69 +196,6 @@ fn first_line(evidence: &str) -> &str {
 
 fn half(verdict: HalfVerdict, sentence: String) -> Half {
     Half { verdict, sentence }
-}
-
-/// `was_stopped` tells what the number of seeds does not, of a campaign that was to run for a time.
-fn judge_simulation(simulation: &SimulationReport, interrupted: bool, was_stopped: bool) -> Half {
-    let campaign = Campaign::of(simulation);
-    let ran = simulation.ran();
-    let mut parts = Vec::new();
-    if interrupted {
-        parts.push("interrupted".to_owned());
-    }
-    if ran < simulation.seeds_requested {
-        parts.push(format!("{} of {} seeds ran", count(ran), count(simulation.seeds_requested)));
-    }
-    if ran == 0 {
-        parts.push("no seed was checked".to_owned());
-        let verdict = if interrupted { HalfVerdict::NotRun } else { HalfVerdict::HarnessFault };
-        return half(verdict, sentence(&parts));
-    }
-    let held = campaign.held;
-    parts.push(match (held == ran, ran) {
-        (true, 1) => "the seed passed".to_owned(),
-        (true, _) => format!("all {} seeds passed", count(ran)),
-        (false, _) => format!("{} of {} seeds passed", count(held), count(ran)),
-    });
-    if campaign.known > 0 {
-        parts.push(format!("{} set aside as known", count(campaign.known)));
-    }
-    if !campaign.violated.is_empty() {
-        let number = count(campaign.violated.len() as u64);
-        parts.push(format!("{number} failed ({})", list(&campaign.violated, 5)));
-    }
-    let is_undecided =
-        simulation.seeds.iter().filter(|seed| seed.is_undecided()).count() == campaign.harness_faults.len();
-    if !campaign.harness_faults.is_empty() {
-        let number = campaign.harness_faults.len() as u64;
-        let faults = plural(number, if is_undecided { "inconclusive seed" } else { "harness fault" });
-        parts.push(format!("{faults} ({})", list(&campaign.harness_faults, 5)));
-    }
-    let missing = &simulation.missing_shards;
-    if !missing.is_empty() {
-        let shards = if missing.len() == 1 { "shard" } else { "shards" };
-        parts.push(format!("no complete report from {shards} {}", list(missing, 8)));
-    }
-    let verdict = if !campaign.violated.is_empty() {
-        HalfVerdict::Violated
-    } else if !campaign.harness_faults.is_empty() || !missing.is_empty() {
-        if is_undecided && missing.is_empty() { HalfVerdict::Vacuous } else { HalfVerdict::HarnessFault }
-    } else if was_stopped || ran < simulation.seeds_requested {
-        parts.push("a campaign that ends early is no pass".to_owned());
-        HalfVerdict::Vacuous
-    } else if campaign.cut_short == ran && simulation.shard.is_none() {
-        parts.push(
-            "known findings or failed operations cut every run short, so none was checked to its end"
-                .to_owned(),
-        );
-        HalfVerdict::Vacuous
-    } else if !campaign.missing.is_fine() {
-        parts.push(campaign.missing.counted().text(8));
-        HalfVerdict::Vacuous
-    } else {
-        HalfVerdict::Held
-    };
-    half(verdict, sentence(&parts))
 }
 
 fn judge_load(load: &LoadReport, interrupted: bool) -> Half {

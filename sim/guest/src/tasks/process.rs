@@ -5,6 +5,7 @@ use super::{Controls, Credentials, System, Thread};
 use crate::abi::{OrErrno, Result, SignalInfo, signal_name};
 use crate::exit::Exit;
 use crate::files::{Contests, Description, Descriptors, Directory, File};
+use crate::inspect;
 use crate::memory::STACK_BYTES;
 use crate::time::{ClockId, CpuClock, Timer};
 use crate::waiters::Waiters;
@@ -182,10 +183,14 @@ impl Process {
 
     /// For messages: `redis-server (pid 100)`.
     pub(crate) fn title(&self) -> String {
+        format!("{} (pid {})", self.program_name(), self.pid)
+    }
+
+    fn program_name(&self) -> String {
         let program = self.state().program.clone();
         let called = crate::fs::path_of(called(&program.arguments));
         let name = called.file_name().or(program.path.file_name()).unwrap_or_default();
-        format!("{} (pid {})", name.to_string_lossy().escape_debug(), self.pid)
+        name.to_string_lossy().escape_debug().to_string()
     }
 
     pub(crate) fn file(&self, fd: i32) -> Result<Rc<Description>> {
@@ -247,6 +252,7 @@ impl Process {
         self.release_parent();
         self.leave_orphans();
         self.exit_waiters.wake();
+        let scenario = self.on_exit.take();
         if !kernel::afterlife::is_dead() {
             self.system.world.record(
                 self.system.machine.number(),
@@ -255,13 +261,28 @@ impl Process {
                 exit.shell_code().into(),
             );
             self.note_end(&exit);
+            self.tell_listener(&exit, scenario.is_none());
         }
         self.at_end.take().into_iter().for_each(|tell| tell(self, &exit));
         let (code, status) = exit.for_parent();
         self.tell_parent(code, status);
         self.last_title.take().into_iter().for_each(|title| _ = title.set(self.title()));
         // The scenario may have lost interest.
-        let _ = self.on_exit.take().map(|scenario| scenario.send(exit));
+        let _ = scenario.map(|scenario| scenario.send(exit));
+    }
+
+    fn tell_listener(&self, exit: &Exit, is_child: bool) {
+        let is_quiet = self.state().is_quiet;
+        if exit.is_abnormal() && !is_quiet && !self.is_spared() {
+            let (machine, has_met_a_disk_error) = (&self.system.name, self.system.met_disk_error.get());
+            inspect::ended(inspect::End {
+                machine,
+                program: self.program_name(),
+                exit,
+                is_child,
+                has_met_a_disk_error,
+            });
+        }
     }
 
     /// A child that ends well is no news.

@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `errors` | the lines of a log that hold the error of a crash |
 //! | `reason` | the words of it that are the same in every run |
+//! | `function` | its place, likewise |
 //! | `memory` | whether a program has given up, or died of a memory fault |
 //! | `threads` | the threads of hung processes: folded, ordered and bounded |
 //! | `go`, `java`, `python` | the stacks of each runtime |
@@ -12,6 +13,7 @@
 
 mod errors;
 mod frame;
+mod function;
 mod go;
 mod java;
 mod memory;
@@ -22,6 +24,8 @@ mod tests;
 mod threads;
 
 pub use errors::{Error, ErrorKind, error_of, opens_an_error};
+#[doc(hidden)]
+pub use function::{crashed_function, steady_function};
 pub use memory::Omens;
 pub use reason::{reason, steady_part};
 pub use threads::{Language, NativeThread, Process, Wait, WaitKind, is_stuck, stacks_of};

@@ -1,17 +1,21 @@
 //! `max_outage` and `max_latency` of a workload.
 
+use super::Host;
 use super::clients::{Clients, Source};
+use super::findings::Found;
 use super::outages::Service;
-use super::review::{Found, drawn};
+use super::review::drawn;
 use super::stretches::{Spell, Stretch, stretches};
-use super::{Halt, Host};
 use check::history::Outcome;
 use rt::time::sleep;
 use seedstorm_workloads::journal::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// Where the user's own client says "fail" to one of these, the system may have answered properly.
 const CONDITIONAL: [&str; 6] = ["acquire", "cas", "release", "renew", "transfer", "txn"];
+/// These may rightly wait for something to happen.
+const MAY_WAIT: [&str; 3] = ["acquire", "dequeue", "watch"];
 /// So long without a slow operation shows that the system is quick again.
 const LOOK: Duration = Duration::from_secs(2);
 
@@ -22,6 +26,18 @@ fn ns(time: Duration) -> u64 {
 /// A watch lasts for as long as it listens.
 fn has_a_latency(function: &str) -> bool {
     function != "watch"
+}
+
+/// Requests that break a bound at the same time wait for the same thing. The first stands for them all.
+fn merged(mut all: Vec<Found>) -> Vec<Found> {
+    let time = |it: &Found| {
+        it.window.first().map_or(0, |it| it.begin_ns)..it.window.last().map_or(0, |it| it.end_ns)
+    };
+    all.sort_by(|one, other| (one.checker(), one.at_ns).cmp(&(other.checker(), other.at_ns)));
+    all.dedup_by(|next, first| next.checker() == first.checker() && time(next).start < time(first).end);
+    // Which request meets an outage first is chance.
+    all.iter_mut().filter(|it| it.checker() == "outage").for_each(|it| it.signature.request = None);
+    all
 }
 
 impl<H: Host> Clients<'_, H> {
@@ -49,18 +65,33 @@ impl<H: Host> Clients<'_, H> {
         }
     }
 
-    /// For the time between these two moments. What it finds is reported beside what the other checkers do.
-    pub(super) fn check_bounds(&self, from_ns: u64, to_ns: u64) {
+    /// From the end of the warm-up to the final reads. A run that ends earlier has another finding for the time since it
+    /// last served.
+    fn time_in_service(&self) -> Option<(u64, u64)> {
+        let (from_ns, until_ns) = {
+            let notes = self.driver.notes();
+            (notes.served_from_ns?, notes.served_until_ns)
+        };
+        let last_served = |history: &[Entry]| {
+            let served = history.iter().filter(|it| matches!(it.outcome, Outcome::Ok(_)));
+            let last =
+                BTreeMap::from_iter(served.filter_map(|it| Some(((&it.call.f, &it.call.node), it.end_ns?))));
+            last.into_values().filter(|ns| *ns >= from_ns).min()
+        };
+        Some((from_ns, until_ns.or_else(|| self.with_history(last_served))?))
+    }
+
+    /// What it finds is reported beside what the other checkers do.
+    pub(super) fn check_bounds(&self) {
         let (driver, workload) = (self.driver, &self.load.workload);
-        // A known end of a program brings an outage of its own.
-        let has_stopped = driver.notes().aside.findings.iter().any(|it| it.checker == "no-stop");
-        if workload.max_outage.or(workload.max_latency).is_none() || has_stopped || driver.is_any_down() {
+        let Some((from_ns, to_ns)) =
+            workload.max_outage.or(workload.max_latency).and_then(|_| self.time_in_service())
+        else {
             return;
-        }
-        let healed_ns = driver.notes().healed_ns;
-        let spells =
-            Vec::from_iter(driver.host.spells().into_iter().map(|it| it.with_its_aftermath(healed_ns)));
+        };
+        let spells = driver.disturbances();
         let stretches = stretches(&driver.system.machines, &spells, from_ns, to_ns);
+        self.count_what_is_bounded(&stretches);
         let run = if let Source::BuiltIn(run) = &self.source { Some(run) } else { None };
         let (declined, misled, unexpected) =
             run.map(|run| (run.declined(), run.misled(), run.unexpected_requests())).unwrap_or_default();
@@ -77,21 +108,66 @@ impl<H: Host> Clients<'_, H> {
         let (machines, gone) = (run.map(|_| names(false)), names(true));
         let found = self.with_history(|history| {
             let service = Service { history, is_declined: &is_declined, machines, gone, misled: &misled };
-            [
-                self.too_long_an_outage(&service, &stretches, counts),
-                self.too_slow(&service, &stretches, counts),
-            ]
-        });
-        for found in found.into_iter().flatten() {
-            let found = Found { evidence: driver.system.about(self.load, &found.evidence), ..found };
-            if let Err(Halt::Violation(found)) =
-                driver.unless_known(Halt::Violation(driver.weigh(found, None).into()))
-            {
-                let notes = &mut *driver.notes();
-                notes.culprit.get_or_insert(self.load.index);
-                notes.breaches.push(*found);
+            // Each request by itself, so that a known slow one hides no other.
+            let functions = BTreeSet::from_iter(history.iter().map(|it| &*it.call.f).filter(|it| counts(it)));
+            let mut found = Vec::new();
+            for function in functions {
+                let counts = |it: &str| it == function;
+                let outage = self.too_long_an_outage(&service, &stretches, counts);
+                found.extend(outage.or_else(|| self.too_long_a_stall(&service, &stretches, function)));
+                found.extend(self.too_slow(&service, &stretches, counts));
             }
+            found
+        });
+        for found in merged(found) {
+            let found = driver.weigh(found.about(driver.system, self.load));
+            let notes = &mut *driver.notes();
+            notes.culprit.get_or_insert(self.load.index);
+            notes.pending.push(found);
         }
+    }
+
+    fn count_what_is_bounded(&self, stretches: &[Stretch<'_>]) {
+        let workload = &self.load.workload;
+        let all = Vec::from_iter(stretches.iter().map(|it| it.from_ns..it.to_ns));
+        let quiet = Vec::from_iter(stretches.iter().filter_map(|it| it.quiet(ns(self.grace()))));
+        for (checker, times) in [
+            workload.max_outage.and(Some(("outage", all))),
+            workload.max_latency.and(Some(("latency", quiet))),
+        ]
+        .into_iter()
+        .flatten()
+        {
+            let is_inside = |it: &&Entry| times.iter().any(|time| time.contains(&it.begin_ns));
+            let count = self.with_history(|history| history.iter().filter(is_inside).count());
+            let covered_ns = times.iter().map(|time| time.end - time.start).sum();
+            self.driver.notes().count(
+                &self.driver.system.about(self.load, checker),
+                count as u64,
+                covered_ns,
+            );
+        }
+    }
+
+    /// An outage in which clients wait, and so fail no try.
+    fn too_long_a_stall(
+        &self,
+        service: &Service<'_>,
+        stretches: &[Stretch<'_>],
+        function: &str,
+    ) -> Option<Found> {
+        let bound = self.load.workload.max_outage.filter(|_| !MAY_WAIT.contains(&function))?;
+        let (time, operation, stretch) = service.longest_stall(stretches, function)?;
+        let evidence = format!(
+            "no `{function}` was answered for {:.3} s, from {} to {}, and `max_outage` is {bound:?}. {} It kept this waiting: {}",
+            (time.end - time.start) as f64 / 1e9,
+            self.moment(time.start),
+            self.moment(time.end),
+            self.faults_around(stretch),
+            drawn(operation, None).text,
+        );
+        let due_ns = time.start + ns(bound + self.load.workload.pauses());
+        (due_ns < time.end).then(|| self.found("outage", due_ns, evidence, &[operation]))
     }
 
     fn too_long_an_outage(
@@ -140,10 +216,12 @@ impl<H: Host> Clients<'_, H> {
         let since = |ns: u64| ns.saturating_sub(self.driver.host.origin_ns());
         let mut window = Vec::from_iter(operations.iter().map(|it| drawn(it, None)));
         window.iter_mut().for_each(|it| (it.begin_ns, it.end_ns) = (since(it.begin_ns), since(it.end_ns)));
-        Found { checker: checker.to_owned(), at_ns: since(at_ns), evidence, window, ..Found::default() }
+        let mut found = Found { window, ..Found::new(checker, since(at_ns), evidence) };
+        found.signature.request = operations.first().map(|it| it.call.f.clone());
+        found
     }
 
-    fn moment(&self, ns: u64) -> String {
+    pub(super) fn moment(&self, ns: u64) -> String {
         format!("{:.3} s", (ns as f64 - self.driver.host.origin_ns() as f64) / 1e9)
     }
 

@@ -1,5 +1,6 @@
 //! A workload from its set-up until the system has recovered: it must serve before the faults, and again after them.
 
+use super::findings::Found;
 use super::patience::{Backoff, until};
 use super::{Driver, Halt, Host, Phase};
 use crate::system::{Load, Process};
@@ -82,7 +83,7 @@ impl<'a, H: Host> Driver<'a, H> {
         };
         let Some(failure) = self.host.observe(set_up).await.flatten() else { return Ok(()) };
         let reason = format!("the workload's set-up did not succeed within {limit:?}: {failure}");
-        Err(self.suspect("recovery", self.system.about(load, &reason)))
+        Err(self.suspect(self.unanswered("setup", reason).about(self.system, load)))
     }
 }
 
@@ -91,18 +92,32 @@ impl<H: Host> Clients<'_, H> {
         self.driver.host.with_history(self.load, look)
     }
 
-    /// The text of what ends the run, which this workload is to blame for.
-    fn own_up(&self, text: &str) -> String {
+    /// A finding of `recovery` that this workload has made.
+    pub(super) fn failure(&self, request: Option<&str>, complaint: &str) -> Found {
         self.driver.notes().culprit.get_or_insert(self.load.index);
-        self.driver.system.about(self.load, text)
+        let mut found = self.driver.found("recovery", complaint.to_owned());
+        found.signature.request = request.map(str::to_owned);
+        found.about(self.driver.system, self.load)
     }
 
-    pub(super) fn suspect(&self, complaint: String) -> Halt {
-        self.driver.suspect("recovery", self.own_up(&complaint))
+    /// See [`Driver::suspect`]. A request that has worked and now hangs needs no control: the file is right.
+    pub(super) fn suspect(&self, request: Option<&str>, complaint: String) -> Halt {
+        let health = if let Source::BuiltIn(run) = &self.source { run.health() } else { Default::default() };
+        let is_answered = request.and_then(|it| health.get(it)).is_some_and(|it| !it.is_silent);
+        let hung =
+            health.iter().filter(|(_, it)| it.hangs()).min_by_key(|(name, _)| Some(name.as_str()) != request);
+        match hung.filter(|_| !is_answered) {
+            Some((name, _)) => {
+                let evidence = format!("`{name}` has worked, and now hangs: {complaint}");
+                self.driver.violation(self.failure(request, &evidence))
+            }
+            None => self.driver.suspect(self.failure(request, &complaint)),
+        }
     }
 
     pub(super) fn inconclusive(&self, reason: String) -> Halt {
-        Halt::Inconclusive(self.own_up(&reason))
+        self.driver.notes().culprit.get_or_insert(self.load.index);
+        Halt::Inconclusive(self.driver.system.about(self.load, &reason))
     }
 
     /// Until the final phase, and until all are idle then.
@@ -137,11 +152,11 @@ impl<H: Host> Clients<'_, H> {
     /// Returns once they have shown that the system works.
     pub(super) async fn warm_up(&self) -> Result<Serving, Halt> {
         let complaint = match &self.source {
-            Source::BuiltIn(run) => self.wait_for_service(run).await,
-            Source::Own(_) => self.wait_for_a_success().await,
+            Source::BuiltIn(run) => self.wait_for_service(run).await.pop(),
+            Source::Own(_) => self.wait_for_a_success().await.map(|complaint| (None, complaint)),
             Source::Suite(_) => self.try_the_suite().await.map(|()| None)?,
         };
-        complaint.map_or(Ok(()), |complaint| Err(self.suspect(complaint)))?;
+        complaint.map_or(Ok(()), |(request, complaint)| Err(self.suspect(request.as_deref(), complaint)))?;
         let Source::BuiltIn(run) = &self.source else { return Ok(Serving::new()) };
         self.learn_what_works(run).await;
         let answers = self.ask_each_machine(run).await;
@@ -165,47 +180,62 @@ impl<H: Host> Clients<'_, H> {
             let hint =
                 format!("`{request}` did not work three times before the faults, so it need not after them");
             let hint = driver.hide(&driver.system.about(self.load, &hint));
-            let remark = format!("{hint}; the last: {}", driver.hide(&failure));
+            let remark =
+                driver.hide(&format!("the last failure of `{request}` before the faults: {failure}"));
             driver.notes().remarks.insert(remark);
-            driver.notes().hints.insert(format!("In some seed, {hint}. A replay shows how it is answered."));
+            driver.notes().record.omissions.insert(hint);
         }
     }
 
     /// After the faults.
     pub(super) async fn recover(&self) -> Result<(), Halt> {
-        let complaint = match &self.source {
-            Source::BuiltIn(run) => {
-                run.start_over();
-                let complaint = self.wait_for_service(run).await;
-                self.require_of_the_campaign(run);
-                // The workload's other requests may have taken away what this one needs.
-                if let Some(complaint) =
-                    complaint.as_ref().filter(|_| run.serves_in_part() && !self.are_all_damaged())
-                {
-                    return Err(self.suspect(self.too_late(complaint)));
-                }
-                complaint
+        let run = match &self.source {
+            Source::BuiltIn(run) => run,
+            Source::Own(_) => {
+                return self
+                    .wait_for_a_write()
+                    .await
+                    .map_or(Ok(()), |it| Err(self.out_of_service(None, &it)));
             }
-            Source::Own(_) => self.wait_for_a_write().await,
             Source::Suite(_) => return self.recover_for_the_suite().await,
         };
-        complaint.map_or(Ok(()), |complaint| Err(self.out_of_service(&complaint)))
+        run.start_over();
+        let complaints = self.wait_for_service(run).await;
+        self.require_of_the_campaign(run);
+        let is_partial = run.serves_in_part() && !self.are_all_damaged();
+        for (request, complaint) in &complaints {
+            if !is_partial {
+                // Where several requests fail together, none of them is the cause.
+                return Err(
+                    self.out_of_service(request.as_deref().filter(|_| complaints.len() == 1), complaint)
+                );
+            }
+            // The workload's other requests may have taken away what this one needs.
+            self.driver.unless_known(self.suspect(request.as_deref(), self.too_late(complaint)))?;
+            request.iter().for_each(|request| run.stop_expecting(request));
+        }
+        Ok(())
     }
 
-    /// What is still wrong when the time for it is up.
-    async fn wait_for_service(&self, run: &Run) -> Option<String> {
-        timeout(self.driver.recovery(), until(|| run.complaint().is_none())).await.err()?;
-        let complaint = run.complaint()?;
-        let lines = self.last_lines_for(&complaint);
-        Some(complaint + &lines)
+    /// What is still wrong when the time for it is up, each with its request.
+    async fn wait_for_service(&self, run: &Run) -> Vec<(Option<String>, String)> {
+        if timeout(self.driver.recovery(), until(|| run.complaint().is_none())).await.is_ok() {
+            return Vec::new();
+        }
+        let lines = |request: &Option<String>| {
+            self.last_lines_for(request.as_ref().and_then(|it| run.health().remove(it)).map(|it| it.machine))
+        };
+        run.complaints()
+            .into_iter()
+            .map(|(request, text)| (request.clone(), text + &lines(&request)))
+            .collect()
     }
 
     /// Those of the machine that has failed last. The mistake may be behind it, so the errors of others follow.
-    fn last_lines_for(&self, complaint: &str) -> String {
+    fn last_lines_for(&self, asked: Option<String>) -> String {
         let (driver, machines) = (self.driver, &self.driver.system.machines);
         let (mut targets, first) = (self.load.targets.iter().copied(), self.load.targets[0]);
-        let asked =
-            targets.find(|it| complaint.ends_with(&format!("({})", machines[*it].name))).unwrap_or(first);
+        let asked = targets.find(|it| asked.as_ref() == Some(&machines[*it].name)).unwrap_or(first);
         let [own, of_first] = [asked, first].map(|index| driver.last_lines(&machines[index].name));
         driver.notes().synonyms.extend((asked != first).then(|| [own.clone(), of_first]));
         let error = |index: usize| {
@@ -230,11 +260,11 @@ impl<H: Host> Clients<'_, H> {
         self.load.targets.iter().all(|index| self.driver.host.is_damaged(*index))
     }
 
-    pub(super) fn out_of_service(&self, complaint: &str) -> Halt {
+    pub(super) fn out_of_service(&self, request: Option<&str>, complaint: &str) -> Halt {
         if self.are_all_damaged() {
             return Halt::FailedClosed;
         }
-        self.driver.violation("recovery", self.own_up(&self.too_late(complaint)))
+        self.driver.violation(self.failure(request, &self.too_late(complaint)))
     }
 
     pub(super) fn too_late(&self, complaint: &str) -> String {

@@ -7,6 +7,9 @@ use super::{Halt, Host};
 use rt::time::{Instant, sleep};
 use seedstorm_workloads::{Answers, Run};
 
+/// In a signature, in place of a request.
+const FINAL_READS: &str = "the final reads";
+
 impl<H: Host> Clients<'_, H> {
     pub(super) async fn read_finally(&self, serving: &Serving) -> Result<(), Halt> {
         let (driver, began) = (self.driver, Instant::now());
@@ -69,9 +72,9 @@ impl<H: Host> Clients<'_, H> {
             _ => None,
         };
         Err(match refusal {
-            Some(refusal) => self.out_of_service(&refusal),
+            Some(refusal) => self.out_of_service(Some(FINAL_READS), &refusal),
             None if self.are_all_damaged() => Halt::FailedClosed,
-            None => self.suspect(complaint),
+            None => self.suspect(Some(FINAL_READS), complaint),
         })
     }
 

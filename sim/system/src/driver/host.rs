@@ -1,6 +1,6 @@
 //! What the driver asks of the machines, whether they are simulated or real. Nothing here decides a verdict.
 
-use super::{FaultRecord, Halt, Notes, Spell};
+use super::{Control, FaultRecord, Halt, Notes, Spell};
 use crate::system::{Load, Process, System};
 use parking_lot::MutexGuard;
 use seedstorm_template::secrets::Secrets;
@@ -119,8 +119,8 @@ pub(crate) trait Host: FaultRecord {
     /// The faults that have been injected, once all have ended.
     fn spells(&self) -> Vec<Spell>;
 
-    /// In a control: what [`Notes::suspected_suite`] was in the run that has asked for it.
-    fn suspected_suite(&self) -> Option<usize> {
+    /// What kind of control this run is, if it is one.
+    fn control(&self) -> Option<&Control> {
         None
     }
 
@@ -151,6 +151,8 @@ pub(crate) struct Output {
     /// `None` after a signal.
     pub(crate) code: Option<i32>,
     pub(crate) stdout: String,
+    /// It has printed something to its standard error.
+    pub(crate) has_complained: bool,
     /// How, with the last lines of both of its streams.
     pub(crate) ending: String,
 }

@@ -101,7 +101,7 @@ impl<H: Host> Driver<'_, H> {
             if !backoff.again().await {
                 let lines = self.last_lines(name);
                 let evidence = format!("{name} did not open port {port} within {limit:?}: {reason}{lines}");
-                return Err(self.blame(index, self.suspect("starts-again", evidence), false));
+                return Err(self.blame(index, self.suspect(self.found("starts-again", evidence)), None));
             }
         }
         self.host.note_first_ready(index);

@@ -2,7 +2,7 @@
 //! a program's error and its end.
 
 use super::quotes::quoted;
-use seedstorm_story::dumps::{error_of, opens_an_error, reason};
+use seedstorm_story::dumps::{ErrorKind, error_of, opens_an_error, reason, steady_part};
 use std::collections::VecDeque;
 
 const KEPT_LINES: usize = 200;
@@ -93,6 +93,13 @@ impl<'a> Life<'a> {
             |part: &str| is_banner(part) || self.unfinished.iter().any(|line| line.contains(part));
         reason(&self.lines, self.recent, false, &is_banner)
             .or_else(|| reason(&self.lines, self.recent, takes_any, is_routine))
+    }
+
+    /// The steady words and the place of a recent exception or panic.
+    pub(super) fn exception(&self) -> Option<(&'a str, String)> {
+        let recent = &self.lines[self.recent..];
+        let error = error_of(recent).filter(|error| error.kind >= ErrorKind::Exception)?;
+        Some((steady_part(recent[error.headline])?, error.place?))
     }
 
     /// Its error with its place, as a quote to follow `evidence`, unless that has all of it already.

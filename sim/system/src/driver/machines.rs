@@ -1,11 +1,13 @@
 //! The system's own machines: none ends by itself, and each starts again.
 
+use super::findings::Found;
 use super::patience::{Backoff, until};
 use super::roster::Standing;
 use super::{Driver, Halt, Host};
 use crate::spec::OnExit;
 use crate::system::Wait;
 use futures::future::try_join_all;
+use reports::record::Excuse;
 use std::time::Duration;
 
 /// A machine without a probe is taken to be up if it is still there after this.
@@ -18,7 +20,9 @@ pub(crate) struct ProgramEnd {
     /// Other processes run on its machine.
     pub(crate) has_company: bool,
     /// It was told of a disk error, or started beside a wrong clock, after which a program may exit.
-    pub(crate) is_excused: bool,
+    pub(crate) excuse: Option<Excuse>,
+    /// `exited with code 1`.
+    pub(crate) summary: String,
     /// With its last lines.
     pub(crate) ending: String,
 }
@@ -80,21 +84,37 @@ impl<H: Host> Driver<'_, H> {
         notes.banners.note_exit(index);
         notes.leaders.depose(index, self.host.now_ns());
         let (name, was_daemon) = (&machine.name, notes.daemons.remove(&index) == Some(deaths));
-        if machine.on_exit == OnExit::Restart && !end.has_crashed || end.is_excused || is_damaged {
-            return Next::Restart;
-        }
+
         let how =
             if was_daemon { format!("its daemon is gone{}", notes.last_lines(name)) } else { end.ending };
         let was_up = notes.was_up;
         drop(notes);
-        let halt = match deaths {
-            _ if !was_up => {
-                self.suspect("no-stop", format!("{name} ended before the system was ready: {how}"))
+        let ending = Some((end.summary.clone(), end.has_crashed));
+        let stop = |what: &str| self.found("no-stop", format!("{name} {what}: {how}"));
+        let is_supervised = machine.on_exit == OnExit::Restart && !end.has_crashed;
+        let excuse = end
+            .excuse
+            .or(is_damaged.then_some(Excuse::Damaged))
+            .or(is_supervised.then_some(Excuse::Supervised));
+        if let Some(excuse) = excuse {
+            if excuse == Excuse::Supervised && !end.is_success && self.was_calm(self.host.now_ns()) {
+                let mut found = Found { machine: Some(index), ..stop("ended") };
+                (found.signature.machine, found.signature.error) =
+                    (Some(machine.group.clone()), Some(end.summary.clone()));
+                self.warn_of_an_end(
+                    found,
+                    &format!("the program {} while no fault was in force", end.summary),
+                );
             }
-            0 => self.violation("no-stop", format!("{name} ended by itself: {how}")),
-            _ => self.violation("no-stop", format!("{name} was restarted, and then ended by itself: {how}")),
+            self.excuse_end(index, &how, excuse);
+            return Next::Restart;
+        }
+        let halt = match deaths {
+            _ if !was_up => self.suspect(stop("ended before the system was ready")),
+            0 => self.violation(stop("ended by itself")),
+            _ => self.violation(stop("was restarted, and then ended by itself")),
         };
-        let Err(halt) = self.unless_known(self.blame(index, halt, end.has_crashed)) else {
+        let Err(halt) = self.unless_known(self.blame(index, halt, ending)) else {
             return self.after_known_exit(index);
         };
         self.notes().halt(halt);
@@ -108,7 +128,15 @@ impl<H: Host> Driver<'_, H> {
             Ok(()) => Ok(None),
             Err(halt) => self.unless_known(halt).map(|()| Some(index)),
         };
-        try_join_all(sound.map(wait)).await?.into_iter().flatten().for_each(|index| self.take_down(index));
+        for index in try_join_all(sound.map(wait)).await?.into_iter().flatten() {
+            // Nobody has asked it since a fault first hit it.
+            let hits = self
+                .host
+                .spells()
+                .into_iter()
+                .filter(|it| it.machines.contains(&self.system.machines[index].name));
+            self.take_down(index, hits.map(|it| it.from_ns).min().unwrap_or(0));
+        }
         match self.servers_down() {
             (down, all) if down == all => Err(Halt::Inconclusive("no machine is left to serve".into())),
             _ => Ok(()),
@@ -126,14 +154,14 @@ impl<H: Host> Driver<'_, H> {
         let halt = match was_up {
             false => {
                 let evidence = format!("{name} did not become ready within {limit:?}: {reason}");
-                self.suspect("starts-again", evidence + &self.advice_on_jobs(index))
+                self.suspect(self.found("starts-again", evidence + &self.advice_on_jobs(index)))
             }
             true => {
                 let evidence = format!("{name} is not ready again after {limit:?}: {reason}");
-                self.violation("starts-again", evidence + self.advice_on_first_starts(index))
+                self.violation(self.found("starts-again", evidence + self.advice_on_first_starts(index)))
             }
         };
-        Err(self.blame(index, halt, false))
+        Err(self.blame(index, halt, None))
     }
 
     /// Why it is not ready when its time for that is up.

@@ -1,9 +1,11 @@
-//! The one driver of a system file. It decides what happens in which order, how long it is waited for, and what the
-//! verdict is. A [`Host`], simulated or real, carries that out.
+//! The one driver of a system file. It decides what happens in which order, how long it is waited for, and what goes
+//! into the record. A [`Host`], simulated or real, carries that out.
 //!
 //! | module | what it holds |
 //! |---|---|
-//! | `phases` | one run: start, warm-up, faults, recovery, final checks, and its conclusion |
+//! | `phases` | one run: start, warm-up, faults, recovery, final checks |
+//! | `findings`, `warnings`, `conclusion` | what is wrong, what is only suspicious, and the record that a run ends with |
+//! | `ends` | every process that ends badly, and where in its code |
 //! | `host`, `notes` | what a host has to do; what the parts of a run share |
 //! | `machines`, `probes`, `leaders` | the programs, questions to them, and who leads |
 //! | `jobs`, `starts` | what runs once before the workload; what goes with each start of a program |
@@ -22,8 +24,11 @@ mod aside;
 mod banners;
 mod bounds;
 mod clients;
+mod conclusion;
+mod ends;
 mod expiry;
 mod final_reads;
+mod findings;
 mod host;
 mod invariants;
 mod jobs;
@@ -45,26 +50,28 @@ mod roster;
 mod starts;
 mod stretches;
 mod suite;
+mod warnings;
 
 use crate::system::System;
 #[cfg(feature = "sim")]
 pub(crate) use aftermath::Signs;
 pub(crate) use aside::FaultRecord;
-#[cfg(feature = "sim")]
-pub(crate) use aside::Scene;
+pub(crate) use conclusion::Conclusion;
+pub(crate) use findings::Control;
 pub(crate) use host::{ClientCall, ClientEnd, Host, Output, TestCommands};
 pub(crate) use machines::{Next, ProgramEnd};
 pub(crate) use notes::{Halt, Notes, Phase};
 pub(crate) use own_client::GRACE;
 use parking_lot::MutexGuard;
-pub(crate) use phases::Conclusion;
 pub(crate) use quotes::tail;
-pub(crate) use review::Found;
+#[cfg(feature = "sim")]
+pub(crate) use {
+    ends::ProcessEnd,
+    findings::{Found, Origin},
+};
+
 use std::time::Duration;
 pub(crate) use stretches::Spell;
-
-/// The checkers that wait for the system.
-const WAITS: [&str; 2] = ["recovery", "starts-again"];
 
 /// It has no state of its own, so a host can make one wherever it has something to report.
 pub(crate) struct Driver<'a, H> {
@@ -97,47 +104,5 @@ impl<'a, H: Host> Driver<'a, H> {
     /// Without the secrets of the file, and of its jobs.
     fn hide(&self, text: &str) -> String {
         self.notes().outputs.secrets(self.system).hide(text)
-    }
-
-    pub(crate) fn violation(&self, checker: &str, evidence: String) -> Halt {
-        self.violation_on(None, checker, evidence)
-    }
-
-    /// A sentence for each machine on which a program spins. That is no finding, but may explain one.
-    fn spins(&self) -> Vec<String> {
-        let machines = self.system.machines.iter().enumerate();
-        machines
-            .filter_map(|(index, it)| Some(format!("on {}, {}", it.name, self.host.spin(index)?)))
-            .collect()
-    }
-
-    fn with_spins(&self, checker: &str, mut evidence: String) -> String {
-        if WAITS.contains(&checker) {
-            evidence.extend(self.spins().iter().map(|spin| format!("\nMeanwhile, {spin}.")));
-        }
-        evidence
-    }
-
-    fn violation_on(&self, machine: Option<usize>, checker: &str, evidence: String) -> Halt {
-        let evidence = self.with_spins(checker, evidence);
-        let at_ns = self.host.now_ns().saturating_sub(self.host.origin_ns());
-        let found = Found { checker: checker.to_owned(), at_ns, evidence, ..Found::default() };
-        Halt::Violation(self.weigh(found, machine).into())
-    }
-
-    /// Something has failed that was never seen to work, so the mistake may be the file's. It is a violation only if
-    /// the same run works without faults.
-    pub(crate) fn suspect(&self, checker: &str, evidence: String) -> Halt {
-        self.notes().has_waited_in_vain |= WAITS.contains(&checker);
-        if checker != "no-stop" && self.is_any_down() {
-            // It will be excused, and needs no control.
-            return self.violation(checker, evidence);
-        } else if !self.host.has_had_faults() {
-            return Halt::Inconclusive(format!("without any fault, {}", self.with_spins(checker, evidence)));
-        } else if !H::CAN_RUN_CONTROL {
-            return Halt::Inconclusive(evidence);
-        }
-        self.notes().needs_control = true;
-        self.violation(checker, evidence)
     }
 }

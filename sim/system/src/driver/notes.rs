@@ -2,15 +2,18 @@
 
 use super::aside::Aside;
 use super::banners::Banners;
+use super::ends::Ends;
+use super::findings::{Control, Found};
 use super::leaders::Leaders;
 use super::log::{Life, Log};
 use super::quotes::quoted;
-use super::review::{Found, Review};
+use super::review::Review;
 use super::roster::Roster;
 use super::starts::Starts;
 use super::suite;
 use crate::outputs::Outputs;
 use crate::system::{Load, Probe, Question, System};
+use reports::record::{Check, Excuse, RunRecord, Signature};
 use seedstorm_workloads::journal::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,8 +46,16 @@ pub(crate) struct Notes {
     pub(super) halts: Vec<Halt>,
     /// All machines have been ready once.
     pub(crate) was_up: bool,
-    /// See [`super::Driver::suspect`].
-    pub(crate) needs_control: bool,
+    /// It gets the findings that count only at the conclusion.
+    pub(crate) record: RunRecord,
+    /// Those among them that count only if their control works.
+    pub(crate) suspects: Vec<(Signature, Control)>,
+    /// In the control of an invariant: how that has failed before the workload, and whether it did just the same later.
+    pub(super) early_failure: Option<String>,
+    pub(crate) has_broken_invariant: bool,
+    /// The invariants that have held at least once.
+    pub(super) have_held: BTreeSet<String>,
+    pub(super) ends: Ends,
     /// The system has had its time to become ready or to serve, perhaps without any fault.
     pub(crate) has_waited_in_vain: bool,
     /// The last machine that has not become ready in its time.
@@ -71,24 +82,21 @@ pub(crate) struct Notes {
     pub(crate) aside: Aside,
     /// A text that evidence may have, and another one in its place that the `evidence` of an entry matches too.
     pub(super) synonyms: BTreeSet<[String; 2]>,
-    /// By the evidence of a violation, the entry that would set it aside, and whether that names only checkers of the
-    /// history.
-    pub(crate) offers: BTreeMap<String, (String, bool)>,
 
     /// Starts of the user's own clients.
     pub(super) client_runs: u64,
     /// By their indices.
     loads: BTreeMap<usize, LoadNotes>,
-    /// The workload whose command has not succeeded again.
-    pub(crate) suspected_suite: Option<usize>,
+
     /// The workload that the first finding is about.
     pub(super) culprit: Option<usize>,
     /// When the last fault had ended.
     pub(super) healed_ns: u64,
-    /// Of bounds. They do not end the run.
-    pub(super) breaches: Vec<Found>,
-    /// For the report of a campaign, whose verdict they do not change.
-    pub(crate) hints: BTreeSet<String>,
+    /// From the end of the warm-up to the final reads, as far as the run has come.
+    pub(super) served_from_ns: Option<u64>,
+    pub(super) served_until_ns: Option<u64>,
+    /// Findings that do not end the run.
+    pub(crate) pending: Vec<Found>,
 }
 
 /// What is noted of each workload.
@@ -101,10 +109,32 @@ pub(crate) struct LoadNotes {
     /// When the last round of final reads began, and whether the history is complete with it.
     pub(super) final_reads_ns: Option<u64>,
     pub(super) is_complete: bool,
+    /// A client could not be understood, and has left a history that proves nothing.
+    pub(super) is_garbled: bool,
     pub(super) suite: suite::Record,
 }
 
 impl Notes {
+    /// Records a finding that does not count. The first of each signature and excuse stands for all.
+    pub(crate) fn excuse(&mut self, found: Found, excuse: Excuse) {
+        let new = Found { window: Vec::new(), ..found }.recorded(Some(excuse));
+        if self.record.findings.iter().all(|it| (&it.signature, &it.excuse) != (&new.signature, &new.excuse))
+        {
+            self.record.findings.push(new);
+        }
+    }
+
+    /// Adds to what a checker has looked at.
+    pub(crate) fn count(&mut self, checker: &str, observations: u64, covered_ns: u64) {
+        match self.record.checks.iter_mut().find(|it| it.checker == checker) {
+            Some(it) => {
+                (it.observations, it.covered_ns) =
+                    (it.observations + observations, it.covered_ns + covered_ns)
+            }
+            None => self.record.checks.push(Check { checker: checker.to_owned(), observations, covered_ns }),
+        }
+    }
+
     pub(super) fn of(&mut self, load: &Load) -> &mut LoadNotes {
         self.loads.entry(load.index).or_default()
     }
@@ -130,6 +160,7 @@ impl Notes {
     pub(crate) fn hear(&mut self, system: &System, machine: &str, line: &str, deaths: u32, now_ns: u64) {
         self.logs.entry(machine.to_owned()).or_default().push(line, now_ns, deaths);
         self.aside.hear(system, machine, line, deaths);
+        self.ends.hear(machine, line, now_ns);
         let Some(index) = system.machines.iter().position(|it| it.name == machine) else { return };
         let secrets = self.outputs.secrets(system);
         let answers = |probe: &Option<Probe>| match probe.as_ref().map(|probe| &probe.question) {

@@ -2,11 +2,12 @@
 
 use super::patience::{Backoff, until};
 use super::quotes::in_one_line;
-use super::roster::Standing;
+use super::roster::{HalfDone, Standing};
 use super::{Driver, Halt, Host};
 use crate::operations::{Course, Operation, Step};
 use crate::system::Addition;
 use futures::future::{OptionFuture, join_all};
+
 use rt::time::Instant;
 use seedstorm_plan::{Kind, LaterKind};
 use std::collections::BTreeSet;
@@ -119,9 +120,12 @@ impl<H: Host> Driver<'_, H> {
         let touched = BTreeSet::from_iter(touched);
         let place = course.machine.map(|own| format!(" on {}", self.names(&[own]))).unwrap_or_default();
         self.host.note(format!("operation {name}{place} begins"));
+        let (since_ns, elapsed_ns) = (self.host.now_ns(), self.elapsed_ns());
+        let deaths = (0..system.machines.len()).map(|index| self.host.deaths(index)).collect();
         {
-            let (now_ns, roster) = (self.host.now_ns(), &mut self.notes().roster);
-            roster.rewinds_ns.extend(operation.rewinds.then_some((now_ns, u64::MAX)));
+            let roster = &mut self.notes().roster;
+            roster.begun_ns.entry(name.clone()).or_insert(elapsed_ns);
+            roster.rewinds_ns.extend(operation.rewinds.then_some((since_ns, u64::MAX)));
             for index in &touched {
                 if !roster.is_out(system, *index) {
                     roster.set(system, *index, Standing::Leaving);
@@ -136,25 +140,30 @@ impl<H: Host> Driver<'_, H> {
                 break;
             }
         }
-        let is_half_done = ending.is_err() && operation.has_steps;
+        let is_half_done = ending.is_err() && course.steps.len() > 1;
         if !is_half_done {
             self.wait_for_the_started(&mut progress).await;
         }
         let told = ending.clone().err().unwrap_or_else(|| format!("operation {name}{place} has succeeded"));
         self.host.note(told.lines().next().unwrap_or_default().to_owned());
-        let (now_ns, notes) = (self.host.now_ns(), &mut *self.notes());
+        let (now_ns, mut notes) = (self.host.now_ns(), self.notes());
         let rewind = notes.roster.rewinds_ns.last_mut().filter(|_| operation.rewinds && !is_half_done);
         rewind.into_iter().for_each(|(_, end_ns)| *end_ns = now_ns);
         notes.roster.succeeded.extend(ending.is_ok().then(|| name.clone()));
-        notes.roster.unfinished = is_half_done.then_some(touched);
-        notes.aside.cut_short = notes
-            .aside
-            .cut_short
-            .take()
-            .or(is_half_done.then(|| format!("the operation `{name}` was left half done")));
+
         notes.remarks.extend(ending.clone().err());
         let ending = ending.map_err(|remark| in_one_line(&remark));
         notes.roster.failures.extend(ending.clone().err());
+        if let Some(how) = ending.as_ref().err().filter(|_| is_half_done) {
+            notes.roster.unfinished =
+                Some(HalfDone { name: name.clone(), machines: touched, since_ns, deaths });
+            drop(notes);
+            self.cut_short(format!("the operation `{name}` was left half done"));
+            let mut found =
+                self.found("half-done", format!("the system did not have to serve again, because {how}"));
+            found.signature.operation = Some(name.clone());
+            self.warn(found);
+        }
         ending
     }
 

@@ -5,6 +5,10 @@ use super::stretches::Stretch;
 use check::history::Outcome;
 use seedstorm_workloads::journal::Entry;
 use std::collections::BTreeMap;
+use std::ops::Range;
+
+/// Shorter pauses between two successes are not looked into.
+const SHORTEST_STALL_NS: u64 = 10_000_000;
 
 /// A history, with what it takes to read it as a matter of service.
 pub(super) struct Service<'a> {
@@ -123,6 +127,54 @@ impl<'a> Service<'a> {
         gaps.into_values().filter_map(outage).collect()
     }
 
+    /// The longest time in which an operation of `function` has waited and nothing at all was served, although no fault was
+    /// in force and every machine had been asked. The user's own client may wait for reasons of its own.
+    pub(super) fn longest_stall<'s>(
+        &self,
+        stretches: &'s [Stretch<'s>],
+        function: &str,
+    ) -> Option<(Range<u64>, &'a Entry, &'s Stretch<'s>)> {
+        let machines = self.machines.as_ref()?;
+        let mut served_ns =
+            Vec::from_iter(self.history.iter().filter(|it| self.is_served(it)).filter_map(|it| it.end_ns));
+        served_ns.sort_unstable();
+        let (mut last_of_client, mut gaps) = (BTreeMap::new(), BTreeMap::<_, Vec<&Entry>>::new());
+        for operation in self.history {
+            let before = last_of_client.insert(operation.client, operation);
+            let is_in = |it: &Stretch<'_>| it.quiet(0).is_some_and(|time| time.contains(&operation.begin_ns));
+            let Some((place, end_ns)) = stretches.iter().position(is_in).zip(operation.end_ns) else {
+                continue;
+            };
+            // An older connection may have died unnoticed, and a replica may still pass requests on to a former leader.
+            let is_telling = |it: &Entry| match machines.len() {
+                1 => it.begin_ns >= stretches[place].from_ns || !self.is_served(it),
+                _ => it.begin_ns >= stretches[place].from_ns && self.is_served(it),
+            };
+            if stretches[place].last.is_none() || before.is_some_and(is_telling) {
+                let [first, last] =
+                    [operation.begin_ns, end_ns].map(|at_ns| served_ns.partition_point(|ns| *ns < at_ns));
+                let is_long = |gap: &usize| served_ns[*gap] - served_ns[gap - 1] >= SHORTEST_STALL_NS;
+                (first.max(1)..served_ns.len().min(last + 1))
+                    .filter(is_long)
+                    .for_each(|gap| gaps.entry((place, gap)).or_default().push(operation));
+            }
+        }
+        let stall = |((place, gap), waiting): ((usize, usize), Vec<&'a Entry>)| {
+            let mut time = served_ns[gap - 1]..served_ns[gap].min(stretches[place].to_ns);
+            for machine in machines {
+                let first = waiting
+                    .iter()
+                    .find(|it| self.asked(it) == Some(machine) && it.end_ns > Some(time.start))?;
+                time = time.start.max(first.begin_ns)..time.end.min(first.end_ns?);
+            }
+            let own = waiting.into_iter().find(|it| {
+                it.call.f == function && it.begin_ns <= time.start && it.end_ns >= Some(time.end)
+            })?;
+            (!time.is_empty()).then_some((time, own, &stretches[place]))
+        };
+        gaps.into_iter().filter_map(stall).max_by_key(|(time, ..)| time.end - time.start)
+    }
+
     /// The operation that has taken longest while no fault was in force, and `grace_ns` after the last; with that time.
     pub(super) fn slowest<'s>(
         &self,
@@ -131,21 +183,14 @@ impl<'a> Service<'a> {
         counts: impl Fn(&str) -> bool,
     ) -> Option<(&'a Entry, u64, &'s Stretch<'s>)> {
         let slowest_in = |stretch: &'s Stretch<'s>| {
-            let from_ns = stretch.last.map_or(0, |spell| spell.to_ns + grace_ns).max(stretch.from_ns);
-            let own = self
-                .history
-                .iter()
-                .filter(|it| (from_ns..stretch.to_ns).contains(&it.begin_ns) && counts(&it.call.f));
+            let quiet = stretch.quiet(grace_ns)?;
+            let own = self.history.iter().filter(|it| quiet.contains(&it.begin_ns) && counts(&it.call.f));
             let took = |it: &'a Entry| {
                 Some((it, it.end_ns?.min(stretch.to_ns).saturating_sub(it.begin_ns), stretch))
             };
             own.filter_map(took).max_by_key(|(_, ns, _)| *ns)
         };
-        stretches
-            .iter()
-            .filter(|it| it.in_force.is_empty())
-            .filter_map(slowest_in)
-            .max_by_key(|(_, ns, _)| *ns)
+        stretches.iter().filter_map(slowest_in).max_by_key(|(_, ns, _)| *ns)
     }
 }
 

@@ -41,9 +41,7 @@ impl<H: Host> Clients<'_, H> {
                     "a client was killed because it had not ended {GRACE:?} after SIGTERM, so its open operations \
                      count as unknown, and what it had yet to print was not checked"
                 );
-                let remark = driver.system.about(self.load, &remark);
-                driver.notes().hints.insert(format!("In some seed, {remark}."));
-                driver.notes().remarks.insert(remark);
+                driver.notes().record.omissions.insert(driver.system.about(self.load, &remark));
             }
             transcript = ended.transcript;
             let has_worked = self.with_history(|history| history[first..].iter().any(is_ok));
@@ -73,8 +71,9 @@ impl<H: Host> Clients<'_, H> {
             .call_client(ClientCall { load: self.load, process, number, variables, transcript }, stop)
             .await?;
         match &ended.error {
-            Some(LineError::Repeats) => driver.notes().remarks.extend([REPEATS.to_owned()]),
+            Some(LineError::Repeats) => driver.notes().record.omissions.extend([REPEATS.to_owned()]),
             Some(error) => {
+                driver.notes().of(self.load).is_garbled = true;
                 let halt = self.inconclusive(error.to_string());
                 driver.notes().halt(halt);
             }

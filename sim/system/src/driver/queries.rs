@@ -30,6 +30,7 @@ impl<H: Host> Driver<'_, H> {
 
     fn judge(&self, invariant: &Invariant, machine: usize, rows: &[Value]) -> Result<(), Halt> {
         self.notes().has_checked = true;
+        self.notes().count(&invariant.checker(), 1, 0);
         if rows.is_empty() {
             return Ok(());
         }
@@ -76,14 +77,11 @@ impl<H: Host> Driver<'_, H> {
                 Err(Halt::Inconclusive("a machine stayed down".into()))
             }
             Ok(rows) => self.judge(invariant, machine, &rows),
-            Err(QueryError::Unavailable(reason)) => Err(self.suspect(
-                "recovery",
+            Err(QueryError::Unavailable(reason)) => Err(self.suspect(self.unanswered(&invariant.checker(),
                 format!(
                     "the invariant \"{name}\" could not ask {} for {limit:?}: {reason}\nIts `port`, `user`, `password` \
                      and `database` say how to log in.",
-                    self.system.machines[machine].name
-                ),
-            )),
+                    self.system.machines[machine].name ), ))),
             Err(error) => Err(wrong(invariant, &error)),
         }
     }

@@ -1,6 +1,7 @@
 //! Turns what the workload's checker says of a history into findings.
 
 use super::expiry::Expiry;
+use super::findings::{Found, Origin};
 use check::history::Outcome;
 use check::linearizability::Evidence;
 use check::workload::{Analysis, Checker, Malformed};
@@ -25,19 +26,6 @@ pub(crate) struct Review<'a> {
     pub(crate) passings_ns: Vec<u64>,
     /// From the beginning to the end of each operation that restores a back-up.
     pub(crate) rewinds_ns: Vec<(u64, u64)>,
-}
-
-/// A violation, with the operations to draw.
-#[derive(Default)]
-pub(crate) struct Found {
-    pub(crate) checker: String,
-    pub(crate) at_ns: u64,
-    pub(crate) evidence: String,
-    pub(crate) window: Vec<WindowOperation>,
-    /// The indices of the `[[known]]` entries that set it aside.
-    pub(crate) known: Vec<usize>,
-    /// An entry that would, in TOML.
-    pub(crate) entry: String,
 }
 
 impl Review<'_> {
@@ -123,7 +111,7 @@ impl Review<'_> {
                 *moment = moment.saturating_sub(self.origin_ns);
             }
             let at_ns = at_ns.saturating_sub(self.origin_ns);
-            all.push(Found { checker: checker.to_owned(), at_ns, evidence, window, ..Found::default() });
+            all.push(Found { window, origin: Origin::History, ..Found::new(checker, at_ns, evidence) });
         };
         for evidence in &search.evidence {
             let window = evidence.core.iter().map(|it| drawn(&history[it.id as usize], None)).collect();

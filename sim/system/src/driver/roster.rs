@@ -13,6 +13,17 @@ pub(super) enum Standing {
     Out,
 }
 
+/// An operation that has failed at one of its several steps.
+#[derive(Clone)]
+pub(super) struct HalfDone {
+    pub(super) name: String,
+    /// Those that it stops or starts.
+    pub(super) machines: BTreeSet<usize>,
+    /// When it began, and the deaths of each machine until then.
+    pub(super) since_ns: u64,
+    pub(super) deaths: Vec<u32>,
+}
+
 #[derive(Default)]
 pub(crate) struct Roster {
     /// Of those that an operation has touched.
@@ -29,8 +40,9 @@ pub(crate) struct Roster {
     pub(super) members: Members,
     /// An upgrade or an operation is under way. Operators do one thing at a time.
     pub(super) is_busy: bool,
-    /// The machines of an operation that was left half done, if one was.
-    pub(super) unfinished: Option<BTreeSet<usize>>,
+    pub(super) unfinished: Option<HalfDone>,
+    /// By the name of each operation, when it first began, on the axis of findings.
+    pub(super) begun_ns: BTreeMap<String, u64>,
     /// The names of those that have come to their end.
     pub(crate) succeeded: BTreeSet<String>,
     /// How others have ended, each in one line.

@@ -50,6 +50,12 @@ pub(super) struct Stretch<'a> {
 }
 
 impl Stretch<'_> {
+    /// Its part in which no fault is in force, and `grace_ns` have passed since the last.
+    pub(super) fn quiet(&self, grace_ns: u64) -> Option<std::ops::Range<u64>> {
+        let from_ns = self.last.map_or(0, |spell| spell.to_ns + grace_ns).max(self.from_ns);
+        (self.in_force.is_empty() && from_ns < self.to_ns).then_some(from_ns..self.to_ns)
+    }
+
     pub(super) fn is_away(&self, machine: &str) -> bool {
         self.in_force.iter().any(|spell| spell.machines.iter().any(|it| it == machine))
     }

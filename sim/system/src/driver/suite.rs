@@ -4,6 +4,7 @@
 //! failure is therefore only a suspicion, and its control breaks the command off on a system that no fault hits.
 
 use super::clients::Clients;
+use super::findings::{Control, Found};
 use super::own_client::{GRACE, PAUSES};
 use super::patience::until;
 use super::{Halt, Host, Phase};
@@ -99,10 +100,10 @@ impl<H: Host> Clients<'_, H> {
         let (driver, limit) = (self.driver, self.driver.recovery());
         if let Some(complaint) = self.wait_for_a_good_run(0, limit).await {
             return Err(
-                self.suspect(format!("the command did not exit with 0 within {limit:?}; {complaint}"))
+                self.suspect(None, format!("the command did not exit with 0 within {limit:?}; {complaint}"))
             );
         }
-        if driver.host.suspected_suite() != Some(self.load.index) {
+        if driver.host.control() != Some(&Control::Suite(self.load.index)) {
             return Ok(());
         }
         let once_more = async |flaw: &str| {
@@ -133,8 +134,10 @@ impl<H: Host> Clients<'_, H> {
         let Some((_, ending)) = last_failure() else {
             return Err(self.inconclusive("the command could not be started again".into()));
         };
-        driver.notes().suspected_suite = Some(self.load.index);
-        Err(self
-            .suspect(self.too_late(&format!("the command did not succeed again; the last time, {ending}"))))
+        let complaint = self.too_late(&format!("the command did not succeed again; the last time, {ending}"));
+        Err(driver.suspect(Found {
+            control: Some(Control::Suite(self.load.index)),
+            ..self.failure(None, &complaint)
+        }))
     }
 }

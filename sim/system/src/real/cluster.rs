@@ -178,6 +178,7 @@ impl Cluster {
             io::Result::Ok(exit.map(|exit| Output {
                 code: exit.code(),
                 stdout,
+                has_complained: !stderr.is_empty(),
                 ending: format!("{exit}{out}{err}"),
             }))
         };

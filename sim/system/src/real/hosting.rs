@@ -103,8 +103,8 @@ impl RealHost<'_> {
 
 /// Whether a real fault has changed anything cannot be seen, so each one counts from the moment when it is due.
 impl FaultRecord for RealHost<'_> {
-    fn has_taken_effect(&self, kind: &str) -> bool {
-        let elapsed_ms = self.now_ns().saturating_sub(self.origin_ns()) / 1_000_000;
+    fn has_taken_effect(&self, kind: &str, by_ns: u64) -> bool {
+        let elapsed_ms = by_ns / 1_000_000;
         self.has_load_begun.get()
             && self.faults.iter().any(|it| counts_as(it.kind.name(), kind) && it.at_ms <= elapsed_ms)
     }

@@ -266,7 +266,8 @@ impl Cluster {
             is_success: exit == Exit::Code(0),
             has_crashed: exit.code().is_none(),
             has_company,
-            is_excused: state.is_excused && !is_memory_fault,
+            excuse: (state.is_excused && !is_memory_fault).then_some(reports::record::Excuse::FailedCall),
+            summary: exit.to_string(),
             ending: format!("it {exit}{}", self.notes.lock().last_lines(&self.system.machines[index].name)),
         })
     }

@@ -8,15 +8,15 @@ use super::error::RealError;
 use super::history::{History, stored_writes};
 use super::hosting::{Abort, Clients, Event, RealHost};
 use super::pacing::Source;
-use crate::driver::Conclusion;
-use crate::driver::Found;
-use crate::system::Load;
+use crate::system::{Load, System};
 use check::history::Outcome;
 use nix::sched::{CloneFlags, setns};
 use parking_lot::Mutex;
-use reports::model::{Judged, LoadReport, LoadResults, ViolationReport};
+use reports::model::{Judged, LoadReport, LoadResults};
+use reports::record::RunRecord;
 use seedstorm_load::{Hooks, LoadError, Options, Progress, Started, Workload};
 use seedstorm_workloads::spec::Kind;
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io;
 use std::sync::{Arc, mpsc};
@@ -140,43 +140,45 @@ pub(super) fn run(
         (loaded, system.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
     });
     save_history(real, cluster)?;
+    let record = std::mem::take(&mut cluster.notes.lock().record);
     let (mut results, conclusion) = match (loaded.transpose()?, played) {
         (Some(results), Ok(conclusion)) => (results, conclusion),
         (_, Err(Abort::NotInjected(reason))) => return Err(LoadError::Nodes(reason)),
         (_, Err(Abort::Interrupted)) => {
             return Err(LoadError::Nodes("interrupted before the load began".into()));
         }
-        (None, Ok(conclusion)) => return Err(why_it_did_not_begin(cluster, conclusion)),
+        (None, Ok(_)) => return Err(why_it_did_not_begin(&real.system, &record)),
     };
     cluster.notes.lock().remarks.iter().for_each(|remark| progress.note(remark));
-    about_known(cluster, &conclusion).iter().for_each(|remark| progress.note(remark));
+    about_known(&real.system, &record).iter().for_each(|remark| progress.note(remark));
     let final_reads_ns = conclusion.final_reads_ns.filter(|_| load.workload.kind == Kind::Set);
     results.load.consistency =
         final_reads_ns.and_then(|moment| stored_writes(&cluster.history.entries(), moment));
-    complete(&mut results.load, &hooks, real, conclusion);
+    complete(&mut results.load, &hooks, real, &record);
     Ok(results)
 }
 
-fn why_it_did_not_begin(
-    cluster: &Cluster,
-    Conclusion { violations, inconclusive, .. }: Conclusion,
-) -> LoadError {
-    let reason = violations.into_iter().next().map(|found| found.evidence).or(inconclusive);
-    let reason = reason.or_else(|| cluster.notes.lock().aside.remarks(&cluster.system).into_iter().next());
+fn why_it_did_not_begin(system: &System, record: &RunRecord) -> LoadError {
+    let reason = record.violations().next().map(|found| &found.violation.evidence);
+    let reason = reason.or(record.no_result.as_ref().map(|it| &it.reason)).cloned();
+    let reason = reason.or_else(|| system.remarks(record).into_iter().next());
     LoadError::Nodes(format!("the load did not begin: {}", reason.unwrap_or_default()))
 }
 
 /// What was set aside, the entries that set nothing aside, and the entry for the failure.
-fn about_known(Cluster { notes, system, .. }: &Cluster, conclusion: &Conclusion) -> Vec<String> {
-    let aside = &notes.lock().aside;
-    let (mut remarks, used) = (aside.remarks(system), aside.entries(system));
+fn about_known(system: &System, record: &RunRecord) -> Vec<String> {
+    let (mut remarks, used) =
+        (system.remarks(record), Vec::from_iter(record.findings.iter().flat_map(|it| system.entries_of(it))));
     let idle = system.known.iter().filter(|entry| used.iter().all(|it| it.name != entry.name));
     remarks.extend(
         idle.map(|entry| format!("this [[known]] entry matched nothing in this run: {}", entry.name)),
     );
-    let offer =
-        |found: &Found| format!("to set this failure aside, add to the system file:\n{}", found.entry);
-    remarks.extend(conclusion.violations.first().map(offer));
+    remarks.extend(
+        record
+            .offers
+            .iter()
+            .map(|offer| format!("to set this failure aside, add to the system file:\n{offer}")),
+    );
     remarks
 }
 
@@ -196,7 +198,7 @@ fn complete(
     report: &mut LoadReport,
     Conductor { cluster, end_ns, .. }: &Conductor<'_>,
     real: &RealLoad,
-    Conclusion { violations, inconclusive, .. }: Conclusion,
+    record: &RunRecord,
 ) {
     let system = &cluster.system;
     report.detail.leaderships =
@@ -207,19 +209,14 @@ fn complete(
             .during(cluster.history.origin_ns(), *end_ns, |index| system.machines[index].name.clone());
     seedstorm_load::time_elections(&mut report.faults, &report.detail.leaderships);
 
-    let violation = |Found { checker, at_ns, evidence, window, .. }| ViolationReport {
-        judge: checker,
-        at_seconds: Some(at_ns as f64 / 1e9),
-        evidence,
-        place: None,
-        window,
-    };
-    let violations: Vec<ViolationReport> = violations.into_iter().map(violation).collect();
+    let violations = Vec::from_iter(record.violations().map(|found| found.violation.clone()));
     // A run that did not pass may have ended before every checker looked: then only those that object have a verdict.
-    let aside = std::mem::take(&mut cluster.notes.lock().aside);
-    let cut_short = aside.cut_short.as_ref().map(|why| format!("a known finding cut the run short: {why}"));
-    let inconclusive = inconclusive.or(cut_short);
-    let has_passed = violations.is_empty() && inconclusive.is_none() && aside.findings.is_empty();
+    let known = BTreeSet::from_iter(
+        record.findings.iter().flat_map(|it| system.entries_of(it)).map(|it| (&it.name, &it.reason)),
+    );
+    let cut_short = record.cut_short.as_ref().map(|why| format!("a known finding cut the run short: {why}"));
+    let inconclusive = record.no_result.as_ref().map(|it| it.reason.clone()).or(cut_short);
+    let has_passed = violations.is_empty() && inconclusive.is_none() && known.is_empty();
     let judges = if has_passed { real.checkers() } else { Vec::new() };
     let successes = |history: &Arc<History>| {
         history.entries().iter().filter(|it| matches!(it.outcome, Outcome::Ok(_))).count()
@@ -227,9 +224,11 @@ fn complete(
     let operations: usize = cluster.histories.iter().map(successes).sum();
     report.unchecked = inconclusive.filter(|_| violations.is_empty());
     report.judged = Judged { operations: operations as u64, judges, violations };
-    aside.entries(system).iter().for_each(|entry| report.judged.add_set_aside(&entry.name, &entry.reason));
+    known.into_iter().for_each(|(name, reason)| report.judged.add_set_aside(name, reason));
     // The count of stored writes repeats what the checker of the history has found.
-    if report.judged.violations.is_empty() && aside.findings.iter().any(|it| it.checker == "lost-write") {
+    if report.judged.violations.is_empty()
+        && record.findings.iter().any(|it| it.signature.checker == "lost-write")
+    {
         report.consistency = None;
     }
 }

@@ -5,11 +5,12 @@
 
 use super::context::{Context, Tally};
 use super::machines::deaths_and_time;
-use crate::driver::{Halt, Notes, Scene};
+use crate::driver::{Found, Halt, Notes, Origin};
 use crate::system::{Question, System};
+use reports::record::Excuse;
 use rt::sim::World;
-use seedstorm::Finding;
 use seedstorm::guest::{has_met_a_disk_error, inspect};
+use seedstorm::scenario::location;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -49,7 +50,14 @@ impl Assertion {
         is_unreachable && rt::sim::with_current(has_met_one).unwrap_or(false)
     }
 
-    fn note(&self, tally: &mut Tally, notes: &Notes, system: &System, life: (&str, u32), at_ns: u64) {
+    fn excuse(&self, system: &System) -> Option<Excuse> {
+        let is_ignored = system.ignored_assertions.iter().any(|part| self.message.contains(part));
+        let is_expected =
+            || (system.faults.is_plain && self.reports_a_disk_error()).then_some(Excuse::FailedCall);
+        is_ignored.then_some(Excuse::Ignored).or_else(is_expected)
+    }
+
+    fn note(&self, tally: &mut Tally, notes: &mut Notes, system: &System, life: (&str, u32), at_ns: u64) {
         let (secrets, machine) = (notes.outputs.secrets(system), life.0);
         let (word, is_reached, is_broken) = match self.assert_type {
             Kind::Always => ("always", true, !self.condition),
@@ -58,31 +66,44 @@ impl Assertion {
             Kind::Reachability => ("unreachable", true, true),
         };
         let name = format!("{word}: {:.200}", secrets.hide(&self.message)).replace(char::is_control, " ");
-        if (self.must_hit || self.hit && !is_broken)
-            && (tally.points.len() < MOST_ASSERTIONS || tally.points.contains_key(&name))
-        {
+        let excuse = self.excuse(system);
+        let has_room = tally.points.len() < MOST_ASSERTIONS || tally.points.contains_key(&name);
+        if (self.must_hit || self.hit && !is_broken) && has_room && excuse.is_none() {
             *tally.points.entry(name.clone()).or_default() += u64::from(self.hit && is_reached);
         }
-        if self.hit && is_broken {
-            let place = self.location["file"]
-                .as_str()
-                .map(|file| format!("{}:{}", file.escape_debug(), self.location["begin_line"]));
-            let at = place.as_ref().map(|place| format!(" at {place}")).unwrap_or_default();
-            let evidence = format!(
-                "the assertion{at} failed on {machine}. Details: {:.1000}",
-                secrets.hide(&self.details.to_string())
-            );
-            let scene =
-                Scene { checker: &name, evidence: &evidence, machine: Some(life), logs: Some(vec![life]) };
-            let entries = notes.aside.candidates(system, &scene);
-            // A failure that is known must not stand for a later one that is not.
-            let is_new =
-                tally.assertions.iter().all(|it| it.0.judge.as_ref() != Some(&name) || it.1 != entries);
-            if is_new && tally.assertions.len() < MOST_ASSERTIONS {
-                tally
-                    .assertions
-                    .push((Finding { place, ..Finding::of(&name, Some(at_ns), evidence) }, entries));
-            }
+        let details = (self.hit && is_broken).then(|| secrets.hide(&self.details.to_string()));
+        notes
+            .record
+            .omissions
+            .extend((!has_room).then(|| format!("only {MOST_ASSERTIONS} assertions are followed")));
+        if self.hit && excuse.is_none() {
+            notes.has_checked = true;
+            notes.count("assertions", 1, 0);
+        }
+        let Some(details) = details else { return };
+        let place = self.location["file"]
+            .as_str()
+            .map(|file| format!("{}:{}", file.escape_debug(), self.location["begin_line"]));
+        let at = place.as_ref().map(|place| format!(" at {place}")).unwrap_or_default();
+        let found = Found {
+            place: place.as_deref().and_then(location::of_line),
+            machine: system.machines.iter().position(|it| it.name == machine),
+            origin: Origin::Assertion,
+            ..Found::new(
+                &name,
+                at_ns,
+                format!("the assertion{at} failed on {machine}. Details: {details:.1000}"),
+            )
+        };
+        let found = notes.weigh(system, found, |_| life.1);
+        // A failure that is known must not stand for a later one that is not.
+        let is_new =
+            notes.pending.iter().all(|it| (&it.signature, &it.known) != (&found.signature, &found.known));
+        match excuse {
+            _ if notes.pending.len() + notes.record.findings.len() >= MOST_ASSERTIONS
+                && !notes.pending.is_empty() => {}
+            Some(excuse) => notes.excuse(found, excuse),
+            None => notes.pending.extend(is_new.then_some(found)),
         }
     }
 }
@@ -97,11 +118,7 @@ impl Context {
             let ((machine, at_ns), notes) = (here.flatten().unwrap_or_default(), &mut *shared.notes.lock());
             let record: Value = serde_json::from_slice(line).unwrap_or_default();
             match Assertion::deserialize(&record["antithesis_assert"]) {
-                Ok(assertion)
-                    if system.ignored_assertions.iter().any(|part| assertion.message.contains(part)) => {}
-                Ok(assertion) if system.faults.is_plain && assertion.reports_a_disk_error() => {}
                 Ok(assertion) => {
-                    notes.has_checked |= assertion.hit;
                     let life = (&*machine, deaths_and_time(&machine).0);
                     assertion.note(&mut shared.tally.lock(), notes, &system, life, at_ns);
                 }

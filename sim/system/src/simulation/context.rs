@@ -3,19 +3,20 @@
 use super::SystemScenario;
 use super::operator::Order;
 use super::survey::Survey;
-use crate::driver::Found;
-use crate::driver::{Conclusion, Driver, Halt, Notes, Phase};
+
+use crate::driver::{Control, Driver, Halt, Notes, Phase};
 use crate::launcher::Launcher;
 use crate::spec::FileSystem;
 use crate::system::{OBSERVER, Process, System};
 use futures::channel::mpsc::UnboundedReceiver;
 use parking_lot::{Mutex, MutexGuard};
-use reports::model::WindowOperation;
+
 use rt::sim::disk::Snapshot;
 use rt::sim::machine::MachineId;
 use rt::task::{AbortHandle, JoinHandle};
 use seedstorm::plan::Values;
-use seedstorm::{DiskModel, Finding, Recorder, Stage, Verdict};
+use seedstorm::scenario::results::finding;
+use seedstorm::{DiskModel, Recorder, Stage, Verdict};
 use seedstorm_workloads::journal::{Call, Entry};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,7 +33,7 @@ pub(super) struct Context {
     pub(super) operations: Arc<[Recorder<Call, Value>]>,
     pub(super) checks: Recorder<String, ()>,
     pub(super) shared: Arc<Shared>,
-    pub(super) suspected_suite: Option<usize>,
+    pub(super) control: Option<Control>,
 }
 
 /// What outlives the run. Listeners hold this and not the context, which would keep the world alive.
@@ -62,10 +63,6 @@ pub(super) struct Start {
 /// What a campaign and its report want of a run, beside its verdict.
 #[derive(Default)]
 pub(super) struct Tally {
-    /// Those of an Antithesis SDK that have failed, each with the `[[known]]` entries that may fit it.
-    pub(super) assertions: Vec<(Finding, Vec<usize>)>,
-    /// By the evidence of a finding, the operations to draw.
-    pub(super) windows: BTreeMap<String, Vec<WindowOperation>>,
     /// What some seed of a campaign must reach, and how often this one has.
     pub(super) points: BTreeMap<String, u64>,
     pub(super) requirements: BTreeMap<String, bool>,
@@ -91,13 +88,13 @@ impl Drop for Abort {
 
 impl Context {
     pub(super) fn new(stage: Stage, scenario: SystemScenario, knobs: Values, shared: Arc<Shared>) -> Self {
-        let SystemScenario { system, launcher, suspected_suite, .. } = scenario;
+        let SystemScenario { system, launcher, control, .. } = scenario;
         let operations: Arc<[Recorder<Call, Value>]> =
             system.loads.iter().map(|_| stage.recorder()).collect();
         let checks = stage.recorder();
         operations.iter().for_each(|recorder| stage.keep_history(recorder));
         stage.keep_history(&checks);
-        Context { stage, system, launcher, knobs: knobs.into(), operations, checks, shared, suspected_suite }
+        Context { stage, system, launcher, knobs: knobs.into(), operations, checks, shared, control }
     }
 
     pub(super) async fn play(self, scenario: &SystemScenario) -> Verdict {
@@ -115,25 +112,26 @@ impl Context {
         self.stage.on_failed_start(move |reason| shared.notes.lock().halt(Halt::Inconclusive(reason)));
         self.read_logs();
         self.read_assertions();
+        self.watch_ends();
 
-        let Conclusion { violations, inconclusive, has_failed_closed, .. } = Driver::new(&self).run().await;
-        self.require_a_recovery(has_failed_closed);
+        self.require_a_recovery(Driver::new(&self).run().await.has_failed_closed);
         self.require_triggers();
         self.require_operations();
         // Asking for the nemesis any earlier would appoint the stage's own.
         if self.phase() >= Phase::Faults {
             self.notes().remarks.extend(self.stage.nemesis().calls_hit());
         }
-        let mut findings = self.unknown_assertions();
+
         let sites = self.sites(scenario);
         let tally = &mut *self.shared.tally.lock();
         tally.sites = sites;
         tally.histories = self.histories();
-        for Found { checker, at_ns, evidence, window, .. } in violations {
-            tally.windows.insert(evidence.clone(), window);
-            findings.push(Finding::of(&checker, Some(at_ns), evidence));
-        }
-        inconclusive.map_or(Verdict::Held, |reason| Verdict::Undecided(vec![reason])).and(findings.into())
+        let record = &self.notes().record;
+        let findings = Vec::from_iter(record.violations().map(|it| finding(&it.violation)));
+        record
+            .no_result
+            .iter()
+            .fold(findings.into(), |all: Verdict, it| all.and(Verdict::Undecided(vec![it.reason.clone()])))
     }
 
     /// A damaged machine may refuse to serve, but then nothing is read back: such seeds alone show nothing.

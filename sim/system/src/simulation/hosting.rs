@@ -3,7 +3,7 @@
 use super::context::Context;
 use super::history::in_order;
 use super::rate::Pace;
-use crate::driver::{ClientCall, ClientEnd, Halt, Host, Notes, Output, Phase, Spell, TestCommands};
+use crate::driver::{ClientCall, ClientEnd, Control, Halt, Host, Notes, Output, Phase, Spell, TestCommands};
 use crate::system::{Load, Process, System};
 use check::history::Outcome;
 use futures::future::{OptionFuture, join_all};
@@ -190,8 +190,8 @@ impl Host for Context {
         self.stage.nemesis().fault_log().spans.into_iter().filter_map(spell).collect()
     }
 
-    fn suspected_suite(&self) -> Option<usize> {
-        self.suspected_suite
+    fn control(&self) -> Option<&Control> {
+        self.control.as_ref()
     }
 
     fn passings_ns(&self) -> Vec<u64> {
@@ -232,6 +232,11 @@ impl Context {
 
     fn output(&self, output: &guest::Output) -> Output {
         let code = if let Exit::Code(code) = output.exit { Some(code.into()) } else { None };
-        Output { code, stdout: output.text(), ending: self.ending(output) }
+        Output {
+            code,
+            stdout: output.text(),
+            has_complained: !output.stderr.is_empty(),
+            ending: self.ending(output),
+        }
     }
 }

@@ -1,10 +1,12 @@
 //! The system's programs on simulated machines, and what they print.
 
 use super::context::Context;
-use crate::driver::{Driver, Next, Phase, ProgramEnd};
+use crate::driver::{Driver, Found, Next, Phase, ProcessEnd, ProgramEnd};
+use reports::record::Excuse;
 use seedstorm::guest::{Exit, inspect};
 use seedstorm::plan::Kind;
 use seedstorm::stage::AfterExit;
+use seedstorm_story::dumps::crashed_function;
 
 const REFUSAL_NS: u64 = 1_000_000_000;
 
@@ -20,6 +22,36 @@ impl Context {
         inspect::on_output(move |line| {
             let (deaths, now_ns) = deaths_and_time(line.machine);
             shared.notes.lock().hear(&system, line.machine, line.text, deaths, now_ns);
+        });
+    }
+
+    /// Has the notes hear of every process of the system that ends badly.
+    pub(super) fn watch_ends(&self) {
+        let (system, shared) = (self.system.clone(), self.shared.clone());
+        inspect::on_end(move |end| {
+            let Some(machine) = system.machines.iter().position(|it| it.name == end.machine) else { return };
+            let ((deaths, at_ns), notes) = (deaths_and_time(end.machine), &mut *shared.notes.lock());
+            let crash = if let Exit::Crashed(crash) = end.exit { Some(crash) } else { None };
+            let end = ProcessEnd {
+                machine,
+                deaths,
+                at_ns,
+                program: notes.outputs.secrets(&system).hide(&end.program),
+                ending: end.exit.summary(),
+                report: end.exit.to_string(),
+                status: end.exit.shell_code(),
+                has_crashed: crash.is_some(),
+                function: crash.and_then(|it| crashed_function(&it.backtrace, it.is_raised_again())),
+                is_child: end.is_child,
+                has_met_a_disk_error: end.has_met_a_disk_error,
+            };
+            notes.note_process_end(&system, end);
+        });
+        let (system, shared) = (self.system.clone(), self.shared.clone());
+        self.stage.on_giving_up(move |name, ending| {
+            let (at_ns, notes) = (deaths_and_time(name).1, &mut *shared.notes.lock());
+            let evidence = notes.outputs.secrets(&system).hide(&format!("{name} ended by itself: {ending}"));
+            notes.excuse(Found::new("no-stop", at_ns, evidence), Excuse::FailedCall);
         });
     }
 
@@ -54,7 +86,9 @@ impl Context {
                     has_crashed: matches!(exit, Exit::Crashed(_)),
                     has_company: child.has_company(),
                     // After a disk error, the stage restarts it without asking.
-                    is_excused: !matches!(exit, Exit::Crashed(_)) && context.may_refuse_its_clock(index),
+                    excuse: (!matches!(exit, Exit::Crashed(_)) && context.may_refuse_its_clock(index))
+                        .then_some(Excuse::WrongClock),
+                    summary: exit.summary(),
                     ending: child.epitaph(exit),
                 };
                 match Driver::new(&context).after_exit(index, end) {

@@ -76,8 +76,8 @@ pub struct SystemScenario {
     launcher: Arc<Launcher>,
     /// The numbers of clients first.
     knobs: Vec<Knob>,
-    /// See [`crate::driver::Host::suspected_suite`].
-    suspected_suite: Option<usize>,
+    /// See [`crate::driver::Host::control`].
+    control: Option<crate::driver::Control>,
 }
 
 impl SystemScenario {
@@ -111,7 +111,7 @@ impl SystemScenario {
             launcher: Launcher::new(&system).into(),
             system: system.into(),
             knobs,
-            suspected_suite: None,
+            control: None,
         }
     }
 

@@ -4,45 +4,80 @@ use super::context::{Context, Shared, Tally};
 use super::hangs::Hang;
 use super::rate::RATE;
 use super::{CLIENT_COUNT, SystemScenario, history};
+use crate::driver::{Control, Notes};
 use parking_lot::Mutex;
+use reports::marks::known_entry;
 use reports::model::SeedResult;
+use reports::record::{Excuse, Finding, NoResult, RunRecord, Signature};
 use seedstorm::Plan;
 use seedstorm::plan::{Kind, Past};
-use seedstorm::scenario::results::age_of;
+use seedstorm::scenario::results::{age_of, laws};
 use seedstorm::scenario::{Coverage, Keep, Outcome, Trial};
+use std::time::Duration;
 
 /// A run that was halted may have kept the lock.
 fn salvage<T: Default>(kept: &Mutex<T>) -> T {
     kept.try_lock().map(|mut kept| std::mem::take(&mut *kept)).unwrap_or_default()
 }
 
+/// The driver's record, with what only the stage knows: the faults, its own findings, and a run that did not end.
+fn completed(mut record: RunRecord, of_stage: RunRecord) -> RunRecord {
+    let key = |it: &Finding| (it.violation.judge.clone(), it.violation.evidence.clone());
+    let (own, excused): (Vec<_>, Vec<_>) = record.findings.into_iter().partition(|it| it.excuse.is_none());
+    let signed = of_stage
+        .findings
+        .into_iter()
+        .map(|it| own.iter().find(|own| key(own) == key(&it)).cloned().unwrap_or(it));
+    record.findings = signed.chain(excused).collect();
+    if record.findings.first().map(key) != own.first().map(key) {
+        record.offers.clear();
+    }
+    record.omissions.extend(of_stage.omissions);
+    RunRecord { faults: of_stage.faults, no_result: of_stage.no_result, ..record }
+}
+
 impl SystemScenario {
-    /// If the driver suspects the file, the same seed runs without its faults too. A failure counts only if that works.
+    /// If the driver suspects the file, the same seed runs without its faults too. That finding counts only if this works.
     pub(super) fn run_with_control(&self, trial: Trial) -> Outcome {
         let (wall_limit, is_wanted) = (trial.keep().wall_limit, trial.control());
-        let (mut outcome, control) = self.simulate(trial);
-        if let Some(control) = control.filter(|_| is_wanted()) {
-            let mut calm = Plan { faults: Vec::new(), ..outcome.plan.clone() };
-            calm.knobs.retain(|knob, _| {
-                knob.starts_with(CLIENT_COUNT)
-                    || knob.starts_with(RATE)
-                    || Past::KNOBS.contains(&knob.as_str())
+        let (mut outcome, Notes { suspects, .. }) = self.simulate(trial);
+        // A run that fails anyway does not show by its verdict what an earlier control has said.
+        let has_others = outcome.result.violations.len() > suspects.len();
+        if let Some((_, control)) = suspects.first().filter(|_| is_wanted() || has_others)
+            && let Some(no_result) = self.run_control(control, &outcome.plan, wall_limit)
+        {
+            outcome.result.amend(|record| {
+                let is_suspect =
+                    |it: &Signature| suspects.iter().any(|(own, its)| own == it && its == control);
+                for finding in record.findings.iter_mut().filter(|it| is_suspect(&it.signature)) {
+                    finding.excuse.get_or_insert(Excuse::FailsWithoutFaults);
+                }
+                record.offers.retain(|offer| !is_suspect(&offer.signature));
+                record.no_result = Some(no_result).filter(|_| record.violations().next().is_none());
             });
-            let calm = Trial::new(calm, Keep { wall_limit, ..Keep::default() });
-            if let Ok(Outcome { result: control, .. }) =
-                calm.in_attempts(|trial| Ok(control.simulate(trial).0))
-                && control.harness_fault.is_some()
-            {
-                let result = &mut outcome.result;
-                (result.verdict, result.harness_fault) = (control.verdict, control.harness_fault);
-                (result.violations, result.law) = (control.violations, control.law);
-            }
         }
+        outcome.result.law = laws(&outcome.result).into_iter().next().unwrap_or_default();
         outcome
     }
 
-    /// With the scenario of its control, if it needs one.
-    fn simulate(&self, trial: Trial) -> (Outcome, Option<Self>) {
+    /// Why it does not work, if it does not.
+    fn run_control(&self, control: &Control, plan: &Plan, wall_limit: Option<Duration>) -> Option<NoResult> {
+        let mut calm = Plan { faults: Vec::new(), ..plan.clone() };
+        calm.knobs.retain(|knob, _| {
+            knob.starts_with(CLIENT_COUNT) || knob.starts_with(RATE) || Past::KNOBS.contains(&knob.as_str())
+        });
+        let (scenario, mut counts) =
+            (SystemScenario { control: Some(control.clone()), ..self.clone() }, true);
+        let run = |trial| {
+            let (outcome, notes) = scenario.simulate(trial);
+            counts = notes.has_broken_invariant || !matches!(control, Control::Invariant(_));
+            Ok(outcome)
+        };
+        let outcome = Trial::new(calm, Keep { wall_limit, ..Keep::default() }).in_attempts(run).ok()?;
+        outcome.result.record().no_result.filter(|_| counts)
+    }
+
+    fn simulate(&self, trial: Trial) -> (Outcome, Notes) {
         let (knobs, coverage, keep) = (trial.plan().knobs.clone(), trial.coverage(), trial.keep());
         let kept = trial.shared::<Shared>();
         let (scenario, shared) = (self.clone(), kept.clone());
@@ -79,10 +114,14 @@ impl SystemScenario {
                  [workload].",
             );
         }
-        notes.hints.iter().for_each(|hint| coverage.note(hint));
+        let record = completed(std::mem::take(&mut notes.record), outcome.result.record());
         tally.add_to(&mut outcome.result, &coverage);
         age_of(&outcome.plan).into_iter().for_each(|age| outcome.result.set_age(age));
-        super::known::report(&self.system, &notes, &mut outcome, &coverage);
+        for entry in &self.system.known {
+            coverage.point(&mut outcome.result, known_entry(&entry.name, &entry.reason), 0);
+        }
+        outcome.remarks.extend(self.system.remarks(&record));
+        outcome.result.set_record(record);
         // With nothing else going wrong, the mistake is probably the file's.
         if outcome.plan.faults.iter().all(|fault| fault.kind.kind() == Kind::Operation) {
             notes
@@ -91,14 +130,13 @@ impl SystemScenario {
                 .iter()
                 .for_each(|failure| coverage.note(&format!("Without any fault, {failure}")));
         }
-        outcome.remarks.extend(notes.remarks);
-        let control = || SystemScenario { suspected_suite: notes.suspected_suite, ..self.clone() };
-        (outcome, notes.needs_control.then(control))
+        outcome.remarks.extend(std::mem::take(&mut notes.remarks));
+        (outcome, notes)
     }
 }
 
 impl Tally {
-    fn add_to(mut self, result: &mut SeedResult, coverage: &Coverage) {
+    fn add_to(self, result: &mut SeedResult, coverage: &Coverage) {
         // Those so far are in the harness's own clients.
         result.reached.clear();
         self.points.into_iter().for_each(|(name, reached)| coverage.point(result, name, reached));
@@ -113,9 +151,7 @@ impl Tally {
                 .for_each(|site| coverage.site(site.key(), false));
             coverage.survey(serde_json::json!(survey).to_string());
         }
-        for violation in &mut result.violations {
-            violation.window = self.windows.remove(&violation.evidence).unwrap_or_default();
-        }
+
         result.timeline.iter_mut().for_each(|timeline| history::mark_writes(timeline, &self.histories));
     }
 }

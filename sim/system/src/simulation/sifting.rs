@@ -23,7 +23,7 @@ pub(super) enum Spared {
 
 impl Context {
     pub(super) fn omit(&self, clause: String) {
-        self.notes().hints.insert(clause);
+        self.notes().record.omissions.insert(clause);
     }
 
     pub(super) fn omit_sites(&self, group: &str, why: Spared) {

@@ -51,6 +51,12 @@ fn has_prefix(path: &str, prefixes: &[&str]) -> bool {
     prefixes.iter().any(|prefix| split(path).1.starts_with(prefix))
 }
 
+/// Whether a file among the commands is none, and does not say so.
+fn is_misnamed(path: &str, prefixes: &[&str]) -> bool {
+    let is_aside = |path| has_prefix(path, &["helper_", "__", "README"]);
+    !(path.is_empty() || has_prefix(path, prefixes) || is_aside(path) || is_aside(split(path).0))
+}
+
 /// `template/command`.
 fn title(path: &str) -> String {
     format!("{}/{}", split(split(path).0).1, split(path).1).replace(char::is_control, " ")
@@ -73,6 +79,16 @@ impl Context {
         let is_command =
             |path: &&str| has_prefix(path, &prefixes) && !has_prefix(split(path).0, &["helper_"]);
         let all: Vec<&str> = listed.split('\0').filter(is_command).collect();
+        for path in listed.split('\0').filter(|path| is_misnamed(path, &prefixes)) {
+            let (driver, title) = (Driver::new(self), title(path));
+            let text = format!(
+                "{title} never runs. Begin its name with one of {}, or with helper_",
+                prefixes.join(", ")
+            );
+            let mut found = driver.found("unused-command", text);
+            found.signature.request = Some(title);
+            driver.warn(found);
+        }
         all.iter().for_each(|path| self.reach(success_of(path), false));
 
         let mut templates: Vec<&str> = all.iter().map(|path| split(path).0).collect();
@@ -110,6 +126,7 @@ impl Template<'_> {
 
     async fn run(&self, path: &str) -> Result<(), Halt> {
         let (context, title) = (self.context, title(path));
+        let (driver, checker) = (Driver::new(context), format!("command {title}"));
         let pause = self.rng().duration(Duration::ZERO, LONGEST_PAUSE);
         sleep(pause).await;
         match context
@@ -118,11 +135,12 @@ impl Template<'_> {
         {
             Some(output) if output.exit.success() => {
                 context.notes().has_checked = true;
+                context.notes().count(&checker, 1, 0);
                 context.reach(success_of(path), true);
             }
             Some(output) => {
-                return Err(Driver::new(context)
-                    .violation(&format!("command {title}"), format!("{title} {}", context.ending(&output))));
+                let evidence = format!("{title} {}", context.ending(&output));
+                return Err(driver.violation(driver.found(&checker, evidence)));
             }
             // It may wait, without a timeout, for an answer that a power loss took.
             None if !has_prefix(path, &ENDINGS) => {
@@ -131,8 +149,9 @@ impl Template<'_> {
                 )));
             }
             None => {
-                return Err(Driver::new(context)
-                    .suspect("recovery", format!("{title} did not end within {LONGEST:?}")));
+                return Err(driver.suspect(
+                    driver.unanswered(&checker, format!("{title} did not end within {LONGEST:?}")),
+                ));
             }
         }
         Ok(())

@@ -64,8 +64,18 @@ pub(crate) struct KnownSpec {
     pub(crate) evidence: Option<String>,
     /// The machines that the finding may be about.
     pub(crate) machine: Option<String>,
-    /// A kind of fault that must have taken effect in the run.
+    /// The workload that has made the finding.
+    pub(crate) workload: Option<String>,
+    /// The exception, the last words or the signal of a program's end, exactly as the report prints them.
+    pub(crate) error: Option<String>,
+    /// The function in which a program has ended, with its file, such as "append (log.c)".
+    pub(crate) function: Option<String>,
+    /// The request that has failed, such as "GET /items".
+    pub(crate) request: Option<String>,
+    /// A kind of fault that must have taken effect before the finding.
     pub(crate) fault: Option<String>,
+    /// The name of an operation that must have begun before the finding.
+    pub(crate) operation: Option<String>,
     /// Why it is accepted, such as a link to its issue.
     pub(crate) reason: String,
 }

@@ -64,7 +64,7 @@ impl Engine {
         socket: Box<dyn Socket>,
         machine: &Target,
     ) -> Result<Box<dyn Socket>, Failure> {
-        self.client.encrypt(socket, self.name_of(machine)).await.map_err(|it| Failure::Refused(in_keys(&it)))
+        self.client.encrypt(socket, self.name_of(machine)).await.map_err(|it| Failure::refused(in_keys(&it)))
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::relayed::Relay;
 use super::wire::LARGEST_REPLY;
-use super::{Failure, Message, Redirect, Reply, Settings, Target};
+use super::{Failure, Message, Reason, Redirect, Reply, Settings, Sign, Target};
 use crate::reply::{brief, parse, text};
 use crate::spec::Protocol;
 use bytes::Bytes;
@@ -140,7 +140,14 @@ fn check_status(message: &Message<'_>, status: StatusCode, body: &[u8]) -> Resul
     };
     match message.spec.overrides().apply(usual, status.as_str(), &text) {
         Reading::Acknowledged => Ok(()),
-        reading if body.is_empty() => Err(Failure::of(reading, status.to_string())),
-        reading => Err(Failure::of(reading, format!("{status}: {}", brief(&parse(body))))),
+        reading => {
+            let reason = message.reason(status.as_str(), &text);
+            let text = if body.is_empty() {
+                status.to_string()
+            } else {
+                format!("{status}: {}", brief(&parse(body)))
+            };
+            Err(Failure::of(reading, Reason { text, sign: Some(Sign::Http(status.as_u16())), ..reason }))
+        }
     }
 }

@@ -1,6 +1,7 @@
 //! Connections to the system under test. None sends anything twice.
 
 mod engine;
+mod failure;
 mod http;
 mod nats;
 mod postgres;
@@ -13,6 +14,7 @@ mod wire;
 use crate::spec::{Protocol, StepSpec};
 use check::reply::Reading;
 pub(crate) use engine::{Engine, Link, address_among, in_keys};
+pub(crate) use failure::{Failure, Reason, Sign};
 pub(crate) use http::basic_login;
 pub(crate) use redirect::Redirect;
 use rt::time::timeout;
@@ -78,41 +80,6 @@ impl From<Value> for Reply {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Failure {
-    /// The server works, and has said no: a conflict, a condition that does not hold.
-    #[error("{0}")]
-    Declined(String),
-    /// There is no such thing, or no such route.
-    #[error("{0}")]
-    Missing(String),
-    /// It had no effect, and another machine may do better.
-    #[error("{0}")]
-    Refused(String),
-    #[error("{0}")]
-    Unknown(String),
-}
-
-impl Failure {
-    /// Of a reply that is no acknowledgement.
-    pub(crate) fn of(reading: Reading, text: String) -> Self {
-        match reading {
-            Reading::Declined => Failure::Declined(text),
-            Reading::Missing => Failure::Missing(text),
-            Reading::Refused => Failure::Refused(text),
-            _ => Failure::Unknown(text),
-        }
-    }
-
-    fn refused(error: impl ToString) -> Self {
-        Failure::Refused(error.to_string())
-    }
-
-    pub(crate) fn unknown(error: impl ToString) -> Self {
-        Failure::Unknown(error.to_string())
-    }
-}
-
 impl Message<'_> {
     pub(crate) fn follow(&mut self, mut redirect: Redirect) {
         redirect.host = redirect.host.or(self.redirect.host.take());
@@ -126,7 +93,18 @@ impl Message<'_> {
 
     /// An error that the server has sent, as the protocol reads it unless the step says otherwise.
     fn error(&self, usual: Reading, code: &str, text: String) -> Failure {
-        Failure::of(self.spec.overrides().apply(usual, code, &text), text)
+        let reason = self.reason(code, &text);
+        Failure::of(self.spec.overrides().apply(usual, code, &text), Reason { text, ..reason })
+    }
+
+    /// What its step says of a failure with this code and this text.
+    fn reason(&self, code: &str, text: &str) -> Reason {
+        let is_foreseen = self.spec.overrides().apply(Reading::Unknown, code, text) == Reading::Refused;
+        Reason {
+            is_checked: self.spec.status.is_some() || self.spec.checks_the_reply(),
+            is_foreseen,
+            ..Reason::default()
+        }
     }
 }
 
@@ -161,7 +139,7 @@ impl Connection {
         };
         let opened =
             timeout(settings.timeout, open).await.unwrap_or_else(|_| Err(Failure::unknown("timed out")));
-        opened.map_err(|error| Failure::Refused(format!("cannot connect to {address}: {error}")))
+        opened.map_err(|error| Failure::refused(format!("cannot connect to {address}: {error}")))
     }
 
     /// After an unknown outcome, and after listening, the connection must not be used again.

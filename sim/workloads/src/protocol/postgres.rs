@@ -58,7 +58,7 @@ impl Postgres {
                 }
                 (Backend::AuthenticationSaslFinal(body), Some(scram)) => scram.finish(body.data())?,
                 (Backend::ErrorResponse(body), _) => {
-                    return Err(Failure::Refused(field(body.fields(), b'M')));
+                    return Err(Failure::refused(field(body.fields(), b'M')));
                 }
                 (Backend::ReadyForQuery(_), _) => return Ok(postgres),
                 _ => {}
@@ -96,7 +96,7 @@ impl Postgres {
                 Backend::NoticeResponse(body) => {
                     let text = field(body.fields(), b'M');
                     if Reading::of_postgres_notice(&text) == Reading::Unknown {
-                        return Err(Failure::Unknown(text));
+                        return Err(Failure::unknown(text));
                     }
                 }
                 Backend::ErrorResponse(body) => {

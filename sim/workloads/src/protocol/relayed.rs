@@ -1,7 +1,7 @@
 //! A request of HTTP that goes through the load engine, which puts it under TLS or makes a gRPC call of it.
 
 use super::engine::{Link, in_keys};
-use super::{Failure, Message};
+use super::{Failure, Message, Sign};
 use bytes::Bytes;
 use http::{HeaderValue, Request, Response, StatusCode};
 use seedstorm_load::connection::{self, Address, Connections};
@@ -29,7 +29,9 @@ impl Relay {
         let answer = self.connections.ask(&self.address.target, &bytes, now).await.map_err(|failure| {
             let text = format!("{failure}: {}", in_keys(self.connections.reason().unwrap_or_default()));
             match failure {
-                connection::Failure::Grpc(code) => message.error(failure.reading(), &code.to_string(), text),
+                connection::Failure::Grpc(code) => {
+                    message.error(failure.reading(), &code.to_string(), text).shown_by(Sign::Grpc(code))
+                }
                 _ => Failure::of(failure.reading(), text),
             }
         })?;

@@ -61,7 +61,7 @@ impl Resp {
                 self.redirect = Redirect::of_resp_error(&text).filter(|_| may_follow);
                 Err(message.error(Reading::of_resp_error(&text), "", text))
             }
-            OwnedFrame::Null if name == "EXEC" => Err(Failure::Declined("a watched key has changed".into())),
+            OwnedFrame::Null if name == "EXEC" => Err(Failure::declined("a watched key has changed")),
             frame => confirmed(message, json(frame)?),
         }
     }
@@ -87,7 +87,7 @@ fn confirmed(Message { spec, words, .. }: &Message<'_>, reply: Value) -> Result<
     match Reading::of_resp_wait(words, &reply).filter(|_| !spec.checks_the_reply()) {
         Some(Reading::Acknowledged) if !spec.uses_the_reply() => Ok(Reply::default()),
         Some(Reading::Acknowledged) | None => Ok(reply.into()),
-        Some(_) => Err(Failure::Unknown(format!("too few copies: `{}` answers {reply}", words.join(" ")))),
+        Some(_) => Err(Failure::unknown(format!("too few copies: `{}` answers {reply}", words.join(" ")))),
     }
 }
 
@@ -100,6 +100,6 @@ fn json(frame: OwnedFrame) -> Result<Value, Failure> {
         OwnedFrame::Integer(number) => number.into(),
         OwnedFrame::Array(frames) => frames.into_iter().map(json).collect::<Result<_, _>>()?,
         OwnedFrame::Null => Value::Null,
-        OwnedFrame::Error(text) => return Err(Failure::Unknown(text)),
+        OwnedFrame::Error(text) => return Err(Failure::unknown(text)),
     })
 }

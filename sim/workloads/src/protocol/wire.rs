@@ -55,7 +55,7 @@ impl Wire {
         mut decode: impl FnMut(&mut BytesMut) -> Result<Option<T>, E>,
     ) -> Result<T, Failure> {
         let garbled = |error: E| {
-            Failure::Unknown(format!("the reply is not in this protocol: {:.200}", error.to_string()))
+            Failure::unknown(format!("the reply is not in this protocol: {:.200}", error.to_string()))
         };
         while self.received.len() <= LARGEST_REPLY {
             if let Some(message) = decode(&mut self.received).map_err(garbled)? {

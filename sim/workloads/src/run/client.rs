@@ -44,6 +44,7 @@ pub(super) struct Pending {
     id: u64,
     function: &'static str,
     round: u32,
+    title: String,
 }
 
 impl Client {
@@ -150,6 +151,7 @@ impl Client {
             id: self.run.journal.invoke(self.process, call),
             function,
             round: self.run.shared.lock().round,
+            title: title.to_owned(),
         }
     }
 
@@ -158,7 +160,7 @@ impl Client {
         pending: Pending,
         result: Result<Value, Failure>,
     ) -> Result<Value, Failure> {
-        let Pending { id, function, round } = pending;
+        let Pending { id, function, round, title } = pending;
         let machine = self.last_stop(id, &result);
         let result = self.session.finish(result);
         self.ending = match &result {
@@ -169,13 +171,14 @@ impl Client {
         let outcome = match &result {
             Ok(answer) => Outcome::Ok(answer.clone()),
             Err(Failure::Unknown(reason)) if !["read", "watch"].contains(&function) => {
-                Outcome::Unknown(reason.clone())
+                Outcome::Unknown(reason.text.clone())
             }
             Err(failure) => Outcome::Rejected(failure.to_string()),
         };
         self.run.journal.complete(id, outcome);
 
         let shared = &mut *self.run.shared.lock();
+        shared.health.entry(title).or_default().note(id, &machine, result.as_ref().err());
         let last = result.as_ref().map_or_else(Failure::to_string, |_| self.session.last_reply.clone());
         shared.complaints.insert(function, format!("{last} ({machine})"));
         shared.answering.extend((self.ending != Ending::Unanswered).then_some(machine));
@@ -230,7 +233,7 @@ impl Client {
     pub(super) async fn look_up(&mut self, request: &str) -> Result<Value, Failure> {
         match self.session.send(request).await {
             Err(Failure::Missing(reason)) => {
-                self.session.last_reply = reason;
+                self.session.last_reply = reason.text;
                 Ok(Value::Null)
             }
             reply => reply.map(Option::unwrap_or_default),
@@ -264,5 +267,5 @@ impl Client {
 }
 
 pub(super) fn unreadable(reply: &Value, expected: &str) -> Failure {
-    Failure::Unknown(format!("the reply {} is not {expected}; point at it with `result`", brief(reply)))
+    Failure::unknown(format!("the reply {} is not {expected}; point at it with `result`", brief(reply)))
 }

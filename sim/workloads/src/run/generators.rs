@@ -122,7 +122,7 @@ impl Client {
         let answer = self.ask(function).await;
         self.complete(
             pending,
-            answer.and_then(|did| did.then_some(argument).ok_or(Failure::Declined("it said no".into()))),
+            answer.and_then(|did| did.then_some(argument).ok_or(Failure::declined("it said no"))),
         )
     }
 

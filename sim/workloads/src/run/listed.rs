@@ -1,16 +1,19 @@
 //! The `requests` of an availability workload. Nobody has said which of them work, or work more than once, so that is
 //! learnt before the faults. Only those that were served again and again have to be served after them.
 
+use super::health::Health;
 use super::{Client, Run};
-use crate::protocol::Failure;
+use crate::listed::Listed;
+use crate::protocol::{Failure, Sign};
 use serde_json::Value;
 
 /// A request that creates something may work only once, and then meet its own traces.
 const ENOUGH: u32 = 3;
 /// These 4xx speak of the server: it is too slow, not the leader, or too busy, or a gateway has given up on it.
 const OF_THE_SERVER: [u16; 4] = [408, 421, 429, 499];
-/// The refusals of gRPC that are about the request. A step's `fail` makes refusals of other statuses too.
-const OF_THE_CALL: [&str; 4] = ["INVALID_ARGUMENT", "PERMISSION_DENIED", "UNAUTHENTICATED", "UNIMPLEMENTED"];
+/// The refusals of gRPC that are about the request: `INVALID_ARGUMENT`, `PERMISSION_DENIED`, `UNIMPLEMENTED` and
+/// `UNAUTHENTICATED`.
+const OF_THE_CALL: [u8; 4] = [3, 7, 12, 16];
 
 /// What has become of one request.
 #[derive(Clone, Default)]
@@ -35,18 +38,20 @@ impl Record {
     }
 }
 
-/// An answer that rejects the request itself, such as "exists already" or "log in first", is service.
+/// An answer that rejects the request itself, such as "exists already" or "log in first", is service. It is not if its
+/// step says what a good reply is, unless the step's `fail` foresees it.
 fn as_service(failure: Failure) -> Failure {
-    let text = failure.to_string();
-    let status = text.split([' ', ':']).next().and_then(|word| word.parse::<u16>().ok());
-    let is_the_clients_fault =
-        status.is_some_and(|it| (400..500).contains(&it) && !OF_THE_SERVER.contains(&it));
-    let of_grpc = text.strip_prefix("gRPC status ").filter(|_| matches!(failure, Failure::Refused(_)));
-    let is_turned_down = of_grpc.is_some_and(|it| OF_THE_CALL.iter().any(|name| it.starts_with(name)));
-    if is_the_clients_fault || is_turned_down || matches!(failure, Failure::Missing(_)) {
-        Failure::Declined(text)
-    } else {
-        failure
+    let reason = failure.reason().clone();
+    let is_about_the_request = match (reason.sign, &failure) {
+        (_, Failure::Declined(_) | Failure::Missing(_)) => true,
+        (Some(Sign::Http(status)), _) => (400..500).contains(&status) && !OF_THE_SERVER.contains(&status),
+        (Some(Sign::Grpc(code)), Failure::Refused(_)) => OF_THE_CALL.contains(&code),
+        _ => false,
+    };
+    match is_about_the_request {
+        true if reason.is_checked && !reason.is_foreseen => Failure::Refused(reason),
+        true => Failure::Declined(reason),
+        false => failure,
     }
 }
 
@@ -59,7 +64,17 @@ impl Run {
 
     /// From now on, those of the workload's `requests` that have worked so far are expected to.
     pub fn expect_what_works(&self) {
-        self.shared.lock().listed.iter_mut().for_each(|it| it.is_expected = it.works());
+        let shared = &mut *self.shared.lock();
+        for (request, it) in self.workload.listed.iter().zip(&mut shared.listed) {
+            it.is_expected = it.works() || shared.health.get(&request.title).is_some_and(Health::hangs);
+        }
+    }
+
+    /// The request of this name is known to be broken.
+    #[doc(hidden)]
+    pub fn stop_expecting(&self, title: &str) {
+        let index = self.workload.listed.iter().position(|it| it.title == title);
+        index.into_iter().for_each(|index| self.shared.lock().listed[index].is_expected = false);
     }
 
     /// Those of the workload's `requests` that are not expected to work, each with its last failure.
@@ -75,20 +90,23 @@ impl Run {
         shared.listed.iter().any(|it| it.round == shared.round)
     }
 
-    pub(super) fn complaint_of_requests(&self) -> Option<String> {
+    pub(super) fn complaints_of_requests(&self) -> Vec<(Option<String>, String)> {
         let shared = self.shared.lock();
         let mut all = self.workload.listed.iter().zip(&shared.listed);
         if shared.round > 0 {
-            let (request, record) = all.find(|(_, it)| it.is_owed(shared.round))?;
-            return Some(format!(
-                "`{}` was not served, as it was before the faults; the last: {}",
-                request.title, record.last_failure
-            ));
+            let complaint = |(Listed { title, .. }, Record { last_failure, .. }): (&Listed, &Record)| {
+                let text = format!(
+                    "`{title}` was not served, as it was before the faults; the last: {last_failure}"
+                );
+                (Some(title.clone()), text)
+            };
+            return all.filter(|(_, it)| it.is_owed(shared.round)).map(complaint).collect();
         }
         let first =
             all.clone().take(3).map(|(request, it)| format!("; `{}`: {}", request.title, it.last_failure));
-        all.all(|(_, it)| !it.works())
-            .then(|| format!("none of the `requests` worked {ENOUGH} times{}", String::from_iter(first)))
+        let complaint =
+            || format!("none of the `requests` worked {ENOUGH} times{}", String::from_iter(first));
+        Vec::from_iter(all.all(|(_, it)| !it.works()).then(|| (None, complaint())))
     }
 }
 

@@ -6,12 +6,14 @@
 //! | `route` | its connections, and the redirects that it follows |
 //! | `client` | recording an operation; the set-up and the final reads |
 //! | `listed` | which of the `requests` of an availability workload work |
+//! | `health` | which requests hang, or get errors |
 //! | `visits` | the requests and flows of a load scenario |
 //! | `members` | which machines belong to the system now |
 //! | `generators`, `transactions` | what a client of each kind does next |
 
 mod client;
 mod generators;
+mod health;
 mod listed;
 mod members;
 mod route;
@@ -80,6 +82,7 @@ struct Shared {
     complaints: BTreeMap<&'static str, String>,
     /// One for each of the workload's `requests`.
     listed: Vec<listed::Record>,
+    health: BTreeMap<String, health::Health>,
     /// The ids of operations that were answered with a no, if the workload has bounds.
     declined: BTreeSet<u64>,
     /// By the ids of those that have failed after a redirect, the machine that was asked; likewise.
@@ -133,18 +136,24 @@ impl Run {
     /// Why the system cannot be said to work yet. `None` once a write has succeeded and something was read back: until
     /// then, an empty read is more likely a wrong request than a lost write.
     pub fn complaint(&self) -> Option<String> {
+        self.complaints().into_iter().next().map(|(_, complaint)| complaint)
+    }
+
+    /// The same for each request that is waited for, with its name if the complaint is about one.
+    #[doc(hidden)]
+    pub fn complaints(&self) -> Vec<(Option<String>, String)> {
         if !self.workload.listed.is_empty() {
-            return self.complaint_of_requests();
+            return self.complaints_of_requests();
         }
         let (shared, (write, read)) = (self.shared.lock(), self.main_functions());
         let (function, flaw) =
             match [write, read].into_iter().find(|function| !shared.working.contains(function)) {
                 Some(function) => (function, "succeeded"),
                 None if !shared.has_seen_data => (read, "returned anything that was written"),
-                None => return None,
+                None => return Vec::new(),
             };
         let last = shared.complaints.get(function).map(|last| format!("; the last: {last}"));
-        Some(format!("no `{function}` {flaw}{}", last.unwrap_or_default()))
+        vec![(Some(function.to_owned()), format!("no `{function}` {flaw}{}", last.unwrap_or_default()))]
     }
 
     /// A write has succeeded in this round, and no read yet.

@@ -71,7 +71,7 @@ impl Route {
             let redirect = connection.take_redirect().filter(|_| !connection.is_in_transaction());
             self.connections.extend(message.spec.listen.is_none().then_some((address, connection)));
             let (reason, redirect) = match (answered, redirect) {
-                (Err(Failure::Refused(reason)), Some(redirect)) => (reason, redirect),
+                (Err(Failure::Refused(reason)), Some(redirect)) => (reason.text, redirect),
                 (answered, _) => {
                     self.is_under_way = true;
                     return answered;
@@ -81,10 +81,10 @@ impl Route {
             run.shared.lock().answering.extend(redirector);
             let next = self.next_stop(run, &message, &redirect, address);
             self.detour =
-                Some(next.map_err(|why| Failure::Refused(format!("{reason}; not followed, as {why}")))?);
+                Some(next.map_err(|why| Failure::refused(format!("{reason}; not followed, as {why}")))?);
             message.follow(redirect);
         }
-        Err(Failure::Refused(format!("it was redirected more than {MOST_REDIRECTS} times")))
+        Err(Failure::refused(format!("it was redirected more than {MOST_REDIRECTS} times")))
     }
 
     /// Where a redirect from `from` leads, or why it is not followed.
@@ -159,7 +159,7 @@ impl Run {
         let (own, others): (Vec<_>, Vec<_>) =
             answers.iter_mut().filter(|(_, it)| it.is_ok()).partition(|(name, _)| !only_redirects(name));
         for (_, answer) in others.into_iter().skip(usize::from(own.is_empty())) {
-            *answer = Err(RequestFailed(Failure::Refused("it redirects to another machine".into())));
+            *answer = Err(RequestFailed(Failure::refused("it redirects to another machine")));
         }
         answers
     }

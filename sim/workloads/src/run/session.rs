@@ -2,7 +2,7 @@
 
 use super::route::Route;
 use super::{Client, FIRST_READER, Run, Target};
-use crate::protocol::{Failure, Reply};
+use crate::protocol::{Failure, Reply, Sign};
 use crate::reply::{brief, decode_base64, select, text};
 use crate::request::Step;
 use crate::spec::{Kind, StepSpec};
@@ -114,7 +114,7 @@ impl Session {
         let (mut pointed, mut last, mut may_have_effect) = (None, None, false);
         for step in workload.steps(request) {
             let reply = match self.exchange_for(step, request).await {
-                Err(failure) if may_have_effect => return Err(Failure::unknown(failure)),
+                Err(failure) if may_have_effect => return Err(Failure::Unknown(failure.reason().clone())),
                 reply => reply?,
             };
             may_have_effect |= !self.route.awaits_a_commit();
@@ -149,8 +149,14 @@ impl Session {
             random: Random::new(self.run.seed, !counter),
         });
         let home = &self.run.targets[self.target % self.run.targets.len()];
+        let began = rt::time::Instant::now();
         let Reply { value, earlier_rows, reply_to } =
-            self.route.exchange(&self.run, home, message, counter).await?;
+            match self.route.exchange(&self.run, home, message, counter).await {
+                Err(failure) if began.elapsed() >= settings.timeout => {
+                    return Err(failure.shown_by(Sign::Silence));
+                }
+                answer => answer?,
+            };
         let value = earlier_rows.filter(|_| wants_rows || step.spec.uses_the_reply()).or(value);
         let reply = value.as_ref().unwrap_or(&Value::Null);
         if !self.run.shared.lock().has_seen_data {
@@ -180,7 +186,9 @@ fn check_expectations(spec: &StepSpec, reply: &Value, is_write: bool) -> Result<
     };
     match spec.overrides().apply(usual, "", &whole) {
         Reading::Acknowledged => Ok(()),
-        Reading::Unknown => Err(Failure::Unknown(format!("unexpected reply {}", brief(reply)))),
+        Reading::Unknown => {
+            Err(Failure::unknown(format!("unexpected reply {}", brief(reply))).shown_by(Sign::WrongReply))
+        }
         reading => Err(Failure::of(reading, brief(reply))),
     }
 }

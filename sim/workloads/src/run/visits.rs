@@ -1,7 +1,7 @@
 //! The requests and flows of a load scenario. Each is one operation, of which only service is asked.
 
 use super::session::Session;
-use crate::protocol::{Failure, Link, in_keys};
+use crate::protocol::{Failure, Link, Reason, Sign, in_keys};
 use seedstorm_load::{Setback, Visitor, connection};
 
 impl Session {
@@ -25,7 +25,7 @@ impl Session {
     /// Sends what is left of the scenario's `[[setup]]`.
     pub(super) async fn set_up_the_scenario(&mut self) -> Result<(), Failure> {
         let Some(mut visitor) = self.visitor()? else { return Ok(()) };
-        visitor.set_up().await.map_err(|reason| Failure::Unknown(in_keys(&reason)))
+        visitor.set_up().await.map_err(|reason| Failure::unknown(in_keys(&reason)))
     }
 
     pub(super) async fn visit(&mut self, part: usize) -> Result<(), Failure> {
@@ -36,8 +36,7 @@ impl Session {
     }
 }
 
-/// As that of any other request, its text begins with the status if there is one.
-fn failure(Setback { request, failure, reason, is_first, .. }: Setback) -> Failure {
+fn failure(Setback { request, failure, reason, is_first, is_checked, .. }: Setback) -> Failure {
     let class = match failure {
         connection::Failure::Status(status) | connection::Failure::NotLeader(status) => status.to_string(),
         other => other.to_string(),
@@ -46,5 +45,15 @@ fn failure(Setback { request, failure, reason, is_first, .. }: Setback) -> Failu
     let text = format!("{class} at `{request}`{reason}");
     let is_turned_down =
         matches!(failure, connection::Failure::Grpc(_)) && failure.reading().is_without_effect();
-    if is_first || is_turned_down { Failure::of(failure.reading(), text) } else { Failure::Unknown(text) }
+    let sign = match failure {
+        connection::Failure::Status(status) | connection::Failure::NotLeader(status) => {
+            Some(Sign::Http(status))
+        }
+        connection::Failure::Grpc(code) => Some(Sign::Grpc(code)),
+        connection::Failure::Body | connection::Failure::Unexpected => Some(Sign::WrongReply),
+        connection::Failure::Timeout => Some(Sign::Silence),
+        _ => None,
+    };
+    let reason = Reason { text, sign, is_checked, is_foreseen: false };
+    if is_first || is_turned_down { Failure::of(failure.reading(), reason) } else { Failure::Unknown(reason) }
 }

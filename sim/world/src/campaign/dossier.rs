@@ -4,7 +4,8 @@
 
 use super::triage::Essence;
 use crate::Plan;
-use crate::scenario::results::{age_of, laws};
+use crate::plan::model::Step;
+use crate::scenario::results::{age_of, laws, operations_of};
 use reports::causes::{Cause, causes, could_meet, stands_for};
 use reports::marks::{Age, Needs};
 use reports::model::{SeedResult, SeedVerdict, SimulationReport, SmallestCase, ViolationReport};
@@ -107,6 +108,7 @@ impl Dossier {
         if let Some(Essence { plan, needs, .. }) = &essence {
             let faults = Vec::from_iter(plan.faults.iter().map(|fault| fault.kind.name().to_owned()));
             result.smallest = Some(SmallestCase { faults, ..SmallestCase::default() });
+            result.amend(|record| record.needed_operations = operations_of(plan));
             needs.iter().for_each(|needs| result.set_needs(*needs));
         }
         *known = essence;
@@ -186,7 +188,11 @@ impl Dossier {
             for known in self.examined.keys().map(|seed| &self.failures[seed].result) {
                 let last = known.smallest.as_ref().and_then(|case| case.faults.last());
                 if let Some(last) = last.filter(|_| is_prone(&plan, known)) {
-                    plan.faults.retain(|fault| !stands_for(fault.kind.name(), last));
+                    let needed = known.record().needed_operations;
+                    let is_another =
+                        |step: Step| step.action.operation().is_some_and(|name| !needed.contains(name));
+                    plan.faults
+                        .retain(|fault| !stands_for(fault.kind.name(), last) || is_another(fault.into()));
                 }
             }
             Some(plan).filter(|plan| !plan.faults.is_empty() && *plan != failure.plan)
@@ -198,6 +204,7 @@ impl Dossier {
 
 fn is_prone(plan: &Plan, known: &SeedResult) -> bool {
     could_meet(known, &Vec::from_iter(plan.faults.iter().map(|fault| fault.kind.name())), age_of(plan))
+        && operations_of(plan).is_superset(&known.record().needed_operations)
 }
 
 #[cfg(test)]

@@ -2,9 +2,9 @@
 
 use super::memory::{resident_bytes, too_much};
 use super::{ANSWER, Limits, status};
-use crate::stuck::KILLED;
 use parking_lot::Mutex;
 use reports::model::MemoryUse;
+use reports::record::Obstacle;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::collections::VecDeque;
@@ -143,7 +143,7 @@ impl WorkerSlot {
                 return Err(Some(reason));
             }
             if began.elapsed() > wall {
-                return Err(Some(format!("{KILLED}it did not end within {wall:?}")));
+                return Err(Some(Obstacle::Killed.frozen(&format!("it did not end within {wall:?}"))));
             }
             if self.cancel.load(Ordering::Relaxed) {
                 return Err(None);

@@ -107,6 +107,9 @@ impl Campaign<'_> {
         for (name, hash) in surroundings.into_iter().flat_map(|it| it.inputs(&evidence.host_files)) {
             report.expected.add_input(&name, hash);
         }
+        let file =
+            self.options.scenario.program.system_file.as_deref().and_then(|it| guest::fingerprint(it).ok());
+        report.amend(|record| record.system_file = file.map(|hash| format!("{hash:016x}")));
         // A seed that failed may have ended before its faults, and says more than a gap does.
         if report.seeds.iter().all(|seed| seed.verdict == SeedVerdict::Held) {
             evidence.gaps().iter().for_each(|gap| report.expected.add_gap(gap));

@@ -3,12 +3,12 @@
 //! That happens where a run ends, so no file, report or message that is made of it can have them. The facts of the run
 //! keep its messages, writes and lines: a story follows values through them, and leaves them out by itself.
 
-use super::results::{UNDECIDED, laws};
+use super::results::laws;
 use super::{Outcome, Program};
-use crate::stuck;
 use reports::causes::LAST_WORDS;
 use reports::marks::is_entry;
 use reports::model::ViolationReport;
+use reports::record::{Obstacle, RunRecord, Signature};
 use reports::recording::{MomentKind, What};
 
 /// Keeps payloads out unless it is empty or `0`.
@@ -26,11 +26,7 @@ pub(super) fn are_wanted() -> bool {
 
 pub(super) fn leave_out(outcome: &mut Outcome, program: &Program) {
     let result = &mut outcome.result;
-    result.violations.iter_mut().for_each(leave_out_of_violation);
-    if let Some(reason) = result.harness_fault.as_mut().filter(|reason| !stuck::did_not_end(reason)) {
-        let (prefix, rest) = reason.strip_prefix(UNDECIDED).map_or(("", &**reason), |rest| (UNDECIDED, rest));
-        *reason = format!("{prefix}{}", first_clause(rest));
-    }
+    result.amend(leave_out_of_record);
     result.law = laws(result).into_iter().next().unwrap_or_default();
     result.logged.clear();
     // An entry for `[[known]]` tells a failure by a line or an answer of the program.
@@ -50,15 +46,34 @@ pub(super) fn leave_out(outcome: &mut Outcome, program: &Program) {
     }
 }
 
+fn leave_out_of_record(record: &mut RunRecord) {
+    let conceal = |signature: &mut Signature| signature.error = signature.error.as_deref().map(hashed);
+    for finding in &mut record.findings {
+        conceal(&mut finding.signature);
+        leave_out_of_violation(&mut finding.violation);
+    }
+    for warning in &mut record.warnings {
+        conceal(&mut warning.signature);
+        warning.text = first_clause(&warning.text);
+    }
+    let quoting =
+        record.no_result.iter_mut().filter(|it| !matches!(it.kind, Obstacle::Stuck | Obstacle::OutOfTime));
+    quoting.for_each(|it| it.reason = first_clause(&it.reason));
+    record.offers.clear();
+}
+
+/// Causes are told apart by a program's last words, for which a hash does as well.
+fn hashed(words: &str) -> String {
+    format!("a line with the hash {:08x}", guest::fingerprint_of_bytes(words.as_bytes()) as u32)
+}
+
 fn leave_out_of_violation(ViolationReport { judge, evidence, window, .. }: &mut ViolationReport) {
-    // Causes are told apart by a program's last words, for which a hash does as well.
-    let hash = |(_, words): (&str, &str)| guest::fingerprint_of_bytes(words.as_bytes()) as u32;
-    let reason = evidence.rsplit_once(LAST_WORDS).map(hash);
+    let reason = evidence.rsplit_once(LAST_WORDS).map(|(_, words)| hashed(words));
     *evidence = match QUOTING.contains(&judge.as_str()) {
         true => first_clause(evidence),
         false => until(evidence, &["\n", DETAILS]),
     };
-    evidence.extend(reason.map(|hash| format!("{LAST_WORDS}a line with the hash {hash:08x}")));
+    evidence.extend(reason.map(|hash| format!("{LAST_WORDS}{hash}")));
     window.iter_mut().for_each(|operation| operation.text = name_of(&operation.text));
 }
 

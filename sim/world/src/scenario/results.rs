@@ -3,17 +3,17 @@
 use super::location;
 use crate::nemesis::{Counts, FaultLog};
 use crate::observe::Observed;
+use crate::plan::model::Step;
 use crate::timeline::Operation;
 use crate::{Finding, Plan, Run, Verdict, stuck};
-use reports::marks::{Age, is_story};
+use reports::marks::{Age, is_of_one_run};
 use reports::model::{FaultCount, OperationCounts, SeedResult, SeedVerdict, ViolationReport};
+use reports::record::Obstacle;
 use reports::recording::OperationKind;
 pub use reports::trend::INVARIANT;
 use rt::sim::sites::Kind;
+use std::collections::BTreeSet;
 use std::time::Duration;
-
-/// Begins the harness fault of a run whose checkers could not decide.
-pub(super) const UNDECIDED: &str = "undecided: ";
 
 /// Fills in what is known of every run: time, events, faults and coverage points.
 pub fn count_up<T>(result: &mut SeedResult, observed: &Observed<T>) {
@@ -43,7 +43,7 @@ pub fn violation(finding: Finding) -> ViolationReport {
 pub fn finding(violation: &ViolationReport) -> Finding {
     Finding {
         judge: Some(violation.judge.clone()).filter(|checker| checker != INVARIANT),
-        at_ns: violation.at_seconds.map(|seconds| (seconds * 1e9) as u64),
+        at_ns: violation.at_seconds.map(|seconds| (seconds * 1e9).round() as u64),
         evidence: violation.evidence.clone(),
         place: violation.place.as_ref().map(|place| format!("{}:{}", place.file, place.line)),
     }
@@ -60,9 +60,22 @@ pub(crate) fn findings(result: &SeedResult) -> Vec<Finding> {
         .collect()
 }
 
-/// The invariants that a run violated, see [`Finding::law`]; for a stuck run, the task that it is stuck in.
+/// The invariants that a run violated, see [`Finding::law`]; for a stuck run, the task that it is stuck in. A
+/// finding about stock programs has its signature instead, where that says more than its checker.
 pub fn laws(result: &SeedResult) -> Vec<String> {
-    findings(result).iter().map(Finding::law).collect()
+    let mut laws = Vec::from_iter(findings(result).iter().map(Finding::law));
+    if !laws.is_empty() {
+        let signed = laws.iter_mut().zip(result.record().findings).take(result.violations.len());
+        signed
+            .filter(|(_, it)| it.signature.parts().next().is_some())
+            .for_each(|(law, it)| *law = it.signature.to_string());
+    }
+    laws
+}
+
+/// The names of the operations in a plan.
+pub(crate) fn operations_of(plan: &Plan) -> BTreeSet<String> {
+    plan.faults.iter().filter_map(|fault| Step::from(fault).action.operation().map(str::to_owned)).collect()
 }
 
 /// How old a system is when the faults of a plan begin; `None` if it has none.
@@ -93,7 +106,7 @@ pub(super) fn of_run(seed: u64, observed: &Observed<Verdict>, operations: &[Oper
             (SeedVerdict::Violated, None)
         }
         Verdict::Undecided(why) => {
-            (SeedVerdict::HarnessFault, Some(format!("{UNDECIDED}{}", why.join("; "))))
+            (SeedVerdict::HarnessFault, Some(Obstacle::Inconclusive.frozen(&why.join("; "))))
         }
         Verdict::Fault(reason) => (SeedVerdict::HarnessFault, Some(reason)),
     };
@@ -104,11 +117,13 @@ pub(super) fn of_run(seed: u64, observed: &Observed<Verdict>, operations: &[Oper
 impl From<&SeedResult> for Run {
     fn from(result: &SeedResult) -> Self {
         let reason = result.harness_fault.clone().unwrap_or_default();
-        let verdict = match (result.verdict, reason.strip_prefix(UNDECIDED)) {
+        let verdict = match (result.verdict, Obstacle::of_frozen(&reason)) {
             (SeedVerdict::Held, _) => Verdict::Held,
             (SeedVerdict::Violated, _) => Verdict::Violated(result.violations.iter().map(finding).collect()),
-            (SeedVerdict::HarnessFault, Some(why)) => Verdict::Undecided(vec![why.to_owned()]),
-            (SeedVerdict::HarnessFault, None) => Verdict::Fault(reason),
+            (SeedVerdict::HarnessFault, (Obstacle::Inconclusive, why)) => {
+                Verdict::Undecided(vec![why.to_owned()])
+            }
+            (SeedVerdict::HarnessFault, _) => Verdict::Fault(reason),
         };
         let counts = result.faults.iter().filter_map(|&FaultCount { ref kind, armed, fired, bit }| {
             Some((crate::plan::Kind::named(kind)?.name(), Counts { armed, fired, bit }))
@@ -120,7 +135,7 @@ impl From<&SeedResult> for Run {
             events: result.events,
             simulated: Duration::from_secs_f64(result.simulated_seconds),
             faults: FaultLog { counts: counts.collect(), ..FaultLog::default() },
-            reached: result.reached.clone().into_iter().filter(|(key, _)| !is_story(key)).collect(),
+            reached: result.reached.clone().into_iter().filter(|(key, _)| !is_of_one_run(key)).collect(),
         }
     }
 }

@@ -68,6 +68,8 @@ struct State {
     shell: Option<MachineId>,
     /// See [`Stage::on_failed_start`].
     on_failed_start: Option<Arc<dyn Fn(String) + Send + Sync>>,
+    /// See [`Stage::on_giving_up`].
+    on_giving_up: Option<programs::EndListener>,
 }
 
 impl Stage {

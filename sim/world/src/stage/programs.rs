@@ -24,6 +24,8 @@ const LONG_LOOP: Duration = Duration::from_secs(20);
 const DAEMON_GLANCE: Duration = Duration::from_millis(200);
 const LISTENS_WITHIN: Duration = Duration::from_secs(60);
 
+pub(super) type EndListener = Arc<dyn Fn(&str, String) + Send + Sync>;
+
 /// What follows the end of a program; see [`Stage::supervised`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -144,6 +146,12 @@ impl Stage {
         self.state().on_failed_start = Some(Arc::new(listen));
     }
 
+    /// Tells `listen` of each machine whose program is restarted because it has given up over its disk, and how that has ended.
+    #[doc(hidden)]
+    pub fn on_giving_up(&self, listen: impl Fn(&str, String) + Send + Sync + 'static) {
+        self.state().on_giving_up = Some(Arc::new(listen));
+    }
+
     async fn fail_to_start<T>(&self, error: SpawnError) -> T {
         let listen =
             self.state().on_failed_start.clone().filter(|_| !matches!(error, SpawnError::Harness(_)));
@@ -162,8 +170,11 @@ impl Stage {
         let has_failed = |it: &Nemesis| it.has_disk_failed(machine) | it.has_lookup_failed(machine);
         // A success has left a daemon behind, whose own end nobody has seen.
         let status = (!exit.success()).then(|| exit.shell_code());
-        (child.met_disk_error() || self.nemesis.get().is_some_and(has_failed))
-            && !omens.lock().is_memory_fault(status, self.world.now_ns())
+        let has_given_up = (child.met_disk_error() || self.nemesis.get().is_some_and(has_failed))
+            && !omens.lock().is_memory_fault(status, self.world.now_ns());
+        let listen = self.state().on_giving_up.clone().filter(|_| has_given_up);
+        listen.iter().for_each(|listen| listen(&self.world.host(machine).0, child.epitaph(exit)));
+        has_given_up
     }
 
     /// One life of the machine.

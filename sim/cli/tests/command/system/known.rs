@@ -206,7 +206,7 @@ fn a_real_run_sets_aside_what_a_simulated_one_does() {
         Outcome::of(command.env("PATH", "/usr/bin:/bin"))
     };
     let failed = load(file.clone());
-    assert!(failed.code == Some(1) && failed.stderr.contains("log = \"fatal: no snapshot\""), "{failed:?}");
+    assert!(failed.code == Some(1) && failed.stderr.contains("error = \"fatal: no snapshot\""), "{failed:?}");
     let outcome = load(file + &known);
     outcome.assert_load_ran();
     assert!(outcome.stdout.contains("Set aside as known: no-stop"), "{outcome:?}");

@@ -3,6 +3,8 @@
 //! Leaves out older schemas: a file from another version is refused with both versions named. A figure
 //! that is not a finite number is written as `null`, which cannot be read back.
 
+mod records;
+
 use crate::model::{ByteCount, Report, SCHEMA_VERSION, StepBreakdown};
 use serde_json::Value;
 use thiserror::Error;
@@ -23,17 +25,13 @@ pub enum JsonError {
 
 /// The report as indented JSON that ends with a line break.
 pub fn to_bytes(report: &Report) -> Result<Vec<u8>, JsonError> {
-    let mut bytes = serde_json::to_vec_pretty(report)?;
-    bytes.push(b'\n');
-    Ok(bytes)
+    to_bytes_by_request(report, &[])
 }
 
 /// The same with the keys of each breakdown in its step. Readers that do not know them pass them by.
 pub fn to_bytes_by_request(report: &Report, breakdowns: &[StepBreakdown]) -> Result<Vec<u8>, JsonError> {
-    if breakdowns.is_empty() {
-        return to_bytes(report);
-    }
     let mut all = serde_json::to_value(report)?;
+    records::write(report, &mut all);
     extend_each(all.pointer_mut("/load/steps"), breakdowns)?;
     extend_each(all.pointer_mut("/load/seconds"), breakdowns.iter().flat_map(|one| &one.bytes_by_second))?;
     let mut bytes = serde_json::to_vec_pretty(&all)?;
@@ -93,7 +91,9 @@ pub fn from_bytes(bytes: &[u8]) -> Result<Report, JsonError> {
     if found != u64::from(SCHEMA_VERSION) {
         return Err(JsonError::Schema { found });
     }
-    Ok(serde_json::from_slice(bytes)?)
+    let mut report = serde_json::from_slice(bytes)?;
+    records::read(bytes, &mut report)?;
+    Ok(report)
 }
 
 #[cfg(test)]

@@ -1,0 +1,119 @@
+//! From the records of runs to the verdict of their campaign. Pure, and the only place that decides it.
+
+use super::{Half, HalfVerdict, half, sentence};
+use crate::format::{count, list, plural};
+use crate::marks::Topic;
+use crate::model::{SeedResult, SeedVerdict, SimulationReport};
+use crate::record::CaseOutcome;
+use crate::totals::Campaign;
+
+/// The verdict of a run by itself.
+#[doc(hidden)]
+pub fn of_run(run: &SeedResult, denies_warnings: bool) -> HalfVerdict {
+    match run.verdict {
+        _ if denies_warnings && run.marks(Topic::Warning).next().is_some() => HalfVerdict::Violated,
+        SeedVerdict::Held => HalfVerdict::Held,
+        SeedVerdict::Violated => HalfVerdict::Violated,
+        SeedVerdict::HarnessFault if run.is_undecided() => HalfVerdict::Vacuous,
+        SeedVerdict::HarnessFault => HalfVerdict::HarnessFault,
+    }
+}
+
+/// The worst of what its seeds, its kept cases and its warnings amount to.
+pub(super) fn judge_simulation(simulation: &SimulationReport, interrupted: bool, was_stopped: bool) -> Half {
+    let ((mut verdict, mut parts), record) =
+        (judge_seeds(simulation, interrupted, was_stopped), simulation.record());
+    let mut add = |part: String, own: HalfVerdict| {
+        // The reason for the verdict comes first.
+        if own != HalfVerdict::Held && own.rank() < verdict.rank() {
+            verdict = own;
+            parts.insert(0, part);
+        } else {
+            parts.push(part);
+        }
+    };
+    for (outcome, words, own) in [
+        (CaseOutcome::Fails, "failed", HalfVerdict::Violated),
+        (CaseOutcome::Unproven, "showed nothing", HalfVerdict::Vacuous),
+        (CaseOutcome::Fixed, "passed", HalfVerdict::Held),
+    ] {
+        if let number @ 1.. = record.count(outcome) {
+            add(format!("{} {words}", plural(number, "kept case")), own);
+        }
+    }
+    match (simulation.warnings().len() as u64, record.denies_warnings) {
+        (0, _) => {}
+        (number, false) => add(plural(number, "warning"), HalfVerdict::Held),
+        (number, true) => {
+            add(format!("{} with --deny-warnings", plural(number, "warning")), HalfVerdict::Violated)
+        }
+    }
+    half(verdict, sentence(&parts))
+}
+
+/// `was_stopped` tells what the number of seeds does not, of a campaign that was to run for a time.
+fn judge_seeds(
+    simulation: &SimulationReport,
+    interrupted: bool,
+    was_stopped: bool,
+) -> (HalfVerdict, Vec<String>) {
+    let campaign = Campaign::of(simulation);
+    let ran = simulation.ran();
+    let mut parts = Vec::new();
+    if interrupted {
+        parts.push("interrupted".to_owned());
+    }
+    if ran < simulation.seeds_requested {
+        parts.push(format!("{} of {} seeds ran", count(ran), count(simulation.seeds_requested)));
+    }
+    if ran == 0 {
+        parts.push("no seed was checked".to_owned());
+        let verdict = if interrupted { HalfVerdict::NotRun } else { HalfVerdict::HarnessFault };
+        return (verdict, parts);
+    }
+    let held = campaign.held;
+    parts.push(match (held == ran, ran) {
+        (true, 1) => "the seed passed".to_owned(),
+        (true, _) => format!("all {} seeds passed", count(ran)),
+        (false, _) => format!("{} of {} seeds passed", count(held), count(ran)),
+    });
+    if campaign.known > 0 {
+        parts.push(format!("{} set aside as known", count(campaign.known)));
+    }
+    if !campaign.violated.is_empty() {
+        let number = count(campaign.violated.len() as u64);
+        parts.push(format!("{number} failed ({})", list(&campaign.violated, 5)));
+    }
+    let is_undecided =
+        simulation.seeds.iter().filter(|seed| seed.is_undecided()).count() == campaign.harness_faults.len();
+    if !campaign.harness_faults.is_empty() {
+        let number = campaign.harness_faults.len() as u64;
+        let faults = plural(number, if is_undecided { "inconclusive seed" } else { "harness fault" });
+        parts.push(format!("{faults} ({})", list(&campaign.harness_faults, 5)));
+    }
+    let missing = &simulation.missing_shards;
+    if !missing.is_empty() {
+        let shards = if missing.len() == 1 { "shard" } else { "shards" };
+        parts.push(format!("no complete report from {shards} {}", list(missing, 8)));
+    }
+    let verdict = if !campaign.violated.is_empty() {
+        HalfVerdict::Violated
+    } else if !campaign.harness_faults.is_empty() || !missing.is_empty() {
+        if is_undecided && missing.is_empty() { HalfVerdict::Vacuous } else { HalfVerdict::HarnessFault }
+    } else if was_stopped || ran < simulation.seeds_requested {
+        parts.push("a campaign that ends early is no pass".to_owned());
+        HalfVerdict::Vacuous
+    } else if campaign.cut_short == ran && simulation.shard.is_none() {
+        parts.push(
+            "known findings or failed operations cut every run short, so none was checked to its end"
+                .to_owned(),
+        );
+        HalfVerdict::Vacuous
+    } else if !campaign.missing.is_fine() {
+        parts.push(campaign.missing.counted().text(8));
+        HalfVerdict::Vacuous
+    } else {
+        HalfVerdict::Held
+    };
+    (verdict, parts)
+}

@@ -1,0 +1,67 @@
+/* A durable set over HTTP. Its argument names the flaws that it has. */
+#include <arpa/inet.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+static const char *flaws;
+static int *volatile nothing;
+static int items, is_restart, visits;
+static char body[1 << 16];
+
+static int has(const char *flaw) { return strstr(flaws, flaw) != 0; }
+static void find_session(void) { ++*nothing; }
+static void renew_lease(void) { --*nothing; }
+
+static int add(int value) {
+    if (value == 10 && has("drop")) return 200;
+    if (value == 20 && has("slow")) sleep(1);
+    if (value == 20 && has("stall")) sleep(5);
+    if (value == 25 && has("worker") && !fork()) renew_lease();
+    if (value == 40 && has("session")) find_session();
+    if (value == 40 && has("lease")) renew_lease();
+    dprintf(items, "%d\n", value);
+    fsync(items);
+    return 200;
+}
+
+/* 0 is no answer at all. */
+static int answer(const char *path) {
+    if (!strcmp(path, "items")) body[pread(items, body, sizeof body - 1, 0)] = 0;
+    if (!strcmp(path, "flaky") && ++visits % 5 == 0) return 500;
+    if (!strcmp(path, "hangs") && ++visits > 20) return 0;
+    if (!strcmp(path, "hangs-early") && ++visits > 1) return 0;
+    if (!strncmp(path, "fragile", 7) && is_restart) return 500;
+    if (!strncmp(path, "private", 7) || (!strcmp(path, "me") && is_restart)) return 401;
+    return atoi(path) ? add(atoi(path)) : 200;
+}
+
+int main(int argc, char **argv) {
+    struct sockaddr_in address = {AF_INET, htons(80)};
+    int listener = socket(AF_INET, SOCK_STREAM, 0), yes = 1;
+    time_t began = time(0);
+    flaws = argv[1];
+    signal(SIGPIPE, SIG_IGN);
+    while (!access("/data/busy", F_OK)) sleep(1);
+    is_restart = !access("/data/items", F_OK);
+    items = open("/data/items", O_RDWR | O_CREAT | O_APPEND, 0666);
+    sync();
+    setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+    if (bind(listener, (void *)&address, sizeof address) || listen(listener, 64)) return 1;
+    for (;;) {
+        char request[1024] = "", path[64] = "";
+        int client = accept(listener, 0, 0);
+        if (read(client, request, sizeof request - 1) > 0) sscanf(request, "%*s /%63s", path);
+        if (has("sweep") && time(0) > began + 900 && !ftruncate(items, 0)) began = time(0);
+        *body = 0;
+        int status = answer(path);
+        if (!status) continue;
+        dprintf(client, "HTTP/1.0 %d X\r\n\r\n%s", status, body);
+        close(client);
+    }
+}

@@ -1,0 +1,67 @@
+//! What is only suspicious stands beside the verdict.
+
+use super::{Flawed, SET, entry, visits};
+use crate::system::several::CRASH;
+use reports::model::SeedVerdict;
+use reports::record::{Excuse, RunRecord};
+
+const CALM: &str = "test --faults calm --seeds 2 --jobs 1 --seed-wall-limit 1h";
+
+#[track_caller]
+fn warned(record: &RunRecord) -> Vec<String> {
+    assert_eq!(record.verdict(), SeedVerdict::Held, "{record:?}");
+    record.warnings.iter().map(|it| it.signature.to_string()).collect()
+}
+
+#[test]
+fn errors_without_a_fault_warn_in_every_form_and_fail_if_they_are_denied() {
+    let (server, file) = (Flawed::new(), visits("'/ok', '/flaky'"));
+    server.describe("", &file);
+    assert!(server.0.line(&format!("{CALM} --out out"), 0).contains("warning server-error in seed 0"));
+    for name in ["index.html", "summary.md", "junit.xml", "findings.sarif", "report.json"] {
+        assert!(server.0.read(&format!("out/{name}")).contains("500 Internal Server Error"), "{name}");
+    }
+    server.0.line(&format!("{CALM} --deny-warnings"), 1);
+    server.describe("", &(file + &entry("server-error", "request = 'GET /flaky'")));
+    server.0.line(&format!("{CALM} --deny-warnings"), 0);
+}
+
+#[test]
+fn a_workload_that_is_mostly_turned_away_says_so_with_the_status() {
+    let server = Flawed::new();
+    let record = server.run("", &visits("'/ok', '/private-a', '/private-b'"), "");
+    assert!(warned(&record) == ["failing-requests"] && record.warnings[0].text.contains("`GET /private-a` (401"));
+    let record = server.run("", &visits("'/ok', '/fine', '/private'"), CRASH);
+    assert!(warned(&record).is_empty() && record.omissions.iter().any(|it| it.contains("GET /private")));
+}
+
+#[test]
+fn a_loss_that_is_taken_for_an_expiry_is_named() {
+    let (server, time) = (Flawed::new(), "{ kind = 'time_passes', ms = 3600000, at_ms = 2000, for_ms = 1 }");
+    let record = server.run("sweep", SET, time);
+    assert!(warned(&record) == ["expired-data"] && record.findings[0].excuse == Some(Excuse::Expired));
+    assert!(warned(&server.run("", SET, time)).is_empty());
+}
+
+#[test]
+fn a_test_command_with_a_misspelt_prefix_is_named() {
+    use std::os::unix::fs::PermissionsExt;
+    let server = Flawed::new();
+    for name in ["singleton_driver_a", "eventualy_check", "helper_lib"].map(|name| format!("tests/main/{name}")) {
+        server.0.write(&name, "#!/bin/sh\n");
+        std::fs::set_permissions(server.0.path(&name), std::fs::Permissions::from_mode(0o755)).unwrap();
+    }
+    assert_eq!(warned(&server.run("", "[antithesis]\ntests = 'tests'", "")), ["unused-command at main/eventualy_check"]);
+}
+
+#[test]
+fn shards_of_two_system_files_are_not_merged() {
+    let server = Flawed::new();
+    for (shard, request) in [("1", "'/a'"), ("2", "'/b'")] {
+        server.describe("", &visits(request));
+        let line = format!("{CALM} --shard {shard}/2 --out {shard}");
+        let mut command = server.0.command(&Vec::from_iter(line.split(' ')));
+        crate::Outcome::of(command.env("SEEDSTORM_COMMIT", "abc")).exits_with(0);
+    }
+    server.0.run(&["merge", "1/report.json", "2/report.json"]).assert_error("the system file");
+}
