@@ -87,6 +87,8 @@ impl Simulation {
         #[allow(clippy::disallowed_methods, reason = "the thread is the simulation, not part of it")]
         std::thread::Builder::new()
             .name(format!("seed-{seed}"))
+            // As much as a main thread has. An unoptimized build copies large futures on the stack.
+            .stack_size(8 << 20)
             .spawn(simulation)
             .map_err(|error| SimulationError::NoThread(error.to_string()))?;
         Ok(running)
