@@ -17,7 +17,7 @@ inputs:
   faults:
     description: The fault profile.
   arguments:
-    description: Further flags, such as `--seed-wall-limit 5m`. They are split at whitespace; no shell interprets them.
+    description: Further flags, such as `--cases cases`. They are split at whitespace; no shell interprets them.
   shard:
     description: Run one shard, such as 1/4. A shard publishes only its artifact, which a later job merges.
   merge:

@@ -2,15 +2,17 @@
 //! `storm campaign --state` keeps; [`crate::html::trend`] shows it.
 
 use crate::bisection::Bisection;
+use crate::causes::causes;
 use crate::findings::MOST_LETTERS;
 use crate::format::clip;
 use crate::model::{BuildInfo, DetectionScore, Report, SeedResult, SeedVerdict};
+use crate::record::{CaseOutcome, KeptCase};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// The checker of a finding that names none: an invariant of the scenario's own.
 pub const INVARIANT: &str = "invariant";
-/// New cases that a campaign adds for each kind of failure: one bug fails many seeds.
+/// Beyond one for each cause, a campaign adds cases until a kind of failure has so many: one bug fails many seeds.
 const MOST_CASES: usize = 10;
 
 /// Campaigns over time, and the cases that they have found.
@@ -128,6 +130,25 @@ impl KnownCase {
         self.became(CaseState::Fails, commit)
     }
 
+    /// Takes in a test of it at `commit`, and adds its past to the reason of that. A pass without evidence changes nothing.
+    #[doc(hidden)]
+    pub fn retested(&mut self, kept: &mut KeptCase, commit: &str) -> Option<String> {
+        let (before, since) = (self.state, self.since.clone());
+        let news = match (kept.outcome, &kept.result) {
+            (CaseOutcome::Fixed, _) => self.became(CaseState::Fixed, commit),
+            (CaseOutcome::Outdated, _) => self.became(CaseState::Outdated, commit),
+            (_, Some(result)) if result.verdict != SeedVerdict::Held => self.ran(result, commit),
+            _ => return None,
+        };
+        kept.reason += &match (before, self.state) {
+            (CaseState::Fails, CaseState::Fails) => format!("; it still fails, as it has since {since}"),
+            (CaseState::Fails, CaseState::Fixed) => format!("; it had failed since {since}"),
+            (CaseState::Fixed, CaseState::Fails) => format!("; it FAILS AGAIN, and had passed since {since}"),
+            _ => String::new(),
+        };
+        news
+    }
+
     /// Takes in what came of it at `commit`. Gives what there is to say, where that has changed.
     pub fn became(&mut self, state: CaseState, commit: &str) -> Option<String> {
         if state == self.state {
@@ -175,6 +196,7 @@ impl Trend {
             score: simulation.score.clone(),
         });
         let mut found: Vec<(KnownCase, &SeedResult)> = Vec::new();
+        let causes = causes(simulation);
         let mut runs: BTreeMap<u64, u64> = BTreeMap::new();
         for result in simulation.seeds.iter().filter(|seed| seed.verdict != SeedVerdict::Held) {
             let run = runs.entry(result.seed).or_default();
@@ -183,7 +205,13 @@ impl Trend {
             let kind = kind_of_failure(&case.reason);
             let alike = found.iter().filter(|(other, _)| kind_of_failure(&other.reason) == kind).count();
             let is_known = self.cases.iter().any(|known| known.file == case.file);
-            if alike < MOST_CASES && !is_known {
+            let among_others =
+                causes.iter().find(|it| it.others.iter().any(|other| std::ptr::eq(*other, result)));
+            // Until a cause is minimized, that its seeds share it is only a guess.
+            let is_wanted = among_others.is_none_or(|cause| {
+                alike < MOST_CASES && (cause.shown.smallest.is_none() || result.smallest.is_some())
+            });
+            if is_wanted && !is_known {
                 self.cases.push(case.clone());
                 found.push((case, result));
             }

@@ -23,7 +23,7 @@ pub(crate) fn note(secret: &str) {
 pub struct Mask(Secrets);
 
 impl Mask {
-    /// For the secrets so far. Call it on the simulation's thread, in a run that keeps its events.
+    /// For the secrets so far. Call it on the simulation's thread.
     pub fn of_this_run() -> Self {
         Mask(
             MET.try_with(|secrets| Some(secrets.try_borrow().ok()?.clone()))

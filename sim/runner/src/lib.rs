@@ -9,6 +9,8 @@
 //! |---|---|
 //! | `cli` | the commands, and how a program adds its own |
 //! | `job`, `progress` | a campaign and its report; bars, or lines in a log |
+//! | `cases` | kept cases, which run before its seeds |
+//! | `stale` | the failures that an earlier campaign has left beside the report |
 //! | `memory` | what campaigns leave to the next one, and bisection |
 //! | `queue` | campaigns whose workers are on any number of machines |
 //! | `mutants` | known bugs, put back and hunted |
@@ -24,6 +26,8 @@
 #![allow(clippy::disallowed_methods, reason = "runs around simulations, on the real machine")]
 #![deny(clippy::print_stdout, clippy::print_stderr, reason = "the console's macros survive a closed pipe")]
 
+#[cfg(feature = "sim")]
+mod cases;
 pub mod check;
 #[cfg(feature = "sim")]
 pub mod cli;
@@ -47,6 +51,7 @@ mod progress;
 #[cfg(feature = "sim")]
 pub mod queue;
 pub mod report_files;
+mod stale;
 pub mod usage;
 
 #[cfg(feature = "sim")]

@@ -1,6 +1,7 @@
 //! `merge`: one report from the shards of a campaign.
 
 use crate::report_files::{finish, read, read_score};
+use crate::stale::remove_derived;
 use clap::Args;
 use reports::model::{Report, SeedResult};
 use reports::shards::{self, KEPT_SEEDS};
@@ -54,23 +55,39 @@ impl MergeCommand {
 
     /// One report, with its failures' files in `--out`; false if some of them could not be copied.
     fn merged(&self) -> anyhow::Result<(Report, bool)> {
-        let (mut parts, mut origins) = (Vec::new(), BTreeMap::new());
+        let (mut parts, mut origins, mut of_cases) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
         for path in &self.reports {
             let part = read(path)?;
             let seeds = part.simulation.iter().flat_map(|simulation| &simulation.seeds);
             origins.extend(seeds.filter(|seed| !seed.artifacts.is_empty()).map(|seed| (seed.seed, path)));
+            of_cases
+                .extend(part.simulation.iter().flat_map(|it| it.record().cases).map(|it| (it.file, path)));
             parts.push((path.display().to_string(), part));
         }
         let mut report = shards::merge(parts, KEPT_SEEDS)?;
         let mut has_all = true;
-        for seed in report.simulation.iter_mut().flat_map(|simulation| &mut simulation.seeds) {
-            let Some(origin) = origins.get(&seed.seed) else { continue };
-            let directory = format!("failures/seed-{}", seed.seed);
+        let mut copy = |seed: &mut SeedResult, origin: &Path, below: PathBuf| {
+            let directory = Path::new("failures").join(below).join(format!("seed-{}", seed.seed));
             let (from, to) = (origin.with_file_name(&directory), self.out.join(&directory));
             if let Err(error) = gather(seed, &from, &to) {
                 eprintln!("error: cannot copy {} to {}: {error}", from.display(), to.display());
                 has_all = false;
             }
+        };
+        if let Some(simulation) = &mut report.simulation {
+            for seed in &mut simulation.seeds {
+                origins.get(&seed.seed).into_iter().for_each(|origin| copy(seed, origin, PathBuf::new()));
+            }
+            simulation.amend(|record| {
+                for case in &mut record.cases {
+                    let Some((seed, origin)) = case.result.as_mut().zip(of_cases.get(&case.file)) else {
+                        continue;
+                    };
+                    let below =
+                        seed.artifacts.first().and_then(|it| Path::new(it).ancestors().nth(2)?.file_name());
+                    below.map(PathBuf::from).into_iter().for_each(|below| copy(seed, origin, below));
+                }
+            });
         }
         Ok((report, has_all))
     }
@@ -109,13 +126,6 @@ fn gather(seed: &mut SeedResult, from: &Path, to: &Path) -> io::Result<()> {
     }
     story.iter().for_each(|story| seed.set_story(story));
     Ok(())
-}
-
-/// What an earlier campaign has derived from a seed's case would pass for this one's. Mostly there is nothing.
-pub(crate) fn remove_derived(directory: &Path) {
-    for stale in ["smallest.toml", "another.toml", "smallest.html", "explained.toml", "explained.html"] {
-        let _ = fs::remove_file(directory.join(stale));
-    }
 }
 
 /// A path as commands have it. Reports of the first release have it unquoted.

@@ -18,8 +18,10 @@ pub fn prepare(out: &Path) -> anyhow::Result<()> {
     check_writable(&out.join(bundle::DATA))
 }
 
-/// Writes a report and shows it. If it cannot be written it is still shown, with an error, and the result is false.
+/// Writes a report in place of an earlier one and its failures, and shows it. If it cannot be written it is still shown,
+/// with an error, and the result is false.
 pub fn finish(report: &Report, out: &Path, before: Option<&Report>) -> bool {
+    crate::stale::remove_failures(report, out);
     let page = write(report, out, before);
     if let Err(error) = &page {
         eprintln!("error: {error:#}");

@@ -61,6 +61,7 @@ pub mod sweep;
 pub mod testing;
 pub mod timeline;
 pub mod verdict;
+mod visits;
 
 pub use atlas::Atlas;
 pub use determinism::{check_determinism, check_determinism_with};

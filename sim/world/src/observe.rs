@@ -194,6 +194,7 @@ impl<T> Observed<T> {
         let (sites, broken_laws, profile) = (world.site_counts(), world.broken_laws(), world.take_profile());
         testify(stage.witness(), &faults, &sites);
         stage.witness().ending().begun = Some(stage.faults_begun());
+        stage.witness().ending().visited = crate::visits::so_far(world);
         stage.timeline().note_end(world, || stage.machines().into_keys().collect());
         let recording = world.recording();
         let trace = world.trace();

@@ -4,6 +4,8 @@ pub(super) const TEST: &str = "\
 Examples:
   seedstorm test                             100 seeds of ./seedstorm.toml, and a report
   seedstorm test --seeds 1 --faults calm     does the file work at all?
+  seedstorm test --cases cases               the kept cases first, as regression tests
+  seedstorm test --deny-warnings             what is suspicious fails too
   seedstorm test db.toml --for 20m           as many seeds as fit
   seedstorm test --seeds 8000 --shard 2/8    one machine's part; `merge` puts the parts together
 
@@ -13,13 +15,15 @@ pub(super) const REPLAY: &str = "\
 Examples:
   seedstorm replay reports/out/failures/seed-17/smallest.toml
   seedstorm replay CASE --current-env                    with this shell's variables and programs
+  seedstorm replay CASE --nearby 300                     more evidence that its bug is fixed
+  seedstorm replay CASE --json run.json                  with a report for scripts
   seedstorm replay --seed 17 --trace                     with what the programs print
   seedstorm replay --seed 17 --save DIR                  with timeline and history, even if it passes
   seedstorm replay CASE --strace --node db --from 3s     one machine's system calls
   seedstorm replay CASE --copy-out DIR --at 3.2s         every machine's files at that moment
 
-Exit codes: 0 PASS; 1 FAIL; 2 wrong usage, no verdict, or another run than the recorded one although
-no input differs.";
+Exit codes: 0 PASS; 1 FAIL, also of a plan near the case; 2 wrong usage, no verdict, or another run
+than the recorded one although no input differs.";
 
 pub(super) const SHRINK: &str = "\
 Examples:

@@ -116,11 +116,8 @@ impl Command {
     }
 
     fn note_start(&self, system: &System, streams: &Streams) {
-        if !system.world.is_recording() {
-            return;
-        }
         self.secrets.iter().for_each(|secret| crate::masking::note(secret));
-        if self.is_quiet {
+        if self.is_quiet || !system.world.is_recording() {
             return;
         }
         let words =

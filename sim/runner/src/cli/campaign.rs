@@ -1,15 +1,16 @@
 //! `campaign`: campaigns that remember, and campaigns on any number of machines.
 
+use super::any_scenario;
+use super::kept::Kept;
 use super::payloads::Payloads;
 use super::seeds::Seeds;
-use super::{any_scenario, worst};
+use super::warnings::Warnings;
 use crate::job;
-use crate::memory::{CampaignState, Replayed};
+use crate::memory::{self, CampaignState};
 use crate::queue::{self, Queued};
 use crate::report_files::{finish, prepare, read, read_score};
 use anyhow::ensure;
 use clap::Args;
-use reports::model::SeedVerdict;
 use reports::verdict::Verdict;
 use seedstorm::campaign::SweepOptions;
 use seedstorm::scenario::Program;
@@ -40,7 +41,7 @@ pub struct Campaign<const FILE: bool> {
     /// Works for the campaign in the queue until it ends. That campaign says what is run.
     #[arg(long, requires = "queue", conflicts_with_all = [
         "state", "seeds", "first_seed", "scenario", "faults", "strategy", "range", "lost_after", "baseline",
-        "score"
+        "score", "cases", "nearby", "deny_warnings"
     ])]
     work: bool,
     /// Seeds that a worker takes from the queue at a time.
@@ -63,6 +64,10 @@ pub struct Campaign<const FILE: bool> {
     out: PathBuf,
     #[command(flatten)]
     payloads: Payloads,
+    #[command(flatten)]
+    kept: Kept,
+    #[command(flatten)]
+    warnings: Warnings,
 }
 
 impl<const FILE: bool> Campaign<FILE> {
@@ -91,11 +96,13 @@ impl<const FILE: bool> Campaign<FILE> {
             queue::work(queued, &options, &cancel)?;
             return Ok(0);
         }
+        let _lock = self.state.as_deref().map(memory::lock).transpose()?;
         let mut memory =
             self.state.map(|directory| CampaignState::open(&directory, &options.scenario)).transpose()?;
-        let mut known = 0;
+        let mut cases = self.kept.run(&options, false)?;
         if let Some(memory) = &mut memory {
-            known = tell(&memory.replay(&options)?);
+            memory.nearby = self.kept.nearby;
+            cases.extend(memory.retest(&options, cases.len())?.into_iter().map(|(case, _)| case));
             options.first_seed = options.first_seed.max(memory.next_seed());
         }
         let report = match &queued {
@@ -103,7 +110,9 @@ impl<const FILE: bool> Campaign<FILE> {
             Some(queued) => job::shrink_cases(&options, queue::hand_out(queued, &options, &cancel)?),
             None => job::simulate(&options, !self.no_shrink, &cancel),
         };
-        let report = report.with_score(score);
+        let mut report = report.with_score(score);
+        self.kept.add_to(&mut report, cases);
+        self.warnings.add_to(&mut report);
         let mut has_all = finish(&report, &self.out, before.as_ref());
         if let Some(memory) = &mut memory {
             let mut saved = memory.add(&report, &options.scenario);
@@ -118,26 +127,6 @@ impl<const FILE: bool> Campaign<FILE> {
                 }
             }
         }
-        Ok(worst(known, Verdict::of(&report).exit_code_after(!has_all)))
+        Ok(Verdict::of(&report).exit_code_after(!has_all))
     }
-}
-
-/// Says what became of the known cases. Returns their exit code.
-fn tell(replayed: &[Replayed]) -> u8 {
-    let mut code = 0;
-    for Replayed { file, news, result } in replayed {
-        let file = file.display();
-        if let Some(news) = news {
-            println!("known case {file} {news}");
-        }
-        let Some(result) = result.as_ref().filter(|result| result.verdict != SeedVerdict::Held) else {
-            continue;
-        };
-        if news.is_none() {
-            println!("known case {file} still fails");
-        }
-        println!("  replay: {}", result.replay);
-        code = worst(code, if result.verdict == SeedVerdict::Violated { 1 } else { 2 });
-    }
-    code
 }

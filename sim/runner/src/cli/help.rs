@@ -20,6 +20,7 @@ const MAIN: &str = "\
 const SWEEP: &str = "\
   storm sweep --seeds 200                    200 seeds
   storm sweep --for 30m                      half an hour of seeds
+  storm sweep --cases tests/kept             the kept cases first, as regression tests
   storm sweep --faults disk                  only disk faults
   storm sweep --strategy guided --for 1h     varies the plans that reached rare coverage points
   storm sweep --strategy guided --edges api  or that took rare edges in the package `api`
@@ -68,7 +69,7 @@ const RENEW: &str = "\
   storm renew old-case.toml --out old-case.toml    replaces it
   storm renew old-case.toml --checker lost-write --for 1h --seeds 9999
 
-It tries the plan as it is, then with other seeds and with its faults at slightly other times.
+It tries the plan as it is, then with other seeds, at other times and at similar call sites.
 
 Exit codes: 0 a case that fails is written; 2 wrong usage, or none was found.";
 

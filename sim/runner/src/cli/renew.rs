@@ -7,11 +7,10 @@ use crate::job::endless_bar;
 use anyhow::{Context, bail};
 use clap::Args;
 use seedstorm::campaign::failure_files::write_case;
-use seedstorm::campaign::record::Record;
 use seedstorm::campaign::renew::{Renewal, renew};
 use seedstorm::campaign::{Limits, SweepOptions, Workers};
 use seedstorm::scenario::Program;
-use seedstorm_console::{eprintln, println, read_text};
+use seedstorm_console::{eprintln, println};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -62,7 +61,7 @@ impl RenewCase {
             workers: Workers::here(Limits { wall: *self.wall.seed_wall_limit, ..Limits::default() }),
             ..usual
         };
-        let checker = self.checker.or(checker_of(&read_text(&self.case)?));
+        let checker = self.checker.or(crate::cases::read(&self.case)?.checker);
         let bar = endless_bar("plans");
         let renewal = renew(&options, &plan, checker.as_deref(), || bar.inc(1));
         let Renewal { found, tries, others, other_cases, .. } = &renewal;
@@ -90,27 +89,5 @@ impl RenewCase {
         result.violations.iter().for_each(|it| println!("  violated {}: {}", it.judge, it.evidence));
         println!("saved {}\nreplay: {}", file.display(), program.replay_case_line(&file, &options.build));
         Ok(0)
-    }
-}
-
-/// A case without a record has its first violation in its second line: `# lost-write: …`.
-fn checker_of(case: &str) -> Option<String> {
-    let recorded = Record::in_case(case).ok().and_then(|record| record.violated().map(str::to_owned));
-    let second = case.lines().nth(1).filter(|_| case.starts_with("# Found "));
-    let commented = second.and_then(|line| line.strip_prefix("# ")?.split_once(": ")).map(|(name, _)| name);
-    recorded.or(commented.filter(|name| !["Replay", "harness fault"].contains(name)).map(str::to_owned))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_older_case_names_its_checker_in_a_comment() {
-        let of =
-            |second: &str| checker_of(&format!("# Found at commit abc, debug build.\n{second}\nseed = 1\n"));
-        assert_eq!(of("# lost-write: 3 of 9: gone").as_deref(), Some("lost-write"));
-        assert_eq!([of("# Replay: storm replay THIS_FILE"), of("# harness fault: stuck")], [None, None]);
-        assert_eq!(checker_of("# Mine.\n# Note: edited"), None);
     }
 }

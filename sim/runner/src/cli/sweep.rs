@@ -1,7 +1,9 @@
 //! `sweep`: many seeds, or one machine's part of them.
 
+use super::kept::Kept;
 use super::payloads::Payloads;
 use super::seeds::{Seeds, shard};
+use super::warnings::Warnings;
 use crate::job;
 use crate::report_files::{prepare, show, write_json};
 use anyhow::{bail, ensure};
@@ -42,6 +44,10 @@ pub struct Sweep<const FILE: bool> {
     edges: Vec<String>,
     #[command(flatten)]
     payloads: Payloads,
+    #[command(flatten)]
+    kept: Kept,
+    #[command(flatten)]
+    warnings: Warnings,
 }
 
 impl<const FILE: bool> Sweep<FILE> {
@@ -63,8 +69,11 @@ impl<const FILE: bool> Sweep<FILE> {
         if !self.edges.is_empty() {
             count_edges(&mut options, &self.edges)?;
         }
-        options.lasts = self.lasts;
-        let report = job::simulate(&options, !self.no_shrink, &cancel);
+        (options.lasts, options.cancel) = (self.lasts, cancel.clone().flag());
+        let cases = self.kept.run(&options, false)?;
+        let mut report = job::simulate(&options, !self.no_shrink, &cancel);
+        self.kept.add_to(&mut report, cases);
+        self.warnings.add_to(&mut report);
         let written = self.write(&report);
         if let Err(error) = &written {
             eprintln!("error: {error:#}");
@@ -74,6 +83,7 @@ impl<const FILE: bool> Sweep<FILE> {
     }
 
     fn write(&self, report: &Report) -> anyhow::Result<()> {
+        self.shard.iter().for_each(|_| crate::stale::remove_failures(report, &self.out));
         let files = self.shard.map(|_| self.out.join(DATA)).into_iter().chain(self.json.clone());
         files.into_iter().try_for_each(|file| write_json(report, &file))
     }

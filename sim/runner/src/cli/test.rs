@@ -1,9 +1,11 @@
 //! `seedstorm test`: the main job, with the flags of `sweep` as well.
 
 use super::job::Job;
+use super::kept::{Kept, has_failure};
 use super::seeds::shard;
 use super::sweep::cut;
 use super::unreached::Measurement;
+use super::warnings::Warnings;
 use crate::job::{JobOptions, simulate_until};
 use crate::report_files::{finish, prepare};
 use clap::Args;
@@ -23,12 +25,16 @@ pub struct Test<const FILE: bool> {
     /// Only a part of the seeds: 2/8 is the second of eight. `merge` puts the reports together.
     #[arg(long, value_parser = shard)]
     shard: Option<(usize, usize)>,
-    /// Stops at the first seed that fails.
+    /// Stops at the first case or seed that fails.
     #[arg(long, conflicts_with = "shard")]
     fail_fast: bool,
     /// Lists the functions that no run has reached, in unreached.txt beside the report.
     #[arg(long, conflicts_with = "shard")]
     coverage: bool,
+    #[command(flatten)]
+    kept: Kept,
+    #[command(flatten)]
+    warnings: Warnings,
 }
 
 impl<const FILE: bool> Test<FILE> {
@@ -38,16 +44,22 @@ impl<const FILE: bool> Test<FILE> {
     /// Wrong usage, or a directory that cannot be written.
     pub fn run(self, program: &Program) -> anyhow::Result<u8> {
         let JobOptions { mut sweep, shrink, out, baseline, score, cancel } = self.job.options(program)?;
-        sweep.lasts = self.lasts;
+        (sweep.lasts, sweep.cancel) = (self.lasts, cancel.clone().flag());
         if let Some(shard) = self.shard {
             cut(&mut sweep, shard, self.lasts.is_some())?;
         }
         prepare(&out)?;
+        let cases = self.kept.run(&sweep, self.fail_fast)?;
+        if self.fail_fast && has_failure(&cases) {
+            (sweep.seeds, sweep.lasts) = (0, None);
+        }
         let measurement = self.coverage.then(|| Measurement::begin(&out)).transpose()?;
         let report = simulate_until(&sweep, shrink, &cancel, |seed| {
             self.fail_fast && seed.verdict == SeedVerdict::Violated
         });
         let mut report = report.with_score(score);
+        self.kept.add_to(&mut report, cases);
+        self.warnings.add_to(&mut report);
         let measured = measurement.map(|it| it.finish(&mut report, &out)).transpose();
         let is_written = finish(&report, &out, baseline.as_ref());
         measured?;

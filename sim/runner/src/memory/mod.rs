@@ -4,32 +4,41 @@
 mod bisect;
 mod probe;
 
-use anyhow::{Context, anyhow, ensure};
+use crate::cases;
+use anyhow::{Context, anyhow, bail, ensure};
 use bisect::bisect;
-use probe::{Build, probe};
+use probe::{Build, Wanted, probe};
+use reports::causes::{Cause, causes};
 use reports::model::{Report, SeedResult};
+use reports::record::{CaseOutcome, KeptCase};
 use reports::trend::{CaseState, KnownCase, Trend};
-use seedstorm::campaign::failure_files::{CASE, among, write_case};
-use seedstorm::campaign::host_files;
+use seedstorm::campaign::SweepOptions;
+use seedstorm::campaign::failure_files::{CASE, SMALLEST, among, write_case};
+use seedstorm::campaign::kept::{Case, CaseError, NEARBY};
 use seedstorm::campaign::record::Record;
-use seedstorm::campaign::{SweepOptions, Task, run_all, system_file};
-use seedstorm::scenario::{Program, Selection};
+use seedstorm::plan::{Cue, Kind};
+use seedstorm::scenario::Selection;
 use seedstorm::{Plan, Strategy};
+use seedstorm_console::{eprintln, read_text};
 use std::collections::BTreeSet;
-use std::fs;
+use std::fs::{self, TryLockError};
 use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
+use std::ptr;
 use std::sync::atomic::Ordering;
 
 const RESULTS: &str = "campaigns.json";
 const CASES: &str = "cases";
 const BISECT: &str = "bisect";
+const LOCK: &str = "lock";
 const PAGE: &str = "index.html";
 
 /// What is known from all campaigns with the same faults.
 pub struct CampaignState {
     directory: PathBuf,
     trend: Trend,
+    /// The runs near a case that passes.
+    pub(crate) nearby: u64,
 }
 
 /// A known case that was run again.
@@ -40,6 +49,24 @@ pub struct Replayed {
     pub news: Option<String>,
     /// What came of it; `None` if its plan cannot be run any more.
     pub result: Option<SeedResult>,
+}
+
+/// Keeps other campaigns out of `directory` until the file is dropped, or this process ends in any way.
+pub(crate) fn lock(directory: &Path) -> anyhow::Result<fs::File> {
+    let (name, file) = (directory.display(), directory.join(LOCK));
+    let file =
+        fs::create_dir_all(directory).and_then(|()| fs::File::options().create(true).append(true).open(file));
+    let file = file.with_context(|| format!("cannot write to {name}"))?;
+    match file.try_lock() {
+        Ok(()) => {}
+        Err(TryLockError::WouldBlock) => {
+            bail!("another campaign is using {name}: wait for it, or give this one a --state of its own")
+        }
+        Err(TryLockError::Error(error)) => {
+            eprintln!("warning: cannot lock {name}, so run only one campaign on it at a time: {error}");
+        }
+    }
+    Ok(file)
 }
 
 impl CampaignState {
@@ -66,7 +93,7 @@ impl CampaignState {
         );
         fs::create_dir_all(directory.join(CASES))
             .with_context(|| format!("cannot create {}", directory.display()))?;
-        Ok(CampaignState { directory: directory.to_owned(), trend })
+        Ok(CampaignState { directory: directory.to_owned(), trend, nearby: NEARBY })
     }
 
     /// The seed that no campaign has run yet.
@@ -84,30 +111,33 @@ impl CampaignState {
     /// # Errors
     /// If a case cannot be read, or what came of them cannot be saved.
     pub fn replay(&mut self, options: &SweepOptions) -> anyhow::Result<Vec<Replayed>> {
-        let directory = self.directory.join(CASES);
+        let replayed =
+            |(case, news): (KeptCase, _)| Replayed { file: case.file.into(), news, result: case.result };
+        Ok(self.retest(options, 0)?.into_iter().map(replayed).collect())
+    }
+
+    /// The same, after so many `others`. Gives each with what is new about it.
+    pub(crate) fn retest(
+        &mut self,
+        options: &SweepOptions,
+        others: usize,
+    ) -> anyhow::Result<Vec<(KeptCase, Option<String>)>> {
+        let (directory, mut all) = (self.directory.join(CASES), Vec::new());
         self.look_into(&directory, options)?;
-        let (mut replayed, mut indices, mut tasks) = (Vec::new(), Vec::new(), Vec::new());
-        for (index, case) in self.trend.cases.iter_mut().enumerate().rev() {
-            let file = directory.join(&case.file);
-            match read(&options.scenario.program, &file)? {
-                Some(plan) => {
-                    warn_of_other_variables(&options.scenario.program, &file);
-                    tasks.push(task(options, plan, &file));
-                    indices.push(index);
+        for (number, known) in (others + 1..).zip(self.trend.cases.iter_mut().rev()) {
+            let file = directory.join(&known.file);
+            let mut kept = match read(&file)? {
+                Ok(case) => cases::run(options, &case, number, self.nearby),
+                Err(error) => {
+                    let (file, reason) = (file.display().to_string(), format!("it is no case: {error}"));
+                    KeptCase { file, outcome: CaseOutcome::Outdated, reason, result: None }
                 }
-                None => {
-                    let news = case.became(CaseState::Outdated, &options.build.commit);
-                    replayed.push(Replayed { file, news, result: None });
-                }
-            }
-        }
-        for (number, result) in run_all(options, &tasks) {
-            let case = &mut self.trend.cases[indices[number]];
-            let news = case.ran(&result, &options.build.commit);
-            replayed.push(Replayed { file: directory.join(&case.file), news, result: Some(result) });
+            };
+            let news = known.retested(&mut kept, &options.build.commit);
+            all.push((kept, news));
         }
         self.save()?;
-        Ok(replayed)
+        Ok(all)
     }
 
     /// The files are the cases, whatever the results say: these may be lost, or older than a campaign that died.
@@ -121,7 +151,7 @@ impl CampaignState {
         }
         self.trend.cases.retain(|case| files.remove(&case.file));
         for file in files {
-            let seed = read(&options.scenario.program, &directory.join(&file))?.map_or(0, |plan| plan.seed);
+            let seed = read(&directory.join(&file))?.map_or(0, |case| case.plan.seed);
             let reason = "no reason was recorded".to_owned();
             let (found, since, state) = (commit.to_owned(), commit.to_owned(), CaseState::Outdated);
             self.trend.cases.push(KnownCase { file, seed, reason, found, state, since, bisection: None });
@@ -129,22 +159,36 @@ impl CampaignState {
         Ok(())
     }
 
-    /// Keeps what a campaign has found.
+    /// Keeps what a campaign has found: the minimized case of each cause, unless one like it is kept and fails.
     ///
     /// # Errors
     /// If it cannot be saved.
     pub fn add(&mut self, report: &Report, scenario: &Selection) -> anyhow::Result<()> {
+        let directory = self.directory.join(CASES);
+        let failing = self.trend.cases.iter().filter(|case| case.state == CaseState::Fails);
+        let mut known = Vec::from_iter(failing.filter_map(|it| cases::read(&directory.join(&it.file)).ok()));
+        let causes = report.simulation.as_ref().map(causes).unwrap_or_default();
         for (case, result) in self.trend.add(report) {
-            let Some(plan) = plan_of(result, scenario) else { continue };
-            let file = self.directory.join(CASES).join(&case.file);
+            let Some((plan, mut record)) = left_by(result, scenario) else { continue };
+            let is_its_own =
+                |cause: &&Cause<'_>| cause.others.iter().chain([&cause.shown]).any(|it| ptr::eq(*it, result));
+            if let Some(signature) = causes.iter().find(is_its_own).and_then(Cause::signature) {
+                record = record.signed(signature);
+            }
+            let is_like =
+                |it: &Case| it.record.signature() == record.signature() && aims(&it.plan) == aims(&plan);
+            if result.smallest.is_some() && known.iter().any(is_like) {
+                self.trend.cases.retain(|other| other.file != case.file);
+                continue;
+            }
+            let file = directory.join(&case.file);
             // Half a case would pass for one that cannot be run any more.
             let new = file.with_extension("new");
             write_case(&new, &plan, result, &scenario.program, &report.build)
-                .and_then(|()| {
-                    among(&result.artifacts, CASE).map_or(Ok(()), |found| host_files::pass_on(found, &new))
-                })
+                .and_then(|()| if record == Record::default() { Ok(()) } else { record.write_into(&new) })
                 .and_then(|()| fs::rename(&new, &file))
                 .with_context(|| format!("cannot write {}", file.display()))?;
+            known.extend(cases::read(&file).ok());
         }
         self.save()
     }
@@ -213,7 +257,13 @@ impl CampaignState {
                 let verb = if matches!(build, Build::System(_, None)) { "trying" } else { "building" };
                 told(&format!("  {verb} {commit}"));
                 writeln!(log, "== {commit}")?;
-                probe(options, build, (source, &tree), (file.as_path(), &case.reason), &log)
+                probe(
+                    options,
+                    build,
+                    (source, &tree),
+                    Wanted { file: &file, reason: &case.reason, nearby: self.nearby },
+                    &log,
+                )
             });
             match &found {
                 Ok(found) => told(&format!("  {}", found.text())),
@@ -240,40 +290,23 @@ impl CampaignState {
     }
 }
 
-/// The plan of a case file; `None` if it means nothing to this program.
-fn read(program: &Program, file: &Path) -> anyhow::Result<Option<Plan>> {
-    let text =
-        seedstorm_console::read_text(file).with_context(|| format!("cannot read {}", file.display()))?;
-    Ok(Plan::from_toml(&text).ok().filter(|plan| program.select_for(plan).is_ok()))
+/// A file that cannot be read at all may be a case that fails, and is the outer error.
+fn read(file: &Path) -> anyhow::Result<Result<Case, CaseError>> {
+    Ok(Case::parse(file, &read_text(file).with_context(|| format!("cannot read {}", file.display()))?))
 }
 
-/// A campaign is about the system as it is, so its known cases run with its variables, and may pass because of that.
-fn warn_of_other_variables(program: &Program, file: &Path) {
-    let record = fs::read_to_string(file).ok().and_then(|text| Record::in_case(&text).ok());
-    for difference in record.unwrap_or_default().other_variables(program.surroundings.as_ref()) {
-        seedstorm_console::eprintln!("warning: known case {}: {difference}", file.display());
-    }
-}
-
-/// A known case leaves no files: its own says all that is needed.
-fn task(options: &SweepOptions, plan: Plan, file: &Path) -> Task {
-    let mut program = options.scenario.program.clone();
-    // The case may have been found with another system file than the one that it runs with here.
-    let named = fs::read_to_string(file).ok().and_then(|text| system_file::named_in(file, &text));
-    let real = |file: &PathBuf| file.canonicalize().ok();
-    if let Some(system) = program.system_file.as_ref().filter(|it| named.as_ref().and_then(real) != real(it))
-    {
-        program.case_flags.extend(["--file".to_owned(), system.display().to_string()]);
-    }
-    Task { replay: program.replay_case_line(file, &options.build), ..Task::bare(options, plan) }
-}
-
-/// The plan that failed. The file that it left has its faults written out; a varied plan is only there.
-fn plan_of(result: &SeedResult, scenario: &Selection) -> Option<Plan> {
-    let left = among(&result.artifacts, CASE).and_then(|file| read(&scenario.program, file).ok().flatten());
-    left.or_else(|| {
+/// The smallest plan that has failed. The file that it left has its faults written out; a varied plan is only there.
+fn left_by(result: &SeedResult, scenario: &Selection) -> Option<(Plan, Record)> {
+    let left = [SMALLEST, CASE].iter().find_map(|name| cases::read(among(&result.artifacts, name)?).ok());
+    let drawn = || {
         (scenario.choice.strategy != Strategy::Guided).then(|| scenario.surveyed_plan(result.seed).ok())?
-    })
+    };
+    left.map(|case| (case.plan, case.record)).or_else(|| Some((drawn()?, Record::default())))
+}
+
+/// The kind of each fault, and what it waits for.
+fn aims(plan: &Plan) -> Vec<(Kind, Option<Cue>)> {
+    plan.faults.iter().map(|fault| (fault.kind.kind(), fault.when().map(|when| when.cue))).collect()
 }
 
 #[cfg(test)]

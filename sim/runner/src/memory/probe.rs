@@ -1,7 +1,10 @@
 //! One step of a bisection: builds the program from a worktree, and replays a case with it.
 
 use super::bisect::{Probed, git};
+use crate::{cases, report_files};
 use anyhow::{Context, bail};
+use reports::model::SimulationReport;
+use reports::record::{CaseOutcome, Finding};
 use reports::trend::kind_of_failure;
 use seedstorm::campaign::{SweepOptions, Workers};
 use seedstorm::mutants::anchored;
@@ -22,14 +25,23 @@ pub(super) enum Build<'a> {
     System(&'a Path, Option<&'a str>),
 }
 
-/// Whether `case` fails as `reason` says in `tree`, a worktree of the repository that has the workspace at `source`.
+/// The failure that is looked for.
+#[derive(Clone, Copy)]
+pub(super) struct Wanted<'a> {
+    pub(super) file: &'a Path,
+    /// As the state has it.
+    pub(super) reason: &'a str,
+    pub(super) nearby: u64,
+}
+
+/// Whether a case fails in the `wanted` way in `tree`, a worktree of the repository that has the workspace at `source`.
 /// Build and replay print to `log`.
 pub(super) fn probe(
     options: &SweepOptions,
     build: Build<'_>,
     (source, tree): (&Path, &Path),
-    (case, reason): (&Path, &str),
-    mut log: &File,
+    wanted: Wanted<'_>,
+    log: &File,
 ) -> anyhow::Result<Probed> {
     let workspace = tree.join(git(source, &["rev-parse", "--show-prefix"])?);
     if !workspace.is_dir() {
@@ -40,8 +52,52 @@ pub(super) fn probe(
         Build::System(file, command) => with_system_file(options, file, command, &workspace, log)?,
     };
     let Some(mut replay) = replay else { return Ok(Probed::Skipped) };
+    replay.arg(wanted.file);
+    let (directory, mut thorough) = (tempfile::tempdir()?, Command::new(replay.get_program()));
+    let json = directory.path().join("report.json");
+    thorough.args(replay.get_args()).arg(format!("--nearby={}", wanted.nearby)).arg("--json").arg(&json);
+    exit_code(&mut thorough, log, &options.cancel)?;
+    match (report_files::read(&json).ok().and_then(|report| report.simulation), build) {
+        (Some(simulation), _) => Ok(wanted.in_report(&simulation)),
+        (None, Build::System(..)) => Ok(Probed::Skipped),
+        (None, Build::Cargo(_)) => with_an_earlier_release(options, &mut replay, wanted.reason, log),
+    }
+}
+
+impl Wanted<'_> {
+    fn in_report(self, simulation: &SimulationReport) -> Probed {
+        let kept = simulation.record().cases.pop();
+        let nearby = kept.as_ref().and_then(|case| case.result.as_ref());
+        let found = Vec::from_iter(simulation.seeds.iter().chain(nearby).flat_map(|it| it.record().findings));
+        let kind =
+            |it: &Finding| kind_of_failure(&format!("{}: {}", it.violation.judge, it.violation.evidence));
+        let mut alike =
+            found.iter().filter(|it| it.excuse.is_none() && kind(it) == kind_of_failure(self.reason));
+        let has_alike = alike.clone().next().is_some();
+        // A case that fails again may do so by another checker than it has recorded.
+        let recorded =
+            cases::read(self.file).ok().and_then(|case| Some(case.record.signature()?.of_one_run()));
+        let is_same = |it: &Finding| {
+            recorded.iter().all(|own| own.checker != it.signature.checker || *own == it.signature)
+        };
+        match kept.map(|case| case.outcome) {
+            _ if alike.any(is_same) => Probed::Fails,
+            // The whole search has run, and has found at most another bug beside the case.
+            Some(CaseOutcome::Fixed | CaseOutcome::Fails) if !has_alike => Probed::Passes,
+            _ => Probed::Skipped,
+        }
+    }
+}
+
+/// The program of such a commit has neither `--json` nor `--nearby`, so its screen is all that there is.
+fn with_an_earlier_release(
+    options: &SweepOptions,
+    replay: &mut Command,
+    reason: &str,
+    mut log: &File,
+) -> anyhow::Result<Probed> {
     let (mut output, mut said) = (tempfile::tempfile()?, Vec::new());
-    let code = exit_code(replay.arg(case), &output, &options.cancel)?;
+    let code = exit_code(replay, &output, &options.cancel)?;
     output.rewind()?;
     output.read_to_end(&mut said)?;
     log.write_all(&said)?;

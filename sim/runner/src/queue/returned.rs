@@ -62,7 +62,7 @@ pub(super) fn adopt(
     let file = keep_plan(directory, &Plan::from_toml(case)?, seed, program, &options.build)?;
     let path = Path::new(&file);
     Record::in_case(case)?.write_into(path)?;
-    crate::merge::remove_derived(path.parent().unwrap_or(directory));
+    crate::stale::remove_derived(path.parent().unwrap_or(directory));
     if program.system_file.is_some() {
         seed.replay = program.replay_case_line(path, &options.build);
     }

@@ -77,7 +77,8 @@ fn a_campaign_remembers_what_failed() {
     let user = User::new();
     let campaign = "campaign --scenario hasty_ledger --state state --seeds 10 --no-bisect";
     user.run(campaign, 1);
-    assert!(user.run(campaign, 1).contains(".toml still fails"));
+    let screen = Vec::from_iter(user.run(campaign, 1).split_whitespace()).join(" ");
+    assert!(screen.contains(".toml fails") && screen.contains("it still fails"), "{screen}");
     assert_eq!(user.seeds("reports/out/report.json")[0].seed, 10);
     assert!(user.read("state/index.html").contains("2 campaigns"));
 }

@@ -8,6 +8,7 @@
 //! | `crew`, `dealer` | its workers, and which of them runs which seed |
 //! | [`shrink`], `smaller` | the smallest plan that fails the same way |
 //! | [`renew`] | a plan near an older one that fails as that did |
+//! | `kept` | a case as a regression test, and the evidence that it is fixed |
 //! | [`explain`] | why it fails |
 //! | [`story`], `twin` | how it came to fail, beside the same run without the deciding fault |
 //! | `blame` | which of the files that a power loss has damaged matters |
@@ -39,6 +40,8 @@ pub mod failure_files;
 pub(crate) mod fixture;
 mod guided;
 pub mod host_files;
+#[doc(hidden)]
+pub mod kept;
 mod memory;
 mod order;
 mod parallel;

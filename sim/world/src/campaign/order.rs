@@ -8,6 +8,7 @@ use crate::Plan;
 use crate::evidence::Evidence;
 use crate::scenario::results::finding;
 use crate::scenario::{Keep, Outcome, Program, Selection, Trial};
+use crate::visits::{self, Visited};
 use reports::model::{SeedResult, SeedVerdict};
 use rt::sim::disk::Sparing;
 use rt::sim::edges::{self, Edge};
@@ -41,6 +42,9 @@ pub(super) struct Order {
     pub(super) deadline: Option<SystemTime>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) sparing: Option<Sparing>,
+    /// The answer is to have the call sites of the run, which has to be one from the start.
+    #[serde(default)]
+    pub(super) lists_sites: bool,
 }
 
 /// What is wanted of the events of a run, in place of the files of a seed.
@@ -104,6 +108,8 @@ pub(crate) struct Answer {
     /// Its failure counts only with a [control](Trial::control).
     #[serde(default)]
     pub(super) needs_control: bool,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) visited: Vec<Visited>,
 }
 
 impl From<SeedResult> for Answer {
@@ -115,7 +121,18 @@ impl From<SeedResult> for Answer {
 impl Order {
     pub(super) fn of(task: Task) -> Self {
         let (wall_limit, records, from_start, room, wish, skips_control, deadline) = Default::default();
-        Order { task, wall_limit, records, from_start, room, wish, skips_control, deadline, sparing: None }
+        Order {
+            task,
+            wall_limit,
+            records,
+            from_start,
+            room,
+            wish,
+            skips_control,
+            deadline,
+            sparing: None,
+            lists_sites: false,
+        }
     }
 
     /// For a task that has had this result.
@@ -139,6 +156,7 @@ impl Order {
 
     pub(super) fn trial(&self) -> Trial {
         let trial = Trial::new(self.task.plan.clone(), self.keep()).replayed_by(self.task.replay.clone());
+        let trial = if self.lists_sites { trial.each_beginning_with(visits::keep) } else { trial };
         trial.skipping_control(self.skips_control).sparing(self.sparing.clone())
     }
 
@@ -162,6 +180,7 @@ impl Order {
         evidence
             .host_files
             .extend(witness.ending().host_files.iter().filter_map(|it| Some(it.to_str()?.to_owned())));
+        let visited = std::mem::take(&mut witness.ending().visited);
         let needs_control = witness.ending().needs_control;
         let (result, struck_ns) = (outcome.result, witness.ending().struck_ns);
         Answer {
@@ -173,6 +192,7 @@ impl Order {
             record,
             struck_ns,
             needs_control,
+            visited,
             ..Answer::default()
         }
     }

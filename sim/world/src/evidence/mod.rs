@@ -145,6 +145,8 @@ pub(crate) struct Ending {
     pub(crate) host_files: Vec<PathBuf>,
     /// What they have found when they looked it up.
     pub(crate) host_lookups: Vec<PathBuf>,
+    /// Their call sites, if those were asked for.
+    pub(crate) visited: Vec<crate::visits::Visited>,
     /// A line for each crash point that it was told to list, or to lose power at.
     pub(crate) crash_points: Vec<String>,
     pub(crate) stalled: crate::nemesis::Stalled,

@@ -194,6 +194,7 @@ impl Stage {
     }
 
     fn next_faults(&self, duration: Duration) -> Vec<Fault> {
+        crate::visits::note_load(&self.world);
         let source = self.state().source.clone();
         self.witness.evidence().wants_faults |= source.has_faults();
         let at_most = (duration.as_secs() * FAULTS_IN_TEN_SECONDS / 10).max(2);

@@ -59,6 +59,7 @@ impl Stage {
     /// fault has ended and everything runs again. `is_booting` says that the machines have only just been started.
     pub async fn follow_plan(&self, mut more: Vec<Fault>, is_booting: bool) {
         let (Scripted { script, time_used }, stage) = (self.scripted(), self.clone());
+        crate::visits::note_load(&self.world);
         let boots = (rt::sim::outside(&*time_used) * RESTARTS).round() as u32;
         let times = if is_booting { BOOT_TIMES } else { boots.saturating_add(1).min(BOOT_TIMES) };
         let read = move || {

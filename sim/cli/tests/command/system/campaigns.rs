@@ -17,7 +17,7 @@ duration = "1s"
 "#;
 
 impl Sandbox {
-    fn git(&self, line: &str) {
+    pub(super) fn git(&self, line: &str) {
         let mut git = Command::new("git");
         git.args(["-c", "user.name=test", "-c", "user.email=test@example.com"]).args(line.split(' '));
         git.current_dir(self.path("")).env_clear().env("PATH", "/usr/bin:/bin");

@@ -14,6 +14,7 @@ mod facts;
 mod gdb;
 mod hangs;
 mod jobs;
+mod kept;
 mod known;
 mod leaders;
 mod life_cycle;

@@ -172,7 +172,7 @@ fn a_case_does_not_pass_because_a_new_build_has_other_stacks() {
     let mut cc = Command::new("cc");
     cc.args(["-w", "-O2", "windows.c", "-o", "windows"]).current_dir(sandbox.path(""));
     assert!(cc.status().unwrap().success());
-    assert!(sandbox.line(&format!("replay {case}"), 2).contains("No fault has met its call site"));
+    assert!(sandbox.line(&format!("replay {case}"), 1).contains("a plan near it violates"));
     sandbox.line(&format!("renew {case} --out new.toml"), 0);
     assert!(sandbox.line("replay new.toml", 1).contains("the number is damaged"));
 }

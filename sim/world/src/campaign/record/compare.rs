@@ -1,7 +1,7 @@
 //! A replay beside the recorded run: is it the same, and if not, why.
 
 use super::files::Look;
-use super::{Record, Run, Surroundings, verdict};
+use super::{Difference, DifferenceKind as Kind, Record, Run, Surroundings, verdict};
 use crate::scenario::{Inputs, Outcome, Program};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,23 +36,33 @@ impl Record {
         {
             return Some(Comparison::Same);
         }
+        let violated =
+            if was.violated.is_empty() { String::new() } else { format!(" ({})", was.violated.join(", ")) };
+        let reasons = shortened(self.differences(program, outcome, inputs));
+        Some(Comparison::Other { recorded: format!("{}{violated}, hash {}", was.verdict, was.hash), reasons })
+    }
+
+    /// All inputs in which a run differs from the recorded one.
+    #[doc(hidden)]
+    pub fn differences(&self, program: &Program, outcome: &Outcome, inputs: &Inputs) -> Vec<Difference> {
+        let Some(was) = &self.run else { return Vec::new() };
         let here = program.surroundings.clone().unwrap_or_default();
         let mut reasons = was.differences(&Run::of(outcome, inputs));
-        reasons.extend(self.other_variables(Some(&here)));
+        reasons
+            .extend(self.other_variables(Some(&here)).into_iter().map(|text| Kind::Environment.saying(text)));
         let [read, other_read] = Look::Read.others(&self.read, &inputs.read, &here);
         let [seen, other_seen] = Look::Seen.others(&self.seen, &inputs.only_seen(&here), &here);
         let mut files = [self.changed_files(&here), read, seen].concat();
         if files.is_empty() && reasons.is_empty() {
             files = [other_read, other_seen].concat();
         }
-        reasons.extend(shortened(files));
+        reasons.extend(files);
         let secrets =
             self.environment.iter().flat_map(|recorded| recorded.secrets.intersection(&here.secrets));
+        reasons.extend(secrets.map(|name| {
+            Kind::Secret.saying(format!("perhaps the secret {name}, whose value is never recorded"))
+        }));
         reasons
-            .extend(secrets.map(|name| format!("perhaps the secret {name}, whose value is never recorded")));
-        let violated =
-            if was.violated.is_empty() { String::new() } else { format!(" ({})", was.violated.join(", ")) };
-        Some(Comparison::Other { recorded: format!("{}{violated}, hash {}", was.verdict, was.hash), reasons })
     }
 
     /// What is known to differ before any run; `None` if nothing is.
@@ -71,13 +81,13 @@ impl Record {
         self.environment.iter().zip(here).flat_map(|(recorded, here)| differences(recorded, here)).collect()
     }
 
-    fn changed_files(&self, here: &Surroundings) -> Vec<String> {
+    fn changed_files(&self, here: &Surroundings) -> Vec<Difference> {
         [Look::Read.changes(&self.read, here), Look::Seen.changes(&self.seen, here)].concat()
     }
 }
 
 impl Run {
-    fn differences(&self, now: &Run) -> Vec<String> {
+    fn differences(&self, now: &Run) -> Vec<Difference> {
         let bug = |run: &Run| run.mutant.clone().unwrap_or_else(|| "none".to_owned());
         let build = match self.version == now.version {
             true => "the binary that runs it is another build".to_owned(),
@@ -86,12 +96,20 @@ impl Run {
         let has_other_processor =
             self.processor.is_some() && now.processor.is_some() && self.processor != now.processor;
         let all = [
-            (self.plan != now.plan, "the plan was edited".to_owned()),
-            ((&self.version, &self.build) != (&now.version, &now.build) || now.build.is_empty(), build),
-            (self.mutant != now.mutant, format!("the known bug was {}, and is {}", bug(self), bug(now))),
-            (has_other_processor, "the processor is another model".to_owned()),
+            (self.plan != now.plan, Kind::Plan, "the plan was edited".to_owned()),
+            (
+                (&self.version, &self.build) != (&now.version, &now.build) || now.build.is_empty(),
+                Kind::Build,
+                build,
+            ),
+            (
+                self.mutant != now.mutant,
+                Kind::Build,
+                format!("the known bug was {}, and is {}", bug(self), bug(now)),
+            ),
+            (has_other_processor, Kind::Processor, "the processor is another model".to_owned()),
         ];
-        all.into_iter().filter_map(|(differs, words)| differs.then_some(words)).collect()
+        all.into_iter().filter_map(|(differs, kind, words)| differs.then(|| kind.saying(words))).collect()
     }
 }
 
@@ -114,17 +132,18 @@ fn differences(recorded: &Surroundings, here: &Surroundings) -> Vec<String> {
     variables.chain(searched).chain(images).collect()
 }
 
-/// Each line begins with what has become of its file, such as `changed`. Of each of those, the first few are kept.
-fn shortened(files: Vec<String>) -> Vec<String> {
-    let mut by_word = BTreeMap::<String, Vec<String>>::new();
-    for line in files {
-        by_word.entry(line.split([':', ' ']).next().unwrap_or_default().to_owned()).or_default().push(line);
-    }
-    for (word, lines) in &mut by_word {
+/// Their phrases. Of the files of each kind, the first few are kept.
+fn shortened(differences: Vec<Difference>) -> Vec<String> {
+    let mut by_kind = BTreeMap::<Kind, Vec<String>>::new();
+    differences.into_iter().for_each(|it| by_kind.entry(it.kind).or_default().push(it.text));
+    for (kind, word) in
+        [(Kind::Changed, "changed"), (Kind::Missing, "missing"), (Kind::New, "new"), (Kind::Other, "other")]
+    {
+        let lines = by_kind.entry(kind).or_default();
         if let more @ 2.. = lines.len().saturating_sub(MOST_FILES) {
             lines.truncate(MOST_FILES);
             lines.push(format!("{word}: {more} more files"));
         }
     }
-    by_word.into_values().flatten().collect()
+    by_kind.into_values().flatten().collect()
 }

@@ -1,6 +1,7 @@
 //! The host's files in a record. A program may read thousands, so a directory with many of them gets one line.
 
-use super::{Surroundings, digest, hex};
+use super::DifferenceKind::{Changed, Missing, New, Other};
+use super::{Difference, Surroundings, digest, hex};
 use crate::scenario::Inputs;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -66,37 +67,41 @@ impl Look {
     }
 
     /// The files with a line of their own that are not as they were.
-    pub(super) fn changes(self, recorded: &Files, here: &Surroundings) -> Vec<String> {
+    pub(super) fn changes(self, recorded: &Files, here: &Surroundings) -> Vec<Difference> {
         let change = |(name, was): (&String, &String)| {
             let now = here.path_of(name).and_then(|path| self.at(&path, here));
-            let word = if now.is_some() { "changed" } else { "missing" };
-            (now.as_ref() != Some(was)).then(|| format!("{word}: {}", shown(name, here)))
+            let (kind, word) = if now.is_some() { (Changed, "changed:") } else { (Missing, "missing:") };
+            (now.as_ref() != Some(was)).then(|| kind.at(word, shown(name, here)))
         };
         recorded.iter().filter(|(name, _)| !name.ends_with(BELOW)).filter_map(change).collect()
     }
 
     /// Where the `paths` of another run are not the recorded ones: the directories in which as many files have another
     /// hash; and what may only follow from a run that has gone another way, which is other files.
-    pub(super) fn others(self, recorded: &Files, paths: &[PathBuf], here: &Surroundings) -> [Vec<String>; 2] {
+    pub(super) fn others(
+        self,
+        recorded: &Files,
+        paths: &[PathBuf],
+        here: &Surroundings,
+    ) -> [Vec<Difference>; 2] {
         let now = sum_up(&self.each(paths, here), |line| recorded.contains_key(line));
         let count = |state: &str| state.split_once(' ').map(|(_, count)| count.to_owned());
         let [mut changed, mut others] = [Vec::new(), Vec::new()];
         for (line, was) in recorded.iter().filter(|(line, was)| now.get(*line) != Some(was)) {
             let Some(directory) = line.strip_suffix(BELOW).map(|name| shown(name, here)) else { continue };
             match now.get(line).is_some_and(|now| count(now) == count(was)) {
-                true => changed.push(format!("changed: a file below {directory}")),
-                false => others.push(format!("other files below {directory}")),
+                true => changed.push(Changed.at("changed: a file below", directory)),
+                false => others.push(Other.at("other files below", directory)),
             }
         }
         let new = now.keys().filter(|name| !recorded.contains_key(*name));
-        others.extend(new.map(|name| format!("new: {}", shown(name, here))));
+        others.extend(new.map(|name| New.at("new:", shown(name, here))));
         [changed, others]
     }
 }
 
-fn shown(name: &str, here: &Surroundings) -> String {
-    let path = here.path_of(name).unwrap_or_else(|| name.into());
-    path.display().to_string().escape_debug().to_string()
+fn shown(name: &str, here: &Surroundings) -> PathBuf {
+    here.path_of(name).unwrap_or_else(|| name.into())
 }
 
 /// Each file goes to the nearest line that `exists`, or keeps one of its own.

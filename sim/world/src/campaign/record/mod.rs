@@ -6,9 +6,10 @@
 //! |---|---|
 //! | `surroundings` | what a system file takes from the caller's environment |
 //! | `files` | the host's files, in a list that stays short |
-//! | `compare` | a replay beside the recorded run |
+//! | `compare`, `difference` | a replay beside the recorded run |
 
 mod compare;
+mod difference;
 mod files;
 mod surroundings;
 #[cfg(test)]
@@ -17,9 +18,13 @@ mod tests;
 use crate::mutants::MUTANT;
 pub use crate::scenario::Inputs;
 use crate::scenario::{Outcome, Program};
+use crate::{Fault, Plan};
 pub use compare::Comparison;
+#[doc(hidden)]
+pub use difference::{Difference, DifferenceKind};
 use files::{Files, Look};
 use reports::model::{SeedResult, SeedVerdict};
+use reports::record::Signature;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -36,6 +41,8 @@ const READ: &str = "# Read ";
 #[serde(default)]
 pub struct Record {
     run: Option<Run>,
+    /// That of its first violation, or in a campaign's state that of its cause.
+    signature: Option<Signature>,
     environment: Option<Surroundings>,
     #[serde(skip_serializing_if = "Files::is_empty")]
     read: Files,
@@ -50,6 +57,9 @@ struct Run {
     /// The checkers that have failed, the first one first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     violated: Vec<String>,
+    /// The faults of the plan that have not struck, counted from 1. The failure needs none of them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unmet: Vec<usize>,
     hash: String,
     /// A hash of the plan, which anybody may edit.
     plan: String,
@@ -86,6 +96,7 @@ impl Record {
         let here = program.surroundings.clone().unwrap_or_default();
         Record {
             run: Record::can_hold(&outcome.result).then(|| Run::of(outcome, inputs)),
+            signature: outcome.result.record().violations().next().map(|found| found.signature.clone()),
             read: Look::Read.list(&inputs.read, &here),
             seen: Look::Seen.list(&inputs.only_seen(&here), &here),
             ..Record::without_run(program)
@@ -115,6 +126,29 @@ impl Record {
     /// The checker that has failed first, if the record knows of one.
     pub fn violated(&self) -> Option<&str> {
         self.run.as_ref()?.violated.first().map(String::as_str)
+    }
+
+    /// What tells its failure from others.
+    #[doc(hidden)]
+    pub fn signature(&self) -> Option<&Signature> {
+        self.signature.as_ref()
+    }
+
+    /// The same with the signature of its cause.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn signed(self, signature: Signature) -> Self {
+        Record { signature: Some(signature), ..self }
+    }
+
+    /// False if the plan has been edited since.
+    pub(super) fn is_of(&self, plan: &Plan) -> bool {
+        self.run.as_ref().is_some_and(|run| run.plan == digest([plan.to_toml().as_str()]))
+    }
+
+    /// Whether the recorded run has gone without the fault at this place of `plan`.
+    pub(super) fn has_missed(&self, plan: &Plan, place: usize) -> bool {
+        self.is_of(plan) && self.run.as_ref().is_some_and(|run| run.unmet.contains(&(place + 1)))
     }
 
     /// Puts it into a case file, in place of the one that is there.
@@ -148,6 +182,9 @@ impl Run {
         Run {
             verdict: verdict(result).to_owned(),
             violated,
+            unmet: (1..=plan.faults.len())
+                .filter(|it| !has_met(result, it - 1, &plan.faults[it - 1]))
+                .collect(),
             hash: result.event_hash.clone(),
             plan: digest([plan.to_toml().as_str()]),
             version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -156,6 +193,12 @@ impl Run {
             processor: processor().filter(|_| !inputs.read.is_empty()),
         }
     }
+}
+
+/// Whether the fault at this place of its plan has struck. A scenario that builds its own results may only count kinds.
+pub(super) fn has_met(result: &SeedResult, place: usize, fault: &Fault) -> bool {
+    let is_counted = || result.faults.iter().any(|count| count.kind == fault.kind.name() && count.fired > 0);
+    result.record().faults.get(place).map_or_else(is_counted, |planned| planned.met_ns.is_some())
 }
 
 fn verdict(result: &SeedResult) -> &'static str {

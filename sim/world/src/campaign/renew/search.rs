@@ -1,0 +1,273 @@
+//! The runs of a search near a case: the case, the same from any stack, a survey, and then plans that stray further.
+//!
+//! It is bounded in runs. Unless its time is limited too, its answer is the same with any number of jobs.
+
+use super::Renewal;
+use super::aims::{Aims, is_visited};
+use super::vary::{loosen, vary};
+use crate::campaign::attempt::{answer_to, is_over};
+use crate::campaign::crew::Crew;
+use crate::campaign::order::{Answer, Order};
+use crate::campaign::record::has_met;
+use crate::campaign::{SweepOptions, Task, WorkerSlot, in_parallel_while};
+use crate::plan::Cue;
+use crate::scenario::Choice;
+use crate::stackless::from_any_stack;
+use crate::visits::Visited;
+use crate::{Fault, Plan, Run};
+use reports::model::{SeedResult, SeedVerdict};
+use reports::record::Excuse;
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Instant;
+
+/// So many plans are handed to each job at a time.
+const BATCH: usize = 16;
+/// No load lasts longer than that of one of so many seeds: the system may not promise more.
+const SAMPLED_SEEDS: u64 = 100;
+
+/// What has become of a fault of the case.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::campaign) enum Fate {
+    /// It has struck in a run that passed.
+    Met,
+    /// The programs no longer do what it waits for.
+    Gone,
+    /// Neither is known.
+    Missed,
+}
+
+/// What a run is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Role {
+    Case,
+    Survey,
+    Nearby,
+}
+
+/// A search, and what it has shown so far.
+pub(in crate::campaign) struct Search<'a> {
+    options: &'a SweepOptions,
+    case: &'a Plan,
+    checker: Option<&'a str>,
+    tried: &'a dyn Fn(),
+    crew: Crew,
+    began: Instant,
+    has_programs: bool,
+    /// The case, with aimed faults where an older one has knobs.
+    pub(in crate::campaign) plan: Plan,
+    /// One for each of its faults.
+    pub(in crate::campaign) fates: Vec<Fate>,
+    /// Runs that have passed with all of their checks.
+    pub(in crate::campaign) passes: u64,
+    /// A `[[known]]` entry that has covered a finding of the checker.
+    pub(in crate::campaign) known: Option<String>,
+    pub(in crate::campaign) renewal: Renewal,
+}
+
+impl<'a> Search<'a> {
+    pub(in crate::campaign) fn new(
+        options: &'a SweepOptions,
+        case: &'a Plan,
+        checker: Option<&'a str>,
+        tried: &'a dyn Fn(),
+    ) -> Self {
+        let mut plan = options.scenario.program.concealing(case.clone());
+        options.scenario.scenario.tidy(&mut plan, case);
+        let (others, other_cases) = Default::default();
+        Search {
+            options,
+            case,
+            checker,
+            tried,
+            crew: Crew::new(options),
+            began: Instant::now(),
+            has_programs: false,
+            fates: plan.faults.iter().map(fate_before_any_run).collect(),
+            plan,
+            passes: 0,
+            known: None,
+            renewal: Renewal { found: None, tries: 0, others, other_cases, recorded: None },
+        }
+    }
+
+    /// `None` if it was cancelled.
+    pub(in crate::campaign) fn run_the_case(&mut self) -> Option<SeedResult> {
+        let answer = self.run(vec![self.case.clone()], Role::Case)?;
+        self.has_programs = answer.evidence.has_programs;
+        Some(answer.result)
+    }
+
+    pub(in crate::campaign) fn run_nearby(&mut self) {
+        let (scenario, mut plain) = (&self.options.scenario.scenario, self.plan.clone());
+        plain.faults.iter_mut().for_each(|fault| *fault = stackless(fault));
+        if plain != self.plan {
+            self.run(vec![plain.clone()], Role::Nearby);
+        }
+        let drawn = (0..SAMPLED_SEEDS).map(|seed| scenario.plan(seed, Choice::default()).duration_ms);
+        let longest_ms = drawn.fold(plain.duration_ms, u64::max);
+        let visited = self.survey(Plan { duration_ms: longest_ms, ..plain });
+        let may_crash = scenario.source(Choice::default()).is_some_and(|it| it.kinds().contains(&"crash"));
+        let (aims, case) = (Aims::new(&self.plan, &visited, may_crash), self.case);
+        let (mut aimed, mut varied) = (0.., 1..);
+        let mut plans = (1..).filter_map(|number: u64| {
+            let seed = case.seed.wrapping_add(number);
+            let at_a_site = if number % 3 == 1 { None } else { aims.plan(aimed.next()?, longest_ms) };
+            let plan = match at_a_site {
+                Some(plan) => Plan { seed, ..plan },
+                None => match varied.next()? {
+                    turn if turn % 4 == 0 => loosen(vary(&aims.plan, turn), longest_ms),
+                    turn => vary(&aims.plan, turn),
+                },
+            };
+            Some(if scenario.check(&plan).is_ok() { plan } else { Plan { seed, ..case.clone() } })
+        });
+        let batch = BATCH * self.options.jobs.max(1);
+        while self.run(plans.by_ref().take(batch).collect(), Role::Nearby).is_some() {}
+    }
+
+    /// The call sites of a long run with the faults of the case, each at the first occurrence of its moment.
+    fn survey(&mut self, mut plan: Plan) -> Vec<Visited> {
+        if !self.has_programs || plan.faults.is_empty() {
+            return Vec::new();
+        }
+        for fault in &mut plan.faults {
+            *fault = fault.when().map(|when| when.nth(1)).iter().fold(fault.clone(), Fault::aimed);
+        }
+        let Some(mut visited) = self.sites_of(&plan) else { return Vec::new() };
+        // A site may lie on the way back from another fault, whose own site has been renamed.
+        let mut moved = Aims::new(&plan, &visited, false).plan.faults;
+        moved.retain(|fault| plan.faults.len() > 1 && !plan.faults.contains(fault));
+        if !moved.is_empty() {
+            plan.faults.extend(moved);
+            visited = self.sites_of(&plan).unwrap_or(visited);
+        }
+        for (fault, fate) in self.plan.faults.iter().zip(&mut self.fates).filter(|it| *it.1 == Fate::Missed) {
+            if fault.when().is_some_and(|when| !when.cue.is_point()) && !is_visited(&fault.into(), &visited) {
+                *fate = Fate::Gone;
+            }
+        }
+        if !self.options.scenario.program.payloads {
+            visited.iter_mut().for_each(|site| site.call = site.call.concealed());
+        }
+        visited
+    }
+
+    /// `None` unless the run has come to its end.
+    fn sites_of(&mut self, plan: &Plan) -> Option<Vec<Visited>> {
+        let mut answer = self.run(vec![plan.clone()], Role::Survey).filter(|it| has_passed(&it.result))?;
+        answer.visited.iter_mut().for_each(|site| site.at_ms.retain(|ms| *ms <= plan.duration_ms));
+        Some(answer.visited)
+    }
+
+    /// Runs plans until one fails, and gives the last answer. `None` if the search was over.
+    fn run(&mut self, plans: Vec<Plan>, role: Role) -> Option<Answer> {
+        let Search { options, checker, began, ref crew, .. } = *self;
+        let left = if self.renewal.found.is_some() { 0 } else { options.seeds - self.renewal.tries };
+        let (end, mut answers) = (AtomicU64::new(left.min(plans.len() as u64)), BTreeMap::new());
+        let work = |(): &mut (), number: u64| {
+            if number >= end.load(Ordering::Relaxed) || is_over(options, began) {
+                return None;
+            }
+            let task =
+                Task { artifacts: None, ..Task::of_seed(options, plans[number as usize].clone(), false) };
+            let answer = confirmed(options, &mut crew.take(0), task, role, checker)?;
+            if fails(&answer.result, checker) {
+                end.fetch_min(number + 1, Ordering::Relaxed);
+            }
+            Some((number, answer))
+        };
+        in_parallel_while(
+            options.jobs,
+            0..plans.len() as u64,
+            || (),
+            work,
+            |(number, answer)| {
+                (self.tried)();
+                answers.insert(number, answer);
+            },
+        );
+        answers.retain(|number, _| *number < end.load(Ordering::Relaxed));
+        answers.iter().for_each(|(number, answer)| self.note(&plans[*number as usize], answer));
+        answers.into_values().next_back()
+    }
+
+    fn note(&mut self, plan: &Plan, Answer { result, record, plan: as_run, .. }: &Answer) {
+        let (renewal, both) = (&mut self.renewal, || (plan.clone(), result.clone()));
+        renewal.tries += 1;
+        if fails(result, self.checker) {
+            (renewal.found, renewal.recorded) = (Some(both()), record.clone().zip(as_run.clone()));
+        } else if let Some(words) = complaint(result) {
+            *renewal.others.entry(words).or_default() += 1;
+            if let Some(found) = result.violations.first() {
+                renewal.other_cases.entry(found.judge.clone()).or_insert_with(both);
+            }
+        }
+        for finding in result.record().findings {
+            if let Some(Excuse::Known { entries }) = finding.excuse
+                && self.checker.is_none_or(|name| name == finding.signature.checker)
+            {
+                self.known.get_or_insert(entries.join(", "));
+            }
+        }
+        if has_passed(result) {
+            self.passes += 1;
+            let essence = |fault: &Fault| (fault.kind.kind(), stackless(fault).when().map(|when| when.cue));
+            for (place, (own, tried)) in self.plan.faults.iter().zip(&plan.faults).enumerate() {
+                // One that has begun at its moment may have no effect just because of the fix.
+                let has_begun =
+                    result.faults.iter().any(|it| it.kind == tried.kind.name() && it.fired >= it.armed);
+                if essence(own) == essence(tried) && (has_begun || has_met(result, place, tried)) {
+                    self.fates[place] = Fate::Met;
+                }
+            }
+        }
+    }
+}
+
+/// A binary knows its coverage points.
+fn fate_before_any_run(fault: &Fault) -> Fate {
+    match fault.when().map(|when| when.cue) {
+        Some(Cue::Point(name)) if rt::sim::sites().iter().all(|site| site.name() != name) => Fate::Gone,
+        _ => Fate::Missed,
+    }
+}
+
+fn stackless(fault: &Fault) -> Fault {
+    from_any_stack(fault).unwrap_or_else(|| fault.clone())
+}
+
+fn has_passed(result: &SeedResult) -> bool {
+    result.verdict == SeedVerdict::Held && result.record().cut_short.is_none()
+}
+
+fn fails(result: &SeedResult, checker: Option<&str>) -> bool {
+    result.violations.iter().any(|found| checker.is_none_or(|name| found.judge == name))
+}
+
+/// A failure counts only if it repeats, and the run in which it does so gives its record. The case itself has failed
+/// before, so one run of it does.
+fn confirmed(
+    options: &SweepOptions,
+    slot: &mut Option<WorkerSlot>,
+    task: Task,
+    role: Role,
+    checker: Option<&str>,
+) -> Option<Answer> {
+    let (records, lists_sites, from_start) = (role == Role::Case, role == Role::Survey, role != Role::Nearby);
+    let found =
+        answer_to(options, slot, Order { records, lists_sites, from_start, ..Order::of(task.clone()) })?;
+    if role == Role::Case || !fails(&found.result, checker) {
+        return Some(found);
+    }
+    let again = Order { records: true, from_start: true, ..Order::again(task.clone(), &found.result) };
+    let again = answer_to(options, slot, again)?;
+    let unrepeated = Run::from(&found.result).unrepeated(&Run::from(&again.result));
+    Some(unrepeated.map_or(again, |reason| task.harness_fault(reason).into()))
+}
+
+fn complaint(result: &SeedResult) -> Option<String> {
+    let violated = result.violations.first().map(|found| format!("violated {}", found.judge));
+    let first_line = |fault: &String| format!("had no verdict: {}", fault.lines().next().unwrap_or_default());
+    violated.or_else(|| result.harness_fault.as_ref().map(first_line))
+}

@@ -1,0 +1,85 @@
+//! The faults of a plan with other seeds, at other times and at other occurrences.
+
+use crate::Plan;
+use crate::plan::WorldKnobs;
+use crate::plan::model::{Action, Step};
+use crate::stackless::from_any_stack;
+use rt::sim::rng::{Purpose, Rng};
+
+/// So many plans differ in nothing but their seed, and after them every third.
+const PLAIN: u64 = 4;
+/// Each further plan may begin its faults so much later, up to a limit: a shrunk case leaves no time to spare.
+const LEAD_MS: u64 = 50;
+const MOST_LEAD_MS: u64 = 3000;
+/// From this plan on, an aimed fault waits for any occurrence from the first to twice its own.
+const WIDEST_AT: u64 = 32;
+/// A fault that shrinking has cut to the least may last this long again.
+const ROOMY_MS: u64 = 3000;
+
+/// Later numbers stray further. All keep the faults and their machines.
+pub(super) fn vary(plan: &Plan, number: u64) -> Plan {
+    let mut plan = Plan { seed: plan.seed.wrapping_add(number), ..plan.clone() };
+    if number % 2 == 1 {
+        plan.faults.iter_mut().for_each(|fault| *fault = from_any_stack(fault).unwrap_or(fault.clone()));
+    }
+    if number < PLAIN || number.is_multiple_of(3) {
+        return plan;
+    }
+    let mut rng = Rng::named(plan.seed, Purpose::Plan, "renew");
+    let lead_ms = rng.between(0, MOST_LEAD_MS.min(LEAD_MS.saturating_mul(number)));
+    plan.duration_ms += lead_ms;
+    for fault in &mut plan.faults {
+        // One that waits for its moment needs no time of its own, but that moment may be another occurrence.
+        match fault.when() {
+            Some(when) => {
+                let reach = 1 + when.nth.saturating_mul(number.min(WIDEST_AT)) / WIDEST_AT;
+                let nth = rng.between(when.nth.saturating_sub(reach).max(1), when.nth.saturating_add(reach));
+                *fault = fault.clone().aimed(&when.nth(nth));
+            }
+            None => fault.at_ms = near(&mut rng, fault.at_ms) + lead_ms,
+        }
+        fault.for_ms = near(&mut rng, fault.for_ms).max(1);
+        plan.duration_ms = plan.duration_ms.max(fault.at_ms);
+    }
+    // Shrinking leaves the usual latencies, where a drawn world's give a race more room.
+    if number % 3 == 2 {
+        let WorldKnobs { buggify, priority_changes, .. } = plan.world;
+        plan.world = WorldKnobs { buggify, priority_changes, ..WorldKnobs::of_seed(plan.seed) };
+    }
+    plan
+}
+
+/// Within a twentieth, and a few milliseconds.
+fn near(rng: &mut Rng, ms: u64) -> u64 {
+    let reach = ms / 20 + 5;
+    rng.between(ms.saturating_sub(reach), ms + reach)
+}
+
+/// Gives back some of what shrinking has taken, which fitted one build only: time, and the choice of places. The load
+/// ends by `longest_ms`.
+pub(super) fn loosen(mut plan: Plan, longest_ms: u64) -> Plan {
+    let mut rng = Rng::named(plan.seed, Purpose::Plan, "loosen");
+    let more_ms = rng.between(0, longest_ms.saturating_sub(plan.duration_ms));
+    let later_ms = rng.between(0, more_ms);
+    plan.duration_ms += more_ms;
+    for fault in plan.faults.iter_mut().filter(|fault| !fault.is_for_the_whole_run()) {
+        let mut step = Step::from(&*fault);
+        step.at_ms += later_ms;
+        step.for_ms = rng.between(step.for_ms, step.for_ms.max(ROOMY_MS));
+        match &mut step.action {
+            // A part goes by the names of functions, which may have changed.
+            Action::Preemption { choice, part, .. } => {
+                (*choice, *part) = (rng.below(1 << 32), 1);
+                step.for_ms = step.for_ms.max(plan.duration_ms.saturating_sub(step.at_ms));
+            }
+            Action::LostReply { nth, .. }
+            | Action::HeldRequest { nth, .. }
+            | Action::HungConnection { nth, .. }
+            | Action::ClientCrash { nth, .. }
+            | Action::ErrorReply { nth, .. } => *nth = rng.between(1, *nth + 2),
+            _ => {}
+        }
+        *fault = step.into();
+    }
+    plan
+}
