@@ -3,7 +3,9 @@
 //! Every file keeps its length, on which a replay and a database's offsets depend.
 
 use seedstorm_template::secrets::Secrets;
-use seedstorm_template::secrets::files::{Holds, generated_words, is_distinctive, tokens, without_values};
+use seedstorm_template::secrets::files::{
+    Holds, generated_words, is_distinctive, key_lines, tokens, without_values,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
@@ -58,18 +60,22 @@ impl Redaction {
         if is_foreign || bytes.trim_ascii().is_empty() || bytes.starts_with(b"\x7fELF") {
             return;
         }
+        let (text, mut found) = (String::from_utf8_lossy(bytes), Secrets::default());
+        let text = text.trim_start_matches('\u{feff}');
         let holds = match Holds::of(path) {
+            _ if text.starts_with("-----BEGIN ") && key_lines(text).next().is_some() => Holds::Credentials,
             Holds::LikelyCredentials if author == Author::Run || bytes.starts_with(b"#!") => Holds::Other,
             holds => holds,
         };
-        let (text, mut found) = (String::from_utf8_lossy(bytes), Secrets::default());
-        let text = text.trim_start_matches('\u{feff}');
         tokens(text).into_iter().for_each(|token| found.insert(token));
         if holds != Holds::Other && str::from_utf8(bytes).is_ok() {
             found.note_file(&path.file_name().unwrap_or_default().to_string_lossy(), text);
         }
         if !matches!(holds, Holds::Other | Holds::Settings) {
-            generated_words(text).for_each(|word| found.insert(word));
+            // A certificate beside a key is public, and others need their copies of it.
+            if !text.contains("-----BEGIN CERTIFICATE") {
+                generated_words(text).for_each(|word| found.insert(word));
+            }
             if holds != Holds::Variables && !text.trim().contains(char::is_whitespace) {
                 found.note("secret", text);
             }

@@ -75,28 +75,46 @@ pub fn generated_words(text: &str) -> impl Iterator<Item = &str> {
         !behind.starts_with('=')
             || behind.trim_start_matches('=').chars().next().is_none_or(char::is_whitespace)
     });
-    values.filter(|it| {
-        it.len() >= GENERATED_BYTES && it.contains(char::is_numeric) && !it.starts_with(['/', '.'])
+    let is_name = |word: &str| word.contains(['.', '_', '/']) && !word.contains(char::is_numeric);
+    values.filter(move |it| it.len() >= GENERATED_BYTES && !is_name(it) && !it.starts_with(['/', '.', '-']))
+}
+
+/// The lines of the private keys in a text.
+pub fn key_lines(text: &str) -> impl Iterator<Item = &str> {
+    let blocks =
+        text.split("-----BEGIN ").skip(1).filter_map(|it| it.split_once("-----END")?.0.split_once("-----"));
+    let keys = blocks.filter(|(label, _)| label.contains("PRIVATE KEY"));
+    // In JSON and in code, its line breaks are escaped.
+    let lines = keys
+        .flat_map(|(_, key)| key.split("\\n"))
+        .flat_map(|it| it.split(['\n', '\r', ' ', '"', '\'', '\\']));
+    let is_base64 = |line: &str| line.chars().all(|it| it.is_ascii_alphanumeric() || "+/=".contains(it));
+    lines.filter(move |it| {
+        is_base64(it) && it.len() >= if it.ends_with('=') { DISTINCTIVE_BYTES } else { GENERATED_BYTES }
     })
 }
 
 /// The private keys and tokens in code, data or a log, where a name such as `token` mostly has an expression behind it.
 pub fn tokens(text: &str) -> Vec<&str> {
-    let mut found = Vec::new();
-    for place in find::in_text(text) {
-        let (before, value) = (&text[..place.start], &text[place]);
-        if before.trim_end().ends_with("PRIVATE KEY-----") {
-            // In JSON and in code, its line breaks are escaped.
-            found.extend(value.split("\\n").flat_map(words).filter(|line| line.len() >= GENERATED_BYTES));
-        } else if is_distinctive(value) && !value.contains([' ', '(', '[', '{', '$', '\0']) {
-            let is_literal = before.ends_with(['"', '\'', ':']) || value.starts_with("eyJ");
-            let digits = value.matches(char::is_numeric).count();
-            let is_identifier = value.chars().all(|it| it.is_alphabetic() || "_./".contains(it));
-            found.extend((is_literal && !is_identifier || digits > 3).then_some(value));
-        }
-    }
-    found.extend(generated_words(text).filter(|word| PREFIXES.split(' ').any(|it| word.starts_with(it))));
-    found
+    let named = find::in_text(text).into_iter().filter(|at| is_literal(&text[..at.start], &text[at.clone()]));
+    let is_issued =
+        |word: &&str| word.contains(char::is_numeric) && PREFIXES.split(' ').any(|it| word.starts_with(it));
+    named.map(|at| &text[at]).chain(key_lines(text)).chain(generated_words(text).filter(is_issued)).collect()
+}
+
+/// Whether what stands in the place of a secret is one, and no variable, call or template.
+fn is_literal(before: &str, value: &str) -> bool {
+    let is_name =
+        value.contains(['_', '.', '/']) && value.chars().all(|it| it.is_alphabetic() || "_./".contains(it));
+    let is_template = value.starts_with(['$', '{', '<']) || value.contains("${") || value.ends_with('}');
+    let is_of_a_shell = before.strip_suffix('=').is_some_and(|name| name.ends_with(char::is_uppercase));
+    let is_bare = is_of_a_shell
+        || before.ends_with(':')
+        || value.starts_with("eyJ")
+        || value.matches(char::is_numeric).count() > 3;
+    is_distinctive(value)
+        && !(is_name || is_template || value.contains([' ', '\n', '\0']))
+        && (before.ends_with(['"', '\'']) || is_bare && !value.contains(['(', '[']))
 }
 
 /// A file of variables at the same length, with asterisks for its comments and values. Ports and switches stay, because
@@ -155,6 +173,10 @@ mod tests {
         let code =
             "token = read_token_from(file2)\npassword = settings.database_password\nsecret = 'made-up-12'\n";
         assert_eq!(tokens(code), ["made-up-12"]);
+        assert_eq!(
+            tokens("export API_TOKEN=abc12def\nSECRET_KEY = \"made-up(a$b{c)-d\"\nPASSWORD=$OTHER_1234"),
+            ["abc12def", "made-up(a$b{c)-d"]
+        );
     }
 
     #[test]

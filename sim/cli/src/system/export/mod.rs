@@ -31,6 +31,7 @@ use seedstorm_runner::cli::flags::NamedRun;
 use seedstorm_runner::cli::{NamesCase, Payloads};
 use seedstorm_system::redaction::Author;
 use seedstorm_system::{FailedStart, SystemScenario};
+use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -49,7 +50,7 @@ pub(crate) struct Export {
     /// The most that is copied of your own files, in MiB. The report names those that do not fit.
     #[arg(long, value_name = "MIB", default_value_t = 32)]
     files_limit_mib: u32,
-    /// Copy your files and the disk as they are, with .env files, private keys, credentials and tokens.
+    /// Copies your files and the disk as they are, with .env files, private keys, credentials and tokens.
     #[arg(long)]
     with_secrets: bool,
     /// The wall time after which a run is given up.
@@ -146,9 +147,13 @@ impl Export {
     fn try_replay(&self, out: &Path) -> anyhow::Result<Option<String>> {
         let mut replay = Command::new(env::current_exe()?);
         replay.args(["replay", failure_files::CASE, "--seed-wall-limit", &self.seed_wall_limit.to_string()]);
+        let report = tempfile::NamedTempFile::new().context("cannot make a temporary file")?;
+        replay.args(["--nearby", "0", "--json"]).arg(report.path());
         let said =
             replay.current_dir(out).stdin(Stdio::null()).output().context("cannot replay the export")?;
-        let is_same = String::from_utf8_lossy(&said.stdout).lines().any(|line| line.trim() == SAME);
+        // A replay that cannot begin writes no report.
+        let report: serde_json::Value = serde_json::from_slice(&fs::read(report.path())?).unwrap_or_default();
+        let is_same = report["replay"]["is_recorded_run"] == true;
         Ok((!is_same).then(|| String::from_utf8_lossy(&said.stderr).trim().to_owned()))
     }
 }
@@ -208,6 +213,8 @@ fn save_start(out: &Path, start: &FailedStart, secrets: &mut Secrets) -> std::io
     for (path, bytes) in files_of_disk(start) {
         fs::write(out.join(&path), secrets.file(Author::Run, &path, bytes))?;
     }
+    let paths = BTreeSet::from_iter(start.disk.entries().map(|(path, _)| Path::new("disk").join(path)));
+    paths.iter().rev().try_for_each(|path| secrets.mask_name(out, path))?;
     fs::write(out.join("run.sh"), secrets.text(Author::User, &start.script))?;
     fs::set_permissions(out.join("run.sh"), fs::Permissions::from_mode(0o755))
 }

@@ -27,12 +27,31 @@ impl Secrets {
     /// What the export gets of a file.
     pub(super) fn file(&mut self, author: Author, path: &Path, bytes: Vec<u8>) -> Vec<u8> {
         let Some(redaction) = &self.redaction else { return bytes };
+        let name = self.name(path);
         let (shown, list) = match redaction.stand_in(&bytes) {
             Some(stand_in) => (stand_in, &mut self.withheld),
             None => (redaction.mask(author, &bytes), &mut self.masked),
         };
-        list.extend((shown != bytes).then(|| path.to_owned()));
+        list.extend((shown != bytes).then_some(name));
         shown
+    }
+
+    fn name(&self, path: &Path) -> PathBuf {
+        path.to_str().map_or(path.into(), |path| self.text(Author::User, path).into())
+    }
+
+    /// A program may name a file after a token. Those below a directory have to come before it.
+    pub(super) fn mask_name(&mut self, out: &Path, path: &Path) -> io::Result<()> {
+        let mut shown = path.with_file_name(self.name(path.file_name().unwrap_or_default().as_ref()));
+        let exists = |path: &Path| out.join(path).symlink_metadata().is_ok();
+        if shown == path || !exists(path) {
+            return Ok(());
+        }
+        while exists(&shown) {
+            shown.as_mut_os_string().push("*");
+        }
+        self.masked.push(self.name(&shown));
+        fs::rename(out.join(path), out.join(shown))
     }
 
     pub(super) fn text(&self, author: Author, text: &str) -> String {
@@ -64,15 +83,20 @@ impl Secrets {
         self.text(if is_evidence { Author::Run } else { Author::User }, line)
     }
 
-    /// Only its strings: a password may be a number that is also a time.
+    /// Only the strings among its values: a password may be a number that is also a time, or a word that is also a key.
     fn json(&self, text: &str) -> String {
-        let (mut is_in_string, mut is_escaped) = (false, false);
-        let choose = |(byte, masked): (u8, u8)| {
-            let is_quote = byte == b'"' && !is_escaped;
-            (is_in_string, is_escaped) = (is_in_string != is_quote, byte == b'\\' && !is_escaped);
-            if is_in_string && !is_quote { masked } else { byte }
-        };
-        let bytes = Vec::from_iter(text.bytes().zip(self.text(Author::Run, text).bytes()).map(choose));
+        let (mut bytes, masked) = (text.as_bytes().to_vec(), self.text(Author::Run, text));
+        let (mut opened, mut is_escaped) = (None, false);
+        for (at, byte) in text.bytes().enumerate() {
+            if byte == b'"' && !is_escaped {
+                match opened.take() {
+                    None => opened = Some(at + 1),
+                    Some(_) if text[at + 1..].starts_with(':') => {}
+                    Some(start) => bytes[start..at].copy_from_slice(&masked.as_bytes()[start..at]),
+                }
+            }
+            is_escaped = byte == b'\\' && !is_escaped;
+        }
         String::from_utf8_lossy(&bytes).into_owned()
     }
 

@@ -60,7 +60,8 @@ fn files_below(directory: &Path) -> Vec<PathBuf> {
 #[track_caller]
 fn assert_lacks(directory: &Path, texts: &[&str]) {
     for file in files_below(directory) {
-        let content = String::from_utf8_lossy(&fs::read(&file).unwrap()).into_owned();
+        let name = file.strip_prefix(directory).unwrap().display();
+        let content = format!("{name} {}", String::from_utf8_lossy(&fs::read(&file).unwrap()));
         assert!(texts.iter().all(|text| !content.contains(text)), "{texts:?} in {file:?}: {content}");
     }
 }
@@ -123,7 +124,10 @@ fn credentials_and_tokens_stay_out_unless_they_are_asked_for() {
         ("code.py", "token = read(token_file)\nSECRET = 'written-in-4-code'\n"),
     ];
     files.iter().for_each(|(name, text)| sandbox.write(&format!("shop/app/{name}"), text));
-    let spill = format!("{{ cat {}; echo $FROM_JOB; }} | tee /data/copy;", files.map(|it| it.0).join(" "));
+    let spill = format!(
+        "{{ cat {}; echo $FROM_JOB; }} | tee /data/copy /data/$FROM_JOB;",
+        files.map(|it| it.0).join(" ")
+    );
     sandbox.write("shop/app/serve", SERVE.replace("ls;", &spill));
     let job =
         "env.FROM_JOB = '${output:init}'\n[[job]]\nname = 'init'\ncommand = 'printf handed-on-%s 0123456789'";
