@@ -11,6 +11,15 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
+/// Why a command runs on a machine of the system.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// It is an invariant or a probe. A simulation spares it the faults that are meant for the system.
+    Look,
+    /// It is a part of the system's life, such as an operation.
+    Act,
+}
+
 /// Machines go by their index in the system. A host passes what they print to [`Notes::hear`], and the end of a program
 /// to [`super::Driver::after_exit`].
 pub(crate) trait Host: FaultRecord {
@@ -60,11 +69,18 @@ pub(crate) trait Host: FaultRecord {
     async fn observe<T: Send + 'static>(&self, task: impl Future<Output = T> + Send + 'static) -> Option<T>;
 
     /// `None` if the machine does not let the command end, or not within `limit`.
-    async fn run_probe(&self, machine: usize, words: &[String], limit: Duration) -> Option<Output>;
+    async fn run_probe(
+        &self,
+        purpose: Purpose,
+        machine: usize,
+        words: &[String],
+        limit: Duration,
+    ) -> Option<Output>;
 
     /// The same for a command that the timeline shows under this name. `None` is a machine that no fault hits.
     async fn run_command(
         &self,
+        purpose: Purpose,
         name: &str,
         machine: Option<usize>,
         words: &[String],

@@ -2,7 +2,7 @@
 
 use super::findings::{Control, Found};
 use super::patience::{Backoff, until};
-use super::{Driver, Halt, Host, Output, Phase};
+use super::{Driver, Halt, Host, Output, Phase, Purpose};
 use crate::spec::When;
 use crate::system::Invariant;
 use rt::time::sleep;
@@ -44,7 +44,7 @@ impl<H: Host> Driver<'_, H> {
         for Invariant { name, machine, words, .. } in
             self.system.invariants.iter().filter(|it| self.is_suspected(it))
         {
-            match self.host.run_command(name, *machine, words, self.recovery()).await {
+            match self.host.run_command(Purpose::Look, name, *machine, words, self.recovery()).await {
                 Some(output) if output.code != Some(0) => self.notes().early_failure = Some(output.ending),
                 _ => return Err(Halt::Inconclusive("the invariant works".into())),
             }
@@ -62,7 +62,8 @@ impl<H: Host> Driver<'_, H> {
             return self.query_once((invariant, query, index)).await.map(|()| true);
         }
         let is_under_faults = self.phase() == Phase::Faults;
-        let Some(output) = self.host.run_command(name, *machine, words, self.recovery()).await else {
+        let Some(output) = self.host.run_command(Purpose::Look, name, *machine, words, self.recovery()).await
+        else {
             return Ok(false);
         };
         let place = machine.map(|index| format!(" on {}", self.system.machines[index].name));

@@ -58,7 +58,7 @@ pub(crate) use aftermath::Signs;
 pub(crate) use aside::FaultRecord;
 pub(crate) use conclusion::Conclusion;
 pub(crate) use findings::Control;
-pub(crate) use host::{ClientCall, ClientEnd, Host, Output, TestCommands};
+pub(crate) use host::{ClientCall, ClientEnd, Host, Output, Purpose, TestCommands};
 pub(crate) use machines::{Next, ProgramEnd};
 pub(crate) use notes::{Halt, Notes, Phase};
 pub(crate) use own_client::GRACE;

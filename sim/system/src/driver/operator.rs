@@ -3,7 +3,7 @@
 use super::patience::{Backoff, until};
 use super::quotes::in_one_line;
 use super::roster::{HalfDone, Standing};
-use super::{Driver, Halt, Host};
+use super::{Driver, Halt, Host, Purpose};
 use crate::operations::{Course, Operation, Step};
 use crate::system::Addition;
 use futures::future::{OptionFuture, join_all};
@@ -234,7 +234,7 @@ impl<H: Host> Driver<'_, H> {
         let mut tries = 0;
         loop {
             tries += 1;
-            let ending = match self.host.run_command(&name, machine, words, limit).await {
+            let ending = match self.host.run_command(Purpose::Act, &name, machine, words, limit).await {
                 Some(output) if output.code == Some(0) => return Ok(()),
                 // What a shell exits with if it cannot run a program.
                 Some(output) if matches!(output.code, Some(126 | 127)) => {

@@ -1,6 +1,6 @@
 //! Questions to a machine: is it ready, and does it lead?
 
-use super::{Driver, Host};
+use super::{Driver, Host, Purpose};
 use crate::system::{Machine, Probe, Question};
 use futures::future::join_all;
 use rt::net::TcpStream;
@@ -39,11 +39,13 @@ impl<H: Host> Driver<'_, H> {
                 self.talk(at(port), exchange(at(port), fill(&send), contains.clone())).await
             }
             Question::Http { port, path } => self.talk(at(port), get(at(port), fill(&path))).await,
-            Question::Command(words) => match self.host.run_probe(index, &words, PATIENCE).await {
-                Some(output) if output.code == Some(0) => Ok(output.stdout),
-                Some(output) => Err(No(format!("the probe {}", output.ending))),
-                None => Err(No("the probe did not end".into())),
-            },
+            Question::Command(words) => {
+                match self.host.run_probe(Purpose::Look, index, &words, PATIENCE).await {
+                    Some(output) if output.code == Some(0) => Ok(output.stdout),
+                    Some(output) => Err(No(format!("the probe {}", output.ending))),
+                    None => Err(No("the probe did not end".into())),
+                }
+            }
         }?;
         if answer.contains(contains) { Ok(answer) } else { Err(No(format!("the answer lacks {contains:?}"))) }
     }

@@ -1,7 +1,7 @@
 //! What goes with the starts of a machine: `after_start` beside each, and the end of its `first_start`.
 
 use super::patience::until;
-use super::{Driver, Halt, Host};
+use super::{Driver, Halt, Host, Purpose};
 use futures::future::{join, join_all};
 use rt::time::{Instant, sleep};
 use std::collections::{BTreeMap, BTreeSet};
@@ -91,7 +91,7 @@ impl<H: Host> Driver<'_, H> {
         let began = Instant::now();
         loop {
             until(|| !self.is_down(index)).await;
-            let ending = match self.host.run_probe(index, words, self.recovery()).await {
+            let ending = match self.host.run_probe(Purpose::Act, index, words, self.recovery()).await {
                 Some(output) if output.code == Some(0) => return,
                 // What a shell exits with if it cannot run a program.
                 Some(output) if matches!(output.code, Some(126 | 127)) && !self.host.has_had_faults() => {

@@ -6,7 +6,7 @@ use super::faults::LEADER;
 use super::history::most_operations;
 use crate::driver::patience::until;
 use crate::driver::{
-    ClientCall, ClientEnd, Conclusion, Driver, FaultRecord, Halt, Host, Notes, Output, Phase, Spell,
+    ClientCall, ClientEnd, Conclusion, Driver, FaultRecord, Halt, Host, Notes, Output, Phase, Purpose, Spell,
 };
 use crate::system::{Load, Process, System};
 use futures::future::{join, join_all};
@@ -150,12 +150,19 @@ impl Host for RealHost<'_> {
         Some(task.await)
     }
 
-    async fn run_probe(&self, machine: usize, words: &[String], limit: Duration) -> Option<Output> {
+    async fn run_probe(
+        &self,
+        _: Purpose,
+        machine: usize,
+        words: &[String],
+        limit: Duration,
+    ) -> Option<Output> {
         self.cluster.execute_on(machine, words, limit).await
     }
 
     async fn run_command(
         &self,
+        _: Purpose,
         _: &str,
         machine: Option<usize>,
         words: &[String],

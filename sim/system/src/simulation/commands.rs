@@ -2,7 +2,7 @@
 
 use super::context::{Context, Start};
 use crate::container::Container;
-use crate::driver::{Halt, Host, tail};
+use crate::driver::{Halt, Host, Purpose, tail};
 use crate::system::{Machine, Process};
 use rt::sim::machine::MachineId;
 use rt::time::timeout;
@@ -63,9 +63,10 @@ impl Context {
     }
 
     /// `words` on one of the system's machines. Whichever command comes first after a restart boots it.
-    pub(super) fn command_on(&self, index: usize, words: &[String]) -> Command {
+    pub(super) fn command_on(&self, purpose: Purpose, index: usize, words: &[String]) -> Command {
         let machine = self.notes().roster.version(&self.system, index);
-        self.dated(index, self.installed(machine, &machine.process, words))
+        let command = self.dated(index, self.installed(machine, &machine.process, words));
+        if purpose == Purpose::Look { command.spared() } else { command }
     }
 
     /// What the machine runs when it starts now.

@@ -3,7 +3,9 @@
 use super::context::Context;
 use super::history::in_order;
 use super::rate::Pace;
-use crate::driver::{ClientCall, ClientEnd, Control, Halt, Host, Notes, Output, Phase, Spell, TestCommands};
+use crate::driver::{
+    ClientCall, ClientEnd, Control, Halt, Host, Notes, Output, Phase, Purpose, Spell, TestCommands,
+};
 use crate::system::{Load, Process, System};
 use check::history::Outcome;
 use futures::future::{OptionFuture, join_all};
@@ -72,13 +74,20 @@ impl Host for Context {
         self.on(self.observer(), task).await
     }
 
-    async fn run_probe(&self, machine: usize, words: &[String], limit: Duration) -> Option<Output> {
-        let command = self.command_on(machine, words).quiet();
+    async fn run_probe(
+        &self,
+        purpose: Purpose,
+        machine: usize,
+        words: &[String],
+        limit: Duration,
+    ) -> Option<Output> {
+        let command = self.command_on(purpose, machine, words).quiet();
         Some(self.output(&self.execute(self.machine(machine), command, limit).await?))
     }
 
     async fn run_command(
         &self,
+        purpose: Purpose,
         name: &str,
         machine: Option<usize>,
         words: &[String],
@@ -86,7 +95,7 @@ impl Host for Context {
     ) -> Option<Output> {
         let plain = Process { directory: self.system.directory.clone(), ..Process::default() };
         let (place, command) = match machine {
-            Some(index) => (self.machine(index), self.command_on(index, words)),
+            Some(index) => (self.machine(index), self.command_on(purpose, index, words)),
             None => (self.observer(), self.command(&plain, words)),
         };
         Some(self.output(&self.run_check(name, place, command, limit).await?))

@@ -76,6 +76,21 @@ fn a_job_a_client_and_an_upgrade_run_their_images() {
 }
 
 #[test]
+fn the_files_of_the_next_image_are_newer_than_what_was_cached_of_the_first() {
+    let sandbox = with_archive();
+    sandbox.write("next.tar", Image::of_version("2").archive());
+    let next =
+        r#"["sh", "-c", "test /version -nt /data/cache && echo $((6 * 7)) is stale; exec sleep 9999"]"#;
+    sandbox.write(
+        "seedstorm.toml",
+        EVERY_KEY.replace("trap ", ": >/data/cache; trap ").replace(r#"["sleep", "9999"]"#, next),
+    );
+    let fault = "[[fault]]\nat_ms = 1500\nfor_ms = 100\nkind = 'upgrade'\nnode = 'app'";
+    sandbox.write("case.toml", format!("scenario = 'app'\nseed = 1\nduration_ms = 3000\n{fault}"));
+    sandbox.outcome("replay case.toml --trace").shows(0, &["42 is stale"]);
+}
+
+#[test]
 fn a_hostile_archive_runs_for_real_and_writes_nothing_outside_the_cache() {
     let (sandbox, mut image) = (Sandbox::new(), Image::of_version("1"));
     sandbox.write("outside/secret", "kept");

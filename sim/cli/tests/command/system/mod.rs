@@ -18,6 +18,7 @@ mod kept;
 mod known;
 mod leaders;
 mod life_cycle;
+mod machine_faults;
 mod operations;
 mod own_client;
 mod preemption;
