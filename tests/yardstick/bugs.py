@@ -50,7 +50,7 @@ class Target:
         fitting = [it for it in checkers if not self.finds or it in self.finds]
         return fitting[0] if fitting and re.search(self.says, text) else None
 
-    def copy_to(self, place: Path, knows_external: bool, environment: dict[str, str]) -> Path:
+    def copy_to(self, place: Path, environment: dict[str, str]) -> Path:
         """Makes and builds a plain copy, and gives its system file."""
         shutil.copytree(self.directory, place, ignore=shutil.ignore_patterns("case.toml", "bugs.toml", "__pycache__"))
         file: Path | None = place / self.file
@@ -62,7 +62,7 @@ class Target:
                     raise Unusable(f"{self.directory / file.name}: give each key of `[faults]` one line")
             elif aims := plain.aims(text):
                 raise Unusable(f"{self.directory / file.name} is not plain: remove `faults.{aims[0]}`")
-            file.write_text(text if knows_external else plain.without_external(text))
+            file.write_text(text)
             extended = tomllib.loads(text).get("extends")
             file = (file.parent / extended).resolve() if extended else None
             if file and not file.is_relative_to(place):
@@ -80,9 +80,14 @@ def listed(value: str | list[str]) -> tuple[str, ...]:
     return (value,) if isinstance(value, str) else tuple(value)
 
 
+def fields_of(entry: Path) -> dict[str, str]:
+    """The lines such as `# Seeds: 20` of an entry of the gallery."""
+    return dict(re.findall(r"(?m)^# (\w+): (.*)$", (entry / "seedstorm.toml").read_text()))
+
+
 def of_gallery(bug: dict[str, Any], known: dict[str, str]) -> Target:
     directory = HERE.parent / "gallery" / bug["name"]
-    fields = dict(re.findall(r"(?m)^# (\w+): (.*)$", (directory / "seedstorm.toml").read_text()))
+    fields = fields_of(directory)
     return Target(
         set="gallery",
         name=bug["name"],

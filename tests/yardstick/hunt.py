@@ -3,7 +3,6 @@
 import contextlib
 import json
 import os
-import re
 import shutil
 import subprocess
 import sys
@@ -13,6 +12,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from subprocess import DEVNULL
 
+import cases
 import tree
 from bugs import Target
 
@@ -21,8 +21,6 @@ CAMPAIGN = ["--for", "24h", "--jobs", "1", "--no-shrink", "--seed-wall-limit", "
 # In seconds of wall time: between looks at the failures, at the CPU time, and lines of progress; and for the report.
 LOOK, MEASURE, TELL, REPORT = 0.05, 1.0, 60.0, 120.0
 CASE, OUTPUT = "case.toml", "output.log"
-# In a report, before what a campaign has never exercised.
-GAP = "no evidence: "
 
 
 @dataclass(frozen=True)
@@ -31,7 +29,6 @@ class Setting:
 
     binary: Path
     environment: dict[str, str]
-    knows_external: bool
     first_seed: int
 
 
@@ -54,7 +51,7 @@ class Result:
 def violations(failure: Path) -> tuple[list[str], str]:
     """The checkers that a failure's case file names, and that file with what the programs have printed."""
     case, output = (it.read_text(errors="replace") if it.exists() else "" for it in (failure / CASE, failure / OUTPUT))
-    return re.findall(r"(?m)^# (?!harness fault:)(.+?): ", case.partition("\n# Replay: ")[0]), case + output
+    return cases.violated(case), case + output
 
 
 class Watch:
@@ -116,7 +113,7 @@ def count(report: Path, result: Result, is_control: bool) -> None:
     if result.seed is None and not any(it["verdict"] != "harness_fault" for it in seeds):
         result.error = result.error or "no run has a result"
     # A campaign that is ended is inconclusive for that alone, so its exit code says nothing.
-    gaps = [it.removeprefix(GAP) for it in simulation.get("expected", {}).get("states", []) if it.startswith(GAP)]
+    gaps = simulation.get("gaps", ["this build does not report what a campaign has never exercised"])
     if is_control and result.seed is None and (failed or gaps):
         result.error = result.error or f"the campaign has not passed: {', '.join(sorted({*failed, *gaps}))}"
 
@@ -125,7 +122,7 @@ def hunt(target: Target, budget: float, place: Path, setting: Setting) -> Result
     """Leaves the system, the log and the report with its failures in `place`."""
     result = Result(target.set, target.name, budget)
     shutil.rmtree(place, ignore_errors=True)
-    file = target.copy_to(place / "system", setting.knows_external, setting.environment)
+    file = target.copy_to(place / "system", setting.environment)
     environment = setting.environment | {"SEEDSTORM_CACHE": str(place / "cache")}
     environment |= {"BUG": target.switch} if target.switch else {}
     command = [str(setting.binary), "test", str(file), *CAMPAIGN, "--first-seed", str(setting.first_seed), "--out", "."]

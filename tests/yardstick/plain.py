@@ -30,8 +30,3 @@ def without_aims(text: str) -> str | None:
         return plain if tomllib.loads(plain) == expected else None
     except tomllib.TOMLDecodeError:
         return None
-
-
-def without_external(text: str) -> str:
-    """The file for a build that has no such key."""
-    return re.sub(r"(?m)^[ \t]*external\s*=\s*true\b.*\n?", "", text)

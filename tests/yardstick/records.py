@@ -22,7 +22,6 @@ def write(file: Path, results: list[Result], setting: Setting, jobs: int) -> Non
             "command": " ".join(["seedstorm test FILE", *CAMPAIGN, "--first-seed", str(setting.first_seed)]),
             "cpu": "user and system time of all its processes, with an empty cache of set-ups",
             "techniques": setting.environment.get("SEEDSTORM_TECHNIQUES", "all"),
-            "external": setting.knows_external,
             "campaigns_at_a_time": jobs,
         },
         "results": [asdict(result) for result in results],

@@ -60,10 +60,9 @@ class Files(unittest.TestCase):
         for bug in bugs.named("gallery") + bugs.named("apps"):
             for target in (bug, bug.control()):
                 with self.subTest(target.name), tempfile.TemporaryDirectory() as scratch:
-                    file = replace(target, build=()).copy_to(Path(scratch).resolve() / "system", False, {})
+                    file = replace(target, build=()).copy_to(Path(scratch).resolve() / "system", {})
                     for text in (file.read_text(), file.with_name(bug.file).read_text()):
                         self.assertEqual(plain.aims(text), [])
-                        self.assertFalse(any("external" in it for it in tomllib.loads(text).get("machine", [])))
 
 
 class Figures(unittest.TestCase):
@@ -96,7 +95,7 @@ class Hunts(unittest.TestCase):
             source.mkdir()
             (source / "seedstorm.toml").write_text(BROKEN)
             target = replace(bugs.named("stock/midnight")[0], directory=source, build=(), finds=(finds,), says=says)
-            setting = Setting(Path(os.environ["SEEDSTORM"]).resolve(), dict(os.environ), True, 7)
+            setting = Setting(Path(os.environ["SEEDSTORM"]).resolve(), dict(os.environ), 7)
             return hunt(target, budget, source.with_name("out"), setting)
 
     def test_it_ends_at_the_find(self) -> None:

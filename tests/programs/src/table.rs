@@ -7,6 +7,7 @@ use seedstorm::campaign::determinism::check_forks;
 use seedstorm::campaign::{Limits, SweepOptions, Workers, in_parallel_while};
 use seedstorm::scenario::{Choice, Program, Selection};
 use seedstorm_console::{eprintln, println};
+use serde_json::Value;
 use std::os::unix::process::CommandExt;
 use std::process::Command;
 use std::time::Duration;
@@ -34,12 +35,12 @@ pub(crate) struct Table {
     again_as: Option<u32>,
 }
 
-fn hash(run: &Finished) -> Option<&str> {
-    run.printed.split_once(" events, hash ")?.1.lines().next()
+fn hash(result: &Value) -> Option<&str> {
+    result["event_hash"].as_str().filter(|hash| !hash.is_empty())
 }
 
-fn has_faults(run: &Finished) -> bool {
-    run.printed.lines().any(|line| line.split_once("took effect ").is_some_and(|(_, count)| count != "0"))
+fn has_faults(result: &Value) -> bool {
+    result["faults"].as_array().into_iter().flatten().any(|count| count["bit"].as_u64() > Some(0))
 }
 
 impl Table {
@@ -60,15 +61,24 @@ impl Table {
         chosen.into_iter().map(select).try_fold(0, |code, chosen| Ok(code | u8::from(!self.row(&chosen)?)))
     }
 
-    fn run_seed(name: &str, seed: u64, user: Option<u32>) -> anyhow::Result<Finished> {
+    /// With its result in the report, which is null if it has written none.
+    fn run_seed(name: &str, seed: u64, user: Option<u32>) -> anyhow::Result<(Finished, Value)> {
+        let directory = tempfile::tempdir()?;
+        std::os::unix::fs::chown(&directory, user, user)?;
+        let report = directory.path().join("report.json");
         let mut command = Command::new(std::env::current_exe()?);
         command
             .args(["run", "--scenario", name, "--seed", &seed.to_string(), "--seed-wall-limit", "10m"])
+            .arg("--json")
+            .arg(&report)
             .current_dir("/");
         // A set-up must repeat too.
         command.env("SEEDSTORM_CACHE", "off");
         user.map(|id| command.uid(id).gid(id));
-        usage::run(&mut command).context("cannot start a fresh process")
+        let finished = usage::run(&mut command).context("cannot start a fresh process")?;
+        let report: Value =
+            serde_json::from_slice(&std::fs::read(report).unwrap_or_default()).unwrap_or_default();
+        Ok((finished, report["simulation"]["seeds"][0].clone()))
     }
 
     /// True if all is well.
@@ -89,15 +99,15 @@ impl Table {
         bar.finish_and_clear();
         let (mut repeated, mut passed, mut hit, mut peak_mib) = (0, 0, 0, 0);
         for pair in pairs {
-            let (first, second) = pair?;
-            let repeats = hash(&first).is_some() && hash(&first) == hash(&second);
+            let ((first, result), (second, again)) = pair?;
+            let repeats = hash(&result).is_some() && hash(&result) == hash(&again);
             match (repeats, first.has_passed) {
                 (false, _) => eprintln!("{name} does not repeat:\n{}{}", first.printed, second.printed),
                 (true, false) => eprintln!("{name}: {}", first.printed),
                 (true, true) => {}
             }
             (repeated, passed) = (repeated + u64::from(repeats), passed + u64::from(first.has_passed));
-            (hit, peak_mib) = (hit + u64::from(has_faults(&first)), peak_mib.max(first.peak_mib));
+            (hit, peak_mib) = (hit + u64::from(has_faults(&result)), peak_mib.max(first.peak_mib));
         }
         let (about, each_s) = (scenario.about(), cpu_s / (2 * seeds) as f64);
         let workers = Workers::here(Limits { wall: Duration::from_secs(600), ..Limits::default() });
