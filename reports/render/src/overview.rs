@@ -1,9 +1,11 @@
 //! What every form lists right below the verdict: the causes, the kept cases and the warnings.
 
 use crate::causes::causes;
-use crate::model::SimulationReport;
-use crate::record::CaseOutcome;
+use crate::model::{SeedResult, SimulationReport};
+use crate::record::{CaseOutcome, Signature};
+use crate::totals::failing;
 use crate::verdict::HalfVerdict;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A line of that list.
 pub(crate) struct Item {
@@ -24,6 +26,10 @@ pub(crate) fn overview(simulation: &SimulationReport) -> Vec<Item> {
         let Some(title) = cause.title() else { continue };
         let text = format!("cause {number}: {title} ({})", cause.seeds_text());
         items.push(Item { seed: Some(cause.shown.seed), ..item(text, Some(HalfVerdict::Violated)) });
+    }
+    for (signature, seed) in overshadowed(simulation) {
+        let text = format!("also found, after another violation: {signature} (seed {})", seed.seed);
+        items.push(item(text, Some(HalfVerdict::Violated)));
     }
     for case in &record.cases {
         let verdict = match case.outcome {
@@ -48,4 +54,17 @@ pub(crate) fn overview(simulation: &SimulationReport) -> Vec<Item> {
     }
     items.iter_mut().for_each(|item| drop(item.replay.take_if(|command| command.is_empty())));
     items
+}
+
+/// A seed counts under the cause of its first violation. These are the ends of programs that come first in none.
+fn overshadowed(simulation: &SimulationReport) -> BTreeMap<Signature, &SeedResult> {
+    let (mut firsts, mut later) = (BTreeSet::new(), BTreeMap::new());
+    for seed in failing(simulation).into_iter().rev() {
+        let record = seed.record();
+        let mut signatures = record.violations().map(|it| it.signature.clone());
+        firsts.extend(signatures.next());
+        later.extend(signatures.filter(Signature::is_exact).map(|it| (it, seed)));
+    }
+    later.retain(|signature, _| !firsts.contains(signature));
+    later
 }

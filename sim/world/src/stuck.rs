@@ -10,7 +10,6 @@ use rt::sim::SimulationError;
 use rt::sim::stuck::Diagnosis;
 use std::time::Duration;
 
-pub(crate) const KILLED: &str = "wall time limit: ";
 /// In the reason of a run, from [`guest::SpawnError::Setup`]. No seed has a say in a set-up.
 const FAILED_SETUP: &str = "the set-up failed: ";
 

@@ -9,7 +9,7 @@ use super::smaller::search;
 use super::story::{NO_TIME, add_note, wish_for};
 use super::twin::{Decider, Twin};
 use crate::Plan;
-use crate::scenario::results::laws;
+use crate::scenario::results::{laws, operations_of};
 use crate::shrink::Shrunk;
 use reports::causes::causes;
 use reports::model::{SeedResult, SeedVerdict, SimulationReport, SmallestCase, ViolationReport};
@@ -167,6 +167,7 @@ struct Minimized {
     told: Option<SeedResult>,
     /// A sentence about a plan of another cause that has turned up.
     of_another: Option<String>,
+    operations: BTreeSet<String>,
 }
 
 impl Search<'_> {
@@ -204,7 +205,7 @@ impl Search<'_> {
         let case =
             SmallestCase { faults, faults_before: plan.faults.len() as u64, decided_by, replay, explain };
         let told = run.filter(|run| run.story().is_some_and(|story| story.page.is_some()));
-        Some(Minimized { file, case, told, of_another })
+        Some(Minimized { file, case, told, of_another, operations: operations_of(&shrunk.plan) })
     }
 }
 
@@ -214,6 +215,7 @@ impl Minimized {
     fn put_into(self, seed: &mut SeedResult) {
         seed.artifacts.insert(0, self.file.display().to_string());
         seed.smallest = Some(self.case);
+        seed.amend(|record| record.needed_operations = self.operations);
         self.told.iter().filter_map(SeedResult::story).for_each(|story| seed.set_story(&story));
         self.of_another.iter().for_each(|sentence| add_note(seed, sentence));
         let Some(run) = self.told else { return add_note(seed, UNRECORDED) };
@@ -221,12 +223,19 @@ impl Minimized {
             add_note(seed, OTHER_RUN);
         }
         seed.artifacts.retain(|path| !OF_THE_RUN.iter().any(|name| Path::new(path).ends_with(name)));
+        let smallest = run.record();
         seed.artifacts.extend(run.artifacts);
-        // Another checker's finding may be of another bug, which shrinking has left out.
-        let mut others = std::mem::replace(&mut seed.violations, run.violations);
-        others.retain(|other| seed.violations.iter().all(|kept| kept.judge != other.judge));
-        others.iter_mut().for_each(|other| other.evidence.insert_str(0, &format!("Only in {CASE}: ")));
-        seed.violations.extend(others);
+        seed.amend(|record| {
+            let own = Vec::from_iter(smallest.violations().cloned());
+            // A finding with another signature may be of another bug, which shrinking has left out.
+            record
+                .findings
+                .retain(|it| it.excuse.is_some() || own.iter().all(|kept| kept.signature != it.signature));
+            for other in record.findings.iter_mut().filter(|it| it.excuse.is_none()) {
+                other.violation.evidence.insert_str(0, &format!("Only in {CASE}: "));
+            }
+            record.findings.splice(0..0, own);
+        });
         seed.timeline = run.timeline;
     }
 }
@@ -249,8 +258,14 @@ mod tests {
         };
         let mut seed = with(&[("lost-write", "7 is lost"), ("invariant", "charged twice")]);
         let told = Some(with(&[("lost-write", "1 is lost")]));
-        Minimized { file: SMALLEST.into(), case: SmallestCase::default(), told, of_another: None }
-            .put_into(&mut seed);
+        Minimized {
+            file: SMALLEST.into(),
+            case: SmallestCase::default(),
+            told,
+            of_another: None,
+            operations: BTreeSet::new(),
+        }
+        .put_into(&mut seed);
         let evidence = Vec::from_iter(seed.violations.iter().map(|it| it.evidence.as_str()));
         assert_eq!(evidence, ["1 is lost", "Only in case.toml: charged twice"]);
     }

@@ -22,8 +22,8 @@ use super::memory::{resident_bytes, too_much};
 use super::order::{Answer, Order, Room};
 use crate::scenario::Selection;
 use crate::script::{Course, Position};
-use crate::stuck::KILLED;
 use channel::{Channel, Job, News};
+use reports::record::Obstacle;
 use rt::sim::fork::{Side, adopt_orphans, copy_process, end_all_copies, reap};
 use rustix::process::{Pid, Signal, kill_process_group};
 use std::time::{Duration, Instant, SystemTime};
@@ -144,7 +144,7 @@ fn died() -> io::Error {
 fn watch(mut channel: Channel, pid: Pid, order: &Order, obstacle: &mut Option<String>) -> io::Result<End> {
     let limit_bytes = order.room.map_or(u64::MAX, |room| room.memory_bytes);
     let is_late = || order.deadline.is_some_and(|deadline| SystemTime::now() >= deadline);
-    let too_late = || is_late().then(|| format!("{KILLED}the search has no time left"));
+    let too_late = || is_late().then(|| Obstacle::Killed.frozen("the search has no time left"));
     loop {
         if channel.has_news_within(LOOK) {
             match channel.receive().map_err(|_| died())? {
