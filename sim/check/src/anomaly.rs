@@ -19,6 +19,14 @@ pub struct Anomaly {
     pub explanation: String,
     /// If it is a cycle of transactions: each of them, with the reason why it comes before the next.
     pub cycle: Vec<Link>,
+    /// The explanation with each operation as its call alone, if that is shorter.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub gist: Option<String>,
+    /// Of a lost write: when the first read began that lacks it, if a later one decides.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub lacking_since: Option<u64>,
 }
 
 /// A transaction in a cycle.
@@ -37,6 +45,14 @@ pub struct Link {
 
 impl Anomaly {
     pub(crate) fn new(kind: &str, at: u64, operations: Vec<u64>, explanation: String) -> Self {
-        Anomaly { kind: kind.to_owned(), at, operations, explanation, cycle: Vec::new() }
+        Anomaly {
+            kind: kind.to_owned(),
+            at,
+            operations,
+            explanation,
+            cycle: Vec::new(),
+            gist: None,
+            lacking_since: None,
+        }
     }
 }

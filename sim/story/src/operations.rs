@@ -22,12 +22,7 @@ pub(crate) fn is_read(operation: &Operation) -> bool {
     serde_json::from_str::<Value>(&operation.line).is_ok_and(|line| line["call"]["f"] == "read")
 }
 
-/// The moment in `1.426 s`, with which a text begins.
-pub(crate) fn leading_instant(text: &str) -> Option<u64> {
-    Some((text.split_once(" s")?.0.parse::<f64>().ok()? * 1e9) as u64)
-}
-
-/// The evidence rounds to milliseconds.
+/// Within a millisecond.
 pub(crate) fn is_near(one_ns: u64, other_ns: u64) -> bool {
     one_ns.abs_diff(other_ns) <= 1_000_000
 }

@@ -106,9 +106,7 @@ impl Store {
         store.operation(3000, r#"{"f":"read"}"#);
         store.send(3000, CLIENT, "*2\r\n$8\r\nSMEMBERS\r\n$1\r\ns\r\n");
         store.send(3004, DB, "*1\r\n$2\r\n18\r\n");
-        let evidence = "1 of 10 acknowledged writes lost: 19. The first was confirmed by operation 9 of client 1 on db \
-            (add 19, 1.900 s to 1.905 s), and operation 10 on db (read, 3.000 s to 3.005 s) lacks it.";
-        let (checker, evidence) = ("lost-write".into(), evidence.into());
+        let (checker, evidence) = ("lost-write".into(), "a story does not depend on these words".into());
         store.facts.violations.push(Violation {
             checker,
             at_ns: Some(3005 * MS),

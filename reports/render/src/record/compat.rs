@@ -53,8 +53,8 @@ impl SeedResult {
             record.findings.into_iter().partition(|finding| finding.excuse.is_none());
         let finding = |violation: &ViolationReport| {
             let place = signed.iter().position(|it| it.signature.checker == violation.judge);
-            let signature = place.map_or_else(|| unsigned(violation), |it| signed.remove(it).signature);
-            Finding { signature, violation: violation.clone(), excuse: None }
+            let bare = || Finding { signature: unsigned(violation), ..Finding::default() };
+            Finding { violation: violation.clone(), ..place.map_or_else(bare, |it| signed.remove(it)) }
         };
         record.findings = self.violations.iter().map(finding).chain(excused).collect();
         record.cut_short = self.marks(Topic::CutShort).next().map(str::to_owned);
@@ -73,7 +73,7 @@ impl SeedResult {
         self.reached.retain(|key, _| !Topic::OF_A_RECORD.iter().any(|topic| topic.value(key).is_some()));
         let mut marks = Vec::from_iter(record.omissions.iter().map(|it| Topic::Omission.key(it)));
         marks.extend(record.warnings.iter().map(|it| Topic::Warning.key(&it.signature.to_string())));
-        for Finding { signature, violation, excuse } in &mut record.findings {
+        for Finding { signature, violation, excuse, .. } in &mut record.findings {
             match excuse {
                 None => self.violations.push(std::mem::take(violation)),
                 Some(Excuse::Known { entries }) => {

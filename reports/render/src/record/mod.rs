@@ -6,10 +6,12 @@
 //! |---|---|
 //! | `run` | the record of one run, and its verdict |
 //! | `signature`, `offer` | what tells one cause from another, and its `[[known]]` entry |
+//! | `clues` | what a story needs to know of a finding |
 //! | `campaign` | what belongs to no seed: kept cases, and how strict the campaign is |
 //! | `compat` | how both travel in the frozen types of [`crate::model`] |
 
 mod campaign;
+mod clues;
 mod compat;
 mod offer;
 mod run;
@@ -18,6 +20,7 @@ mod signature;
 mod tests;
 
 pub use campaign::{CampaignRecord, CaseOutcome, KeptCase};
+pub use clues::Clues;
 pub use compat::LAST_WORDS;
 pub use offer::{Offer, quoted};
 pub use run::{AbnormalEnd, Check, Excuse, Finding, NoResult, Obstacle, PlannedFault, RunRecord, Warning};

@@ -1,6 +1,6 @@
 //! The record of one run, and the verdict that follows from it.
 
-use super::{Offer, Signature};
+use super::{Clues, Offer, Signature};
 use crate::model::{SeedVerdict, ViolationReport};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -99,6 +99,9 @@ pub struct Finding {
     /// What shows it.
     #[serde(flatten)]
     pub violation: ViolationReport,
+    /// The same as data.
+    #[serde(default, skip_serializing_if = "Clues::is_empty")]
+    pub clues: Clues,
     /// Why it does not count.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub excuse: Option<Excuse>,

@@ -23,7 +23,7 @@ fn finding() -> impl Strategy<Value = Finding> {
             evidence: "seen".into(),
             ..Default::default()
         };
-        Finding { signature, violation, excuse }
+        Finding { signature, violation, excuse, ..Finding::default() }
     })
 }
 

@@ -106,16 +106,23 @@ impl Evidence {
         moment: impl Fn(u64) -> String,
         whose: impl Fn(&CoreOperation) -> String,
     ) -> String {
+        self.sentence(|operation| operation.in_words(&moment, &whose(operation)))
+    }
+
+    /// The same with each operation as its call and its answer alone.
+    #[doc(hidden)]
+    pub fn gist(&self) -> String {
+        self.sentence(|operation| format!("`{}`", operation.in_words))
+    }
+
+    fn sentence(&self, describe: impl Fn(&CoreOperation) -> String) -> String {
         let mut text = if self.object.is_empty() { String::new() } else { format!("{:?}: ", self.object) };
         text += "no order explains ";
         let hidden = self.core.len().saturating_sub(MAX_SHOWN);
         if hidden > 0 {
             text += &format!("{hidden} operations, ");
         }
-        let shown: Vec<String> = self.core[hidden..]
-            .iter()
-            .map(|operation| operation.in_words(&moment, &whose(operation)))
-            .collect();
+        let shown: Vec<String> = self.core[hidden..].iter().map(describe).collect();
         text += &shown.join(", ");
         if !self.is_minimal {
             text += " (perhaps not all of them are needed)";

@@ -221,11 +221,10 @@ impl Check<'_> {
 
     /// `operation 3 of client 1 (add 7, line 3 to line 4)`.
     fn describe(&self, op: &Op) -> String {
-        let Invocation { function, value, .. } = &op.call;
-        let value = if *value == Datum::Nil { String::new() } else { format!(" {}", brief(value)) };
+        let call = op.call.in_words();
         let end = op.end_ns.map(|end| format!(" to {}", (self.moment)(end))).unwrap_or_default();
         let whose = self.checker.whose(op.client, op.begin_ns, (self.machine)(op.id));
-        format!("operation {} {whose} ({function}{value}, {}{end})", op.id, (self.moment)(op.begin_ns))
+        format!("operation {} {whose} ({call}, {}{end})", op.id, (self.moment)(op.begin_ns))
     }
 
     /// `explain` gets a description of each of the operations.
@@ -233,12 +232,14 @@ impl Check<'_> {
         &mut self,
         kind: &str,
         involved: [&Op; N],
-        explain: impl FnOnce([String; N]) -> String,
+        explain: impl Fn([String; N]) -> String,
     ) {
         if self.found.anomalies.iter().filter(|it| it.kind == kind).count() < MOST_EXAMPLES {
             let at = involved.iter().map(|op| op.end_ns.unwrap_or(op.begin_ns)).max().unwrap_or(0);
             let explanation = explain(involved.map(|op| self.describe(op)));
-            self.found.anomalies.push(Anomaly::new(kind, at, involved.map(|op| op.id).into(), explanation));
+            let gist = Some(explain(involved.map(|op| format!("`{}`", op.call.in_words()))));
+            let anomaly = Anomaly::new(kind, at, involved.map(|op| op.id).into(), explanation);
+            self.found.anomalies.push(Anomaly { gist, ..anomaly });
         }
     }
 

@@ -19,6 +19,14 @@ pub struct Invocation {
     pub value: Datum,
 }
 
+impl Invocation {
+    /// `add 7`.
+    pub(super) fn in_words(&self) -> String {
+        let Invocation { function, value, .. } = self;
+        if *value == Datum::Nil { function.to_string() } else { format!("{function} {}", brief(value)) }
+    }
+}
+
 /// An operation whose answer is the value of its `:ok`.
 pub type Op = Operation<Invocation, Datum>;
 

@@ -114,12 +114,15 @@ impl Check<'_> {
             // That read is near the cause, but only a linearizable set was wrong to lack it then.
             let gone_from = first.gone_from().min(without);
             let shown_by = if is_strict { gone_from } else { without };
-            let since = (gone_from < shown_by).then(|| (self.moment)(reads[gone_from].begin_ns));
-            let since =
-                since.map(|since| format!(" Reads have lacked it since {since}.")).unwrap_or_default();
+            let lacking_since = (gone_from < shown_by).then(|| reads[gone_from].begin_ns);
+            let since = lacking_since.map(|at| format!(" Reads have lacked it since {}.", (self.moment)(at)));
+            let (since, place) = (since.unwrap_or_default(), self.found.anomalies.len());
             self.report("lost-write", [first.by, reads[shown_by]], |[by, read]| {
                 format!("{share}. The first was confirmed by {by}, and {read} lacks it.{since}")
             });
+            if let Some(anomaly) = self.found.anomalies.get_mut(place) {
+                anomaly.lacking_since = lacking_since;
+            }
         }
         if let Some(&(first, [without, with])) = disputed.first() {
             let share = share("on some machines only", disputed.iter().map(|it| it.0.element).collect());

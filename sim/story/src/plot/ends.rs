@@ -4,7 +4,6 @@ use super::{Plot, Weight};
 use crate::dumps::error_of;
 use crate::facts::{Violation, What};
 use crate::run::Id;
-use reports::causes::LAST_WORDS;
 
 /// The machine from which the harness probes all the time.
 const OBSERVER: &str = "observer";
@@ -59,8 +58,8 @@ impl Plot<'_> {
     pub(super) fn tell_error(&mut self, printed: &[Id], weight: Weight) -> Option<Id> {
         let run = self.run;
         let lines = Vec::from_iter(printed.iter().filter_map(|id| run.printed(*id)));
-        let evidence = run.facts.violations.first().filter(|_| weight >= Weight::Key).map(|it| &it.evidence);
-        let reason = evidence.and_then(|it| it.rsplit_once(LAST_WORDS)).and_then(|(_, words)| {
+        let finding = self.findings.first().filter(|_| weight >= Weight::Key);
+        let reason = finding.and_then(|it| it.signature.error.as_deref()).and_then(|words| {
             printed.iter().rfind(|id| run.printed(**id).is_some_and(|line| line.contains(words)))
         });
         reason.into_iter().for_each(|id| _ = self.add(*id, weight));

@@ -2,10 +2,11 @@
 
 use super::{Plot, WIDTH, Weight};
 use crate::facts::{Operation, Violation};
-use crate::operations::{is_near, leading_instant, leading_number, written};
+use crate::operations::written;
 use crate::run::{Id, Source};
 use crate::trail::Value;
 use crate::words::units::{clip, instant};
+use reports::record::Clues;
 use reports::story::Tone;
 
 /// Operations that get a line.
@@ -31,15 +32,13 @@ impl<'a> Plot<'a> {
             .first()
             .and_then(|place| written(&all[*place]))
             .filter(|_| violation.checker == "lost-write");
-        if let (Some(first), [_, read]) =
-            (lost.and_then(|value| self.first_to_lack(value, violation)), &mut named[..])
-        {
+        if let (Some(first), [_, read]) = (lost.and_then(|value| self.first_to_lack(value)), &mut named[..]) {
             (*read, self.seen_ns) = (first, all[first].end_ns.unwrap_or(self.seen_ns));
         }
         // Whoever wrote what a register's reads saw, or should have seen, belongs to the contradiction.
-        if violation.checker == "linearizability" {
-            let seen = ["saw ", "leave "].iter().flat_map(|word| violation.evidence.split(word).skip(1));
-            let writers = seen.filter_map(|rest| self.trails.writers.get(&leading_number(rest)?).copied());
+        if let Some(finding) = self.findings.first() {
+            let writers =
+                finding.clues.values.iter().filter_map(|value| self.trails.writers.get(value).copied());
             let unnamed = Vec::from_iter(writers.filter(|writer| !named.contains(writer)).take(2));
             named.splice(..0, unnamed);
         }
@@ -68,8 +67,8 @@ impl<'a> Plot<'a> {
         values.retain(
             |value| matches!(value, Value::Number(number) if self.trails.writers.contains_key(number)),
         );
-        for invariant in run.facts.violations.iter().filter(|it| it.checker.starts_with("invariant")) {
-            values.extend(self.trails.values_in(output_of(invariant)));
+        for finding in self.findings {
+            values.extend(self.trails.values_in(&finding.clues.output.join("\n")));
         }
         let is_outage = operations.is_empty() && values.is_empty() && violation.checker != "no-stop";
         Subject { operations, values, is_loss: lost.is_some(), is_outage }
@@ -77,21 +76,19 @@ impl<'a> Plot<'a> {
 
     /// The read that decides comes after a long wait for a late write. The first to lack the value is nearer the cause,
     /// unless the system has gone on working on it, or the fault was still to come.
-    fn first_to_lack(&self, value: u64, violation: &Violation) -> Option<usize> {
-        let since_ns = leading_instant(violation.evidence.split_once("lacked it since ")?.1)?;
+    fn first_to_lack(&self, value: u64) -> Option<usize> {
+        let since_ns = self.findings.first()?.clues.lacking_since_ns?;
         let faults = &self.run.facts.faults;
         let fault = self.novelties.deciding.and_then(|place| faults.get(place)).or(faults.first());
         fault.is_none_or(|fault| fault.from_ns <= since_ns).then_some(())?;
         let trail = self.trails.follow(self.run, &Value::Number(value));
         trail.last().is_none_or(|last| self.run.at(last.event) <= since_ns).then_some(())?;
-        let is_then = |it: &Operation| {
-            is_near(it.begin_ns, since_ns) || it.end_ns.is_some_and(|ns| is_near(ns, since_ns))
-        };
+
         self.run
             .facts
             .operations
             .iter()
-            .position(|it| it.is_ok == Some(true) && written(it).is_none() && is_then(it))
+            .position(|it| it.is_ok == Some(true) && written(it).is_none() && it.begin_ns == since_ns)
     }
 
     /// Gives the event of its last request, or its own if it has no messages that can be read.
@@ -147,30 +144,21 @@ impl<'a> Plot<'a> {
     fn tell_evidence(&mut self, place: usize) {
         let violation = &self.run.facts.violations[place];
         let Some(id) = self.run.find(Source::Violation(place)) else { return };
-        let evidence =
-            self.run.quote(|| gist(violation)).map(|gist| format!(": {}", clip(&gist, WIDTH * 3 / 2)));
+        let evidence = self
+            .run
+            .quote(|| gist(violation, self.findings.get(place).map(|it| &it.clues)))
+            .map(|gist| format!(": {}", clip(&gist, WIDTH * 3 / 2)));
         self.add(id, Weight::Frame).saying(format!("{}{}", violation.checker, evidence.unwrap_or_default()));
     }
 }
 
-/// What an invariant's command has printed. Its lines follow the first one of the evidence.
-fn output_of(invariant: &Violation) -> &str {
-    invariant.evidence.split_once('\n').map_or(&invariant.evidence, |(_, output)| output)
-}
-
 /// The evidence without what other lines tell: the last words of programs, and the names and times of operations.
-fn gist(violation: &Violation) -> String {
-    if violation.checker.starts_with("invariant") {
-        return Vec::from_iter(output_of(violation).lines().map(|line| line.trim_start_matches([' ', '|'])))
-            .join("; ");
+fn gist(violation: &Violation, clues: Option<&Clues>) -> String {
+    match clues {
+        Some(Clues { gist: Some(gist), .. }) => gist.clone(),
+        Some(Clues { output, .. }) if !output.is_empty() => {
+            Vec::from_iter(output.iter().map(|line| line.trim())).join("; ")
+        }
+        _ => violation.evidence.lines().next().unwrap_or_default().to_owned(),
     }
-    let mut parts = violation.evidence.lines().next().unwrap_or_default().split("operation ");
-    let shorten = |part: &str| {
-        let call = part.split_once(" (").filter(|_| part.starts_with(|letter: char| letter.is_ascii_digit()));
-        let call = call
-            .and_then(|(_, rest)| rest.split_once(" s)"))
-            .and_then(|(call, rest)| Some((call.rsplit_once(", ")?.0, rest)));
-        call.map_or_else(|| format!("operation {part}"), |(call, rest)| format!("`{call}`{rest}"))
-    };
-    parts.next().map(str::to_owned).into_iter().chain(parts.map(shorten)).collect()
 }

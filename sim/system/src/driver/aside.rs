@@ -60,6 +60,7 @@ impl Notes {
             .map(|it| &mut it.text)
             .chain([&mut found.evidence, &mut signature.checker]);
         texts
+            .chain(found.clues.texts_mut())
             .chain(&mut signature.request)
             .chain(&mut signature.function)
             .for_each(|it| *it = secrets.hide(it));

@@ -155,7 +155,8 @@ impl<H: Host> Driver<'_, H> {
         // What was seen first is nearest to the cause.
         violations.sort_by_key(|found| found.at_ns);
         // A job may have made up a secret since.
-        violations.iter_mut().for_each(|found| found.evidence = self.hide(&found.evidence));
+        let texts = violations.iter_mut().flat_map(|it| it.clues.texts_mut().chain([&mut it.evidence]));
+        texts.for_each(|text| *text = self.hide(text));
         let Some(first) = violations.first() else { return };
         let notes = &mut *self.notes();
         let is_akin = |it: &&Found| {

@@ -3,7 +3,7 @@
 use super::{Driver, Halt, Host};
 use crate::system::{Load, System};
 use reports::model::{CodePlace, ViolationReport, WindowOperation};
-use reports::record::{Excuse, Finding, Offer, Signature};
+use reports::record::{Clues, Excuse, Finding, Offer, Signature};
 
 /// The checkers that wait for the system.
 pub(super) const WAITS: [&str; 2] = ["recovery", "starts-again"];
@@ -16,6 +16,7 @@ pub(crate) struct Found {
     pub(crate) evidence: String,
     pub(crate) place: Option<CodePlace>,
     pub(crate) window: Vec<WindowOperation>,
+    pub(crate) clues: Clues,
     /// The machine that it is about.
     pub(crate) machine: Option<usize>,
     /// The indices of the `[[known]]` entries that fit it, but for their faults.
@@ -61,6 +62,7 @@ impl Found {
     /// Names its workload, if the file has several.
     pub(super) fn about(mut self, system: &System, load: &Load) -> Self {
         self.signature.workload = (system.loads.len() > 1).then(|| load.name.clone());
+        self.clues.gist = self.clues.gist.map(|gist| system.about(load, &gist));
         Found { evidence: system.about(load, &self.evidence), ..self }
     }
 
@@ -71,11 +73,12 @@ impl Found {
     }
 
     pub(super) fn recorded(self, excuse: Option<Excuse>) -> Finding {
-        let Found { signature, at_ns, evidence, place, window, .. } = self;
+        let Found { signature, at_ns, evidence, place, window, clues, .. } = self;
         let (judge, at_seconds) = (signature.checker.clone(), Some(at_ns as f64 / 1e9));
         Finding {
             signature,
             violation: ViolationReport { judge, at_seconds, evidence, place, window },
+            clues,
             excuse,
         }
     }

@@ -171,6 +171,8 @@ pub(crate) struct Output {
     pub(crate) has_complained: bool,
     /// How, with the last lines of both of its streams.
     pub(crate) ending: String,
+    /// Those lines.
+    pub(crate) last_lines: Vec<String>,
 }
 
 /// One start of the user's own client.

@@ -5,6 +5,7 @@ use super::patience::{Backoff, until};
 use super::{Driver, Halt, Host, Output, Phase, Purpose};
 use crate::spec::When;
 use crate::system::Invariant;
+use reports::record::Clues;
 use rt::time::sleep;
 use std::time::Duration;
 
@@ -98,6 +99,7 @@ impl<H: Host> Driver<'_, H> {
                 self.unless_known(self.violation(Found {
                     machine: *machine,
                     control,
+                    clues: Clues { output: output.last_lines, ..Clues::default() },
                     ..self.found(&invariant.checker(), evidence)
                 }))?;
                 self.notes().has_checked = true;

@@ -63,7 +63,7 @@ pub(crate) use machines::{Next, ProgramEnd};
 pub(crate) use notes::{Halt, Notes, Phase};
 pub(crate) use own_client::GRACE;
 use parking_lot::MutexGuard;
-pub(crate) use quotes::tail;
+pub(crate) use quotes::{last_lines, tail};
 #[cfg(feature = "sim")]
 pub(crate) use {
     ends::ProcessEnd,

@@ -1,7 +1,7 @@
 //! Invariants in SQL. One holds if its query gives no rows.
 
 use super::patience::Backoff;
-use super::quotes::quoted;
+use super::quotes::{clipped, quoted};
 use super::{Driver, Halt, Host};
 use crate::system::Invariant;
 use seedstorm_workloads::{Query, QueryError};
@@ -36,9 +36,12 @@ impl<H: Host> Driver<'_, H> {
         }
         let (name, place) = (&invariant.name, &self.system.machines[machine].name);
         let count = if rows.len() == 1 { "1 row".to_owned() } else { format!("{} rows", rows.len()) };
-        let shown = rows.iter().take(SHOWN_ROWS).map(|row| self.hide(&in_words(row)));
-        let evidence = format!("the invariant \"{name}\" on {place} gave {count}:{}", quoted(shown));
-        self.unless_known(self.violation_on(Some(machine), &invariant.checker(), evidence))
+        let output =
+            Vec::from_iter(rows.iter().take(SHOWN_ROWS).map(|row| clipped(&self.hide(&in_words(row)))));
+        let evidence = format!("the invariant \"{name}\" on {place} gave {count}:{}", quoted(&output));
+        let mut found = self.found(&invariant.checker(), evidence);
+        (found.machine, found.clues.output) = (Some(machine), output);
+        self.unless_known(self.violation(found))
     }
 
     /// While faults last.

@@ -7,6 +7,7 @@ use check::linearizability::Evidence;
 use check::workload::{Analysis, Checker, Malformed};
 use reports::cycle::Link;
 use reports::model::WindowOperation;
+use reports::record::Clues;
 use seedstorm_workloads::Workload;
 use seedstorm_workloads::journal::{Entry, checkable, jepsen_lines_for};
 use serde_json::Value;
@@ -106,16 +107,28 @@ impl Review<'_> {
                 }
             };
         let (history, mut all) = (self.history, Vec::new());
-        let mut note = |checker: &str, at_ns: u64, evidence: String, mut window: Vec<WindowOperation>| {
-            for moment in window.iter_mut().flat_map(|it| [&mut it.begin_ns, &mut it.end_ns]) {
-                *moment = moment.saturating_sub(self.origin_ns);
-            }
-            let at_ns = at_ns.saturating_sub(self.origin_ns);
-            all.push(Found { window, origin: Origin::History, ..Found::new(checker, at_ns, evidence) });
-        };
+        let mut note =
+            |checker: &str, at_ns: u64, evidence: String, mut window: Vec<WindowOperation>, clues| {
+                for moment in window.iter_mut().flat_map(|it| [&mut it.begin_ns, &mut it.end_ns]) {
+                    *moment = moment.saturating_sub(self.origin_ns);
+                }
+                let at_ns = at_ns.saturating_sub(self.origin_ns);
+                all.push(Found {
+                    window,
+                    clues,
+                    origin: Origin::History,
+                    ..Found::new(checker, at_ns, evidence)
+                });
+            };
         for evidence in &search.evidence {
             let window = evidence.core.iter().map(|it| drawn(&history[it.id as usize], None)).collect();
-            note("linearizability", evidence.end_ns(), self.in_words(&checker, evidence), window);
+            let seen = evidence.core.iter().filter_map(|it| match &history[it.id as usize].outcome {
+                Outcome::Ok(answer) => answer.as_u64(),
+                _ => None,
+            });
+            let values = seen.chain(evidence.prefix.state.parse().ok()).collect();
+            let clues = Clues { gist: Some(evidence.gist()), values, ..Clues::default() };
+            note("linearizability", evidence.end_ns(), self.in_words(&checker, evidence), window, clues);
         }
         let levels = ruled_out.iter().map(|level| level.name()).collect::<Vec<_>>().join(", ");
         let levels = if levels.is_empty() { levels } else { format!(" The history rules out {levels}.") };
@@ -125,7 +138,15 @@ impl Review<'_> {
                 .iter()
                 .enumerate()
                 .map(|(place, id)| drawn(&history[*id as usize], anomaly.cycle.get(place)));
-            note(&anomaly.kind, anomaly.at, format!("{}{levels}", anomaly.explanation), window.collect());
+            let lacking_since_ns = anomaly.lacking_since.map(|ns| ns.saturating_sub(self.origin_ns));
+            let clues = Clues { gist: anomaly.gist.clone(), lacking_since_ns, ..Clues::default() };
+            note(
+                &anomaly.kind,
+                anomaly.at,
+                format!("{}{levels}", anomaly.explanation),
+                window.collect(),
+                clues,
+            );
         }
         undecided.extend(search.undecided.iter().map(ToString::to_string).chain(remarks));
         (all, (!undecided.is_empty()).then(|| undecided.join("; ")))

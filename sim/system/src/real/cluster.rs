@@ -10,8 +10,8 @@ use super::log::Log;
 use super::machines::Node;
 use super::network::Network;
 use crate::driver::patience::until;
-use crate::driver::tail;
 use crate::driver::{Halt, Notes, Output, Spell};
+use crate::driver::{last_lines, tail};
 use crate::launcher::{Launcher, STANDARD_PATH};
 use crate::placeholders::DATA;
 use crate::system::{Machine, OBSERVER, Process, System, USUAL_USER};
@@ -174,10 +174,13 @@ impl Cluster {
             let (exit, stdout, stderr) = (running.exit(), end_of(stdout)?, end_of(stderr)?);
             let [out, err] =
                 [&stdout, &stderr].map(|bytes| tail(bytes, self.notes.lock().outputs.secrets(&self.system)));
+            let lines = [&stdout, &stderr]
+                .map(|bytes| last_lines(bytes, self.notes.lock().outputs.secrets(&self.system)));
             let stdout = String::from_utf8_lossy(&stdout).into_owned();
             io::Result::Ok(exit.map(|exit| Output {
                 code: exit.code(),
                 stdout,
+                last_lines: lines.concat(),
                 has_complained: !stderr.is_empty(),
                 ending: format!("{exit}{out}{err}"),
             }))

@@ -5,6 +5,7 @@ use super::history::in_order;
 use super::rate::Pace;
 use crate::driver::{
     ClientCall, ClientEnd, Control, Halt, Host, Notes, Output, Phase, Purpose, Spell, TestCommands,
+    last_lines,
 };
 use crate::system::{Load, Process, System};
 use check::history::Outcome;
@@ -241,9 +242,12 @@ impl Context {
 
     fn output(&self, output: &guest::Output) -> Output {
         let code = if let Exit::Code(code) = output.exit { Some(code.into()) } else { None };
+        let lines = [&output.stdout, &output.stderr]
+            .map(|bytes| last_lines(bytes, self.notes().outputs.secrets(&self.system)));
         Output {
             code,
             stdout: output.text(),
+            last_lines: lines.concat(),
             has_complained: !output.stderr.is_empty(),
             ending: self.ending(output),
         }

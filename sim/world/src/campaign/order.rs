@@ -6,7 +6,7 @@ use super::twin::Beside;
 use super::{Task, failure_files};
 use crate::Plan;
 use crate::evidence::Evidence;
-use crate::scenario::results::finding;
+use crate::scenario::results::laws;
 use crate::scenario::{Keep, Outcome, Program, Selection, Trial};
 use crate::visits::{self, Visited};
 use reports::model::{SeedResult, SeedVerdict};
@@ -223,10 +223,13 @@ impl Order {
                 return outcome;
             }
             (Some(Wish::Story { beside, law, to }), _) => {
-                let violations = &mut outcome.result.violations;
-                let is_meant = |found| law.as_ref().is_none_or(|law| finding(found).law() == *law);
-                let Some(place) = violations.iter().position(is_meant) else { return outcome };
-                violations[..=place].rotate_right(1);
+                let mut broken = laws(&outcome.result).into_iter().take(outcome.result.violations.len());
+                let Some(place) = broken.position(|it| law.as_ref().is_none_or(|law| it == *law)) else {
+                    return outcome;
+                };
+                if place > 0 {
+                    outcome.result.amend(|record| record.findings[..=place].rotate_right(1));
+                }
                 let told = Told::beside(outcome, program, beside);
                 let files = match to {
                     Destination::Nowhere => Ok(Vec::new()),

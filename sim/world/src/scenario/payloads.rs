@@ -50,6 +50,7 @@ fn leave_out_of_record(record: &mut RunRecord) {
     let conceal = |signature: &mut Signature| signature.error = signature.error.as_deref().map(hashed);
     for finding in &mut record.findings {
         conceal(&mut finding.signature);
+        (finding.clues.gist, finding.clues.output) = Default::default();
         leave_out_of_violation(&mut finding.violation);
     }
     for warning in &mut record.warnings {

@@ -122,3 +122,13 @@ def read(): return [it for it in os.listdir('all') if os.path.getsize(f'all/{it}
     let missed = screen.split_once(" is missing").expect(&screen).0.rsplit(' ').next().unwrap();
     assert_has(&screen, &[&format!("/data/all/{missed} on db matters: the violation remains")], &[]);
 }
+
+#[test]
+fn an_invariant_is_told_with_its_own_output_and_without_the_advice_about_it() {
+    let invariant =
+        "[[invariant]]\nname = 'calm'\nmachine = 'db'\nwhen = 'always'\ncommand = '! grep -s odd /data/log'";
+    let code = "def add(value): items.append(value), value == '9' and put('log', 'odd entry\\n')";
+    let pause = "{ at_ms = 300, for_ms = 9, kind = 'pause', node = 'db' }";
+    let screen = words(&store(code, &format!("{NUMBERS}{invariant}"), pause).line(REPLAY, 1));
+    assert_has(&screen, &["let it exit with 75", "violation invariant calm: odd entry"], &["odd entry;"]);
+}

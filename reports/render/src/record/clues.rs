@@ -1,0 +1,28 @@
+//! What the evidence of a finding says in sentences, as data for its story.
+
+use serde::{Deserialize, Serialize};
+
+/// Its operations are in the window of the violation, and a program's last words in the signature.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Clues {
+    /// The evidence in one line, without the names and times of operations.
+    pub gist: Option<String>,
+    /// The lines that an invariant has printed, or its rows.
+    pub output: Vec<String>,
+    /// When the first read began that lacks a lost write, if a later one decides.
+    pub lacking_since_ns: Option<u64>,
+    /// What the reads of a register have seen, and what it held before them.
+    pub values: Vec<u64>,
+}
+
+impl Clues {
+    /// Those that may quote a program.
+    pub fn texts_mut(&mut self) -> impl Iterator<Item = &mut String> {
+        self.gist.iter_mut().chain(&mut self.output)
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        *self == Clues::default()
+    }
+}
