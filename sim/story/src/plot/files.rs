@@ -214,16 +214,21 @@ impl<'a> Plot<'a> {
         else {
             return;
         };
-        let mut sorts = Vec::new();
-        for (id, what) in
-            earlier().filter(|(_, what)| file_of(what).is_some_and(|(other, _)| other == file)).take(12)
-        {
+        let changes = earlier().filter(|(_, what)| file_of(what).is_some_and(|(other, _)| other == file));
+        let (changes, mut sorts) = (Vec::from_iter(changes.take(12)), Vec::new());
+        for (number, &(id, what)) in changes.iter().enumerate() {
             let sort = std::mem::discriminant(what);
-            if sorts.contains(&sort) || sorts.len() == 4 {
+            let is_of_another_name = matches!(what, What::Removes { path: removed, .. } if removed != path);
+            if is_of_another_name || sorts.contains(&sort) || sorts.len() == 4 {
                 continue;
             }
             sorts.push(sort);
-            let text = self.write_in_words(id);
+            let text = match what {
+                What::Creates { path, .. } if number + 1 < changes.len() => {
+                    Some(format!("links that file as {path}"))
+                }
+                _ => self.write_in_words(id),
+            };
             let beat = self.add(id, weight);
             beat.text = beat.text.take().or(text);
         }

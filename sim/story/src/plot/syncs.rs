@@ -95,7 +95,11 @@ impl<'a> Plot<'a> {
         // A pool of threads may do each step of one write on another one.
         let goes_on = |id: Id| match run.what(id) {
             _ if run.events[id].machine != event.machine => false,
-            Some(What::Renames { file: renamed, .. }) if Some(*renamed) == file => true,
+            Some(What::Renames { file: renamed, .. } | What::Creates { file: renamed, .. })
+                if Some(*renamed) == file =>
+            {
+                true
+            }
             what => {
                 run.events[id].thread == event.thread
                     && (run.events[id].to.is_some() || matches!(what, Some(What::Renames { .. })))

@@ -132,3 +132,16 @@ fn an_invariant_is_told_with_its_own_output_and_without_the_advice_about_it() {
     let screen = words(&store(code, &format!("{NUMBERS}{invariant}"), pause).line(REPLAY, 1));
     assert_has(&screen, &["let it exit with 75", "violation invariant calm: odd entry"], &["odd entry;"]);
 }
+
+#[test]
+fn a_file_that_is_linked_into_place_and_left_empty_is_named_although_no_error_names_it() {
+    let code = "
+if any(os.path.getsize(it) == 0 for it in os.listdir() if it.startswith('object')): os._exit(1)
+def add(value):
+    put('history', value), put('new', '\\0'), os.link('new', f'object-{value}'), os.remove('new')
+    os.fsync(os.open('.', 0)), items.append(value)";
+    let screen = words(&store(code, NUMBERS, POWER_LOSS).line(REPLAY, 1));
+    let has =
+        ["to /data/new at 0, and does not sync", "links that file as /data/object-", "the file is empty"];
+    assert_has(&screen, &has, &["/data/history"]);
+}
