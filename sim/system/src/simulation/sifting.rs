@@ -29,13 +29,13 @@ impl Context {
     pub(super) fn omit_sites(&self, group: &str, why: Spared) {
         let which = match why {
             Spared::FirstStart => "in its first start, which counts as a set-up",
-            Spared::TooMany => "that a survey had no room for, among thousands of others",
+            Spared::TooMany => "that it had no room for, among thousands of others",
             Spared::LockFile => "on files named *.pid or *.lock",
             Spared::Secret => "whose names hold a secret",
             Spared::Crowd => "whose names differ at every visit",
             Spared::RareLine => &format!("in its log beyond the {MOST_LINES} most frequent lines"),
         };
-        self.omit(format!("no fault aimed at the call sites of {group} {which}"));
+        self.omit(format!("the survey kept faults away from the call sites of {group} {which}"));
     }
 
     /// Those that faults may aim at, the busiest first.
@@ -65,7 +65,7 @@ impl Context {
             site.call.deed == Deed::Log && *count > MOST_LINES
         });
         if sites.is_empty() {
-            self.omit("a survey found no call site, so its family had other faults in their place".into());
+            self.omit("the survey found no call site, so its family had other faults in their place".into());
         }
         with_strays_marked(sites)
     }

@@ -52,7 +52,17 @@ impl Surveys {
             None => {
                 let order = Order::of(Task::bare(options, options.scenario.plan(survey)));
                 let found = match place(options, worker, order) {
-                    Ok(answer) => answer.evidence,
+                    Ok(answer) => {
+                        // Any other survey is among the seeds of the campaign, and reports these itself.
+                        let omissions = answer
+                            .result
+                            .record()
+                            .omissions
+                            .into_iter()
+                            .filter(|_| survey < options.first_seed);
+                        told.notes.extend(omissions.map(|clause| format!("In seed {survey}, {clause}.")));
+                        answer.evidence
+                    }
                     Err(reason) => reason.map(|_| Evidence::default())?,
                 };
                 told.sites = found.sites;

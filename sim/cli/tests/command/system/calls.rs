@@ -211,4 +211,6 @@ for ((n = SEEDSTORM_FIRST_VALUE; ; n++)); do say invoke add $n; send $1 "PUT /it
         screen.assert_has(" 1 unknown");
         assert_eq!(screen.after("client begins").count(), starts, "{}", screen.0);
     }
+    let screen = sandbox.line("replay plan.toml --file seedstorm.toml --no-payloads --seed-wall-limit 1h", 0);
+    assert!(screen.contains("client_crash hits a call from") && !screen.contains("/items"), "{screen}");
 }

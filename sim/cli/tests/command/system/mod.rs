@@ -1,5 +1,6 @@
 //! `seedstorm init` and `test`, on the built-in example and on programs in sh and Python.
 
+mod aims;
 mod bounds;
 mod calls;
 mod campaigns;

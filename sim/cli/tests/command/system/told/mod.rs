@@ -145,6 +145,27 @@ fn one_switch_keeps_payloads_out_of_all_that_is_written_or_printed() {
 }
 
 #[test]
+fn the_words_of_a_call_site_are_payloads_and_its_case_replays_without_them() {
+    let sandbox = Sandbox::new();
+    // Only a second stop breaks it, and its log has the only call site of a system that serves.
+    let file = "faults.kinds = ['sites']\n[[machine]]\nname = 'box'\nready.log = 'up'\n\
+        command = 'echo >> /data/starts; sync; [ $(wc -l < /data/starts) -lt 3 ] || exit 1; echo up; \
+        while sleep 0.2; do echo marma\"\"lade; done'\n[[invariant]]\nname = 'true'\ncommand = 'true'";
+    sandbox.write("seedstorm.toml", file);
+    let plain = sandbox.line("plan --seed 1", 0);
+    assert!(plain.contains("log marmalade"), "{plain}");
+    let mut screens = sandbox.line(&format!("test --seeds 2 --no-payloads --out out {PATIENT}"), 1);
+    let replayed = sandbox.line("replay out/failures/seed-1/case.toml --seed-wall-limit 1h", 1);
+    assert!(replayed.contains("the same run as recorded"), "{replayed}");
+
+    sandbox.write("plain.toml", plain);
+    screens += &sandbox.line("replay plain.toml --no-payloads --save out/saved --seed-wall-limit 1h", 1);
+    screens += &sandbox.line("shrink plain.toml --no-payloads --out out/small.toml --for 1h", 0);
+    assert!(!screens.contains("marmalade"), "{screens}");
+    assert_eq!(files_with(&sandbox.path("out"), "marmalade"), [""; 0]);
+}
+
+#[test]
 fn replies_are_payloads_too() {
     let sandbox = Sandbox::new();
     let server = "
