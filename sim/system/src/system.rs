@@ -5,7 +5,7 @@ use crate::known::Known;
 use crate::limits::Limits;
 use crate::operations::Operation;
 use crate::spec::{FileSystem, OnExit, TriggerSpec, When};
-use seedstorm_plan::LaterKind;
+use seedstorm_plan::model::Action;
 use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::spec::{WorkloadSpec, unknown};
 use seedstorm_workloads::{Query, Workload};
@@ -221,10 +221,10 @@ impl System {
     }
 
     /// What the file would need for an upgrade, a downgrade or an operation on these machines.
-    pub(crate) fn lacks(&self, kind: &LaterKind, machines: &[usize]) -> Option<String> {
+    pub(crate) fn lacks(&self, action: &Action, machines: &[usize]) -> Option<String> {
         let mut named = machines.iter().map(|index| &self.machines[*index]);
-        match kind {
-            LaterKind::Operation { name, .. } => {
+        match action {
+            Action::Operation { name, .. } => {
                 let Some(operation) = self.operations.iter().find(|it| it.name == *name) else {
                     return Some(unknown("operation", name, self.operations.iter().map(|it| &it.name)));
                 };
@@ -232,7 +232,7 @@ impl System {
                 let fits = places.any(|place| place.is_none_or(|own| machines.contains(&own)));
                 (!fits).then(|| format!("the operation `{name}` needs a machine of its `machine`"))
             }
-            LaterKind::Downgrade { .. } => named
+            Action::Downgrade { .. } => named
                 .find(|machine| !machine.may_go_back)
                 .map(|machine| format!("{} has no `upgrade` with `downgrade = true`", machine.name)),
             _ => {

@@ -2,7 +2,7 @@
 
 use super::units::duration;
 use crate::facts::Fault;
-use seedstorm_plan::Kind;
+use seedstorm_plan::{Kind, When};
 use serde_json::Value;
 
 /// By kind, what happens to the machines that are hit. `{lasts}` is the fault's length, and other names are its settings.
@@ -75,6 +75,8 @@ pub(crate) fn sentence(fault: &Fault, quote: impl Fn(&str) -> Option<String>) ->
         Some((name, rest)) => setting(name, &settings[name]) + rest,
         None => part.to_owned(),
     };
+    let site = serde_json::from_value(settings["when"].clone()).ok().as_ref().and_then(When::site);
+    let quote = |line| quote(line).filter(|_| site.as_ref().is_none_or(|site| !site.is_concealed()));
     let moment = fault.moment.iter().map(|moment| match moment.strip_prefix("just after log ") {
         Some(line) => format!(", just after it prints {}", quote(line).unwrap_or("a line".into())),
         // It ends with the hash of its call site.

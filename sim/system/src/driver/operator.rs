@@ -9,7 +9,8 @@ use crate::system::Addition;
 use futures::future::{OptionFuture, join_all};
 
 use rt::time::Instant;
-use seedstorm_plan::{Kind, LaterKind};
+use seedstorm_plan::Kind;
+use seedstorm_plan::model::Action;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -31,34 +32,34 @@ impl Progress {
 
 impl<H: Host> Driver<'_, H> {
     /// A fault of the family `Version` on the machines that it names. False if there was nothing to do.
-    pub(crate) async fn operate(&self, kind: &LaterKind, machines: &[usize], pause: Duration) -> bool {
-        if let Some(mistake) = self.system.lacks(kind, machines) {
+    pub(crate) async fn operate(&self, action: &Action, machines: &[usize], pause: Duration) -> bool {
+        if let Some(mistake) = self.system.lacks(action, machines) {
             self.notes().halt(Halt::Inconclusive(mistake));
             return false;
         }
-        self.in_turn(kind, machines, pause).await.is_some()
+        self.in_turn(action, machines, pause).await.is_some()
     }
 
     /// The same for a run that is the only one, and so tests nothing unless this works. The error says why it has not.
     pub(crate) async fn operate_for_certain(
         &self,
-        kind: &LaterKind,
+        action: &Action,
         machines: &[usize],
         pause: Duration,
     ) -> Result<(), String> {
-        let ending = self.in_turn(kind, machines, pause).await;
+        let ending = self.in_turn(action, machines, pause).await;
         ending.unwrap_or_else(|| Err("the machine is not in the state that it needs".into()))
     }
 
     /// `None` if there is nothing to do.
     async fn in_turn(
         &self,
-        kind: &LaterKind,
+        action: &Action,
         machines: &[usize],
         pause: Duration,
     ) -> Option<Result<(), String>> {
         until(|| !std::mem::replace(&mut self.notes().roster.is_busy, true)).await;
-        let ending = if let LaterKind::Operation { name, .. } = kind {
+        let ending = if let Action::Operation { name, .. } = action {
             let operation = self.system.operations.iter().filter(|it| it.name == *name);
             let mut courses = operation.flat_map(|it| it.courses.iter().map(move |course| (it, course)));
             let fits = |course: &Course| {
@@ -67,7 +68,7 @@ impl<H: Host> Driver<'_, H> {
             let chosen = courses.find(|(_, course)| fits(course));
             OptionFuture::from(chosen.map(|(operation, course)| self.carry_out(operation, course))).await
         } else {
-            let is_upgrade = !matches!(kind, LaterKind::Downgrade { .. });
+            let is_upgrade = !matches!(action, Action::Downgrade { .. });
             self.change_version(machines, is_upgrade, pause).await.then_some(Ok(()))
         };
         self.notes().roster.is_busy = false;

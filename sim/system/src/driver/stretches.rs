@@ -1,22 +1,9 @@
 //! The times in which a system can be held to a bound. Pure.
 
 use crate::system::Machine;
+use seedstorm_plan::model::Property;
 use seedstorm_plan::{Group, Kind};
 use std::collections::BTreeSet;
-
-/// These take whole machines away, and leave the others as they are. A replicated system may rightly stand still under
-/// any other fault, such as a leader's slow disk or a cut that only some machines see.
-const CLEAN: [Kind; 9] = [
-    Kind::Crash,
-    Kind::PowerLoss,
-    Kind::TornPowerLoss,
-    Kind::ContainerRestart,
-    Kind::Terminate,
-    Kind::Pause,
-    Kind::Isolate,
-    Kind::Upgrade,
-    Kind::Downgrade,
-];
 
 /// A fault as it has happened.
 #[derive(Clone)]
@@ -87,7 +74,7 @@ pub(super) fn stretches<'a>(
             spells.iter().all(|it| it.kind != Kind::Operation || it.from_ns >= stretch.to_ns);
         stretch.in_force.iter().all(|spell| {
             has_first_members
-                && CLEAN.contains(&spell.kind)
+                && spell.kind.has(Property::Clean)
                 && spell.machines.iter().all(|name| group(name).is_some_and(is_a_minority))
         })
     };

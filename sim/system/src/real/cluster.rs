@@ -76,7 +76,7 @@ impl Cluster {
     ) -> Result<Self, RealError> {
         let scratch = Scratch::new().map_err(RealError::Scratch)?;
         let (launcher, network) = (Launcher::new(system), Network::new(seed).map_err(RealError::Network)?);
-        let shim = faults.iter().any(|fault| disks::needs_shim(&fault.kind));
+        let shim = faults.iter().any(|fault| disks::needs_shim(&fault.action));
         let shim = shim.then(|| Shim::for_any_program(system.machines.len(), &scratch.path));
         let shim = shim.transpose().map_err(RealError::Shim)?;
         let boot = |name: &str, address, layout: Layout| {
@@ -93,8 +93,9 @@ impl Cluster {
             let mut layout = layout_of(system, &launcher, images, machine);
             layout.shared = shim.as_ref().map(|shim| shim.directory().to_owned());
             let log = open_log(&machine.name, save.as_deref())?;
-            let is_hit = |fault: &seedstorm_plan::Fault| {
-                disks::needs_shim(&fault.kind) && disks::candidates(system, &fault.kind).any(|it| it == index)
+            let is_hit = |fault: &seedstorm_plan::model::Step| {
+                disks::needs_shim(&fault.action)
+                    && disks::candidates(system, &fault.action).any(|it| it == index)
             };
             nodes.push(Node::new(
                 boot(&machine.name, ipv4(machine.host), layout)?,

@@ -1,14 +1,15 @@
 //! Injects faults into processes and links, each from its time to its end.
 
 use super::cluster::{CLIENTS_ADDRESS, Cluster, ipv4};
-use super::disks;
+use super::means::Means;
 use super::network::{Link, Trouble};
 use crate::driver::patience::until;
 use crate::driver::{Driver, Host, Spell};
 use crate::system::OBSERVER;
 use futures::future::try_join_all;
 use seedstorm_load::FaultLog;
-use seedstorm_plan::{CLIENTS, Family, Fault, FaultKind};
+use seedstorm_plan::CLIENTS;
+use seedstorm_plan::model::{Action, Step, Stop};
 use std::collections::BTreeSet;
 use std::io;
 use std::time::{Duration, Instant};
@@ -18,26 +19,10 @@ pub(super) const LEADER: &str = "@leader";
 /// A machine by its index; the one after the last is that of the clients.
 type Side = BTreeSet<usize>;
 
-pub(super) fn can_inject(kind: &FaultKind) -> bool {
-    use FaultKind as F;
-    if kind.later().is_some() {
-        return kind.family() == Family::Version;
-    }
-    let of_processes = matches!(
-        kind,
-        F::Crash { .. }
-            | F::Terminate { .. }
-            | F::Pause { .. }
-            | F::RollingRestart { .. }
-            | F::RollingTerminate { .. }
-    );
-    of_processes || trouble(kind).is_some() || disks::needs_shim(kind)
-}
-
 /// Without the time that programs take to stop.
-pub(super) fn end_of(Fault { at_ms, for_ms, kind }: &Fault) -> Duration {
-    let down_ms = match kind {
-        FaultKind::RollingRestart { nodes, down_ms } | FaultKind::RollingTerminate { nodes, down_ms } => {
+pub(super) fn end_of(Step { at_ms, for_ms, action, .. }: &Step) -> Duration {
+    let down_ms = match action {
+        Action::RollingRestart { nodes, down_ms } | Action::RollingTerminate { nodes, down_ms } => {
             nodes.len() as u64 * down_ms
         }
         _ => 0,
@@ -47,21 +32,6 @@ pub(super) fn end_of(Fault { at_ms, for_ms, kind }: &Fault) -> Duration {
 
 pub(super) fn is_client(name: &str) -> bool {
     name == CLIENTS || name.strip_prefix("client-").is_some_and(|number| number.parse::<u8>().is_ok())
-}
-
-fn trouble(kind: &FaultKind) -> Option<Trouble> {
-    use FaultKind as F;
-    Some(match *kind {
-        F::CutSymmetric { .. } | F::CutOneWay { .. } | F::Isolate { .. } => Trouble::CUT,
-        F::Bridge { .. } | F::MajoritiesRing { .. } | F::Flapping { .. } => Trouble::CUT,
-        F::Clog { .. } => Trouble::Clog,
-        F::LossyLink { loss_percent, .. } => Trouble::Loss { percent: loss_percent },
-        F::SlowLink { shape, typical_ms, worst_ms, .. } => {
-            let [typical, worst] = [typical_ms, worst_ms].map(Duration::from_millis);
-            Trouble::Delay { shape, typical, worst }
-        }
-        _ => return None,
-    })
 }
 
 fn pairs(from: &Side, to: &Side, both_ways: bool) -> BTreeSet<(usize, usize)> {
@@ -114,7 +84,7 @@ impl Cluster {
     /// `begin` is that of the load.
     pub(super) async fn inject(
         &self,
-        fault: &Fault,
+        fault: &Step,
         begin: Instant,
         log: &FaultLog,
         driver: &Driver<'_, impl Host>,
@@ -122,57 +92,59 @@ impl Cluster {
         if !self.wait_until(begin + Duration::from_millis(fault.at_ms)).await {
             return Ok(());
         }
-        let (from_ns, machines) = (self.history.now_ns(), self.names(&self.side(&fault.kind.machines())));
+        let (from_ns, machines) = (self.history.now_ns(), self.names(&self.side(&fault.action.machines())));
         let done = self.carry_out(fault, log, driver).await;
-        let (kind, to_ns) = (fault.kind.kind(), self.history.now_ns());
+        let (kind, to_ns) = (fault.kind(), self.history.now_ns());
         self.spells.lock().push(Spell { kind, machines, from_ns, to_ns });
         done
     }
 
     async fn carry_out(
         &self,
-        fault: &Fault,
+        fault: &Step,
         log: &FaultLog,
         driver: &Driver<'_, impl Host>,
     ) -> io::Result<()> {
-        use FaultKind as F;
-        let (kind, lasts) = (&fault.kind, Duration::from_millis(fault.for_ms));
-        if let Some(later) = kind.later() {
-            let hit = self.side(&kind.machines());
-            let names = if hit.is_empty() { vec![OBSERVER.to_owned()] } else { self.names(&hit) };
-            let _active = log.begin(kind.name(), names);
-            return driver
-                .operate_for_certain(&later, &Vec::from_iter(hit), lasts)
+        let (action, lasts) = (&fault.action, Duration::from_millis(fault.for_ms));
+        let (means, hit) =
+            (Means::of(action).ok_or(io::ErrorKind::Unsupported)?, self.side(&action.machines()));
+        let names = match means {
+            // Only its links tell whom it hits.
+            Means::Links(_) => None,
+            Means::Operator if hit.is_empty() => Some(vec![OBSERVER.to_owned()]),
+            _ => Some(self.names(&hit)),
+        };
+        let _active = names.map(|names| log.begin(action.kind().name(), names));
+        match means {
+            Means::Links(trouble) => self.disturb(action, trouble, lasts, log).await,
+            Means::Operator => driver
+                .operate_for_certain(action, &Vec::from_iter(hit), lasts)
                 .await
-                .map_err(io::Error::other);
-        } else if let Some(trouble) = trouble(kind) {
-            return self.disturb(kind, trouble, lasts, log).await;
-        }
-        let hit = self.side(&kind.machines());
-        let _active = log.begin(kind.name(), self.names(&hit));
-        match kind {
-            F::Crash { .. } | F::Terminate { .. } => self.keep_down(kind, &hit, lasts).await,
-            F::RollingRestart { nodes, down_ms } | F::RollingTerminate { nodes, down_ms } => {
-                let order: Vec<usize> = nodes.iter().flat_map(|name| self.find(name)).collect();
+                .map_err(io::Error::other),
+            Means::Stop => self.keep_down(action, &hit, lasts).await,
+            Means::Rolling(down) => {
+                let order = Vec::from_iter(action.machines().into_iter().flat_map(|name| self.find(name)));
                 for index in &order {
-                    self.keep_down(kind, &[*index].into(), Duration::from_millis(*down_ms)).await?;
+                    self.keep_down(action, &[*index].into(), down).await?;
                     if !self.wait(lasts / order.len() as u32).await {
                         break;
                     }
                 }
                 Ok(())
             }
-            F::Pause { .. } => {
+            Means::Pause => {
                 hit.iter().try_for_each(|index| self.nodes[*index].pause())?;
                 self.wait(lasts).await;
                 hit.iter().try_for_each(|index| self.nodes[*index].resume())
             }
-            _ => try_join_all(hit.iter().map(|index| self.intercept(kind, *index, lasts))).await.map(drop),
+            Means::Shim(setting) => {
+                try_join_all(hit.iter().map(|index| self.intercept(setting, *index, lasts))).await.map(drop)
+            }
         }
     }
 
-    async fn keep_down(&self, kind: &FaultKind, hit: &Side, lasts: Duration) -> io::Result<()> {
-        let politely = matches!(kind, FaultKind::Terminate { .. } | FaultKind::RollingTerminate { .. });
+    async fn keep_down(&self, action: &Action, hit: &Side, lasts: Duration) -> io::Result<()> {
+        let politely = action.kind().stop() == Some(Stop::Orderly);
         try_join_all(hit.iter().map(|index| self.stop(*index, politely))).await?;
         self.wait(lasts).await;
         hit.iter().for_each(|index| self.restart(*index));
@@ -180,20 +152,20 @@ impl Cluster {
     }
 
     /// The machines that a fault of links is about, and its links.
-    fn links(&self, kind: &FaultKind) -> (Side, BTreeSet<(usize, usize)>) {
-        use FaultKind as F;
-        let (one, other, both_ways) = match kind {
-            F::CutSymmetric { left, right }
-            | F::Flapping { left, right, .. }
-            | F::Bridge { left, right, .. } => (left, right, true),
-            F::CutOneWay { from, to } | F::Clog { from, to } => (from, to, false),
-            F::SlowLink { from, to, .. } | F::LossyLink { from, to, .. } => (from, to, false),
-            F::MajoritiesRing { nodes } => {
+    fn links(&self, action: &Action) -> (Side, BTreeSet<(usize, usize)>) {
+        use Action as A;
+        let (one, other, both_ways) = match action {
+            A::CutSymmetric { left, right }
+            | A::Flapping { left, right, .. }
+            | A::Bridge { left, right, .. } => (left, right, true),
+            A::CutOneWay { from, to } | A::Clog { from, to } => (from, to, false),
+            A::SlowLink { from, to, .. } | A::LossyLink { from, to, .. } => (from, to, false),
+            A::MajoritiesRing { nodes } => {
                 let ring: Vec<usize> = nodes.iter().flat_map(|name| self.find(name)).collect();
                 return (ring.iter().copied().collect(), strangers_in_ring(&ring));
             }
             _ => {
-                let hit = self.side(&kind.machines());
+                let hit = self.side(&action.machines());
                 let links = pairs(&hit, &(0..self.nodes.len()).collect(), true);
                 return (hit, links);
             }
@@ -204,21 +176,22 @@ impl Cluster {
 
     async fn disturb(
         &self,
-        kind: &FaultKind,
+        action: &Action,
         trouble: Trouble,
         lasts: Duration,
         log: &FaultLog,
     ) -> io::Result<()> {
-        let (hit, links) = self.links(kind);
+        let (hit, links) = self.links(action);
         let address =
             |index: usize| self.system.machines.get(index).map_or(CLIENTS_ADDRESS, |it| ipv4(it.host));
         let links: Vec<Link> =
             links.into_iter().map(|(from, to)| Link { from: address(from), to: address(to) }).collect();
         // Without a link it hits nobody, and the report says so.
-        let _active = log.begin(kind.name(), if links.is_empty() { Vec::new() } else { self.names(&hit) });
+        let _active =
+            log.begin(action.kind().name(), if links.is_empty() { Vec::new() } else { self.names(&hit) });
         let end = Instant::now() + lasts;
-        let spell = match kind {
-            FaultKind::Flapping { period_ms, .. } => Duration::from_millis(*period_ms) / 2,
+        let spell = match action {
+            Action::Flapping { period_ms, .. } => Duration::from_millis(*period_ms) / 2,
             _ => lasts,
         };
         let spend = async || self.wait_until(end.min(Instant::now() + spell)).await && Instant::now() < end;

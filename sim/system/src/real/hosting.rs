@@ -13,7 +13,7 @@ use futures::future::{join, join_all};
 use parking_lot::MutexGuard;
 use reports::causes::counts_as;
 use seedstorm_load::{CancelToken, Started};
-use seedstorm_plan::Fault;
+use seedstorm_plan::model::Step;
 use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::journal::Entry;
 use seedstorm_workloads::{Ending, Run, Workload};
@@ -49,7 +49,7 @@ pub(super) struct RealHost<'a> {
     /// Of each workload, and how many they are.
     pub(super) clients: Vec<Clients>,
     pub(super) client_counts: &'a [u8],
-    pub(super) faults: &'a [Fault],
+    pub(super) faults: &'a [Step],
     pub(super) cancel: &'a CancelToken,
     pub(super) events: mpsc::Sender<Event>,
     pub(super) has_load_begun: Cell<bool>,
@@ -77,11 +77,11 @@ impl RealHost<'_> {
     /// Returns when the load is over, and every fault is.
     async fn accompany_the_load(&self, run: &Started) -> Result<(), String> {
         let cluster = self.cluster;
-        let inject = async |fault: &Fault| {
+        let inject = async |fault: &Step| {
             let injected = cluster.inject(fault, run.begin, &run.faults, &Driver::new(self)).await;
             // The rest of the load would be in vain.
             let injected = injected.inspect_err(|_| self.cancel.cancel());
-            injected.map_err(|error| format!("`{}` was not injected: {error}", fault.kind.name()))
+            injected.map_err(|error| format!("`{}` was not injected: {error}", fault.kind().name()))
         };
         let limit_met = || {
             let limits = cluster.system.loads.iter().map(|load| most_operations(load.workload.kind));
@@ -106,7 +106,7 @@ impl FaultRecord for RealHost<'_> {
     fn has_taken_effect(&self, kind: &str, by_ns: u64) -> bool {
         let elapsed_ms = by_ns / 1_000_000;
         self.has_load_begun.get()
-            && self.faults.iter().any(|it| counts_as(it.kind.name(), kind) && it.at_ms <= elapsed_ms)
+            && self.faults.iter().any(|it| counts_as(it.kind().name(), kind) && it.at_ms <= elapsed_ms)
     }
 }
 
@@ -261,7 +261,7 @@ impl Host for RealHost<'_> {
 
     async fn inject_faults(&self) -> Result<(), Halt> {
         let limit = self.cluster.system.faults.recovery;
-        let needs_leader = self.faults.iter().any(|fault| fault.kind.machines().contains(&LEADER));
+        let needs_leader = self.faults.iter().any(|fault| fault.action.machines().contains(&LEADER));
         let known = timeout(limit, until(|| !needs_leader || self.notes().leaders.latest().is_some())).await;
         known.map_err(|_| {
             Halt::Inconclusive(format!("the `leader` probe named no machine within {limit:?}"))

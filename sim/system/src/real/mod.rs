@@ -9,7 +9,7 @@
 //! | `host`, `network` | machines made of namespaces, and the links between them |
 //! | `images` | images as their roots |
 //! | `machines`, `log` | the programs, and their output |
-//! | `faults`, `disks` | what is done to processes and links; to disks and clocks |
+//! | `means`, `faults`, `disks` | what is done to processes and links; to disks and clocks |
 //! | `clients`, `own_client`, `pacing`, `history` | the workload, how the load engine paces it, and its record |
 
 #![allow(clippy::disallowed_methods, reason = "runs outside the simulation")]
@@ -25,6 +25,7 @@ mod hosting;
 mod images;
 mod log;
 mod machines;
+mod means;
 mod network;
 mod own_client;
 mod pacing;
@@ -37,6 +38,7 @@ pub use host::serve_as_helper;
 use crate::System;
 use reports::model::LoadResults;
 use seedstorm_load::{LoadError, Options, Progress};
+use seedstorm_plan::model::Step;
 use seedstorm_plan::{Fault, Plan};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -68,7 +70,7 @@ pub fn try_host() -> Result<(), RealError> {
 /// A system that can be run for real, and what is to happen to it.
 pub struct RealLoad {
     system: Arc<System>,
-    faults: Vec<Fault>,
+    faults: Vec<Step>,
     /// Of each workload.
     clients: Vec<u8>,
     save: Option<PathBuf>,
@@ -86,7 +88,7 @@ impl RealLoad {
         let clients = system.loads.iter().map(|load| load.workload.clients).collect();
         refusals::check_faults(&system, &faults)?;
         let images = images::Unpacked::of(&system)?.into();
-        Ok(RealLoad { system: system.into(), faults, clients, save: None, images })
+        Ok(RealLoad { system: system.into(), faults: Step::all_of(&faults), clients, save: None, images })
     }
 
     /// With the faults and the clients of a simulated case.

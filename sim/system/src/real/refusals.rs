@@ -1,10 +1,12 @@
 //! What is refused before anything starts.
 
+use super::disks;
 use super::error::RealError;
 use super::faults::{LEADER, is_client};
-use super::{disks, faults};
+use super::means::Means;
 use crate::system::{Load, Machine, Question, System};
-use seedstorm_plan::{Family, Fault, FaultKind, Kind, Plan, WorldKnobs};
+use seedstorm_plan::model::{Action, Property, Step};
+use seedstorm_plan::{Family, Fault, Plan, WorldKnobs};
 use std::io::Read;
 use std::path::PathBuf;
 
@@ -54,10 +56,11 @@ pub(super) fn check_case(system: &System, plan: &Plan) -> Result<Vec<u8>, RealEr
 }
 
 pub(super) fn check_faults(system: &System, all: &[Fault]) -> Result<(), RealError> {
-    if let Some(when) = all.iter().find_map(Fault::when) {
+    let steps = Step::all_of(all);
+    if let Some(when) = steps.iter().find_map(|step| step.when.as_ref()) {
         return only_simulated(format!("a fault that waits for {when}"), "give it a time instead of `when`");
     }
-    let names = || all.iter().flat_map(|fault| fault.kind.machines());
+    let names = || steps.iter().flat_map(|step| step.action.machines());
     if names().any(|name| name == LEADER) && system.machines[0].leads.is_none() {
         return Err(RealError::NoLeaderProbe);
     }
@@ -69,25 +72,25 @@ pub(super) fn check_faults(system: &System, all: &[Fault]) -> Result<(), RealErr
     let (scenario, knobs, world) = (String::new(), Default::default(), WorldKnobs::default());
     Plan { scenario, seed: 0, duration_ms: DAY_MS, world, knobs, faults: all.to_vec() }.check(&known)?;
 
-    for Fault { kind, .. } in all {
-        if !faults::can_inject(kind) {
-            let instead = match kind {
-                FaultKind::PowerLoss { .. } => "`crash` kills the processes, and keeps what was not synced",
+    for Step { action, .. } in &steps {
+        if Means::of(action).is_none() {
+            let instead = match action {
+                Action::PowerLoss { .. } => "`crash` kills the processes, and keeps what was not synced",
                 _ => "leave it out, or run it with `seedstorm replay`",
             };
-            return only_simulated(format!("`{}`", kind.name()), instead);
+            return only_simulated(format!("`{}`", action.kind().name()), instead);
         }
-        if let Some(later) = kind.later() {
-            let hit = Vec::from_iter(disks::candidates(system, kind));
-            if let Some(cause) = system.lacks(&later, &hit) {
-                return Err(RealError::NotInTheFile { kind: kind.name(), cause });
+        if action.kind().has(Property::Operated) {
+            let hit = Vec::from_iter(disks::candidates(system, action));
+            if let Some(cause) = system.lacks(action, &hit) {
+                return Err(RealError::NotInTheFile { kind: action.kind().name(), cause });
             }
             let changes_roots = |machine: &Machine| {
                 machine.next.as_ref().is_some_and(|it| {
                     it.process.image != machine.process.image || it.copies != machine.copies
                 })
             };
-            if kind.kind() != Kind::Operation
+            if action.kind().has(Property::ChangesVersion)
                 && hit.iter().any(|index| changes_roots(&system.machines[*index]))
             {
                 return only_simulated(
@@ -96,24 +99,30 @@ pub(super) fn check_faults(system: &System, all: &[Fault]) -> Result<(), RealErr
                 );
             }
         }
-        if let Some(client) = kind.machines().into_iter().find(|name| is_client(name) && !kind.has_sides()) {
-            return only_simulated(format!("`{}` of {client}", kind.name()), "name a machine of the system");
+        if let Some(client) =
+            action.machines().into_iter().find(|name| is_client(name) && !action.has_sides())
+        {
+            return only_simulated(
+                format!("`{}` of {client}", action.kind().name()),
+                "name a machine of the system",
+            );
         }
-        let named = kind.machines().into_iter().flat_map(|name| system.named(name));
-        let mut hit = named.filter(|_| kind.family() != Family::Network).map(|index| &system.machines[index]);
+        let named = action.machines().into_iter().flat_map(|name| system.named(name));
+        let mut hit =
+            named.filter(|_| action.kind().family() != Family::Network).map(|index| &system.machines[index]);
         if let Some(machine) = hit.find(|machine| machine.is_external) {
-            return Err(RealError::External { kind: kind.name(), machine: machine.name.clone() });
+            return Err(RealError::External { kind: action.kind().name(), machine: machine.name.clone() });
         }
-        if disks::needs_shim(kind) {
-            disks::candidates(system, kind)
-                .try_for_each(|index| check_linking(kind, &system.machines[index]))?;
+        if disks::needs_shim(action) {
+            disks::candidates(system, action)
+                .try_for_each(|index| check_linking(action, &system.machines[index]))?;
         }
     }
     Ok(())
 }
 
 /// What a script starts cannot be known. A fault that then meets no call is an error afterwards.
-fn check_linking(kind: &FaultKind, machine: &Machine) -> Result<(), RealError> {
+fn check_linking(action: &Action, machine: &Machine) -> Result<(), RealError> {
     let (process, mut head) = (&machine.process, Vec::new());
     let program = &process.words[0];
     let path =
@@ -132,7 +141,7 @@ fn check_linking(kind: &FaultKind, machine: &Machine) -> Result<(), RealError> {
         _ => return Ok(()),
     };
     Err(RealError::BypassesLibc {
-        kind: kind.name(),
+        kind: action.kind().name(),
         machine: machine.name.clone(),
         program: program.clone(),
         reason,

@@ -14,6 +14,7 @@ use parking_lot::MutexGuard;
 use rt::sim::machine::MachineId;
 use seedstorm::guest::{self, Command, Exit};
 use seedstorm::nemesis::{FaultSpan, Reach};
+use seedstorm::plan::model::Property;
 use seedstorm::plan::{Group, Kind};
 use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::journal::Entry;
@@ -206,8 +207,13 @@ impl Host for Context {
 
     fn passings_ns(&self) -> Vec<u64> {
         let spans = (self.phase() > Phase::Start).then(|| self.stage.nemesis().fault_log().spans);
-        let kinds = [Kind::TimePasses, Kind::TimePassesUntil].map(Kind::name);
-        spans.iter().flatten().filter(|span| kinds.contains(&span.kind)).map(|span| span.from_ns).collect()
+        let passes_time = |kind: Kind| kind.has(Property::PassesTime);
+        spans
+            .iter()
+            .flatten()
+            .filter(|span| Kind::named(span.kind).is_some_and(passes_time))
+            .map(|span| span.from_ns)
+            .collect()
     }
 
     fn require(&self, gap: String, is_met: bool) {

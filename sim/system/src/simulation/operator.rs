@@ -4,14 +4,15 @@ use super::context::Context;
 use crate::driver::{Driver, Phase};
 use futures::StreamExt;
 use futures::channel::{mpsc, oneshot};
+use seedstorm::Nemesis;
 use seedstorm::nemesis::{FaultHooks, Operating};
 use seedstorm::plan::LaterKind;
-use seedstorm::{FaultKind, Nemesis};
+use seedstorm::plan::model::Action;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 pub(super) struct Order {
-    kind: LaterKind,
+    action: Action,
     pause: Duration,
     /// Whether there was anything to do.
     answer: oneshot::Sender<bool>,
@@ -23,7 +24,7 @@ pub(super) struct Orders(pub(super) mpsc::UnboundedSender<Order>);
 impl FaultHooks for Orders {
     fn operate(&self, _: &Nemesis, kind: &LaterKind, pause: Duration) -> Option<Operating> {
         let (answer, answered) = oneshot::channel();
-        self.0.unbounded_send(Order { kind: kind.clone(), pause, answer }).ok()?;
+        self.0.unbounded_send(Order { action: kind.clone().into(), pause, answer }).ok()?;
         Some(Box::pin(async { answered.await.unwrap_or(false) }))
     }
 }
@@ -31,11 +32,11 @@ impl FaultHooks for Orders {
 impl Context {
     /// Never returns.
     pub(super) async fn follow_orders(&self) {
-        let follow = async |Order { kind, pause, answer }| {
-            let fault = FaultKind::from(LaterKind::clone(&kind));
-            let machines =
-                Vec::from_iter(fault.machines().into_iter().flat_map(|name| self.system.named(name)));
-            let _ = answer.send(Driver::new(self).operate(&kind, &machines, pause).await);
+        let follow = async |Order { action, pause, answer }| {
+            let machines = Vec::from_iter(
+                Action::machines(&action).into_iter().flat_map(|name| self.system.named(name)),
+            );
+            let _ = answer.send(Driver::new(self).operate(&action, &machines, pause).await);
         };
         let orders = self.shared.orders.lock().take();
         if let Some(orders) = orders {
@@ -49,11 +50,9 @@ impl Context {
         if self.phase() < Phase::Faults {
             return;
         }
-        let name = |kind| if let Some(LaterKind::Operation { name, .. }) = kind { Some(name) } else { None };
-        for name in BTreeSet::from_iter(
-            self.stage.plan().faults.iter().filter_map(|it| name(it.unaimed().kind.later())),
-        ) {
-            let has_succeeded = self.notes().roster.succeeded.contains(&name);
+        let steps = self.stage.plan().steps();
+        for name in BTreeSet::from_iter(steps.iter().filter_map(|step| step.action.operation())) {
+            let has_succeeded = self.notes().roster.succeeded.contains(name);
             let gap = format!("the operation `{name}` succeeded in no seed");
             self.require(gap, has_succeeded);
         }
