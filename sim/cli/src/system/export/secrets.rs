@@ -66,7 +66,7 @@ impl Secrets {
             let shown = match name {
                 HISTORY => self.json(&text),
                 TIMELINE => self.page(&text),
-                CASE => text.split_inclusive('\n').map(|line| self.line_of_case(line)).collect(),
+                CASE => self.case(&text),
                 _ => self.text(Author::Run, &text),
             };
             if shown != text {
@@ -77,10 +77,17 @@ impl Secrets {
         Ok(())
     }
 
-    /// Its evidence quotes the run. The rest names machines and files, as the user's own files do.
-    fn line_of_case(&self, line: &str) -> String {
-        let is_evidence = line.starts_with("# ") && !line.starts_with("# System ");
-        self.text(if is_evidence { Author::Run } else { Author::User }, line)
+    /// Its evidence and its cause quote the run. The rest names machines and files, as the user's own files do.
+    fn case(&self, text: &str) -> String {
+        let mut is_of_the_run = false;
+        let mask = |line: &str| {
+            if let Some(table) = line.strip_prefix("#: [") {
+                is_of_the_run = !["environment", "read", "seen"].iter().any(|it| table.starts_with(it));
+            }
+            let quotes = is_of_the_run || line.starts_with("# ") && !line.starts_with("# System ");
+            self.text(if quotes { Author::Run } else { Author::User }, line)
+        };
+        text.split_inclusive('\n').map(mask).collect()
     }
 
     /// Only the strings among its values: a password may be a number that is also a time, or a word that is also a key.

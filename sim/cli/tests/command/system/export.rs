@@ -128,7 +128,10 @@ fn credentials_and_tokens_stay_out_unless_they_are_asked_for() {
         "{{ cat {}; echo $FROM_JOB; }} | tee /data/copy /data/$FROM_JOB;",
         files.map(|it| it.0).join(" ")
     );
-    sandbox.write("shop/app/serve", SERVE.replace("ls;", &spill));
+    sandbox.write(
+        "shop/app/serve",
+        SERVE.replace("ls;", &spill).replace("$stale", "fatal: $(cut -c12- app.yaml)"),
+    );
     let job =
         "env.FROM_JOB = '${output:init}'\n[[job]]\nname = 'init'\ncommand = 'printf handed-on-%s 0123456789'";
     sandbox
