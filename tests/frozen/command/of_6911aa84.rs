@@ -172,7 +172,8 @@ fn a_report_keeps_every_key_and_its_verdict() {
 fn a_campaign_goes_on_from_its_state_and_writes_the_keys_that_it_wrote() {
     let project = Project::new();
     let before = project.json("6911aa84/state/campaigns.json");
-    let line = format!("campaign --file store.toml --state 6911aa84/state --seeds 3 --out out {PATIENT}");
+    let line =
+        format!("campaign --file 6911aa84/careful.toml --state 6911aa84/state --seeds 3 --out out {PATIENT}");
     project.run_with("SEEDSTORM_COMMIT=c0ffee SEEDSTORM_SNAPSHOTS=off", &line, 0);
     let after = project.json("6911aa84/state/campaigns.json");
     assert_eq!(after["next_seed"], before["next_seed"].as_u64().unwrap() + 3);
