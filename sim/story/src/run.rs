@@ -107,8 +107,10 @@ impl<'a> Run<'a> {
         &self.parts[place]
     }
 
-    pub(crate) fn first_read_ns(&self, id: Id) -> Option<u64> {
-        Some(self.parts(id).first()?.at_ns)
+    /// The last of them before an event.
+    pub(crate) fn read_before(&self, message: Id, event: Id) -> Option<&Part> {
+        let Source::Fact(place, _) = self.events[event].source else { return None };
+        self.parts(message).iter().rfind(|part| part.fact < place)
     }
 
     /// What happened, unless it is a message or none of the facts.

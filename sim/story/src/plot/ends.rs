@@ -40,14 +40,16 @@ impl Plot<'_> {
         let error = self.tell_error(&printed, weight).unwrap_or(end);
         // It may have read only a part, and need not read in the order of sending.
         let last_read = |id: Id| {
-            let part = run.parts(id).iter().rfind(|part| part.at_ns <= run.at(error))?;
+            let part = run.read_before(id, error)?;
             let is_routine = run.name(run.events[id].machine) == OBSERVER && run.parts_in_words(id).is_none();
-            (!is_routine).then_some((part.at_ns, id))
+            (!is_routine).then_some((part.at_ns, part.fact, id))
         };
         let heard =
             (start..error).filter(|id| run.events[*id].to == Some(machine)).filter_map(last_read).max();
         // What it heard long before has little to do with it.
-        if let Some((_, heard)) = heard.filter(|(read_ns, _)| run.at(error) - read_ns < 100_000_000) {
+        if let Some((.., heard)) =
+            heard.filter(|(read_ns, ..)| run.at(error).saturating_sub(*read_ns) < 100_000_000)
+        {
             // A stream answers a request of long ago.
             let asked = Some(run.request_of(heard)).filter(|id| run.at(heard) - run.at(*id) < 1_000_000_000);
             self.add(asked.unwrap_or(heard), Weight::Odd.min(weight));

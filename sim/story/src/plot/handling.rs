@@ -6,6 +6,7 @@ use super::{Plot, Weight};
 use crate::facts::What;
 use crate::operations::{is_read, written};
 use crate::run::Id;
+use crate::trail::Value;
 use crate::words::file_of;
 
 impl Plot<'_> {
@@ -19,14 +20,16 @@ impl Plot<'_> {
         else {
             return;
         };
-        let (server, Some(heard_ns)) = (run.events[reply].machine, run.first_read_ns(first)) else { return };
+        let server = run.events[reply].machine;
         let spot = |write: Id| match run.what(write) {
             Some(What::Writes { file, path, offset, .. }) if run.events[write].machine == server => {
                 Some(Spot { write, file: *file, path, offset: *offset })
             }
             _ => None,
         };
-        let mut spots = Vec::from_iter((run.between(heard_ns, heard_ns).start..reply).filter_map(spot));
+        let mut spots = Vec::from_iter(
+            (first..reply).filter(|id| run.read_before(first, *id).is_some()).filter_map(spot),
+        );
         if spots.is_empty() && subject.is_loss {
             let server = run.name(server);
             self.notes.push(format!(
@@ -35,6 +38,9 @@ impl Plot<'_> {
         }
         let is_suspect = self.suspects();
         spots.retain(|spot| is_suspect(spot.file) && value.is_none_or(|it| self.may_hold(spot.write, it)));
+        if value.is_some_and(|it| self.is_passed_over(it)) {
+            spots.clear();
+        }
         let spot = spots.last().filter(|last| spots.iter().all(|it| it.file == last.file));
         if let Some(spot) = spot.filter(|it| !self.may_be_anothers(it.write, reply)) {
             let text = self.write_in_words(spot.write);
@@ -45,6 +51,16 @@ impl Plot<'_> {
         } else if let Some(value) = value.filter(|_| subject.is_loss) {
             self.note_unwritten(value, operation.begin_ns);
         }
+    }
+
+    /// Whether files show most values, and not this one. What was written for it is then something else.
+    fn is_passed_over(&self, value: u64) -> bool {
+        let is_stored = |value: &&u64| {
+            let trail = self.trails.follow(self.run, &Value::Number(**value));
+            trail.iter().any(|it| matches!(self.run.what(it.event), Some(What::Writes { .. })))
+        };
+        let all = &self.trails.writers;
+        !is_stored(&&value) && all.keys().filter(is_stored).count() * 2 > all.len()
     }
 
     /// False for plain text without the value.
@@ -62,7 +78,7 @@ impl Plot<'_> {
         let is_of_the_writer = |id: Id| run.events[id].thread == event.thread;
         let is_in_hand = |request: Id| {
             run.events[request].to == Some(event.machine)
-                && run.first_read_ns(request).is_some_and(|ns| ns <= event.at_ns)
+                && run.read_before(request, write).is_some()
                 && run.reply_to(request).is_none_or(|other| {
                     other > write && (is_of_the_writer(other) || !is_of_the_writer(reply))
                 })

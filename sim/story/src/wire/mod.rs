@@ -130,8 +130,8 @@ fn streams(facts: &Facts) -> BTreeMap<usize, [Stream; 2]> {
         let (own, others) = if end.is_client { (asked, answered) } else { (answered, asked) };
         match &fact.what {
             What::Sends { bytes, .. } => own.push(place, fact.at_ns, bytes),
-            What::Arrives { total, .. } => others.arrived.note(*total, fact.at_ns),
-            What::Reads { total, .. } => others.read.note(*total, fact.at_ns),
+            What::Arrives { total, .. } => others.arrived.note(*total, place, fact.at_ns),
+            What::Reads { total, .. } => others.read.note(*total, place, fact.at_ns),
             _ => {}
         }
     }

@@ -14,12 +14,14 @@ pub(super) struct Write {
     pub(super) end: u64,
 }
 
-/// A read of a message.
+/// An arrival or a read.
 #[derive(Clone, Copy)]
 pub(crate) struct Part {
-    /// How much of it the receiver has by then.
+    /// How much the receiver has by then, of a stream or of one message.
     pub(crate) bytes: u64,
     pub(crate) at_ns: u64,
+    /// Its place in the facts, which orders the calls of one instant.
+    pub(crate) fact: usize,
 }
 
 /// Bytes without a gap.
@@ -31,24 +33,24 @@ struct Run {
 
 /// How many bytes had come how far, and when. Both rise.
 #[derive(Default)]
-pub(super) struct Progress(Vec<(u64, u64)>);
+pub(super) struct Progress(Vec<Part>);
 
 impl Progress {
-    pub(super) fn note(&mut self, total: u64, at_ns: u64) {
-        if self.0.last().is_none_or(|(last, _)| total > *last) {
-            self.0.push((total, at_ns));
+    pub(super) fn note(&mut self, total: u64, fact: usize, at_ns: u64) {
+        if self.0.last().is_none_or(|last| total > last.bytes) {
+            self.0.push(Part { bytes: total, at_ns, fact });
         }
     }
 
     /// The steps that have brought bytes of this range.
     pub(super) fn parts(&self, range: &Range<u64>) -> Vec<Part> {
-        let later = &self.0[self.0.partition_point(|(total, _)| *total <= range.start)..];
-        let steps = later.iter().take(later.partition_point(|(total, _)| *total < range.end) + 1);
-        steps.map(|&(total, at_ns)| Part { bytes: total.min(range.end) - range.start, at_ns }).collect()
+        let later = &self.0[self.0.partition_point(|it| it.bytes <= range.start)..];
+        let steps = later.iter().take(later.partition_point(|it| it.bytes < range.end) + 1);
+        steps.map(|it| Part { bytes: it.bytes.min(range.end) - range.start, ..*it }).collect()
     }
 
     pub(super) fn reached_ns(&self, total: u64) -> Option<u64> {
-        self.0.get(self.0.partition_point(|(so_far, _)| *so_far < total)).map(|(_, at_ns)| *at_ns)
+        self.0.get(self.0.partition_point(|it| it.bytes < total)).map(|it| it.at_ns)
     }
 }
 

@@ -54,7 +54,11 @@ def add(value):
     items.append(value), put('log', f'entry {value}\\n'), put('rows', f'rows_total={len(items)}\\n')
     if len(items) % 7 == 0: put('gauge', f'size: {len(items)}\\n')";
     let screen = words(&store(code, NUMBERS, "").line(REPLAY, 1));
-    assert_has(&screen, &["7 is missing", "/data/log`; 7 never was"], &["the value 7", "is still in"]);
+    assert_has(
+        &screen,
+        &["7 is missing", "/data/log`; 7 never was"],
+        &["the value 7", "is still in", "/data/requests"],
+    );
 }
 
 #[test]
@@ -89,8 +93,11 @@ def add(value): os.read = lambda peer, _: os._exit(len(whole(peer, 3)))";
 
 #[test]
 fn a_fault_that_does_not_matter_is_called_so() {
-    let sandbox =
-        store("def add(value): pass", NUMBERS, "{ at_ms = 9, for_ms = 9, kind = 'pause', node = 'db' }");
+    let sandbox = store(
+        "def add(value): value == '7' or items.append(value)",
+        NUMBERS,
+        "{ at_ms = 9, for_ms = 9, kind = 'pause', node = 'db' }",
+    );
     let screen = words(&sandbox.line(&format!("{REPLAY} --save saved"), 1));
     assert_has(&screen, &["also fails without any fault"], &["No single fault"]);
 }
@@ -127,7 +134,7 @@ def read(): return [it for it in os.listdir('all') if os.path.getsize(f'all/{it}
 fn an_invariant_is_told_with_its_own_output_and_without_the_advice_about_it() {
     let invariant =
         "[[invariant]]\nname = 'calm'\nmachine = 'db'\nwhen = 'always'\ncommand = '! grep -s odd /data/log'";
-    let code = "def add(value): items.append(value), value == '9' and put('log', 'odd entry\\n')";
+    let code = "def add(value): items.append(value), value == '45' and put('log', 'odd entry\\n')";
     let pause = "{ at_ms = 300, for_ms = 9, kind = 'pause', node = 'db' }";
     let screen = words(&store(code, &format!("{NUMBERS}{invariant}"), pause).line(REPLAY, 1));
     assert_has(&screen, &["let it exit with 75", "violation invariant calm: odd entry"], &["odd entry;"]);
