@@ -280,6 +280,17 @@ fn of_several_damaged_files_none_is_named_without_an_experiment() {
 }
 
 #[test]
+fn a_file_is_not_blamed_for_a_value_that_was_missing_before_its_damage() {
+    let mut run = Store::losing_19(false);
+    run.facts.retain(|fact| !matches!(fact.what, What::Writes { .. }));
+    let mut finding = reports::record::Finding::default();
+    finding.clues.lacking_since_ns = Some(1950 * MS);
+    let story =
+        Telling { run: &run, twin: None, payloads: true }.tell_knowing(&[finding], None).0.story.text();
+    assert!(story.contains("19 is missing") && !story.contains(LOG), "{story}");
+}
+
+#[test]
 fn any_part_of_a_run_can_be_told() {
     let whole = Store::losing_19(false);
     for step in 1..whole.facts.len() {

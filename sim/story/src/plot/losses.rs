@@ -64,6 +64,11 @@ impl<'a> Plot<'a> {
         else {
             return;
         };
+        // A value that was missing before, and that no write leads to this loss, was not taken by it.
+        let lacking_since_ns = self.findings.first().and_then(|it| it.clues.lacking_since_ns);
+        if lacking_since_ns.is_some_and(|since_ns| since_ns < last.at_ns) {
+            return;
+        }
         let lost = |id| Some((id, lost_path(run.what(id)?)?));
         let loss = run.between(last.at_ns, last.at_ns).find_map(lost);
         if let Some((id, path)) =
