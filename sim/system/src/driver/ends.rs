@@ -71,12 +71,9 @@ impl Notes {
             Some((words, place)) => (words.to_owned(), Some(steady_function(&place))),
             None => return,
         };
-        let evidence = format!(
-            "on {name}, a child process ended: {} {}{}",
-            end.program,
-            end.report,
-            self.last_lines(name)
-        );
+        // Those of a crash would only repeat its backtrace.
+        let lines = if end.has_crashed { String::new() } else { self.last_lines(name) };
+        let evidence = format!("on {name}, a child process ended: {} {}{lines}", end.program, end.report);
         let mut found = Found { machine: Some(end.machine), ..Found::new("no-crash", end.at_ns, evidence) };
         (found.signature.error, found.signature.function) = (Some(error), function);
         let found = self.weigh(system, found, |_| end.deaths);

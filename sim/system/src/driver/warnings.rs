@@ -67,9 +67,15 @@ impl<H: Host> Clients<'_, H> {
         let (Source::BuiltIn(run), Some(from_ns)) = (&self.source, served_from_ns) else { return };
         let (health, spells) = (run.health(), driver.disturbances());
         let found = self.with_history(|history| {
-            let errors = health
-                .values()
-                .flat_map(|it| [("server-error", &it.server_errors), ("wrong-reply", &it.wrong_replies)]);
+            let errors = health.values().flat_map(|it| {
+                [
+                    ("server-error", &it.server_errors),
+                    ("wrong-reply", &it.wrong_replies),
+                    ("no-answer", &it.silences),
+                ]
+            });
+            // Under a real load, a timeout is a figure of that load.
+            let errors = errors.filter(|(name, _)| H::CAN_RUN_CONTROL || *name != "no-answer");
             let errors = errors
                 .filter_map(|(name, ids)| self.errors_while_calm(history, (name, ids), &spells, from_ns));
             let idle = health

@@ -21,6 +21,8 @@ pub struct Health {
     pub machine: String,
     /// The ids of those that the server has answered with an error of its own.
     pub server_errors: Vec<u64>,
+    /// The ids of those that have had no reply in time, after one had succeeded.
+    pub silences: Vec<u64>,
     /// The ids of those whose reply claimed success, and broke the check of its step.
     pub wrong_replies: Vec<u64>,
 }
@@ -40,6 +42,7 @@ impl Health {
             Some(Sign::Http(status)) if SERVER_ERRORS.contains(&status) => self.server_errors.push(id),
             Some(Sign::Grpc(code)) if GRPC_ERRORS.contains(&code) => self.server_errors.push(id),
             Some(Sign::WrongReply) => self.wrong_replies.push(id),
+            Some(Sign::Silence) if self.has_succeeded => self.silences.push(id),
             _ => {}
         }
     }
