@@ -73,6 +73,12 @@ impl Exit {
 }
 
 impl Crash {
+    /// Whether it is how `abort` or the trap of a compiler ends a program.
+    #[doc(hidden)]
+    pub fn is_deliberate(&self) -> bool {
+        matches!(self.signal, libc::SIGABRT | libc::SIGILL | libc::SIGTRAP)
+    }
+
     /// Whether the program has sent itself a signal that only a bad access brings, as a handler does at its end.
     #[doc(hidden)]
     pub fn is_raised_again(&self) -> bool {

@@ -107,6 +107,7 @@ pub fn on_record(listen: impl Fn(&[u8]) + 'static) {
 pub struct End<'a> {
     pub machine: &'a str,
     pub program: String,
+    pub started_ns: u64,
     pub exit: &'a crate::Exit,
     /// Another process has started it, and not the scenario.
     pub is_child: bool,

@@ -103,7 +103,11 @@ impl SimulationReport {
         let others =
             cut_short.chain(counted(Topic::Excused, "Not counted in")).chain(counted(Topic::Omission, "In"));
         let others = others.chain(self.expected.notes().map(str::to_owned));
-        let entries = self.known_entries().map(entry).chain(self.wide_entries());
+        // One that has only accepted warnings is named among what was not counted.
+        let covered = self.runs_with(Topic::Covered, |_| true);
+        let is_used = |name: &str| covered.keys().any(|it| it.lines().next() == Some(name));
+        let entries = self.known_entries().filter(|(name, _)| runs.contains_key(name) || !is_used(name));
+        let entries = entries.map(entry).chain(self.wide_entries());
         entries.chain(others.map(|text| Remark { text, is_warning: false })).collect()
     }
 

@@ -74,14 +74,13 @@ impl SeedResult {
         let mut marks = Vec::from_iter(record.omissions.iter().map(|it| Topic::Omission.key(it)));
         marks.extend(record.warnings.iter().map(|it| Topic::Warning.key(&it.signature.to_string())));
         for Finding { signature, violation, excuse, .. } in &mut record.findings {
+            if let Some(Excuse::Known { entries } | Excuse::Accepted { entries }) = excuse {
+                marks
+                    .extend(entries.iter().map(|entry| Topic::Covered.key(&format!("{entry}\n{signature}"))));
+            }
             match excuse {
                 None => self.violations.push(std::mem::take(violation)),
-                Some(Excuse::Known { entries }) => {
-                    entries.iter().for_each(|entry| self.add_set_aside(entry));
-                    marks.extend(
-                        entries.iter().map(|entry| Topic::Covered.key(&format!("{entry}\n{signature}"))),
-                    );
-                }
+                Some(Excuse::Known { entries }) => entries.iter().for_each(|entry| self.add_set_aside(entry)),
                 Some(excuse) => {
                     marks.push(Topic::Excused.key(&format!("`{}`, because {excuse}", signature.checker)))
                 }

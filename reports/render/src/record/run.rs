@@ -116,6 +116,11 @@ pub enum Excuse {
         /// Their names.
         entries: Vec<String>,
     },
+    /// It would be a warning, and entries fit it. Its run passes like any other.
+    Accepted {
+        /// Their names.
+        entries: Vec<String>,
+    },
     /// The system may need a machine that a known finding has stopped.
     MachineDown {
         /// Its name.
@@ -146,7 +151,9 @@ pub enum Excuse {
 impl fmt::Display for Excuse {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Known { entries } => write!(f, "it is known as {}", entries.join("; ")),
+            Self::Known { entries } | Self::Accepted { entries } => {
+                write!(f, "it is known as {}", entries.join("; "))
+            }
             Self::MachineDown { machine } => write!(f, "a known finding has left {machine} down"),
             Self::HalfDone { operation } => write!(f, "the operation `{operation}` was left half done"),
             Self::Expired => f.write_str("so much time had passed that the data may have expired"),

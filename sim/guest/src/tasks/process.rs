@@ -84,6 +84,8 @@ pub(crate) struct Process {
     pub(crate) pid: i32,
     pub(crate) parent: Cell<i32>,
     pub(crate) started_ns: u64,
+    /// The same in the world's time.
+    born_ns: u64,
     state: RefCell<Inherited>,
     pub(crate) pending: Pending,
     pub(crate) is_stopped: Cell<bool>,
@@ -133,6 +135,7 @@ impl Process {
             pid,
             parent: Cell::new(parent.unwrap_or(INIT)),
             started_ns: system.clock.now_ns(ClockId::Monotonic),
+            born_ns: system.world.now_ns(),
             state: RefCell::new(state),
             pending: Pending::default(),
             is_stopped: Cell::new(false),
@@ -278,6 +281,7 @@ impl Process {
             inspect::ended(inspect::End {
                 machine,
                 program: self.program_name(),
+                started_ns: self.born_ns,
                 exit,
                 is_child,
                 has_met_a_disk_error,

@@ -18,15 +18,19 @@ pub fn steady_function(frame: &str) -> String {
 }
 
 /// The innermost function of a backtrace that is the program's own. If a handler has raised the signal again, it is the
-/// one that the handler has interrupted.
-pub fn crashed_function(frames: &[String], is_raised_again: bool) -> Option<String> {
+/// one that the handler has interrupted. Many callers may share the function that aborts, so it comes with its own.
+pub fn crashed_function(frames: &[String], is_raised_again: bool, is_deliberate: bool) -> Option<String> {
     let is_own = |frame: &String| {
         !(RUNTIMES.iter().any(|it| frame.contains(it))
             || MESSENGERS.iter().any(|it| frame.starts_with(it))
             || frame.starts_with("?? (0x"))
     };
-    let own = frames.split(|frame| !is_own(frame)).filter_map(<[_]>::first);
-    own.take(1 + usize::from(is_raised_again)).last().map(|frame| steady_function(frame))
+    let own = frames.split(|frame| !is_own(frame)).filter(|own| !own.is_empty());
+    let own = own.take(1 + usize::from(is_raised_again)).last()?;
+    Some(
+        Vec::from_iter(own.iter().take(1 + usize::from(is_deliberate)).map(|it| steady_function(it)))
+            .join(" from "),
+    )
 }
 
 #[cfg(test)]
@@ -45,7 +49,10 @@ mod tests {
     fn the_handler_of_a_signal_is_not_where_it_came_from() {
         let frames = ["raise (libc.so.6+0x1)", "report (debug.c:1)", "?? (libc.so.6+0x2)", "add (set.c:2)"]
             .map(String::from);
-        assert_eq!(crashed_function(&frames, true).unwrap(), "add (set.c)");
-        assert_eq!(crashed_function(&frames, false).unwrap(), "report (debug.c)");
+        assert_eq!(crashed_function(&frames, true, false).unwrap(), "add (set.c)");
+        assert_eq!(crashed_function(&frames, false, false).unwrap(), "report (debug.c)");
+        let frames =
+            ["abort (libc.so.6+0x1)", "die (a.c:1)", "add (a.c:2)", "main (a.c:3)"].map(String::from);
+        assert_eq!(crashed_function(&frames, false, true).unwrap(), "die (a.c) from add (a.c)");
     }
 }

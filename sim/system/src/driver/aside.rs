@@ -100,7 +100,9 @@ impl Notes {
 impl System {
     /// The entries that have set a finding aside.
     pub(crate) fn entries_of<'s>(&'s self, finding: &Finding) -> Vec<&'s Known> {
-        let Some(Excuse::Known { entries }) = &finding.excuse else { return Vec::new() };
+        let Some(Excuse::Known { entries } | Excuse::Accepted { entries }) = &finding.excuse else {
+            return Vec::new();
+        };
         self.known.iter().filter(|entry| entries.contains(&entry.name)).collect()
     }
 }
@@ -111,16 +113,22 @@ impl<H: Host> Driver<'_, H> {
         self.notes().weigh(self.system, found, |index| deaths[index])
     }
 
-    /// Gives a finding that was weighed back, unless it is known. An entry's fault must have come before it.
-    pub(super) fn sift(&self, found: Found) -> Option<Found> {
-        let has_begun = |name| self.notes().roster.begun_ns.get(name).is_some_and(|ns| *ns <= found.at_ns);
+    /// The names of the entries that fit a finding that was weighed. An entry's fault must have come before it.
+    pub(super) fn entries_for(&self, found: &Found) -> Vec<String> {
+        let by_ns = found.done_by_ns.unwrap_or(found.at_ns);
+        let has_begun = |name| self.notes().roster.begun_ns.get(name).is_some_and(|ns| *ns <= by_ns);
         let entries = found.known.iter().map(|index| &self.system.known[*index]).filter(
             |Known { signature, .. }| {
-                signature.fault.as_ref().is_none_or(|kind| self.host.has_taken_effect(kind, found.at_ns))
+                signature.fault.as_ref().is_none_or(|kind| self.host.has_taken_effect(kind, by_ns))
                     && signature.operation.as_ref().is_none_or(has_begun)
             },
         );
-        let entries = Vec::from_iter(entries.map(|entry| entry.name.clone()));
+        entries.map(|entry| entry.name.clone()).collect()
+    }
+
+    /// Gives such a finding back, unless it is known.
+    pub(super) fn sift(&self, found: Found) -> Option<Found> {
+        let entries = self.entries_for(&found);
         if entries.is_empty() {
             return Some(found);
         }

@@ -35,8 +35,7 @@ fn merged(mut all: Vec<Found>) -> Vec<Found> {
     };
     all.sort_by(|one, other| (one.checker(), one.at_ns).cmp(&(other.checker(), other.at_ns)));
     all.dedup_by(|next, first| next.checker() == first.checker() && time(next).start < time(first).end);
-    // Which request meets an outage first is chance.
-    all.iter_mut().filter(|it| it.checker() == "outage").for_each(|it| it.signature.request = None);
+
     all
 }
 
@@ -119,8 +118,9 @@ impl<H: Host> Clients<'_, H> {
             }
             found
         });
-        for found in merged(found) {
-            let found = driver.weigh(found.about(driver.system, self.load));
+        let unknown =
+            found.into_iter().filter_map(|it| driver.sift(driver.weigh(it.about(driver.system, self.load))));
+        for found in merged(unknown.collect()) {
             let notes = &mut *driver.notes();
             notes.culprit.get_or_insert(self.load.index);
             notes.pending.push(found);
@@ -158,6 +158,8 @@ impl<H: Host> Clients<'_, H> {
     ) -> Option<Found> {
         let bound = self.load.workload.max_outage.filter(|_| !MAY_WAIT.contains(&function))?;
         let (time, operation, stretch) = service.longest_stall(stretches, function)?;
+        // All clients may happen to wait for a request that always takes long.
+        service.usual_ns(function).filter(|usual_ns| *usual_ns * 2 < time.end - time.start)?;
         let evidence = format!(
             "no `{function}` was answered for {:.3} s, from {} to {}, and `max_outage` is {bound:?}. {} It kept this waiting: {}",
             (time.end - time.start) as f64 / 1e9,
@@ -217,7 +219,9 @@ impl<H: Host> Clients<'_, H> {
         let mut window = Vec::from_iter(operations.iter().map(|it| drawn(it, None)));
         window.iter_mut().for_each(|it| (it.begin_ns, it.end_ns) = (since(it.begin_ns), since(it.end_ns)));
         let mut found = Found { window, ..Found::new(checker, since(at_ns), evidence) };
-        found.signature.request = operations.first().map(|it| it.call.f.clone());
+        // Which request meets an outage first is chance.
+        found.signature.request =
+            operations.first().filter(|_| checker != "outage").map(|it| it.call.f.clone());
         found
     }
 

@@ -109,7 +109,7 @@ impl<H: Host> Clients<'_, H> {
         match hung.filter(|_| !is_answered) {
             Some((name, _)) => {
                 let evidence = format!("`{name}` has worked, and now hangs: {complaint}");
-                self.driver.violation(self.failure(request, &evidence))
+                self.driver.violation(self.failure(request.or(Some(name)), &evidence))
             }
             None => self.driver.suspect(self.failure(request, &complaint)),
         }

@@ -9,6 +9,9 @@ use reports::record::{Excuse, Finding, NoResult, Obstacle, RunRecord};
 use seedstorm_workloads::journal::Entry;
 use std::collections::BTreeSet;
 
+/// For how long a single server may keep an acknowledged write from its readers, as behind a cache.
+const LAG_NS: u64 = 2_000_000_000;
+
 /// What a host needs to know beside [`super::Notes::record`].
 pub(crate) struct Conclusion {
     /// See [`Halt::FailedClosed`].
@@ -73,7 +76,12 @@ impl<H: Host> Driver<'_, H> {
         self.notes().count(&self.system.about(load, model), count as u64, covered_ns);
         let is_excused = |it: &Found| found.iter().all(|other| other.signature != it.signature);
         strict.into_iter().flatten().filter(is_excused).for_each(|it| self.excuse_as_expired(load, it));
-        let sift = |found: Found| self.sift(self.weigh(found.about(self.system, load)));
+        let sift = |found: Found| {
+            // Among replicas, a write that reads have lacked may only have been late.
+            let lacking_ns = found.clues.lacking_since_ns.filter(|_| load.targets.len() == 1);
+            let done_by_ns = lacking_ns.map(|ns| found.at_ns.min(ns + LAG_NS));
+            self.sift(self.weigh(Found { done_by_ns, ..found }.about(self.system, load)))
+        };
         (found.into_iter().filter_map(sift).collect(), undecided.map(|doubt| self.system.about(load, &doubt)))
     }
 

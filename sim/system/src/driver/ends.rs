@@ -6,12 +6,14 @@ use super::{Driver, Halt, Host, Notes};
 use crate::system::System;
 use reports::record::{AbnormalEnd, Excuse, LAST_WORDS, Signature};
 use seedstorm_story::dumps::{Omens, steady_function, steady_part};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// An ordinary line is taken for the reason of an exit only if it is this fresh.
 const FRESH_NS: u64 = 1_000_000_000;
 /// An error far above the end of a log counts if it is this fresh. An orderly shutdown may follow it.
 const DYING_NS: u64 = 5_000_000_000;
+/// What a shell reports after `SIGBUS`, `SIGFPE` and `SIGSEGV`.
+const BAD_ACCESSES: [u8; 3] = [135, 136, 139];
 /// Kinds of ends in a record, and crashes that wait for their verdict.
 const MOST_ENDS: usize = 100;
 
@@ -20,6 +22,7 @@ const MOST_ENDS: usize = 100;
 pub(crate) struct ProcessEnd {
     pub(crate) machine: usize,
     pub(crate) deaths: u32,
+    pub(crate) started_ns: u64,
     pub(crate) at_ns: u64,
     pub(crate) program: String,
     /// `crashed with SIGSEGV`, and the same with the backtrace.
@@ -45,6 +48,8 @@ struct Mishap {
 pub(super) struct Ends {
     omens: BTreeMap<String, Omens>,
     mishaps: Vec<Mishap>,
+    /// Those of children that have ended before the system was up.
+    trials: BTreeSet<Signature>,
     /// By machine: when its latest crash was, and in which function.
     crashes: BTreeMap<usize, (u64, Option<String>)>,
 }
@@ -61,11 +66,12 @@ impl Notes {
         let name = &system.machines[end.machine].name;
         self.list(name, &end);
         self.ends.crashes.extend(end.has_crashed.then(|| (end.machine, (end.at_ns, end.function.clone()))));
-        // Programs try instructions and libraries in a child while they start.
-        if !end.is_child || !self.was_up {
+        if !end.is_child {
             return;
         }
-        let exception = self.life(name, end.deaths, end.at_ns.saturating_sub(FRESH_NS)).exception();
+        let exception = self
+            .life(name, end.deaths, end.at_ns.saturating_sub(FRESH_NS).max(end.started_ns + 1))
+            .exception();
         let (error, function) = match exception {
             _ if end.has_crashed => (end.ending.clone(), end.function.clone()),
             Some((words, place)) => (words.to_owned(), Some(steady_function(&place))),
@@ -77,10 +83,17 @@ impl Notes {
         let mut found = Found { machine: Some(end.machine), ..Found::new("no-crash", end.at_ns, evidence) };
         (found.signature.error, found.signature.function) = (Some(error), function);
         let found = self.weigh(system, found, |_| end.deaths);
+        // Programs try instructions and libraries in a child while they start, and do so again at each restart.
+        if !self.was_up {
+            self.ends.trials.insert(found.signature);
+            return;
+        }
         let omens = self.ends.omens.get(name).copied().unwrap_or_default();
         // A shell only passes the status of a crash on.
-        let is_memory_fault =
-            omens.is_memory_fault(Some(if end.has_crashed { end.status } else { 1 }), end.at_ns);
+        let status = if end.has_crashed { end.status } else { 1 };
+        let is_bad_access = BAD_ACCESSES.contains(&status) && !end.has_met_a_disk_error;
+        let is_memory_fault = (is_bad_access || omens.is_memory_fault(Some(status), end.at_ns))
+            && !self.ends.trials.contains(&found.signature);
         if self.ends.mishaps.iter().filter(|it| it.found.signature == found.signature).count() < MOST_ENDS {
             self.ends.mishaps.push(Mishap { found, end, is_memory_fault });
         }

@@ -13,6 +13,8 @@ pub(super) const WAITS: [&str; 2] = ["recovery", "starts-again"];
 pub(crate) struct Found {
     pub(crate) signature: Signature,
     pub(crate) at_ns: u64,
+    /// A moment before that, by which the damage was done already.
+    pub(crate) done_by_ns: Option<u64>,
     pub(crate) evidence: String,
     pub(crate) place: Option<CodePlace>,
     pub(crate) window: Vec<WindowOperation>,

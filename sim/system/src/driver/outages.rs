@@ -127,6 +127,14 @@ impl<'a> Service<'a> {
         gaps.into_values().filter_map(outage).collect()
     }
 
+    /// The median time in which a function is served.
+    pub(super) fn usual_ns(&self, function: &str) -> Option<u64> {
+        let own = self.history.iter().filter(|it| it.call.f == function && self.is_served(it));
+        let mut all = Vec::from_iter(own.filter_map(|it| it.end_ns?.checked_sub(it.begin_ns)));
+        all.sort_unstable();
+        all.get(all.len().checked_sub(1)? / 2).copied()
+    }
+
     /// The longest time in which an operation of `function` has waited and nothing at all was served, although no fault was
     /// in force and every machine had been asked. The user's own client may wait for reasons of its own.
     pub(super) fn longest_stall<'s>(

@@ -5,7 +5,7 @@ use super::findings::Found;
 use super::stretches::Spell;
 use super::{Driver, Host};
 use check::history::Outcome;
-use reports::record::Warning;
+use reports::record::{Excuse, Warning};
 use seedstorm_plan::Kind;
 use seedstorm_workloads::journal::Entry;
 
@@ -52,11 +52,12 @@ impl<H: Host> Driver<'_, H> {
     /// An entry of `[[known]]` silences a warning as it does a violation. What its evidence quotes of a program has to
     /// follow a colon, so that `--no-payloads` can leave it out.
     pub(crate) fn warn(&self, found: Found) {
-        if let Some(Found { signature, evidence, .. }) = self.sift(self.weigh(found)) {
-            let all = &mut self.notes().record.warnings;
-            if all.iter().all(|it| it.signature != signature) {
-                all.push(Warning { signature, text: evidence });
-            }
+        let found = self.weigh(found);
+        let (entries, notes) = (self.entries_for(&found), &mut *self.notes());
+        if !entries.is_empty() {
+            notes.excuse(found, Excuse::Accepted { entries });
+        } else if notes.record.warnings.iter().all(|it| it.signature != found.signature) {
+            notes.record.warnings.push(Warning { signature: found.signature, text: found.evidence });
         }
     }
 }

@@ -41,8 +41,10 @@ impl Context {
                 report: end.exit.to_string(),
                 status: end.exit.shell_code(),
                 has_crashed: crash.is_some(),
-                function: crash.and_then(|it| crashed_function(&it.backtrace, it.is_raised_again())),
+                function: crash
+                    .and_then(|it| crashed_function(&it.backtrace, it.is_raised_again(), it.is_deliberate())),
                 is_child: end.is_child,
+                started_ns: end.started_ns,
                 has_met_a_disk_error: end.has_met_a_disk_error,
             };
             notes.note_process_end(&system, end);

@@ -66,7 +66,9 @@ impl Run {
     pub fn expect_what_works(&self) {
         let shared = &mut *self.shared.lock();
         for (request, it) in self.workload.listed.iter().zip(&mut shared.listed) {
-            it.is_expected = it.works() || shared.health.get(&request.title).is_some_and(Health::hangs);
+            // A GET that has worked only once or twice may be a long poll.
+            let hangs = shared.health.get(&request.title).is_some_and(Health::hangs);
+            it.is_expected = it.works() || hangs && !request.title.starts_with("GET /");
         }
     }
 

@@ -37,6 +37,7 @@ mod snapshots;
 mod spins;
 mod time;
 mod told;
+mod verdicts;
 mod workloads;
 
 use crate::Sandbox;

@@ -10,7 +10,10 @@ fn the_entry_for_one_crash_does_not_cover_another_function() {
     let server = Flawed::new();
     let file = format!("{SET}{}", server.run("session", SET, "").offers[0]);
     assert_eq!(server.run("session", &file, "").verdict(), SeedVerdict::Held);
-    assert_eq!(violated(&server.run("lease", &file, "")), ["no-stop in renew_lease (flawed.c): crashed with SIGSEGV"]);
+    assert_eq!(
+        violated(&server.run("lease", &file, "")),
+        ["no-stop in renew_lease (flawed.c): crashed with SIGSEGV"]
+    );
 }
 
 #[test]
@@ -26,7 +29,7 @@ fn one_exception_in_two_functions_has_two_signatures() {
 
 #[test]
 fn a_child_that_crashes_fails_although_its_parent_goes_on() {
-    let record = Flawed::new().run("worker", SET, "");
+    let record = Flawed::new().run("noisy worker", SET, "");
     assert_eq!(violated(&record), ["no-crash in renew_lease (flawed.c): crashed with SIGSEGV"]);
     assert_eq!((&*record.ends[0].program, record.ends[0].count), ("flawed", 1));
 }
@@ -35,14 +38,17 @@ fn a_child_that_crashes_fails_although_its_parent_goes_on() {
 fn a_fault_excuses_nothing_that_came_before_it() {
     let (server, file) = (Flawed::new(), SET.to_owned() + &entry("lost-write", "fault = 'crash'"));
     let at = |ms| format!("{{ kind = 'crash', nodes = ['web'], at_ms = {ms}, for_ms = 1 }}");
-    assert_eq!(violated(&server.run("drop", &file, &at(8000))), ["lost-write"]);
+    for file in [&file, &file.replace("consistency = 'linearizable'", "")] {
+        assert_eq!(violated(&server.run("drop", file, &at(8000))), ["lost-write"]);
+    }
     assert!(matches!(server.run("drop", &file, &at(0)).findings[0].excuse, Some(Excuse::Known { .. })));
 }
 
 #[test]
 fn two_operations_are_two_causes_and_each_entry_names_its_own() {
     let server = Flawed::new();
-    let operation = |name| format!("[[operation]]\nname = '{name}'\nmachine = 'web'\ncommand = ': > /data/items'\n");
+    let operation =
+        |name| format!("[[operation]]\nname = '{name}'\nmachine = 'web'\ncommand = ': > /data/items'\n");
     server.describe("", &format!("{SET}{}{}", operation("compact"), operation("reindex")));
     let file = server.0.read("seedstorm.toml").replace("{ duration", "{ kinds = 'operations', duration");
     let causes = |file: &str| {
@@ -68,7 +74,9 @@ fn a_failed_step_does_not_excuse_a_server_that_never_starts_again() {
     let (server, step) = (Flawed::new(), "{ command = ': > /data/busy; sleep 1; false' }");
     for steps in [step.to_owned(), format!("{step}, {{ command = 'true' }}")] {
         let file = format!("{SET}[[operation]]\nname = 'compact'\nmachine = 'web'\nsteps = [{steps}]");
-        let faults = format!("{{ kind = 'operation', name = 'compact', nodes = ['web'], at_ms = 0, for_ms = 1 }}, {CRASH}");
+        let faults = format!(
+            "{{ kind = 'operation', name = 'compact', nodes = ['web'], at_ms = 0, for_ms = 1 }}, {CRASH}"
+        );
         assert_eq!(violated(&server.run("", &file, &faults)), ["starts-again on web"]);
     }
 }
@@ -76,17 +84,18 @@ fn a_failed_step_does_not_excuse_a_server_that_never_starts_again() {
 #[test]
 fn a_request_that_has_worked_and_hangs_fails_without_any_fault() {
     let server = Flawed::new();
-    for path in ["/hangs", "/hangs-early"] {
-        let record = server.run("", &visits(&format!("'/ok', '{path}'")), "");
-        assert_eq!(violated(&record), [format!("recovery at GET {path}")]);
+    for request in ["GET /hangs", "POST /hangs-early"] {
+        let record = server.run("", &visits(&format!("'/ok', '{request}'")), "");
+        assert_eq!(violated(&record), [format!("recovery at {request}")]);
     }
-    assert_eq!(violated(&server.run("", &visits("'/hangs-early'"), "")), ["recovery"]);
+    assert_eq!(violated(&server.run("", &visits("'/hangs-early'"), "")), ["recovery at GET /hangs-early"]);
 }
 
 #[test]
 fn a_refusal_that_breaks_the_check_of_its_step_is_no_service() {
     let server = Flawed::new();
-    let after_a_crash = |keys| violated(&server.run("", &visits(&format!("{{ path = '/me'{keys} }}")), CRASH));
+    let after_a_crash =
+        |keys| violated(&server.run("", &visits(&format!("{{ path = '/me'{keys} }}")), CRASH));
     assert_eq!(after_a_crash(", status = 200"), ["recovery at GET /me"]);
     assert!(after_a_crash("").is_empty() && after_a_crash(", status = 200, fail = 401").is_empty());
 }
@@ -101,7 +110,9 @@ fn clients_that_wait_through_an_outage_do_not_hide_it() {
 #[test]
 fn an_invariant_that_cannot_run_is_a_mistake_of_the_file() {
     let server = Flawed::new();
-    let file = format!("{SET}[[invariant]]\nname = 'rule'\nmachine = 'web'\ncommand = ['/usr/bin/python3', '-S', 'audit.py']");
+    let file = format!(
+        "{SET}[[invariant]]\nname = 'rule'\nmachine = 'web'\ncommand = ['/usr/bin/python3', '-S', 'audit.py']"
+    );
     assert_eq!(server.run("", &file, CRASH).no_result.unwrap().kind, Obstacle::Inconclusive);
     assert_eq!(violated(&server.run("drop", &file, "")), ["lost-write"]);
     server.0.write("audit.py", "assert not open('/data/items').read()");

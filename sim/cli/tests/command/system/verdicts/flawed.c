@@ -22,6 +22,7 @@ static int add(int value) {
     if (value == 10 && has("drop")) return 200;
     if (value == 20 && has("slow")) sleep(1);
     if (value == 20 && has("stall")) sleep(5);
+    if (value == 24 && has("noisy")) fputs("FATAL: no such role\n", stderr);
     if (value == 25 && has("worker") && !fork()) renew_lease();
     if (value == 40 && has("session")) find_session();
     if (value == 40 && has("lease")) renew_lease();
@@ -47,6 +48,8 @@ int main(int argc, char **argv) {
     time_t began = time(0);
     flaws = argv[1];
     signal(SIGPIPE, SIG_IGN);
+    if (has("probe") && !fork()) find_session();
+    wait(0);
     while (!access("/data/busy", F_OK)) sleep(1);
     is_restart = !access("/data/items", F_OK);
     items = open("/data/items", O_RDWR | O_CREAT | O_APPEND, 0666);

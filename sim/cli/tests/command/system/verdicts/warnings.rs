@@ -23,14 +23,17 @@ fn errors_without_a_fault_warn_in_every_form_and_fail_if_they_are_denied() {
     }
     server.0.line(&format!("{CALM} --deny-warnings"), 1);
     server.describe("", &(file + &entry("server-error", "request = 'GET /flaky'")));
-    server.0.line(&format!("{CALM} --deny-warnings"), 0);
+    let screen = server.0.line(&format!("{CALM} --deny-warnings"), 0);
+    assert!(screen.contains("All 2 seeds passed.") && !screen.contains("matched no run"), "{screen}");
 }
 
 #[test]
 fn a_workload_that_is_mostly_turned_away_says_so_with_the_status() {
     let server = Flawed::new();
     let record = server.run("", &visits("'/ok', '/private-a', '/private-b'"), "");
-    assert!(warned(&record) == ["failing-requests"] && record.warnings[0].text.contains("`GET /private-a` (401"));
+    assert!(
+        warned(&record) == ["failing-requests"] && record.warnings[0].text.contains("`GET /private-a` (401")
+    );
     let record = server.run("", &visits("'/ok', '/fine', '/private'"), CRASH);
     assert!(warned(&record).is_empty() && record.omissions.iter().any(|it| it.contains("GET /private")));
 }
@@ -47,11 +50,16 @@ fn a_loss_that_is_taken_for_an_expiry_is_named() {
 fn a_test_command_with_a_misspelt_prefix_is_named() {
     use std::os::unix::fs::PermissionsExt;
     let server = Flawed::new();
-    for name in ["singleton_driver_a", "eventualy_check", "helper_lib"].map(|name| format!("tests/main/{name}")) {
+    for name in
+        ["singleton_driver_a", "eventualy_check", "helper_lib"].map(|name| format!("tests/main/{name}"))
+    {
         server.0.write(&name, "#!/bin/sh\n");
         std::fs::set_permissions(server.0.path(&name), std::fs::Permissions::from_mode(0o755)).unwrap();
     }
-    assert_eq!(warned(&server.run("", "[antithesis]\ntests = 'tests'", "")), ["unused-command at main/eventualy_check"]);
+    assert_eq!(
+        warned(&server.run("", "[antithesis]\ntests = 'tests'", "")),
+        ["unused-command at main/eventualy_check"]
+    );
 }
 
 #[test]
@@ -64,4 +72,17 @@ fn shards_of_two_system_files_are_not_merged() {
         crate::Outcome::of(command.env("SEEDSTORM_COMMIT", "abc")).exits_with(0);
     }
     server.0.run(&["merge", "1/report.json", "2/report.json"]).assert_error("the system file");
+}
+
+#[test]
+fn a_crash_that_every_start_has_and_a_long_poll_prove_nothing() {
+    let server = Flawed::new();
+    assert_eq!(
+        warned(&server.run("probe", SET, CRASH)),
+        ["process-ends in find_session (flawed.c): crashed with SIGSEGV"]
+    );
+    assert_eq!(
+        warned(&server.run("", &visits("'/ok', '/hangs-early'"), "")),
+        ["no-answer at GET /hangs-early"]
+    );
 }
