@@ -71,6 +71,15 @@ impl Expected {
         self.contains.iter().chain(texts)
     }
 
+    pub(super) fn foresees(&self, failure: Failure) -> bool {
+        let code = match failure {
+            Failure::Status(status) | Failure::NotLeader(status) => status,
+            Failure::Grpc(code) => code.into(),
+            _ => return false,
+        };
+        self.reader.fail.contains(&code.to_string())
+    }
+
     pub(super) fn is_redirect(&self) -> bool {
         self.statuses.iter().any(|status| (300..400).contains(status) && *status != 304)
     }

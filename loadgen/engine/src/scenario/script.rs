@@ -57,6 +57,8 @@ pub struct Setback {
     pub is_first: bool,
     /// Its `status`, `contains` or `json` says what a good reply is.
     pub is_checked: bool,
+    /// Its `fail` names the status of this reply.
+    pub is_foreseen: bool,
 }
 
 impl Script {
@@ -210,6 +212,7 @@ impl Witness for Log<'_> {
             reason: outcome.reason.map(str::to_owned),
             is_first: self.answers == 0,
             is_checked: self.scenario.load[kind].expected.has_checks(),
+            is_foreseen: self.scenario.load[kind].expected.foresees(failure),
         });
         self.answers += 1;
     }

@@ -107,14 +107,16 @@ impl<H: Host> Clients<'_, H> {
         let (machines, gone) = (run.map(|_| names(false)), names(true));
         let found = self.with_history(|history| {
             let service = Service { history, is_declined: &is_declined, machines, gone, misled: &misled };
-            // Each request by itself, so that a known slow one hides no other.
+            // Each request and each stretch by itself, so that a known breach hides no other.
             let functions = BTreeSet::from_iter(history.iter().map(|it| &*it.call.f).filter(|it| counts(it)));
             let mut found = Vec::new();
-            for function in functions {
+            for (function, stretches) in
+                functions.into_iter().flat_map(|it| stretches.chunks(1).map(move |one| (it, one)))
+            {
                 let counts = |it: &str| it == function;
-                let outage = self.too_long_an_outage(&service, &stretches, counts);
-                found.extend(outage.or_else(|| self.too_long_a_stall(&service, &stretches, function)));
-                found.extend(self.too_slow(&service, &stretches, counts));
+                let outage = self.too_long_an_outage(&service, stretches, counts);
+                found.extend(outage.or_else(|| self.too_long_a_stall(&service, stretches, function)));
+                found.extend(self.too_slow(&service, stretches, counts));
             }
             found
         });

@@ -200,7 +200,12 @@ impl<H: Host> Clients<'_, H> {
             Source::Suite(_) => return self.recover_for_the_suite().await,
         };
         run.start_over();
-        let complaints = self.wait_for_service(run).await;
+        let mut complaints = self.wait_for_service(run).await;
+        // What is proven comes before what is only suspected.
+        let health = run.health();
+        complaints.sort_by_key(|(request, _)| {
+            !request.as_ref().and_then(|it| health.get(it)).is_some_and(|it| it.hangs())
+        });
         self.require_of_the_campaign(run);
         let is_partial = run.serves_in_part() && !self.are_all_damaged();
         for (request, complaint) in &complaints {

@@ -58,10 +58,13 @@ impl<'a> Service<'a> {
     }
 
     /// A transaction that only reads does not end an outage of writes.
-    fn functions(&self) -> BTreeMap<(&'a str, bool), Function<'a>> {
+    fn functions(&self, counts: impl Fn(&str) -> bool) -> BTreeMap<(&'a str, bool), Function<'a>> {
         let (mut all, mut last_of_client) = (BTreeMap::<_, Function<'a>>::new(), BTreeMap::new());
         for operation in self.history {
             let before = last_of_client.insert(operation.client, operation);
+            if !counts(&operation.call.f) {
+                continue;
+            }
             let function = all.entry((&*operation.call.f, operation.call.is_write())).or_default();
             match operation.end_ns {
                 Some(end_ns) if self.is_served(operation) => function.served_ns.push(end_ns),
@@ -80,7 +83,7 @@ impl<'a> Service<'a> {
         counts: impl Fn(&str) -> bool,
     ) -> Option<(Outage<'a>, &'s Stretch<'s>)> {
         let mut all = Vec::new();
-        for (_, function) in self.functions().into_iter().filter(|((name, _), _)| counts(name)) {
+        for function in self.functions(counts).into_values() {
             for stretch in stretches {
                 all.extend(self.outages(&function, stretch).into_iter().map(|outage| (outage, stretch)));
             }

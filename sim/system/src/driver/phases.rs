@@ -6,7 +6,20 @@ use super::patience::until;
 
 use super::{Conclusion, Driver, Halt, Host, Phase, TestCommands};
 
-use futures::future::{OptionFuture, join_all, try_join, try_join_all, try_join3};
+use futures::future::{FutureExt, OptionFuture, join_all, try_join, try_join_all, try_join3};
+
+/// A step of all workloads. Only a violation that stands by itself ends it for the others, who may yet find one.
+async fn all_or_the_worst<T>(
+    steps: impl Iterator<Item = impl Future<Output = Result<T, Halt>>>,
+) -> Result<Vec<T>, Halt> {
+    let unless_certain = |ended| match ended {
+        Err(Halt::Violation(found)) if found.control.is_none() => Err(Halt::Violation(found)),
+        other => Ok(other),
+    };
+    let mut all = try_join_all(steps.map(|step| step.map(unless_certain))).await?;
+    all.sort_by_key(|ended| !matches!(ended, Err(Halt::Violation(_))));
+    all.into_iter().collect()
+}
 
 impl<'a, H: Host> Driver<'a, H> {
     pub(crate) async fn run(&'a self) -> Conclusion {
@@ -92,17 +105,17 @@ impl<'a, H: Host> Driver<'a, H> {
             return ordeal.await;
         }
         let serve = async {
-            let serving = try_join_all(clients.iter().map(Clients::warm_up)).await?;
+            let serving = all_or_the_worst(clients.iter().map(Clients::warm_up)).await?;
 
             ordeal.await?;
-            try_join_all(clients.iter().map(Clients::recover)).await?;
+            all_or_the_worst(clients.iter().map(Clients::recover)).await?;
             join_all(clients.iter().map(Clients::wait_until_it_is_quick)).await;
             self.notes().phase = Phase::Final;
             self.notes().served_until_ns = Some(self.host.now_ns());
             Ok(serving)
         };
         let (_, serving) = try_join(try_join_all(clients.iter().map(Clients::run)), serve).await?;
-        try_join_all(clients.iter().zip(&serving).map(|(it, serving)| it.read_finally(serving))).await?;
+        all_or_the_worst(clients.iter().zip(&serving).map(|(it, serving)| it.read_finally(serving))).await?;
 
         Ok(())
     }

@@ -4,7 +4,7 @@
 use super::health::Health;
 use super::{Client, Run};
 use crate::listed::Listed;
-use crate::protocol::{Failure, Sign};
+use crate::protocol::{Failure, Reason, Sign};
 use serde_json::Value;
 
 /// A request that creates something may work only once, and then meet its own traces.
@@ -162,6 +162,13 @@ impl Client {
         }
         if let Err(failure) = &answer {
             record.last_failure = format!("{failure} ({machine})");
+            let is_rejection = matches!(
+                failure.reason(),
+                Reason { is_checked: true, is_foreseen: false, sign: Some(Sign::Http(400..500)), .. }
+            );
+            record
+                .last_failure
+                .extend(is_rejection.then_some(". If that is a proper answer, name it in `fail`"));
         }
         answer
     }

@@ -89,6 +89,11 @@ fn a_request_that_has_worked_and_hangs_fails_without_any_fault() {
         assert_eq!(violated(&record), [format!("recovery at {request}")]);
     }
     assert_eq!(violated(&server.run("", &visits("'/hangs-early'"), "")), ["recovery at GET /hangs-early"]);
+    let never_works = SET.replace("'/items'", "'/private'");
+    assert_eq!(
+        server.run("", &(never_works + &visits("'/hangs-early'")), "").verdict(),
+        SeedVerdict::Violated
+    );
 }
 
 #[test]
