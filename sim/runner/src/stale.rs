@@ -3,6 +3,7 @@
 //! Only files with the names that Seedstorm gives are removed, and no link is followed.
 
 use reports::model::Report;
+use seedstorm_console::eprintln;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -36,13 +37,21 @@ pub(crate) fn remove_failures(report: &Report, out: &Path) {
         let is_used = |real: PathBuf| named.contains(&real) || cases.iter().any(|it| real.starts_with(it));
         is_ours && !directory.canonicalize().map_or(true, is_used)
     };
+    let mut removed = 0;
     for parent in numbered(&failures, KEPT).into_iter().chain([failures.clone()]) {
         for directory in numbered(&parent, "seed-").into_iter().filter(is_stale) {
+            removed += 1;
             remove_derived(&directory);
             // Not all of them are there, and a directory with other files stays.
             OF_A_RUN.iter().for_each(|name| _ = fs::remove_file(directory.join(name)));
             let _ = fs::remove_dir(directory).and_then(|()| fs::remove_dir(&parent));
         }
+    }
+    if removed > 0 {
+        eprintln!(
+            "note: failures of an earlier campaign were removed from {}: {removed}",
+            failures.display()
+        );
     }
 }
 

@@ -167,7 +167,6 @@ pub(super) fn print_run(result: &SeedResult, remarks: &[String], verdict: HalfVe
         );
     }
     remarks.iter().for_each(|remark| println!("  {remark}"));
-    result.record().warnings.iter().for_each(|warning| println!("  warning: {}", warning.text));
     // The bisection of an earlier release reads these lines.
     result.violations.iter().for_each(|found| println!("  violated {}: {}", found.judge, found.evidence));
     result.harness_fault.iter().flat_map(|fault| fault.lines()).for_each(|line| println!("  {line}"));

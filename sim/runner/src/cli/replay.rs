@@ -178,6 +178,9 @@ impl<const FILE: bool> Replay<FILE> {
         self.warnings.add_to(&mut report);
         let mut all: Value = serde_json::from_slice(&reports::json::to_bytes(&report)?)?;
         all["replay"] = summary();
+        // One run is not asked for what a campaign has to show.
+        all["verdict"] =
+            json!({ "result": all["replay"]["verdict"], "exit_code": all["replay"]["exit_code"] });
         put(file, format!("{all:#}\n").as_bytes())
     }
 

@@ -8,6 +8,7 @@ use seedstorm::Nemesis;
 use seedstorm::nemesis::{FaultHooks, Operating};
 use seedstorm::plan::LaterKind;
 use seedstorm::plan::model::Action;
+use seedstorm::scenario::results::operation_gap;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -53,8 +54,7 @@ impl Context {
         let steps = self.stage.plan().steps();
         for name in BTreeSet::from_iter(steps.iter().filter_map(|step| step.action.operation())) {
             let has_succeeded = self.notes().roster.succeeded.contains(name);
-            let gap = format!("the operation `{name}` succeeded in no seed");
-            self.require(gap, has_succeeded);
+            self.require(operation_gap(name), has_succeeded);
         }
     }
 }

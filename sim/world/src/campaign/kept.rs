@@ -6,11 +6,11 @@
 use super::attempt::run_next;
 use super::failure_files::{self, CASE};
 use super::record::{Record, RecordError, has_met};
-use super::renew::{Fate, Search};
+use super::renew::{Fate, Search, is_harmless};
 use super::story::story_of;
 use super::task::slot;
 use super::{SweepOptions, Task, system_file};
-use crate::plan::NOBODY;
+use crate::plan::Kind;
 use crate::scenario::Program;
 use crate::stackless::from_any_stack;
 use crate::{Plan, PlanError};
@@ -153,9 +153,10 @@ fn examine(
         let (outcome, reason) = weigh(case, &search);
         return (!options.cancel.load(Ordering::Relaxed)).then_some((outcome, reason, own));
     };
-    let task = || Task { replay: own.replay.clone(), ..Task::of_seed(options, plan.clone(), false) };
+    let replay = format!("{} --nearby {}", own.replay, options.seeds - 1);
+    let task = || Task { replay: replay.clone(), ..Task::of_seed(options, plan.clone(), false) };
     let again = run_next(options, Instant::now(), &mut slot(options), task);
-    let mut result = again.map_or_else(|| SeedResult { replay: own.replay, ..found.clone() }, |it| it.result);
+    let mut result = again.map_or_else(|| SeedResult { replay, ..found.clone() }, |it| it.result);
     if result.verdict != SeedVerdict::Violated {
         return Some((CaseOutcome::Unproven, "a plan near it has failed, but not again".into(), result));
     }
@@ -195,14 +196,19 @@ fn weigh(case: &Case, search: &Search<'_>) -> (CaseOutcome, String) {
     }
     let (mut clauses, mut met) = (Vec::new(), 0);
     for (place, (fault, fate)) in search.plan.faults.iter().zip(&search.fates).enumerate() {
-        let is_idle =
-            case.record.has_missed(&case.plan, place) || fault.unaimed().kind.machines() == [NOBODY];
+        let is_idle = case.record.has_missed(&case.plan, place) || is_harmless(fault);
         let moment = from_any_stack(fault).as_ref().unwrap_or(fault).when();
         let moment = moment.map_or_else(|| format!("{} ms", fault.at_ms), |when| when.nth(1).to_string());
         match fate {
             Fate::Met => met += 1,
             _ if is_idle => {}
             Fate::Gone => clauses.push(format!("{moment} is gone")),
+            Fate::Missed if fault.kind.kind() == Kind::Operation => {
+                return (
+                    CaseOutcome::Unproven,
+                    format!("its operation at {moment} has succeeded in no run: mend that"),
+                );
+            }
             Fate::Missed => {
                 let (kind, advice) = (fault.kind.name(), "raise --nearby, or edit the case");
                 return (CaseOutcome::Unproven, format!("no run has met its {kind} at {moment}: {advice}"));

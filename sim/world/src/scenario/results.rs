@@ -78,6 +78,12 @@ pub(crate) fn operations_of(plan: &Plan) -> BTreeSet<String> {
     plan.faults.iter().filter_map(|fault| Step::from(fault).action.operation().map(str::to_owned)).collect()
 }
 
+/// What is required of runs that have this operation.
+#[doc(hidden)]
+pub fn operation_gap(name: &str) -> String {
+    format!("the operation `{name}` succeeded in no seed")
+}
+
 /// How old a system is when the faults of a plan begin; `None` if it has none.
 pub fn age_of(plan: &Plan) -> Option<Age> {
     let grown = plan.past().filter(|past| past.written_back_ms.is_some_and(|ms| ms <= plan.calm_ms()));

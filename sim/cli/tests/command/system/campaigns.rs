@@ -32,7 +32,8 @@ impl Sandbox {
 
     #[track_caller]
     fn night(&self, code: i32) -> String {
-        let line = "campaign --state nights --seeds 2 --jobs 1 --no-shrink --seed-wall-limit 1h --build";
+        let line =
+            "campaign --state nights --seeds 2 --nearby 1 --jobs 1 --no-shrink --seed-wall-limit 1h --build";
         let mut command = self.command(&Vec::from_iter(line.split(' ')));
         command.arg("test -f seedstorm.toml && echo built here").env("PATH", "/usr/bin:/bin");
         Outcome::of(&mut command).exits_with(code)

@@ -31,7 +31,11 @@ impl Sandbox {
 
     fn rebuild(&self, old: &str, new: &str) {
         assert!(SERVER.contains(old));
-        self.write("server.c", SERVER.replace(old, new));
+        self.compile(&SERVER.replace(old, new));
+    }
+
+    fn compile(&self, source: &str) {
+        self.write("server.c", source);
         Outcome::of(Command::new("sh").args(["-c", BUILD]).current_dir(self.path(""))).exits_with(0);
     }
 
@@ -62,6 +66,37 @@ fn a_case_fails_until_its_bug_is_fixed() {
     assert_eq!(sandbox.outcomes("test --cases cases --nearby 0", 2), [Unproven], "its fault is never met");
     assert_eq!(sandbox.outcomes("test --cases cases --nearby 4", 0), [Fixed]);
     assert!(!sandbox.path("out/failures/kept-1").exists());
+}
+
+#[test]
+fn a_call_site_that_has_moved_to_the_start_is_not_gone() {
+    let sandbox = Sandbox::with_a_kept_case();
+    sandbox.compile(&SERVER.replace("count % 16 == 0", "0").replace("load();", "load(); compact();"));
+    assert_eq!(sandbox.outcomes("test --cases cases", 1), [Fails]);
+}
+
+#[test]
+fn an_operation_that_never_works_proves_nothing() {
+    let sandbox = Sandbox::with_a_kept_case();
+    sandbox.write(
+        "plan.toml",
+        CRASH.replace("'crash'\nnodes = ['db']", "'operation'\nname = 'tidy'\nnode = 'db'"),
+    );
+    for (program, code) in [("true", 0), ("false", 2)] {
+        let operation = format!("[[operation]]\nname = 'tidy'\nmachine = 'db'\ncommand = ['{program}']");
+        sandbox.write("seedstorm.toml", [SYSTEM, &operation].concat());
+        sandbox.line("replay plan.toml --seed-wall-limit 1h --nearby 2", code);
+    }
+}
+
+#[test]
+fn a_replay_that_is_set_aside_has_one_verdict() {
+    let sandbox = Sandbox::with_a_kept_case();
+    sandbox.rebuild("load();", "load(); need(!count);");
+    sandbox.write("plan.toml", CRASH);
+    sandbox.write("seedstorm.toml", format!("{SYSTEM}[[known]]\nchecker = 'no-stop'\nreason = 'reported'"));
+    sandbox.line("replay plan.toml --seed-wall-limit 1h --json run.json", 0);
+    assert_eq!(serde_json::from_str::<Value>(&sandbox.read("run.json")).unwrap()["verdict"]["exit_code"], 0);
 }
 
 #[test]

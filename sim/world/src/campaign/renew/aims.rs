@@ -3,6 +3,7 @@
 //! An edit may rename a site, which is then found by its likeness. It may also move the flaw to the call beside it. A
 //! fault that has hit a narrow window by its time alone is aimed too, at the rarest sites first.
 
+use super::vary::is_rigid;
 use crate::Plan;
 use crate::plan::model::{Action, Call, CallSite, Deed, Property, Step};
 use crate::plan::{Cue, Kind, When};
@@ -87,6 +88,7 @@ impl Target {
     fn new(place: usize, aimed: &Step, site: &Visited, all: &[&Visited]) -> Option<Self> {
         let (mut fault, deed) = (aimed.clone(), site.call.deed);
         let is_before = match fault.kind().fails() {
+            _ if is_rigid(fault.kind()) => return None,
             Some(Call::Sync) => (deed == Deed::Sync).then_some(true)?,
             Some(Call::Write) => (deed.is_on_disk() && deed != Deed::Sync).then_some(true)?,
             _ => {
@@ -122,7 +124,11 @@ impl Target {
         let skipped = skipped % (ahead.len() + 2).min(OCCURRENCES);
         let due_ms = ahead.get(skipped).or(ahead.last()).copied().unwrap_or(from_ms);
         let mut end_ms = due_ms + (due_ms - from_ms) / 4;
-        for sequel in plan.faults.iter_mut().filter(|it| it.when().is_none() && it.at_ms > was_ms) {
+        for sequel in plan
+            .faults
+            .iter_mut()
+            .filter(|it| it.when().is_none() && it.at_ms > was_ms && !is_rigid(it.kind.kind()))
+        {
             sequel.at_ms = longest_ms.min(sequel.at_ms + due_ms.saturating_sub(was_ms));
             end_ms = end_ms.max(sequel.at_ms);
         }

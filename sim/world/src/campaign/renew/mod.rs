@@ -17,7 +17,7 @@ use super::record::Record;
 use super::{SweepOptions, failure_files};
 use crate::Plan;
 use reports::model::SeedResult;
-pub(super) use search::{Fate, Search};
+pub(super) use search::{Fate, Search, is_harmless};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;

@@ -10,11 +10,13 @@ use crate::campaign::crew::Crew;
 use crate::campaign::order::{Answer, Order};
 use crate::campaign::record::has_met;
 use crate::campaign::{SweepOptions, Task, WorkerSlot, in_parallel_while};
-use crate::plan::Cue;
+use crate::plan::model::Step;
+use crate::plan::{Cue, Kind};
 use crate::scenario::Choice;
+use crate::scenario::results::operation_gap;
 use crate::stackless::from_any_stack;
 use crate::visits::Visited;
-use crate::{Fault, Plan, Run};
+use crate::{Fault, FaultKind, Plan, Run};
 use reports::model::{SeedResult, SeedVerdict};
 use reports::record::Excuse;
 use std::collections::BTreeMap;
@@ -25,6 +27,9 @@ use std::time::Instant;
 const BATCH: usize = 16;
 /// No load lasts longer than that of one of so many seeds: the system may not promise more.
 const SAMPLED_SEEDS: u64 = 100;
+
+/// A machine serves for so long before a restart that is to show where a site has moved.
+const SERVICE_MS: u64 = 2000;
 
 /// What has become of a fault of the case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,9 +59,9 @@ pub(in crate::campaign) struct Search<'a> {
     crew: Crew,
     began: Instant,
     has_programs: bool,
-    /// The case, with aimed faults where an older one has knobs.
+    /// The case, with aimed faults where an older one has knobs, and after them the restarts that lead to its sites now.
     pub(in crate::campaign) plan: Plan,
-    /// One for each of its faults.
+    /// One for each fault of the case.
     pub(in crate::campaign) fates: Vec<Fate>,
     /// Runs that have passed with all of their checks.
     pub(in crate::campaign) passes: u64,
@@ -107,7 +112,22 @@ impl<'a> Search<'a> {
         let drawn = (0..SAMPLED_SEEDS).map(|seed| scenario.plan(seed, Choice::default()).duration_ms);
         let longest_ms = drawn.fold(plain.duration_ms, u64::max);
         let visited = self.survey(Plan { duration_ms: longest_ms, ..plain });
-        let may_crash = scenario.source(Choice::default()).is_some_and(|it| it.kinds().contains(&"crash"));
+        // The other faults may interrupt an operation in every run.
+        let mut alone = self.plan.clone();
+        alone.change_steps(|step| {
+            if step.kind() != Kind::Operation {
+                *step = step.clone().harmless();
+            }
+        });
+        if alone
+            .faults
+            .iter()
+            .zip(&self.fates)
+            .any(|(it, fate)| it.kind.kind() == Kind::Operation && *fate == Fate::Missed)
+        {
+            self.run(vec![alone], Role::Nearby);
+        }
+        let may_crash = self.may_draw(Kind::Crash);
         let (aims, case) = (Aims::new(&self.plan, &visited, may_crash), self.case);
         let (mut aimed, mut varied) = (0.., 1..);
         let mut plans = (1..).filter_map(|number: u64| {
@@ -135,6 +155,19 @@ impl<'a> Search<'a> {
             *fault = fault.when().map(|when| when.nth(1)).iter().fold(fault.clone(), Fault::aimed);
         }
         let Some(mut visited) = self.sites_of(&plan) else { return Vec::new() };
+        // The work may have moved to the start of a program, or to its end.
+        let (restarts, aimed) =
+            (self.restarts(&plan, &visited), |sites: &[Visited]| Aims::new(&plan, sites, false).plan);
+        let restarted = Plan { faults: [&plan.faults[..], &restarts].concat(), ..plan.clone() };
+        let lost = |sites: &[Visited]| plan.steps().iter().filter(|it| !is_visited(it, sites)).count();
+        if let Some(last_ms) = restarts.last().map(|restart| restart.at_ms)
+            && let Some(more) = self.sites_of(&restarted)
+            && (lost(&more) < lost(&visited) || aimed(&more) != aimed(&visited))
+        {
+            self.plan.duration_ms = self.plan.duration_ms.max(last_ms + SERVICE_MS);
+            self.plan.faults.extend(restarts);
+            (plan, visited) = (restarted, more);
+        }
         // A site may lie on the way back from another fault, whose own site has been renamed.
         let mut moved = Aims::new(&plan, &visited, false).plan.faults;
         moved.retain(|fault| plan.faults.len() > 1 && !plan.faults.contains(fault));
@@ -151,6 +184,32 @@ impl<'a> Search<'a> {
             visited.iter_mut().for_each(|site| site.call = site.call.concealed());
         }
         visited
+    }
+
+    /// Stops of the machine on which a fault has waited in vain, as far as the scenario has such faults.
+    fn restarts(&self, plan: &Plan, visited: &[Visited]) -> Vec<Fault> {
+        let missed = plan.steps().into_iter().zip(&self.fates).filter(|(_, fate)| **fate == Fate::Missed);
+        let mut lost =
+            missed.map(|(step, _)| step).filter(|it| !it.is_for_the_whole_run() && !is_visited(it, visited));
+        let Some((at_ms, nodes)) = lost.find_map(|step| Some((step.at_ms, vec![step.when?.on?]))) else {
+            return Vec::new();
+        };
+        let kinds = [FaultKind::Crash { nodes: nodes.clone() }, FaultKind::Terminate { nodes }];
+        let allowed = kinds.into_iter().filter(|kind| self.may_draw(kind.kind()));
+        let stops = allowed.zip(1..).map(|(kind, turn)| Fault {
+            at_ms: at_ms + turn * SERVICE_MS,
+            for_ms: 100,
+            kind,
+        });
+        stops.filter(|stop| stop.at_ms < plan.duration_ms).collect()
+    }
+
+    fn may_draw(&self, kind: Kind) -> bool {
+        self.options
+            .scenario
+            .scenario
+            .source(Choice::default())
+            .is_some_and(|it| it.kinds().contains(&kind.name()))
     }
 
     /// `None` unless the run has come to its end.
@@ -192,7 +251,7 @@ impl<'a> Search<'a> {
         answers.into_values().next_back()
     }
 
-    fn note(&mut self, plan: &Plan, Answer { result, record, plan: as_run, .. }: &Answer) {
+    fn note(&mut self, plan: &Plan, Answer { result, record, plan: as_run, evidence, .. }: &Answer) {
         let (renewal, both) = (&mut self.renewal, || (plan.clone(), result.clone()));
         renewal.tries += 1;
         if fails(result, self.checker) {
@@ -213,11 +272,19 @@ impl<'a> Search<'a> {
         if has_passed(result) {
             self.passes += 1;
             let essence = |fault: &Fault| (fault.kind.kind(), stackless(fault).when().map(|when| when.cue));
-            for (place, (own, tried)) in self.plan.faults.iter().zip(&plan.faults).enumerate() {
+            for (place, (own, tried)) in
+                self.plan.faults.iter().zip(&plan.faults).enumerate().take(self.fates.len())
+            {
+                let gap = Step::from(tried).action.operation().map(operation_gap);
+                let is_in_vain = gap.is_some_and(|gap| evidence.requirements.get(&gap) == Some(&false))
+                    || is_harmless(tried);
                 // One that has begun at its moment may have no effect just because of the fix.
                 let has_begun =
                     result.faults.iter().any(|it| it.kind == tried.kind.name() && it.fired >= it.armed);
-                if essence(own) == essence(tried) && (has_begun || has_met(result, place, tried)) {
+                if essence(own) == essence(tried)
+                    && !is_in_vain
+                    && (has_begun || has_met(result, place, tried))
+                {
                     self.fates[place] = Fate::Met;
                 }
             }
@@ -231,6 +298,11 @@ fn fate_before_any_run(fault: &Fault) -> Fate {
         Some(Cue::Point(name)) if rt::sim::sites().iter().all(|site| site.name() != name) => Fate::Gone,
         _ => Fate::Missed,
     }
+}
+
+/// Whether it has been switched off.
+pub(in crate::campaign) fn is_harmless(fault: &Fault) -> bool {
+    Step::from(fault).harmless() == Step::from(fault)
 }
 
 fn stackless(fault: &Fault) -> Fault {

@@ -1,8 +1,8 @@
 //! The faults of a plan with other seeds, at other times and at other occurrences.
 
 use crate::Plan;
-use crate::plan::WorldKnobs;
 use crate::plan::model::{Action, Step};
+use crate::plan::{Group, Kind, WorldKnobs};
 use crate::stackless::from_any_stack;
 use rt::sim::rng::{Purpose, Rng};
 
@@ -15,6 +15,11 @@ const MOST_LEAD_MS: u64 = 3000;
 const WIDEST_AT: u64 = 32;
 /// A fault that shrinking has cut to the least may last this long again.
 const ROOMY_MS: u64 = 3000;
+
+/// Such faults move only all together. A system survives clocks that step at once, and damage to one copy at a time.
+pub(super) fn is_rigid(kind: Kind) -> bool {
+    Group::Clocks.has(kind) || Group::Damage.has(kind)
+}
 
 /// Later numbers stray further. All keep the faults and their machines.
 pub(super) fn vary(plan: &Plan, number: u64) -> Plan {
@@ -29,6 +34,10 @@ pub(super) fn vary(plan: &Plan, number: u64) -> Plan {
     let lead_ms = rng.between(0, MOST_LEAD_MS.min(LEAD_MS.saturating_mul(number)));
     plan.duration_ms += lead_ms;
     for fault in &mut plan.faults {
+        if is_rigid(fault.kind.kind()) {
+            fault.at_ms += lead_ms;
+            continue;
+        }
         // One that waits for its moment needs no time of its own, but that moment may be another occurrence.
         match fault.when() {
             Some(when) => {
@@ -65,7 +74,9 @@ pub(super) fn loosen(mut plan: Plan, longest_ms: u64) -> Plan {
     for fault in plan.faults.iter_mut().filter(|fault| !fault.is_for_the_whole_run()) {
         let mut step = Step::from(&*fault);
         step.at_ms += later_ms;
-        step.for_ms = rng.between(step.for_ms, step.for_ms.max(ROOMY_MS));
+        if !is_rigid(step.kind()) {
+            step.for_ms = rng.between(step.for_ms, step.for_ms.max(ROOMY_MS));
+        }
         match &mut step.action {
             // A part goes by the names of functions, which may have changed.
             Action::Preemption { choice, part, .. } => {
@@ -82,4 +93,25 @@ pub(super) fn loosen(mut plan: Plan, longest_ms: u64) -> Plan {
         *fault = step.into();
     }
     plan
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn clocks_that_step_together_stay_together() {
+        let head = "[[fault]]\nkind = 'clock_offset'\nms = -5000\nat_ms = 500\nfor_ms = 500";
+        let step = |node| format!("{head}\nnode = '{node}'\n");
+        let plan = Plan::from_toml(&format!(
+            "scenario = 's'\nseed = 1\nduration_ms = 3000\n{}{}",
+            step("a"),
+            step("b")
+        ))
+        .unwrap();
+        for number in 1..50 {
+            let faults = loosen(vary(&plan, number), 30_000).faults;
+            assert_eq!(faults[0].renamed("a", "b"), faults[1]);
+        }
+    }
 }
