@@ -22,7 +22,7 @@ const OCCURRENCES: usize = 6;
 pub(super) struct Aims {
     /// The plan, where each site that is gone has given way to the one most like it.
     pub(super) plan: Plan,
-    /// The same call, from each of its stacks, and then others of its sort.
+    /// The same call, from each of its stacks, and then others of its sort; or the rarest calls.
     alike: Vec<Target>,
     /// All calls, the nearest first.
     around: Vec<Target>,
@@ -50,13 +50,17 @@ impl Aims {
             {
                 mended.faults[place] = fault.clone().aimed(when.at_site(&sites[*best].at_any_stack())).into();
             }
-            alike.extend(similar.iter().filter_map(|site| target(fault, *site)).enumerate());
+            // Everything is near a busy site. A stop there has hit its window by luck, as one without an aim has.
+            let most = sites.iter().map(|site| site.at_ms.len()).max().unwrap_or(0);
+            let centre = similar.first().filter(|it| sites[**it].at_ms.len() * 2 <= most);
+            let near = by_distance(&sites, centre);
+            let best = if centre.is_none() && interrupts(fault) { &near } else { &similar };
+            alike.extend(best.iter().filter_map(|site| target(fault, *site)).enumerate());
             let with_a_crash = |site: usize| {
-                let crash = crash_for(fault, sites[site]).filter(|_| may_crash);
+                let crash = crash_for(fault, sites[site]).filter(|_| may_crash && centre.is_some());
                 [Some(fault.clone()), crash].into_iter().flatten().filter_map(move |it| target(&it, site))
             };
-            around
-                .extend(by_distance(&sites, similar.first()).into_iter().flat_map(with_a_crash).enumerate());
+            around.extend(near.into_iter().flat_map(with_a_crash).enumerate());
         }
         // The faults take turns.
         let [alike, around] = [alike, around].map(|mut ranked| {
@@ -195,16 +199,18 @@ fn words(name: &str) -> BTreeSet<(usize, &str)> {
         .collect()
 }
 
-/// The places of all sites, by how near to `centre` they are visited. Everything is near a busy site, so for such a
-/// centre, as for none, the rarest come first.
+/// The places of all sites, by how near to `centre` they are visited. Without one, the rarest come first, and of those
+/// the syncs and renames, at which most is at stake.
 fn by_distance(sites: &[&Visited], centre: Option<&usize>) -> Vec<usize> {
-    let most = sites.iter().map(|site| site.at_ms.len()).max().unwrap_or(0);
-    let centre = centre.filter(|it| sites[**it].at_ms.len() * 2 <= most);
     let mut places = Vec::from_iter(0..sites.len());
     places.sort_by_cached_key(|place| {
         let site = sites[*place];
-        // What comes once or twice is mostly the start after the survey's own fault.
-        let Some(centre) = centre else { return (u64::from(site.at_ms.len() <= 2), site.at_ms.len()) };
+        let Some(centre) = centre else {
+            // Those of a start are rare too, since the survey's own fault leads to one.
+            let is_of_a_start = site.is_before_the_load && site.at_ms.len() <= 2;
+            let stake = [Deed::Sync, Deed::Rename].iter().position(|it| *it == site.call.deed).unwrap_or(2);
+            return (if is_of_a_start { u64::MAX } else { site.at_ms.len() as u64 }, stake);
+        };
         let gap = |ms: &u64| site.at_ms.iter().map(|own| own.abs_diff(*ms)).min();
         (sites[*centre].at_ms.last().and_then(gap).unwrap_or(0) / TOGETHER_MS, place.abs_diff(*centre))
     });
