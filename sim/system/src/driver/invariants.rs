@@ -80,10 +80,11 @@ impl<H: Host> Driver<'_, H> {
             // What a shell exits with if it cannot run a program.
             Some(126 | 127) => Err(Halt::Inconclusive(evidence)),
             _ if self.fails_as_before(invariant, &output) => {
-                self.notes().has_broken_invariant = true;
-                Err(Halt::Inconclusive(format!(
-                    "without any fault, and just as before the workload began, {evidence}\nIt checks nothing, so correct its `command`."
-                )))
+                let reason = format!(
+                    "without any fault, and just as before the workload began, {evidence}\n\
+                     It checks nothing, so correct its `command`."
+                );
+                Err(Halt::Inconclusive(self.notes().broken_invariant.insert(reason).clone()))
             }
             _ => {
                 if self.is_any_down() {

@@ -50,9 +50,9 @@ pub(crate) struct Notes {
     pub(crate) record: RunRecord,
     /// Those among them that count only if their control works.
     pub(crate) suspects: Vec<(Signature, Control)>,
-    /// In the control of an invariant: how that has failed before the workload, and whether it did just the same later.
+    /// In the control of an invariant: how that has failed before the workload, and why it is taken to be broken.
     pub(super) early_failure: Option<String>,
-    pub(crate) has_broken_invariant: bool,
+    pub(crate) broken_invariant: Option<String>,
     /// The invariants that have held at least once.
     pub(super) have_held: BTreeSet<String>,
     pub(super) ends: Ends,

@@ -8,7 +8,7 @@ use crate::driver::{Control, Notes};
 use parking_lot::Mutex;
 use reports::marks::known_entry;
 use reports::model::SeedResult;
-use reports::record::{Excuse, Finding, NoResult, RunRecord, Signature};
+use reports::record::{Excuse, Finding, NoResult, Obstacle, RunRecord, Signature};
 use seedstorm::Plan;
 use seedstorm::plan::{Kind, Past};
 use seedstorm::scenario::results::{age_of, laws};
@@ -66,15 +66,18 @@ impl SystemScenario {
         calm.knobs.retain(|knob, _| {
             knob.starts_with(CLIENT_COUNT) || knob.starts_with(RATE) || Past::KNOBS.contains(&knob.as_str())
         });
-        let (scenario, mut counts) =
-            (SystemScenario { control: Some(control.clone()), ..self.clone() }, true);
+        let (scenario, mut broken) =
+            (SystemScenario { control: Some(control.clone()), ..self.clone() }, None);
         let run = |trial| {
             let (outcome, notes) = scenario.simulate(trial);
-            counts = notes.has_broken_invariant || !matches!(control, Control::Invariant(_));
+            broken = notes.broken_invariant;
             Ok(outcome)
         };
         let outcome = Trial::new(calm, Keep { wall_limit, ..Keep::default() }).in_attempts(run).ok()?;
-        outcome.result.record().no_result.filter(|_| counts)
+        match control {
+            Control::Invariant(_) => broken.map(|reason| NoResult { kind: Obstacle::Inconclusive, reason }),
+            Control::Plain | Control::Suite(_) => outcome.result.record().no_result,
+        }
     }
 
     fn simulate(&self, trial: Trial) -> (Outcome, Notes) {

@@ -75,7 +75,7 @@ fn a_failed_step_does_not_excuse_a_server_that_never_starts_again() {
     for steps in [step.to_owned(), format!("{step}, {{ command = 'true' }}")] {
         let file = format!("{SET}[[operation]]\nname = 'compact'\nmachine = 'web'\nsteps = [{steps}]");
         let faults = format!(
-            "{{ kind = 'operation', name = 'compact', nodes = ['web'], at_ms = 0, for_ms = 1 }}, {CRASH}"
+            "{{ kind = 'operation', name = 'compact', node = 'web', at_ms = 0, for_ms = 1 }}, {CRASH}"
         );
         assert_eq!(violated(&server.run("", &file, &faults)), ["starts-again on web"]);
     }

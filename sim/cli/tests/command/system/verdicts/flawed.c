@@ -11,21 +11,24 @@
 
 static const char *flaws;
 static int *volatile nothing;
-static int items, is_restart, visits;
+static int items, is_restart, is_warm, adds, visits;
 static char body[1 << 16];
 
 static int has(const char *flaw) { return strstr(flaws, flaw) != 0; }
 static void find_session(void) { ++*nothing; }
 static void renew_lease(void) { --*nothing; }
 
+/* Flaws count from the end of the warm-up, and most show only before a restart. */
 static int add(int value) {
-    if (value == 10 && has("drop")) return 200;
-    if (value == 20 && has("slow")) sleep(1);
-    if (value == 20 && has("stall")) sleep(5);
-    if (value == 24 && has("noisy")) fputs("FATAL: no such role\n", stderr);
-    if (value == 25 && has("worker") && !fork()) renew_lease();
-    if (value == 40 && has("session")) find_session();
-    if (value == 40 && has("lease")) renew_lease();
+    adds += is_warm || is_restart;
+    int turn = is_restart ? 0 : adds;
+    if (adds == 10 && has("drop")) return 200;
+    if (turn == 20 && has("slow")) sleep(1);
+    if (turn == 20 && has("stall")) sleep(5);
+    if (turn == 24 && has("noisy")) fputs("FATAL: no such role\n", stderr);
+    if (turn == 25 && has("worker") && !fork()) renew_lease();
+    if (turn == 90 && has("session")) find_session();
+    if (turn == 90 && has("lease")) renew_lease();
     dprintf(items, "%d\n", value);
     fsync(items);
     return 200;
@@ -34,6 +37,7 @@ static int add(int value) {
 /* 0 is no answer at all. */
 static int answer(const char *path) {
     if (!strcmp(path, "items")) body[pread(items, body, sizeof body - 1, 0)] = 0;
+    is_warm |= *body;
     if (!strcmp(path, "flaky") && ++visits % 5 == 0) return 500;
     if (!strcmp(path, "hangs") && ++visits > 20) return 0;
     if (!strcmp(path, "hangs-early") && ++visits > 1) return 0;

@@ -13,7 +13,7 @@ fn flaws() -> impl Strategy<Value = String> {
 
 /// It comes after the flaws have shown.
 fn fault() -> impl Strategy<Value = String> {
-    (select(&["crash", "power_loss", "terminate"][..]), 7000..9000).prop_map(|(kind, at_ms)| {
+    (select(&["crash", "power_loss", "terminate"][..]), 8500..9500).prop_map(|(kind, at_ms)| {
         format!("{{ kind = '{kind}', nodes = ['web'], at_ms = {at_ms}, for_ms = 300 }}")
     })
 }
