@@ -36,9 +36,10 @@ def load() -> None:
     with open("log", "a+b") as file:
         file.seek(0)
         text = file.read().partition(b"\0")[0]
-        whole = file.truncate(text.rfind(b"\n") + 1)
-        os.fsync(file.fileno())
-    items.extend(map(int, text[:whole].split()))
+        items.extend(map(int, text[: text.rfind(b"\n") + 1].split()))
+    # After a failed sync, what was read may be in the cache alone.
+    store("loaded", "wb", items)
+    os.rename("loaded", "log")
     sync_names()
 
 
