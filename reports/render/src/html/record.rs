@@ -57,7 +57,10 @@ pub(super) fn checks_panel(simulation: &SimulationReport) -> Markup {
     };
     let end_rows = html! {
         @for ((machine, program, ending), (times, seed)) in &ends {
-            tr { td { (machine) } td { (program) } td { (ending) } td.number { (count(*times)) } td.number { (seed) } }
+            tr {
+                td { (machine) } td { (program) } td { (ending) }
+                td.number { (count(*times)) } td.number { (seed) }
+            }
         }
     };
     html! {

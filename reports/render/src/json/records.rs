@@ -5,7 +5,7 @@
 use crate::causes::{Cause, causes};
 use crate::marks::Topic;
 use crate::model::{Report, SeedResult};
-use crate::record::{CampaignRecord, RunRecord};
+use crate::record::{CampaignRecord, RunRecord, Warning};
 use crate::verdict::Verdict;
 use crate::warnings::Seen;
 use serde::Deserialize;
@@ -61,8 +61,9 @@ fn cause(cause: &Cause<'_>) -> Option<Value> {
 }
 
 fn warning(Seen { warning, runs, seed }: &Seen<'_>) -> Value {
+    let Warning { signature, text } = warning;
     let (number, replay) = seed.map(|seed| (seed.seed, &seed.replay)).unzip();
-    json!({ "signature": warning.signature, "text": warning.text, "runs": runs, "seed": number, "replay": replay })
+    json!({ "signature": signature, "text": text, "runs": runs, "seed": number, "replay": replay })
 }
 
 #[derive(Deserialize)]

@@ -104,7 +104,8 @@ proptest! {
             prop_assert!(text.contains(&part), "{} lacks {}", text, part);
         }
         let xml = String::from_utf8(junit::to_bytes(&report)?)?;
-        prop_assert_eq!(if xml.contains("<failure") { 1 } else { 2 * u8::from(xml.contains("<error")) }, code);
+        let of_junit = if xml.contains("<failure") { 1 } else { 2 * u8::from(xml.contains("<error")) };
+        prop_assert_eq!(of_junit, code);
         let data: Value = serde_json::from_slice(&json::to_bytes(&report)?)?;
         prop_assert_eq!(&data["verdict"]["exit_code"], code);
         let log: Value = serde_json::from_slice(&sarif::to_bytes(&report)?)?;

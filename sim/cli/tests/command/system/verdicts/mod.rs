@@ -12,7 +12,8 @@ const SET: &str = "[[workload]]\nname = 'items'\nkind = 'set'\nprotocol = 'http'
 
 fn visits(requests: &str) -> String {
     format!(
-        "[[workload]]\nname = 'visits'\nkind = 'availability'\nprotocol = 'http'\nclients = 2\nrate = 20\nrequests = [{requests}]\n"
+        "[[workload]]\nname = 'visits'\nkind = 'availability'\nprotocol = 'http'\nclients = 2\nrate = 20\n\
+         requests = [{requests}]\n"
     )
 }
 
