@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::comparison::LoadComparison;
-use crate::model::{FaultCount, SeedResult, SeedVerdict};
+use crate::model::{FaultCount, SeedResult, SeedVerdict, SimulationReport};
 use crate::shards::Shard;
 
 fn simulation(verdicts: &[SeedVerdict]) -> SimulationReport {

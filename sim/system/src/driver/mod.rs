@@ -58,6 +58,8 @@ pub(crate) use aftermath::Signs;
 pub(crate) use aside::FaultRecord;
 pub(crate) use conclusion::Conclusion;
 pub(crate) use findings::Control;
+#[cfg(any(feature = "sim", test))]
+pub(crate) use findings::Found;
 pub(crate) use host::{ClientCall, ClientEnd, Host, Output, Purpose, TestCommands};
 pub(crate) use machines::{Next, ProgramEnd};
 pub(crate) use notes::{Halt, Notes, Phase};
@@ -65,10 +67,7 @@ pub(crate) use own_client::GRACE;
 use parking_lot::MutexGuard;
 pub(crate) use quotes::{last_lines, tail};
 #[cfg(feature = "sim")]
-pub(crate) use {
-    ends::ProcessEnd,
-    findings::{Found, Origin},
-};
+pub(crate) use {ends::ProcessEnd, findings::Origin};
 
 use std::time::Duration;
 pub(crate) use stretches::Spell;

@@ -180,16 +180,17 @@ mod tests {
 
     #[test]
     fn a_refusal_is_service_only_if_it_is_about_the_request() {
-        for (text, expected) in [
-            ("401 Unauthorized", true),
-            ("421 Misdirected Request", false),
-            ("gRPC status INVALID_ARGUMENT: no such size", true),
-            ("gRPC status UNAUTHENTICATED at `list`", true),
-            ("gRPC status UNAVAILABLE: no leader", false),
-            ("gRPC status RESOURCE_EXHAUSTED: ", false),
+        for (sign, expected) in [
+            (Sign::Http(401), true),
+            (Sign::Http(421), false),
+            (Sign::Grpc(3), true),
+            (Sign::Grpc(16), true),
+            (Sign::Grpc(14), false),
+            (Sign::Grpc(8), false),
         ] {
-            let is_service = matches!(as_service(Failure::Refused(text.into())), Failure::Declined(_));
-            assert_eq!(is_service, expected, "{text}");
+            let is_service =
+                matches!(as_service(Failure::refused("no").shown_by(sign)), Failure::Declined(_));
+            assert_eq!(is_service, expected, "{sign:?}");
         }
     }
 }
