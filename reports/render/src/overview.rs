@@ -40,8 +40,9 @@ pub(crate) fn overview(simulation: &SimulationReport) -> Vec<Item> {
             CaseOutcome::Fixed => HalfVerdict::Held,
         };
         let run = case.telling_run();
-        let evidence =
-            run.and_then(|run| run.violations.first()).map(|it| format!("{}: {}", it.judge, it.evidence));
+        let evidence = run
+            .and_then(|run| run.violations.first())
+            .map(|it| format!("{}: {}", it.judge, it.evidence.lines().next().unwrap_or_default()));
         items.push(Item {
             evidence,
             replay: run.map(|run| run.replay.clone()),
@@ -56,14 +57,16 @@ pub(crate) fn overview(simulation: &SimulationReport) -> Vec<Item> {
     items
 }
 
-/// A seed counts under the cause of its first violation. These are the ends of programs that come first in none.
+/// A seed counts under the cause of its first violation. These come first in none. One bug often fails several
+/// checkers, so one of the two has to be the end of a program.
 fn overshadowed(simulation: &SimulationReport) -> BTreeMap<Signature, &SeedResult> {
     let (mut firsts, mut later) = (BTreeSet::new(), BTreeMap::new());
     for seed in failing(simulation).into_iter().rev() {
         let record = seed.record();
         let mut signatures = record.violations().map(|it| it.signature.clone());
-        firsts.extend(signatures.next());
-        later.extend(signatures.filter(Signature::is_exact).map(|it| (it, seed)));
+        let Some(first) = signatures.next() else { continue };
+        later.extend(signatures.filter(|it| it.is_exact() || first.is_exact()).map(|it| (it, seed)));
+        firsts.insert(first);
     }
     later.retain(|signature, _| !firsts.contains(signature));
     later

@@ -100,7 +100,7 @@ fn failing_seed(seed: &SeedResult, paint: Paint) -> Vec<String> {
     let title = clip(&format!("seed {} {what}", seed.seed), WIDTH - 2);
     let mut lines = vec![format!("  {}", paint.colour(colour, &title))];
     // A diagnosis has a line for each task or frame, and the one that matters may be any of them.
-    let has_log = evidence.contains("\n  | ");
+    let has_log = evidence.contains("\n  | ") || evidence.contains("\n  #0 ");
     let is_diagnosis = has_log || seed.verdict == SeedVerdict::HarnessFault && evidence.contains('\n');
     let text = match is_diagnosis {
         true => evidence.lines().take(MOST_DIAGNOSIS).map(plain).collect(),

@@ -15,9 +15,11 @@ impl Plot<'_> {
             matches!(run.what(*id), Some(What::Ends { how, .. }) if !how.contains("SIGTERM") && (how != "exit code 0" || violation.checker == "no-stop"))
                 && !run.involves_client(*id)
         };
-        let ends =
-            Vec::from_iter(run.between(0, self.seen_ns).filter(is_end).filter(|id| self.novelties.has(*id)));
-        let is_about_an_end = violation.checker == "no-stop";
+        // A child may have crashed long before any fault, and its finding has the very moment of that.
+        let is_of_a_child = violation.checker == "no-crash";
+        let ends = run.between(0, self.seen_ns + u64::from(is_of_a_child)).filter(is_end);
+        let ends = Vec::from_iter(ends.filter(|id| is_of_a_child || self.novelties.has(*id)));
+        let is_about_an_end = is_of_a_child || violation.checker == "no-stop";
         if let Some(&end) = if is_about_an_end { ends.last() } else { ends.first() } {
             let weight = if is_about_an_end { Weight::Key } else { Weight::Step };
             self.add(end, if is_about_an_end { Weight::Context } else { weight });

@@ -70,7 +70,9 @@ impl<'a> Plot<'a> {
         for finding in self.findings {
             values.extend(self.trails.values_in(&finding.clues.output.join("\n")));
         }
-        let is_outage = operations.is_empty() && values.is_empty() && violation.checker != "no-stop";
+        let is_outage = operations.is_empty()
+            && values.is_empty()
+            && !["no-stop", "no-crash"].contains(&&*violation.checker);
         Subject { operations, values, is_loss: lost.is_some(), is_outage }
     }
 

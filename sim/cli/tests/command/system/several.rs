@@ -119,7 +119,7 @@ fn only_requests_that_kept_working_must_be_served_again() {
     let words = ["`GET /never` did not work three times", "`POST /once` did not work three times"];
     sandbox.assert_after(&sandbox.web(1, harmless), CRASH, 0, &words);
     let file = sandbox.web(1, "requests = ['GET /', 'GET /late']");
-    sandbox.assert_says(&file, 1, 1, &["evidence = \"`GET /late` was not served\""]);
+    sandbox.assert_says(&file, 1, 1, &["request = \"GET /late\""]);
     let file = sandbox.web(1, "requests = ['GET /', 'POST /fragile']");
     sandbox.assert_after(&file, CRASH, 1, &["recovery", "`POST /fragile` was not served, as it was before"]);
     sandbox.assert_after(

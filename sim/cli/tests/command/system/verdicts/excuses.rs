@@ -35,6 +35,16 @@ fn a_child_that_crashes_fails_although_its_parent_goes_on() {
 }
 
 #[test]
+fn a_crash_is_told_with_its_request_and_hides_no_other_bug_from_the_list() {
+    let server = Flawed::new();
+    server.describe("worker drop", &SET.replace("linearizable", "eventual"));
+    let screen = server.0.line("test --faults calm --seeds 1 --no-shrink --seed-wall-limit 1h", 1);
+    for words in ["cause 1: no-crash", "after another violation: lost-write", "PUT /"] {
+        assert!(screen.contains(words), "{words}: {screen}");
+    }
+}
+
+#[test]
 fn a_fault_excuses_nothing_that_came_before_it() {
     let (server, file) = (Flawed::new(), SET.to_owned() + &entry("lost-write", "fault = 'crash'"));
     let at = |ms| format!("{{ kind = 'crash', nodes = ['web'], at_ms = {ms}, for_ms = 1 }}");
