@@ -122,7 +122,6 @@ fn plain_text(key: &str, text: &str) -> Result<String, Mistake> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::driver::{Found, Notes};
     use proptest::prelude::*;
 
     const FILE: &str = "[variables]\nv = 'x'\n[[machine]]\nname = 'db'\ncount = 2\ncommand = 'true'\n";
@@ -149,11 +148,18 @@ mod tests {
     }
 
     #[test]
-    fn secrets_are_in_no_name_and_in_no_signature() {
+    fn secrets_are_in_no_name() {
         let system =
             read("[[known]]\nchecker = 'no-stop'\nlog = 'bad hunter2secret'\nreason = 'hunter2secret'");
         let system = system.unwrap();
         assert_eq!((&*system.known[0].name, &*system.known[0].reason), ("no-stop, log \"bad ***\"", "***"));
+    }
+
+    #[test]
+    #[cfg(feature = "sim")]
+    fn secrets_are_in_no_signature() {
+        use crate::driver::{Found, Notes};
+        let system = read("").unwrap();
         let found = Found::new("invariant hunter2secret", 0, String::new());
         assert_eq!(Notes::default().weigh(&system, found, |_| 0).signature.checker, "invariant ***");
     }

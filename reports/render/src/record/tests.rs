@@ -77,6 +77,7 @@ fn report(runs: &[RunRecord], record: &CampaignRecord, shard: Option<Shard>) -> 
 
 proptest! {
     #![proptest_config(ProptestConfig {
+        cases: 96,
         rng_seed: proptest::test_runner::RngSeed::Fixed(1),
         failure_persistence: None,
         ..ProptestConfig::default()

@@ -107,7 +107,6 @@ fn colour_of(verdict: HalfVerdict) -> Colour {
 fn overview_lines(simulation: &SimulationReport, paint: Paint) -> Vec<String> {
     let (mut items, mut lines) = (overview(simulation), Vec::new());
     items.sort_by_key(|item| item.verdict == Some(HalfVerdict::Held));
-    lines.extend(items.first().map(|_| String::new()));
     for item in items.iter().take(MOST_ITEMS) {
         let colour = item.verdict.map_or(Colour::Yellow, colour_of);
         for (index, line) in wrap(&item.text, WIDTH - 4, 6).iter().enumerate() {

@@ -58,7 +58,7 @@ pub(crate) use aftermath::Signs;
 pub(crate) use aside::FaultRecord;
 pub(crate) use conclusion::Conclusion;
 pub(crate) use findings::Control;
-#[cfg(any(feature = "sim", test))]
+#[cfg(feature = "sim")]
 pub(crate) use findings::Found;
 pub(crate) use host::{ClientCall, ClientEnd, Host, Output, Purpose, TestCommands};
 pub(crate) use machines::{Next, ProgramEnd};

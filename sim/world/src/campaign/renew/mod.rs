@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_that_has_come_to_miss_is_moved_until_it_hits() {
+    fn a_fault_that_has_come_to_miss_is_varied_until_it_hits() {
         let fault = "[[fault]]\nat_ms = 1000\nfor_ms = 100\nkind = 'crash'\nnodes = ['a']";
         let plan =
             Plan::from_toml(&format!("scenario = 'narrow'\nseed = 1\nduration_ms = 5000\n{fault}")).unwrap();
@@ -88,7 +88,8 @@ mod tests {
             renew(&options, &plan, checker, || ())
         };
         let (found, _) = search(1, None).found.unwrap();
-        assert!(found.faults[0].kind == plan.faults[0].kind && found.faults[0].at_ms > 1050, "{found:?}");
+        let crate::Fault { at_ms, for_ms, ref kind } = found.faults[0];
+        assert!(*kind == plan.faults[0].kind && (at_ms..=at_ms + for_ms).contains(&1200), "{found:?}");
         assert_eq!(search(3, None).found.unwrap().0, found);
 
         let other = search(1, Some("lost-write"));
