@@ -11,7 +11,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use http::{HeaderMap, HeaderValue, header};
 use parking_lot::Mutex;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -31,6 +31,8 @@ pub struct ScriptRun {
     token: String,
     seed: u64,
     arrivals: AtomicU64,
+    /// The requests that have succeeded for any user.
+    worked: Mutex<BTreeSet<usize>>,
     /// How many requests of the setup are done, and their cookies.
     setup: Mutex<(usize, Jar)>,
 }
@@ -59,6 +61,8 @@ pub struct Setback {
     pub is_checked: bool,
     /// Its `fail` names the status of this reply.
     pub is_foreseen: bool,
+    /// It has succeeded earlier in this run, though its flow may not have.
+    pub has_worked: bool,
 }
 
 impl Script {
@@ -113,6 +117,7 @@ impl Script {
     /// Nothing is sent yet. The seed is also `${run}`.
     pub fn begin(&self, token: &str, seed: u64) -> Arc<ScriptRun> {
         Arc::new(ScriptRun {
+            worked: Mutex::default(),
             scenario: self.0.clone(),
             commons: Arc::new(Commons::new(&self.0)),
             token: token.to_owned(),
@@ -166,7 +171,14 @@ impl Visitor {
     pub async fn send(&mut self, part: usize, logins: &mut Logins) -> Result<(), Setback> {
         let Self { run, session, connections, network } = self;
         let scenario = &*run.scenario;
-        let mut log = Log { scenario, network: network.clone(), haste: 1.0, answers: 0, setback: None };
+        let mut log = Log {
+            scenario,
+            worked: &run.worked,
+            network: network.clone(),
+            haste: 1.0,
+            answers: 0,
+            setback: None,
+        };
         let visit = || {
             let arrival = run.arrivals.fetch_add(1, Relaxed);
             session.visit(arrival, arrival)
@@ -193,6 +205,7 @@ impl Visitor {
 /// What has become of a part's requests.
 struct Log<'a> {
     scenario: &'a Scenario,
+    worked: &'a Mutex<BTreeSet<usize>>,
     network: Arc<dyn Network>,
     /// By how much pauses are shortened.
     haste: f64,
@@ -206,11 +219,14 @@ impl Witness for Log<'_> {
     }
 
     fn answered(&mut self, kind: usize, outcome: &Outcome<'_>) {
+        let mut worked = self.worked.lock();
+        worked.extend(outcome.result.is_ok().then_some(kind));
         self.setback = outcome.result.err().map(|failure| Setback {
             request: self.scenario.load[kind].name.clone(),
             failure,
             reason: outcome.reason.map(str::to_owned),
             is_first: self.answers == 0,
+            has_worked: worked.contains(&kind),
             is_checked: self.scenario.load[kind].expected.has_checks(),
             is_foreseen: self.scenario.load[kind].expected.foresees(failure),
         });

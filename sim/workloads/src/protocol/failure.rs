@@ -22,6 +22,8 @@ pub(crate) struct Reason {
     pub(crate) is_checked: bool,
     /// The step's `fail` has named this reply as a proper refusal.
     pub(crate) is_foreseen: bool,
+    /// It is a step of a flow, and has succeeded before.
+    pub(crate) has_worked: bool,
 }
 
 /// How a failure has shown.

@@ -17,6 +17,8 @@ pub struct Health {
     pub has_succeeded: bool,
     /// The latest has had no reply in time.
     pub is_silent: bool,
+    /// The step at which the latest has failed has worked before. A flow may deadlock before it first comes to its end.
+    has_step_worked: bool,
     /// The machine on which the latest has ended.
     pub machine: String,
     /// The ids of those that the server has answered with an error of its own.
@@ -30,12 +32,13 @@ pub struct Health {
 impl Health {
     /// It has worked, and is not answered any more. No mistake in a system file explains that.
     pub fn hangs(&self) -> bool {
-        self.has_succeeded && self.is_silent
+        (self.has_succeeded || self.has_step_worked) && self.is_silent
     }
 
     pub(super) fn note(&mut self, id: u64, machine: &str, failure: Option<&Failure>) {
         let sign = failure.map(Failure::reason).filter(|it| !it.is_foreseen).and_then(|it| it.sign);
         self.has_succeeded |= failure.is_none();
+        self.has_step_worked = failure.is_some_and(|it| it.reason().has_worked);
         self.is_silent = sign == Some(Sign::Silence);
         machine.clone_into(&mut self.machine);
         match sign {

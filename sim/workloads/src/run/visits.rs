@@ -36,7 +36,9 @@ impl Session {
     }
 }
 
-fn failure(Setback { request, failure, reason, is_first, is_checked, is_foreseen, .. }: Setback) -> Failure {
+fn failure(
+    Setback { request, failure, reason, is_first, is_checked, is_foreseen, has_worked, .. }: Setback,
+) -> Failure {
     let class = match failure {
         connection::Failure::Status(status) | connection::Failure::NotLeader(status) => status.to_string(),
         other => other.to_string(),
@@ -54,6 +56,6 @@ fn failure(Setback { request, failure, reason, is_first, is_checked, is_foreseen
         connection::Failure::Timeout => Some(Sign::Silence),
         _ => None,
     };
-    let reason = Reason { text, sign, is_checked, is_foreseen };
+    let reason = Reason { text, sign, is_checked, is_foreseen, has_worked };
     if is_first || is_turned_down { Failure::of(failure.reading(), reason) } else { Failure::Unknown(reason) }
 }

@@ -107,6 +107,16 @@ fn a_request_that_has_worked_and_hangs_fails_without_any_fault() {
 }
 
 #[test]
+fn so_does_a_step_of_a_flow_that_has_never_come_to_its_end() {
+    let server = Flawed::new();
+    let flow = |name, steps| format!("[[flow]]\nname = '{name}'\nstep = [{steps}]\n");
+    let work = flow("work", "{ path = '/hangs-early' }, { path = '/private' }");
+    server.0.write("flows.toml", flow("look", "{ path = '/ok' }") + &work);
+    let file = visits("").replace("requests = []", "scenario = 'flows.toml'");
+    assert_eq!(violated(&server.run("", &file, "")), ["recovery at work"]);
+}
+
+#[test]
 fn a_refusal_that_breaks_the_check_of_its_step_is_no_service() {
     let server = Flawed::new();
     let after_a_crash =
