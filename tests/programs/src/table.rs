@@ -68,7 +68,7 @@ impl Table {
         let report = directory.path().join("report.json");
         let mut command = Command::new(std::env::current_exe()?);
         command
-            .args(["run", "--scenario", name, "--seed", &seed.to_string(), "--seed-wall-limit", "10m"])
+            .args(["replay", "--scenario", name, "--seed", &seed.to_string(), "--seed-wall-limit", "10m"])
             .arg("--json")
             .arg(&report)
             .current_dir("/");
