@@ -11,6 +11,7 @@ from typing import Any
 import plain
 
 HERE = Path(__file__).resolve().parent
+GALLERY = HERE.parent / "gallery"
 # The CPU seconds of a hunt in each set, and of a control.
 BUDGETS = {"gallery": 300, "apps": 120, "blind": 120}
 CONTROL_BUDGET = 600
@@ -50,9 +51,11 @@ class Target:
         fitting = [it for it in checkers if not self.finds or it in self.finds]
         return fitting[0] if fitting and re.search(self.says, text) else None
 
-    def copy_to(self, place: Path, environment: dict[str, str]) -> Path:
-        """Makes and builds a plain copy, and gives its system file."""
-        shutil.copytree(self.directory, place, ignore=shutil.ignore_patterns("case.toml", "bugs.toml", "__pycache__"))
+    def copy_to(self, place: Path) -> Path:
+        """Makes a plain copy, and gives its system file."""
+        unused = shutil.ignore_patterns("case.toml", "bugs.toml", "__pycache__")
+        # The links of an entry are relative, and those that a build has made lead to whole installations.
+        shutil.copytree(self.directory, place, symlinks=self.set != "gallery", ignore=unused)
         file: Path | None = place / self.file
         while file:
             text = file.read_text()
@@ -63,17 +66,29 @@ class Target:
             elif aims := plain.aims(text):
                 raise Unusable(f"{self.directory / file.name} is not plain: remove `faults.{aims[0]}`")
             file.write_text(text)
+            # Some entries use the scripts of another.
+            for other in re.findall(r"\.\./([\w-]+)", text):
+                if (GALLERY / other).is_dir():
+                    shutil.copytree(GALLERY / other, place.with_name(other), ignore=unused, dirs_exist_ok=True)
             extended = tomllib.loads(text).get("extends")
             file = (file.parent / extended).resolve() if extended else None
             if file and not file.is_relative_to(place):
                 raise Unusable(f"{self.directory / self.file} extends a file outside its directory")
         with (place / self.file).open("a") as system:
             system.write(self.known if self.is_control else "")
-        if self.build:
-            built = subprocess.run(self.build, cwd=place, env=environment, capture_output=True, text=True)
-            if built.returncode != 0:
-                raise Unusable(f"`{' '.join(self.build)}` failed in {place}:\n{built.stdout}{built.stderr}")
         return place / self.file
+
+
+def built(targets: list[Target], place: Path, environment: dict[str, str]) -> list[Target]:
+    """Builds each application once, in a copy below `place`, and gives the targets with those directories."""
+    for directory, command in {it.directory: it.build for it in targets if it.build}.items():
+        copy = place / directory.name
+        shutil.rmtree(copy, ignore_errors=True)
+        shutil.copytree(directory, copy)
+        done = subprocess.run(command, cwd=copy, env=environment, capture_output=True, text=True)
+        if done.returncode != 0:
+            raise Unusable(f"`{' '.join(command)}` failed in {copy}:\n{done.stdout}{done.stderr}")
+    return [replace(it, directory=place / it.directory.name, build=()) if it.build else it for it in targets]
 
 
 def listed(value: str | list[str]) -> tuple[str, ...]:
@@ -86,7 +101,7 @@ def fields_of(entry: Path) -> dict[str, str]:
 
 
 def of_gallery(bug: dict[str, Any], known: dict[str, str]) -> Target:
-    directory = HERE.parent / "gallery" / bug["name"]
+    directory = GALLERY / bug["name"]
     fields = fields_of(directory)
     return Target(
         set="gallery",
@@ -133,12 +148,17 @@ def sets() -> list[str]:
 
 def named(name: str) -> list[Target]:
     """A set, an application, one of its bugs or an entry of the gallery. No other application is read."""
+    if name == "cheapest":
+        return [it for bug in tomllib.loads((HERE / "cheapest.toml").read_text())["bugs"] for it in named(bug)]
     application, _, bug = name.partition("/")
     listings = sorted(HERE.glob(f"{name}/*/bugs.toml")) if name in BUDGETS else []
     listings += [it for place in BUDGETS if (it := HERE / place / application / "bugs.toml").is_file()]
     found = [it for listing in listings for it in of_application(listing) if not bug or it.name == name]
     gallery = tomllib.loads((HERE / "gallery.toml").read_text())
     found += [of_gallery(entry, gallery["known"]) for entry in gallery["bug"] if name in ("gallery", entry["name"])]
+    if not found and (GALLERY / name / "seedstorm.toml").is_file():
+        found = [of_gallery({"name": name, "says": gallery["says"].get(name, "")}, {})]
     if not found:
-        raise Unusable(f"there is no bug in {name}: name {', '.join(BUDGETS)}, an application, APP/BUG or an entry")
+        choices = f"{', '.join(BUDGETS)}, cheapest, an application, APP/BUG or an entry"
+        raise Unusable(f"there is no bug in {name}: name {choices}")
     return found

@@ -19,7 +19,7 @@ from bugs import Target
 # No wall time may decide, however busy the machine is. Shrinking is no part of finding.
 CAMPAIGN = ["--for", "24h", "--jobs", "1", "--no-shrink", "--seed-wall-limit", "10m"]
 # In seconds of wall time: between looks at the failures, at the CPU time, and lines of progress; and for the report.
-LOOK, MEASURE, TELL, REPORT = 0.05, 1.0, 60.0, 120.0
+LOOK, MEASURE, TELL, REPORT = 0.02, 0.5, 60.0, 120.0
 CASE, OUTPUT = "case.toml", "output.log"
 
 
@@ -29,7 +29,6 @@ class Setting:
 
     binary: Path
     environment: dict[str, str]
-    first_seed: int
 
 
 @dataclass
@@ -46,6 +45,7 @@ class Result:
     # How many other runs have failed, by checker, or had no result.
     others: dict[str, int] = field(default_factory=dict)
     error: str = ""
+    first_seed: int = 0
 
 
 def violations(failure: Path) -> tuple[list[str], str]:
@@ -118,14 +118,14 @@ def count(report: Path, result: Result, is_control: bool) -> None:
         result.error = result.error or f"the campaign has not passed: {', '.join(sorted({*failed, *gaps}))}"
 
 
-def hunt(target: Target, budget: float, place: Path, setting: Setting) -> Result:
+def hunt(target: Target, first_seed: int, budget: float, place: Path, setting: Setting) -> Result:
     """Leaves the system, the log and the report with its failures in `place`."""
-    result = Result(target.set, target.name, budget)
+    result = Result(target.set, target.name, budget, first_seed=first_seed)
     shutil.rmtree(place, ignore_errors=True)
-    file = target.copy_to(place / "system", setting.environment)
+    file = target.copy_to(place / "system")
     environment = setting.environment | {"SEEDSTORM_CACHE": str(place / "cache")}
     environment |= {"BUG": target.switch} if target.switch else {}
-    command = [str(setting.binary), "test", str(file), *CAMPAIGN, "--first-seed", str(setting.first_seed), "--out", "."]
+    command = [str(setting.binary), "test", str(file), *CAMPAIGN, "--first-seed", str(first_seed), "--out", "."]
     tree.adopt_orphans()
     watch = Watch(target, place / "failures")
     with (place / "campaign.log").open("w") as log:

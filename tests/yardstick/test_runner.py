@@ -10,7 +10,10 @@ from dataclasses import replace
 from pathlib import Path
 
 import bugs
+import cases
 import plain
+import records
+import spread
 import table
 import tree
 from hunt import Result, Setting, hunt
@@ -60,9 +63,58 @@ class Files(unittest.TestCase):
         for bug in bugs.named("gallery") + bugs.named("apps"):
             for target in (bug, bug.control()):
                 with self.subTest(target.name), tempfile.TemporaryDirectory() as scratch:
-                    file = replace(target, build=()).copy_to(Path(scratch).resolve() / "system", {})
+                    file = target.copy_to(Path(scratch).resolve() / "system")
                     for text in (file.read_text(), file.with_name(bug.file).read_text()):
                         self.assertEqual(plain.aims(text), [])
+
+    def test_every_entry_can_be_named(self) -> None:
+        for entry in bugs.GALLERY.glob("*/seedstorm.toml"):
+            with self.subTest(entry.parent.name), tempfile.TemporaryDirectory() as scratch:
+                (target,) = bugs.named(entry.parent.name)
+                self.assertEqual(plain.aims(target.copy_to(Path(scratch).resolve() / "system").read_text()), [])
+
+    def test_a_copy_has_the_scripts_that_it_borrows(self) -> None:
+        with tempfile.TemporaryDirectory() as scratch:
+            file = bugs.named("mosquitto-double-close")[0].copy_to(Path(scratch).resolve() / "system")
+            self.assertTrue((file.parent / "../mosquitto-resent-message/mosquitto_client.py").is_file())
+
+    def test_an_application_is_built_once(self) -> None:
+        build = ("sh", "-c", "echo built >>../builds; ln -s /nowhere link")
+        with tempfile.TemporaryDirectory() as scratch:
+            place = Path(scratch).resolve()
+            targets = bugs.built([replace(it, build=build) for it in bugs.named("stock")], place, dict(os.environ))
+            self.assertEqual((place / "builds").read_text(), "built\n")
+            self.assertTrue(targets[-1].copy_to(place / "system").with_name("link").is_symlink())
+
+    def test_cases_are_read_with_and_without_a_record(self) -> None:
+        old = "# no-stop: db ended\n# Replay: seedstorm replay\nseed = 1\n"
+        self.assertEqual(cases.violated(old), ["no-stop"])
+        self.assertEqual(cases.violated(old + '#: [run]\n#: violated = ["recovery"]\n'), ["recovery"])
+        self.assertEqual(cases.violated("# no-stop: db"), [])
+
+
+class Spread(unittest.TestCase):
+    def results(self, *seconds: float | None) -> list[Result]:
+        return [Result("apps", "a", 16, it or 17, 3, n if it else None, first_seed=n) for n, it in enumerate(seconds)]
+
+    def test_a_miss_counts_at_the_budget_or_not_at_all(self) -> None:
+        now, before = self.results(1, 1, 1), self.results(2, 2, None)[::-1]
+        self.assertEqual(spread.row(now, before), "| a | 3 of 3 | 3.0 | 1.00 | 2 of 3 | 3.0 | 4.00 | 0.25 |")
+        figures = [line.rpartition(": ")[2] for line in spread.sums(now, before)[1:]]
+        self.assertEqual(figures, ["3 of 3 found, and by the baseline 2 of 3", "0.25", "0.50"])
+
+    def test_only_the_same_hunts_are_compared(self) -> None:
+        (now,) = self.results(None)
+        others = [replace(now, name="b"), replace(now, first_seed=1), replace(now, budget=8)]
+        self.assertEqual(spread.row([now], others), "| a | 0 of 1 | 3.0 | 16.00 |  |  |  | none |")
+        self.assertIn("has no hunt", spread.sums([now], others)[-1])
+
+    def test_the_baseline_has_every_hunt_of_the_cheapest(self) -> None:
+        hunts = [(it.name, seed, spread.BUDGET) for it in bugs.named("cheapest") for seed in spread.FIRST_SEEDS]
+        self.assertEqual([(it.name, it.first_seed, it.budget) for it in records.read(records.CHEAPEST)], hunts)
+
+    def test_it_stays_out_of_the_other_baseline(self) -> None:
+        self.assertEqual({it.first_seed for it in records.read(records.BASELINE)}, {0})
 
 
 class Figures(unittest.TestCase):
@@ -95,8 +147,8 @@ class Hunts(unittest.TestCase):
             source.mkdir()
             (source / "seedstorm.toml").write_text(BROKEN)
             target = replace(bugs.named("stock/midnight")[0], directory=source, build=(), finds=(finds,), says=says)
-            setting = Setting(Path(os.environ["SEEDSTORM"]).resolve(), dict(os.environ), 7)
-            return hunt(target, budget, source.with_name("out"), setting)
+            setting = Setting(Path(os.environ["SEEDSTORM"]).resolve(), dict(os.environ))
+            return hunt(target, 7, budget, source.with_name("out"), setting)
 
     def test_it_ends_at_the_find(self) -> None:
         result = self.hunt(WELL, "it is midnight", 60)
