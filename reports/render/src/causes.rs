@@ -80,6 +80,12 @@ impl<'a> Cause<'a> {
         self.needs().map(Needs::sentence)
     }
 
+    /// Sentences on what it needs, and on how it was found.
+    pub(crate) fn circumstances(&self) -> Vec<String> {
+        let origin = self.shown.record().origin.map(|it| it.sentence());
+        self.needs_text().map(str::to_owned).into_iter().chain(origin).collect()
+    }
+
     /// What it is known by; `None` for runs without a result.
     #[doc(hidden)]
     pub fn signature(&self) -> Option<Signature> {

@@ -168,6 +168,8 @@ fn merge_records(simulation: &mut SimulationReport, parts: &[Part]) {
         crate::format::list(&differing, 5)
     );
     simulation.amend(|record| {
+        // It has come with the first shard's expectations, and must not count twice.
+        record.search = Default::default();
         parts.iter().for_each(|part| record.merge(part.simulation.record()));
         record.warnings.extend(
             (!differing.is_empty()).then(|| Warning { signature: Signature::of("shards-differ"), text }),

@@ -82,6 +82,8 @@ mod tasks;
 pub mod threads;
 #[cfg(supported)]
 mod time;
+#[doc(hidden)]
+pub mod timeouts;
 mod trigger;
 #[cfg(supported)]
 mod waiters;

@@ -89,6 +89,12 @@ impl Clock {
         at_ns.saturating_sub(self.now_ns(id))
     }
 
+    /// The same, where no program has read the clock.
+    pub(crate) fn peek_left_ns(&self, Deadline(id, at_ns): Deadline) -> u64 {
+        let Clocks { monotonic_ns, wall_ns, .. } = self.lend();
+        at_ns.saturating_sub(if id == ClockId::Wall { wall_ns } else { monotonic_ns })
+    }
+
     /// Without a deadline it waits for ever.
     pub(crate) async fn reach(&self, deadline: Option<Deadline>) {
         loop {

@@ -10,6 +10,7 @@ use seedstorm::scenario::Program;
 use seedstorm_console::read_text;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::Instant;
 
 /// Reads a case, and refuses it with file and line if it is none.
 pub(crate) fn read(file: &Path) -> anyhow::Result<Case> {
@@ -49,6 +50,19 @@ fn below(directory: &Path) -> anyhow::Result<Vec<PathBuf>> {
         }
     }
     Ok(files)
+}
+
+/// The same campaign with what is left of its time, which has been running since `began`.
+pub(crate) fn rest_of(options: &SweepOptions, began: Instant) -> SweepOptions {
+    SweepOptions {
+        lasts: options.lasts.map(|lasts| lasts.saturating_sub(began.elapsed())),
+        ..options.clone()
+    }
+}
+
+/// The same for kept cases, which leave half of the time to new seeds.
+pub(crate) fn their_share(options: &SweepOptions, began: Instant) -> SweepOptions {
+    rest_of(&SweepOptions { lasts: options.lasts.map(|lasts| lasts / 2), ..options.clone() }, began)
 }
 
 /// Tests a case again, with a bar on standard error. A plan near it that fails leaves its files in a directory with this

@@ -1,225 +1,171 @@
 //! Which groups, kinds and techniques `kinds` and `without` of `[faults]` may name, and what a plain file gets.
 
+use crate::techniques::{Class, Technique};
 use seedstorm_plan::{Family, Group, Kind};
 use seedstorm_workloads::spec::{Mistake, unknown};
+use std::collections::BTreeSet;
 
-/// What the swarm of a plain file draws from. A clock that is years off and lost copies are promises that a file has to
+/// What the mixture of a plain file draws from. A clock that is years off and lost copies are promises that a file has to
 /// make.
 const USUAL: [&str; 5] = ["network", "process", "crash", "power_loss", "slow"];
 
 /// Techniques with commas between: only those are used, or with a minus before each, all but those. It measures what a
 /// technique is worth.
-const TECHNIQUES: &str = "SEEDSTORM_TECHNIQUES";
-
-/// A way to draw the faults of a seed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Technique {
-    /// Faults of some kinds at random times.
-    Swarm,
-    /// A fault at a call site.
-    Sites,
-    Calls,
-    Time,
-    Preemption,
-    /// Failed writes and full disks.
-    Disk,
-    Upgrades,
-    Operations,
-}
-
-impl Technique {
-    const ALL: [Technique; 8] = [
-        Technique::Swarm,
-        Technique::Sites,
-        Technique::Calls,
-        Technique::Time,
-        Technique::Preemption,
-        Technique::Disk,
-        Technique::Upgrades,
-        Technique::Operations,
-    ];
-
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Technique::Swarm => "swarm",
-            Technique::Sites => "sites",
-            Technique::Calls => "calls",
-            Technique::Time => "time",
-            Technique::Preemption => "preemption",
-            Technique::Disk => "disk",
-            Technique::Upgrades => "upgrades",
-            Technique::Operations => "operations",
-        }
-    }
-
-    /// It draws what only some files have.
-    pub(crate) fn is_maintenance(self) -> bool {
-        matches!(self, Technique::Upgrades | Technique::Operations)
-    }
-
-    /// The one that draws a kind which the swarm does not.
-    pub(crate) fn of(kind: Kind) -> Technique {
-        match kind.family() {
-            Family::Network => Technique::Calls,
-            Family::Clock => Technique::Time,
-            Family::Processor => Technique::Preemption,
-            Family::Version if kind == Kind::Operation => Technique::Operations,
-            Family::Version => Technique::Upgrades,
-            _ => Technique::Sites,
-        }
-    }
-
-    /// A clause that names those which the environment has switched off.
-    #[cfg(feature = "sim")]
-    pub(crate) fn switched_off() -> Option<String> {
-        let names =
-            Vec::from_iter(Technique::ALL.into_iter().filter(|it| !it.is_switched_on()).map(Technique::name));
-        (!names.is_empty()).then(|| format!("{TECHNIQUES} switched off {}", names.join(", ")))
-    }
-
-    fn is_switched_on(self) -> bool {
-        let list = std::env::var(TECHNIQUES).unwrap_or_default();
-        let names = Vec::from_iter(list.split(',').map(str::trim).filter(|name| !name.is_empty()));
-        match names.iter().all(|name| name.starts_with('-')) {
-            true => !names.iter().any(|name| name[1..] == *self.name()),
-            false => names.contains(&self.name()),
-        }
-    }
-}
-
-/// A name in the variable that is no technique's would switch all faults off, and every campaign would pass.
-pub(crate) fn check_the_switch() -> Result<(), Mistake> {
-    let (list, known) = (std::env::var(TECHNIQUES).unwrap_or_default(), Technique::ALL.map(Technique::name));
-    let mut names = list.split(',').map(|name| name.trim().trim_start_matches('-'));
-    match names.find(|name| !name.is_empty() && !known.contains(name)) {
-        Some(name) => {
-            Err(Mistake::at("", format!("{TECHNIQUES}: {}", unknown("technique", name, known.into_iter()))))
-        }
-        None => Ok(()),
-    }
-}
-
-/// A technique that gets some of the seeds.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Share {
-    pub(crate) technique: Technique,
-    /// The one kind that the file has asked it for.
-    pub(crate) only: Option<Kind>,
-}
+const SWITCH: &str = "SEEDSTORM_TECHNIQUES";
 
 /// An entry of `kinds` or `without`.
-pub(crate) enum Entry {
-    /// Kinds that the swarm draws.
-    Kinds(Vec<&'static str>),
-    Share(Share),
+#[derive(Clone, Default)]
+pub(crate) struct Entry {
+    pub(crate) techniques: Vec<&'static Technique>,
+    /// Empty if it names the techniques themselves.
+    kinds: Vec<Kind>,
 }
 
 /// What is drawn for a file.
 pub(crate) struct Mix {
-    /// The kinds of each entry that the swarm draws from.
+    /// Each gets as many seeds. A plain file has one.
+    pub(crate) entries: Vec<Entry>,
+    /// The kinds of each entry that the mixture draws from.
     pub(crate) groups: Vec<Vec<&'static str>>,
-    pub(crate) shares: Vec<Share>,
-    pub(crate) without: Vec<&'static str>,
+    pub(crate) without: Vec<Kind>,
+    /// A clause that names the techniques which the environment has switched off.
+    pub(crate) switched_off: Option<String>,
+}
+
+impl Entry {
+    fn whole(name: &str) -> Self {
+        Entry { techniques: Technique::named(name), kinds: Vec::new() }
+    }
+
+    fn has(&self, class: Class) -> bool {
+        self.techniques.iter().any(|it| it.class == class)
+    }
+
+    /// The kinds of a group, the one kind of this name, or techniques.
+    pub(crate) fn named(name: &str, has_leader: bool) -> Result<Entry, Mistake> {
+        let is_possible = |kind: &Kind| has_leader || kind.family() != Family::Leader;
+        let groups = || Group::ALL.iter().filter_map(|group| Some((group.entry()?, *group)));
+        // The others need hooks that only a scenario in Rust has.
+        let is_offered = |kind: &Kind| {
+            kind.is_later() || Group::Endless.has(*kind) || groups().any(|(_, group)| group.has(*kind))
+        };
+        let mixed = |kinds| Ok(Entry { kinds, ..Entry::whole(Technique::MIXTURE) });
+        if let Some((_, group)) = groups().find(|(entry, _)| *entry == name) {
+            return mixed(group.kinds().into_iter().filter(is_possible).collect());
+        }
+        match Kind::named(name).filter(is_offered) {
+            _ if !Technique::named(name).is_empty() => Ok(Entry::whole(name)),
+            Some(kind) if kind.is_later() => {
+                Ok(Entry { kinds: vec![kind], ..Entry::whole(&Class::of(kind).name()) })
+            }
+            Some(kind) if is_possible(&kind) => mixed(vec![kind]),
+            Some(_) => Err(Mistake::at("", format!("`{name}` needs a `leader` probe in [faults]"))),
+            None => {
+                let kinds = Kind::ALL.iter().copied().filter(is_offered).filter(is_possible).map(Kind::name);
+                let mut known = technique_names();
+                known.extend(groups().map(|(entry, _)| entry).chain(kinds).map(str::to_owned));
+                Err(Mistake::at("", unknown("kind of fault", name, known.iter())))
+            }
+        }
+    }
+}
+
+fn technique_names() -> BTreeSet<String> {
+    Technique::ALL.iter().flat_map(|it| [it.name.to_owned(), it.class.name()]).collect()
+}
+
+/// Those that the environment leaves on. A misspelt name would switch all faults off, and every campaign would pass.
+fn switched_on() -> Result<Vec<&'static Technique>, Mistake> {
+    let (list, mut on, mut off) = (std::env::var(SWITCH).unwrap_or_default(), Vec::new(), Vec::new());
+    for word in list.split(',').map(str::trim).filter(|word| !word.is_empty()) {
+        let name = word.trim_start_matches('-');
+        if Technique::named(name).is_empty() {
+            return Err(Mistake::at(
+                "",
+                format!("{SWITCH}: {}", unknown("technique", name, technique_names().iter())),
+            ));
+        }
+        if name == word { &mut on } else { &mut off }.extend(Technique::named(name));
+    }
+    Ok(Technique::ALL.iter().filter(|it| (on.is_empty() || on.contains(it)) && !off.contains(it)).collect())
 }
 
 /// A file's upgrade and operations are drawn beside its `kinds`, unless those are none or choose among them.
-pub(crate) fn with_maintenance(
-    asked: Option<Vec<Entry>>,
-    own: &[Technique],
-) -> Result<Option<Vec<Entry>>, Mistake> {
-    let Some(mut asked) = asked else { return Ok(None) };
-    let technique =
-        |entry: &Entry| if let Entry::Share(share) = entry { Some(share.technique) } else { None };
-    let chosen = Vec::from_iter(asked.iter().filter_map(technique).filter(|it| it.is_maintenance()));
-    match chosen.iter().find(|technique| !own.contains(technique)) {
-        Some(Technique::Upgrades) => return Err(Mistake::at("", "no [[machine]] has an `upgrade` to draw")),
-        Some(_) => return Err(Mistake::at("", "there is no [[operation]] to draw")),
-        None if chosen.is_empty() && !asked.is_empty() => {
-            asked.extend(
-                own.iter().map(|technique| Entry::Share(Share { technique: *technique, only: None })),
-            );
+fn with_maintenance(mut asked: Vec<Entry>, own: &[Class]) -> Result<Vec<Entry>, Mistake> {
+    let is_chosen = |class| asked.iter().any(|entry| entry.has(class));
+    for (class, cause) in [
+        (Class::Upgrades, "no [[machine]] has an `upgrade` to draw"),
+        (Class::Operations, "there is no [[operation]] to draw"),
+    ] {
+        if is_chosen(class) && !own.contains(&class) {
+            return Err(Mistake::at("kinds", cause));
         }
-        None => {}
     }
-    Ok(Some(asked))
+    if !asked.is_empty() && !own.iter().copied().any(is_chosen) {
+        asked.extend(own.iter().map(|class| Entry::whole(&class.name())));
+    }
+    Ok(asked)
 }
 
 impl Mix {
-    /// `asked` is `None` for a plain file.
+    /// `asked` is `None` for a plain file. `maintenance` has the classes that the rest of the file gives something to do.
     pub(crate) fn of(
         asked: Option<Vec<Entry>>,
         left_out: &[Entry],
         has_leader: bool,
-        maintenance: &[Technique],
-    ) -> Mix {
-        let whole = |technique| Share { technique, only: None };
-        let is_plain = asked.is_none();
-        let asked = asked.unwrap_or_else(|| {
-            let usual = USUAL.into_iter().filter_map(|name| named(name, has_leader).ok());
-            let others = Technique::ALL[1..].iter().filter(|it| !it.is_maintenance()).chain(maintenance);
-            usual.chain(others.copied().map(whole).map(Entry::Share)).collect()
-        });
-        let mut mix = Mix { groups: Vec::new(), shares: Vec::new(), without: Vec::new() };
-        for entry in asked {
-            match entry {
-                Entry::Kinds(kinds) => mix.groups.push(kinds),
-                Entry::Share(share) => mix.shares.push(share),
-            }
-        }
-        for entry in left_out {
-            match *entry {
-                Entry::Kinds(ref kinds) => mix.without.extend(kinds),
-                Entry::Share(Share { only: Some(kind), .. }) => mix.without.push(kind.name()),
-                Entry::Share(Share { technique, .. }) => mix.shares.retain(|it| it.technique != technique),
-            }
-        }
-        let named = Vec::from_iter(mix.without.iter().copied().filter_map(Kind::named));
-        let is_meant = |kind: &Kind| named.iter().any(|named| kind.is_left_out_with(*named));
-        mix.without = Kind::ALL.iter().copied().filter(is_meant).map(Kind::name).collect();
-        mix.groups.iter_mut().for_each(|kinds| kinds.retain(|kind| !mix.without.contains(kind)));
-        mix.groups.retain(|kinds| !kinds.is_empty());
-        if !mix.groups.is_empty() {
-            mix.shares.insert(0, whole(Technique::Swarm));
-        }
-        mix.shares.retain(|share| !is_plain || share.technique.is_switched_on());
-        mix
-    }
-}
+        maintenance: &[Class],
+    ) -> Result<Mix, Mistake> {
+        let (is_plain, switched_on) = (asked.is_none(), switched_on()?);
+        let usual =
+            Technique::ALL.iter().filter(|it| !it.class.is_maintenance() || maintenance.contains(&it.class));
+        let (techniques, off): (Vec<_>, Vec<_>) = usual.partition(|it| !is_plain || switched_on.contains(it));
+        let plain = vec![Entry { techniques, kinds: Vec::new() }];
+        let mut entries = asked.map_or(Ok(plain), |asked| with_maintenance(asked, maintenance))?;
 
-/// The kinds of a group, the one kind of this name, or a technique.
-pub(crate) fn named(name: &str, has_leader: bool) -> Result<Entry, Mistake> {
-    let is_possible = |kind: &Kind| has_leader || kind.family() != Family::Leader;
-    let groups = || Group::ALL.iter().filter_map(|group| Some((group.entry()?, *group)));
-    let techniques = [
-        Technique::Sites,
-        Technique::Calls,
-        Technique::Time,
-        Technique::Preemption,
-        Technique::Upgrades,
-        Technique::Operations,
-    ];
-    // The others need hooks that only a scenario in Rust has.
-    let is_offered = |kind: &Kind| {
-        kind.is_later() || Group::Endless.has(*kind) || groups().any(|(_, group)| group.has(*kind))
-    };
-    let kinds = || Kind::ALL.iter().copied().filter(is_offered);
-    if let Some(technique) = techniques.into_iter().find(|technique| technique.name() == name) {
-        return Ok(Entry::Share(Share { technique, only: None }));
+        let is_meant =
+            |kind: &Kind| left_out.iter().flat_map(|it| &it.kinds).any(|it| kind.is_left_out_with(*it));
+        let without = Vec::from_iter(Kind::ALL.iter().copied().filter(is_meant));
+        let mixes = |entry: &&Entry| entry.techniques.iter().any(|it| it.name == Technique::MIXTURE);
+        let has_the_usual = is_plain || entries.iter().filter(mixes).any(|entry| entry.kinds.is_empty());
+        let usual =
+            USUAL.iter().filter(|_| has_the_usual).filter_map(|name| Entry::named(name, has_leader).ok());
+        let names =
+            |entry: Entry| Vec::from_iter(entry.kinds.into_iter().filter(|it| !is_meant(it)).map(Kind::name));
+        let groups = usual
+            .chain(entries.iter().filter(mixes).cloned())
+            .map(names)
+            .filter(|it| !it.is_empty())
+            .collect();
+
+        let is_left_out =
+            |own: &&Technique| left_out.iter().any(|it| it.kinds.is_empty() && it.techniques.contains(own));
+        entries.retain(|entry| entry.kinds.is_empty() || !entry.kinds.iter().all(is_meant));
+        entries.iter_mut().for_each(|entry| entry.techniques.retain(|it| !is_left_out(it)));
+        let off = Vec::from_iter(off.iter().map(|it| it.name)).join(", ");
+        let switched_off = (!off.is_empty()).then(|| format!("{SWITCH} switched off {off}"));
+        Ok(Mix { entries, groups, without, switched_off })
     }
-    if let Some((_, group)) = groups().find(|(entry, _)| *entry == name) {
-        return Ok(Entry::Kinds(group.kinds().into_iter().filter(is_possible).map(Kind::name).collect()));
+
+    pub(crate) fn has(&self, class: Class) -> bool {
+        self.entries.iter().any(|entry| entry.has(class))
     }
-    match kinds().find(|kind| kind.name() == name) {
-        Some(kind) if kind.is_later() => {
-            Ok(Entry::Share(Share { technique: Technique::of(kind), only: Some(kind) }))
-        }
-        Some(kind) if is_possible(&kind) => Ok(Entry::Kinds(vec![kind.name()])),
-        Some(_) => Err(Mistake::at("", format!("`{name}` needs a `leader` probe in [faults]"))),
-        None => {
-            let wholes = groups().map(|(entry, _)| entry).chain(techniques.map(Technique::name));
-            let is_listed = |name: &&str| techniques.iter().all(|technique| technique.name() != *name);
-            let known = wholes.chain(kinds().filter(is_possible).map(Kind::name).filter(is_listed));
-            Err(Mistake::at("", unknown("kind of fault", name, known)))
-        }
+
+    /// Whether a technique is used for more than single kinds.
+    pub(crate) fn has_all_of(&self, technique: &str) -> bool {
+        self.entries
+            .iter()
+            .any(|it| it.kinds.is_empty() && it.techniques.iter().any(|it| it.name == technique))
+    }
+
+    /// Whether the techniques of a class may draw a kind.
+    pub(crate) fn allows(&self, class: Class, kind: Kind) -> bool {
+        let asks =
+            |entry: &Entry| entry.has(class) && (entry.kinds.is_empty() || entry.kinds.contains(&kind));
+        !self.without.contains(&kind) && self.entries.iter().any(asks)
+    }
+
+    /// Whether the file expects its system to survive a kind of the groups.
+    pub(crate) fn survives(&self, kind: Kind) -> bool {
+        self.groups.iter().any(|kinds| kinds.contains(&kind.name()))
     }
 }

@@ -40,9 +40,12 @@ pub mod real;
 pub mod redaction;
 mod resolve;
 #[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+mod search;
+#[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 mod simulation;
 mod spec;
 mod system;
+mod techniques;
 
 pub use file::{FILE_NAME, FileError};
 #[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]

@@ -10,6 +10,8 @@ pub(crate) struct Operation {
     /// It has `steps`, and so has to be finished once it has begun.
     pub(crate) has_steps: bool,
     pub(crate) rewinds: bool,
+    /// With others that may too.
+    pub(crate) may_overlap: bool,
 }
 
 /// An operation on one machine, or on none.

@@ -185,17 +185,14 @@ pub(crate) struct Invariant {
 }
 
 pub(crate) struct Faults {
-    /// The kinds of each entry of `kinds`.
-    pub(crate) groups: Vec<Vec<&'static str>>,
-    /// What the seeds are shared among.
-    pub(crate) shares: Vec<crate::kinds::Share>,
-    /// Kinds that are never drawn.
-    pub(crate) without: Vec<&'static str>,
+    pub(crate) mix: crate::kinds::Mix,
     /// The file names no `kinds`, so it promises only what any system should survive.
     pub(crate) is_plain: bool,
     pub(crate) duration: Duration,
     /// The file says so itself.
     pub(crate) has_duration: bool,
+    /// Of one fault, and of one step of a clock.
+    pub(crate) longest: Duration,
     pub(crate) recovery: Duration,
     pub(crate) at_start: bool,
     pub(crate) file_system: FileSystem,

@@ -45,6 +45,7 @@ mod record;
 pub mod recording;
 mod requests;
 pub mod score;
+mod search;
 mod seeds;
 pub mod side_by_side;
 mod simulation;

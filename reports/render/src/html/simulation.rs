@@ -3,7 +3,7 @@
 use super::header::section_title;
 use super::parts::{Tone, sign, tile};
 use super::timeline::{Embedded, Exists};
-use super::{faults, record, seeds, violations};
+use super::{faults, record, search, seeds, violations};
 use crate::extremes::Extremes;
 use crate::format::{capital, count, duration, list, percent, plural, rate};
 use crate::model::SimulationReport;
@@ -35,6 +35,7 @@ pub(super) fn section(
             (remarks(simulation))
             (violations::panel(simulation, embedded, exists))
             (seeds::panel(simulation, &campaign))
+            (search::panel(simulation, &campaign))
             (record::checks_panel(simulation))
             (faults::panel(&campaign, &Extremes::of(simulation)))
         }

@@ -53,6 +53,7 @@ fn cause(cause: &Cause<'_>) -> Option<Value> {
         "seeds": cause.seeds(),
         "evidence": shown.violations.first().map(|first| &first.evidence),
         "needs": cause.needs().map(|needs| needs.word()),
+        "origin": shown.record().origin,
         "story": cause.story(),
         "case": shown.artifacts.iter().find(|path| path.ends_with(".toml")),
         "replay": shown.smallest.as_ref().map_or(&shown.replay, |case| &case.replay),

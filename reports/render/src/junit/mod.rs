@@ -76,9 +76,7 @@ fn simulation_suite(report: &Report, simulation: &SimulationReport, half: &Half)
         let entry = cause.entry().map(|entry| format!("{PASTE}:\n{entry}"));
         let keep = cause.keep_command(simulation).map(|command| format!("{KEEP}:\n{command}"));
         let story = cause.story().map(|story| format!("\n{}", story.text()));
-        let own = Vec::from_iter(
-            story.into_iter().chain(cause.needs_text().map(str::to_owned)).chain(keep).chain(entry),
-        );
+        let own = Vec::from_iter(story.into_iter().chain(cause.circumstances()).chain(keep).chain(entry));
         of_cause.insert(std::ptr::from_ref(cause.shown), own);
         let same =
             |seed| format!("Like seed {}, it fails {}.", cause.shown.seed, likeness([seed].into_iter()));

@@ -102,7 +102,10 @@ impl SimulationReport {
         };
         let others =
             cut_short.chain(counted(Topic::Excused, "Not counted in")).chain(counted(Topic::Omission, "In"));
-        let others = others.chain(self.expected.notes().map(str::to_owned));
+        let search = self.record().search;
+        let untried = Some(search.untried()).filter(|names| !names.is_empty() && self.shard.is_none());
+        let untried = untried.map(|names| format!("Techniques not tried yet: {}.", list(&names, 4)));
+        let others = others.chain(self.expected.notes().map(str::to_owned)).chain(untried);
         // One that has only accepted warnings is named among what was not counted.
         let covered = self.runs_with(Topic::Covered, |_| true);
         let is_used = |name: &str| covered.keys().any(|it| it.lines().next() == Some(name));

@@ -243,7 +243,7 @@ fn failing_seeds(simulation: &SimulationReport) -> String {
             out += &format!("\n<details>\n<summary>{more}</summary>\n");
         }
         out += &failing_seed(cause);
-        out.extend(cause.needs_text().map(|text| format!("\n{text}\n")));
+        out.extend(cause.circumstances().iter().map(|text| format!("\n{text}\n")));
         out += &cause.others_text(100).map_or_else(String::new, |text| format!("\n{text}.\n"));
         out.extend(cause.keep_command(simulation).map(|it| format!("\n{KEEP}:\n\n{}", fenced("sh", &it))));
         out.extend(cause.entry().map(|entry| format!("\n{PASTE}:\n\n{}", fenced("toml", &entry))));

@@ -1,6 +1,6 @@
 //! The facts of a campaign that belong to none of its seeds.
 
-use super::Warning;
+use super::{SearchRecord, Warning};
 use crate::model::SeedResult;
 use serde::{Deserialize, Serialize};
 
@@ -18,6 +18,9 @@ pub struct CampaignRecord {
     pub warnings: Vec<Warning>,
     /// The hash of its system file, which all shards must share.
     pub system_file: Option<String>,
+    /// What each technique has had.
+    #[serde(skip_serializing_if = "SearchRecord::is_empty")]
+    pub search: SearchRecord,
 }
 
 impl CampaignRecord {
@@ -29,6 +32,7 @@ impl CampaignRecord {
         self.warnings.extend(other.warnings);
         self.warnings.sort();
         self.warnings.dedup();
+        self.search.merge(other.search);
         self.denies_warnings |= other.denies_warnings;
         self.cases_directory = self.cases_directory.take().or(other.cases_directory);
         self.system_file = self.system_file.take().or(other.system_file);

@@ -8,6 +8,7 @@
 //! | `signature`, `offer` | what tells one cause from another, and its `[[known]]` entry |
 //! | `clues` | what a story needs to know of a finding |
 //! | `campaign` | what belongs to no seed: kept cases, and how strict the campaign is |
+//! | `search` | the techniques of a seed, and what each has had in a campaign |
 //! | `compat` | how both travel in the frozen types of [`crate::model`] |
 
 mod campaign;
@@ -15,6 +16,7 @@ mod clues;
 mod compat;
 mod offer;
 mod run;
+mod search;
 mod signature;
 #[cfg(test)]
 mod tests;
@@ -24,4 +26,5 @@ pub use clues::Clues;
 pub use compat::LAST_WORDS;
 pub use offer::{Offer, quoted};
 pub use run::{AbnormalEnd, Check, Excuse, Finding, NoResult, Obstacle, PlannedFault, RunRecord, Warning};
+pub use search::{Origin, SearchRecord, TechniqueTotal};
 pub use signature::Signature;

@@ -1,6 +1,6 @@
 //! The record of one run, and the verdict that follows from it.
 
-use super::{Clues, Offer, Signature};
+use super::{Clues, Offer, Origin, Signature};
 use crate::model::{SeedVerdict, ViolationReport};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -32,6 +32,9 @@ pub struct RunRecord {
     /// The names of the operations in its minimized plan, if it has one.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub needed_operations: BTreeSet<String>,
+    /// What has drawn its plan, if a campaign has.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub origin: Option<Origin>,
 }
 
 impl RunRecord {

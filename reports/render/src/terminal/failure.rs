@@ -66,7 +66,7 @@ pub(super) fn one_cause(cause: &Cause<'_>, simulation: &SimulationReport, paint:
         lines.push(String::new());
         lines.extend(story.page.map(|page| format!("    all its events: {}", plain(&page))));
     }
-    lines.extend(cause.needs_text().map(|text| format!("    {text}")));
+    lines.extend(cause.circumstances().iter().map(|text| format!("    {text}")));
     let commands = cause.shown.smallest.iter().map(|case| &case.replay).chain([&cause.shown.replay]);
     let commands = commands.filter(|command| !command.is_empty());
     lines.extend(commands.map(|command| format!("    {}", paint.bold(command))));

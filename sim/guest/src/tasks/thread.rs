@@ -197,6 +197,9 @@ impl Thread {
         restart: Restart,
         mut attempt: impl FnMut(&Waker) -> Result<Option<T>>,
     ) -> Result<Option<T>> {
+        if let Some(deadline) = deadline {
+            crate::timeouts::note(self.system.machine, || self.system.clock.peek_left_ns(deadline));
+        }
         let mut timeout = pin!(self.system.clock.reach(deadline));
         poll_fn(|cx| match attempt(cx.waker()) {
             Ok(None) if self.has_signal() => {

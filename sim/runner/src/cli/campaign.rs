@@ -16,7 +16,7 @@ use seedstorm::campaign::SweepOptions;
 use seedstorm::scenario::Program;
 use seedstorm_console::{CancelToken, eprintln, println};
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// The flags of `campaign`.
 #[derive(Args)]
@@ -99,10 +99,12 @@ impl<const FILE: bool> Campaign<FILE> {
         let _lock = self.state.as_deref().map(memory::lock).transpose()?;
         let mut memory =
             self.state.map(|directory| CampaignState::open(&directory, &options.scenario)).transpose()?;
-        let mut cases = self.kept.run(&options, false)?;
+        let mut cases = self.kept.run(&mut options, false)?;
         if let Some(memory) = &mut memory {
             memory.nearby = self.kept.nearby;
+            let began = Instant::now();
             cases.extend(memory.retest(&options, cases.len())?.into_iter().map(|(case, _)| case));
+            options = crate::cases::rest_of(&options, began);
             options.first_seed = options.first_seed.max(memory.next_seed());
         }
         let report = match &queued {
@@ -117,6 +119,8 @@ impl<const FILE: bool> Campaign<FILE> {
         if let Some(memory) = &mut memory {
             let mut saved = memory.add(&report, &options.scenario);
             if saved.is_ok() && !self.no_bisect {
+                // A build takes as long as it takes.
+                options.lasts = None;
                 saved = memory.bisect_with(self.build.as_deref(), &options, |line| println!("{line}"));
             }
             match saved {

@@ -7,6 +7,7 @@ use reports::record::{CaseOutcome, KeptCase};
 use seedstorm::campaign::SweepOptions;
 use seedstorm::campaign::kept::NEARBY;
 use std::path::PathBuf;
+use std::time::Instant;
 
 #[derive(Args)]
 pub(super) struct Kept {
@@ -20,17 +21,18 @@ pub(super) struct Kept {
 
 impl Kept {
     /// Runs the cases of the directory, or a shard's share of them. With `fail_fast`, a failure leaves the rest unproven.
-    pub(super) fn run(&self, options: &SweepOptions, fail_fast: bool) -> anyhow::Result<Vec<KeptCase>> {
+    /// The seeds get what is left of the time.
+    pub(super) fn run(&self, options: &mut SweepOptions, fail_fast: bool) -> anyhow::Result<Vec<KeptCase>> {
         let Some(directory) = &self.cases else { return Ok(Vec::new()) };
         let all = cases::read_all(directory, &options.scenario.program)?;
         let (first, step) = options.shard.map_or((1, 1), |shard| (shard.number as usize, shard.of as usize));
-        let mut kept = Vec::new();
+        let (mut kept, began) = (Vec::new(), Instant::now());
         for (number, case) in (1..).zip(&all).skip(first - 1).step_by(step) {
             let mut ran = if fail_fast && has_failure(&kept) {
                 let (file, reason) = (case.file.display().to_string(), "--fail-fast left it out".to_owned());
                 KeptCase { file, outcome: CaseOutcome::Unproven, reason, result: None }
             } else {
-                cases::run(options, case, number, self.nearby)
+                cases::run(&cases::their_share(options, began), case, number, self.nearby)
             };
             // A renamed machine must not switch a committed test off.
             if ran.outcome == CaseOutcome::Outdated {
@@ -38,6 +40,7 @@ impl Kept {
             }
             kept.push(ran);
         }
+        *options = cases::rest_of(options, began);
         Ok(kept)
     }
 

@@ -44,7 +44,11 @@ impl<const FILE: bool> PlanOf<FILE> {
     /// # Errors
     /// If no scenario is chosen, or it refuses its own plan.
     pub fn run(&self, program: &Program) -> anyhow::Result<u8> {
-        print!("{}", self.which.select(program)?.written_plan(self.seed)?.to_toml());
+        let scenario = self.which.select(program)?;
+        match scenario.draw_after_its_survey(self.seed)? {
+            (plan, Some(origin)) => print!("# {}\n{}", origin.sentence(), plan.to_toml()),
+            _ => print!("{}", scenario.written_plan(self.seed)?.to_toml()),
+        }
         Ok(0)
     }
 }

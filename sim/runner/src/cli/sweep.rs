@@ -70,7 +70,7 @@ impl<const FILE: bool> Sweep<FILE> {
             count_edges(&mut options, &self.edges)?;
         }
         (options.lasts, options.cancel) = (self.lasts, cancel.clone().flag());
-        let cases = self.kept.run(&options, false)?;
+        let cases = self.kept.run(&mut options, false)?;
         let mut report = job::simulate(&options, !self.no_shrink, &cancel);
         self.kept.add_to(&mut report, cases);
         self.warnings.add_to(&mut report);

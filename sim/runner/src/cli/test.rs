@@ -49,7 +49,7 @@ impl<const FILE: bool> Test<FILE> {
             cut(&mut sweep, shard, self.lasts.is_some())?;
         }
         prepare(&out)?;
-        let cases = self.kept.run(&sweep, self.fail_fast)?;
+        let cases = self.kept.run(&mut sweep, self.fail_fast)?;
         if self.fail_fast && has_failure(&cases) {
             (sweep.seeds, sweep.lasts) = (0, None);
         }

@@ -124,10 +124,21 @@ impl CampaignState {
     ) -> anyhow::Result<Vec<(KeptCase, Option<String>)>> {
         let (directory, mut all) = (self.directory.join(CASES), Vec::new());
         self.look_into(&directory, options)?;
+        let began = std::time::Instant::now();
         for (number, known) in (others + 1..).zip(self.trend.cases.iter_mut().rev()) {
             let file = directory.join(&known.file);
             let mut kept = match read(&file)? {
-                Ok(case) => cases::run(options, &case, number, self.nearby),
+                Ok(case) => {
+                    let run = |nearby| cases::run(&cases::their_share(options, began), &case, number, nearby);
+                    let has_no_time =
+                        || cases::their_share(options, began).lasts.is_some_and(|it| it.is_zero());
+                    // An earlier campaign has made the whole search, and a state must not outgrow the time of its job.
+                    let may_be_brief = || known.state == CaseState::Fixed && has_no_time();
+                    let whole = (!may_be_brief()).then(|| run(self.nearby));
+                    whole
+                        .filter(|it| it.outcome != CaseOutcome::Unproven || !may_be_brief())
+                        .unwrap_or_else(|| run(0))
+                }
                 Err(error) => {
                     let (file, reason) = (file.display().to_string(), format!("it is no case: {error}"));
                     KeptCase { file, outcome: CaseOutcome::Outdated, reason, result: None }

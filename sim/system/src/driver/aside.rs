@@ -144,7 +144,7 @@ impl<H: Host> Driver<'_, H> {
 
     /// What follows a known end of a program. It gets one more start, if the file expects it to survive being killed.
     pub(super) fn after_known_exit(&self, index: usize) -> Next {
-        let mut kinds = self.system.faults.groups.iter().flatten();
+        let mut kinds = self.system.faults.mix.groups.iter().flatten();
         let may_restart =
             kinds.any(|kind| ["crash", "power_loss"].contains(kind)) && self.phase() < Phase::Final;
         if !(may_restart && self.notes().aside.restarted.insert(index)) {

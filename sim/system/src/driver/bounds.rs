@@ -89,7 +89,8 @@ impl<H: Host> Clients<'_, H> {
             return;
         };
         let spells = driver.disturbances();
-        let stretches = stretches(&driver.system.machines, &spells, from_ns, to_ns);
+        let between = |(from_ns, to_ns)| stretches(&driver.system.machines, &spells, from_ns, to_ns);
+        let stretches = Vec::from_iter(driver.at_full_pace(from_ns, to_ns).into_iter().flat_map(between));
         self.count_what_is_bounded(&stretches);
         let run = if let Source::BuiltIn(run) = &self.source { Some(run) } else { None };
         let (declined, misled, unexpected) =

@@ -140,6 +140,7 @@ impl<H: Host> Clients<'_, H> {
         let has_work = run.optional_requests().iter().any(|(request, _)| *request == "background");
         let is_final = || driver.phase() == Phase::Final;
         while has_work && timeout(BACKGROUND_INTERVAL, until(is_final)).await.is_err() {
+            driver.host.rest().await;
             let work = async move { (client.work_in_background().await, client) };
             let Some((worked, used)) = driver.host.observe(work).await else { return };
             client = used;

@@ -13,19 +13,21 @@ const FINAL_READS: &str = "the final reads";
 impl<H: Host> Clients<'_, H> {
     pub(super) async fn read_finally(&self, serving: &Serving) -> Result<(), Halt> {
         let (driver, began) = (self.driver, Instant::now());
-        let mut progress = Progress::new(driver.recovery());
+        let mut progress = Progress::new(driver.recovery() + driver.host.leeway().clock_lag);
         for round in 0.. {
             let first = self.read_once(serving).await?;
             // What the others lack may be on the machine that is down.
             if driver.servers_down().0 > 0 {
                 return Ok(());
             }
-            let step =
-                self.with_history(|history| match driver.review(self.load, history).may_be_lagging() {
-                    true => progress.after(&history[first..], began.elapsed()),
-                    false => Step::Decide,
-                });
-            match step {
+            let step = self.with_history(|history| {
+                let is_lacking = driver.review(self.load, history).may_be_lagging();
+                is_lacking.then(|| progress.after(&history[first..], began.elapsed()))
+            });
+            if step.is_none() {
+                driver.warn_of_late_work(began.elapsed());
+            }
+            match step.unwrap_or(Step::Decide) {
                 Step::Decide => break,
                 Step::Wait(pause) => {
                     if round == 0 {

@@ -1,6 +1,6 @@
 //! What the driver asks of the machines, whether they are simulated or real. Nothing here decides a verdict.
 
-use super::{Control, FaultRecord, Halt, Notes, Spell};
+use super::{Control, FaultRecord, Halt, Leeway, Notes, Spell};
 use crate::system::{Load, Process, System};
 use parking_lot::MutexGuard;
 use seedstorm_template::secrets::Secrets;
@@ -138,6 +138,13 @@ pub(crate) trait Host: FaultRecord {
     /// What kind of control this run is, if it is one.
     fn control(&self) -> Option<&Control> {
         None
+    }
+
+    /// Slows down what is done again and again, while a long fault lasts.
+    async fn rest(&self) {}
+
+    fn leeway(&self) -> Leeway {
+        Leeway::default()
     }
 
     /// The moments at which faults have let time pass for everybody.

@@ -117,6 +117,7 @@ impl<H: Host> Driver<'_, H> {
                     Ok(_) => sleep(INTERVAL).await,
                     Err(halt) => break halt,
                 }
+                self.host.rest().await;
             };
             self.notes().halt(halt);
         };

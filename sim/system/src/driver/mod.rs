@@ -33,6 +33,7 @@ mod host;
 mod invariants;
 mod jobs;
 mod leaders;
+mod leeway;
 mod log;
 mod machines;
 mod notes;
@@ -61,6 +62,7 @@ pub(crate) use findings::Control;
 #[cfg(feature = "sim")]
 pub(crate) use findings::Found;
 pub(crate) use host::{ClientCall, ClientEnd, Host, Output, Purpose, TestCommands};
+pub(crate) use leeway::Leeway;
 pub(crate) use machines::{Next, ProgramEnd};
 pub(crate) use notes::{Halt, Notes, Phase};
 pub(crate) use own_client::GRACE;
@@ -93,7 +95,7 @@ impl<'a, H: Host> Driver<'a, H> {
 
     /// How long the system may take to start, or to serve again.
     fn recovery(&self) -> Duration {
-        self.system.faults.recovery
+        self.system.faults.recovery + self.host.leeway().backoff()
     }
 
     fn last_lines(&self, machine: &str) -> String {

@@ -91,10 +91,10 @@ pub(crate) struct Notes {
     /// The workload that the first finding is about.
     pub(super) culprit: Option<usize>,
     /// When the last fault had ended.
-    pub(super) healed_ns: u64,
+    pub(crate) healed_ns: u64,
     /// From the end of the warm-up to the final reads, as far as the run has come.
     pub(super) served_from_ns: Option<u64>,
-    pub(super) served_until_ns: Option<u64>,
+    pub(crate) served_until_ns: Option<u64>,
     /// Findings that do not end the run.
     pub(crate) pending: Vec<Found>,
 }

@@ -1,4 +1,4 @@
-//! Upgrades and operations, as a careful operator carries them out: one operation at a time, and each to its end.
+//! Upgrades and operations, each carried out to its end. One waits for another, unless both may overlap.
 
 use super::patience::{Backoff, until};
 use super::quotes::in_one_line;
@@ -58,7 +58,9 @@ impl<H: Host> Driver<'_, H> {
         machines: &[usize],
         pause: Duration,
     ) -> Option<Result<(), String>> {
-        until(|| !std::mem::replace(&mut self.notes().roster.is_busy, true)).await;
+        let may_overlap =
+            self.system.operations.iter().any(|it| it.may_overlap && action.operation() == Some(&it.name));
+        until(|| self.notes().roster.begin(may_overlap)).await;
         let ending = if let Action::Operation { name, .. } = action {
             let operation = self.system.operations.iter().filter(|it| it.name == *name);
             let mut courses = operation.flat_map(|it| it.courses.iter().map(move |course| (it, course)));
@@ -71,7 +73,7 @@ impl<H: Host> Driver<'_, H> {
             let is_upgrade = !matches!(action, Action::Downgrade { .. });
             self.change_version(machines, is_upgrade, pause).await.then_some(Ok(()))
         };
-        self.notes().roster.is_busy = false;
+        self.notes().roster.under_way -= 1;
         ending
     }
 

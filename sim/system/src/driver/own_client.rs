@@ -47,6 +47,7 @@ impl<H: Host> Clients<'_, H> {
             let has_worked = self.with_history(|history| history[first..].iter().any(is_ok));
             pause = if has_worked { PAUSES.0 } else { PAUSES.1.min(pause * 2) };
             sleep(pause).await;
+            driver.host.rest().await;
         }
         driver.notes().of(self.load).live_clients -= 1;
     }

@@ -102,13 +102,14 @@ impl<'a, H: Host> Driver<'a, H> {
             ordeal.await
         };
         if clients.is_empty() {
-            return ordeal.await;
+            return ordeal.await.map(|()| self.warn_of_a_long_backoff());
         }
         let serve = async {
             let serving = all_or_the_worst(clients.iter().map(Clients::warm_up)).await?;
 
             ordeal.await?;
             all_or_the_worst(clients.iter().map(Clients::recover)).await?;
+            self.warn_of_a_long_backoff();
             join_all(clients.iter().map(Clients::wait_until_it_is_quick)).await;
             self.notes().phase = Phase::Final;
             self.notes().served_until_ns = Some(self.host.now_ns());

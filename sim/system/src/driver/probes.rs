@@ -83,6 +83,7 @@ impl<H: Host> Driver<'_, H> {
             elected.into_iter().for_each(|index| self.host.note(format!("{} leads", machines[index].name)));
             before = claims;
             next.await;
+            self.host.rest().await;
         }
     }
 }

@@ -38,8 +38,10 @@ pub(crate) struct Roster {
     pub(super) were_ready: BTreeSet<usize>,
     /// The standings, for built-in clients.
     pub(super) members: Members,
-    /// An upgrade or an operation is under way. Operators do one thing at a time.
-    pub(super) is_busy: bool,
+    /// How many upgrades and operations are under way, and whether others may join them.
+    pub(super) under_way: usize,
+    may_overlap: bool,
+    pub(crate) have_overlapped: bool,
     pub(super) unfinished: Option<HalfDone>,
     /// By the name of each operation, when it first began, on the axis of findings.
     pub(super) begun_ns: BTreeMap<String, u64>,
@@ -52,6 +54,16 @@ pub(crate) struct Roster {
 }
 
 impl Roster {
+    /// Counts an upgrade or an operation as under way, unless it has to wait for others.
+    pub(super) fn begin(&mut self, may_overlap: bool) -> bool {
+        let is_free = self.under_way == 0 || may_overlap && self.may_overlap;
+        if is_free {
+            self.have_overlapped |= self.under_way > 0;
+            (self.under_way, self.may_overlap) = (self.under_way + 1, may_overlap);
+        }
+        is_free
+    }
+
     pub(super) fn standing(&self, system: &System, index: usize) -> Standing {
         let first = if system.machines[index].is_spare { Standing::Out } else { Standing::Member };
         self.standings.get(&index).copied().unwrap_or(first)

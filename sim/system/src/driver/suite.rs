@@ -66,6 +66,7 @@ impl<H: Host> Clients<'_, H> {
             let longest = if driver.phase() == Phase::Recovery { driver.recovery() / 4 } else { PAUSES.1 };
             pause = if is_success || cut.is_some() { PAUSES.0 } else { longest.min(pause * 2) };
             let _ = timeout(pause, until(|| driver.phase() == Phase::Final)).await;
+            driver.host.rest().await;
         }
         driver.notes().of(self.load).live_clients -= 1;
     }

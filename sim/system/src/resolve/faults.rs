@@ -1,21 +1,22 @@
 //! What is drawn, and the triggers.
 
 use super::tables::each;
-use crate::kinds::{self, Technique};
+use crate::kinds::{Entry, Mix};
 use crate::placeholders::Scope;
 use crate::spec::{FaultsSpec, TriggerSpec};
 use crate::system::Faults;
+use crate::techniques::Class;
 use seedstorm_workloads::spec::Mistake;
 use std::time::Duration;
 
 impl Scope<'_> {
-    /// `maintenance` has the techniques that the rest of the file gives something to do.
-    pub(super) fn faults(&self, spec: &FaultsSpec, maintenance: &[Technique]) -> Result<Faults, Mistake> {
+    /// `maintenance` has the classes of techniques that the rest of the file gives something to do.
+    pub(super) fn faults(&self, spec: &FaultsSpec, maintenance: &[Class]) -> Result<Faults, Mistake> {
         let entries =
-            |key, names: &[String]| each(key, names, |name| kinds::named(name, spec.leader.is_some()));
-        kinds::check_the_switch()?;
+            |key, names: &[String]| each(key, names, |name| Entry::named(name, spec.leader.is_some()));
+
         let asked = spec.kinds.as_ref().map(|names| entries("kinds", &names.0)).transpose()?;
-        let asked = kinds::with_maintenance(asked, maintenance).map_err(|it| it.within("kinds"))?;
+
         if spec.at_start && !maintenance.is_empty() {
             return Err(Mistake::at(
                 "at_start",
@@ -23,8 +24,11 @@ impl Scope<'_> {
             ));
         }
         let left_out = entries("without", spec.without.as_ref().map_or(&[], |names| &names.0))?;
-        let kinds::Mix { groups, shares, without } =
-            kinds::Mix::of(asked, &left_out, spec.leader.is_some(), maintenance);
+        let mix = Mix::of(asked, &left_out, spec.leader.is_some(), maintenance)?;
+        let longest = spec.longest.map_or(Duration::from_secs(600), |time| time.0);
+        if !(Duration::from_secs(1)..=Duration::from_secs(3600)).contains(&longest) {
+            return Err(Mistake::at("longest", "`longest` is a time from 1s to 1h"));
+        }
         let trigger = |trigger: &TriggerSpec| {
             if [&trigger.write, &trigger.sync, &trigger.rename, &trigger.log].into_iter().flatten().count()
                 != 1
@@ -42,9 +46,8 @@ impl Scope<'_> {
             Ok((trigger.clone(), machines.unwrap_or_else(|| self.own_machines())))
         };
         Ok(Faults {
-            groups,
-            shares,
-            without,
+            mix,
+            longest,
             is_plain: spec.kinds.is_none(),
             duration: spec.duration.map_or(Duration::from_secs(10), |time| time.0),
             has_duration: spec.duration.is_some(),

@@ -13,12 +13,12 @@ mod tables;
 mod workloads;
 
 use crate::container::{Images, Pins};
-use crate::kinds::Technique;
 use crate::limits::Limits;
 use crate::outputs::job_of;
 use crate::placeholders::Scope;
 use crate::spec::FileSpec;
 use crate::system::{Machine, System};
+use crate::techniques::Class;
 use members::{jobs, members};
 use seedstorm_template::secrets::Secrets;
 use seedstorm_workloads::spec::Mistake;
@@ -61,8 +61,7 @@ pub(crate) fn system(
             .push(Machine { leads: leads.map_err(|it| it.within("leader").within("faults"))?, ..machine });
     }
     let has_upgrade = machines.iter().any(|machine| machine.next.is_some());
-    let maintenance =
-        [(has_upgrade, Technique::Upgrades), (!spec.operation.is_empty(), Technique::Operations)];
+    let maintenance = [(has_upgrade, Class::Upgrades), (!spec.operation.is_empty(), Class::Operations)];
     let maintenance = Vec::from_iter(maintenance.into_iter().filter_map(|(has, it)| has.then_some(it)));
     let loads = spec.workload.as_ref().map_or(Ok(Vec::new()), |it| scope.loads(it, &mut machines))?;
     let invariants = each("invariant", &spec.invariant, |it| scope.invariants(it, &machines, &loads))?;

@@ -76,6 +76,8 @@ impl Scope<'_> {
             return Err(Mistake::at("name", PLAIN));
         } else if spec.command.is_some() != spec.steps.is_empty() {
             return Err(Mistake::at("", "an operation has either a `command` or `steps`"));
+        } else if spec.rewinds && spec.overlap == Some(true) {
+            return Err(Mistake::at("overlap", "nothing can overlap with a restore; take this key off"));
         }
         let machines = match &spec.machine {
             Some(name) => self.find("machine", name)?.into_iter().map(Some).collect(),
@@ -112,6 +114,9 @@ impl Scope<'_> {
             courses,
             has_steps: spec.command.is_none(),
             rewinds: spec.rewinds,
+            may_overlap: spec
+                .overlap
+                .unwrap_or(!spec.rewinds && spec.steps.iter().all(|it| it.command.is_some())),
         })
     }
 

@@ -73,6 +73,7 @@ impl Context {
         loop {
             let pause = (Duration::from_secs(clients.into()) / pace.rate.load(Relaxed)).max(client.backoff());
             sleep_until(began + rng.duration(Duration::ZERO, 2 * pause)).await;
+            self.rest_in_a_lull().await;
             began = Instant::now();
             if self.phase() == Phase::Final {
                 return;

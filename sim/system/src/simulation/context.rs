@@ -2,9 +2,9 @@
 
 use super::SystemScenario;
 use super::operator::Order;
-use super::survey::Survey;
+use crate::search::Survey;
 
-use crate::driver::{Control, Driver, Halt, Notes, Phase};
+use crate::driver::{Control, Driver, Halt, Leeway, Notes, Phase};
 use crate::launcher::Launcher;
 use crate::spec::FileSystem;
 use crate::system::{OBSERVER, Process, System};
@@ -41,6 +41,7 @@ pub(super) struct Context {
 pub(super) struct Shared {
     pub(super) notes: Mutex<Notes>,
     pub(super) tally: Mutex<Tally>,
+    pub(super) leeway: Mutex<Leeway>,
     /// From the nemesis, until somebody follows them.
     pub(super) orders: Mutex<Option<UnboundedReceiver<Order>>>,
     /// Machines that a visitor has switched on, and whose programs do not start.
@@ -73,6 +74,8 @@ pub(super) struct Tally {
     pub(super) ready_ns: BTreeMap<String, u64>,
     /// When the times of the plan begin.
     pub(super) load_ns: Option<u64>,
+    /// The most system calls that a machine has made until then.
+    pub(super) start_calls: u64,
     /// The call sites that faults have hit, and all that a survey has found.
     pub(super) sites: (Vec<String>, Option<Survey>),
 }
@@ -107,6 +110,7 @@ impl Context {
         self.system.files.iter().for_each(|file| seedstorm::guest::note_read(file));
         if self.system.faults.has_surveys() {
             seedstorm::guest::sites::record();
+            seedstorm::guest::timeouts::record();
         }
         let shared = self.shared.clone();
         self.stage.on_failed_start(move |reason| shared.notes.lock().halt(Halt::Inconclusive(reason)));

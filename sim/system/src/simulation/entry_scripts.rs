@@ -7,7 +7,7 @@ use super::context::Context;
 use crate::system::Machine;
 
 impl Machine {
-    pub(super) fn has_entry_script(&self) -> bool {
+    pub(crate) fn has_entry_script(&self) -> bool {
         self.process.container.as_ref().is_some_and(|container| container.has_entry_script)
     }
 }

@@ -3,44 +3,15 @@
 use super::LEADER;
 use super::context::Context;
 use super::operator::Orders;
-use crate::System;
+
 use crate::driver::Phase;
-use crate::spec::{TriggerSpec, TriggeredFault};
+use crate::search::{LULL_CALLS, triggers};
 use futures::channel::mpsc;
-use seedstorm::plan::{Cue, When};
-use seedstorm::{Fault, FaultKind, Nemesis, Plan};
+use seedstorm::guest::inspect::usage;
+use seedstorm::plan::When;
+use seedstorm::{Fault, Nemesis, Plan};
 use std::sync::Arc;
-
-/// The text of a trigger, and what it waits for.
-fn cue(TriggerSpec { write, sync, rename, log, .. }: &TriggerSpec) -> Option<(&str, Cue)> {
-    let all = [(write, Cue::Write as fn(_) -> _), (sync, Cue::Sync), (rename, Cue::Rename), (log, Cue::Log)];
-    all.into_iter().find_map(|(text, cue)| text.as_deref().map(|text| (text, cue(text.to_owned()))))
-}
-
-/// The faults of each trigger, at its first occurrence. Each machine has its own.
-fn triggers(system: &System) -> Vec<Vec<Fault>> {
-    let strike = |spec: &TriggerSpec, machine: usize| {
-        let node = system.machines[machine].name.clone();
-        let when = When::new(cue(spec)?.1).on(&node);
-        let kind = match spec.kind {
-            TriggeredFault::Crash => FaultKind::Crash { nodes: vec![node] },
-            TriggeredFault::PowerLoss => FaultKind::PowerLoss { nodes: vec![node] },
-            TriggeredFault::Pause => FaultKind::Pause { node },
-        };
-        Some(Fault::strike(kind, &when))
-    };
-    let all = system.faults.triggers.iter();
-    all.map(|(spec, machines)| machines.iter().filter_map(|machine| strike(spec, *machine)).collect())
-        .collect()
-}
-
-/// Writes faults into a plan in place of the knobs of triggers, unless a case file would then hold a secret.
-pub(super) fn spell_out(system: &System, plan: &mut Plan) {
-    let mut cues = system.faults.triggers.iter().filter_map(|(spec, _)| cue(spec));
-    if cues.all(|(text, _)| system.secrets.hide(text) == text) {
-        plan.spell_out(&triggers(system));
-    }
-}
+use std::time::Duration;
 
 impl Context {
     /// Once all machines are placed.
@@ -57,6 +28,10 @@ impl Context {
         *self.shared.orders.lock() = Some(orders);
         let nemesis = Nemesis::new(self.stage.world().clone(), self.stage.machines(), resolve)
             .with_slow_stops()
+            .with_lulls(
+                Duration::from_millis(self.system.lull_ms()),
+                self.knobs.get(LULL_CALLS.name).copied(),
+            )
             .with_hooks(Arc::new(Orders(sender)))
             .with_external(external.map(|machine| machine.name.clone()))
             .with_secrets(move |text| shared.notes.lock().outputs.secrets(&system).hide(text));
@@ -69,6 +44,7 @@ impl Context {
         let (stage, mut of_knobs) = (&self.stage, Plan { faults: Vec::new(), ..self.stage.plan() });
         of_knobs.spell_out(&triggers(&self.system));
         self.shared.tally.lock().load_ns = Some(stage.world().now_ns());
+        self.shared.tally.lock().start_calls = usage().iter().map(|machine| machine.calls).max().unwrap_or(0);
         rt::select! {
             () = stage.follow_plan(of_knobs.faults, self.system.faults.at_start) => {}
             () = self.follow_orders() => {}

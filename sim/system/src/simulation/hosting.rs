@@ -4,7 +4,7 @@ use super::context::Context;
 use super::history::in_order;
 use super::rate::Pace;
 use crate::driver::{
-    ClientCall, ClientEnd, Control, Halt, Host, Notes, Output, Phase, Purpose, Spell, TestCommands,
+    ClientCall, ClientEnd, Control, Halt, Host, Leeway, Notes, Output, Phase, Purpose, Spell, TestCommands,
     last_lines,
 };
 use crate::system::{Load, Process, System};
@@ -183,7 +183,16 @@ impl Host for Context {
     async fn inject_faults(&self) -> Result<(), Halt> {
         self.sync_first_starts().await;
         self.carry_out_the_plan().await;
+        self.note_the_leeway();
         self.restart_after_disk_errors().await
+    }
+
+    async fn rest(&self) {
+        self.rest_in_a_lull().await;
+    }
+
+    fn leeway(&self) -> Leeway {
+        *self.shared.leeway.lock()
     }
 
     fn has_had_faults(&self) -> bool {

@@ -4,7 +4,7 @@ use super::context::Context;
 use crate::driver::{Driver, Found, Next, Phase, ProcessEnd, ProgramEnd};
 use reports::record::Excuse;
 use seedstorm::guest::{Exit, inspect};
-use seedstorm::plan::Kind;
+use seedstorm::plan::{Group, Kind};
 use seedstorm::stage::AfterExit;
 use seedstorm_story::dumps::crashed_function;
 
@@ -60,17 +60,27 @@ impl Context {
     /// A program that is started beside a wrong clock does right to exit until that is mended. Only a file that names its
     /// `kinds` promises more.
     fn may_refuse_its_clock(&self, index: usize) -> bool {
-        if !self.system.faults.is_plain || self.phase() != Phase::Faults {
+        if !self.system.faults.is_plain || !(Phase::Faults..Phase::Final).contains(&self.phase()) {
             return false;
         }
         let (name, now_ns) = (&self.system.machines[index].name, self.stage.world().now_ns());
         let spans = self.stage.nemesis().fault_log().spans;
-        let of =
-            |kind: Kind| spans.iter().filter(move |it| it.kind == kind.name() && it.machines.contains(name));
-        // It may have read its clock some time before it exits.
-        let mut offsets = of(Kind::ClockOffset).filter(|it| it.to_ns.saturating_add(REFUSAL_NS) >= now_ns);
-        offsets
-            .any(|offset| of(Kind::Crash).any(|crash| (offset.from_ns..=offset.to_ns).contains(&crash.to_ns)))
+        let own = || {
+            spans
+                .iter()
+                .filter(|it| it.machines.contains(name))
+                .filter_map(|it| Some((Kind::named(it.kind)?, it)))
+        };
+        let wrong = own().filter_map(|(kind, span)| match kind {
+            Kind::ClockOffset => Some(span.from_ns..span.to_ns),
+            Kind::ClockJump => Some(span.from_ns..span.from_ns + self.clock_lag(name).as_nanos() as u64),
+            _ => None,
+        });
+        let starts = || own().filter(|(kind, _)| kind.restart().is_some() || Group::FailedCalls.has(*kind));
+        // It reads its clock some time after its start, and may exit some time after that.
+        wrong
+            .filter(|time| time.end.saturating_add(REFUSAL_NS) >= now_ns)
+            .any(|time| starts().any(|(_, it)| it.to_ns + REFUSAL_NS >= time.start))
     }
 
     pub(super) fn start_machine(&self, index: usize) {

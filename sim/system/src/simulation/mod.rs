@@ -1,11 +1,9 @@
-//! A system as a scenario: the plans of its seeds.
+//! A system as a scenario: it runs the plans that [`crate::search`] draws.
 //!
 //! | module | what it holds |
 //! |---|---|
-//! | `mix`, `swarm`, `succession`, `late_commits`, `techniques`, `maintenance` | which faults a seed has |
-//! | `survey`, `sifting`, `sites`, `blows` | the call sites of a system, and which seeds and faults aim at which |
-//! | `sequels` | callers that die and errors that a stop follows, after the stops of a first start |
-//! | `pasts` | what comes before the faults of a seed |
+//! | `survey`, `sifting` | the call sites and the timeouts of a system |
+//! | `lulls` | faults that last for minutes, and clocks that are far behind |
 //! | `context`, `commands` | what the parts of a run share; how they start programs |
 //! | `surroundings` | what a case records of the environment |
 //! | `outcome`, `hosting` | one run, as a campaign and as the driver ask for it |
@@ -20,7 +18,6 @@
 
 mod alone;
 mod assertions;
-mod blows;
 pub mod branch;
 mod clients;
 mod commands;
@@ -32,37 +29,29 @@ mod history;
 mod hosting;
 mod inventory;
 mod known;
-mod late_commits;
+mod lulls;
 mod machines;
-mod maintenance;
-mod mix;
 mod operator;
 mod outcome;
-mod pasts;
 mod rate;
 mod restarts;
-mod sequels;
 mod sifting;
-mod sites;
-mod succession;
 mod surroundings;
 mod survey;
-mod swarm;
-mod techniques;
 mod test_commands;
 
 use crate::System;
-use crate::kinds::{Share, Technique};
 use crate::launcher::Launcher;
+use crate::search::{LULL_CALLS, Search, spell_out};
 use crate::spec::OnExit;
 pub use alone::FailedStart;
-use mix::Turn;
-use seedstorm::draw::{DrawInput, draw_together};
+use reports::record::{Origin, SearchRecord};
+use seedstorm::draw::DrawInput;
 use seedstorm::guided::Source;
-use seedstorm::plan::{CLIENTS, Group, Kind, Knob, Past, WorldKnobs};
+use seedstorm::plan::{CLIENTS, Knob, Past, WorldKnobs};
 use seedstorm::scenario::{Choice, Outcome, Scenario, Trial};
 use seedstorm::stage::CRASH_POINT;
-use seedstorm::{Fault, FaultProfile, Plan, PlanError, Strategy};
+use seedstorm::{Fault, Plan, PlanError};
 use std::sync::Arc;
 
 const LEADER: &str = "@leader";
@@ -74,6 +63,7 @@ pub struct SystemScenario {
     name: &'static str,
     system: Arc<System>,
     launcher: Arc<Launcher>,
+    search: Arc<Search>,
     /// The numbers of clients first.
     knobs: Vec<Knob>,
     /// See [`crate::driver::Host::control`].
@@ -104,19 +94,28 @@ impl SystemScenario {
         let past = past.into_iter().filter(|_| !system.faults.at_start);
         let rates = system.loads.iter().map(|load| Knob { name: load.knob(rate::RATE).leak(), ..rate });
         let idle = [count, rate].into_iter().filter(|_| system.loads.is_empty());
-        let knobs =
-            clients.chain(rates).chain(idle).chain(triggers).chain(past).chain([restarts::KNOB]).collect();
+        let knobs = clients
+            .chain(rates)
+            .chain(idle)
+            .chain(triggers)
+            .chain(past)
+            .chain([restarts::KNOB, LULL_CALLS])
+            .collect();
+        let (input, system) = (system.input(&system.calm(0), Vec::new()), Arc::new(system));
         SystemScenario {
             name: system.name.clone().leak(),
             launcher: Launcher::new(&system).into(),
-            system: system.into(),
+            search: Search::new(system.clone(), input).into(),
+            system,
             knobs,
             control: None,
         }
     }
+}
 
+impl System {
     fn input(&self, plan: &Plan, kinds: Vec<&'static str>) -> DrawInput {
-        let machines = &self.system.machines;
+        let machines = &self.machines;
         // A job without a probe has finished before the workload begins, so a fault would hit nothing.
         let mut hit =
             Vec::from_iter(machines.iter().filter(|it| it.on_exit != OnExit::Done || it.ready.is_some()));
@@ -127,7 +126,7 @@ impl SystemScenario {
         DrawInput {
             // Drawing wants two sides. A cut between a machine and itself is none.
             machines: hit.iter().cycle().take(hit.len().max(2)).map(|it| it.name.clone()).collect(),
-            clients: self.system.client_names(&plan.knobs).chain([CLIENTS.to_owned()]).collect(),
+            clients: self.client_names(&plan.knobs).chain([CLIENTS.to_owned()]).collect(),
             selectors: machines[0].leads.iter().map(|_| LEADER.to_owned()).collect(),
             duration_ms: plan.duration_ms,
             max_faults: (plan.duration_ms * 8 / 10_000).max(2),
@@ -135,15 +134,11 @@ impl SystemScenario {
         }
     }
 
-    fn all_kinds(&self, choice: Choice) -> Vec<&'static str> {
-        choice.faults.map_or_else(|| self.system.faults.groups.concat(), survivable)
-    }
-
     /// A seed's plan before it has faults and a past.
     fn calm(&self, seed: u64) -> Plan {
-        let System { loads, faults, .. } = &*self.system;
+        let System { loads, faults, .. } = self;
         Plan {
-            scenario: self.name.into(),
+            scenario: self.name.clone(),
             seed,
             duration_ms: faults.duration.as_millis() as u64,
             // Only the harness's own clients have `buggify!` sites here.
@@ -160,25 +155,25 @@ impl Scenario for SystemScenario {
     }
 
     fn plan(&self, seed: u64, choice: Choice) -> Plan {
-        let calm = self.calm(seed);
-        let Some(profile) = choice.faults else {
-            return self.with_its_restarts(self.mixed(calm, choice, &Default::default()));
-        };
-        let faults = draw_together(choice.strategy, seed, &self.input(&calm, survivable(profile)));
-        self.with_its_restarts(self.with_past(Plan { faults, ..calm }, choice))
+        self.draw_seed(seed, choice, None).0
     }
 
     fn survey_for(&self, seed: u64, choice: Choice) -> Option<u64> {
-        let faults = &self.system.faults;
-        let may_aim = |technique: Technique| technique == Technique::Sites || technique.is_maintenance();
-        let aims = matches!(self.system.turn(seed), Some(Turn::Of(Share { technique, .. }, _)) if may_aim(technique));
-        let is_drawn = choice.faults.is_none() && choice.strategy != Strategy::Guided;
-        (aims && is_drawn && faults.has_surveys()).then(|| seed - seed % Past::FAMILY)
+        self.search.turn(seed)?.survey.filter(|_| choice.faults.is_none())
     }
 
     fn plan_after_survey(&self, seed: u64, choice: Choice, findings: &str) -> Plan {
-        let survey = serde_json::from_str(findings).unwrap_or_default();
-        self.with_its_restarts(self.mixed(self.calm(seed), choice, &survey))
+        self.draw_seed(seed, choice, Some(findings)).0
+    }
+
+    fn draw_seed(&self, seed: u64, choice: Choice, findings: Option<&str>) -> (Plan, Option<Origin>) {
+        let survey = findings.and_then(|json| serde_json::from_str(json).ok()).unwrap_or_default();
+        let (plan, origin) = self.search.plan(self.system.calm(seed), choice, &survey);
+        (self.with_its_restarts(plan), origin)
+    }
+
+    fn repertoire(&self, choice: Choice) -> SearchRecord {
+        if choice.faults.is_some() { SearchRecord::default() } else { self.search.repertoire() }
     }
 
     fn branches(&self) -> bool {
@@ -194,7 +189,7 @@ impl Scenario for SystemScenario {
         let mut plan = plan.clone();
         plan.knobs.retain(|name, _| !name.starts_with(CRASH_POINT));
         plan.check_knobs(&self.knobs)?;
-        let DrawInput { mut clients, selectors, .. } = self.input(&plan, Vec::new());
+        let DrawInput { mut clients, selectors, .. } = self.system.input(&plan, Vec::new());
         let machines = self.system.machines.iter().map(|machine| machine.name.clone()).collect();
         clients.pop();
         plan.check(&[machines, clients, selectors].concat())
@@ -219,14 +214,8 @@ impl Scenario for SystemScenario {
     }
 
     fn tidy(&self, smallest: &mut Plan, _: &Plan) {
-        faults::spell_out(&self.system, smallest);
+        spell_out(&self.system, smallest);
     }
-}
-
-/// A profile without what only a file can promise to survive.
-fn survivable(profile: FaultProfile) -> Vec<&'static str> {
-    let is_survived = |kind: &Kind| !Group::Endless.has(*kind) && !Group::Damage.has(*kind);
-    profile.group().kinds().into_iter().filter(is_survived).map(Kind::name).collect()
 }
 
 /// The plans of a guided campaign.
@@ -238,11 +227,11 @@ impl Source for Varied {
     }
 
     fn kinds(&self) -> Vec<&'static str> {
-        self.0.all_kinds(self.1)
+        self.0.search.target.kinds(self.1)
     }
 
     fn faults(&self, plan: &Plan, kinds: Vec<&'static str>) -> Vec<Fault> {
-        seedstorm::draw(plan.seed, &self.0.input(plan, kinds))
+        seedstorm::draw(plan.seed, &self.0.system.input(plan, kinds))
     }
 
     fn check(&self, plan: &Plan) -> Result<(), PlanError> {

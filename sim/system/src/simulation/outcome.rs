@@ -4,7 +4,7 @@ use super::context::{Context, Shared, Tally};
 use super::hangs::Hang;
 use super::rate::RATE;
 use super::{CLIENT_COUNT, SystemScenario, history};
-use crate::driver::{Control, Notes};
+use crate::driver::{Control, Leeway, Notes};
 use parking_lot::Mutex;
 use reports::marks::known_entry;
 use reports::model::SeedResult;
@@ -40,7 +40,7 @@ impl SystemScenario {
     /// If the driver suspects the file, the same seed runs without its faults too. That finding counts only if this works.
     pub(super) fn run_with_control(&self, trial: Trial) -> Outcome {
         let (wall_limit, is_wanted) = (trial.keep().wall_limit, trial.control());
-        let (mut outcome, Notes { suspects, .. }) = self.simulate(trial);
+        let (mut outcome, Notes { suspects, served_until_ns, healed_ns, .. }, leeway) = self.simulate(trial);
         // A run that fails anyway does not show by its verdict what an earlier control has said.
         let has_others = outcome.result.violations.len() > suspects.len();
         if let Some((_, control)) = suspects.first().filter(|_| is_wanted() || has_others)
@@ -56,6 +56,12 @@ impl SystemScenario {
                 record.no_result = Some(no_result).filter(|_| record.violations().next().is_none());
             });
         }
+        self.excuse_what_has_expired(
+            &mut outcome,
+            [leeway.outage, Duration::from_nanos(served_until_ns.unwrap_or(healed_ns))],
+            Keep { wall_limit, ..Keep::default() },
+            is_wanted,
+        );
         outcome.result.law = laws(&outcome.result).into_iter().next().unwrap_or_default();
         outcome
     }
@@ -69,7 +75,7 @@ impl SystemScenario {
         let (scenario, mut broken) =
             (SystemScenario { control: Some(control.clone()), ..self.clone() }, None);
         let run = |trial| {
-            let (outcome, notes) = scenario.simulate(trial);
+            let (outcome, notes, _) = scenario.simulate(trial);
             broken = notes.broken_invariant;
             Ok(outcome)
         };
@@ -80,7 +86,7 @@ impl SystemScenario {
         }
     }
 
-    fn simulate(&self, trial: Trial) -> (Outcome, Notes) {
+    pub(super) fn simulate(&self, trial: Trial) -> (Outcome, Notes, Leeway) {
         let (knobs, coverage, keep) = (trial.plan().knobs.clone(), trial.coverage(), trial.keep());
         let kept = trial.shared::<Shared>();
         let (scenario, shared) = (self.clone(), kept.clone());
@@ -134,7 +140,20 @@ impl SystemScenario {
                 .for_each(|failure| coverage.note(&format!("Without any fault, {failure}")));
         }
         outcome.remarks.extend(std::mem::take(&mut notes.remarks));
-        (outcome, notes)
+        let leeway = salvage(&kept.leeway);
+        if !outcome.result.violations.is_empty() {
+            self.advice(&notes, leeway).for_each(|it| coverage.note(it));
+        }
+        (outcome, notes, leeway)
+    }
+
+    /// For a run that has failed under what its system may never have promised to bear.
+    fn advice(&self, notes: &Notes, leeway: Leeway) -> impl Iterator<Item = &'static str> {
+        let overlap =
+            "Operations overlapped in a run that failed. If yours never do, give them `overlap = false`.";
+        let long = "A run that failed had a long fault, or clocks that went far back. `longest` in [faults] limits both.";
+        let is_long = !leeway.outage.is_zero() || leeway.clock_lag > self.system.faults.recovery;
+        notes.roster.have_overlapped.then_some(overlap).into_iter().chain(is_long.then_some(long))
     }
 }
 

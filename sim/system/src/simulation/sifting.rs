@@ -1,7 +1,7 @@
 //! Which of the call sites that a survey has seen get no fault. The report names each reason that has applied.
 
 use super::context::Context;
-use super::survey::Site;
+use crate::search::Site;
 use seedstorm::plan::model::{CallSite, Deed};
 use std::collections::{BTreeMap, BTreeSet};
 

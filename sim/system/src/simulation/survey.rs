@@ -1,53 +1,19 @@
-//! The first seed of a family: a run with one fault, which also notes the call sites that programs reach, and when.
+//! What the run of a survey learns: the call sites that programs reach, and when, and the timeouts that they set.
 
 use super::SystemScenario;
 use super::context::Context;
-use super::mix::Turn;
 use super::sifting::Spared;
-use super::sites::STALL_MS;
 use crate::driver::Phase;
-use crate::kinds::Technique;
+use crate::search::{Site, Survey};
 use crate::spec::OnExit;
 use crate::system::Machine;
 use check::history::Outcome;
-use rt::sim::rng::Rng;
-use seedstorm::Plan;
-use seedstorm::guest::sites;
-use seedstorm::plan::Past;
-use seedstorm::plan::model::{Action, CallSite, Deed, Step};
-use serde::{Deserialize, Serialize};
+use rt::sim::machine::MachineId;
+use seedstorm::guest::{sites, timeouts};
+use seedstorm::{Fault, Plan};
 use std::collections::BTreeMap;
 
-/// How long one machine is away: others have to notice it, and choose a leader.
-const AWAY_MS: u64 = 8000;
-
-/// What a survey has found.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Survey {
-    pub(super) sites: Vec<Site>,
-    /// From the end of its fault until an operation that began after that had succeeded.
-    pub(super) return_ms: u64,
-}
-
-/// A call site of a group of machines.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Site {
-    pub(super) call: CallSite,
-    pub(super) group: String,
-    /// Those of the group that have reached it.
-    pub(super) machines: Vec<String>,
-    /// If it is reached in a first start that faults may stop: how many of its machine's sites came earlier.
-    pub(super) at_first_start: Option<usize>,
-    /// How often it was visited from then until the fault, how often in the second half of that time, and how long after
-    /// the start of the load at last.
-    pub(super) visits: usize,
-    pub(super) late_visits: usize,
-    pub(super) last_ms: u64,
-    /// How long after the beginning of the fault it was first visited.
-    pub(super) after_fault_ms: Option<u64>,
-    /// It is another site under a random name that happens to look like a word, and will hardly come again.
-    pub(super) is_stray: bool,
-}
+const MOST_TIMEOUTS: usize = 12;
 
 /// The times of a run that tell its sites apart, in the world's milliseconds.
 struct Stages {
@@ -60,40 +26,6 @@ struct Stages {
 }
 
 impl Site {
-    pub(super) fn key(&self) -> String {
-        format!("{} {}", self.group, self.call)
-    }
-
-    /// Whether a system that serves comes there about once a second at least.
-    pub(super) fn is_busy(&self) -> bool {
-        self.late_visits > 2
-    }
-
-    /// About how long after a start it comes.
-    pub(super) fn wait_ms(&self) -> u64 {
-        self.last_ms / self.visits.max(1) as u64
-    }
-
-    /// Whether it sends a request to others than the members of its own group.
-    pub(super) fn calls_a_service(&self, all: &[Site]) -> bool {
-        let Some(port) = self.port(Deed::Call) else { return false };
-        let servers = || all.iter().filter(|it| it.port(Deed::Reply) == Some(port));
-        servers().next().is_none() || servers().any(|server| server.group != self.group)
-    }
-
-    fn port(&self, deed: Deed) -> Option<u16> {
-        self.call.port.filter(|_| self.call.deed == deed)
-    }
-
-    /// Some things happen mostly while there is little data, as when a file doubles in size.
-    pub(super) fn dwindles(&self) -> bool {
-        self.is_on_disk() && self.late_visits * 3 <= self.visits
-    }
-
-    pub(super) fn is_on_disk(&self) -> bool {
-        self.call.deed.is_on_disk()
-    }
-
     fn add(&mut self, machine: &str, visits_ms: &[u64], stages: &Stages) {
         let calm =
             Vec::from_iter(visits_ms.iter().filter(|ms| (stages.load_ms..stages.fault_ms).contains(ms)));
@@ -123,45 +55,15 @@ impl Site {
     }
 }
 
-impl SystemScenario {
-    /// The fault of a survey. Families take turns, so that each way back into service is seen.
-    pub(super) fn survey_fault(&self, plan: &Plan, rng: &mut Rng) -> Option<Step> {
-        if let Some(fault) = self.surveyed_maintenance(plan.seed, STALL_MS, rng) {
-            return Some(fault);
-        }
-        let (input, nodes) = (self.input(plan, Vec::new()), self.targets(plan));
-        let node = input.selectors.first().or_else(|| rng.pick(&nodes))?.clone();
-        let all = [
-            (300, Action::PowerLoss { nodes: nodes.clone() }),
-            (AWAY_MS, Action::Pause { node: node.clone() }),
-            (300, Action::Crash { nodes: nodes.clone() }),
-            (AWAY_MS, Action::Crash { nodes: vec![node] }),
-            (300, Action::Terminate { nodes }),
-        ];
-        let first = (plan.seed / Past::FAMILY % all.len() as u64) as usize;
-        let in_turn = all.iter().cycle().skip(first).take(all.len());
-        let mut allowed = in_turn.filter(|(_, action)| self.may_draw(Technique::Sites, action.kind()));
-        allowed.next().cloned().map(|(for_ms, action)| Step::new(STALL_MS + rng.below(200), for_ms, action))
-    }
-
-    /// The machines that faults may stop.
-    pub(super) fn targets(&self, plan: &Plan) -> Vec<String> {
-        let mut names = self.input(plan, Vec::new()).machines;
-        names.retain(|name| self.system.machines.iter().any(|it| it.name == *name && !it.is_external));
-        names.dedup();
-        names
-    }
-}
-
 impl Context {
     /// The sites of this run that faults have hit, by their keys; and all that they could hit, if it is a survey.
     pub(super) fn sites(&self, scenario: &SystemScenario) -> (Vec<String>, Option<Survey>) {
         let (plan, placed) = (self.stage.plan(), self.stage.machines());
-        self.system.omissions().into_iter().for_each(|clause| self.omit(clause));
-        let names = scenario.targets(&plan);
+        scenario.search.omissions().into_iter().for_each(|clause| self.omit(clause));
+        let names = &scenario.search.target.own;
         let machines = self.system.machines.iter().filter(|it| names.contains(&it.name));
         let machines = BTreeMap::from_iter(machines.filter_map(|it| Some((*placed.get(&it.name)?, it))));
-        let is_survey = self.system.turn(plan.seed) == Some(Turn::Survey);
+        let is_survey = scenario.search.target.is_survey(plan.seed);
         let stages = is_survey.then(|| self.stages(&plan)).flatten();
         let is_spared =
             |group: &str| self.system.machines.iter().any(|it| it.group == group && starts_once(it));
@@ -198,20 +100,33 @@ impl Context {
         for (_, machine) in machines.iter().filter(|(id, _)| is_survey && sites::were_thinned(**id)) {
             self.omit_sites(&machine.group, Spared::TooMany);
         }
+        let start_calls = self.shared.tally.lock().start_calls;
         let survey = |stages| Survey {
             sites: self.sifted(all.into_values().collect()),
             return_ms: self.return_ms(&plan, &stages),
+            fault: self.surveyed_fault(&plan),
+            start_calls,
+            timeouts_ms: timeouts_ms(|id| machines.contains_key(id)),
         };
         (hit, stages.map(survey))
     }
 
+    fn surveyed_fault(&self, plan: &Plan) -> Option<Fault> {
+        let (mut fault, spans) = (plan.faults.last()?.clone(), self.stage.nemesis().fault_log().spans);
+        let span = spans.iter().rfind(|span| span.kind == fault.kind.name())?;
+        fault.for_ms = (span.to_ns - span.from_ns).div_ceil(1_000_000).max(1);
+        Some(fault)
+    }
+
+    /// Others may serve while one machine is away, so the first starts have a say too.
     fn return_ms(&self, plan: &Plan, stages: &Stages) -> u64 {
         let over_ms = stages.load_ms + plan.faults.iter().map(|it| it.at_ms + it.for_ms).max().unwrap_or(0);
         let history = self.histories().concat();
         let later = history
             .iter()
             .filter(|it| it.begin_ns / 1_000_000 >= over_ms && matches!(it.outcome, Outcome::Ok(_)));
-        later.filter_map(|it| it.end_ns).min().map_or(0, |ns| ns / 1_000_000 - over_ms)
+        let served_ms = later.filter_map(|it| it.end_ns).min().map_or(0, |ns| ns / 1_000_000 - over_ms);
+        served_ms.max(stages.ready_ms.values().max().map_or(0, |ms| ms / stages.ready_ms.len() as u64))
     }
 
     fn stages(&self, plan: &Plan) -> Option<Stages> {
@@ -223,6 +138,17 @@ impl Context {
         let fault_ms = plan.faults.last().map_or(end_ms, |fault| load_ms + fault.at_ms);
         Some(Stages { ready_ms, load_ms, fault_ms, end_ms })
     }
+}
+
+fn timeouts_ms(is_own: impl Fn(&MachineId) -> bool) -> Vec<u64> {
+    let mut waits = BTreeMap::<u64, u64>::new();
+    for ((_, ms), count) in timeouts::recorded().into_iter().filter(|((machine, _), _)| is_own(machine)) {
+        *waits.entry(ms).or_default() += count;
+    }
+    let mut lengths = Vec::from_iter(waits.keys().copied());
+    lengths.sort_by_key(|ms| std::cmp::Reverse(waits[ms]));
+    lengths.truncate(MOST_TIMEOUTS);
+    lengths
 }
 
 /// A job runs once, and is not hit in the middle of that. Nor is the founding of a cluster: whether that is to be repeated

@@ -9,13 +9,15 @@ use serde::Deserialize;
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, expecting = "a table [faults]")]
 pub(crate) struct FaultsSpec {
-    /// Kinds of faults, and the groups network, process, slow, partition, disk, clock and damage, and the
-    /// techniques sites, calls, time, preemption, upgrades and operations. By default all but clock and damage.
+    /// Kinds of faults, and the groups network, process, slow, partition, disk, clock and damage, and techniques or
+    /// their classes, such as sites, calls, time, upgrades and operations. By default all but clock and damage.
     pub(crate) kinds: Option<List<String>>,
     /// Kinds, groups and techniques that are never drawn, such as `time` or `disk`.
     pub(crate) without: Option<List<String>>,
-    /// For how long faults begin; 10s by default.
+    /// For how long faults begin; by default as long as each technique needs, up to 20s.
     pub(crate) duration: Option<Time>,
+    /// The longest time that one fault lasts, or that a clock is set back by; 10m by default.
+    pub(crate) longest: Option<Time>,
     /// How long the system may take to start, and to serve again after the faults; 60s by default.
     pub(crate) recovery: Option<Time>,
     /// Holds for the machine that leads, at which half of the faults then aim. A command may print its name instead.

@@ -37,6 +37,8 @@ pub(crate) struct OperationSpec {
     /// It restores a back-up, so what clients do while it runs may be undone.
     #[serde(default)]
     pub(crate) rewinds: bool,
+    /// Whether it may run while another one does, or twice at once. By default it may, unless it stops or starts machines.
+    pub(crate) overlap: Option<bool>,
 }
 
 /// One of command, stop, wipe and start.

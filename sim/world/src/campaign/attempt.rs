@@ -6,10 +6,10 @@ use super::unrepeated::{changed_between, note};
 use super::{SweepOptions, Task, WorkerSlot, failure_files};
 use crate::Run;
 use crate::stage::BOOT_TIMES;
-use crate::stuck::{self, Patience};
+use crate::stuck;
 use reports::model::{SeedResult, SeedVerdict};
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 /// A worker gives a run up this long before it would be killed, to say what the run was doing.
 const LAST_WORDS: Duration = Duration::from_secs(3);
@@ -26,40 +26,24 @@ pub(super) fn run_next(
     slot: &mut Option<WorkerSlot>,
     task: impl FnOnce() -> Task,
 ) -> Option<Answer> {
-    (!is_over(options, began)).then(|| run(options, slot, &task(), &|_| true))?
-}
-
-/// The same for a seed of a sweep, which ends when it has lost its `patience`.
-pub(super) fn run_seed(
-    options: &SweepOptions,
-    (began, patience): (Instant, &Patience),
-    slot: &mut Option<WorkerSlot>,
-    is_new: IsNew<'_>,
-    task: impl FnOnce() -> Task,
-) -> Option<Answer> {
-    let start = Instant::now();
-    let answer =
-        (!patience.is_over() && !is_over(options, began)).then(|| run(options, slot, &task(), is_new))??;
-    if !answer.result.faults.is_empty() {
-        patience.note_start();
-    }
-    patience.note(answer.result.harness_fault.as_deref(), start.elapsed());
-    Some(answer)
+    (!is_over(options, began)).then(|| run(options, slot, &task(), &|_| true, None))?
 }
 
 pub(super) fn is_over(options: &SweepOptions, began: Instant) -> bool {
     options.lasts.is_some_and(|lasts| began.elapsed() >= lasts) || options.cancel.load(Ordering::Relaxed)
 }
 
-/// `None` if it was cancelled in the middle: it shows nothing then.
-fn run(
+/// `None` if it was cancelled in the middle: it shows nothing then. The `deadline` is for the first run alone, so no
+/// failure is lost for lack of time.
+pub(super) fn run(
     options: &SweepOptions,
     slot: &mut Option<WorkerSlot>,
     task: &Task,
     is_new: IsNew<'_>,
+    deadline: Option<SystemTime>,
 ) -> Option<Answer> {
-    match place(options, slot, Order::of(Task { artifacts: None, ..task.clone() })) {
-        Ok(found) if found.result.verdict == SeedVerdict::Held => Some(found),
+    match place(options, slot, Order { deadline, ..Order::of(Task { artifacts: None, ..task.clone() }) }) {
+        Ok(found) if found.is_overdue || found.result.verdict == SeedVerdict::Held => Some(found),
         Ok(found) => {
             let from_start = is_new(&found.result);
             run_again(options, slot, task, found, from_start)

@@ -14,21 +14,34 @@ use std::time::{Duration, Instant, SystemTime};
 
 /// A slot for each job. Clones share them.
 #[derive(Clone)]
-pub(super) struct Crew(Arc<[Mutex<Option<WorkerSlot>>]>);
+pub(super) struct Crew {
+    slots: Arc<[Mutex<Option<WorkerSlot>>]>,
+    /// No search goes on beyond this.
+    deadline: Option<SystemTime>,
+}
 
 impl Crew {
     pub(super) fn new(options: &SweepOptions) -> Self {
-        Crew((0..options.jobs.max(1)).map(|_| Mutex::new(slot(options))).collect())
+        Crew { slots: (0..options.jobs.max(1)).map(|_| Mutex::new(slot(options))).collect(), deadline: None }
+    }
+
+    /// The same with so much time from now on.
+    pub(super) fn lasting(self, lasts: Option<Duration>) -> Self {
+        Crew { deadline: lasts.and_then(|lasts| SystemTime::now().checked_add(lasts)), ..self }
+    }
+
+    pub(super) fn left(&self) -> Duration {
+        self.deadline.map_or(Duration::MAX, |it| it.duration_since(SystemTime::now()).unwrap_or_default())
     }
 
     /// That of this job if it is free, or else another.
     pub(super) fn take(&self, job: usize) -> MutexGuard<'_, Option<WorkerSlot>> {
-        let mut in_turn = self.0.iter().cycle().skip(job).take(self.0.len());
-        in_turn.find_map(Mutex::try_lock).unwrap_or_else(|| self.0[job % self.0.len()].lock())
+        let mut in_turn = self.slots.iter().cycle().skip(job).take(self.slots.len());
+        in_turn.find_map(Mutex::try_lock).unwrap_or_else(|| self.slots[job % self.slots.len()].lock())
     }
 
     pub(super) fn add_to(&self, memory: &mut MemoryUse) {
-        self.0.iter().for_each(|slot| slot.lock().iter().for_each(|slot| slot.add_to(memory)));
+        self.slots.iter().for_each(|slot| slot.lock().iter().for_each(|slot| slot.add_to(memory)));
     }
 }
 
@@ -61,10 +74,15 @@ impl<'a> Runner<'a> {
         self.options.cancel.load(Ordering::Relaxed)
     }
 
+    fn goes_on(&self) -> bool {
+        !self.is_cancelled() && !self.crew.left().is_zero()
+    }
+
     /// The result of a single run, within the limits of a seed.
     pub(super) fn place(&self, order: Order) -> Option<SeedResult> {
+        let order = Order { deadline: self.crew.deadline, ..order };
         let run = || place(self.options, &mut self.crew.take(self.job), order).ok();
-        (!self.is_cancelled()).then(run)?.map(|answer| answer.result)
+        self.goes_on().then(run)?.filter(|answer| !answer.is_overdue).map(|answer| answer.result)
     }
 
     /// The result of a plan; `None` if the search was ended. `lasts` is the time for all plans.
@@ -106,12 +124,12 @@ impl<'a> Runner<'a> {
             }
         };
         let longest = self.longest.get().copied().unwrap_or(Duration::MAX);
-        let left = lasts.saturating_sub(self.elapsed());
+        let left = lasts.saturating_sub(self.elapsed()).min(self.crew.left());
         limit(&mut worker, longest.min(left));
         let task = Task { continued, ..Task::bare(self.options, plan.clone()) };
         let (began, deadline) = (Instant::now(), SystemTime::now().checked_add(left));
         let order = Order { skips_control, deadline, ..Order::of(task) };
-        let answer = (!self.is_cancelled()).then(|| answer_to(self.options, &mut worker, order)).flatten();
+        let answer = self.goes_on().then(|| answer_to(self.options, &mut worker, order)).flatten();
         limit(&mut worker, Duration::MAX);
         // One branch says nothing about the next, which may have to boot.
         if !self.options.scenario.scenario.branches() {

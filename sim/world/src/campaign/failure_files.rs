@@ -8,6 +8,7 @@ use crate::Plan;
 use crate::artifacts::write_lines;
 use crate::scenario::{Outcome, Program};
 use reports::model::{BuildInfo, SeedResult};
+use reports::record::Origin;
 use reports::recording::{Event, Recording};
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -179,6 +180,19 @@ pub fn write_case(
     let _ = writeln!(text, "# Replay: {}", comment(&program.replay_case_line(Path::new("THIS_FILE"), build)));
     text.extend(program.system_file.as_ref().and_then(|system| super::system_file::line(file, system)));
     fs::write(file, text + &plan.to_toml() + &Record::without_run(program).comments())
+}
+
+/// Names the techniques of a seed in its result and in its case files. The worker that has run it knows only its plan.
+pub(super) fn attribute(result: &mut SeedResult, origin: Option<Origin>) {
+    let Some(origin) = origin else { return };
+    for file in [CASE, SMALLEST].into_iter().filter_map(|name| among(&result.artifacts, name)) {
+        if let Some(mut record) = fs::read_to_string(file).ok().and_then(|text| Record::in_case(&text).ok()) {
+            record.origin = Some(origin.clone());
+            // The case replays without it.
+            let _ = record.write_into(file);
+        }
+    }
+    result.amend(|record| record.origin = Some(origin));
 }
 
 /// Saves plan, history, events and timeline in `directory`.

@@ -1,62 +1,75 @@
 //! A guided sweep: generations of plans, as [`crate::guided`] makes them.
 
-use super::attempt::run_seed;
+use super::dealer::Dealer;
 use super::order::Answer;
-use super::task::slot;
-use super::{SweepOptions, Task, WorkerSlot, failure_files, in_parallel_while};
+use super::seeds::Fate;
+use super::surveys::Drawn;
+use super::{Campaign, SweepOptions, Task, failure_files};
 use crate::Plan;
 use crate::guided::{Guided, Met, Planned, Source};
 use crate::stuck::Patience;
-use parking_lot::Mutex;
 use reports::model::SeedResult;
+use reports::record::Origin;
 use std::collections::BTreeMap;
-use std::time::Instant;
 
-/// Runs `most` plans at most, and hands each to `done` with its result, as they end. Gives the workers.
-pub(super) fn run(
-    options: &SweepOptions,
-    source: Box<dyn Source + Send + Sync>,
-    limits: (Instant, &Patience),
-    most: u64,
-    mut done: impl FnMut(&Plan, Answer),
-) -> Vec<Option<WorkerSlot>> {
-    let mut campaign = Guided::new(source, options.first_seed);
-    let idle = Mutex::new(Vec::new());
-    let mut ran = 0;
-    while ran < most {
-        let mut generation = campaign.next_generation();
-        generation.truncate(usize::try_from(most - ran).unwrap_or(usize::MAX));
-        let worker = || idle.lock().pop().unwrap_or_else(|| slot(options));
-        let work = |slot: &mut Option<WorkerSlot>, number: u64| {
-            let planned = &generation[usize::try_from(number).unwrap_or(usize::MAX)];
-            let result =
-                run_seed(options, limits, slot, &|_| true, || task_of(options, planned, ran + number))?;
-            Some((number, &planned.plan, result))
-        };
-        let mut all_met = BTreeMap::new();
-        let take = |(number, plan, mut answer): (u64, &Plan, Answer)| {
-            all_met.insert(number, (met(&answer.result), std::mem::take(&mut answer.edges)));
-            done(plan, answer);
-        };
-        let workers = in_parallel_while(options.jobs, 0..generation.len() as u64, worker, work, take);
-        idle.lock().extend(workers);
-        if all_met.len() < generation.len() {
-            // The time is over, too many runs were stuck, or somebody has ended the sweep.
-            break;
-        }
-        ran += generation.len() as u64;
-        for (planned, (met, edges)) in generation.into_iter().zip(all_met.into_values()) {
-            campaign.learn_with_edges(planned, &met, &edges);
+impl Campaign<'_> {
+    /// Runs `most` plans at most, and hands each to `done` with its result, as they end. None is put aside, since the next
+    /// generation depends on all of them.
+    pub(super) fn run_guided(
+        &self,
+        source: Box<dyn Source + Send + Sync>,
+        patience: &Patience,
+        most: u64,
+        mut done: impl FnMut(&Plan, Answer),
+    ) {
+        let (options, mut ran) = (self.options, 0);
+        let mut guide = Guided::new(source, options.first_seed);
+        let variation = (!self.search.lock().techniques.is_empty()).then(|| Origin::of("guided"));
+        while ran < most {
+            let mut generation = guide.next_generation();
+            generation.truncate(usize::try_from(most - ran).unwrap_or(usize::MAX));
+            let work = |job, number: u64| {
+                let planned = &generation[usize::try_from(number).unwrap_or(usize::MAX)];
+                let (plan, origin) = (planned.plan.clone(), variation.clone());
+                let drawn = match is_of_its_seed(options, planned) {
+                    true => self.draw(patience, job, plan.seed)?,
+                    false => Drawn { plan, origin, of_the_survey: Default::default() },
+                };
+                let task = Task { plan: drawn.plan.clone(), ..task_of(options, planned, ran + number) };
+                let Fate::Ran(ran) = self.run(patience, (job, None), drawn, &task, &|_| true)? else {
+                    return None;
+                };
+                Some((number, *ran))
+            };
+            let mut ended = BTreeMap::new();
+            let take = |(number, (plan, mut answer)): (u64, (Plan, Answer))| {
+                let (met, edges) = (met(&answer.result), std::mem::take(&mut answer.edges));
+                done(&plan, answer);
+                ended.insert(number, (plan, met, edges));
+            };
+            Dealer::new(0..generation.len() as u64, options.jobs, |number| number).deal(|| true, work, take);
+            if ended.len() < generation.len() {
+                // The time is over, too many runs were stuck, or somebody has ended the sweep.
+                break;
+            }
+            ran += generation.len() as u64;
+            for (mut planned, (plan, met, edges)) in generation.into_iter().zip(ended.into_values()) {
+                planned.plan = plan;
+                guide.learn_with_edges(planned, &met, &edges);
+            }
         }
     }
-    idle.into_inner()
+}
+
+fn is_of_its_seed(options: &SweepOptions, planned: &Planned) -> bool {
+    !planned.is_varied() && options.scenario.plan(planned.plan.seed) == planned.plan
 }
 
 /// Run `number` of a campaign. A plan that its seed does not draw is replayed from the file that it leaves.
 fn task_of(options: &SweepOptions, planned: &Planned, number: u64) -> Task {
     let plan = &planned.plan;
     let drawn = Task::of_seed(options, plan.clone(), number == 0);
-    if !planned.is_varied() && options.scenario.plan(plan.seed) == *plan {
+    if is_of_its_seed(options, planned) {
         return drawn;
     }
     // Several plans of a campaign may have one seed.

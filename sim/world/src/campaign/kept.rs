@@ -3,7 +3,7 @@
 //! That a case passes proves little after a rebuild. It is fixed only if each of its faults was met or waits for something
 //! that is gone, and a [search nearby](super::renew) has found nothing.
 
-use super::attempt::run_next;
+use super::attempt::{is_over, run_next};
 use super::failure_files::{self, CASE};
 use super::record::{Record, RecordError, has_met};
 use super::renew::{Fate, Search, is_harmless};
@@ -22,6 +22,8 @@ use std::time::Instant;
 
 /// The runs near a case that passes, unless the user asks for another number.
 pub const NEARBY: u64 = 64;
+
+const NO_TIME: &str = "the time was up; raise --for, or lower --nearby";
 
 /// A case file that has been read.
 #[derive(Clone, Debug)]
@@ -110,12 +112,13 @@ pub fn retest(options: &SweepOptions, case: &Case, nearby: u64, tried: impl Fn()
     };
     // Such a case has only stopped the harness, and other seeds are not near it.
     let nearby = if case.checker.is_none() && case.plan.faults.is_empty() { 0 } else { nearby };
-    let options = &SweepOptions { scenario, seeds: nearby.saturating_add(1), lasts: None, ..options.clone() };
+    let options = &SweepOptions { scenario, seeds: nearby.saturating_add(1), ..options.clone() };
     let Some((outcome, mut reason, result)) = examine(options, case, &tried) else {
         return KeptCase {
             file,
             outcome: CaseOutcome::Unproven,
-            reason: "it was interrupted".into(),
+            reason: if options.cancel.load(Ordering::Relaxed) { "it was interrupted" } else { NO_TIME }
+                .into(),
             result: None,
         };
     };
@@ -124,12 +127,13 @@ pub fn retest(options: &SweepOptions, case: &Case, nearby: u64, tried: impl Fn()
     KeptCase { file, outcome, reason, result: Some(result) }
 }
 
-/// `None` if it was cancelled.
+/// `None` if it was cancelled, or the time is up.
 fn examine(
     options: &SweepOptions,
     case: &Case,
     tried: &dyn Fn(),
 ) -> Option<(CaseOutcome, String, SeedResult)> {
+    let began = Instant::now();
     let mut search = Search::new(options, &case.plan, case.checker.as_deref(), tried);
     let own = SeedResult { replay: case.replay_line(options), ..search.run_the_case()? };
     if own.verdict == SeedVerdict::Violated {
@@ -151,7 +155,8 @@ fn examine(
     let Some((plan, found)) = search.renewal.found.iter().chain(search.renewal.other_cases.values()).next()
     else {
         let (outcome, reason) = weigh(case, &search);
-        return (!options.cancel.load(Ordering::Relaxed)).then_some((outcome, reason, own));
+        let is_whole = search.renewal.tries >= options.seeds || !is_over(options, began);
+        return (is_whole && !options.cancel.load(Ordering::Relaxed)).then_some((outcome, reason, own));
     };
     let replay = format!("{} --nearby {}", own.replay, options.seeds - 1);
     let task = || Task { replay: replay.clone(), ..Task::of_seed(options, plan.clone(), false) };

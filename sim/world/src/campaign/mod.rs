@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `sweep`, `guided` | many seeds: a number of them, or as many as fit into a time |
 //! | `phases` | a whole [`Campaign`], which gets past the failures that it knows |
+//! | `seeds`, `surveys`, `stragglers` | the order of its seeds, what they are drawn from, and those that are slow |
 //! | `dossier`, `triage` | their causes, and what each of them needs |
 //! | `crew`, `dealer` | its workers, and which of them runs which seed |
 //! | [`shrink`], `smaller` | the smallest plan that fails the same way |
@@ -49,12 +50,14 @@ mod phases;
 mod pool;
 pub mod record;
 pub mod renew;
+mod seeds;
 pub mod shrink;
 mod smaller;
 #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 mod snapshots;
 pub mod status;
 pub mod story;
+mod stragglers;
 mod surveys;
 mod sweep;
 pub mod system_file;

@@ -96,6 +96,9 @@ pub(crate) struct Answer {
     /// When a fault that waits in the whole run has struck, such as a crash point.
     #[serde(default)]
     pub(super) struck_ns: Option<u64>,
+    /// It was ended at the deadline of its order, which says nothing about the run.
+    #[serde(default)]
+    pub(super) is_overdue: bool,
     /// It has gone on from a snapshot.
     #[serde(default)]
     pub(super) is_branch: bool,

@@ -1,25 +1,24 @@
 //! A whole campaign: its seeds, what lies behind the failures that it knows, and the smallest case of each cause.
 
-use super::attempt::{is_over, run_again, run_next, run_seed};
+use super::attempt::{run_again, run_next};
 use super::crew::{Crew, Runner};
 use super::dealer::Dealer;
 use super::dossier::{Dossier, findings};
 use super::order::Answer;
+use super::stragglers::Stragglers;
 use super::surveys::Surveys;
-use super::{SweepOptions, Task, shrink, story, triage};
+use super::{SweepOptions, Task, failure_files, shrink, story, triage};
 use crate::Plan;
 use crate::evidence::Evidence;
 use crate::plan::Past;
-use crate::stuck::Patience;
+
 use parking_lot::Mutex;
 use reports::causes::causes;
 use reports::model::{SeedResult, SeedVerdict, SimulationReport, ViolationReport};
+use reports::record::SearchRecord;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant, SystemTime};
-
-/// A campaign that runs for a time may look into its failures for so much longer.
-const OVERTIME: Duration = Duration::from_secs(60);
 
 /// A campaign from its first seed to its report. It keeps its workers for all of that.
 pub struct Campaign<'a> {
@@ -27,14 +26,19 @@ pub struct Campaign<'a> {
     pub(super) crew: Crew,
     began: Instant,
     /// Empty unless it learns.
-    dossier: Mutex<Dossier>,
-    learns: bool,
+    pub(super) dossier: Mutex<Dossier>,
+    pub(super) learns: bool,
+    /// It leaves time for minimizing, once something has failed.
+    pub(super) shrinks: bool,
+    pub(super) has_failed: AtomicBool,
     /// The laws of failures that were replayed from the start.
-    replayed: Mutex<BTreeSet<String>>,
+    pub(super) replayed: Mutex<BTreeSet<String>>,
     /// Failures that only branches have had so far, by their seeds. A report may have the violations of a smaller plan.
     unreplayed: Mutex<BTreeMap<u64, (Plan, Vec<ViolationReport>)>>,
     pub(super) avoided: AtomicU64,
-    surveys: Surveys,
+    pub(super) surveys: Surveys,
+    pub(super) stragglers: Mutex<Stragglers>,
+    pub(super) search: Mutex<SearchRecord>,
 }
 
 impl<'a> Campaign<'a> {
@@ -43,14 +47,18 @@ impl<'a> Campaign<'a> {
         let (dossier, replayed, unreplayed, avoided) = Default::default();
         Campaign {
             options,
-            crew: Crew::new(options),
+            crew: Crew::new(options).lasting(options.lasts),
             began: Instant::now(),
             dossier,
             learns: false,
+            shrinks: false,
+            has_failed: AtomicBool::new(false),
             replayed,
             unreplayed,
             avoided,
             surveys: Surveys::default(),
+            stragglers: Mutex::default(),
+            search: options.scenario.scenario.repertoire(options.scenario.choice).into(),
         }
     }
 
@@ -59,51 +67,10 @@ impl<'a> Campaign<'a> {
     /// of seeds, see [`Campaign::look_behind`].
     #[must_use]
     pub fn learning(self) -> Self {
-        Campaign { learns: self.options.scenario.scenario.branches(), ..self }
+        Campaign { learns: self.options.scenario.scenario.branches(), shrinks: true, ..self }
     }
 
-    /// Runs up to `most` of the seeds, and hands each to `done`.
-    pub(super) fn run_seeds(
-        &self,
-        limits: (Instant, &Patience),
-        most: u64,
-        mut done: impl FnMut(&Plan, Answer),
-    ) {
-        let options = self.options;
-        let offset = |number| options.shard.map_or(number, |shard| shard.offset(number));
-        let seed = |number| options.first_seed.wrapping_add(offset(number));
-        let size = if options.scenario.scenario.branches() { Past::FAMILY } else { 1 };
-        let dealer = Dealer::new(0..most, options.jobs, |number| seed(number) / size);
-        let learns_at_once = self.learns && options.lasts.is_some();
-        let has_news = || learns_at_once && self.dossier.lock().unexplained().is_some();
-        let is_new = |result: &SeedResult| self.replayed.lock().insert(result.law.clone());
-        let work = |job, number| {
-            if is_over(options, limits.0) {
-                return None;
-            }
-            let worker = &mut *self.crew.take(job);
-            let (plan, of_the_survey) = self.surveys.plan(options, worker, seed(number))?;
-            if learns_at_once && self.dossier.lock().avoids(&plan) {
-                self.avoided.fetch_add(1, Ordering::Relaxed);
-                return Some(None);
-            }
-            let task = || Task::of_seed(options, plan.clone(), offset(number) == 0);
-            let mut answer = run_seed(options, limits, worker, &is_new, task)?;
-            self.surveys.note(plan.seed, &mut answer);
-            answer.evidence.add(of_the_survey);
-            self.note(&plan, job, &answer);
-            Some(Some((plan, answer)))
-        };
-        loop {
-            dealer.deal(|| !has_news(), work, |ran| ran.into_iter().for_each(|(plan, it)| done(&plan, it)));
-            if !has_news() || is_over(options, limits.0) {
-                return;
-            }
-            self.examine(&|| ());
-        }
-    }
-
-    fn note(&self, plan: &Plan, job: usize, answer: &Answer) {
+    pub(super) fn note(&self, plan: &Plan, job: usize, answer: &Answer) {
         if self.learns {
             self.dossier.lock().add(plan, job, &answer.result);
         }
@@ -115,15 +82,15 @@ impl<'a> Campaign<'a> {
     }
 
     /// Looks into the failures that no cause explains, the lowest seed first.
-    fn examine(&self, tried: &(impl Fn() + Sync)) {
-        let lasts = self.options.lasts.map_or(Duration::MAX, |lasts| lasts.saturating_add(OVERTIME));
-        let left = || lasts.saturating_sub(self.began.elapsed());
+    pub(super) fn examine(&self, tried: &(impl Fn() + Sync)) {
+        let left = || self.crew.left();
         while !self.options.cancel.load(Ordering::Relaxed) && !left().is_zero() {
             let Some(failure) = self.dossier.lock().unexplained().cloned() else { return };
             let essence = triage::examine(
                 &Runner::with(self.options, &self.crew, failure.job),
                 &failure,
-                left(),
+                // The other half is for its smallest case, and for what lies behind it.
+                left() / 2,
                 tried,
             );
             self.dossier.lock().learn(failure.plan.seed, essence, |seed| self.options.scenario.plan(seed));
@@ -178,7 +145,8 @@ impl<'a> Campaign<'a> {
                 break;
             };
             self.note(plan(number), job, &answer);
-            *entry = answer.result;
+            let origin = std::mem::replace(entry, answer.result).record().origin;
+            failure_files::attribute(entry, origin);
             self.examine(&tried);
         }
         if ran > 0 {
@@ -202,7 +170,14 @@ impl<'a> Campaign<'a> {
             let triage::Essence { plan, another, .. } = failure.essence.clone()?;
             Some(shrink::Start { job: failure.job, plan, another })
         };
-        shrink::shrink_each_cause(self.options, &self.crew, report, start, lasts, tried);
+        shrink::shrink_each_cause(
+            self.options,
+            &self.crew,
+            report,
+            start,
+            lasts.min(self.crew.left()),
+            tried,
+        );
     }
 
     /// Finds the damaged file that matters for each cause that was not minimized. The others have it already.
@@ -235,6 +210,7 @@ impl<'a> Campaign<'a> {
             };
             if again.result != as_found {
                 *entry = again.result;
+                failure_files::attribute(entry, as_found.record().origin);
             }
             again.evidence.notes.iter().for_each(|note| report.expected.add_note(note));
         }

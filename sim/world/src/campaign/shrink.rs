@@ -92,7 +92,7 @@ pub fn shrink_failures(
     shrink_each_cause(options, &Crew::new(options), report, |_| None, lasts, tried);
 }
 
-/// A seed that has a [`Start`] gets that as its smallest case at least, whatever the time.
+/// A seed that has a [`Start`] gets that as its smallest case at least, unless the whole campaign is out of time.
 pub(super) fn shrink_each_cause(
     options: &SweepOptions,
     crew: &Crew,
@@ -107,7 +107,7 @@ pub(super) fn shrink_each_cause(
         let started =
             (0..report.seeds.len()).filter(is_open).filter(|it| start(report.seeds[*it].seed).is_some());
         let (started, left) = (Vec::from_iter(started), lasts.saturating_sub(began.elapsed()));
-        if started.is_empty() && left < SHORTEST {
+        if started.is_empty() && left < SHORTEST || crew.left().is_zero() {
             return waiting(report, &done)
                 .into_iter()
                 .for_each(|it| add_note(&mut report.seeds[it], NO_TIME));
@@ -215,6 +215,7 @@ impl Minimized {
     fn put_into(self, seed: &mut SeedResult) {
         seed.artifacts.insert(0, self.file.display().to_string());
         seed.smallest = Some(self.case);
+        failure_files::attribute(seed, seed.record().origin);
         seed.amend(|record| record.needed_operations = self.operations);
         self.told.iter().filter_map(SeedResult::story).for_each(|story| seed.set_story(&story));
         self.of_another.iter().for_each(|sentence| add_note(seed, sentence));

@@ -67,8 +67,12 @@ pub(super) fn search(
         Some(Smaller { shrunk, result, another, run_takes })
     };
     let found = search(true)?;
-    // The system does not work in the smaller plan even without faults, so no other failure can be trusted either.
-    if found.result.harness_fault.is_some() && !laws(&found.result).contains(&law) {
+    // The campaign has run out of time before the smallest plan had its result.
+    if found.result.event_hash.is_empty() && laws(&found.result).is_empty() {
+        return None;
+    }
+    // The smaller plan fails its control too, so no other failure can be trusted either.
+    if !laws(&found.result).contains(&law) {
         runs.known
             .lock()
             .retain(|plan, run| *plan == given.to_toml() || run.as_ref().is_none_or(|it| !it.needs_control));

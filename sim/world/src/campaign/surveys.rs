@@ -10,13 +10,24 @@ use crate::Plan;
 use crate::evidence::Evidence;
 use crate::scenario::Selection;
 use parking_lot::Mutex;
+use reports::record::Origin;
 use std::collections::BTreeMap;
+use std::time::SystemTime;
 
 /// Jobs are at different families, but never far apart.
 const KEPT: usize = 256;
 
-const FRUITLESS: &str = "The first seed of a family did not come far enough to list the call sites, so its other seeds \
+const FRUITLESS: &str = "A survey did not come far enough to list the call sites, so the seeds that aim at them \
     had faults at random times in their place. If it ran out of time, raise --seed-wall-limit.";
+
+/// A plan that a campaign is to run.
+#[derive(Clone)]
+pub(super) struct Drawn {
+    pub(super) plan: Plan,
+    pub(super) origin: Option<Origin>,
+    /// What the campaign has to know of its survey.
+    pub(super) of_the_survey: Evidence,
+}
 
 #[derive(Default)]
 pub(super) struct Surveys(Mutex<BTreeMap<u64, String>>);
@@ -35,23 +46,26 @@ impl Surveys {
         known.insert(seed, findings);
     }
 
-    /// The plan of a seed, with what the campaign has to know of its survey. `None` if it was cancelled.
-    pub(super) fn plan(
+    /// `None` if it was cancelled, or its survey has not ended by the `deadline`.
+    pub(super) fn draw(
         &self,
         options: &SweepOptions,
         worker: &mut Option<WorkerSlot>,
         seed: u64,
-    ) -> Option<(Plan, Evidence)> {
+        deadline: Option<SystemTime>,
+    ) -> Option<Drawn> {
         let Selection { scenario, choice, .. } = &options.scenario;
         let Some(survey) = scenario.survey_for(seed, *choice) else {
-            return Some((options.scenario.plan(seed), Evidence::default()));
+            let (plan, origin) = options.scenario.draw(seed, None);
+            return Some(Drawn { plan, origin, of_the_survey: Evidence::default() });
         };
         let (known, mut told) = (self.0.lock().get(&survey).cloned(), Evidence::default());
         let findings = match known {
             Some(findings) => findings,
             None => {
                 let order = Order::of(Task::bare(options, options.scenario.plan(survey)));
-                let found = match place(options, worker, order) {
+                let found = match place(options, worker, Order { deadline, ..order }) {
+                    Ok(answer) if answer.is_overdue => return None,
                     Ok(answer) => {
                         // Any other survey is among the seeds of the campaign, and reports these itself.
                         let omissions = answer
@@ -72,6 +86,7 @@ impl Surveys {
             }
         };
         told.notes.extend(findings.is_empty().then(|| FRUITLESS.to_owned()));
-        Some((options.scenario.plan_after_survey(seed, &findings), told))
+        let (plan, origin) = options.scenario.draw(seed, Some(&findings));
+        Some(Drawn { plan, origin, of_the_survey: told })
     }
 }

@@ -3,7 +3,7 @@
 use super::attempt::run_next;
 use super::order::Answer;
 use super::task::slot;
-use super::{Campaign, Limits, Task, WorkerSlot, Workers, guided, in_parallel_while, resident_bytes};
+use super::{Campaign, Limits, Task, WorkerSlot, Workers, in_parallel_while, resident_bytes};
 use crate::evidence::Evidence;
 use crate::plan::Past;
 use crate::scenario::{Selection, location};
@@ -18,6 +18,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant, SystemTime};
+
+/// A report names so many of the call sites that no fault has hit.
+const LISTED_SITES: usize = 300;
 
 /// Which seeds, and how.
 #[derive(Clone)]
@@ -97,10 +100,8 @@ impl Campaign<'_> {
         let has_surveys = |choice| (0..Past::FAMILY).any(|seed| scenario.survey_for(seed, choice).is_some());
         let sites = match has_surveys(*choice) {
             true => evidence.sites_hit(self.options.shard),
-            false => has_surveys(Default::default()).then(|| {
-                let flag = if choice.faults.is_some() { "--faults" } else { "--strategy guided" };
-                format!("No fault aimed at a call site, because of {flag}.")
-            }),
+            false => has_surveys(Default::default())
+                .then(|| "No fault aimed at a call site, because of --faults.".into()),
         };
         evidence.notes.iter().chain(&sites).for_each(|note| report.expected.add_note(note));
         let surroundings = self.options.shard.and(self.options.scenario.program.surroundings.as_ref());
@@ -110,6 +111,7 @@ impl Campaign<'_> {
         let file =
             self.options.scenario.program.system_file.as_deref().and_then(|it| guest::fingerprint(it).ok());
         report.amend(|record| record.system_file = file.map(|hash| format!("{hash:016x}")));
+        self.add_the_search(&mut report, &evidence);
         // A seed that failed may have ended before its faults, and says more than a gap does.
         if report.seeds.iter().all(|seed| seed.verdict == SeedVerdict::Held) {
             evidence.gaps().iter().for_each(|gap| report.expected.add_gap(gap));
@@ -119,6 +121,22 @@ impl Campaign<'_> {
             report.expected.places = evidence.points().into_iter().map(place).collect();
         }
         report
+    }
+
+    fn add_the_search(&self, report: &mut SimulationReport, evidence: &Evidence) {
+        let (SweepOptions { scenario, build, .. }, stragglers) = (self.options, self.stragglers.lock());
+        stragglers.notes().for_each(|note| report.expected.add_note(&note));
+        stragglers.gap().iter().for_each(|gap| report.expected.add_gap(gap));
+        if self.options.lasts.is_some() && report.ran() == 0 && self.crew.left().is_zero() {
+            report.expected.add_note("No seed has ended in the time of --for. Give the campaign more.");
+        }
+        // Their names have words of requests and logs.
+        let untried = evidence.sites.iter().filter(|(_, was_hit)| !**was_hit && scenario.program.payloads);
+        report.amend(|record| {
+            record.warnings.extend(stragglers.warning(|seed| scenario.replay_line(seed, build)));
+            record.search = self.search.lock().clone();
+            record.search.untried_sites = untried.map(|(name, _)| name.clone()).take(LISTED_SITES).collect();
+        });
     }
 
     /// The report as far as the seeds make it, and what they have exercised.
@@ -150,13 +168,11 @@ impl Campaign<'_> {
             report.add(result, KEPT_SEEDS);
         };
         let source = (choice.strategy == Strategy::Guided).then(|| scenario.source(*choice)).flatten();
-        if let Some(source) = source {
-            let slots = guided::run(options, source, (began, patience), most, take);
-            slots.iter().flatten().for_each(|slot| slot.add_to(&mut memory));
-        } else {
-            self.run_seeds((began, patience), most, take);
-            self.crew.add_to(&mut memory);
+        match source {
+            Some(source) => self.run_guided(source, patience, most, take),
+            None => self.run_seeds(patience, most, take),
         }
+        self.crew.add_to(&mut memory);
         if let avoided @ 1.. = self.avoided.load(Ordering::Relaxed) {
             let count =
                 if avoided == 1 { "One seed was".to_owned() } else { format!("{avoided} seeds were") };

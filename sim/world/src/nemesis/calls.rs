@@ -84,7 +84,7 @@ impl Nemesis {
         if mishap == Mishap::HangUp {
             self.kill_client(call.caller, pause);
         }
-        time::sleep(pause).await;
+        self.last(pause).await;
         self.end_call(kind, &call, injection);
         Effect { hit: vec![call.caller, call.callee], bit: true, ..Effect::default() }
     }

@@ -41,7 +41,7 @@ impl Nemesis {
             self.restart(machine, RESTART).await;
         }
         if kind.restart() == Some(Restart::Afterwards) {
-            time::sleep(pause).await;
+            self.last(pause).await;
             self.restart(machine, RESTART).await;
             // What is damaged stays damaged; a write that has not yet gone astray will not any more.
             self.world.mend(injection);

@@ -9,6 +9,7 @@ mod clock;
 mod disk;
 mod external;
 mod hooks;
+mod lull;
 mod network;
 mod operator;
 mod preemption;
@@ -27,6 +28,8 @@ use crate::timeline::Lanes;
 pub(crate) use aim::Watch;
 pub(crate) use clients::client_name;
 pub use hooks::{FaultHooks, NoHooks, Operating};
+#[doc(hidden)]
+pub use lull::{FULL_LOAD_MS, LULL_CALLS, Lulls};
 use parking_lot::{Mutex, MutexGuard};
 pub(crate) use preemption::{Stalled, with_stalls};
 use rt::sim::World;
@@ -171,6 +174,7 @@ struct State {
     /// No request is named there.
     hides_payloads: bool,
     stands_still: bool,
+    lulls: Lulls,
     /// The faults that have begun.
     strikes: Vec<(Step, Strike)>,
 }
@@ -194,6 +198,7 @@ pub struct Nemesis {
     hooks: Arc<dyn FaultHooks>,
     stop_bound: Duration,
     may_stop_slowly: bool,
+    lull: Option<lull::Terms>,
     state: Arc<Mutex<State>>,
     /// That of the fault which this clone carries out.
     strike: Strike,
@@ -216,6 +221,7 @@ impl Nemesis {
             hooks,
             stop_bound,
             may_stop_slowly: false,
+            lull: None,
             state: Arc::default(),
             strike: Strike::default(),
         }
@@ -434,7 +440,7 @@ impl Nemesis {
     /// Waits, ends the injections, and tells what they came to.
     async fn for_a_while(&self, hit: Vec<MachineId>, injections: Vec<Injection>, pause: Duration) -> Effect {
         self.strike.follow(&injections);
-        time::sleep(pause).await;
+        self.last(pause).await;
         for injection in &injections {
             self.world.mend(*injection);
         }

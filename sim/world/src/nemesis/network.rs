@@ -47,7 +47,7 @@ impl Nemesis {
         standing.injections.extend(self.inject(&action, &standing.links));
         standing.strike.follow(&standing.injections[before..]);
         self.state().standing[place] = Some(standing);
-        time::sleep(pause).await;
+        self.last(pause).await;
         let ended = self.state().standing[place].take();
         let ended = ended.unwrap_or_else(|| unreachable!("{action:?} was ended twice"));
         for injection in &ended.injections[before..] {

@@ -30,7 +30,7 @@ impl Nemesis {
             self.wait_for_end(machine, asked_ns).await;
         }
         meanwhile();
-        time::sleep(pause).await;
+        self.last(pause).await;
         machines.iter().for_each(|machine| self.let_go(*machine));
         Effect { hit: machines, bit, away: true, ..Effect::default() }
     }
@@ -93,7 +93,7 @@ impl Nemesis {
             bit |= lost_writes() > before;
         }
         self.strike.note(bit);
-        time::sleep(pause).await;
+        self.last(pause).await;
         machines.iter().for_each(|machine| self.let_go(*machine));
         Effect { hit: machines, bit, away: true, ..Effect::default() }
     }
@@ -112,7 +112,7 @@ impl Nemesis {
         let before = reached();
         self.strike.probe(move |world| world.disk_counters(machine).crash_points > before);
         self.world.arm_crash_point(machine, operations, StopKind::Power);
-        time::sleep(pause).await;
+        self.last(pause).await;
         self.world.disarm_crash_point(machine);
         // Something else may have stopped it as well.
         let bit = reached() > before;
@@ -125,7 +125,7 @@ impl Nemesis {
         let bit = self.world.pause(machine);
         self.strike.note(bit);
         self.hinder(machine);
-        time::sleep(pause).await;
+        self.last(pause).await;
         self.unhinder(machine);
         // One that was killed meanwhile has run since it was started again.
         let lasted = self.world.resume(machine);
@@ -138,7 +138,7 @@ impl Nemesis {
         self.world.power_loss(machine);
         self.world.wipe_disk(machine);
         self.strike.note(true);
-        time::sleep(pause).await;
+        self.last(pause).await;
         self.let_go(machine);
         Effect { hit: vec![machine], bit: true, ..Effect::default() }
     }

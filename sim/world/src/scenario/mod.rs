@@ -72,6 +72,7 @@ pub use open::is_open;
 pub(crate) use payloads::NO_PAYLOADS;
 pub use program::{Program, Target, UnknownScenario};
 use reports::model::Expected;
+use reports::record::{Origin, SearchRecord};
 use rt::sim::trace::Event;
 pub use selection::Selection;
 pub use staged::Staged;
@@ -97,6 +98,22 @@ pub trait Scenario: Send + Sync {
     fn plan_after_survey(&self, seed: u64, choice: Choice, findings: &str) -> Plan {
         let _ = findings;
         self.plan(seed, choice)
+    }
+
+    /// The plan of a seed with the techniques that have drawn it. It has `findings` if it has a survey.
+    #[doc(hidden)]
+    fn draw_seed(&self, seed: u64, choice: Choice, findings: Option<&str>) -> (Plan, Option<Origin>) {
+        (
+            findings.map_or_else(|| self.plan(seed, choice), |it| self.plan_after_survey(seed, choice, it)),
+            None,
+        )
+    }
+
+    /// Its techniques and their kinds of faults, before any has run.
+    #[doc(hidden)]
+    fn repertoire(&self, choice: Choice) -> SearchRecord {
+        let _ = choice;
+        SearchRecord::default()
     }
 
     /// Refuses a plan that cannot be carried out.

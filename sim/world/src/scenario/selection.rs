@@ -4,6 +4,7 @@ use super::{Choice, Keep, Outcome, Program, Scenario, Target, Trial, is_open, pa
 use crate::plan::When;
 use crate::{Plan, PlanError, Strategy};
 use reports::model::BuildInfo;
+use reports::record::Origin;
 use std::sync::Arc;
 
 /// What a campaign runs; see [`Program::select`].
@@ -57,15 +58,24 @@ impl Selection {
     /// # Errors
     /// If the scenario refuses the plan of the survey.
     pub fn surveyed_plan(&self, seed: u64) -> Result<Plan, PlanError> {
-        let Some(survey) = self.scenario.survey_for(seed, self.choice) else { return Ok(self.plan(seed)) };
+        Ok(self.draw_after_its_survey(seed)?.0)
+    }
+
+    /// The same, with the techniques that have drawn it.
+    #[doc(hidden)]
+    pub fn draw_after_its_survey(&self, seed: u64) -> Result<(Plan, Option<Origin>), PlanError> {
+        let Some(survey) = self.scenario.survey_for(seed, self.choice) else {
+            return Ok(self.draw(seed, None));
+        };
         let trial = Trial::new(self.plan(survey), Keep::default());
         let witness = trial.witness();
         self.run_trial(trial)?;
-        Ok(self.plan_after_survey(seed, &witness.take().survey.unwrap_or_default()))
+        Ok(self.draw(seed, Some(&witness.take().survey.unwrap_or_default())))
     }
 
-    pub(crate) fn plan_after_survey(&self, seed: u64, findings: &str) -> Plan {
-        self.program.concealing(self.scenario.plan_after_survey(seed, self.choice, findings))
+    pub(crate) fn draw(&self, seed: u64, findings: Option<&str>) -> (Plan, Option<Origin>) {
+        let (plan, origin) = self.scenario.draw_seed(seed, self.choice, findings);
+        (self.program.concealing(plan), origin)
     }
 
     /// The same with its faults written out. An open plan is run to learn them.

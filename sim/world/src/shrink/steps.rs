@@ -1,5 +1,6 @@
 //! What may be smaller in a plan, in the order in which it is tried.
 
+use crate::nemesis::{FULL_LOAD_MS, LULL_CALLS};
 use crate::plan::model::{Action, Property, Step};
 use crate::plan::{Fault, Kind, Knob, Past, Plan, PlanError, WorldKnobs};
 use crate::stackless::from_any_stack;
@@ -243,15 +244,18 @@ fn smaller(name: &str, value: &Value) -> Vec<Value> {
     }
 }
 
-/// Knobs that have steps of their own.
-fn stays(name: &str, counts: &[Knob]) -> bool {
-    counts.iter().any(|knob| knob.name == name) || Past::KNOBS.contains(&name)
+/// Knobs that have steps of their own, and the one without which a correct system would fail a long fault.
+fn stays(plan: &Plan, name: &str, counts: &[Knob]) -> bool {
+    let needs_leeway = |fault: &Fault| fault.for_ms > FULL_LOAD_MS || fault.kind.kind() == Kind::ClockJump;
+    name == LULL_CALLS && plan.faults.iter().any(needs_leeway)
+        || counts.iter().any(|knob| knob.name == name)
+        || Past::KNOBS.contains(&name)
 }
 
 /// With nothing that is not as usual, in this history and in others.
 pub(super) fn all_as_usual(plan: &Plan, counts: &[Knob]) -> Vec<Candidate> {
     let mut usual = Plan { world: WorldKnobs::default(), ..plan.clone() };
-    usual.knobs.retain(|name, _| stays(name, counts));
+    usual.knobs.retain(|name, _| stays(plan, name, counts));
     if usual == *plan {
         return Vec::new();
     }
@@ -276,7 +280,7 @@ pub(super) fn as_usual(plan: &Plan, counts: &[Knob]) -> Vec<Candidate> {
         WorldKnobs { priority_changes: usual.priority_changes, ..world },
     ];
     let worlds = worlds.into_iter().map(|world| Plan { world, ..plan.clone() });
-    let others: Vec<&String> = plan.knobs.keys().filter(|name| !stays(name, counts)).collect();
+    let others: Vec<&String> = plan.knobs.keys().filter(|name| !stays(plan, name, counts)).collect();
     let without = |names: &[&String]| {
         let mut plan = plan.clone();
         plan.knobs.retain(|name, _| !names.contains(&name));

@@ -9,7 +9,7 @@ use std::time::Duration;
 /// So many times its limit of wall time a run may take for its boot and its past, and at most as many for its faults.
 pub(crate) const BOOT_TIMES: u32 = 5;
 /// Faults are expected to start a system again this often.
-const RESTARTS: f64 = 4.0;
+const RESTARTS: f64 = 12.0;
 
 /// Tells which part of its limit of wall time a run has used.
 pub(crate) type TimeUsed = Arc<dyn Fn() -> f64 + Send + Sync>;

@@ -51,8 +51,9 @@ fn the_report_says_what_no_fault_aims_at() {
         assert!(Vec::from_iter(screen.split_whitespace()).join(" ").contains(words), "{screen}");
     };
     says("--first-seed 1", "", reasons[0]);
-    says("--strategy guided", "", "call site, because of --strategy guided");
-    says("", "-time", "switched off time");
+    says("--strategy guided --first-seed 1", "", "call sites that were seen");
+    says("--faults network", "", "call site, because of --faults");
+    says("", "-time", "switched off calendar, clock_steps");
     sandbox.write("seedstorm.toml", format!("faults.at_start = true\n{file}"));
     says("", "", "call site, because of `at_start`");
 }

@@ -27,6 +27,7 @@ mod protocols;
 mod queries;
 mod recovery;
 mod redirects;
+mod search;
 mod secrets;
 mod setups;
 mod several;
@@ -77,6 +78,17 @@ impl Sandbox {
     fn assert_says(&self, file: &str, seeds: u32, code: i32, words: &[&str]) {
         let screen = self.test(file, seeds, code);
         assert!(words.iter().all(|words| screen.contains(words)), "{words:?}: {screen}");
+    }
+
+    /// The plan of the first seed that has this technique, and all these words.
+    #[track_caller]
+    fn plan_of(&self, technique: &str, words: &[&str]) -> seedstorm::Plan {
+        let fits = |plan: &String| {
+            plan.contains(&format!("technique `{technique}`")) && words.iter().all(|it| plan.contains(it))
+        };
+        let found = (0..40).map(|seed| self.line(&format!("plan --seed {seed}"), 0)).find(fits);
+        seedstorm::Plan::from_toml(&found.unwrap_or_else(|| panic!("no seed of {technique} has {words:?}")))
+            .unwrap()
     }
 
     fn seeds(&self) -> Vec<SeedResult> {

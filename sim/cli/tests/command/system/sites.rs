@@ -70,13 +70,14 @@ fn a_first_start_that_always_fails_does_not_hide_what_follows_it() {
     let sandbox = Sandbox::new();
     let script = ": > /data/early; (while sleep 1; do echo 1 > /data/late; done &)";
     sandbox.write("seedstorm.toml", idle_after(script, ""));
-    for (seed, stops_the_first_start) in [(6, true), (14, false)] {
-        let plan = sandbox.line(&format!("plan --seed {seed}"), 0);
-        assert!(
-            plan.contains("write_error") && plan.contains("whole_run") == stops_the_first_start,
-            "{plan}"
-        );
-    }
+    assert!(sandbox.plan_of("first_start_sites", &[]).steps().iter().all(|it| it.is_for_the_whole_run()));
+    assert!(
+        !sandbox
+            .plan_of("serving_sites", &["write_error"])
+            .steps()
+            .iter()
+            .any(|it| it.is_for_the_whole_run())
+    );
 }
 
 #[test]
@@ -130,8 +131,8 @@ fn a_sound_program_passes_and_no_seed_depends_on_the_others() {
     let (all, screen) = hashes("--seeds 25 --jobs 1");
     assert!(screen.contains("call sites that were seen"), "{screen}");
     assert_eq!(hashes("--first-seed 1 --seeds 8 --jobs 3").0, all[1..9]);
-    assert!(sandbox.line("replay --seed 4", 0).contains(&all[4]));
-    assert!(sandbox.line("plan --seed 4", 0).contains("site = "));
+    assert!(sandbox.line("replay --seed 1", 0).contains(&all[1]));
+    assert!(sandbox.line("plan --seed 1", 0).contains("site = "));
 }
 
 #[test]

@@ -45,7 +45,7 @@ fn a_branch_is_the_run_that_its_plan_has_from_the_start_with_any_number_of_jobs(
 
     let ages = Vec::from_iter(sandbox.seeds().iter().filter_map(|seed| seed.age()));
     let count = |age| ages.iter().filter(|other| **other == age).count();
-    assert_eq!([Age::FirstStart, Age::GrownUp, Age::Survivor].map(count), [2, 7, 3]);
+    assert_eq!([Age::FirstStart, Age::GrownUp, Age::Survivor].map(count), [3, 7, 2]);
 }
 
 #[test]

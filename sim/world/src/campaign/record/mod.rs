@@ -24,7 +24,7 @@ pub use compare::Comparison;
 pub use difference::{Difference, DifferenceKind};
 use files::{Files, Look};
 use reports::model::{SeedResult, SeedVerdict};
-use reports::record::Signature;
+use reports::record::{Origin, Signature};
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -43,6 +43,8 @@ pub struct Record {
     run: Option<Run>,
     /// That of its first violation, or in a campaign's state that of its cause.
     signature: Option<Signature>,
+    /// What has drawn the plan, or the one that it was minimized from.
+    pub(super) origin: Option<Origin>,
     environment: Option<Surroundings>,
     #[serde(skip_serializing_if = "Files::is_empty")]
     read: Files,

@@ -225,7 +225,8 @@ impl<'a> Search<'a> {
         let left = if self.renewal.found.is_some() { 0 } else { options.seeds - self.renewal.tries };
         let (end, mut answers) = (AtomicU64::new(left.min(plans.len() as u64)), BTreeMap::new());
         let work = |(): &mut (), number: u64| {
-            if number >= end.load(Ordering::Relaxed) || is_over(options, began) {
+            if number >= end.load(Ordering::Relaxed) || is_over(options, began) && !matches!(role, Role::Case)
+            {
                 return None;
             }
             let task =

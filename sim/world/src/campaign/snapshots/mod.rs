@@ -159,7 +159,8 @@ fn watch(mut channel: Channel, pid: Pid, order: &Order, obstacle: &mut Option<St
             too_much(resident_bytes(pid.as_raw_pid().unsigned_abs()), limit_bytes).or_else(too_late)
         {
             kill_process_group(pid, Signal::KILL)?;
-            return Ok(End::Done(Box::new(order.task.harness_fault(reason).into())));
+            let ended = order.task.harness_fault(reason).into();
+            return Ok(End::Done(Box::new(Answer { is_overdue: is_late(), ..ended })));
         }
         reap();
     }

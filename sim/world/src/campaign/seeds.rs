@@ -1,0 +1,149 @@
+//! The seeds of a campaign: in which order they run, and how long each of them may take.
+
+use super::dealer::Dealer;
+use super::order::Answer;
+use super::surveys::Drawn;
+use super::{Campaign, Task, attempt, failure_files};
+use crate::Plan;
+use crate::plan::Past;
+use crate::stuck::Patience;
+use reports::model::{SeedResult, SeedVerdict};
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant, SystemTime};
+
+/// Once something has failed, the last part of a campaign's time is for minimizing that. Until then it is for the seeds
+/// that were put aside.
+const LAST_PART: u32 = 4;
+const LONGEST_SHRINKING: Duration = Duration::from_secs(60);
+/// No seed is slow that takes less than this part of its limit, or of the campaign's time.
+const SLOW_PART: u32 = 6;
+
+/// What has become of a seed.
+pub(super) enum Fate {
+    Ran(Box<(Plan, Answer)>),
+    /// It was avoided, or put aside.
+    Skipped,
+}
+
+impl Campaign<'_> {
+    /// The time that seeds still have.
+    fn left_for_seeds(&self) -> Duration {
+        let lasts = self.options.lasts.filter(|_| self.shrinks && self.has_failed.load(Ordering::Relaxed));
+        self.crew.left().saturating_sub(LONGEST_SHRINKING.min(lasts.unwrap_or_default() / LAST_PART))
+    }
+
+    fn is_over(&self, patience: &Patience) -> bool {
+        self.left_for_seeds().is_zero() || patience.is_over() || self.options.cancel.load(Ordering::Relaxed)
+    }
+
+    /// Runs up to `most` of the seeds, and hands each to `done`.
+    pub(super) fn run_seeds(&self, patience: &Patience, most: u64, mut done: impl FnMut(&Plan, Answer)) {
+        let options = self.options;
+        let offset = |number| options.shard.map_or(number, |shard| shard.offset(number));
+        let seed = |number| options.first_seed.wrapping_add(offset(number));
+        let size = if options.scenario.scenario.branches() { Past::FAMILY } else { 1 };
+        let dealer = Dealer::new(0..most, options.jobs, |number| seed(number) / size);
+        let learns_at_once = self.learns && options.lasts.is_some();
+        let has_news = || learns_at_once && self.dossier.lock().unexplained().is_some();
+        let run = |job, drawn: Drawn, allowance| {
+            let task = Task::of_seed(options, drawn.plan.clone(), drawn.plan.seed == options.first_seed);
+            let is_new = |result: &SeedResult| self.replayed.lock().insert(result.law.clone());
+            let fate = self.run(patience, (job, allowance), drawn, &task, &is_new)?;
+            if let Fate::Ran(ran) = &fate {
+                self.note(&ran.0, job, &ran.1);
+            }
+            Some(fate)
+        };
+        let work = |job, number| {
+            let drawn = self.draw(patience, job, seed(number))?;
+            if learns_at_once && self.dossier.lock().avoids(&drawn.plan) {
+                self.avoided.fetch_add(1, Ordering::Relaxed);
+                return Some(Fate::Skipped);
+            }
+            run(job, drawn, self.allowance(seed(number)))
+        };
+        let resume = |job, _| {
+            let drawn = self.stragglers.lock().resume()?;
+            run(job, drawn, None)
+        };
+        let mut take = |fate| {
+            if let Fate::Ran(ran) = fate {
+                done(&ran.0, ran.1);
+            }
+        };
+        let last_part = options.lasts.map(|lasts| lasts / LAST_PART);
+        for until in last_part.into_iter().chain([Duration::ZERO]) {
+            let has_time = || self.left_for_seeds() > until && !self.is_over(patience);
+            loop {
+                dealer.deal(|| has_time() && !has_news(), work, &mut take);
+                if !has_time() || !has_news() {
+                    break;
+                }
+                self.examine(&|| ());
+            }
+            Dealer::new(0..u64::MAX, options.jobs, |number| number).deal(|| true, resume, &mut take);
+        }
+    }
+
+    /// A survey has none, since other seeds wait for it.
+    fn allowance(&self, seed: u64) -> Option<Duration> {
+        let (options, selection) = (self.options, &self.options.scenario);
+        let needs_it =
+            |later| selection.scenario.survey_for(seed.wrapping_add(later), selection.choice) == Some(seed);
+        let least = options.seed_wall_limit().min(options.lasts.unwrap_or(Duration::MAX)) / SLOW_PART;
+        self.stragglers.lock().allowance(least).filter(|_| !(1..Past::FAMILY).any(needs_it))
+    }
+
+    /// `None` when there are to be no more seeds, as with [`Campaign::run`].
+    pub(super) fn draw(&self, patience: &Patience, job: usize, seed: u64) -> Option<Drawn> {
+        let deadline = SystemTime::now().checked_add(self.left_for_seeds());
+        (!self.is_over(patience))
+            .then(|| self.surveys.draw(self.options, &mut self.crew.take(job), seed, deadline))?
+    }
+
+    /// Puts the seed aside if it takes longer than its allowance.
+    pub(super) fn run(
+        &self,
+        patience: &Patience,
+        (job, allowance): (usize, Option<Duration>),
+        drawn: Drawn,
+        task: &Task,
+        is_new: attempt::IsNew<'_>,
+    ) -> Option<Fate> {
+        let (began, left) =
+            (Instant::now(), Some(self.left_for_seeds()).filter(|_| !self.is_over(patience))?);
+        // Later than that, it could not be resumed.
+        let allowance =
+            allowance.filter(|it| *it + self.options.lasts.unwrap_or_default() / LAST_PART < left);
+        let deadline = SystemTime::now().checked_add(allowance.unwrap_or(left));
+        let mut answer = attempt::run(self.options, &mut self.crew.take(job), task, is_new, deadline)?;
+        let took = began.elapsed();
+        drawn
+            .origin
+            .iter()
+            .for_each(|it| self.search.lock().total(&it.technique).seconds += took.as_secs_f64());
+        if answer.is_overdue {
+            if allowance.is_some() {
+                self.stragglers.lock().put_aside(drawn);
+            } else {
+                self.stragglers.lock().cut_off.insert(drawn.plan.seed);
+            }
+            return Some(Fate::Skipped);
+        }
+        let Drawn { plan, origin, of_the_survey } = drawn;
+        self.stragglers.lock().note_end(plan.seed, took);
+        if !answer.result.faults.is_empty() {
+            patience.note_start();
+        }
+        patience.note(answer.result.harness_fault.as_deref(), took);
+        self.has_failed.fetch_or(answer.result.verdict == SeedVerdict::Violated, Ordering::Relaxed);
+        origin.iter().for_each(|origin| self.search.lock().count(origin));
+        failure_files::attribute(&mut answer.result, origin);
+        // A guided campaign varies the plan of a survey too, and keeps its seed.
+        if answer.evidence.survey.is_some() && plan == self.options.scenario.plan(plan.seed) {
+            self.surveys.note(plan.seed, &mut answer);
+        }
+        answer.evidence.add(of_the_survey);
+        Some(Fate::Ran((plan, answer).into()))
+    }
+}
