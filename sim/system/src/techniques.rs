@@ -7,10 +7,10 @@ use seedstorm_plan::{Family, Kind};
 macro_rules! table {
     ($make:ident) => {
         $make! {
-            serving_sites Sites [9, 8] Never "Stops, disk errors and pauses hit the call sites of a system that serves."
+            serving_sites Sites [11, 8] Never "Stops, disk errors and pauses hit the call sites of a system that serves."
             restarts Swarm [3, 2] Either "One machine or all of them restart, in an orderly way or not, or one by one."
             preemption Preemption [1, 1] Beside "Threads are stalled between system calls."
-            one_call Calls [1, 3] Beside "Calls lose their replies, are held, hang or get errors."
+            one_call Calls [1, 4] Beside "Calls lose their replies, are held, hang or get errors."
             calendar Time [2, 2] Never "Hours pass, and then midnight or another edge of the calendar comes."
             outages Swarm [1, 2] Either "A dependency, the leader or another machine is away for a while."
             clock_steps Time [1, 1] Beside "Wall clocks are set, by milliseconds or by minutes."
@@ -20,10 +20,10 @@ macro_rules! table {
             first_start_sites Sites [2, 2] Never "Stops hit the call sites that change a disk in the first start."
             succession Swarm [0, 2] Never "The leader is cut off or paused, and then its successor is hit."
             stalls Swarm [1, 1] Never "Disks stand still, and meanwhile connections break or a caller dies."
-            operation_sites Sites [5, 5] Never "Faults hit the call sites of an operation or an upgrade."
-            upgrades Upgrades [5, 5] Never "Machines are upgraded one by one, in part or all at once, and go back."
-            one_operation Operations [2, 2] Never "An operation runs, and others may follow."
-            overlaps Operations [3, 5] Never "An operation meets another one, a cut, a paused thread or a new version."
+            operation_sites Sites [7, 6] Never "Faults hit the call sites of an operation or an upgrade."
+            upgrades Upgrades [8, 8] Never "Machines are upgraded one by one, in part or all at once, and go back."
+            one_operation Operations [3, 3] Never "An operation runs, and others may follow."
+            overlaps Operations [4, 6] Never "An operation meets another one, a cut, a paused thread or a new version."
         }
     };
 }

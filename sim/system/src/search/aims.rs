@@ -10,8 +10,9 @@ use seedstorm::plan::model::{Action, Deed, Property, Step};
 use seedstorm::plan::{Cue, Kind, When};
 use {Deed::*, Kind::*, Side::*};
 
-/// The system calls that the restarts of one seed may cost.
+/// The system calls and the time that the restarts of one seed may cost.
 const CALLS_OF_RESTARTS: u64 = 600_000;
+const TIME_OF_RESTARTS_MS: u64 = 20_000;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Side {
@@ -30,6 +31,10 @@ pub(super) enum Pass {
     /// They leave what was done so far as it is, where a power loss would damage or remove it.
     Interruptions,
     Errors,
+    /// Few of them, for a technique that lets a stop follow each.
+    SingleErrors,
+    /// A program that has given up over a failed write syncs no more.
+    FailedSyncs,
     Pauses,
 }
 
@@ -40,7 +45,9 @@ impl Pass {
     /// The likeliest first.
     fn faults(self, deed: Deed) -> &'static [(Side, Kind)] {
         match (self, deed) {
-            (Pass::Likeliest, Sync) => &[(Before, TornPowerLoss), (Before, PowerLoss), (After, Crash)],
+            (Pass::Likeliest, Sync) => {
+                &[(Before, TornPowerLoss), (Before, PowerLoss), (Before, TornPowerLoss), (After, Crash)]
+            }
             (Pass::Likeliest, Rename | Reply) => &[(After, PowerLoss), (After, Crash)],
             (Pass::OtherStops, Sync) => &[(After, ContainerRestart), (After, PowerLoss)],
             (Pass::OtherStops, Write) => &[(After, TornPowerLoss), (Before, Crash)],
@@ -50,9 +57,9 @@ impl Pass {
             (Pass::Interruptions, Rename) => &[(Before, Crash), (After, Crash)],
             (Pass::Likeliest | Pass::Interruptions, _) => &[(After, Crash)],
             (Pass::Errors, Write) => &[(Before, WriteError), (Before, DiskFull)],
-            (Pass::Errors, Sync) => &[(Before, FailedSync)],
-            (Pass::Errors, Rename | Change) => &[(Before, WriteError)],
-            (Pass::Errors, _) => &[],
+            (Pass::FailedSyncs, Sync) => &[(Before, FailedSync)],
+            (Pass::Errors | Pass::SingleErrors, Write | Rename | Change) => &[(Before, WriteError)],
+            (Pass::Errors | Pass::SingleErrors | Pass::FailedSyncs, _) => &[],
             (Pass::Pauses, Sync | Rename | Write) => &[(Before, ThreadPause), (After, Pause)],
             (Pass::Pauses, _) => &[(After, ThreadPause), (After, Pause)],
         }
@@ -82,7 +89,8 @@ impl<'a> Draw<'a> {
 
     /// So many stops, or fewer for a system whose starts are dear.
     pub(super) fn affordable(&self, stops: usize) -> usize {
-        stops.min((CALLS_OF_RESTARTS / self.survey.start_calls.max(1)).max(3) as usize)
+        let in_time = TIME_OF_RESTARTS_MS / self.survey.return_ms.max(1);
+        stops.min((CALLS_OF_RESTARTS / self.survey.start_calls.max(1)).min(in_time).max(3) as usize)
     }
 
     /// The next sites of each list, as many as it says for stops. The last of `passes` is also the first pass.
@@ -101,9 +109,18 @@ impl<'a> Draw<'a> {
         let (pass, turn) = later.map_or(Some((*passes.last()?, self.turn)), |turn| in_turn(&passes, turn))?;
         let mut chosen = Vec::new();
         for (sites, most) in lists {
-            let sites = fitting(pass, sites);
-            let (most, count) =
-                (most.div_ceil(if pass == Pass::Pauses { 6 } else { 1 }).min(2 * sites.len()), sites.len());
+            let mut sites = fitting(pass, sites);
+            // A line of a log mostly stands beside a call that matters more.
+            if later.is_some() && pass == Pass::Likeliest && sites.iter().any(|it| it.call.deed != Log) {
+                sites.retain(|it| it.call.deed != Log);
+            }
+            // Where faults crowd, each undoes what the one before has brought about. That pays only for breadth.
+            let part = match pass {
+                Pass::Pauses => 6,
+                Pass::FailedSyncs | Pass::SingleErrors => 3,
+                _ => later.map_or(1, |_| 2),
+            };
+            let (most, count) = (most.div_ceil(part).min(3 * sites.len()), sites.len());
             let first = (turn % (1 << 32)) as usize * most;
             for number in (first..first + most).filter(|number| later.is_some() || *number < count) {
                 let (site, depth) =
@@ -123,8 +140,9 @@ impl<'a> Draw<'a> {
         let cue = if side == Before { Cue::BeforeSite } else { Cue::Site };
         let when = When::new(cue(site.call.to_string())).on(&node);
         let for_ms = match kind {
-            // Long enough for a retry and its acknowledgement, and over before a program that has ended is restarted.
-            FailedSync => self.rng.between(300, 900),
+            // Before the next write has covered it up, or after a retry and its acknowledgement. It is over before a
+            // program that has ended is restarted.
+            FailedSync => self.magnitude(14, 900),
             _ if kind.has(Property::Freezes) => self.magnitude(100, 6000),
             _ => self.magnitude(10, 300),
         };

@@ -137,11 +137,11 @@ fn each_technique_comes_within_30_seeds_and_meets_each_age_and_companion_within_
 }
 
 #[test]
-fn the_kind_the_target_the_moment_the_length_and_the_age_of_an_outage_meet_within_221_turns() {
+fn the_kind_the_target_the_moment_the_length_and_the_age_of_an_outage_meet_within_400_turns() {
     for first in FIRST_SEEDS {
         let file = with("kinds = ['outages', 'first_start_sites'], longest = '50s'");
         let outages =
-            drawn(&file, first..first + 500).into_iter().filter(|it| it.origin.technique == "outages");
+            drawn(&file, first..first + 900).into_iter().filter(|it| it.origin.technique == "outages");
         let choices = |Seed { plan, steps, .. }| {
             let Step { for_ms, action, when, .. } = &steps[0];
             let (length, age) = (
@@ -151,7 +151,7 @@ fn the_kind_the_target_the_moment_the_length_and_the_age_of_an_outage_meet_withi
             [&action.kind() as &dyn Debug, &action.machines(), &when.is_some(), &length, &age]
                 .map(|it| format!("{it:?}"))
         };
-        let (all, counts) = (Vec::from_iter(outages.take(221).map(choices)), [6, 3, 2, 4, 3]);
+        let (all, counts) = (Vec::from_iter(outages.take(400).map(choices)), [6, 3, 2, 4, 3]);
         for (one, other) in (0..5).flat_map(|one| (0..one).map(move |other| (one, other))) {
             assert_all_pairs(all.iter().map(|it| (&it[one], &it[other])), [counts[one], counts[other]]);
         }

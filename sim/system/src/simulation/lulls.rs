@@ -117,6 +117,9 @@ impl SystemScenario {
                     record.warnings.push(Warning { signature, text });
                 }
             });
+            let mut remarks = self.system.remarks(&outcome.result.record());
+            remarks.retain(|it| !outcome.remarks.contains(it));
+            outcome.remarks.extend(remarks);
         }
     }
 }

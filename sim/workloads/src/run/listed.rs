@@ -6,6 +6,7 @@ use super::{Client, Run};
 use crate::listed::Listed;
 use crate::protocol::{Failure, Reason, Sign};
 use serde_json::Value;
+use std::collections::BTreeSet;
 
 /// A request that creates something may work only once, and then meet its own traces.
 const ENOUGH: u32 = 3;
@@ -26,6 +27,8 @@ pub(super) struct Record {
     /// The last round in which it was served.
     round: u32,
     last_failure: String,
+    /// The clients that were told to log in, each with the round.
+    turned_away: BTreeSet<(u32, u32)>,
 }
 
 impl Record {
@@ -156,6 +159,12 @@ impl Client {
         let record = &mut self.run.shared.lock().listed[index];
         record.has_succeeded |= answer.is_ok();
         if matches!(answer, Ok(_) | Err(Failure::Declined(_))) {
+            // A client that has lost its session logs in again, and only then shows whether its flow works.
+            let lacks_a_login =
+                answer.as_ref().is_err_and(|it| matches!(it.reason().sign, Some(Sign::Http(401 | 403))));
+            let tries_again =
+                lacks_a_login && request.part.is_some() && record.turned_away.insert((round, self.process));
+            let round = if tries_again { 0 } else { round };
             (record.served, record.round) = (record.served + 1, record.round.max(round));
         } else {
             record.failed += 1;

@@ -14,7 +14,7 @@ fn machine(faults: &str, script: &str) -> String {
 }
 
 impl Sandbox {
-    fn campaign(&self) -> SimulationReport {
+    fn simulation_report(&self) -> SimulationReport {
         self.report("out/report.json").simulation.unwrap()
     }
 
@@ -37,7 +37,7 @@ fn a_failure_that_needs_a_long_outage_is_found_and_named_with_its_technique() {
         echo is up; while date +%s > last; do sleep 5; done";
     let (sandbox, file) = (Sandbox::new(), |faults| machine(faults, script) + TRUE);
     sandbox.assert_says(&file("kinds = ['outages']"), 60, 1, &["too old", "technique `outages`"]);
-    let (seeds, search) = (sandbox.seeds(), sandbox.campaign().record().search);
+    let (seeds, search) = (sandbox.seeds(), sandbox.simulation_report().record().search);
     let case = sandbox.read(&format!("out/failures/seed-{}/case.toml", seeds.last().unwrap().seed));
     assert!(case.contains("#: technique = \"outages\""), "{case}");
     assert_eq!((search.techniques.len(), search.techniques[0].runs), (1, seeds.len() as u64));
@@ -109,7 +109,10 @@ fn shards_add_up_their_techniques_and_the_page_says_what_is_left() {
     assert!(
         sandbox.line("merge 1/report.json 2/report.json --out out", 0).contains("Techniques not tried yet")
     );
-    assert_eq!(sandbox.campaign().record().search.techniques.iter().map(|it| it.runs).sum::<u64>(), 4);
+    assert_eq!(
+        sandbox.simulation_report().record().search.techniques.iter().map(|it| it.runs).sum::<u64>(),
+        4
+    );
     assert!(sandbox.read("out/index.html").contains("Not tried yet"));
 }
 

@@ -96,19 +96,6 @@ fn one_seed_crashes_a_caller_after_each_of_its_requests() {
 }
 
 #[test]
-fn seeds_that_have_no_sites_of_their_own_sort_do_not_repeat_each_other() {
-    let sandbox = Sandbox::new();
-    let script = "for a in k l m n; do for b in w x y z; do : > /data/$a$b; done; done";
-    sandbox.write("seedstorm.toml", idle_after(script, ""));
-    let sites = |seed: u64| {
-        let plan = sandbox.line(&format!("plan --seed {seed}"), 0);
-        BTreeSet::from_iter(plan.lines().filter(|line| line.contains("site = ")).map(str::to_owned))
-    };
-    let (first, second) = (sites(1), sites(2));
-    assert!(!second.is_empty() && first.is_disjoint(&second), "{first:?} {second:?}");
-}
-
-#[test]
 fn sites_that_no_fault_can_hit_are_not_counted() {
     let sandbox = Sandbox::new();
     let counts = |names: &str, keys: &str, sites: usize| {

@@ -38,7 +38,13 @@ pub(super) fn draw(draw: &mut Draw<'_>) -> Option<Draft> {
             let ms = -draw.magnitude(low, high).min(longest_ms).cast_signed();
             let has_own_client = system.loads.iter().any(|load| load.client.is_some());
             let clients = target.input.clients.iter().filter(|name| has_own_client && !name.starts_with('@'));
-            let all = system.machines.iter().map(|it| &it.name).chain(clients);
+            let all = system
+                .machines
+                .iter()
+                .filter(|it| it.is_spare)
+                .map(|it| &it.name)
+                .chain(&target.own)
+                .chain(clients);
             let all = all.map(|name| Action::ClockJump { node: name.clone(), ms });
             small.then(0, Draft::of(all.map(|action| Step::new(0, 1000, action))))
         }

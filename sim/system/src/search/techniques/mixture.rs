@@ -1,27 +1,32 @@
 //! Faults of the file's groups at random times. Among many kinds, a pause is cut short by a crash, and a cut lies between
 //! machines that are down. So most seeds of a plain file have only one or two.
 
-use super::{Draft, Draw};
+use super::{Draft, Draw, action};
 use seedstorm::Strategy;
 use seedstorm::draw::{DrawInput, draw_together};
 use seedstorm::plan::model::{Action, Property, Step};
 use seedstorm::plan::{Family, Group};
 
-/// How likely it is that a seed has an entry of `kinds`, and how many of a group's kinds it then has.
-const ENTRY_CHANCE: f64 = 0.55;
+/// How likely it is that a seed has a further entry of `kinds`, and how many of a group's kinds it then has.
+const ENTRY_CHANCE: f64 = 0.4;
 const KINDS_OF_AN_ENTRY: usize = 3;
 
 pub(super) fn draw(draw: &mut Draw<'_>) -> Option<Draft> {
     let (target, faults) = (draw.target, &draw.target.system.faults);
     let (groups, has_all) = (&faults.mix.groups, draw.strategy == Strategy::Random);
     // Each entry weighs the same, whether it is one kind or thirteen.
+    let entry = draw.hand.deal(&Vec::from_iter(groups))?;
     let longest = groups.iter().map(Vec::len).max()?;
     let in_turn =
         Vec::from_iter((0..longest).flat_map(|place| groups.iter().filter_map(move |it| it.get(place))));
     let (own, has_many) = (*draw.hand.deal(&in_turn)?, draw.hand.deal(&[true, false, false])?);
+    // Were a caller always stopped together with its dependency, it would never have to do without that.
+    let places = Vec::from_iter(target.own.iter().flat_map(|name| [None, Some(name.clone())]));
+    let place = draw.hand.deal(&places)?.or(draw.place.clone()).filter(|it| target.own.contains(it));
     let rng = &mut draw.rng;
-    let mut chosen = Vec::from_iter(groups.iter().filter(|_| has_all || rng.chance(ENTRY_CHANCE)));
-    chosen.extend(rng.pick(groups).filter(|_| chosen.is_empty()));
+    let mut chosen =
+        Vec::from_iter(groups.iter().filter(|it| *it != entry && (has_all || rng.chance(ENTRY_CHANCE))));
+    chosen.push(entry);
     let mut kinds =
         Vec::from_iter(chosen.repeat(KINDS_OF_AN_ENTRY).into_iter().filter_map(|it| rng.pick(it).copied()));
     if faults.is_plain && !has_all && !has_many {
@@ -40,6 +45,9 @@ pub(super) fn draw(draw: &mut Draw<'_>) -> Option<Draft> {
     steps.retain(|step| step.at_ms <= duration_ms);
     for step in &mut steps {
         resize(&mut step.action, draw);
+        if let Some(there) = action(step.kind(), place.as_slice()) {
+            step.action = there;
+        }
         // Only its links can be hit.
         for external in &target.external {
             let other = draw.rng.pick(&target.own).filter(|_| step.kind().family() != Family::Network);

@@ -18,7 +18,7 @@ mod stalls;
 mod succession;
 mod upgrades;
 
-use super::aims::{Batch, Pass, at_visit, waiting};
+use super::aims::{Aim, Batch, Pass, at_visit, waiting};
 use super::clues;
 use super::draft::{Beginning, Company, Draft};
 use super::draw::{Draw, LONGEST_CUT_MS, Length, TAIL_MS};

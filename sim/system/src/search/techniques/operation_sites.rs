@@ -3,8 +3,8 @@
 use super::{Batch, Company, Draft, Draw, Pass, TAIL_MS, at_visit, recovery_sites};
 use seedstorm::plan::model::{Deed, Property, Step};
 
-const PASSES: [Pass; 5] =
-    [Pass::Likeliest, Pass::Errors, Pass::OtherStops, Pass::Pauses, Pass::Interruptions];
+const PASSES: [Pass; 6] =
+    [Pass::Likeliest, Pass::Errors, Pass::OtherStops, Pass::FailedSyncs, Pass::Pauses, Pass::Interruptions];
 /// What makes a part of the work count comes first.
 const DEEDS: [Deed; 6] = [Deed::Rename, Deed::Sync, Deed::Call, Deed::Change, Deed::Write, Deed::Reply];
 

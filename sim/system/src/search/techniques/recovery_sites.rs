@@ -4,7 +4,8 @@
 use super::{Batch, Draft, Draw, Pass, TAIL_MS, waiting};
 use seedstorm::plan::model::Step;
 
-const PASSES: [Pass; 5] = [Pass::Errors, Pass::OtherStops, Pass::Likeliest, Pass::Pauses, Pass::Likeliest];
+const PASSES: [Pass; 6] =
+    [Pass::Errors, Pass::OtherStops, Pass::Likeliest, Pass::FailedSyncs, Pass::Pauses, Pass::Likeliest];
 
 pub(super) fn draw(draw: &mut Draw<'_>) -> Option<Draft> {
     // In the middle of its work, so that the recovery has something to repair.

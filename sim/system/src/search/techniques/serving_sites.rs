@@ -1,13 +1,15 @@
 //! Faults at the call sites of a system that serves. Those for rare sites wait all the time, and those for busy ones come
 //! one after the other.
 
-use super::{Batch, Beginning, Draft, Draw, Pass, TAIL_MS, at_visit, waiting};
+use super::{Aim, Batch, Beginning, Draft, Draw, Pass, TAIL_MS, action, at_visit, waiting};
 use reports::marks::Age;
+use seedstorm::plan::Kind;
+use seedstorm::plan::model::Step;
 use std::cmp::Reverse;
 
-const PASSES: [Pass; 8] = {
+const PASSES: [Pass; 9] = {
     use Pass::*;
-    [Errors, OtherStops, Pauses, Likeliest, OrderlyStops, Likeliest, Errors, Likeliest]
+    [Errors, Likeliest, FailedSyncs, SingleErrors, OtherStops, Likeliest, Pauses, OrderlyStops, Likeliest]
 };
 
 pub(super) fn draw(draw: &mut Draw<'_>) -> Option<Draft> {
@@ -21,21 +23,45 @@ pub(super) fn of_passes(draw: &mut Draw<'_>, passes: &[Pass]) -> Option<Draft> {
     let busy = draw.sites(|site| site.is_busy().then_some(Reverse(site.visits)));
     let lists = [(rare, draw.affordable(6)), (busy, draw.affordable(12))];
     let Batch { pass, mut aims, company } = draw.batch(passes, &lists)?;
+    if pass == Pass::SingleErrors {
+        return Some(
+            aims.into_iter()
+                .fold(Draft::default(), |all, aim| all.then(draw.settling_ms(), then_a_stop(draw, aim))),
+        );
+    }
     if let Some((_, last)) = aims.last_mut().filter(|_| pass == Pass::Pauses) {
         last.for_ms = draw.length_ms(last.kind());
     }
-    let (busy, rare): (Vec<_>, Vec<_>) = aims.into_iter().partition(|(site, _)| site.is_busy());
+    let (mut busy, rare): (Vec<_>, Vec<_>) = aims.into_iter().partition(|(site, _)| site.is_busy());
     let (mut draft, mut next_ms) = (waiting(&rare), draw.early_ms() / 2);
-    for (_, step) in busy {
+    // A caller has its faults while its database goes on.
+    let groups = Vec::from_iter(busy.iter().map(|(site, _)| &site.group));
+    busy.sort_by_key(|(site, _)| groups.iter().position(|it| **it == site.group));
+    let mut group = groups.first().copied();
+    for (site, step) in busy {
+        next_ms += if group.replace(&site.group) == group { 0 } else { 3 * TAIL_MS };
         let gap_ms = step.for_ms.min(draw.target.lull_ms()) + draw.survey.return_ms + draw.magnitude(40, 320);
-        draft = draft.beside(next_ms, Draft::of([at_visit(step, draw.magnitude(1, 4))]));
+        draft = draft.beside(next_ms, Draft::of([at_visit(step, draw.magnitude(1, 3))]));
         next_ms += gap_ms;
     }
     let wait_ms =
         rare.iter().map(|(site, _)| site.wait_ms() + draw.survey.return_ms * rare.len() as u64).max();
-    // A machine is restarted at the end if a disk error has hit it, which shows what its error path has left by then.
-    let tail_ms = if pass == Pass::Errors { draw.magnitude(TAIL_MS, 4000) } else { TAIL_MS };
+
     let is_young = draw.rng.pick(&rare).is_some_and(|(site, _)| site.dwindles()) && draw.rng.chance(0.7);
     let beginning = is_young.then_some(Beginning::Shared(Age::FirstStart));
-    Some(Draft { span_ms: draft.span_ms + wait_ms.unwrap_or(0) + tail_ms, beginning, company, ..draft })
+    Some(Draft { span_ms: draft.span_ms + wait_ms.unwrap_or(0) + TAIL_MS, beginning, company, ..draft })
+}
+
+/// What an error path has broken on the disk shows only at the next start, and later work may cover it up.
+fn then_a_stop(draw: &mut Draw<'_>, (site, error): Aim<'_>) -> Draft {
+    let nodes = Vec::from_iter(error.action.machines().into_iter().map(str::to_owned));
+    let kind = draw.rng.pick(&[Kind::Crash, Kind::Crash, Kind::Terminate, Kind::PowerLoss]);
+    let stop = kind.and_then(|kind| Some(Step::new(0, draw.magnitude(10, 300), action(*kind, &nodes)?)));
+    let (when, error) = (error.when.clone(), Draft::of([error]).lasting(site.wait_ms()));
+    match site.is_busy() && draw.rng.chance(0.7) {
+        true => {
+            error.beside(0, Draft::of(stop.map(|stop| at_visit(Step { when, ..stop }, 2)))).lasting(TAIL_MS)
+        }
+        false => error.then(draw.magnitude(1000, 3000), Draft::of(stop)),
+    }
 }

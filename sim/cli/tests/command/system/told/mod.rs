@@ -147,14 +147,15 @@ fn one_switch_keeps_payloads_out_of_all_that_is_written_or_printed() {
 #[test]
 fn the_words_of_a_call_site_are_payloads_and_its_case_replays_without_them() {
     let sandbox = Sandbox::new();
-    // Only a second stop breaks it, and its log has the only call site of a system that serves.
+    // Any stop breaks it, and its log has the only call site of a system that serves.
     let file = "faults.kinds = ['sites']\n[[machine]]\nname = 'box'\nready.log = 'up'\n\
-        command = 'echo >> /data/starts; sync; [ $(wc -l < /data/starts) -lt 3 ] || exit 1; echo up; \
+        command = 'echo >> /data/starts; sync; [ $(wc -l < /data/starts) -lt 2 ] || exit 1; echo up; \
         while sleep 0.2; do echo marma\"\"lade; done'\n[[invariant]]\nname = 'true'\ncommand = 'true'";
     sandbox.write("seedstorm.toml", file);
     let plain = sandbox.line("plan --seed 1", 0);
     assert!(plain.contains("log marmalade"), "{plain}");
-    let mut screens = sandbox.line(&format!("test --seeds 2 --no-payloads --out out {PATIENT}"), 1);
+    let mut screens =
+        sandbox.line(&format!("test --first-seed 1 --seeds 1 --no-payloads --out out {PATIENT}"), 1);
     let replayed = sandbox.line("replay out/failures/seed-1/case.toml --seed-wall-limit 1h", 1);
     assert!(replayed.contains("the same run as recorded"), "{replayed}");
 
@@ -278,6 +279,12 @@ fn a_fault_that_ends_the_run_is_not_called_untested() {
         [[invariant]]
         name = 'true'
         command = 'true'"#;
-    let screen = Sandbox::new().test(file, 4, 1);
+    let sandbox = Sandbox::new();
+    sandbox.write("seedstorm.toml", file);
+    let spares_the_watcher =
+        |seed: &u64| !sandbox.line(&format!("plan --seed {seed}"), 0).contains("watcher");
+    let seed = (0..10).find(spares_the_watcher).unwrap();
+    let screen =
+        sandbox.line(&format!("test --first-seed {seed} --seeds 1 --no-shrink --out out {PATIENT}"), 1);
     assert!(screen.contains("injected (1 kind), 0 took effect") && !screen.contains("untested"), "{screen}");
 }
