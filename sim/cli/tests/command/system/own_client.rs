@@ -31,7 +31,7 @@ fn its_history_is_checked_whether_or_not_it_repeats_its_values() {
         sandbox.write("client.sh", CLIENT.replace("SEEDSTORM_FIRST_VALUE", first));
         sandbox.test(&file, 4, 0);
         assert_eq!(sandbox.seeds().iter().any(|seed| seed.operations.ok > 6), is_run_again);
-        sandbox.assert_says(&forgetful(&file), 20, 1, &["lost-write"]);
+        sandbox.assert_says(&forgetful(&file).replace(", \"network\"", ""), 20, 1, &["lost-write"]);
     }
 }
 
