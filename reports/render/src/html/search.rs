@@ -35,7 +35,7 @@ pub(super) fn panel(simulation: &SimulationReport, campaign: &Campaign) -> Marku
                 h3 { "Techniques" }
                 p.remark {
                     "Each seed has one technique, and often another as its companion. CPU time is how long its \
-                     seeds have occupied a worker, which has one core."
+                     seeds have occupied a worker, which has one core. On a busy host, that includes waiting for it."
                 }
                 (table(&["Technique", "#Runs", "#As a companion", "#CPU time", "Its seeds found"], &rows))
             }
@@ -60,7 +60,7 @@ fn untried(search: &SearchRecord, campaign: &Campaign) -> Markup {
                 @if !sites.is_empty() {
                     details {
                         summary { "Call sites, such as these " (count(sites.len() as u64)) }
-                        ul { @for site in sites { li { code { (site) } } } }
+                        @for site in sites { div { code { (site) } } }
                     }
                 }
             }

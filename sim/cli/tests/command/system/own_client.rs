@@ -17,7 +17,7 @@ duration = "3s"
 /// It gives up at the first error.
 const CLIENT: &str = r#"set -e
 say() { echo "{\"type\":\"$1\",\"f\":\"$2\",\"value\":$3}"; }
-send() { exec 3<>/dev/tcp/$1/80; printf '%s HTTP/1.0\r\n\r\n' "$2" >&3; read -t 1 -d '' -r reply <&3 || [[ $? = 1 && $reply = *200\ OK* ]]; }
+send() { reply=; exec 3<>/dev/tcp/$1/80; printf '%s HTTP/1.0\r\n\r\n' "$2" >&3; read -t 1 -d '' -r reply <&3 || [[ $? = 1 && $reply = *200\ OK* ]]; }
 if [ $SEEDSTORM_PHASE = final ]; then say invoke read null; send $1 'GET /items'; say ok read "[${reply#*[}"; exit; fi
 for ((n = SEEDSTORM_FIRST_VALUE; n < SEEDSTORM_FIRST_VALUE + 5; n++)); do
     say invoke add $n; send $1 "PUT /items/$n"; say ok add $n
