@@ -246,7 +246,6 @@ fn the_manual_has_the_table_of_techniques() {
         format!("| `{name}`{mark} | `{}` | {one} | {several} | {about} |\n", class.name())
     };
     let table = String::from_iter(Technique::ALL.iter().map(row));
-    let manual =
-        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/search.md")).unwrap();
+    let manual = include_str!("../../../../docs/search.md");
     assert!(manual.contains(&format!("-|\n{table}\n")), "docs/search.md is to have these rows:\n{table}");
 }
