@@ -10,9 +10,8 @@ use seedstorm::plan::model::{Action, Deed, Property, Step};
 use seedstorm::plan::{Cue, Kind, When};
 use {Deed::*, Kind::*, Side::*};
 
-/// The system calls and the time that the restarts of one seed may cost.
+/// The system calls that the restarts of one seed may cost.
 const CALLS_OF_RESTARTS: u64 = 600_000;
-const TIME_OF_RESTARTS_MS: u64 = 20_000;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Side {
@@ -52,6 +51,8 @@ impl Pass {
             (Pass::OtherStops, Sync) => &[(After, ContainerRestart), (After, PowerLoss)],
             (Pass::OtherStops, Write) => &[(After, TornPowerLoss), (Before, Crash)],
             (Pass::OtherStops, Reply) => &[(After, ContainerRestart), (After, PowerLoss)],
+            // A power loss may undo a change of names, and with it the state in between.
+            (Pass::OtherStops, Rename) => &[(Before, Crash), (After, Crash)],
             (Pass::OtherStops, _) => &[(After, PowerLoss)],
             (Pass::OrderlyStops, _) => &[(After, Terminate)],
             (Pass::Interruptions, Rename) => &[(Before, Crash), (After, Crash)],
@@ -89,8 +90,7 @@ impl<'a> Draw<'a> {
 
     /// So many stops, or fewer for a system whose starts are dear.
     pub(super) fn affordable(&self, stops: usize) -> usize {
-        let in_time = TIME_OF_RESTARTS_MS / self.survey.return_ms.max(1);
-        stops.min((CALLS_OF_RESTARTS / self.survey.start_calls.max(1)).min(in_time).max(3) as usize)
+        stops.min((CALLS_OF_RESTARTS / self.survey.start_calls.max(1)).max(3) as usize)
     }
 
     /// The next sites of each list, as many as it says for stops. The last of `passes` is also the first pass.

@@ -44,8 +44,9 @@ pub(super) fn of_passes(draw: &mut Draw<'_>, passes: &[Pass]) -> Option<Draft> {
         draft = draft.beside(next_ms, Draft::of([at_visit(step, draw.magnitude(1, 3))]));
         next_ms += gap_ms;
     }
+    // Rare sites mostly lie on one path, such as a compaction, and each fault ends one passage of it.
     let wait_ms =
-        rare.iter().map(|(site, _)| site.wait_ms() + draw.survey.return_ms * rare.len() as u64).max();
+        rare.iter().map(|(site, _)| (site.wait_ms() + draw.survey.return_ms) * rare.len() as u64).max();
 
     let is_young = draw.rng.pick(&rare).is_some_and(|(site, _)| site.dwindles()) && draw.rng.chance(0.7);
     let beginning = is_young.then_some(Beginning::Shared(Age::FirstStart));
