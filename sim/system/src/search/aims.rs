@@ -52,7 +52,7 @@ impl Pass {
             (Pass::OtherStops, Write) => &[(After, TornPowerLoss), (Before, Crash)],
             (Pass::OtherStops, Reply) => &[(After, ContainerRestart), (After, PowerLoss)],
             // A power loss may undo a change of names, and with it the state in between.
-            (Pass::OtherStops, Rename) => &[(Before, Crash), (After, Crash)],
+            (Pass::OtherStops, Rename) => &[(Before, Crash)],
             (Pass::OtherStops, _) => &[(After, PowerLoss)],
             (Pass::OrderlyStops, _) => &[(After, Terminate)],
             (Pass::Interruptions, Rename) => &[(Before, Crash), (After, Crash)],
