@@ -1,23 +1,31 @@
 //! One user's cookies, by the rules of RFC 6265.
 
 use super::Message;
+use super::site_cookies::{COOKIES_MAX, SiteCookies};
 use crate::connection::Answer;
 use cookie_store::CookieStore;
+use std::collections::BTreeMap;
 use std::sync::Arc;
-
-/// As many as a browser keeps for a site. A service that names each anew would fill the memory.
-const COOKIES_MAX: usize = 180;
 
 /// Cookies. A clone costs nothing until it gets one of its own.
 #[derive(Clone, Default)]
-pub(crate) struct Jar(Option<Arc<CookieStore>>);
+pub(crate) struct Jar {
+    store: Option<Arc<CookieStore>>,
+    /// Those of each user of a recording.
+    recorded: BTreeMap<usize, SiteCookies>,
+}
 
 impl Jar {
     /// Keeps what the answer to a message sets.
     pub(crate) fn store(&mut self, message: &Message<'_>, answer: &Answer) {
         let mut cookies = answer.headers("set-cookie").peekable();
         let Some(url) = cookies.peek().and_then(|_| message.url()) else { return };
-        let store = Arc::make_mut(self.0.get_or_insert_default());
+        if let Some(user) = message.recorded_user {
+            let date = answer.headers("date").next().and_then(|date| str::from_utf8(date).ok());
+            let own = self.recorded.entry(user).or_default();
+            return cookies.for_each(|cookie| own.set(&String::from_utf8_lossy(cookie), url.path(), date));
+        }
+        let store = Arc::make_mut(self.store.get_or_insert_default());
         for cookie in cookies.map(String::from_utf8_lossy).filter(|cookie| !cookie.contains(char::is_control))
         {
             // A browser ignores a cookie that is broken, or for another site.
@@ -31,7 +39,10 @@ impl Jar {
 
     /// The names and values that go with a message, those of longer paths first.
     pub(super) fn each_for(&self, message: &Message<'_>, mut take: impl FnMut(&str, &str)) {
-        let Some((store, url)) = self.0.as_ref().and_then(|store| Some((store, message.url()?))) else {
+        if let Some(own) = message.recorded_user.and_then(|user| self.recorded.get(&user)) {
+            return own.sent_to(&message.path).for_each(|(name, value)| take(name, value));
+        }
+        let Some((store, url)) = self.store.as_ref().and_then(|store| Some((store, message.url()?))) else {
             return;
         };
         let mut cookies = store.matches(&url);
@@ -41,6 +52,8 @@ impl Jar {
 
     /// All names and values.
     pub(crate) fn cookies(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.0.iter().flat_map(|store| store.iter_unexpired()).map(|cookie| cookie.name_value())
+        let own =
+            self.store.iter().flat_map(|store| store.iter_unexpired()).map(|cookie| cookie.name_value());
+        own.chain(self.recorded.values().flat_map(SiteCookies::all))
     }
 }

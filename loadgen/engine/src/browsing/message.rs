@@ -26,6 +26,8 @@ pub(crate) struct Message<'a> {
     pub(crate) body: Option<Cow<'a, [u8]>>,
     /// Those that are expected. A gRPC status whose code is among them is an answer, and no failure.
     pub(crate) statuses: &'a [u16],
+    /// Which user of a recording sends it.
+    pub(crate) recorded_user: Option<usize>,
 }
 
 impl<'a> Message<'a> {
@@ -42,6 +44,7 @@ impl<'a> Message<'a> {
             cookies,
             body: None,
             statuses: &[],
+            recorded_user: None,
         }
     }
 
@@ -76,6 +79,17 @@ impl<'a> Message<'a> {
         Url::parse(&format!("{scheme}{secure}://{}{}", self.host(), self.path)).ok()
     }
 
+    /// Completes an `origin` or a `referer` that is only a path. Applications compare them with `host`.
+    pub(crate) fn resolve_referrers(&mut self) {
+        let origin = self.url().map(|url| url.origin().ascii_serialization()).unwrap_or_default();
+        let line = |(name, value): (&str, &str)| match name {
+            "origin" if value == "/" => format!("{name}: {origin}\r\n"),
+            "referer" if value.starts_with('/') => format!("{name}: {origin}{value}\r\n"),
+            _ => format!("{name}: {value}\r\n"),
+        };
+        self.lines = self.headers().map(line).collect();
+    }
+
     /// Makes it the GET that follows a 303.
     pub(super) fn become_get(&mut self) {
         (self.method, self.body) = ("GET", None);
@@ -85,6 +99,7 @@ impl<'a> Message<'a> {
     /// Drops whatever may be a credential.
     pub(super) fn become_anonymous(&mut self) {
         self.cookies.clear();
+        self.recorded_user = None;
         self.retain(|name| IMPERSONAL.contains(&name));
     }
 
@@ -96,7 +111,14 @@ impl<'a> Message<'a> {
             out.extend_from_slice(part.as_bytes());
         }
         let mut cookies = self.cookies.clone();
-        jar.each_for(self, |name, value| append_cookie(&mut cookies, &[name, "=", value]));
+        jar.each_for(self, |name, value| {
+            // What the server has set by now replaces what was recorded.
+            if self.recorded_user.is_some() {
+                let others = cookies.split("; ").filter(|it| it.split('=').next() != Some(name));
+                cookies = others.collect::<Vec<_>>().join("; ");
+            }
+            append_cookie(&mut cookies, &[name, "=", value]);
+        });
         // Writing to a vector has no way to fail.
         if !cookies.is_empty() {
             let _written = write!(out, "cookie: {cookies}\r\n");

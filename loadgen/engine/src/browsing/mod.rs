@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `router` | the run's own targets, and the way to any other URL |
 //! | `message` | a request before it becomes bytes |
-//! | `jar` | one user's cookies |
+//! | `jar`, `site_cookies` | one user's cookies |
 //! | `exchange` | a request with its redirects, and its entry in the results |
 //! | `reader` | what its end says about the effect of a write |
 //! | `body` | files and multipart forms as bodies |
@@ -17,6 +17,7 @@ mod jar;
 mod message;
 mod reader;
 mod router;
+mod site_cookies;
 
 pub(crate) use body::{Multipart, PartHead, media_type, read_body};
 pub(crate) use credentials::{basic_auth, shown_path, url_credentials, without_credentials};
@@ -25,6 +26,7 @@ pub(crate) use jar::Jar;
 pub(crate) use message::Message;
 pub(crate) use reader::Reader;
 pub(crate) use router::Router;
+pub(crate) use site_cookies::SiteCookies;
 
 /// Many gateways refuse a request without one.
 pub(crate) const USER_AGENT: &str = concat!("seedstorm/", env!("CARGO_PKG_VERSION"));

@@ -39,6 +39,11 @@ impl Answer {
         fields::values(&self.lines, name)
     }
 
+    /// The names and values of all headers.
+    pub(crate) fn fields(&self) -> impl Iterator<Item = (&[u8], &[u8])> {
+        fields::fields(&self.lines)
+    }
+
     /// The body with gzip, deflate, br and zstd undone.
     ///
     /// # Errors

@@ -52,6 +52,7 @@ pub use answer::Answer;
 pub use client::{Client, ClientOptions};
 pub use failure::Failure;
 pub use http1::read_answer;
+pub(crate) use http1::{Overheard, overhear};
 pub use network::{Network, Socket};
 
 use problem::{Problem, Retry};

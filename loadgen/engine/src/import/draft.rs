@@ -1,9 +1,11 @@
 //! The requests of a draft, and the TOML that they are written as.
 
 use super::text::Text;
+use data_encoding::BASE64;
 use http::{HeaderName, HeaderValue};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 /// Headers that the engine derives from the target and the body.
 const AUTOMATIC_HEADERS: [&str; 5] = ["host", "content-length", "transfer-encoding", "connection", "expect"];
@@ -12,6 +14,35 @@ const COMMENT_MAX: usize = 300;
 
 pub(super) const FORM: &str = "application/x-www-form-urlencoded";
 pub(super) const JSON: &str = "application/json";
+
+/// What a draft is for.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// Somebody reviews it, and many users then send it.
+    #[default]
+    Load,
+    /// It is sent as it is, once, to a fresh system.
+    Replay,
+}
+
+/// What is known of a flow's source, and is in no scenario file.
+#[derive(Default)]
+pub(crate) struct Provenance {
+    /// What the source has for each variable.
+    pub(crate) values: BTreeMap<String, String>,
+    pub(crate) secrets: BTreeSet<String>,
+    pub(crate) omissions: Vec<String>,
+    pub(crate) origin: Option<String>,
+    pub(crate) recorded_at_ms: Option<u64>,
+    pub(crate) is_generated: bool,
+}
+
+/// Without the secrets.
+impl fmt::Debug for Provenance {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Provenance").field("origin", &self.origin).finish_non_exhaustive()
+    }
+}
 
 /// A scenario for somebody who knows the service to review.
 #[derive(Debug, Default)]
@@ -28,6 +59,7 @@ pub struct Draft {
     /// Where each variable's value was found.
     pub(super) variables: BTreeMap<String, String>,
     pub(super) left_out: Vec<String>,
+    pub(super) provenance: Provenance,
 }
 
 /// A request of a draft.
@@ -43,7 +75,9 @@ pub(super) struct Step {
     pub(super) body: Option<Body>,
     pub(super) weight: Option<u64>,
     pub(super) statuses: Vec<u16>,
-    pub(super) follows_redirects: bool,
+    pub(super) follows_redirects: Option<bool>,
+    /// Whose cookies it has in a replay.
+    pub(super) user: usize,
     pub(super) extract: BTreeMap<String, Extraction>,
     pub(super) think_ms: u64,
 }
@@ -54,14 +88,16 @@ pub(super) enum Body {
     Form(BTreeMap<String, Text>),
     Multipart(Vec<Part>),
     File(String),
+    Bytes(Vec<u8>),
 }
 
-/// A part of a multipart body, which has either a value or a file.
+/// A part of a multipart body, which has a value, a file or bytes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Part<Value = Text> {
     pub(super) name: String,
     pub(super) value: Option<Value>,
     pub(super) file: Option<String>,
+    pub(super) bytes: Option<Vec<u8>>,
     pub(super) filename: Option<String>,
     pub(super) content_type: Option<String>,
 }
@@ -97,7 +133,7 @@ impl Step {
             Some(Body::Text(text)) => all.push(text),
             Some(Body::Form(fields)) => all.extend(fields.values_mut()),
             Some(Body::Multipart(parts)) => all.extend(parts.iter_mut().flat_map(|part| &mut part.value)),
-            Some(Body::File(_)) | None => {}
+            Some(Body::File(_) | Body::Bytes(_)) | None => {}
         }
         all
     }
@@ -119,6 +155,7 @@ impl Step {
         }
         match &self.body {
             Some(Body::Text(text)) => lines.push(format!("body = {}", quoted(text))),
+            Some(Body::Bytes(bytes)) => lines.push(format!("body_base64 = \"{}\"", BASE64.encode(bytes))),
             Some(Body::File(file)) => lines.push(format!("body_file = {}", quoted(file))),
             Some(Body::Form(fields)) => {
                 lines.extend(
@@ -131,7 +168,7 @@ impl Step {
             }
             None => {}
         }
-        lines.extend(self.follows_redirects.then(|| "follow_redirects = true".to_owned()));
+        lines.extend(self.follows_redirects.map(|follows| format!("follow_redirects = {follows}")));
         match &self.statuses[..] {
             [] => {}
             [status] => lines.push(format!("status = {status}")),
@@ -150,6 +187,7 @@ impl Part {
             ("name", Some(&self.name)),
             ("value", self.value.as_ref().map(Text::to_string).as_ref()),
             ("file", self.file.as_ref()),
+            ("base64", self.bytes.as_ref().map(|bytes| BASE64.encode(bytes)).as_ref()),
             ("filename", self.filename.as_ref()),
             ("content_type", self.content_type.as_ref()),
         ])

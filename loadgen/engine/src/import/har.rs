@@ -1,11 +1,11 @@
 //! The requests of a HAR file, as browsers and proxies save one.
 
-use super::draft::{Body, FORM, Part};
+use super::draft::{Body, FORM, Part, Purpose};
 use super::recording::{Exchange, Payload, Recording, Response, header, is_garbled};
 use super::text::component;
 use super::{Draft, ImportError, Selection};
 use chrono::{DateTime, FixedOffset};
-use data_encoding::BASE64;
+use data_encoding::BASE64_MIME;
 use seedstorm_openapi::{VALUES_MAX, has_too_many_values, items};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,6 +42,10 @@ const ASSET_ENDINGS: [&str; 15] = [
 /// # Errors
 /// If it is not a HAR file, or has no request that is kept, or too many.
 pub fn from_har(text: &str, selection: &Selection) -> Result<Draft, ImportError> {
+    draft(text, selection, Purpose::Load)
+}
+
+pub(super) fn draft(text: &str, selection: &Selection, purpose: Purpose) -> Result<Draft, ImportError> {
     let invalid = |reason: String| ImportError::Invalid(format!("not a HAR file: {reason}"));
     if has_too_many_values(text) {
         return Err(ImportError::Invalid(format!("more than {VALUES_MAX} values; record a shorter visit")));
@@ -50,23 +54,11 @@ pub fn from_har(text: &str, selection: &Selection) -> Result<Draft, ImportError>
         serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(|it| invalid(it.to_string()))?;
     let entries =
         har["log"]["entries"].as_array().ok_or_else(|| invalid("it has no `log.entries`".to_owned()))?;
-    let mut entries: Vec<&Value> = entries.iter().collect();
-    // The format only recommends this order.
-    if entries.iter().all(|entry| start_ms(entry).is_some()) {
-        entries.sort_by_cached_key(|entry| start_ms(entry));
+    let mut recording = recording(entries, selection, purpose)?;
+    recording.left_out.extend(earlier_cookies(&in_order(entries)));
+    if purpose == Purpose::Replay {
+        recording.restore_bearer_tokens();
     }
-    let mut recording = Recording::default();
-    let mut skipped: BTreeMap<&str, usize> = BTreeMap::new();
-    // Converters and editors write requests only, with no response or with an empty one.
-    let has_responses = entries.iter().any(|entry| number(&entry["response"]["status"]) > 0.0);
-    for (place, entry) in (1..).zip(&entries) {
-        match exchange((place, entry), has_responses, selection) {
-            Ok(exchange) => recording.exchanges.push(exchange),
-            Err(reason) => *skipped.entry(reason).or_default() += 1,
-        }
-    }
-    recording.left_out.extend(skipped.into_iter().map(|(reason, count)| format!("{reason} ({count})")));
-    recording.left_out.extend(earlier_cookies(&entries));
     let mut draft = recording.draft("a HAR file", selection)?;
     for step in &mut draft.steps {
         let files = match &step.body {
@@ -81,6 +73,50 @@ pub fn from_har(text: &str, selection: &Selection) -> Result<Draft, ImportError>
     // One request needs a flow too, for its cookie jar.
     draft.is_flow = true;
     Ok(draft)
+}
+
+/// Each with its number in the file. The format only recommends the order of time.
+fn in_order(entries: &[Value]) -> Vec<(usize, &Value)> {
+    let mut entries: Vec<_> = (1..).zip(entries).collect();
+    if entries.iter().all(|(_, entry)| start_ms(entry).is_some()) {
+        entries.sort_by_cached_key(|(_, entry)| start_ms(entry));
+    }
+    entries
+}
+
+pub(super) fn recording(
+    entries: &[Value],
+    selection: &Selection,
+    purpose: Purpose,
+) -> Result<Recording, ImportError> {
+    let mut recording = Recording { purpose, ..Recording::default() };
+    let mut skipped: BTreeMap<&str, usize> = BTreeMap::new();
+    // Converters and editors write requests only, with no response or with an empty one.
+    let has_responses = entries.iter().any(|entry| number(&entry["response"]["status"]) > 0.0);
+    for (place, entry) in in_order(entries) {
+        let request = &entry["request"];
+        let broken = |reason: &str| ImportError::Invalid(format!("entry {place}: {reason}; export it again"));
+        // Nobody reviews a replay, in which the later steps would fail for no visible reason.
+        if purpose == Purpose::Replay
+            && (!text(&request["url"]).contains(':') || text(&request["method"]).is_empty())
+        {
+            return Err(broken("its request lacks a `method` or a whole `url`"));
+        }
+        match exchange(entry, has_responses, selection, purpose) {
+            Ok(mut exchange) => {
+                exchange.body = payload(request, &exchange.headers, place).map_err(broken)?;
+                if exchange.body.is_none() && number(&request["bodySize"]) > 0.0 {
+                    exchange.comments.push("Its body was not recorded; add it with `body_file`.".to_owned());
+                    *skipped.entry("bodies that were not recorded").or_default() += 1;
+                }
+                recording.shows_cookies |= has_responses && header(&exchange.headers, "cookie").is_some();
+                recording.exchanges.push(exchange);
+            }
+            Err(reason) => *skipped.entry(reason).or_default() += 1,
+        }
+    }
+    recording.left_out.extend(skipped.into_iter().map(|(reason, count)| format!("{reason} ({count})")));
+    Ok(recording)
 }
 
 fn text(value: &Value) -> &str {
@@ -103,9 +139,10 @@ fn start_ms(entry: &Value) -> Option<i64> {
 
 /// The error names the kind of request that is left out.
 fn exchange(
-    (place, entry): (usize, &Value),
+    entry: &Value,
     has_responses: bool,
     selection: &Selection,
+    purpose: Purpose,
 ) -> Result<Exchange, &'static str> {
     let (request, response) = (&entry["request"], &entry["response"]);
     let mut exchange = Exchange::new(text(&request["url"])).ok_or("URLs that are not http:// or https://")?;
@@ -117,8 +154,11 @@ fn exchange(
     }
     exchange.method.parse::<http::Method>().map_err(|_| "requests without a valid method")?;
     let status = number(&response["status"]) as u16;
-    if !selection.assets && exchange.method == "GET" && is_asset(entry, exchange.url.path()) {
-        return Err("static assets, which --assets keeps");
+    let (is_replay, is_read) = (purpose == Purpose::Replay, exchange.method == "GET");
+    if !selection.assets && is_read && is_asset(entry, exchange.url.path()) {
+        return Err(if is_replay { "static assets" } else { "static assets, which --assets keeps" });
+    } else if is_replay && (status == 429 || is_read && status >= 500) {
+        return Err("requests that were rate-limited, and reads that got a server error");
     } else if header(&exchange.headers, "access-control-request-method").is_some() {
         return Err("CORS preflights");
     } else if status == 101
@@ -131,22 +171,23 @@ fn exchange(
     {
         return Err("requests that got no response");
     }
-    exchange.headers.retain(|(name, _)| name != "te" && !DROPPED.iter().any(|start| name.starts_with(start)));
+    let is_checked =
+        |name: &str| ["cookie", "origin", "referer"].contains(&name) || name == "if-none-match" && !is_read;
+    exchange.headers.retain(|(name, _)| {
+        is_replay && is_checked(name) || name != "te" && !DROPPED.iter().any(|start| name.starts_with(start))
+    });
     let data = &request["postData"];
     if header(&exchange.headers, "content-type").is_none() && !text(&data["mimeType"]).is_empty() {
         exchange.headers.push(("content-type".to_owned(), text(&data["mimeType"]).to_owned()));
-    }
-    exchange.body = payload(data, header(&exchange.headers, "content-type").unwrap_or(FORM), place);
-    if exchange.body.is_none() && request["bodySize"].as_i64().is_some_and(|size| size > 0) {
-        exchange.comments.push("Its body was not recorded; add it with `body_file`.".to_owned());
     }
     let took_ms = number(&entry["time"]).max(0.0) as i64;
     exchange.span_ms = start_ms(entry).map(|start| start..start.saturating_add(took_ms));
     let content = &response["content"];
     let body = match text(&content["encoding"]) {
-        "base64" => {
-            BASE64.decode(text(&content["text"]).as_bytes()).ok().and_then(|it| String::from_utf8(it).ok())
-        }
+        "base64" => BASE64_MIME
+            .decode(text(&content["text"]).as_bytes())
+            .ok()
+            .and_then(|it| String::from_utf8(it).ok()),
         _ => Some(text(&content["text"]).to_owned()),
     };
     exchange.response = (status >= 200).then(|| Response {
@@ -157,39 +198,69 @@ fn exchange(
     Ok(exchange)
 }
 
+pub(super) fn is_asset_type(media_type: &str) -> bool {
+    ASSET_TYPES.iter().any(|part| media_type.contains(part))
+}
+
 fn is_asset(entry: &Value, path: &str) -> bool {
     let media_type = text(&entry["response"]["content"]["mimeType"]).to_ascii_lowercase();
     let ending = path.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase()).unwrap_or_default();
     ASSET_KINDS.contains(&text(&entry["_resourceType"]))
-        || ASSET_TYPES.iter().any(|part| media_type.contains(part))
+        || is_asset_type(&media_type)
         || ASSET_ENDINGS.contains(&ending.as_str()) && !media_type.contains("json")
 }
 
-/// `place` is the number of its entry, which names the file for a body that is no text.
-fn payload(data: &Value, content_type: &str, place: usize) -> Option<Payload> {
+/// The bytes of a body or a part, if its `holder` says that it is in Base64. The format has no field for that, so each
+/// tool has its own.
+fn declared_base64(holder: &Value, value: &str) -> Result<Option<Vec<u8>>, &'static str> {
+    let is_declared = ["encoding", "_encoding", "comment"]
+        .iter()
+        .any(|key| text(&holder[key]).eq_ignore_ascii_case("base64"));
+    let data_url = value.strip_prefix("data:").filter(|_| holder["fileName"].is_string());
+    let encoded =
+        data_url.and_then(|url| Some(url.split_once(";base64,")?.1)).or(is_declared.then_some(value));
+    encoded
+        .map(|it| BASE64_MIME.decode(it.as_bytes()))
+        .transpose()
+        .map_err(|_| "its `postData` is not valid Base64")
+}
+
+/// `place` is the number of its entry, which names the file for a body whose bytes are lost.
+fn payload(
+    request: &Value,
+    headers: &[(String, String)],
+    place: usize,
+) -> Result<Option<Payload>, &'static str> {
+    let (data, content_type) = (&request["postData"], header(headers, "content-type").unwrap_or(FORM));
     let (parameters, body) = (items(&data["params"]), text(&data["text"]));
-    if !body.is_empty() {
-        let body = match text(&data["encoding"]) {
-            "base64" => BASE64.decode(body.as_bytes()).ok().and_then(|it| String::from_utf8(it).ok()),
-            _ if !content_type.starts_with("multipart/") && is_garbled(body, Some(content_type)) => None,
-            _ => Some(body.to_owned()),
-        };
-        Some(body.map_or_else(|| Payload::File(format!("body-{place}.bin")), Payload::Text))
+    let length = header(headers, "content-length").and_then(|it| it.parse().ok());
+    let length = length.unwrap_or(number(&request["bodySize"]) as usize);
+    // Some tools do not say that they have encoded a body, but its length does.
+    let undeclared =
+        || BASE64_MIME.decode(body.as_bytes()).ok().filter(|bytes| length > 0 && bytes.len() == length);
+    Ok(if !body.is_empty() {
+        Some(match declared_base64(data, body)?.or_else(undeclared) {
+            Some(bytes) => Payload::of_bytes(bytes, content_type),
+            None if !content_type.starts_with("multipart/") && is_garbled(body, Some(content_type)) => {
+                Payload::File(format!("body-{place}.bin"))
+            }
+            None => Payload::Text(body.to_owned()),
+        })
     } else if parameters.is_empty() {
         None
     } else if content_type.starts_with("multipart/") {
         let part = |it: &Value| {
-            Part::recorded(
-                text(&it["name"]),
-                text(&it["value"]),
-                it["fileName"].as_str(),
-                it["contentType"].as_str(),
-            )
+            let (name, value) = (text(&it["name"]), text(&it["value"]));
+            let (filename, content_type) = (it["fileName"].as_str(), it["contentType"].as_str());
+            declared_base64(it, value).map(|bytes| match bytes {
+                Some(bytes) => Part::exact(name, bytes, filename, content_type),
+                None => Part::recorded(name, value, filename, content_type),
+            })
         };
-        Some(Payload::Multipart(parameters.iter().map(part).collect()))
+        Some(Payload::Multipart(parameters.iter().map(part).collect::<Result<_, _>>()?))
     } else {
         Some(Payload::Text(encoded(parameters)))
-    }
+    })
 }
 
 /// As a query or a form.
@@ -199,10 +270,10 @@ fn encoded(parameters: &[Value]) -> String {
 }
 
 /// A flow starts with an empty jar, so it lacks the cookies that the browser had before the recording.
-fn earlier_cookies(entries: &[&Value]) -> Option<String> {
+fn earlier_cookies(entries: &[(usize, &Value)]) -> Option<String> {
     let name = |cookie: &str| cookie.split_once('=').map(|(name, _)| name.trim().to_owned());
     let (mut set, mut earlier) = (BTreeSet::new(), BTreeSet::new());
-    for entry in entries {
+    for (_, entry) in entries {
         for (_, cookies) in headers(&entry["request"]).iter().filter(|(name, _)| name == "cookie") {
             earlier.extend(cookies.split(';').filter_map(name).filter(|name| !set.contains(name)));
         }

@@ -1,6 +1,6 @@
 //! Drafts of scenario files, from an OpenAPI document, a curl command line or a HAR file.
 //!
-//! A draft names what it leaves out, and holds `${env:NAME}` where its source had a secret. Only `source` does I/O.
+//! A draft names what it leaves out, and holds `${env:NAME}` where its source had a secret. Only `source` reads files.
 //!
 //! | file | holds |
 //! |---|---|
@@ -10,6 +10,8 @@
 //! | `openapi` | a request for each operation of a document |
 //! | `recording` | from requests that were really sent to those of a draft |
 //! | `curl`, `har` | such requests, from command lines and from a browser's archive |
+//! | `traffic` | such requests, from the bytes that a test suite sent |
+//! | `replay` | any of these as one flow that runs unedited |
 //! | `source` | reads files and URLs, within limits |
 
 mod curl;
@@ -18,14 +20,18 @@ mod error;
 mod har;
 mod openapi;
 mod recording;
+mod replay;
 mod secrets;
 mod source;
 mod text;
+mod traffic;
 
 pub use curl::from_curl;
 pub use draft::Draft;
+pub(crate) use draft::Provenance;
 pub use error::ImportError;
 pub use har::from_har;
 pub use openapi::from_openapi;
 pub use recording::Selection;
+pub(crate) use replay::{Format, Replay};
 pub(crate) use source::{draft_openapi, read_input};

@@ -3,7 +3,7 @@
 use super::draft::{Names, identifier};
 use super::text::{Text, component, json_escaped};
 use regex::Regex;
-pub(super) use seedstorm_template::secrets::is_secret;
+pub(super) use seedstorm_template::secrets::{holds_secret, is_secret};
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
@@ -83,6 +83,16 @@ impl Secrets {
                 text.replace(spelling, || Text::placeholder(format!("env:{variable}")));
             }
         }
+    }
+
+    /// Whether a variable stands for this value already.
+    pub(super) fn knows(&self, value: &str) -> bool {
+        self.by_value.contains_key(value)
+    }
+
+    /// What each variable stands for.
+    pub(super) fn values(&self) -> BTreeMap<String, String> {
+        self.by_value.iter().map(|(value, variable)| (variable.clone(), value.clone())).collect()
     }
 
     /// The variables that these texts read, with where each was found.

@@ -58,7 +58,7 @@ pub(crate) fn draft_openapi(place: &str, insecure: bool) -> anyhow::Result<Draft
 }
 
 /// A file that a document refers to. Somebody else may have written the document, so it cannot name just any file.
-fn read_beside(directory: &Path, reference: &str) -> anyhow::Result<String> {
+pub(super) fn read_beside(directory: &Path, reference: &str) -> anyhow::Result<String> {
     ensure!(!reference.contains("://"), "a file's references to URLs are not followed; download it");
     let name = percent_decode_str(reference).decode_utf8_lossy();
     let path = Path::new(&*name);

@@ -32,6 +32,12 @@ pub(super) enum Contents {
 impl Body {
     pub(super) fn new(entry: &Entry, setting: &Setting<'_>) -> Result<Option<Self>, Fault> {
         let names = setting.names;
+        if let Some(text) = &entry.body_base64 {
+            return match (&entry.body, &entry.body_file, &entry.form, &entry.multipart) {
+                (None, None, None, None) => Ok(Some(Self::File(decoded(text)?, "application/octet-stream"))),
+                _ => Err(Fault::at(text, "a request with `body_base64` has no other body")),
+            };
+        }
         Ok(Some(match (&entry.body, &entry.body_file, &entry.form, &entry.multipart) {
             (None, None, None, None) => return Ok(None),
             (Some(text), None, None, None) => Self::Text(names.template(text)?),
@@ -126,13 +132,26 @@ fn place(content_type: Option<&str>) -> Place {
 }
 
 fn part(part: &file::Part, setting: &Setting<'_>) -> Result<(PartHead, Contents), Fault> {
-    let (contents, own_name) = match (&part.value, &part.file) {
-        (Some(value), None) => (Contents::Text(setting.names.template(value)?), None),
-        (None, Some(file)) => (Contents::File(read(file, setting)?), Path::new(file.get_ref()).file_name()),
-        _ => return Err(Fault::at(&part.name, "a part has either a `value` or a `file`")),
+    let (contents, own_name) = match (&part.value, &part.file, &part.base64) {
+        (None, None, Some(text)) => (Contents::File(decoded(text)?), None),
+        (Some(value), None, None) => (Contents::Text(setting.names.template(value)?), None),
+        (None, Some(file), None) => {
+            (Contents::File(read(file, setting)?), Path::new(file.get_ref()).file_name())
+        }
+        _ => {
+            return Err(Fault::at(
+                &part.name,
+                "a part has either a `value` or a `file`, or bytes as `base64`",
+            ));
+        }
     };
     let filename = part.filename.as_deref().or(own_name.and_then(|name| name.to_str()));
     Ok((PartHead::new(part.name.get_ref(), filename, part.content_type.as_deref()), contents))
+}
+
+fn decoded(text: &Spanned<String>) -> Result<Vec<u8>, Fault> {
+    let bytes = data_encoding::BASE64_MIME.decode(text.get_ref().as_bytes());
+    bytes.map_err(|error| Fault::at(text, format!("this is not Base64: {error}")))
 }
 
 fn read(name: &Spanned<String>, setting: &Setting<'_>) -> Result<Vec<u8>, Fault> {

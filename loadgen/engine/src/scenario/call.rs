@@ -71,6 +71,8 @@ pub(super) struct Call {
     pub(super) wait: Option<Wait>,
     /// The values that it needs, by the numbers of their names.
     pub(super) uses: Vec<usize>,
+    /// Of an imported step: whose cookies it has. Its `origin` and `referer` may be relative to where it goes.
+    pub(super) recorded_user: Option<usize>,
 }
 
 #[derive(Debug)]
@@ -127,6 +129,7 @@ impl Call {
             conditions: Condition::all(entry, names, &is_known)?,
             wait: Wait::new(entry)?,
             uses: Vec::new(),
+            recorded_user: None,
         };
         call.uses = call.templates().flat_map(Template::uses).collect();
         call.uses.sort_unstable();
@@ -168,6 +171,7 @@ impl Call {
     ) -> Result<Message<'a>, Refusal> {
         let mut message = Message::new(&self.method, router.address(context.counter));
         message.statuses = &self.expected.statuses;
+        message.recorded_user = self.recorded_user;
         let mut text = String::new();
         if self.is_url {
             self.link.iter().for_each(|link| link.write(&mut text, Place::Plain, context));
@@ -194,6 +198,9 @@ impl Call {
                 }
             }
             message.add_header(name, &text);
+        }
+        if self.recorded_user.is_some() {
+            message.resolve_referrers();
         }
         if let Some([user, password]) = &self.basic_auth {
             text.clear();

@@ -75,6 +75,7 @@ pub(super) struct Part {
     pub(super) name: Spanned<String>,
     pub(super) value: Option<Spanned<String>>,
     pub(super) file: Option<Spanned<String>>,
+    pub(super) base64: Option<Spanned<String>>,
     pub(super) filename: Option<String>,
     pub(super) content_type: Option<String>,
 }
@@ -96,6 +97,7 @@ pub(super) struct Entry {
     pub(super) headers: Texts,
     pub(super) body: Option<Spanned<String>>,
     pub(super) body_file: Option<Spanned<String>>,
+    pub(super) body_base64: Option<Spanned<String>>,
     pub(super) form: Option<Texts>,
     pub(super) multipart: Option<Vec<Part>>,
     pub(super) basic_auth: Option<BasicAuth>,
@@ -164,6 +166,12 @@ impl Fault {
     /// This value is wrong.
     pub(super) fn at<T>(value: &Spanned<T>, reason: impl Display) -> Self {
         Self { at: value.span().start, reason: reason.to_string() }
+    }
+
+    /// As it is shown to somebody who has never seen `text`, which is an imported flow.
+    pub(super) fn in_step(&self, text: &str) -> String {
+        let before = text.get(..self.at).unwrap_or(text);
+        format!("request {}: {}", before.matches("\n[[flow.step]]").count().max(1), self.reason)
     }
 
     /// As it is shown to whoever wrote `text`, which came from `file`.

@@ -9,11 +9,12 @@
 //! | `flow`, `condition`, `wait` | steps that one user sends in order, whether each is sent, and until when |
 //! | `verify` | a number of the service that writes make grow |
 //! | `order` | which extracted values are there when |
-//! | `source`, `builder` | where a scenario comes from: a file, or code |
+//! | `source`, `builder`, `imported` | where a scenario comes from: a file, code, or a recording |
 //! | `session`, `mix` | a scenario under way, and several by weight |
 //! | `script` | a scenario at the pace of a caller |
 
 use crate::LoadError;
+use crate::import::Provenance;
 use crate::measurement::{Extent, Slo};
 use http::HeaderMap;
 use seedstorm_console::read_text;
@@ -30,6 +31,7 @@ mod expected;
 mod extraction;
 mod file;
 mod flow;
+mod imported;
 mod mix;
 mod names;
 mod order;
@@ -77,6 +79,7 @@ pub(crate) struct Scenario {
     pub(crate) slo: Slo,
     /// The data files and bodies that were read.
     files: Vec<PathBuf>,
+    provenance: Provenance,
 }
 
 fn of_this_process(name: &str) -> Option<String> {
@@ -176,7 +179,20 @@ impl Scenario {
         let verify = Verify::all(&file, &setting, |name| set_up[name])?;
         let slo = slo(&file, &load)?;
         let files = file.files().map(|name| folder.join(name)).collect();
-        Ok(Self { names, setup, load, flows, verify, teardown, sources, thinks, sums, slo, files })
+        Ok(Self {
+            names,
+            setup,
+            load,
+            flows,
+            verify,
+            teardown,
+            sources,
+            thinks,
+            sums,
+            slo,
+            files,
+            provenance: Provenance::default(),
+        })
     }
 }
 

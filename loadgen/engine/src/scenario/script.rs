@@ -22,27 +22,27 @@ const THINK_MAX: Duration = Duration::from_secs(2);
 
 /// A scenario file that was found good. Its *parts* are the requests that stand alone, and then the flows.
 #[derive(Clone)]
-pub struct Script(Arc<Scenario>);
+pub struct Script(pub(super) Arc<Scenario>);
 
 /// One run of a [`Script`]: what its users share.
 pub struct ScriptRun {
-    scenario: Arc<Scenario>,
-    commons: Arc<Commons>,
-    token: String,
-    seed: u64,
-    arrivals: AtomicU64,
+    pub(super) scenario: Arc<Scenario>,
+    pub(super) commons: Arc<Commons>,
+    pub(super) token: String,
+    pub(super) seed: u64,
+    pub(super) arrivals: AtomicU64,
     /// The requests that have succeeded for any user.
-    worked: Mutex<BTreeSet<usize>>,
+    pub(super) worked: Mutex<BTreeSet<usize>>,
     /// How many requests of the setup are done, and their cookies.
-    setup: Mutex<(usize, Jar)>,
+    pub(super) setup: Mutex<(usize, Jar)>,
 }
 
 /// A user's connections to one server.
 pub struct Visitor {
-    run: Arc<ScriptRun>,
-    session: Session,
-    connections: Connections,
-    network: Arc<dyn Network>,
+    pub(super) run: Arc<ScriptRun>,
+    pub(super) session: Session,
+    pub(super) connections: Connections,
+    pub(super) network: Arc<dyn Network>,
 }
 
 /// The request with which a part has failed.
@@ -71,6 +71,9 @@ impl Script {
 
     /// Reads a file, whose `${env:NAME}` are those of `variables`. Every request gets `headers`.
     ///
+    /// A HAR file, curl commands, a Postman collection or an OpenAPI document becomes one flow. A recording supplies its
+    /// own secrets, unless `variables` has others.
+    ///
     /// # Errors
     /// If it cannot be read or is invalid.
     pub fn read(
@@ -78,10 +81,71 @@ impl Script {
         variables: &BTreeMap<String, String>,
         headers: &HeaderMap,
     ) -> Result<Self, LoadError> {
-        let mut scenario = Scenario::read_with(path, &|name| variables.get(name).cloned())?;
+        Ok(Self::new(Scenario::read_any(path, variables)?, headers))
+    }
+
+    /// As [`Script::read`], for a recording or a document that is in no file. Errors call it `name`.
+    #[doc(hidden)]
+    pub fn of_text(
+        name: &str,
+        text: &str,
+        variables: &BTreeMap<String, String>,
+        headers: &HeaderMap,
+    ) -> Result<Self, LoadError> {
+        Ok(Self::new(Scenario::import(name, text, None, variables)?, headers))
+    }
+
+    /// One flow from chunks of HTTP/1.1 in the order in which they were written, each with the id of its connection and
+    /// whether the client wrote it. Pure.
+    #[doc(hidden)]
+    pub fn of_traffic(traffic: &[(u64, bool, Vec<u8>)], headers: &HeaderMap) -> Result<Self, LoadError> {
+        // These would make one user of all that were recorded.
+        let mut headers = headers.clone();
+        headers.remove(header::AUTHORIZATION);
+        headers.remove(header::COOKIE);
+        Ok(Self::new(Scenario::of_traffic(traffic)?, &headers))
+    }
+
+    fn new(mut scenario: Scenario, headers: &HeaderMap) -> Self {
         let defaults = HeaderMap::from_iter([(header::USER_AGENT, HeaderValue::from_static(USER_AGENT))]);
         scenario.set_headers(headers, &defaults);
-        Ok(Self(Arc::new(scenario)))
+        Self(Arc::new(scenario))
+    }
+
+    /// The passwords and tokens of what was imported, and those that were given in their place.
+    #[doc(hidden)]
+    pub fn secrets(&self) -> Vec<String> {
+        self.0.provenance.secrets.iter().cloned().collect()
+    }
+
+    /// A sentence for each class of things that were not imported.
+    #[doc(hidden)]
+    pub fn omissions(&self) -> Vec<String> {
+        self.0.provenance.omissions.clone()
+    }
+
+    /// The Unix time of a recording's first request.
+    #[doc(hidden)]
+    pub fn recorded_at_ms(&self) -> Option<u64> {
+        self.0.provenance.recorded_at_ms
+    }
+
+    /// Where a recording's requests went, such as `http://localhost:8080`.
+    #[doc(hidden)]
+    pub fn recorded_origin(&self) -> Option<&str> {
+        self.0.provenance.origin.as_deref()
+    }
+
+    /// The variables that a recording supplies, with its own values.
+    #[doc(hidden)]
+    pub fn recorded_variables(&self) -> &BTreeMap<String, String> {
+        &self.0.provenance.values
+    }
+
+    /// Whether it was made from an OpenAPI document, so that steps may fail through nobody's mistake.
+    #[doc(hidden)]
+    pub fn is_generated(&self) -> bool {
+        self.0.provenance.is_generated
     }
 
     /// The data files and bodies that it names.

@@ -24,4 +24,6 @@ mod settings;
 mod tests;
 
 pub use known::{MASK, Secrets};
+#[doc(hidden)]
+pub use names::holds_secret;
 pub use names::is_secret;

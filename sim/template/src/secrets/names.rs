@@ -56,7 +56,7 @@ pub fn is_secret(name: &str) -> bool {
 }
 
 /// Whether this value, under this name, is a secret.
-pub(super) fn holds_secret(name: &str, value: &str) -> bool {
+pub fn holds_secret(name: &str, value: &str) -> bool {
     let words = words(name);
     let last = words.last().map_or("", String::as_str);
     let is_ambiguous = words == ["key"] || has(AMBIGUOUS, last);

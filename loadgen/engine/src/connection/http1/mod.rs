@@ -1,7 +1,9 @@
 //! HTTP/1.1 on a connection of one user. As a rule one system call sends a request, and one reads its answer.
 
+mod overheard;
 mod reader;
 
+pub(crate) use overheard::{Overheard, overhear};
 pub use reader::read_answer;
 
 use super::Progress;

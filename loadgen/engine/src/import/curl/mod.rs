@@ -11,6 +11,7 @@ mod request;
 mod shell;
 mod windows;
 
+use super::draft::Purpose;
 use super::recording::Recording;
 use super::{Draft, ImportError, Selection};
 use std::collections::BTreeSet;
@@ -23,11 +24,15 @@ const BYTES_MAX: usize = 16 << 20;
 /// # Errors
 /// If a command is not curl, or needs something that only running it would give.
 pub fn from_curl(text: &str, selection: &Selection) -> Result<Draft, ImportError> {
+    draft(text, selection, Purpose::Load)
+}
+
+pub(super) fn draft(text: &str, selection: &Selection, purpose: Purpose) -> Result<Draft, ImportError> {
     if text.len() > BYTES_MAX {
         return Err(ImportError::Invalid(format!("longer than {} MiB", BYTES_MAX >> 20)));
     }
     let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
-    let mut recording = Recording::default();
+    let mut recording = Recording { purpose, ..Recording::default() };
     // Lower-case letters pass unchanged through every encoding of a request, and become placeholders at the end.
     let mut variable = |name: &str| {
         let marker = format!("zqvariable{}zq", data_encoding::HEXLOWER.encode(name.as_bytes()));

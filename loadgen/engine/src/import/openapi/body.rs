@@ -109,6 +109,7 @@ fn multipart(all: &BTreeMap<String, Sample>, encodings: &Value) -> Option<Body> 
                 name: name.clone(),
                 value: Some(values::text(item)),
                 file: None,
+                bytes: None,
                 filename: is_file.then(|| "upload".to_owned()),
                 content_type: listed.or(implied).map(str::to_owned),
             }

@@ -65,6 +65,20 @@ pub fn from_openapi(
     Ok(Draft { source, base, steps, variables, left_out, ..Draft::default() })
 }
 
+/// The operations as one flow.
+pub(super) fn flow(
+    text: &str,
+    read: &mut dyn FnMut(&str) -> Result<String, String>,
+    _variables: &BTreeMap<String, String>,
+) -> Result<Draft, ImportError> {
+    let mut draft = from_openapi(text, read)?;
+    for step in &mut draft.steps {
+        (step.weight, step.path) = (None, Text::from(&*draft.base).then(step.path.clone()));
+    }
+    draft.provenance.is_generated = true;
+    Ok(draft)
+}
+
 fn check_version(root: &Value) -> Result<(), ImportError> {
     // Without quotes, `3.1` is a number in YAML.
     if values::plain(&root["openapi"]).starts_with("3.") {

@@ -2,6 +2,7 @@
 
 use super::Exchange;
 use crate::import::ImportError;
+use crate::import::draft::Purpose;
 use reqwest::Url;
 use std::collections::BTreeMap;
 
@@ -25,6 +26,11 @@ pub(super) fn origin(url: &Url) -> String {
 
 /// `example.org` for `api.example.org`. Only a guess at a default: `--host` decides.
 fn site(url: &Url) -> Vec<&str> {
+    if matches!(url.host_str(), Some("127.0.0.1" | "[::1]"))
+        || url.domain().is_some_and(|it| it.ends_with(".localhost"))
+    {
+        return vec!["localhost"];
+    }
     url.domain()
         .map_or_else(|| url.host_str().into_iter().collect(), |name| name.rsplit('.').take(2).collect())
 }
@@ -53,6 +59,7 @@ impl Selection {
         &self,
         exchanges: &mut Vec<Exchange>,
         left_out: &mut Vec<String>,
+        purpose: Purpose,
     ) -> Result<Option<String>, ImportError> {
         let urls = || exchanges.iter().map(|exchange| &exchange.url);
         let Some(first) = urls().next() else { return Ok(None) };
@@ -62,7 +69,12 @@ impl Selection {
         }
         let target = match self.hosts.first() {
             Some(wanted) => busiest(urls().filter(|url| is_named(url, wanted))),
-            None => busiest(urls().filter(|url| site(url) == site(first))),
+            None => {
+                // Where one server has the pages and another the API, a replay is about the one that is written to.
+                let writes = exchanges.iter().filter(|it| purpose == Purpose::Replay && it.method != "GET");
+                let is_own = |url: &&Url| site(url) == site(first);
+                busiest(writes.map(|it| &it.url).filter(is_own)).or_else(|| busiest(urls().filter(is_own)))
+            }
         };
         let mut others: BTreeMap<String, usize> = BTreeMap::new();
         exchanges.retain(|Exchange { url, .. }| {
@@ -73,7 +85,8 @@ impl Selection {
             }
             is_kept
         });
-        let reason = |(origin, count)| format!("requests to {origin} ({count}); see --host");
+        let advice = if purpose == Purpose::Load { "; see --host" } else { "" };
+        let reason = |(origin, count)| format!("requests to {origin} ({count}){advice}");
         left_out.extend(others.into_iter().map(reason));
         Ok(target)
     }

@@ -6,26 +6,30 @@
 //! | `sequence` | redirects that were followed, and pauses |
 //! | `values` | a request's values, as secrets, extractions or plain text |
 //! | `origins` | values that an earlier response gave |
+//! | `pages` | patterns for those that stand anywhere in a page |
+//! | `users` | who sent each request of a replay |
 //! | `multipart` | the parts of a recorded body |
 
 mod hosts;
 mod multipart;
 mod origins;
+mod pages;
 mod sequence;
+mod users;
 mod values;
 
 pub use hosts::Selection;
 pub(super) use multipart::is_garbled;
 
 use super::ImportError;
-use super::draft::{Draft, Part, Step};
+use super::draft::{Draft, Part, Provenance, Purpose, Step};
 use super::secrets::Secrets;
 use origins::Origins;
 use reqwest::Url;
 use std::ops::Range;
 
 /// The most requests of a flow.
-const REQUESTS_MAX: usize = 1_000;
+pub(super) const REQUESTS_MAX: usize = 1_000;
 
 /// A request as it was sent.
 #[derive(Debug)]
@@ -47,6 +51,25 @@ pub(super) enum Payload {
     Text(String),
     Multipart(Vec<Part<String>>),
     File(String),
+    Bytes(Vec<u8>),
+}
+
+impl Payload {
+    fn has_password(&self) -> bool {
+        match self {
+            Self::Text(text) => text.to_ascii_lowercase().contains("passw"),
+            Self::Multipart(parts) => parts.iter().any(|part| part.name.contains("passw")),
+            Self::File(_) | Self::Bytes(_) => false,
+        }
+    }
+
+    pub(super) fn of_bytes(bytes: Vec<u8>, content_type: &str) -> Self {
+        let is_form = content_type.starts_with("multipart/form-data");
+        match is_form.then(|| multipart::exact_parts(content_type, &bytes)).flatten() {
+            Some(parts) => Self::Multipart(parts),
+            None => String::from_utf8(bytes).map_or_else(|error| Self::Bytes(error.into_bytes()), Self::Text),
+        }
+    }
 }
 
 #[derive(Debug)]
@@ -85,6 +108,9 @@ pub(super) fn header<'a>(headers: &'a [(String, String)], name: &str) -> Option<
 /// What a reader of a format has found.
 #[derive(Debug, Default)]
 pub(super) struct Recording {
+    pub(super) purpose: Purpose,
+    /// A request without cookies really had none.
+    pub(super) shows_cookies: bool,
     pub(super) exchanges: Vec<Exchange>,
     pub(super) secrets: Secrets,
     pub(super) flags: Vec<String>,
@@ -94,24 +120,32 @@ pub(super) struct Recording {
 impl Recording {
     /// One request, or a flow of several. `source` says what was read.
     pub(super) fn draft(self, source: &str, selection: &Selection) -> Result<Draft, ImportError> {
-        let Self { mut exchanges, mut secrets, flags, mut left_out } = self;
-        let Some(target) = selection.retain(&mut exchanges, &mut left_out)? else {
+        let Self { purpose, shows_cookies, mut exchanges, mut secrets, flags, mut left_out } = self;
+        let Some(target) = selection.retain(&mut exchanges, &mut left_out, purpose)? else {
             return Err(ImportError::Empty(left_out));
         };
-        let exchanges = sequence::join_redirects(exchanges);
+        // A replay follows no redirect: its location may have an id, or name the recorded host.
+        if purpose == Purpose::Load {
+            exchanges = sequence::join_redirects(exchanges);
+        }
         if exchanges.len() > REQUESTS_MAX {
             let reason = format!("more than {REQUESTS_MAX} requests; record a shorter visit");
             return Err(ImportError::Invalid(reason));
         }
-        let mut origins = Origins::default();
+        let (mut origins, mut users) = (Origins::new(purpose), users::Users::default());
         let mut steps: Vec<Step> = Vec::new();
-        for exchange in &exchanges {
+        for exchange in &mut exchanges {
+            let user = if shows_cookies { users.identify(exchange) } else { 0 };
+            if purpose == Purpose::Replay {
+                users::decode_basic(exchange);
+            }
             let mut values =
-                values::Values { secrets: &mut secrets, origins: &mut origins, earlier: &mut steps };
-            let step = values.step(exchange, &target);
+                values::Values { purpose, secrets: &mut secrets, origins: &mut origins, earlier: &mut steps };
+            let step = Step { user, ..values.step(exchange, &target) };
             origins.learn(steps.len(), exchange);
             steps.push(step);
         }
+        left_out.extend(origins.omission());
         for (step, pair) in steps.iter_mut().zip(exchanges.windows(2)) {
             step.think_ms = sequence::think_ms(&pair[0], &pair[1]).unwrap_or(0);
         }
@@ -126,7 +160,14 @@ impl Recording {
             true => source.to_owned(),
             false => format!("{source} for {target}"),
         };
+        let provenance = Provenance {
+            values: secrets.values(),
+            secrets: secrets.values().into_values().collect(),
+            recorded_at_ms: exchanges.first().and_then(|it| it.span_ms.as_ref()?.start.try_into().ok()),
+            origin: Some(target).filter(|target| !secrets.has_variable(target)),
+            ..Provenance::default()
+        };
         let is_flow = steps.len() > 1;
-        Ok(Draft { source, base: String::new(), flags, steps, is_flow, variables, left_out })
+        Ok(Draft { source, base: String::new(), flags, steps, is_flow, variables, left_out, provenance })
     }
 }

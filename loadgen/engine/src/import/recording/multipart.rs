@@ -17,6 +17,24 @@ fn parameter<'a>(header: &'a str, name: &str) -> Option<&'a str> {
 
 /// `None` unless the body is well-formed `multipart/form-data`.
 pub(super) fn parts(content_type: &str, body: &str) -> Option<Vec<Part<String>>> {
+    split(content_type, body, Part::recorded)
+}
+
+/// The same for a body whose bytes are all known.
+pub(super) fn exact_parts(content_type: &str, body: &[u8]) -> Option<Vec<Part<String>>> {
+    // With a character for each byte, any body is text.
+    let bytes = |text: &str| text.chars().map(|letter| letter as u8).collect::<Vec<u8>>();
+    let text = |text: &str| String::from_utf8_lossy(&bytes(text)).into_owned();
+    split(content_type, &encoding_rs::mem::decode_latin1(body), |name, value, filename, content_type| {
+        Part::exact(&text(name), bytes(value), filename.map(text).as_deref(), content_type)
+    })
+}
+
+fn split(
+    content_type: &str,
+    body: &str,
+    new: impl Fn(&str, &str, Option<&str>, Option<&str>) -> Part<String>,
+) -> Option<Vec<Part<String>>> {
     let boundary = parameter(content_type, "boundary").filter(|boundary| !boundary.is_empty())?;
     // Pasting a command may have dropped the carriage returns.
     let newline = if body.contains("\r\n") { "\r\n" } else { "\n" };
@@ -30,7 +48,7 @@ pub(super) fn parts(content_type: &str, body: &str) -> Option<Vec<Part<String>>>
         };
         let disposition = field("content-disposition")?;
         let name = parameter(disposition, "name")?;
-        Some(Part::recorded(name, value, parameter(disposition, "filename"), field("content-type")))
+        Some(new(name, value, parameter(disposition, "filename"), field("content-type")))
     };
     sections.map(part).collect::<Option<Vec<_>>>().filter(|parts| !parts.is_empty())
 }
@@ -45,6 +63,20 @@ pub(in crate::import) fn is_garbled(text: &str, content_type: Option<&str>) -> b
 }
 
 impl Part<String> {
+    pub(in crate::import) fn exact(
+        name: &str,
+        bytes: Vec<u8>,
+        filename: Option<&str>,
+        content_type: Option<&str>,
+    ) -> Self {
+        let (value, bytes) = match String::from_utf8(bytes) {
+            Ok(text) => (Some(text), None),
+            Err(error) => (None, Some(error.into_bytes())),
+        };
+        let (filename, content_type) = (filename.map(str::to_owned), content_type.map(str::to_owned));
+        Self { name: name.to_owned(), value, file: None, bytes, filename, content_type }
+    }
+
     /// A file whose contents were not recorded well is read from beside the scenario, whatever path its name has.
     pub(in crate::import) fn recorded(
         name: &str,
@@ -61,6 +93,7 @@ impl Part<String> {
             value: file.is_none().then(|| value.to_owned()),
             filename: filename.filter(|_| file.is_none()),
             file,
+            bytes: None,
             content_type: content_type.map(str::to_owned),
         }
     }

@@ -3,8 +3,9 @@
 //! A long value that no request had sent before is taken to come from the first response that has it. A short one, such
 //! as `7`, only if it is an id and the names on both sides agree.
 
+use super::pages::{self, Pages, is_token};
 use super::{Exchange, Response};
-use crate::import::draft::{Extraction, Names, Step, identifier};
+use crate::import::draft::{Extraction, Names, Purpose, Step, identifier};
 use crate::import::secrets::{is_distinct, is_secret};
 use crate::import::text::Text;
 use regex::Regex;
@@ -41,14 +42,26 @@ pub(super) struct Origins {
     by_value: BTreeMap<String, Vec<Origin>>,
     /// A response that has one of these only echoes it.
     sent: BTreeSet<String>,
+    /// The ids in the paths of DELETE requests.
+    deleted: BTreeSet<String>,
     names: Names,
+    /// Of a replay, where nobody adds a missing link by hand.
+    pages: Option<Pages>,
 }
 
 /// What `orderId` or `order_id` is the id of; empty for `id`, and `None` for a name that is no id.
 fn id_of(name: &str) -> Option<String> {
     let endings = ["_id", "-id", "Id", "ID", "_ids", "Ids"];
     let stem = endings.iter().find_map(|ending| name.strip_suffix(ending));
-    stem.or((name == "id").then_some("")).map(noun)
+    stem.or(["id", "pk"].contains(&name).then_some("")).map(noun)
+}
+
+fn is_opaque(value: &str) -> bool {
+    is_distinct(value) && !value.contains(char::is_whitespace)
+}
+
+fn is_drawn_id(segment: &str) -> bool {
+    is_token(segment) || is_opaque(segment) && segment.contains(|it: char| it.is_ascii_digit())
 }
 
 /// Equal for `Categories` and `category`.
@@ -58,21 +71,77 @@ fn noun(name: &str) -> String {
 }
 
 impl Origins {
-    /// The placeholder for a value of the field `name`, if an earlier step's response gave it. A path segment is named
-    /// after the one before it, as `orders_id`.
+    pub(super) fn new(purpose: Purpose) -> Self {
+        Self { pages: (purpose == Purpose::Replay).then(Pages::default), ..Self::default() }
+    }
+
+    pub(super) fn omission(&self) -> Option<String> {
+        let note = "some links from pages to later requests, because there is too much to search; record a shorter visit";
+        self.pages.as_ref().is_some_and(Pages::is_exhausted).then(|| note.to_owned())
+    }
+
+    /// The placeholder for a value of the field `name`, if an earlier step's response gave it.
     pub(super) fn find(&mut self, name: &str, value: &str, steps: &mut [Step]) -> Option<Text> {
-        let is_opaque = is_distinct(value) && !value.contains(char::is_whitespace);
-        let wanted = id_of(name).filter(|noun| !noun.is_empty());
+        let is_drawn = is_token(value)
+            || is_secret(name) && is_distinct(value) && !name.to_ascii_lowercase().contains("pass");
+        let found = self.known(name, value, steps).or_else(|| {
+            // A script decodes a cookie before it copies it to a header, which changes the padding of Base64.
+            let bare = value.strip_suffix('=')?.trim_end_matches('=');
+            Some(self.known(name, bare, steps)?.then(&value[bare.len()..]))
+        });
+        let found = found.or_else(|| is_drawn.then(|| self.search(name, ["", value], steps))?);
+        if found.is_none() {
+            self.sent.extend((is_opaque(value) || is_secret(name)).then(|| value.to_owned()));
+            self.pages.iter_mut().filter(|_| !is_secret(name)).for_each(|pages| pages.note_label(value));
+        }
+        found
+    }
+
+    /// The same for a path segment, which is named after the one `before` it, as `orders_id`.
+    pub(super) fn find_segment(&mut self, before: &str, value: &str, steps: &mut [Step]) -> Option<Text> {
+        let name = format!("{before}_id");
+        if let Some((id, ending @ ("json" | "xml" | "html"))) = value.split_once('.')
+            && let Some(id) = self.known(&name, id, steps)
+        {
+            return Some(id.then(".").then(ending));
+        }
+        let is_id = value.parse::<u64>().is_ok() || is_drawn_id(value);
+        let is_named = before.contains(char::is_alphabetic) && !is_drawn_id(before);
+        let found = self.known(&name, value, steps);
+        let found = found.or_else(|| {
+            (is_id && is_named).then(|| self.search(&name, [&format!("{before}/"), value], steps))?
+        });
+        let found = found.or_else(|| is_token(value).then(|| self.search(&name, ["", value], steps))?);
+        self.sent.extend((found.is_none() && is_opaque(value)).then(|| value.to_owned()));
+        found
+    }
+
+    /// Looks for a value in the text of earlier responses.
+    fn search(&mut self, name: &str, [prefix, value]: [&str; 2], steps: &mut [Step]) -> Option<Text> {
+        let pages =
+            self.pages.as_mut().filter(|_| value.len() <= LENGTH_MAX && !self.sent.contains(value))?;
+        let (step, extraction) = pages.find(prefix, value)?;
+        let origin =
+            Origin { step, extraction, key: name.to_owned(), nouns: Vec::from_iter(id_of(name)), name: None };
+        self.by_value.entry(value.to_owned()).or_default().push(origin);
+        self.known(name, value, steps)
+    }
+
+    /// Looks among the values that responses had under a name.
+    fn known(&mut self, name: &str, value: &str, steps: &mut [Step]) -> Option<Text> {
+        // A reference may be named after its kind alone, as in `"category": 3`.
+        let wanted =
+            id_of(name).or_else(|| self.pages.as_ref().map(|_| noun(name))).filter(|noun| !noun.is_empty());
         let fits = |origin: &&mut Origin| {
-            let is_generated = value.contains(|it: char| it.is_ascii_digit()) || is_secret(&origin.key);
-            is_opaque && is_generated
+            let is_generated = value.contains(|it: char| it.is_ascii_digit())
+                || is_secret(&origin.key)
+                || is_token(value)
+                || !origin.nouns.is_empty();
+            is_opaque(value) && is_generated
                 || is_secret(name) && origin.key == name
                 || wanted.as_ref().is_some_and(|noun| origin.nouns.contains(noun))
         };
-        let Some(origin) = self.by_value.get_mut(value).and_then(|all| all.iter_mut().find(fits)) else {
-            self.sent.extend((is_opaque || is_secret(name)).then(|| value.to_owned()));
-            return None;
-        };
+        let origin = self.by_value.get_mut(value)?.iter_mut().find(fits)?;
         let name = origin.name.get_or_insert_with(|| {
             let name = identifier(if origin.key == "id" && wanted.is_some() { name } else { &origin.key });
             let name = name.to_ascii_lowercase();
@@ -86,8 +155,16 @@ impl Origins {
     /// Remembers the values of a step's response.
     pub(super) fn learn(&mut self, step: usize, exchange: &Exchange) {
         let Some(response) = &exchange.response else { return };
-        let resource =
-            exchange.url.path().rsplit('/').find(|it| it.bytes().any(|it| it.is_ascii_alphabetic()));
+        self.pages.iter_mut().for_each(|pages| pages.learn(step, response));
+        let mut segments = exchange.url.path().trim_end_matches(".json").rsplit('/');
+        let resource = segments.clone().find(|it| it.bytes().any(|it| it.is_ascii_alphabetic()));
+        // Some databases give the id of a deleted row to the next one.
+        if exchange.method == "DELETE"
+            && response.status < 300
+            && let Some(id) = segments.find(|it| !it.is_empty())
+        {
+            self.deleted.insert(id.to_owned());
+        }
         let mut found = Found { step, resource: noun(resource.unwrap_or_default()), all: Vec::new() };
         match serde_json::from_str(&response.body) {
             Ok(json) => found.json(&json, "", ["", ""]),
@@ -96,8 +173,16 @@ impl Origins {
         found.headers(response);
         for (value, origin) in found.all {
             if !value.is_empty() && value.len() <= LENGTH_MAX && !self.sent.contains(&value) {
+                let is_reused = exchange.method == "POST"
+                    && origin.key == "id"
+                    && origin.nouns.contains(&found.resource)
+                    && self.deleted.contains(&value);
                 let places = self.by_value.entry(value).or_default();
-                places.extend((places.len() < PLACES_MAX).then_some(origin));
+                places.retain(|known| !is_reused || known.nouns != origin.nouns);
+                // The first of a kind is the one that is used.
+                let is_new =
+                    !places.iter().any(|known| known.key == origin.key && known.nouns == origin.nouns);
+                places.extend((is_new && places.len() < PLACES_MAX).then_some(origin));
             }
         }
     }
@@ -150,6 +235,8 @@ impl Found {
 
     /// `<input name="csrf" value="…">` and `<meta name="csrf-token" content="…">`.
     fn html(&mut self, body: &str) {
+        // Each form of a page may have a token of its own, under the same name.
+        let mut counts = BTreeMap::<String, usize>::new();
         for tag in TAG.find_iter(body).take(VALUES_MAX) {
             let attributes: Vec<_> = ATTRIBUTE.captures_iter(tag.as_str()).collect();
             let position = |is_name| attributes.iter().position(|found| (&found[1] == "name") == is_name);
@@ -161,7 +248,11 @@ impl Found {
                 true => format!(r"{named}[^>]*?\s{captured}"),
                 false => format!(r"{captured}[^>]*?\s{named}"),
             };
-            self.add(&value[3], ["", &name[3]], Extraction::Pattern(pattern));
+            let count = counts.entry(pattern.clone()).or_default();
+            let pattern = pages::after(*count, &pattern.replace("([^", "(?:[^"), &pattern);
+            *count += 1;
+            let text = quick_xml::escape::unescape(&value[3]).unwrap_or(value[3].into());
+            self.add(&text, ["", &name[3]], Extraction::Pattern(pattern));
         }
     }
 
@@ -173,6 +264,10 @@ impl Found {
                 // Firefox joins the headers of one name with line breaks.
                 let cookies = value.lines().filter_map(|line| line.split(';').next()?.split_once('='));
                 for (cookie, value) in cookies {
+                    if value.ends_with("%3D") {
+                        let unpadded = header(Some(format!("^{}=([^;%]+)", regex::escape(cookie))));
+                        self.add(value.trim_end_matches("%3D"), ["", cookie], unpadded);
+                    }
                     self.add(
                         value,
                         ["", cookie],
@@ -181,7 +276,10 @@ impl Found {
                 }
             } else if name == "location" {
                 let path = value.split(['?', '#']).next().unwrap_or_default().trim_end_matches('/');
-                if let [id, collection, ..] = path.rsplit('/').collect::<Vec<_>>()[..] {
+                if let [id, collection, ..] = path.rsplit('/').collect::<Vec<_>>()[..]
+                    // Most redirects lead to a page with a fixed name.
+                    && (response.status < 300 || id.contains(|it: char| it.is_ascii_digit() || it.is_ascii_uppercase()))
+                {
                     self.add(id, [collection, "id"], header(Some(r"([^/?#]+)/?(?:[?#]|$)".to_owned())));
                 }
             } else if name == "etag" || is_secret(&name) && name.parse::<http::HeaderName>().is_ok() {

@@ -1,9 +1,10 @@
 //! A recorded request as a step: each of its values becomes an extraction, a secret's variable, or plain text.
 
 use super::origins::Origins;
+use super::pages::is_token;
 use super::{Exchange, Payload, header, hosts, multipart};
-use crate::import::draft::{Body, FORM, Part, Step};
-use crate::import::secrets::{Secrets, is_secret};
+use crate::import::draft::{Body, FORM, Part, Purpose, Step};
+use crate::import::secrets::{Secrets, holds_secret, is_secret};
 use crate::import::text::Text;
 use percent_encoding::percent_decode_str;
 use regex::Regex;
@@ -13,6 +14,9 @@ use std::sync::LazyLock;
 
 /// How much of a key is looked at: it is looked at again for each item of its array.
 const KEY_MAX: usize = 256;
+
+/// Words in the name of a field that repeats a password.
+const REPETITIONS: [&str; 5] = ["confirm", "repeat", "retype", "again", "verif"];
 
 /// The tokens of JSON. A body keeps its layout, the order of its keys and the digits of its numbers.
 static JSON_TOKEN: LazyLock<Regex> = LazyLock::new(|| {
@@ -36,7 +40,18 @@ fn form_decoded(text: &str) -> String {
     decoded(&text.replace('+', " "))
 }
 
+/// An `origin` or a `referer` without its query. One of the `target` becomes a path, which is completed when it is sent.
+fn referrer<'a>(url: &'a str, target: &str) -> &'a str {
+    let url = url.split('?').next().unwrap_or(url);
+    match url.strip_prefix(target) {
+        Some("") => "/",
+        Some(path) if path.starts_with('/') => path,
+        _ => url,
+    }
+}
+
 pub(super) struct Values<'a> {
+    pub(super) purpose: Purpose,
     pub(super) secrets: &'a mut Secrets,
     pub(super) origins: &'a mut Origins,
     pub(super) earlier: &'a mut [Step],
@@ -55,11 +70,18 @@ impl Values<'_> {
                 .filter(|status| (300..600).contains(status) && *status != 304)
                 .into_iter()
                 .collect(),
-            follows_redirects: exchange.follows_redirects,
+            follows_redirects: match self.purpose {
+                Purpose::Load => exchange.follows_redirects.then_some(true),
+                Purpose::Replay => status.map(|_| false),
+            },
             ..Step::default()
         };
         for (name, value) in &exchange.headers {
-            let value = self.header(name, value.trim());
+            let value = match (self.purpose, name.to_ascii_lowercase().as_str()) {
+                (Purpose::Replay, "cookie") if value.contains('=') => self.cookies(value),
+                (Purpose::Replay, "origin" | "referer") => referrer(value, target).into(),
+                _ => self.header(name, value.trim()),
+            };
             if !step.add_header(name, value) {
                 step.comments.push("A header that HTTP does not allow is left out.".to_owned());
             }
@@ -69,11 +91,11 @@ impl Values<'_> {
         {
             // Without a password, the user is an API key.
             let user = match password.is_empty() {
-                true => self.secrets.hide("username", "the user of Basic authentication", user),
-                false => user.as_str().into(),
+                true => self.secret("username", "the user of Basic authentication", user),
+                false => self.field("username", user).unwrap_or_else(|| user.as_str().into()),
             };
             step.basic_auth =
-                Some((user, self.secrets.hide("password", "the password of Basic authentication", password)));
+                Some((user, self.secret("password", "the password of Basic authentication", password)));
         }
         let content_type = header(&exchange.headers, "content-type").unwrap_or_default();
         step.body = exchange.body.as_ref().map(|payload| self.body(payload, content_type));
@@ -90,10 +112,30 @@ impl Values<'_> {
         step
     }
 
+    /// What stands for a value that is a secret whatever it looks like.
+    fn secret(&mut self, name: &str, place: &str, value: &str) -> Text {
+        self.origins.find(name, value, self.earlier).unwrap_or_else(|| self.secrets.hide(name, place, value))
+    }
+
+    fn cookies(&mut self, all: &str) -> Text {
+        let cookie = |(name, value): (&str, &str)| {
+            let text = match is_token(value) {
+                true => self.secret(name, &format!("the cookie {name}"), value),
+                false => self.nested(name, value),
+            };
+            Text::from(name).then("=").then(text)
+        };
+        Text::join(all.split(';').filter_map(|it| it.trim().split_once('=')).map(cookie), "; ")
+    }
+
     /// What stands for the value of a field; `None` if it stays as it is.
     fn field(&mut self, name: &str, value: &str) -> Option<Text> {
         self.origins.find(name, value, self.earlier).or_else(|| {
-            (is_secret(name) && !value.is_empty())
+            // A replay's secrets are masked in all output, where an ordinary `key` has to stay readable.
+            let is_hidden =
+                if self.purpose == Purpose::Load { is_secret(name) } else { holds_secret(name, value) };
+            let is_repeated = self.secrets.knows(value) && REPETITIONS.iter().any(|word| name.contains(word));
+            ((is_hidden || is_repeated) && !value.is_empty())
                 .then(|| self.secrets.hide(name, &format!("the value of {name}"), value))
         })
     }
@@ -108,7 +150,7 @@ impl Values<'_> {
         let mut path = Text::from(if origin == target { "" } else { &origin });
         let mut before = "";
         for segment in url.path().split('/').skip(1) {
-            let id = self.origins.find(&format!("{before}_id"), &decoded(segment), self.earlier);
+            let id = self.origins.find_segment(before, &decoded(segment), self.earlier);
             path = path.then("/").then(id.unwrap_or_else(|| self.other(segment)));
             before = segment;
         }
@@ -136,14 +178,15 @@ impl Values<'_> {
     fn header(&mut self, name: &str, value: &str) -> Text {
         let lower = name.to_ascii_lowercase();
         let scheme = value.split_once(' ').filter(|(scheme, _)| {
-            ["bearer", "basic", "token", "apikey", "digest"].iter().any(|it| it.eq_ignore_ascii_case(scheme))
+            ["bearer", "basic", "token", "apikey", "api-key", "jwt", "digest"]
+                .iter()
+                .any(|it| it.eq_ignore_ascii_case(scheme))
         });
         match scheme {
             Some((scheme, secret)) => {
                 let variable = if scheme.eq_ignore_ascii_case("bearer") { "token" } else { &lower };
-                let found = self.origins.find(variable, secret.trim(), self.earlier);
                 let place = format!("the header {lower}, after {scheme}");
-                let secret = found.unwrap_or_else(|| self.secrets.hide(variable, &place, secret.trim()));
+                let secret = self.secret(variable, &place, secret.trim());
                 Text::from(scheme).then(" ").then(secret)
             }
             None => self.nested(&lower, value),
@@ -153,6 +196,7 @@ impl Values<'_> {
     fn body(&mut self, payload: &Payload, content_type: &str) -> Body {
         let text = match payload {
             Payload::File(file) => return Body::File(file.clone()),
+            Payload::Bytes(bytes) => return Body::Bytes(bytes.clone()),
             Payload::Multipart(parts) => return self.multipart(parts),
             Payload::Text(text) => text,
         };
@@ -183,9 +227,9 @@ impl Values<'_> {
     }
 
     fn multipart(&mut self, parts: &[Part<String>]) -> Body {
-        let part = |Part { name, value, file, filename, content_type }: Part<String>| {
+        let part = |Part { name, value, file, bytes, filename, content_type }: Part<String>| {
             let value = value.map(|value| self.nested(&name, &value));
-            Part { name, value, file, filename, content_type }
+            Part { name, value, file, bytes, filename, content_type }
         };
         Body::Multipart(parts.iter().cloned().map(part).collect())
     }
@@ -232,8 +276,11 @@ impl Values<'_> {
         for found in NAMED.captures_iter(text) {
             let mut groups = found.iter().skip(1).flatten();
             let (Some(name), Some(value)) = (groups.next(), groups.next()) else { continue };
-            if is_secret(name.as_str()) && !value.as_str().trim().is_empty() {
-                let replacement = self.field(name.as_str(), value.as_str()).unwrap_or_default();
+            let is_linkable = self.purpose == Purpose::Replay && is_token(value.as_str());
+            if (is_linkable || is_secret(name.as_str()))
+                && !value.as_str().trim().is_empty()
+                && let Some(replacement) = self.field(name.as_str(), value.as_str())
+            {
                 out = out.then(&text[end..value.start()]).then(replacement);
                 end = value.end();
             }

@@ -1,0 +1,132 @@
+//! Patterns for values that stand anywhere in a response: ids in links, and tokens in scripts or in a redirect's query.
+//!
+//! Each pattern is tried on the recorded response, and is used only if it finds the value there.
+
+use super::{Response, header};
+use crate::import::draft::Extraction;
+use memchr::memmem;
+use regex::{Regex, escape};
+use std::collections::VecDeque;
+
+/// The bytes that are searched for one recording. Each new value is looked for in all earlier responses.
+const SEARCHED_MAX: usize = 4 << 30;
+/// What trying a pattern counts as.
+const PATTERN_BYTES: usize = 256 << 10;
+/// How many of the texts that the user has typed last may label a link.
+const LABELS_MAX: usize = 32;
+/// The characters before a token by which it is found again.
+const CONTEXT_MAX: usize = 24;
+/// How many earlier matches a pattern may pass over.
+const SKIPPED_MAX: usize = 200;
+
+/// Whether a value looks as if a program had drawn it.
+pub(super) fn is_token(value: &str) -> bool {
+    let has = |test: fn(&u8) -> bool| value.as_bytes().iter().any(test);
+    value.len() >= 16
+        && value.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.~+/=%:|".contains(&byte))
+        && !value.starts_with("http")
+        && (has(u8::is_ascii_digit) || value.bytes().filter(u8::is_ascii_uppercase).count() > 4)
+}
+
+#[derive(Debug)]
+struct Page {
+    step: usize,
+    /// The text is the header `location`, and not the body.
+    is_location: bool,
+    text: String,
+    /// What had been typed before it, the latest first.
+    labels: VecDeque<String>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Pages {
+    all: Vec<Page>,
+    labels: VecDeque<String>,
+    searched: usize,
+}
+
+impl Pages {
+    pub(super) fn learn(&mut self, step: usize, response: &Response) {
+        let location = header(&response.headers, "location").map(|text| (true, text));
+        for (is_location, text) in location.into_iter().chain([(false, &*response.body)]) {
+            self.all.push(Page { step, is_location, text: text.to_owned(), labels: self.labels.clone() });
+        }
+    }
+
+    /// A request had this text, so it will be the same in a replay.
+    pub(super) fn note_label(&mut self, text: &str) {
+        if (2..=100).contains(&text.len()) && text.contains(char::is_alphabetic) {
+            self.labels.retain(|known| known != text);
+            self.labels.push_front(text.to_owned());
+            self.labels.truncate(LABELS_MAX);
+        }
+    }
+
+    pub(super) fn is_exhausted(&self) -> bool {
+        self.searched > SEARCHED_MAX
+    }
+
+    /// The first response with `value` right after `prefix`, and how to extract it. An empty prefix stands for any.
+    pub(super) fn find(&mut self, prefix: &str, value: &str) -> Option<(usize, Extraction)> {
+        let (wanted, class) = (format!("{prefix}{value}"), class(value, prefix.is_empty()));
+        for Page { step, is_location, text, labels } in &self.all {
+            self.searched += text.len();
+            if self.is_exhausted() {
+                break;
+            }
+            let is_whole =
+                |at: &usize| !text[at + wanted.len()..].starts_with(|it: char| it.is_alphanumeric());
+            let Some(at) = memmem::find_iter(text.as_bytes(), &wanted).find(is_whole) else { continue };
+            let before = if prefix.is_empty() { context(&text[..at]) } else { escape(prefix) };
+            let plain = format!("{before}({class}+)");
+            // A row is better known by its name than by its position, which depends on the other rows.
+            let shown = labels.iter().filter(|label| !prefix.is_empty() && text.contains(*label));
+            let mut labelled = shown
+                .map(|label| format!(r">\s*{}\s*<", escape(label)))
+                .flat_map(|label| [format!("{plain}[^<>]*{label}"), format!("(?s){label}.*?{plain}")]);
+            self.searched += PATTERN_BYTES;
+            let pattern = labelled.find(|pattern| {
+                self.searched += PATTERN_BYTES + text.len();
+                position(pattern, text, value) == Some(0)
+            });
+            let pattern = pattern.or_else(|| {
+                Some(after(position(&plain, text, value)?, &format!("{before}{class}+"), &plain))
+            });
+            match pattern {
+                Some(_) if *is_location => {
+                    return Some((*step, Extraction::Header { name: "location".to_owned(), pattern }));
+                }
+                Some(pattern) => return Some((*step, Extraction::Pattern(pattern))),
+                None => {}
+            }
+        }
+        None
+    }
+}
+
+/// `pattern`, after so many matches of `skipped`.
+pub(super) fn after(count: usize, skipped: &str, pattern: &str) -> String {
+    if count == 0 { pattern.to_owned() } else { format!("(?s)(?:{skipped}.*?){{{count}}}{pattern}") }
+}
+
+/// How many matches come before the one that captures `value`.
+fn position(pattern: &str, text: &str, value: &str) -> Option<usize> {
+    Regex::new(pattern).ok()?.captures_iter(text).take(SKIPPED_MAX).position(|found| &found[1] == value)
+}
+
+/// The characters that another value of its kind may have.
+fn class(value: &str, may_have_slash: bool) -> &'static str {
+    match (value.bytes().all(|byte| byte.is_ascii_digit()), may_have_slash) {
+        (true, _) => "[0-9]",
+        (false, true) => "[-A-Za-z0-9_.~+/=%:|]",
+        (false, false) => "[-A-Za-z0-9_.~=]",
+    }
+}
+
+/// A pattern for the end of a text: its last word and what follows that. Earlier words may be other tokens.
+fn context(text: &str) -> String {
+    let word_end = text.trim_end_matches(|it: char| !it.is_alphanumeric());
+    let tail = &text[word_end.trim_end_matches(|it: char| it.is_alphabetic() || "-_".contains(it)).len()..];
+    let start = tail.char_indices().rev().nth(CONTEXT_MAX).map_or(0, |(at, _)| at);
+    escape(&tail[start..])
+}

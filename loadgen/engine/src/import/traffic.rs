@@ -1,0 +1,66 @@
+//! The requests that a test suite was seen to send. They become the entries of a HAR file, and are read as such.
+
+use super::draft::Purpose;
+use super::recording::REQUESTS_MAX;
+use super::{Draft, ImportError, Selection, har};
+use crate::connection::{Answer, Overheard, overhear};
+use data_encoding::BASE64;
+use serde_json::{Value, json};
+
+/// Of all bodies together, once they are decompressed.
+const BYTES_MAX: usize = 256 << 20;
+
+pub(super) fn draft(traffic: &[(u64, bool, Vec<u8>)]) -> Result<Draft, ImportError> {
+    let (all, foreign) = overhear(traffic);
+    // All of them reached the application, by whichever name.
+    let mut hosts = all.iter().filter_map(|one| one.request.as_ref()?.headers("host").next());
+    let host = String::from_utf8_lossy(hosts.next().unwrap_or(b"localhost"));
+    let (mut entries, mut bytes) = (Vec::new(), 0);
+    for one in &all {
+        entries.extend(entry(one, &host, &mut bytes));
+        if bytes > BYTES_MAX {
+            return Err(ImportError::Invalid(format!(
+                "its bodies have more than {} MiB; run fewer tests",
+                BYTES_MAX >> 20
+            )));
+        }
+    }
+    let mut recording = har::recording(&entries, &Selection::default(), Purpose::Replay)?;
+    recording.shows_cookies = true;
+    let classes = [
+        ("connections with something other than plain HTTP/1.1".to_owned(), foreign),
+        ("requests that were incomplete, too long or unanswered".to_owned(), all.len() - entries.len()),
+        (
+            format!("requests after the first {REQUESTS_MAX}"),
+            recording.exchanges.len().saturating_sub(REQUESTS_MAX),
+        ),
+    ];
+    recording
+        .left_out
+        .extend(classes.iter().filter(|it| it.1 > 0).map(|(what, count)| format!("{what} ({count})")));
+    recording.exchanges.truncate(REQUESTS_MAX);
+    recording.draft("a test suite", &Selection::default())
+}
+
+/// Adds the length of its bodies to `bytes`.
+fn entry(one: &Overheard, host: &str, bytes: &mut usize) -> Option<Value> {
+    let (request, answer) = (one.request.as_ref()?, one.answer.as_ref()?);
+    let url =
+        if one.target.starts_with('/') { format!("http://{host}{}", one.target) } else { one.target.clone() };
+    let media_type = String::from_utf8_lossy(answer.headers("content-type").next().unwrap_or_default());
+    let sent = request.decoded().ok()?;
+    let received =
+        if har::is_asset_type(&media_type) { None } else { answer.decoded().ok() }.unwrap_or_default();
+    *bytes += sent.len() + received.len();
+    let data = json!({"text": BASE64.encode(&sent), "encoding": "base64"});
+    let content = json!({"text": String::from_utf8_lossy(&received), "mimeType": media_type});
+    Some(json!({
+        "request": {"method": one.method, "url": url, "headers": headers(request), "postData": data},
+        "response": {"status": answer.status, "headers": headers(answer), "content": content},
+    }))
+}
+
+fn headers(message: &Answer) -> Value {
+    let kept = message.fields().filter(|(name, _)| !name.eq_ignore_ascii_case(b"content-encoding"));
+    kept.map(|(name, value)| json!({"name": String::from_utf8_lossy(name), "value": String::from_utf8_lossy(value)})).collect()
+}
