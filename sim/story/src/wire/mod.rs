@@ -26,9 +26,10 @@ mod talk;
 mod tests;
 
 pub use masks::Masks;
+pub(crate) use postgres::is_start as is_postgres_start;
 pub use previews::preview;
 pub use said::Protocol;
-pub(crate) use stream::Part;
+pub(crate) use stream::{Part, big_endian};
 
 use crate::facts::{End, Facts, What};
 use previews::size;

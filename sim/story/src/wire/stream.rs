@@ -112,7 +112,7 @@ pub(super) fn first(bytes: &[u8], count: u64) -> &[u8] {
 }
 
 /// A number in network order.
-pub(super) fn big_endian(bytes: &[u8]) -> u64 {
+pub(crate) fn big_endian(bytes: &[u8]) -> u64 {
     bytes.iter().fold(0, |number, byte| number << 8 | u64::from(*byte))
 }
 

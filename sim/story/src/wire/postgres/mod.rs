@@ -23,7 +23,7 @@ const GSS: u64 = 80_877_104;
 /// The server takes no longer message.
 const LONGEST: u64 = 1 << 30;
 
-pub(super) fn is_start(bytes: &[u8]) -> bool {
+pub(crate) fn is_start(bytes: &[u8]) -> bool {
     let Some((length, version)) = bytes.get(..8).map(|head| head.split_at(4)) else { return false };
     let version = big_endian(version);
     (8..10_000).contains(&big_endian(length)) && (version >> 8 == 0x300 || (CANCEL..=GSS).contains(&version))

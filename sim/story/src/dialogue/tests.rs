@@ -1,0 +1,1 @@
+//! Dialogues as drivers hold them.
