@@ -38,7 +38,11 @@ const EDGES: [(&str, &str, &[&str]); 37] = [
         &["rt", "guest", "check", "reports", "seedstorm-macros", "seedstorm-plan", "seedstorm-story"],
     ),
     ("seedstorm-runner", "sim/runner", &["check", "reports", "seedstorm", "seedstorm-console"]),
-    ("seedstorm-workloads", "sim/workloads", &["check", "rt", "seedstorm-load", "seedstorm-template"]),
+    (
+        "seedstorm-workloads",
+        "sim/workloads",
+        &["check", "rt", "seedstorm-load", "seedstorm-story", "seedstorm-template"],
+    ),
     (
         "seedstorm-system",
         "sim/system",

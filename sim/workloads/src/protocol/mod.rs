@@ -3,6 +3,7 @@
 mod engine;
 mod failure;
 mod http;
+mod mysql;
 mod nats;
 mod postgres;
 mod redirect;
@@ -16,13 +17,16 @@ use check::reply::Reading;
 pub(crate) use engine::{Engine, Link, address_among, in_keys};
 pub(crate) use failure::{Failure, Reason, Sign};
 pub(crate) use http::basic_login;
+pub(crate) use mysql::{ColumnType, Mysql, ResultSet};
+pub(crate) use postgres::Postgres;
 pub(crate) use redirect::Redirect;
+pub(crate) use resp::Resp;
 use rt::time::timeout;
 use serde_json::Value;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
-use wire::Wire;
+pub(crate) use wire::Wire;
 
 /// A machine that clients connect to.
 #[derive(Clone, Debug)]

@@ -15,6 +15,8 @@ use std::io;
 /// The type of a function that returns nothing.
 const VOID: u32 = 2278;
 
+type Row = Vec<Option<String>>;
+
 pub(crate) struct Postgres {
     wire: Wire,
     pub(super) is_in_transaction: bool,
@@ -29,7 +31,7 @@ impl From<io::Error> for Failure {
 }
 
 impl Postgres {
-    pub(super) async fn open(wire: Wire, settings: &Settings) -> Result<Self, Failure> {
+    pub(crate) async fn open(wire: Wire, settings: &Settings) -> Result<Self, Failure> {
         let mut postgres = Postgres { wire, is_in_transaction: false, has_committed: false };
         let [user, database] =
             [&settings.user, &settings.database].map(|name| name.as_deref().unwrap_or("postgres"));
@@ -91,7 +93,7 @@ impl Postgres {
                     let types: Vec<u32> = body.fields().map(|column| Ok(column.type_oid())).collect()?;
                     statements.begin_rows(!types.is_empty() && types.iter().all(|it| *it == VOID));
                 }
-                Backend::DataRow(body) => statements.add_row(row(&body)?),
+                Backend::DataRow(body) => statements.add_row(row(&body)?.into()),
                 Backend::CommandComplete(body) => statements.complete(body.tag()?),
                 Backend::NoticeResponse(body) => {
                     let text = field(body.fields(), b'M');
@@ -121,6 +123,28 @@ impl Postgres {
         }
     }
 
+    /// The rows of each statement that is a query. After a failure the connection must not be used again.
+    pub(crate) async fn results(&mut self, sql: &str) -> Result<Vec<Vec<Row>>, Failure> {
+        self.send(sql).await?;
+        let mut results = Vec::<Vec<Row>>::new();
+        loop {
+            match (self.receive().await?, results.last_mut()) {
+                (Backend::RowDescription(_), _) => results.push(Vec::new()),
+                (Backend::DataRow(body), Some(rows)) => rows.push(row(&body)?),
+                (Backend::ErrorResponse(body), _) => {
+                    let [text, severity] = [b'M', b'V'].map(|kind| field(body.fields(), kind));
+                    return Err(if severity == "ERROR" {
+                        Failure::refused(text)
+                    } else {
+                        Failure::unknown(text)
+                    });
+                }
+                (Backend::ReadyForQuery(_), _) => return Ok(results),
+                _ => {}
+            }
+        }
+    }
+
     pub(super) async fn listen(
         &mut self,
         message: &Message<'_>,
@@ -135,11 +159,11 @@ impl Postgres {
     }
 }
 
-fn row(body: &DataRowBody) -> io::Result<Value> {
+fn row(body: &DataRowBody) -> io::Result<Row> {
     let column = |range: Option<std::ops::Range<usize>>| {
-        Ok(range.map(|range| String::from_utf8_lossy(&body.buffer()[range])).into())
+        Ok(range.map(|range| String::from_utf8_lossy(&body.buffer()[range]).into_owned()))
     };
-    body.ranges().map(column).collect().map(Value::Array)
+    body.ranges().map(column).collect()
 }
 
 fn field(mut fields: ErrorFields<'_>, kind: u8) -> String {

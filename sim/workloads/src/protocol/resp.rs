@@ -14,7 +14,7 @@ pub(crate) struct Resp {
 }
 
 impl Resp {
-    pub(super) async fn open(
+    pub(crate) async fn open(
         wire: Wire,
         Settings { user, password, .. }: &Settings,
     ) -> Result<Self, Failure> {
@@ -30,11 +30,18 @@ impl Resp {
     }
 
     async fn send(&mut self, words: &[String]) -> Result<(), Failure> {
-        let command =
-            OwnedFrame::Array(words.iter().map(|word| OwnedFrame::BulkString(word.clone().into())).collect());
-        let mut bytes = vec![0; command.encode_len(false)];
-        let length = encode(&mut bytes, &command, false).map_err(Failure::refused)?;
-        self.wire.send(&bytes[..length]).await
+        self.wire.send(&encoded(words)?).await
+    }
+
+    /// Sends all commands at once, and gives a reply for each.
+    pub(crate) async fn pipeline(&mut self, commands: &[Vec<&[u8]>]) -> Result<Vec<OwnedFrame>, Failure> {
+        let bytes = commands.iter().map(|words| encoded(words)).collect::<Result<Vec<_>, _>>()?.concat();
+        self.wire.send(&bytes).await?;
+        let mut replies = Vec::new();
+        while replies.len() < commands.len() {
+            replies.push(self.receive().await?);
+        }
+        Ok(replies)
     }
 
     async fn receive(&mut self) -> Result<OwnedFrame, Failure> {
@@ -80,6 +87,15 @@ impl Resp {
             }
         }
     }
+}
+
+fn encoded(words: &[impl AsRef<[u8]>]) -> Result<Vec<u8>, Failure> {
+    let command =
+        OwnedFrame::Array(words.iter().map(|word| OwnedFrame::BulkString(word.as_ref().into())).collect());
+    let mut bytes = vec![0; command.encode_len(false)];
+    let length = encode(&mut bytes, &command, false).map_err(Failure::refused)?;
+    bytes.truncate(length);
+    Ok(bytes)
 }
 
 /// The reply to a wait for copies only confirms the commands before it, so it does not take the place of theirs.

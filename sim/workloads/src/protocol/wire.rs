@@ -11,13 +11,13 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 pub(super) const LARGEST_REPLY: usize = 64 << 20;
 
-pub(super) struct Wire {
+pub(crate) struct Wire {
     stream: Box<dyn Socket>,
     received: BytesMut,
 }
 
 impl Wire {
-    pub(super) async fn open(machine: &Target, port: u16, settings: &Settings) -> Result<Self, Failure> {
+    pub(crate) async fn open(machine: &Target, port: u16, settings: &Settings) -> Result<Self, Failure> {
         let stream = dial(SocketAddr::new(machine.host, port)).await.map_err(Failure::refused)?;
         let mut wire = Wire { stream, received: BytesMut::new() };
         let Some(engine) = settings.tls() else { return Ok(wire) };
