@@ -150,7 +150,8 @@ fn services_keep_their_keys_and_what_is_left_out_is_named() {
         "{}",
         draft.screen
     );
-    assert!(draft.screen.lines().last().unwrap().starts_with("to check more: give the workload of web"));
+    assert!(draft.screen.contains("to check more: record a visit"), "{}", draft.screen);
+    draft.assert_notes(&["1. Start the stack", "2. Log in", "3. Export the HAR"]);
 
     let draft = sandbox.init(&["--profile", "tools", "-p", "other"], &[]);
     assert_eq!(draft.names("machine"), ["db", "debug", "web"]);
@@ -239,8 +240,8 @@ fn only_a_database_that_stands_alone_and_promises_it_must_keep_its_writes() {
         ("a: { image: postgres }, b: { image: adminer, ports: ['8080'] }", "set", "a"),
         ("a: { image: postgres, command: -c fsync=off }", "availability", "a"),
         ("a: { image: postgres }, b: { image: worker }", "availability", "a"),
-        ("a: { image: postgres, ports: ['5432'] }, b: { image: web, expose: [8000] }", "availability", "b"),
-        ("a: { image: 'php:fpm', expose: [9000] }, b: { image: nginx, ports: ['80'] }", "availability", "b"),
+        ("a: { image: postgres, ports: ['5432'] }, b: { image: web, expose: [8000] }", "flows", "b"),
+        ("a: { image: 'php:fpm', expose: [9000] }, b: { image: nginx, ports: ['80'] }", "flows", "b"),
     ] {
         let draft = Sandbox::with(&[("compose.yaml", &format!("services: {{ {services} }}"))]).init(&[], &[]);
         let [workload] = draft.tables("workload") else { panic!("{}", draft.text) };
@@ -359,13 +360,7 @@ fn a_draft_passes_a_stack_that_counts_on_restart_and_fails_one_that_serves_no_mo
     ] {
         let draft = sandbox.init(&[], &[("RESTART", restart), ("STUBBORN", stubborn)]);
         draft.assert_has("migrate", "after = ['store:9000']");
-        assert_eq!(draft.tables("workload")[0]["requests"].as_array().unwrap().len(), 2, "{}", draft.text);
-        draft.assert_notes(&["DELETE /orders"]);
-        assert!(
-            draft.text.ends_with("# read = { path = \"/v1/orders\", result = \"/*/item\" }\n"),
-            "{}",
-            draft.text
-        );
+        assert_eq!(draft.tables("workload")[0]["scenario"].as_str(), Some("api/openapi.yaml"));
         let faults = "[faults]\nkinds = ['crash']\nduration = '3s'\nrecovery = '8s'\n";
         sandbox.write(
             "seedstorm.toml",

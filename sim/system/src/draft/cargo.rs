@@ -1,8 +1,8 @@
 //! A draft for the first binary of a Cargo package.
 
-use super::Draft;
 use super::text::line;
-use super::workloads::{Checks, availability};
+use super::workloads::availability;
+use super::{Checks, Draft};
 use crate::FileError;
 use crate::file::read_small;
 use serde_json::Value;

@@ -1,14 +1,13 @@
 //! What the image of a service adds to the Compose file. Without it, a draft has only guessed more.
 
 use super::compose::Health;
-use super::openapi::{Document, usual_places};
+use super::openapi::{self, Copied};
 use super::options::Images;
 use super::part::Part;
 use super::stack::Stack;
 use crate::FileError;
 use seedstorm_image::{Cause, HealthCheck, Image, Reference};
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 
 #[derive(Clone, Default)]
 pub(super) struct Facts {
@@ -16,7 +15,7 @@ pub(super) struct Facts {
     pub(super) command: Vec<String>,
     pub(super) ports: Vec<u16>,
     pub(super) health: Health,
-    pub(super) document: Option<Document>,
+    pub(super) document: Option<Copied>,
     /// Directories that an engine would create for the service, and that the image does not have.
     pub(super) lacks: Vec<String>,
 }
@@ -75,7 +74,7 @@ impl Stack {
         }
         let may_pull = images == Images::Pulled && !self.built.contains(&reference.to_string());
         match self.shelf.get(&reference, may_pull) {
-            Ok(Some(image)) => part.facts = facts(image, &reference, part),
+            Ok(Some(image)) => part.facts = facts(image, part),
             Ok(None) => self.unseen.extend(service.build.is_none().then(|| reference.to_string())),
             Err(cause) => self.notes.push(format!("{cause}. Or --host-programs drafts without images")),
         }
@@ -83,14 +82,8 @@ impl Stack {
     }
 }
 
-fn facts(image: &Image, reference: &Reference, part: &Part) -> Facts {
+fn facts(image: &Image, part: &Part) -> Facts {
     let config = image.config();
-    let tops = [&*config.directory, Path::new("/app"), Path::new("/")];
-    let read = |path: &Path| {
-        let bytes = image.read(path).ok_or("the image does not have it")?;
-        String::from_utf8(bytes).map_err(|_| "it is not UTF-8".to_owned())
-    };
-    let found = tops.into_iter().flat_map(usual_places).find(|path| image.has(path));
     let directories = part.service.mounts.iter().map(|mount| &mount.target);
     Facts {
         entrypoint: config.entry_point.clone(),
@@ -103,8 +96,7 @@ fn facts(image: &Image, reference: &Reference, part: &Part) -> Facts {
             }
             None => Health::Disabled,
         },
-        document: found
-            .map(|path| Document::read(format!("{} of {reference}", path.display()), &path, &read)),
+        document: openapi::in_image(image),
         lacks: directories.filter(|directory| !image.has(directory)).cloned().collect(),
     }
 }

@@ -7,15 +7,18 @@
 //! | `image`, `dockerfile`, `known` | where that knowledge comes from |
 //! | `stand_ins`, `secrets` | what takes the place of passwords |
 //! | `machine`, `mounts`, `host` | the table of a service |
-//! | `workloads`, `openapi` | what is checked |
+//! | `workloads`, `flows` | what is checked |
+//! | `recordings`, `openapi`, `account` | where the requests and the login of a flow come from |
 //! | `cargo` | a Cargo package |
 //! | `text` | lines of TOML |
 
 #![allow(clippy::disallowed_methods, reason = "it reads the user's project")]
 
+mod account;
 mod cargo;
 mod compose;
 mod dockerfile;
+mod flows;
 mod host;
 mod image;
 mod known;
@@ -24,6 +27,7 @@ mod mounts;
 mod openapi;
 mod options;
 mod part;
+mod recordings;
 mod secrets;
 mod stack;
 mod stand_ins;
@@ -34,10 +38,10 @@ mod workloads;
 
 use crate::FileError;
 pub use options::{Images, Options};
-use std::path::Path;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 use text::comment;
-use workloads::Checks;
 
 /// The file beside a draft that its first line points editors to.
 pub const SCHEMA_NAME: &str = "seedstorm.schema.json";
@@ -63,6 +67,23 @@ pub struct Draft {
     pub first_step: Option<String>,
     /// The one thing that would check more.
     pub next_step: Option<String>,
+    files: BTreeMap<PathBuf, String>,
+}
+
+/// The tables that check something, and what would check more.
+struct Checks {
+    tables: String,
+    next_step: String,
+    /// Lines of a system file.
+    example: String,
+}
+
+fn write_below(directory: &Path, files: &BTreeMap<PathBuf, String>) -> std::io::Result<()> {
+    files.iter().try_for_each(|(name, text)| {
+        let path = directory.join(name);
+        std::fs::create_dir_all(path.with_file_name(""))?;
+        std::fs::write(path, text)
+    })
 }
 
 impl Draft {
@@ -70,7 +91,14 @@ impl Draft {
         let mut text =
             format!("#:schema ./{SCHEMA_NAME}\n# `seedstorm test` runs this system under faults.\n");
         text.extend(notes.iter().map(|note| comment(&format!("Note: {note}"))));
-        Draft { text: text + tables, origin: origin.to_string(), notes, first_step: None, next_step: None }
+        Draft {
+            text: text + tables,
+            origin: origin.to_string(),
+            notes,
+            first_step: None,
+            next_step: None,
+            files: BTreeMap::new(),
+        }
     }
 
     /// The workloads come last, so that the lines of the next step can belong to one.
@@ -81,9 +109,18 @@ impl Draft {
                 time.as_secs()
             )
         });
-        self.text += &format!("{tables}\n{}", comment(&format!("To check more, {next_step}.")));
+        self.text += &format!("{tables}\n");
+        self.text.extend(format!("To check more, {next_step}.").lines().map(comment));
         self.text.extend(example.lines().map(|line| format!("# {}\n", line.replace(char::is_control, " "))));
         Draft { next_step: Some(next_step), ..self }
+    }
+
+    /// Writes the files of images that its text names, into the directory where it stands.
+    ///
+    /// # Errors
+    /// If one cannot be written.
+    pub fn write_copies(&self, directory: &Path) -> std::io::Result<()> {
+        write_below(directory, &self.files)
     }
 
     /// A system that needs nothing but `seedstorm` itself.

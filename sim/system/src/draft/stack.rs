@@ -34,6 +34,8 @@ pub(super) struct Stack {
     pub(super) built: BTreeSet<String>,
     pub(super) unseen: BTreeSet<String>,
     pub(super) shelf: Shelf,
+    /// What has to be written beside the draft.
+    pub(super) files: BTreeMap<PathBuf, String>,
 }
 
 /// `text` stands for that of the first file.
@@ -75,6 +77,7 @@ pub(super) fn draft(home: &Path, options: &Options, text: Option<&str>) -> Resul
     let origin = Vec::from_iter(files.iter().map(|file| file.display().to_string())).join(" and ");
     let mut draft = Draft::new(origin, &tables, stack.notes).checking(checks, recovery);
     draft.first_step = build;
+    draft.files = stack.files;
     if draft.text.len() > MOST_BYTES { Err(too_large()) } else { Ok(draft) }
 }
 

@@ -17,6 +17,8 @@ const MOST_REMEMBERED: usize = 1000;
 #[derive(Default)]
 pub(crate) struct StandIns {
     replaced: BTreeSet<String>,
+    /// Those that are names too, and so are not looked for in other texts.
+    forgotten: BTreeSet<String>,
 }
 
 /// Equal secrets get equal ones, also where one of them is escaped for a URL. A stand-in gets itself.
@@ -91,6 +93,11 @@ impl StandIns {
         self.replaced.is_empty()
     }
 
+    /// What the services have in the place of this secret, if it was replaced.
+    pub(super) fn of(&self, secret: &str) -> Option<String> {
+        (self.replaced.contains(secret) || self.forgotten.contains(secret)).then(|| stand_in(secret))
+    }
+
     /// The text with a stand-in at each of these places. Those that overlap are one.
     pub(super) fn at(&mut self, text: &str, mut places: Vec<Range<usize>>) -> String {
         places.retain(|place| !place.is_empty() && !is_a_reference(&text[place.clone()]));
@@ -144,7 +151,7 @@ impl StandIns {
     /// These are names, even if they are passwords too.
     pub(super) fn forget<'a>(&mut self, names: impl Iterator<Item = &'a String>) {
         for name in names.filter(|name| is_distinct(name)) {
-            self.replaced.remove(name);
+            self.forgotten.extend(self.replaced.take(name));
         }
     }
 }

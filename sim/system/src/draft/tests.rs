@@ -62,6 +62,103 @@ fn a_cargo_package_gives_its_binary_and_its_port() {
     assert_eq!(system.loads[0].workload.port(), Some(3000));
 }
 
+const SERVICES: &str = "
+services:
+  api:
+    image: api
+    ports: ['127.0.0.1:81:7000', { target: 7001, published: '82' }]
+    environment: { ADMIN_PASSWORD: planted-1 }
+  web: { image: web, ports: ['80:8080'] }
+";
+const DOCUMENT: &str = "openapi: 3.0.0\npaths: { /orders: { get: {} } }";
+
+/// The workload of the flow, and the notes.
+fn flow_of(services: &str, files: &[(&str, &str)]) -> (toml::Value, String) {
+    let directory = tempfile::tempdir().unwrap();
+    for (name, text) in files {
+        std::fs::write(directory.path().join(name), text).unwrap();
+    }
+    let draft = Draft::of_compose(&directory.path().join("compose.yaml"), services).unwrap();
+    assert!(!draft.text.contains("planted"), "{}", draft.text);
+    System::parse(&directory.path().join("seedstorm.toml"), &draft.text).unwrap();
+    let file: toml::Table = draft.text.parse().unwrap();
+    let workload = file["workload"].as_array().unwrap().last().unwrap().clone();
+    assert_eq!(workload["kind"].as_str(), Some("flows"));
+    (workload, draft.notes.join("\n"))
+}
+
+fn har(origin: &str) -> String {
+    let body = r#"{"password": "planted-1", "new_password": "planted-2"}"#;
+    let request = serde_json::json!({
+        "method": "POST",
+        "url": format!("{origin}/account"),
+        "postData": { "mimeType": "application/json", "text": body },
+    });
+    serde_json::json!({ "log": { "entries": [{ "request": request, "response": { "status": 200 } }] } })
+        .to_string()
+}
+
+#[test]
+fn a_recording_goes_to_the_service_of_its_origin_with_the_stand_in_of_its_password() {
+    for (origin, machine, port, is_a_guess) in [
+        ("http://localhost", "web", 8080, false),
+        ("http://127.0.0.1:81", "api", 7000, false),
+        ("http://localhost:82", "api", 7001, false),
+        ("http://api:7002", "api", 7002, false),
+        ("https://staging.example:81", "web", 8080, true),
+    ] {
+        let (flow, notes) = flow_of(SERVICES, &[("happy.har", &har(origin))]);
+        assert_eq!((flow["machines"].as_str(), flow["port"].as_integer()), (Some(machine), Some(port)));
+        assert_eq!(flow["env"].to_string(), r#"{ PASSWORD = "simulated-secret" }"#);
+        assert_eq!(notes.contains("in happy.har is taken for"), is_a_guess, "{notes}");
+    }
+}
+
+#[test]
+fn the_best_source_of_a_flow_is_taken_and_the_others_are_named() {
+    let collection = r#"{"info": {"name": "a"}, "item": [{"name": "b", "request": "http://localhost/b"}]}"#;
+    let files = [
+        ("visit.toml", "[[flow]]\n[[flow.step]]\npath = '/${env:SHOP}'"),
+        ("happy.har", &har("http://localhost")),
+        ("a.postman_collection.json", collection),
+        ("orders.curl", "curl http://localhost/orders"),
+        ("openapi.yaml", DOCUMENT),
+        ("smoke.sh", "curl http://localhost/orders"),
+        ("install.sh", "curl https://tools.example/install"),
+        ("broken.har", "{"),
+    ];
+    let usable = &files[..6];
+    for first in 0..=usable.len() {
+        let (flow, notes) = flow_of(SERVICES, &files[first..]);
+        assert_eq!(
+            flow.get("scenario").and_then(toml::Value::as_str),
+            usable.get(first).map(|it| it.0),
+            "{notes}"
+        );
+        assert!(usable[first..].iter().all(|(name, _)| notes.contains(&format!("from {name}"))), "{notes}");
+        assert!(notes.contains("broken.har is not used") && !notes.contains("install.sh"), "{notes}");
+    }
+}
+
+#[test]
+fn a_generated_flow_logs_in_with_the_account_of_the_application() {
+    for (env, user) in [
+        ("ADMIN_USERNAME: ann, ADMIN_PASSWORD: planted, ACME_USER: al, ACME_PASS: planted", Some("ann")),
+        ("FIRST_SUPERUSER: ann@example.test, FIRST_SUPERUSER_PASSWORD: planted", Some("ann@example.test")),
+        ("GF_SECURITY_ADMIN_PASSWORD: planted", Some("admin")),
+        ("DB_ADMIN_USER: ann, DB_ADMIN_PASSWORD: planted, SMTP_USER: ann, SMTP_PASSWORD: planted", None),
+    ] {
+        let services =
+            format!("services: {{ web: {{ image: web, ports: [80], environment: {{ {env} }} }} }}");
+        for files in [&[("openapi.yaml", DOCUMENT)][..], &[]] {
+            let (flow, _) = flow_of(&services, files);
+            let login =
+                ["USERNAME", "PASSWORD"].map(|name| flow.get("env").and_then(|env| env[name].as_str()));
+            assert_eq!(login, [user, user.and(Some("simulated-secret"))], "{env}");
+        }
+    }
+}
+
 proptest! {
     #![proptest_config(ProptestConfig {
         rng_seed: RngSeed::Fixed(1),

@@ -2,13 +2,13 @@
 //!
 //! Nobody has said what the stack promises, so it is only held to what is true of any service.
 
+use super::Checks;
 use super::compose::Source;
+use super::flows::Flow;
 use super::known::{Role, Store};
-use super::openapi::{Document, Requests};
 use super::part::Part;
 use super::stack::Stack;
-use super::text::{all_escaped, comment, escaped, line};
-use std::collections::BTreeSet;
+use super::text::{all_escaped, escaped, line};
 
 /// Whatever the path is, these show that the server answers.
 const ANSWERS: &str = "[200, 204, 301, 302, 303, 307, 308, 400, 401, 403, 404, 405]";
@@ -18,14 +18,6 @@ const MOST_WORKLOADS: usize = 5;
 const ETCD_REQUESTS: &str = r#"add = { path = "/v3/kv/put", body = '{"key": "${base64:value}"}' }
 read = { path = "/v3/kv/range", body = '{"key": "MA==", "range_end": "Og=="}', result = "/kvs/*/key", decode = "base64" }
 "#;
-
-/// The tables that check something, and what would check more.
-pub(super) struct Checks {
-    pub(super) tables: String,
-    pub(super) next_step: String,
-    /// Lines of a system file.
-    pub(super) example: String,
-}
 
 /// For a service of which nothing is known but its port.
 pub(super) fn availability(machines: &str, port: u16, path: &str) -> String {
@@ -60,8 +52,8 @@ impl Stack {
         let mut fronts = machines.clone();
         fronts.retain(|part| matches!(part.role, None | Some(Role::Proxy)) && part.http().is_some());
         fronts.sort_by_key(|part| part.rank());
-        if !fronts.is_empty() {
-            return self.of_http(&fronts);
+        if let Some(flow) = self.flow(&fronts, parts) {
+            return self.of_http(&flow, &fronts, parts);
         }
         let applications = Vec::from_iter(machines.iter().copied().filter(|part| part.is_application()));
         let name = applications.iter().chain(&machines).next().map_or("it", |part| &part.name);
@@ -81,9 +73,10 @@ impl Stack {
             }));
             tables = machines.iter().find_map(|part| part.answers()).unwrap_or_else(|| healthy(&machines));
         }
-        let tool = machines.iter().find(|part| part.role == Some(Role::Tool) && part.http().is_some());
-        if let Some(tool) = tool.filter(|_| tables.is_empty()) {
-            return self.of_http(std::slice::from_ref(tool));
+        let mut tools = machines.iter().filter(|part| part.role == Some(Role::Tool) && tables.is_empty());
+        if let Some((tool, (port, path))) = tools.find_map(|part| Some((part, part.http()?))) {
+            self.note_the_guess(tool, port);
+            return Checks::without_requests(availability(&tool.name, port, &path), &tool.name);
         }
         self.notes.extend(
             tables.is_empty().then(|| "nothing can be asked, so every run is inconclusive".to_owned()),
@@ -91,36 +84,20 @@ impl Stack {
         Checks::without_a_workload(tables, name)
     }
 
-    /// The first gets a workload, and so does each that is known to speak HTTP.
-    fn of_http(&mut self, fronts: &[&Part]) -> Checks {
-        let (mut tables, mut used, mut writes) = (Vec::new(), BTreeSet::new(), None);
-        let mut others = Vec::new();
-        for (index, part) in fronts.iter().enumerate() {
-            let own = part.service.build.as_ref().and_then(|build| Document::below(&build.context));
-            let document = own.or_else(|| part.facts.document.clone());
-            let document = document.or_else(|| Document::below(&self.directory).filter(|_| index == 0));
-            let requests =
-                document.filter(|it| used.insert(it.place.clone())).and_then(|it| self.requests(part, it));
-            let is_wanted = (index == 0 || requests.is_some() || part.is_a_web_application())
-                && tables.len() < MOST_WORKLOADS;
-            let Some((port, path)) = part.http().filter(|_| is_wanted) else {
+    /// Beside the flow, each service that is known to speak HTTP has to answer.
+    fn of_http(&mut self, flow: &Flow<'_>, fronts: &[&Part], parts: &[Part]) -> Checks {
+        if flow.is_a_guess() {
+            self.note_the_guess(flow.target.part, flow.target.port);
+        }
+        let (mut tables, mut others) = (Vec::new(), Vec::new());
+        for part in fronts.iter().filter(|part| part.name != flow.target.part.name) {
+            let is_wanted = part.is_a_web_application() && tables.len() + 1 < MOST_WORKLOADS;
+            if let Some((port, path)) = part.http().filter(|_| is_wanted) {
+                self.note_the_guess(part, port);
+                tables.push(availability(&part.name, port, &path));
+            } else {
                 others.push(&*part.name);
-                continue;
-            };
-            if part.health_url().is_none() && requests.is_none() {
-                self.notes.push(format!("{} is taken to speak HTTP on port {port}", part.name));
             }
-            let mut table = availability(&part.name, port, &path);
-            if let Some((place, requests)) = requests {
-                writes = writes.or_else(|| Some((part, set_workload(part, port, &requests))));
-                let steps =
-                    String::from_iter(requests.steps.iter().map(|step| format!("  {},\n", inline(step))));
-                table += &comment(&format!(
-                    "From {place}. Those that are served before the faults must be after them."
-                ));
-                table += &format!("requests = [\n{steps}]\n");
-            }
-            tables.push(table);
         }
         if !others.is_empty() {
             self.notes.push(format!(
@@ -128,69 +105,14 @@ impl Stack {
                 others.join(", ")
             ));
         }
-        let tables = tables.concat();
-        let Some((part, example)) = writes else { return Checks::without_requests(tables, &fronts[0].name) };
-        let next_step = format!(
-            "hold {} to the writes that it acknowledges, with a `set` workload whose `read` lists them all",
-            part.name
-        );
-        Checks { tables, next_step, example }
+        self.of_flow(tables.concat(), flow, parts)
     }
 
-    fn requests(
-        &mut self,
-        part: &Part,
-        Document { place, requests }: Document,
-    ) -> Option<(String, Requests)> {
-        let requests =
-            requests.map_err(|cause| self.notes.push(format!("{place} is not used: {cause}"))).ok()?;
-        if let Some(first) = requests.left_out.first() {
-            let count = requests.left_out.len();
-            self.notes.push(format!("of the operations in {place}, {count} left out, such as {first}"));
+    fn note_the_guess(&mut self, part: &Part, port: u16) {
+        if part.health_url().is_none() {
+            self.notes.push(format!("{} is taken to speak HTTP on port {port}", part.name));
         }
-        if requests.needs_credentials {
-            self.notes.push(format!("{} wants credentials, so give its workload `headers`", part.name));
-        }
-        Some((place, requests)).filter(|(_, requests)| !requests.steps.is_empty())
     }
-}
-
-/// With its keys in the order of a request.
-fn inline(step: &toml::Table) -> String {
-    let keys = ["method", "path", "headers", "body", "status", "extract"];
-    let fields = keys.iter().filter_map(|key| Some(format!("{key} = {}", step.get(*key)?)));
-    format!("{{ {} }}", Vec::from_iter(fields).join(", "))
-}
-
-/// For the first collection that can be written and read. The value takes the place of a field that varies,
-/// or else of a string.
-fn set_workload(part: &Part, port: u16, requests: &Requests) -> String {
-    let text =
-        |step: &'_ toml::Table, key: &str| step.get(key).and_then(toml::Value::as_str).map(str::to_owned);
-    let is_read = |path: &str| {
-        let mut reads = requests.steps.iter().filter(|step| !step.contains_key("method"));
-        reads.any(|step| text(step, "path").is_some_and(|it| it.split('?').next() == Some(path)))
-    };
-    let mut writes = requests.steps.iter().filter_map(|step| text(step, "path").zip(text(step, "body")));
-    let (path, body) = writes.find(|(path, _)| is_read(path)).unwrap_or(("/items".to_owned(), String::new()));
-    let with_the_value = || {
-        let of_a_string = || {
-            body.split_once(": \"")
-                .and_then(|(before, rest)| Some((&body[..before.len() + 3], &rest[rest.find('"')?..])))
-        };
-        let of_a_placeholder =
-            body.split_once("${").and_then(|(before, rest)| Some((before, rest.split_once('}')?.1)));
-        let (before, rest) = of_a_placeholder.or_else(of_a_string)?;
-        let field = before.rsplit_once("\": ")?.0.rsplit('"').next()?;
-        Some((format!("{before}${{value}}{rest}"), field))
-    };
-    let (body, field) = with_the_value().unwrap_or(("{\"value\": ${value}}".to_owned(), "value"));
-    let [path, body, result] = [path, body, format!("/*/{field}")].map(toml::Value::from);
-    format!(
-        "[[workload]]\nkind = \"set\"\nprotocol = \"http\"\n{}port = {port}\n\
-         add = {{ path = {path}, body = {body} }}\nread = {{ path = {path}, result = {result} }}\n",
-        line("machines", &*part.name)
-    )
 }
 
 impl Part {

@@ -19,9 +19,13 @@ impl Sandbox {
     #[track_caller]
     fn assert_draft_knows_the_image(&self, knows: bool) -> toml::Table {
         let text = std::fs::read_to_string(self.path("seedstorm.toml")).unwrap();
-        let found =
-            ["ready = { command = [\"cat\", \"/version\"] }", "\nport = 8000", "{ path = \"/orders\" }"];
+        let found = [
+            "ready = { command = [\"cat\", \"/version\"] }",
+            "\nport = 8000",
+            "scenario = \"seedstorm.openapi/openapi.yaml\"",
+        ];
         assert_eq!(found.map(|words| text.matches(words).count()), [usize::from(knows); 3], "{text}");
+        assert_eq!(self.path("seedstorm.openapi/openapi.yaml").is_file(), knows);
         text.parse().unwrap()
     }
 }

@@ -45,6 +45,8 @@ pub(crate) struct Service {
     /// TCP ports, as the program knows them.
     pub(crate) published: Vec<u16>,
     pub(crate) exposed: Vec<u16>,
+    /// The published ones, by the port of the host that leads to each.
+    pub(crate) by_host_port: BTreeMap<u16, u16>,
     pub(crate) health: Health,
     /// For how long its health check may fail after a start, if the file says.
     pub(crate) patience: Duration,
@@ -143,6 +145,7 @@ impl Reader {
             links: node.items_of("links")?.iter().map(link).collect::<Result<_, FileError>>()?,
             networks,
             published: ports(node.items_of("ports")?)?,
+            by_host_port: node.items_of("ports")?.iter().filter_map(forwarding).collect(),
             exposed: ports(node.items_of("expose")?)?,
             health: node.get("healthcheck").map_or(Ok(Health::Inherited), health)?,
             patience: node.get("healthcheck").map_or(Ok(Duration::ZERO), patience)?,
@@ -272,6 +275,16 @@ fn ports(items: &[Node]) -> Result<Vec<u16>, FileError> {
         }
     }
     Ok(ports)
+}
+
+/// The port of the host and that of the program, unless the engine chooses the former.
+fn forwarding(item: &Node) -> Option<(u16, u16)> {
+    let outer = match item.value {
+        Value::Map(_) => item.text_of("published").ok()??,
+        _ => item.text().ok()?.rsplit(':').nth(1)?,
+    };
+    let inner = ports(std::slice::from_ref(item)).ok()?.pop()?;
+    Some((outer.split('-').next()?.trim().parse().ok()?, inner))
 }
 
 fn health(check: &Node) -> Result<Health, FileError> {
