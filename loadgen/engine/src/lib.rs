@@ -52,6 +52,8 @@ pub use live::progress::{self, Bars, Progress, Silent};
 pub use measurement::{Arrival, Driver, Slo, User, latency, step};
 pub use options::Options;
 pub use run::{Hooks, Started, run, run_by_request, run_with_hooks};
+#[doc(hidden)]
+pub use scenario::walk;
 pub use scenario::{Logins, Request, ScenarioBuilder, ScenarioSource, Script, ScriptRun, Setback, Visitor};
 pub use seedstorm_console::CancelToken;
 pub use workload::{GooseScenarios, SingleRequest, Workload};

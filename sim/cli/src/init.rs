@@ -69,6 +69,7 @@ impl InitCommand {
         for (path, text) in [(&file, &draft.text), (&file.with_file_name(SCHEMA_NAME), &schema())] {
             fs::write(path, text).with_context(|| format!("cannot write {}", path.display()))?;
         }
+        draft.write_copies(directory).context("cannot write the copy of an OpenAPI document")?;
         println!("wrote {} from {}, and {SCHEMA_NAME} for your editor", file.display(), draft.origin);
         let mistake = System::parse(&file, &draft.text).err().map(|error| error.to_string());
         draft

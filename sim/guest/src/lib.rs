@@ -19,7 +19,7 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `launch` | [`Command`] and [`Child`]: what scenarios use |
-//! | `exit`, `trigger`, [`inspect`], `inputs`, `export` | how programs end, faults by state, and ways to look at a run |
+//! | `exit`, `trigger`, `tap`, [`inspect`], `inputs`, `export` | how programs end, faults by state, and ways to look at a run |
 //! | [`masking`] | the run's secrets, for what was recorded of it; all may use it too |
 //! | `sites` | the call sites that faults aim at |
 //! | [`spins`] | loops that count while they wait, for which a run begins again; all may use it too |
@@ -76,6 +76,8 @@ pub mod sites;
 pub mod spins;
 #[cfg(supported)]
 mod stalls;
+#[doc(hidden)]
+pub mod tap;
 #[cfg(supported)]
 mod tasks;
 #[cfg(supported)]

@@ -1,7 +1,7 @@
 //! Faults by state: something happens at the moment at which a program writes, syncs, renames, logs or sends.
 
 use kernel::machine::MachineId;
-use seedstorm_plan::model::CallSite;
+use seedstorm_plan::model::{self, CallSite};
 use std::cell::{Cell, LazyCell, RefCell};
 use std::fmt;
 use std::path::PathBuf;
@@ -130,6 +130,17 @@ impl fmt::Display for Trigger {
             Deed::Log => write!(f, "a line with {:?}", self.pattern),
             Deed::Site | Deed::BeforeSite => write!(f, "the call site {:?}", self.pattern),
             deed => write!(f, "a {deed} of {:?}", self.pattern),
+        }
+    }
+}
+
+impl Deed {
+    pub(crate) fn on_disk(self) -> model::Deed {
+        match self {
+            Deed::Write => model::Deed::Write,
+            Deed::Sync => model::Deed::Sync,
+            Deed::Rename => model::Deed::Rename,
+            _ => model::Deed::Change,
         }
     }
 }

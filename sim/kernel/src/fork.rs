@@ -1,4 +1,4 @@
-//! Forks a running simulation. The original stands still for good, and each copy goes on from that moment.
+//! Forks a running simulation. The original stands still, and each copy goes on from that moment.
 //!
 //! A copy has only the simulation's thread. So a world whose blocking tasks have threads cannot be forked, and somebody
 //! new has to wait for the result: see [`Orphan`]. Stock programs are processes of their own, which the crate `guest`
@@ -13,6 +13,9 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
+#[cfg(target_os = "linux")]
+#[doc(hidden)]
+pub use crate::host::fork::Detour;
 #[cfg(target_os = "linux")]
 pub use crate::host::fork::{Side, adopt_orphans, copy_process, end_all_copies, end_copy, reap};
 
@@ -31,6 +34,12 @@ pub struct Frozen<'a> {
 pub struct Orphan(Arc<Pulse>);
 
 impl World {
+    /// Whether this is a copy for which the original waits.
+    #[doc(hidden)]
+    pub fn is_on_a_detour(&self) -> bool {
+        self.pulse.is_detour.load(Relaxed)
+    }
+
     /// Stops the thread that waits for this world, which there must be. Call it, and use the result, within [`crate::outside`].
     ///
     /// # Errors
@@ -62,6 +71,26 @@ impl Frozen<'_> {
         pulse.is_watched.store(false, Relaxed);
         pulse.is_copy.store(true, Relaxed);
         Ok(Orphan(pulse))
+    }
+
+    /// Forks, and waits for what the copy has to tell. The original then goes on as if there had been none.
+    ///
+    /// # Errors
+    /// If there can be no copy, or that exceeds the run's limit of wall time.
+    #[cfg(target_os = "linux")]
+    #[doc(hidden)]
+    pub fn detour(self) -> io::Result<Detour> {
+        let pulse = self.world.pulse.clone();
+        let limit = pulse.wall_limit.lock().saturating_mul(pulse.allowance().times);
+        let detour = crate::host::fork::detour(limit);
+        if let Ok(Detour::Copy(_)) = detour {
+            pulse.is_detour.store(true, Relaxed);
+            crate::stops::forget_all();
+            self.go_on_in_copy().unwrap_or_else(|_| end_copy());
+        } else {
+            pulse.return_from_a_detour();
+        }
+        detour
     }
 }
 

@@ -101,6 +101,10 @@ struct LastWord(Arc<Pulse>);
 impl Drop for LastWord {
     #[allow(clippy::disallowed_methods, reason = "the simulation is over")]
     fn drop(&mut self) {
+        #[cfg(target_os = "linux")]
+        if self.0.is_detour.load(Ordering::Relaxed) {
+            crate::host::fork::end_copy();
+        }
         self.0.end.announce();
         // It is the first thread of a copy, and guests find the descriptors of the process only while that lives.
         while self.0.is_copy.load(Ordering::Relaxed) {

@@ -83,6 +83,13 @@ pub fn look_at(at_ns: u64, look: impl FnOnce(&World) + 'static) {
     GLANCE.set(Some(Box::new(look)));
 }
 
+/// Whoever looks at a run does not mean its detours.
+pub(crate) fn forget_all() {
+    UNTIL.set(Until::End);
+    IS_DUE.set(false);
+    GLANCE_NS.set(None);
+}
+
 /// A turn begins, or the run is over.
 #[inline]
 pub(crate) fn glance(is_over: bool) {

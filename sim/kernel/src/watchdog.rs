@@ -60,6 +60,8 @@ pub(crate) struct Pulse {
     pub(crate) result: OnceLock<Arc<dyn Any + Send + Sync>>,
     /// It runs in a forked process.
     pub(crate) is_copy: AtomicBool,
+    /// That process is a detour, for which the original waits.
+    pub(crate) is_detour: AtomicBool,
 }
 
 /// How many times its limit of wall time a run may take, counted from a moment of simulated time.
@@ -67,6 +69,7 @@ pub(crate) struct Pulse {
 pub(crate) struct Allowance {
     pub(crate) times: u32,
     from_ns: u64,
+    detours: u32,
 }
 
 /// Whether the thread of a simulation is done. The watchdog holds this whenever it is awake, so whoever else holds it
@@ -91,7 +94,14 @@ impl End {
 
 impl Pulse {
     pub(crate) fn allowance(&self) -> Allowance {
-        self.allowance.lock().unwrap_or(Allowance { times: 1, from_ns: 0 })
+        self.allowance.lock().unwrap_or(Allowance { times: 1, from_ns: 0, detours: 0 })
+    }
+
+    /// A detour has a limit of its own, so the original's time begins anew.
+    pub(crate) fn return_from_a_detour(&self) {
+        let allowance = self.allowance();
+        *self.allowance.lock() = Some(Allowance { detours: allowance.detours + 1, ..allowance });
+        self.runs_on(Thread::current());
     }
 
     #[inline]
@@ -128,7 +138,9 @@ impl World {
     /// Lets the run take so many times its [limit of wall time](crate::Options::wall_limit) from now on, whatever it
     /// has taken so far. No run depends on it.
     pub fn allow_wall_time(&self, times: u32) {
-        crate::outside(|| *self.pulse.allowance.lock() = Some(Allowance { times, from_ns: self.now_ns() }));
+        crate::outside(|| {
+            *self.pulse.allowance.lock() = Some(Allowance { times, from_ns: self.now_ns(), detours: 0 })
+        });
     }
 }
 

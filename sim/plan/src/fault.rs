@@ -5,7 +5,7 @@
 //! (`seedstorm::nemesis`) and which ones a seed draws (`seedstorm::draw`).
 
 use crate::table::{Names, kinds};
-use crate::{Edge, Group, Zone};
+use crate::{Edge, Group, TrialKind, Zone};
 use serde::{Deserialize, Serialize};
 
 /// What a fault hits.
@@ -302,6 +302,20 @@ kinds! {
         Downgrade "downgrade" Version [node] { node: String }
         /// An operator carries out the `[[operation]]` of this name. It lasts as long as it takes.
         Operation "operation" Version [node] { name: String, node: String }
+        /// A step of a `flows` workload meets a race or a fault at each of its aims, the one `at` first, and is compared
+        /// with reference runs. Of the earlier steps that write, only those in `after` are sent.
+        FlowTrial "flow_trial" Process [] {
+            step: String,
+            how: TrialKind,
+            #[serde(default, skip_serializing_if = "Option::is_none")]
+            other: Option<String>,
+            #[serde(default, skip_serializing_if = "Option::is_none")]
+            at: Option<String>,
+            #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+            thorough: bool,
+            #[serde(default, skip_serializing_if = "Option::is_none")]
+            after: Option<Vec<String>>,
+        }
     }
 }
 

@@ -13,6 +13,7 @@ mod knobs;
 pub mod model;
 mod past;
 mod table;
+mod trial;
 mod when;
 #[cfg(feature = "sim")]
 mod world;
@@ -29,6 +30,7 @@ pub use past::Past;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+pub use trial::TrialKind;
 pub use when::{Cue, When};
 
 /// Longest run that a plan may ask for.

@@ -79,6 +79,13 @@ impl Telling<'_> {
         let novelties = Novelties::of(&run, twin.as_ref());
         let (plot, mut account) = (Plot::of(&run, &novelties, findings, blame), Account::default());
         (account.story.lines, account.story.notes) = (plot.lines(), plot.notes.clone());
+        let staged = findings.first().map(|it| &it.clues.lines).filter(|it| self.payloads && !it.is_empty());
+        if let Some(lines) = staged {
+            let entry = |line: &Line| run.between(line.at_ns, u64::MAX).next();
+            account.story.lines =
+                lines.iter().map(|line| Line { entry: entry(line), ..line.clone() }).collect();
+            account.story.notes.clear();
+        }
         account.twin = twin.and_then(|twin| twin::compare(&run, &twin, &novelties));
         let passes = |twin: &Twin| {
             format!(
@@ -90,7 +97,7 @@ impl Telling<'_> {
         account.story.notes.extend(account.twin.as_ref().map(passes));
         let cut = "The run was long, so its oldest messages and writes are left out.";
         account.story.notes.extend((self.run.is_cut && !self.run.violations.is_empty()).then(|| cut.into()));
-        account.story.lacks_its_file = plot.lacks_its_file();
+        account.story.lacks_its_file = staged.is_none() && plot.lacks_its_file();
         account.stacks = plot.stacks();
 
         let chosen = entries::choose(

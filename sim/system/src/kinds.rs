@@ -90,12 +90,13 @@ fn switched_on() -> Result<Vec<&'static Technique>, Mistake> {
     Ok(Technique::ALL.iter().filter(|it| (on.is_empty() || on.contains(it)) && !off.contains(it)).collect())
 }
 
-/// A file's upgrade and operations are drawn beside its `kinds`, unless those are none or choose among them.
+/// A file's flows, upgrade and operations are drawn beside its `kinds`, unless those are none or choose among them.
 fn with_maintenance(mut asked: Vec<Entry>, own: &[Class]) -> Result<Vec<Entry>, Mistake> {
     let is_chosen = |class| asked.iter().any(|entry| entry.has(class));
     for (class, cause) in [
         (Class::Upgrades, "no [[machine]] has an `upgrade` to draw"),
         (Class::Operations, "there is no [[operation]] to draw"),
+        (Class::Flows, "there is no workload of kind = \"flows\" to put on trial"),
     ] {
         if is_chosen(class) && !own.contains(&class) {
             return Err(Mistake::at("kinds", cause));

@@ -123,6 +123,12 @@ impl Outputs {
         named.filter(is_generated).for_each(|value| secrets.note("secret", value));
     }
 
+    /// Those of a recording.
+    pub(crate) fn add_secrets(&mut self, system: &System, all: &[String]) {
+        all.iter()
+            .for_each(|it| self.secrets.get_or_insert_with(|| system.secrets.clone()).note("secret", it));
+    }
+
     /// Takes the values from what a job has printed.
     pub(crate) fn take(&mut self, system: &System, job: &str, printed: &str) -> Result<(), Unusable> {
         for name in system.outputs_of(job) {
@@ -150,7 +156,7 @@ impl Outputs {
         query.map_texts(|text| self.fill(text))
     }
 
-    fn filled(&self, mut spec: WorkloadSpec) -> WorkloadSpec {
+    pub(crate) fn filled(&self, mut spec: WorkloadSpec) -> WorkloadSpec {
         plain_texts(&mut spec).for_each(|(_, text)| *text = self.fill(text));
         spec
     }

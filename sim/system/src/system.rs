@@ -6,8 +6,9 @@ use crate::limits::Limits;
 use crate::operations::Operation;
 use crate::spec::{FileSystem, OnExit, TriggerSpec, When};
 use seedstorm_plan::model::Action;
+use seedstorm_plan::{START_DATE, date_in_digits};
 use seedstorm_template::secrets::Secrets;
-use seedstorm_workloads::spec::{WorkloadSpec, unknown};
+use seedstorm_workloads::spec::{Kind, WorkloadSpec, unknown};
 use seedstorm_workloads::{Query, Workload};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -165,6 +166,7 @@ pub(crate) struct Load {
     pub(crate) targets: Vec<usize>,
     /// The user's own.
     pub(crate) client: Option<Process>,
+    pub(crate) mounts: BTreeMap<PathBuf, PathBuf>,
 }
 
 impl Load {
@@ -204,6 +206,19 @@ impl System {
     pub(crate) fn versions(&self) -> impl Iterator<Item = &Machine> {
         let next = self.machines.iter().filter_map(|machine| machine.next.as_deref());
         self.machines.iter().chain(next).chain(&self.jobs)
+    }
+
+    pub(crate) fn flows(&self) -> impl Iterator<Item = &Load> {
+        self.loads.iter().filter(|load| load.workload.kind == Kind::Flows)
+    }
+
+    /// The knob that has runs begin when a flow was recorded, so that the dates in its requests make sense.
+    pub(crate) fn date_of_its_recording(&self) -> Option<(String, u64)> {
+        let recorded_ms = self.flows().find_map(|load| load.workload.script()?.recorded_at_ms())?;
+        Some((
+            START_DATE.to_owned(),
+            date_in_digits(recorded_ms).filter(|it| (2000..2200).contains(&(it / 100u64.pow(5))))?,
+        ))
     }
 
     /// A text about a workload, which says whose it is if there are several.

@@ -24,6 +24,10 @@ macro_rules! table {
             upgrades Upgrades [8, 8] Never "Machines are upgraded one by one, in part or all at once, and go back."
             one_operation Operations [3, 3] Never "An operation runs, and others may follow."
             overlaps Operations [4, 6] Never "An operation meets another one, a cut, a paused thread or a new version."
+            races Flows [12, 12] Never "A step of a flow races with itself, or with a step that touches the same data."
+            interruptions Flows [7, 7] Never "An outage, a lost reply or a kill comes inside a step of a flow."
+            durability Flows [2, 2] Never "Power fails, or replicas lag, as soon as a step of a flow is acknowledged."
+            edge_values Flows [1, 1] Never "The fields of a step of a flow are null, empty or missing."
         }
     };
 }
@@ -70,6 +74,7 @@ pub(crate) enum Class {
     Disk,
     Upgrades,
     Operations,
+    Flows,
 }
 
 impl Technique {
@@ -90,12 +95,13 @@ impl Class {
 
     /// It draws what only some files have.
     pub(crate) fn is_maintenance(self) -> bool {
-        matches!(self, Class::Upgrades | Class::Operations)
+        matches!(self, Class::Upgrades | Class::Operations | Class::Flows)
     }
 
     /// The one that draws a kind which is in no group.
     pub(crate) fn of(kind: Kind) -> Class {
         match kind.family() {
+            _ if kind == Kind::FlowTrial => Class::Flows,
             Family::Network => Class::Calls,
             Family::Clock => Class::Time,
             Family::Processor => Class::Preemption,

@@ -20,7 +20,7 @@ pub(crate) fn requests(
         Protocol::Resp => resp(kind),
         Protocol::Postgres => postgres(kind, promise),
         Protocol::Nats => nats(kind),
-        Protocol::Http if kind == Kind::Availability => json!({ "read": "GET /" }),
+        Protocol::Http if matches!(kind, Kind::Availability | Kind::Flows) => json!({ "read": "GET /" }),
         Protocol::Http | Protocol::Grpc => Value::Null,
     };
     // A digit in a subject would be taken for a value.
@@ -62,7 +62,7 @@ fn resp(kind: Kind) -> Value {
             "read": "EXISTS lease@${value}",
         }),
         Kind::Availability => json!({ "read": "PING" }),
-        Kind::Driver => Value::Null,
+        Kind::Flows | Kind::Driver => Value::Null,
     }
 }
 
@@ -115,7 +115,7 @@ fn postgres(kind: Kind, promise: Consistency) -> Value {
             json!({ "write": "NOTIFY news@, '${value}'", "watch": { "sql": "LISTEN news@", "listen": "1s" } })
         }
         Kind::Availability => json!({ "read": "SELECT 1" }),
-        Kind::Lease | Kind::Driver => Value::Null,
+        Kind::Lease | Kind::Driver | Kind::Flows => Value::Null,
     }
 }
 

@@ -3,7 +3,7 @@
 use crate::Workload;
 use crate::listed::Listed;
 use crate::protocol::{Engine, basic_login, in_keys};
-use crate::spec::{CertificatesSpec, Mistake, Protocol, Text, TlsSpec, WorkloadSpec};
+use crate::spec::{CertificatesSpec, Kind, Mistake, Protocol, Text, TlsSpec, WorkloadSpec};
 use http::{HeaderMap, HeaderName, HeaderValue};
 use seedstorm_load::connection::{Client, ClientOptions, Wire};
 use seedstorm_load::{LoadError, Script};
@@ -50,6 +50,7 @@ impl Workload {
             script,
             host_header,
             listed: self.listed.clone(),
+            flow: self.flow.clone(),
             files: self.files.clone(),
             ..workload
         })
@@ -61,7 +62,8 @@ impl Workload {
         if spec.protoset.is_some() && protocol != Protocol::Grpc {
             return Err(Mistake::at("protoset", "`protoset` is for protocol = \"grpc\""));
         }
-        if tls.is_none() && protocol != Protocol::Grpc && spec.scenario.is_none() {
+        if tls.is_none() && protocol != Protocol::Grpc && spec.scenario.is_none() && self.kind != Kind::Flows
+        {
             return Ok(());
         }
         let listener =
@@ -98,27 +100,32 @@ impl Workload {
         if ![Protocol::Http, Protocol::Grpc].contains(&self.settings.protocol) {
             return refuse("a scenario needs protocol = \"http\" or \"grpc\"");
         }
-        let variables = spec.env.iter().map(|(name, value)| (name.clone(), value.0.clone())).collect();
-        let headers = self.plain_headers(spec)?;
-        let script = Script::read(&path, &variables, &headers).map_err(|it| Mistake::at("scenario", it))?;
+        let script = Script::read(&path, &spec.variables(), &self.plain_headers(spec)?)
+            .map_err(|it| Mistake::at("scenario", it))?;
         if let Some(name) = script.unset_variables().first() {
             return refuse(&format!("the scenario uses {name}; add env.{name} = \"${{env:{name}}}\" here"));
         } else if script.uses_token() && spec.password.is_none() {
             return refuse("the scenario uses ${token}; give its value as `password` here");
         }
-        if self.listed.is_empty() && self.has("read") {
+        self.files.extend(script.files().iter().cloned().chain([path]));
+        self.take_script(spec, script)
+    }
+
+    pub(crate) fn take_script(&mut self, spec: &WorkloadSpec, script: Script) -> Result<(), Mistake> {
+        let titles = if self.kind == Kind::Flows { self.take_steps(&script)? } else { script.parts() };
+        if self.listed.is_empty() && self.has("read") && self.kind != Kind::Flows {
             self.listed.push(Listed { key: "read".into(), title: "read".into(), part: None });
         }
-        let parts = script.parts().into_iter().enumerate();
+        let parts = titles.into_iter().enumerate();
         self.listed.extend(parts.map(|(part, title)| Listed { key: String::new(), title, part: Some(part) }));
-        self.files.extend(script.files().iter().cloned().chain([path]));
+        let headers = self.plain_headers(spec)?;
         self.host_header = headers.get("host").and_then(|it| it.to_str().ok()).map(str::to_owned);
         self.script = Some(script);
         Ok(())
     }
 
     /// As `-H` gives them to a load test.
-    fn plain_headers(&self, spec: &WorkloadSpec) -> Result<HeaderMap, Mistake> {
+    pub(crate) fn plain_headers(&self, spec: &WorkloadSpec) -> Result<HeaderMap, Mistake> {
         // U+0000 marks a text that is filled in during a run.
         if spec.user.is_some() && spec.user.iter().chain(&self.settings.password).any(|it| it.contains('\0'))
         {

@@ -8,6 +8,7 @@
 //! | [`spec`] | the table `[workload]` of `seedstorm.toml` |
 //! | `workload`, `request`, `listed`, `defaults` | that table, validated; the requests that need not be written |
 //! | `files` | its certificates, gRPC descriptors and load scenario |
+//! | `flows` | the steps of a flows workload, and where they come from |
 //! | `run` | clients, what they ask for, and the final reads |
 //! | `protocol`, `reply` | HTTP, gRPC, RESP, PostgreSQL and NATS; the values in their replies |
 //! | `query` | one question in SQL, for an invariant |
@@ -16,6 +17,8 @@
 
 mod defaults;
 mod files;
+#[doc(hidden)]
+pub mod flows;
 pub mod journal;
 pub mod lines;
 mod listed;

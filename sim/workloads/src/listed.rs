@@ -16,6 +16,12 @@ pub(crate) struct Listed {
 }
 
 impl Workload {
+    /// How many requests, flows or steps it goes through in their order.
+    #[doc(hidden)]
+    pub fn listed_count(&self) -> usize {
+        self.listed.len()
+    }
+
     /// A `read` beside the list is one more of it.
     pub(crate) fn compile_the_list(&mut self, spec: &WorkloadSpec) -> Result<(), Mistake> {
         let Some(list) = &spec.requests else { return Ok(()) };

@@ -42,6 +42,8 @@ pub struct Workload {
     /// Its load scenario, and what the requests of that call every machine.
     pub(crate) script: Option<Script>,
     pub(crate) host_header: Option<String>,
+    /// Those of a flows workload. Each is one of `listed`.
+    pub(crate) flow: Vec<seedstorm_load::walk::Step>,
     pub(crate) files: Vec<PathBuf>,
 }
 
@@ -61,7 +63,7 @@ impl Kind {
             Kind::RwRegister => Model::RwRegister,
             Kind::Watch => Model::Watch,
             Kind::Lease => Model::Lease,
-            Kind::Availability | Kind::Driver => return None,
+            Kind::Availability | Kind::Flows | Kind::Driver => return None,
         })
     }
 
@@ -91,7 +93,7 @@ impl Kind {
             Kind::RwRegister => in_steps("write"),
             Kind::Watch => vec![("write", VALUE, &[]), ("watch", &[], &[])],
             Kind::Lease => vec![("grant", &[], VALUE), ("renew", &[], VALUE), ("?read", &[], VALUE)],
-            Kind::Availability => vec![("?read", &[], &[])],
+            Kind::Availability | Kind::Flows => vec![("?read", &[], &[])],
             Kind::Driver => Vec::new(),
         };
         [own, vec![("?setup", &[], &[]), ("?background", &[], &[])]].concat()
@@ -124,7 +126,8 @@ impl Workload {
 
     pub(crate) fn without_files(spec: &WorkloadSpec, place: u8) -> Result<Self, Mistake> {
         refuse_misfits(spec)?;
-        let clients = spec.clients.unwrap_or(if spec.command.is_some() { 1 } else { 5 });
+        let clients =
+            spec.clients.unwrap_or(if spec.command.is_some() || spec.kind == Kind::Flows { 1 } else { 5 });
         let mut workload = Workload {
             kind: spec.kind,
             checker: spec.kind.model().map(|model| checker(model, spec)).transpose()?,
@@ -153,9 +156,11 @@ impl Workload {
             values: BTreeMap::new(),
             script: None,
             host_header: None,
+            flow: Vec::new(),
             files: Vec::new(),
         };
         match (&spec.command, spec.protocol) {
+            _ if spec.kind == Kind::Flows => workload.compile(spec),
             (None, None) => Err(Mistake::at(
                 "protocol",
                 "a workload needs a `protocol`, or a `command` with your own client",
@@ -309,6 +314,7 @@ impl Workload {
     pub fn extracts_in_its_setup(&self) -> bool {
         self.steps("setup").iter().any(|step| !step.spec.extract.is_empty())
             || self.script.as_ref().is_some_and(Script::has_setup)
+            || self.kind == Kind::Flows
     }
 
     pub(crate) fn has(&self, request: &str) -> bool {
@@ -344,6 +350,11 @@ fn refuse_misfits(spec: &WorkloadSpec) -> Result<(), Mistake> {
     let bounds = [("max_outage", spec.max_outage), ("max_latency", spec.max_latency)];
     let bound = bounds.into_iter().find_map(|(key, time)| time.map(|_| key));
     match (spec.kind, bound) {
+        _ if !spec.mounts.is_empty() && spec.command.is_none() => {
+            Err(Mistake::at("mounts", "`mounts` is for a workload with a `command`"))
+        }
+        (Kind::Flows, _) => crate::flows::refuse_misfits(spec),
+        _ if !spec.promises.is_empty() => Err(Mistake::at("promises", "`promises` is for kind = \"flows\"")),
         (Kind::Driver, _) if spec.command.is_none() => {
             Err(Mistake::at("kind", "a driver needs a `command`, such as [\"pytest\", \"tests\"]"))
         }

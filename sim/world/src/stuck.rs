@@ -150,6 +150,12 @@ impl Patience {
         spent.is_over |= self.is_none || is_much && spent.stuck > spent.others;
     }
 
+    /// A seed has shown that the system file is wrong.
+    pub(crate) fn note_mistake(&self) {
+        let spent = &mut *self.spent.lock();
+        spent.is_over |= !spent.has_started;
+    }
+
     /// A seed has got as far as its faults.
     pub(crate) fn note_start(&self) {
         self.spent.lock().has_started = true;

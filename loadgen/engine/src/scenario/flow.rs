@@ -131,7 +131,7 @@ impl Flow {
         !self.known[name] && !visit.is_set(name)
     }
 
-    fn is_sent(&self, call: &Call, session: &Session, visit: &mut Visit<'_>) -> bool {
+    pub(super) fn is_sent(&self, call: &Call, session: &Session, visit: &mut Visit<'_>) -> bool {
         call.conditions.iter().all(|condition| {
             if self.lacks(condition.name, visit) {
                 return condition.holds(None);

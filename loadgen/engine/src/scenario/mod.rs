@@ -11,7 +11,7 @@
 //! | `order` | which extracted values are there when |
 //! | `source`, `builder`, `imported` | where a scenario comes from: a file, code, or a recording |
 //! | `session`, `mix` | a scenario under way, and several by weight |
-//! | `script` | a scenario at the pace of a caller |
+//! | `script`, `walk` | a scenario at the pace of a caller, and one request at a time |
 
 use crate::LoadError;
 use crate::import::Provenance;
@@ -41,6 +41,7 @@ mod source;
 mod verify;
 mod visit;
 mod wait;
+pub mod walk;
 
 pub use builder::{Request, ScenarioBuilder};
 pub use flow::Logins;

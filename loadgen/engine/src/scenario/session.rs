@@ -320,6 +320,21 @@ impl Session {
         jar: &Jar,
         visit: &Visit<'_>,
     ) -> String {
+        format!(
+            "{} {}: {refusal}: {}",
+            call.method,
+            call.path_shown,
+            self.quote((message, answer), jar, visit)
+        )
+    }
+
+    /// The beginning of a response, without secrets.
+    pub(super) fn quote(
+        &self,
+        (message, answer): (&Message<'_>, &Answer),
+        jar: &Jar,
+        visit: &Visit<'_>,
+    ) -> String {
         let body = answer.decoded().unwrap_or_default();
         let body = String::from_utf8_lossy(&body[..body.len().min(SEARCHED_BYTES)]);
         let mut secrets = message.secrets();
@@ -327,8 +342,7 @@ impl Session {
         values.for_each(|value| secrets.note_header("", value));
         secrets.note_header("token", &self.token);
         let body = secrets.hide(&body);
-        let body: String = body.chars().filter(|letter| !letter.is_control()).take(SHOWN).collect();
-        format!("{} {}: {refusal}: {body}", call.method, call.path_shown)
+        body.chars().filter(|letter| !letter.is_control()).take(SHOWN).collect()
     }
 
     /// The request that brings a value of this name, if there is none yet that is old enough for `call`.

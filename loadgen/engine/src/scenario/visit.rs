@@ -17,6 +17,7 @@ pub(super) struct Visit<'a> {
 }
 
 /// What a user keeps of its login.
+#[derive(Clone)]
 pub(super) struct Memory {
     values: Vec<(usize, String)>,
     rows: Vec<Option<usize>>,

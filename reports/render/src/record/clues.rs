@@ -14,12 +14,15 @@ pub struct Clues {
     pub lacking_since_ns: Option<u64>,
     /// What the reads of a register have seen, and what it held before them.
     pub values: Vec<u64>,
+    /// The story itself, if the checker has staged all of it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub lines: Vec<crate::story::Line>,
 }
 
 impl Clues {
     /// Those that may quote a program.
     pub fn texts_mut(&mut self) -> impl Iterator<Item = &mut String> {
-        self.gist.iter_mut().chain(&mut self.output)
+        self.gist.iter_mut().chain(&mut self.output).chain(self.lines.iter_mut().map(|line| &mut line.text))
     }
 
     pub(super) fn is_empty(&self) -> bool {

@@ -27,6 +27,9 @@ pub(crate) struct Test {
     /// The system file, or its directory [default: ./seedstorm.toml]
     #[arg(value_name = "FILE")]
     pub(super) named: Option<PathBuf>,
+    /// Boots once without faults, sends each request once, and shows each reply
+    #[arg(long)]
+    pub(super) dry_run: bool,
     #[arg(long, hide = true, conflicts_with = "named")]
     pub(super) file: Option<PathBuf>,
 }

@@ -4,6 +4,8 @@
 mod beside;
 mod commands;
 #[cfg(stock_programs)]
+mod dry_run;
+#[cfg(stock_programs)]
 mod export;
 #[cfg(stock_programs)]
 mod flags;

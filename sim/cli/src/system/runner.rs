@@ -17,8 +17,8 @@ impl SystemCommand {
     pub(crate) fn run(self) -> anyhow::Result<u8> {
         match self {
             Self::Test(test) => {
-                let (program, _) = open(test.named.or(test.file).as_ref(), None, false, None)?;
-                test.flags.run(&program)
+                let (program, scenario) = open(test.named.or(test.file).as_ref(), None, false, None)?;
+                if test.dry_run { super::dry_run::run(&scenario) } else { test.flags.run(&program) }
             }
             Self::Replay(it) => it.run(|replay, program, _| replay.run(program)),
             Self::Shrink(it) => it.run(|shrink, program, _| shrink.run(program)),

@@ -62,8 +62,12 @@ impl Thread {
     }
 
     /// The call site of a change that is about to be made, if a fault may aim at it.
-    async fn approach(&self, deed: Deed, paths: impl FnOnce() -> Vec<PathBuf>) -> Result<Option<CallSite>> {
-        if self.process.is_spared() { Ok(None) } else { self.reach_site(deed, paths).await }
+    async fn approach(&self, deed: Deed, paths: impl Fn() -> Vec<PathBuf>) -> Result<Option<CallSite>> {
+        if self.process.is_spared() {
+            return Ok(None);
+        }
+        self.pass_the_tap(deed, &paths).await;
+        self.reach_site(deed, paths).await
     }
 
     /// A change that has waited for the disk.

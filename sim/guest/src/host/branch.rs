@@ -12,7 +12,7 @@ use std::os::unix::fs::FileExt;
 use std::rc::Rc;
 use std::sync::Arc;
 
-/// The guests of this thread's simulation between two turns. They must not run again in this process.
+/// The guests of this thread's simulation between two turns. They must not run in this process while a fork copies them.
 pub struct FrozenGuests {
     guests: Vec<(Rc<HostProcess>, Vec<Mapping>)>,
     files: ChangingFiles,

@@ -114,14 +114,9 @@ impl Thread {
         let paths = Vec::from_iter(paths().iter().map(|path| shape::of_path(&path.to_string_lossy())));
         let follows_change =
             deed == Deed::Sync && STATE.with_borrow(|state| state.has_changed.contains(&system.machine));
-        let deed = match deed {
-            Deed::Write => model::Deed::Write,
-            Deed::Sync => model::Deed::Sync,
-            Deed::Rename => model::Deed::Rename,
-            _ => model::Deed::Change,
-        };
+
         let stack = Some(self.stack_hash());
-        let call = CallSite { stack, follows_change, ..CallSite::new(deed, paths.join(" to ")) };
+        let call = CallSite { stack, follows_change, ..CallSite::new(deed.on_disk(), paths.join(" to ")) };
         if trigger::observe_site(system.machine, Deed::BeforeSite, &call) {
             note(system, &call, |site| site.was_hit = true);
             if system.world.deaths(system.machine) != system.life {

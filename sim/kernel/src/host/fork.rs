@@ -3,7 +3,10 @@
 
 use parking_lot::Mutex;
 use rustix::process::{self, Pid, Signal, WaitOptions};
-use std::io;
+use std::io::{self, Read};
+use std::os::fd::AsRawFd;
+use std::os::unix::net::UnixStream;
+use std::time::Duration;
 
 /// The copies that this process has made, and has not waited for.
 static COPIES: Mutex<Vec<Pid>> = Mutex::new(Vec::new());
@@ -22,6 +25,40 @@ pub enum Side {
 /// # Errors
 /// If the system has no room for another process.
 pub fn copy_process() -> io::Result<Side> {
+    Ok(copy()?.map_or(Side::Copy, |_| Side::Original))
+}
+
+/// The two sides of a fork whose original waits.
+pub enum Detour {
+    /// The copy has ended, and has told this.
+    Back(Vec<u8>),
+    /// Where the copy tells its result, before it calls [`end_copy`]. What it prints goes nowhere.
+    Copy(UnixStream),
+}
+
+#[allow(clippy::disallowed_methods, reason = "it runs outside the simulation")]
+pub(crate) fn detour(limit: Duration) -> io::Result<Detour> {
+    let ((mut own, theirs), nowhere) = (UnixStream::pair()?, std::fs::File::create("/dev/null")?);
+    own.set_read_timeout(Some(limit))?;
+    let Some(copy) = copy()? else {
+        for stream in [libc::STDOUT_FILENO, libc::STDERR_FILENO] {
+            // SAFETY: both descriptors are open, and stay so.
+            unsafe { libc::dup2(nowhere.as_raw_fd(), stream) };
+        }
+        return Ok(Detour::Copy(theirs));
+    };
+    drop(theirs);
+    let mut told = Vec::new();
+    let read = own.read_to_end(&mut told);
+    let _ = process::kill_process_group(copy, Signal::KILL);
+    // The copies of this process's guests are its children too.
+    while rustix::io::retry_on_intr(|| process::waitpgid(copy, WaitOptions::empty())).is_ok() {}
+    COPIES.lock().retain(|other| *other != copy);
+    read.map(|_| Detour::Back(told))
+}
+
+/// `None` in the copy.
+fn copy() -> io::Result<Option<Pid>> {
     let (parent, mut copies) = (process::getpid(), COPIES.lock());
     // SAFETY: the copy uses nothing that another thread holds, as the caller has promised. glibc renews its own locks.
     let forked = unsafe { libc::fork() };
@@ -32,7 +69,7 @@ pub fn copy_process() -> io::Result<Side> {
         // Both do this, so that the group exists whoever goes on first.
         let _ = process::setpgid(Some(child), Some(child));
         copies.push(child);
-        return Ok(Side::Original);
+        return Ok(Some(child));
     }
     copies.clear();
     let is_tied = process::setpgid(None, None).is_ok()
@@ -42,7 +79,7 @@ pub fn copy_process() -> io::Result<Side> {
         // SAFETY: nothing of this process runs afterwards.
         unsafe { libc::_exit(1) };
     }
-    Ok(Side::Copy)
+    Ok(None)
 }
 
 /// Ends a copy, with its guests and with the copies that it has made.

@@ -72,11 +72,7 @@ impl World {
                 Some((Mishap::LoseReply, true)) => silent.push(connection),
                 Some((Mishap::Hold, _) | (_, false)) => {
                     connection.talk.lock().snare = None;
-                    for side in [CALLER, CALLEE] {
-                        if std::mem::take(&mut connection.pipes[side].lock().is_clogged) {
-                            self.release(&connection, side);
-                        }
-                    }
+                    self.unclog(&connection);
                 }
                 _ => {}
             }
@@ -84,7 +80,7 @@ impl World {
         silent
     }
 
-    fn connection(&self, id: u64) -> Option<Arc<Connection>> {
+    pub(super) fn connection(&self, id: u64) -> Option<Arc<Connection>> {
         self.state().net.connections.get(&id).and_then(Weak::upgrade)
     }
 

@@ -15,6 +15,7 @@
 //! | [`link`], `link_state` | what a link can be told to do, and what becomes of one packet on it |
 //! | `links` | injections: degraded and cut links, clogs, resets, forgotten connections |
 //! | `request`, `call`, `middlebox` | what a request is called, which call a fault hits, and what becomes of it |
+//! | `tap` | every write, for whoever understands its protocol |
 //! | `lookups` | name lookups that fail |
 //! | `silence` | what peers notice of a machine that stops |
 //! | `listing` | a machine's sockets, as `ss` lists them |
@@ -49,6 +50,8 @@ mod settings;
 mod silence;
 mod status;
 mod stream;
+#[doc(hidden)]
+pub mod tap;
 mod tcp;
 mod udp;
 mod unix;
@@ -138,6 +141,7 @@ pub(crate) struct Net {
     /// When the last datagram on a way arrives, so that none overtakes it by chance.
     last_datagrams: BTreeMap<LinkId, Instant>,
     traps: BTreeMap<Injection, Trap>,
+    tap: Option<tap::Tap>,
     /// The last write to a connection between two machines, if it got on its way.
     last_write: Option<Write>,
     failing_lookups: BTreeMap<Injection, MachineId>,
@@ -165,6 +169,7 @@ impl Net {
             clogged_datagrams: BTreeMap::new(),
             last_datagrams: BTreeMap::new(),
             traps: BTreeMap::new(),
+            tap: None,
             last_write: None,
             failing_lookups: BTreeMap::new(),
         }

@@ -67,6 +67,7 @@ impl World {
         let sent = Bytes::copy_from_slice(&bytes[..count]);
         self.record(endpoint.machine.number(), "send", end.connection.id, xxhash_rust::xxh3::xxh3_64(&sent));
         self.note_act(endpoint.machine, || What::Sends { end: here, bytes: Payload::sent(&sent) });
+        self.tap(&end.connection, (end.side, end.peer.port()), &sent);
         self.transmit(&end.connection, end.side, Content::Data(sent));
         Ok(count)
     }

@@ -33,7 +33,7 @@ impl From<LaterKind> for FaultKind {
         let mut action = Action::from(later);
         let mut left = Vec::from_iter(action.machines_mut().into_iter().map(std::mem::take));
         // A fault holds its aim in a name, so one that hits everybody needs a name too.
-        left.extend(action.kind().has(Property::PassesTime).then(|| NOBODY.into()));
+        left.extend((left.is_empty() && action.kind().has(Property::NeedsNoMachine)).then(|| NOBODY.into()));
         let bridge = format!("{LATER}{}", serde_json::json!(action.into_later_kind()));
         FaultKind::Bridge { left, right: Vec::new(), bridge }
     }

@@ -129,6 +129,7 @@ fn row(kind: Kind) -> &'static [Property] {
         Upgrade | Downgrade => &[Operated, ChangesVersion, Stops(Orderly), Restarts(Meanwhile), Clean],
         FullUpgrade => &[Like(Upgrade), Operated, ChangesVersion, Stops(Orderly), Restarts(Meanwhile)],
         Operation => &[Operated, NeedsNoMachine, Restarts(Meanwhile)],
+        FlowTrial => &[NeedsNoMachine, Restarts(Meanwhile)],
     }
 }
 

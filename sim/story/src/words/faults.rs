@@ -61,6 +61,7 @@ const SENTENCES: &[(Kind, &str)] = &[
     (Kind::FullUpgrade, "are all stopped, to start in their next versions"),
     (Kind::Downgrade, "is stopped, to start in its first version"),
     (Kind::Operation, "an operator carries out \"{name}\", which takes {lasts}"),
+    (Kind::FlowTrial, "the step {step} is put on trial"),
 ];
 
 /// `quote` gives what may be shown of a line of output.

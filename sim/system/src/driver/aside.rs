@@ -63,6 +63,9 @@ impl Notes {
             .chain(found.clues.texts_mut())
             .chain(&mut signature.request)
             .chain(&mut signature.function)
+            .chain(
+                signature.error.as_mut().filter(|_| signature.machine.is_none() && found.machine.is_none()),
+            )
             .for_each(|it| *it = secrets.hide(it));
         let evidence = self.with_synonyms(&found.evidence);
         let is_of_this_life = |index: usize, name: &String, life| {
@@ -137,7 +140,7 @@ impl<H: Host> Driver<'_, H> {
     }
 
     /// `Ok` if it is a known finding, which is then kept.
-    pub(super) fn unless_known(&self, halt: Halt) -> Result<(), Halt> {
+    pub(crate) fn unless_known(&self, halt: Halt) -> Result<(), Halt> {
         let Halt::Violation(found) = halt else { return Err(halt) };
         self.sift(*found).map_or(Ok(()), |found| Err(Halt::Violation(found.into())))
     }

@@ -52,20 +52,59 @@ impl crate::System {
         let names = self.machines.iter().map(|it| (&it.name, it.host));
         let aliases = self.machines.iter().flat_map(|it| it.aliases.iter().map(|alias| (alias, it.host)));
         run.know(names.chain(aliases).map(|(name, host)| Target { name: name.clone(), host }).collect());
-        load.client.is_none().then_some(run)
+        (load.client.is_none() || load.workload.kind == Kind::Flows).then_some(run)
     }
 }
 
 impl<'a, H: Host> Driver<'a, H> {
     pub(super) async fn set_up_clients(&'a self, load: &'a Load) -> Result<Clients<'a, H>, Halt> {
         let workload = self.notes().outputs.workload(load).map_err(|it| Halt::Inconclusive(it.cause))?;
-        let source = match (&load.client, self.host.new_run(load, workload)) {
+        let source = match (&load.client, self.host.new_run(load, workload.clone())) {
+            // Only the simulation hears the requests of a suite.
+            (Some(process), Some(_)) if !H::CAN_RUN_CONTROL => Source::Suite(process),
+            (_, Some(run)) if workload.kind == Kind::Flows => {
+                self.set_up(load, &run).await?;
+                let run =
+                    self.host.new_run(load, self.host.with_its_flow(load, workload).await?).unwrap_or(run);
+                run.follow(self.notes().roster.members.clone());
+                Source::BuiltIn(run)
+            }
             (Some(process), _) if load.workload.kind == Kind::Driver => Source::Suite(process),
             (Some(process), _) => Source::Own(process),
             (None, Some(run)) => self.set_up(load, &run).await.map(|()| Source::BuiltIn(run))?,
             (None, None) => unreachable!("a workload without a command has built-in clients"),
         };
         Ok(Clients { driver: self, load, source })
+    }
+
+    pub(super) async fn put_on_trial(&self, load: &Load) -> Result<(), Halt> {
+        let workload = self.notes().outputs.workload(load).map_err(|it| Halt::Inconclusive(it.cause))?;
+        if let Some(run) = self.host.new_run(load, workload.clone()) {
+            self.set_up(load, &run).await?;
+        }
+        self.host.hold_a_trial(load, workload).await
+    }
+
+    /// A flow is sent while it is set up.
+    pub(super) async fn try_the_workloads(&'a self) -> Result<(), Halt> {
+        for load in &self.system.loads {
+            let clients = self.set_up_clients(load).await?;
+            let failing = match &clients.source {
+                _ if load.workload.kind == Kind::Flows => continue,
+                Source::BuiltIn(run) => self.host.try_each_request(load, run).await,
+                _ => rt::select! {
+                    warm = clients.warm_up() => warm.map(|_| Vec::new())?,
+                    never = async { let _ = clients.run().await; std::future::pending().await } => never,
+                },
+            };
+            if !failing.is_empty() {
+                return Err(clients.inconclusive(format!(
+                    "these requests do not work: {}. Compare them with their replies",
+                    failing.join(", ")
+                )));
+            }
+        }
+        Ok(())
     }
 
     async fn set_up(&self, load: &Load, run: &Run) -> Result<(), Halt> {

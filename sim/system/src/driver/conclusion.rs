@@ -101,7 +101,9 @@ impl<H: Host> Driver<'_, H> {
     /// The same of all workloads.
     fn check_histories(&self) -> (Vec<Found>, Option<String>) {
         let (mut found, mut undecided) = (Vec::new(), None);
-        let has_served = self.phase() > Phase::WarmUp && self.notes().was_up;
+        let has_served = self.phase() > Phase::WarmUp
+            && self.notes().was_up
+            && self.host.errand() == super::Errand::Faults;
         for load in self.system.loads.iter().filter(|load| has_served && !self.notes().of(load).is_garbled) {
             let (own, doubt) = self.check_history(load);
             if found.is_empty() && !own.is_empty() {

@@ -99,6 +99,13 @@ impl Notes {
         }
     }
 
+    /// Grows with each end of a process that is a finding, known or not.
+    pub(crate) fn troubles(&self) -> usize {
+        self.halts.len()
+            + self.aside.downtimes.len()
+            + self.ends.mishaps.iter().filter(|it| it.is_memory_fault).count()
+    }
+
     fn list(&mut self, machine: &str, ProcessEnd { program, ending, at_ns, .. }: &ProcessEnd) {
         let ends = &mut self.record.ends;
         let is_alike =

@@ -62,7 +62,7 @@ impl Found {
     }
 
     /// Names its workload, if the file has several.
-    pub(super) fn about(mut self, system: &System, load: &Load) -> Self {
+    pub(crate) fn about(mut self, system: &System, load: &Load) -> Self {
         self.signature.workload = (system.loads.len() > 1).then(|| load.name.clone());
         self.clues.gist = self.clues.gist.map(|gist| system.about(load, &gist));
         Found { evidence: system.about(load, &self.evidence), ..self }

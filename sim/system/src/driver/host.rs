@@ -20,6 +20,16 @@ pub(crate) enum Purpose {
     Act,
 }
 
+/// What a run is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+#[cfg_attr(not(feature = "sim"), expect(dead_code, reason = "real processes only get faults"))]
+pub(crate) enum Errand {
+    Faults,
+    /// Of a step of the workload with this index. The others would disturb its state, and do not run.
+    Trial(usize),
+    DryRun,
+}
+
 /// Machines go by their index in the system. A host passes what they print to [`Notes::hear`], and the end of a program
 /// to [`super::Driver::after_exit`].
 pub(crate) trait Host: FaultRecord {
@@ -104,6 +114,25 @@ pub(crate) trait Host: FaultRecord {
 
     /// The built-in clients' shared state, recording into this host's history.
     fn new_run(&self, load: &Load, workload: Arc<Workload>) -> Option<Run>;
+
+    /// A flows workload with the steps that only a run can show, once they have been seen to work.
+    async fn with_its_flow(&self, _load: &Load, workload: Arc<Workload>) -> Result<Arc<Workload>, Halt> {
+        Ok(workload)
+    }
+
+    fn errand(&self) -> Errand {
+        Errand::Faults
+    }
+
+    /// For [`Errand::Trial`], in place of the clients and the faults.
+    async fn hold_a_trial(&self, _load: &Load, _workload: Arc<Workload>) -> Result<(), Halt> {
+        Ok(())
+    }
+
+    /// For [`Errand::DryRun`]. Gives the requests that do not work.
+    async fn try_each_request(&self, _load: &Load, _run: &Run) -> Vec<String> {
+        Vec::new()
+    }
 
     /// How many clients run at once.
     fn clients(&self, load: &Load) -> u32;

@@ -121,7 +121,7 @@ impl<H: Host> Driver<'_, H> {
         Next::Leave
     }
 
-    pub(super) async fn wait_until_all_are_ready(&self) -> Result<(), Halt> {
+    pub(crate) async fn wait_until_all_are_ready(&self) -> Result<(), Halt> {
         let sound = (0..self.system.machines.len()).filter(|index| !self.host.is_damaged(*index));
         // One that is known to fail goes down only afterwards, so that it excuses none of those that fail with it.
         let wait = async |index| match self.wait_until_ready(index).await {
@@ -143,7 +143,7 @@ impl<H: Host> Driver<'_, H> {
         }
     }
 
-    pub(super) async fn wait_until_ready(&self, index: usize) -> Result<(), Halt> {
+    pub(crate) async fn wait_until_ready(&self, index: usize) -> Result<(), Halt> {
         self.probe_until_ready(index).await.map(|()| self.host.note_first_ready(index))
     }
 

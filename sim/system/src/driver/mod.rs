@@ -61,7 +61,7 @@ pub(crate) use conclusion::Conclusion;
 pub(crate) use findings::Control;
 #[cfg(feature = "sim")]
 pub(crate) use findings::Found;
-pub(crate) use host::{ClientCall, ClientEnd, Host, Output, Purpose, TestCommands};
+pub(crate) use host::{ClientCall, ClientEnd, Errand, Host, Output, Purpose, TestCommands};
 pub(crate) use leeway::Leeway;
 pub(crate) use machines::{Next, ProgramEnd};
 pub(crate) use notes::{Halt, Notes, Phase};

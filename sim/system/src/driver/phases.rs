@@ -4,7 +4,7 @@
 use super::clients::Clients;
 use super::patience::until;
 
-use super::{Conclusion, Driver, Halt, Host, Phase, TestCommands};
+use super::{Conclusion, Driver, Errand, Halt, Host, Phase, TestCommands};
 
 use futures::future::{FutureExt, OptionFuture, join_all, try_join, try_join_all, try_join3};
 
@@ -50,6 +50,11 @@ impl<'a, H: Host> Driver<'a, H> {
         self.bring_up(at_start).await?;
         self.notes().was_up = true;
         self.notes().phase = Phase::WarmUp;
+        match self.host.errand() {
+            Errand::Faults => {}
+            Errand::Trial(index) => return self.put_on_trial(&self.system.loads[index]).await,
+            Errand::DryRun => return self.try_the_workloads().await,
+        }
         let tests = self.host.test_commands().await?;
         for load in &self.system.loads {
             clients.push(self.set_up_clients(load).await?);
@@ -121,7 +126,7 @@ impl<'a, H: Host> Driver<'a, H> {
         Ok(())
     }
 
-    async fn inject_faults(&self) -> Result<(), Halt> {
+    pub(crate) async fn inject_faults(&self) -> Result<(), Halt> {
         self.notes().phase = Phase::Faults;
         rt::select! {
             injected = self.host.inject_faults() => injected?,

@@ -37,7 +37,7 @@ pub(crate) struct Roster {
     /// Their first start is over.
     pub(super) were_ready: BTreeSet<usize>,
     /// The standings, for built-in clients.
-    pub(super) members: Members,
+    pub(crate) members: Members,
     /// How many upgrades and operations are under way, and whether others may join them.
     pub(super) under_way: usize,
     may_overlap: bool,

@@ -16,6 +16,9 @@ impl System {
         self.commands().into_iter().for_each(|words| secrets.note_words(words));
         let passwords = self.loads.iter().flat_map(|load| &load.spec.password);
         passwords.for_each(|password| secrets.note("password", &password.0));
+        let recorded =
+            self.loads.iter().filter_map(|load| load.workload.script()).flat_map(|it| it.secrets());
+        recorded.for_each(|secret| secrets.note("secret", &secret));
         let clients = self.loads.iter().flat_map(|load| &load.client).chain(&self.tests);
         // Machines of a group have much in common, and each is looked at once.
         let (mut variables, mut of_host) = (BTreeSet::new(), BTreeSet::new());

@@ -176,7 +176,11 @@ impl Places {
         self.outputs = outputs::among(directory);
         let outputs = Vec::from_iter(self.outputs.iter().map(|output| self.path(output)));
         self.unlisted.extend(outputs);
-        for (place, source) in system.versions().flat_map(|machine| &machine.mounts) {
+        for (place, source) in system
+            .versions()
+            .flat_map(|machine| &machine.mounts)
+            .chain(system.loads.iter().flat_map(|load| &load.mounts))
+        {
             self.unlisted
                 .extend(self.outputs.iter().flat_map(|it| it.strip_prefix(source)).map(|it| place.join(it)));
         }

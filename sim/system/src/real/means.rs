@@ -63,7 +63,7 @@ impl Means {
             A::ReadError { .. } | A::FailedSync { .. } | A::Wipe { .. } | A::Ruin { .. } => None,
             A::BitRot { .. } | A::LatentSectorError { .. } | A::MisdirectedWrite { .. } => None,
             A::ClockDrift { .. } | A::ClockStrobe { .. } => None,
-            A::TimePasses { .. } | A::TimePassesUntil { .. } => None,
+            A::TimePasses { .. } | A::TimePassesUntil { .. } | A::FlowTrial { .. } => None,
             A::SlowCpu { .. } | A::Preemption { .. } | A::ThreadPause { .. } => None,
             A::Impostor { .. } | A::Liar { .. } | A::Hostile { .. } | A::Rollback { .. } => None,
         }

@@ -21,7 +21,7 @@ use crate::system::{Machine, System};
 use crate::techniques::Class;
 use members::{jobs, members};
 use seedstorm_template::secrets::Secrets;
-use seedstorm_workloads::spec::Mistake;
+use seedstorm_workloads::spec::{Kind, Mistake};
 use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -61,7 +61,13 @@ pub(crate) fn system(
             .push(Machine { leads: leads.map_err(|it| it.within("leader").within("faults"))?, ..machine });
     }
     let has_upgrade = machines.iter().any(|machine| machine.next.is_some());
-    let maintenance = [(has_upgrade, Class::Upgrades), (!spec.operation.is_empty(), Class::Operations)];
+    let has_flows = spec.workload.iter().flat_map(|it| it.all()).any(|it| it.kind == Kind::Flows)
+        && !spec.faults.at_start;
+    let maintenance = [
+        (has_flows, Class::Flows),
+        (has_upgrade, Class::Upgrades),
+        (!spec.operation.is_empty(), Class::Operations),
+    ];
     let maintenance = Vec::from_iter(maintenance.into_iter().filter_map(|(has, it)| has.then_some(it)));
     let loads = spec.workload.as_ref().map_or(Ok(Vec::new()), |it| scope.loads(it, &mut machines))?;
     let invariants = each("invariant", &spec.invariant, |it| scope.invariants(it, &machines, &loads))?;

@@ -113,7 +113,15 @@ impl Scope<'_> {
             let question = Question::Tcp { port, send: String::new() };
             machines[index].ready.get_or_insert(Probe { question, contains: String::new() });
         }
-        Ok(Load { index, name, client, workload: workload.into(), spec, targets })
+        Ok(Load {
+            index,
+            name,
+            client,
+            mounts: self.mounts(&spec.mounts)?,
+            workload: workload.into(),
+            spec,
+            targets,
+        })
     }
 
     /// In its login and its `values`, a `${` that begins no output stands for itself.

@@ -30,6 +30,8 @@ pub(super) struct Draft {
     pub(super) company: Company,
     /// See [`super::draw::Draw::breadth`].
     pub(super) breadth: u64,
+    /// The index of the workload whose flow it puts on trial.
+    pub(super) on_trial: Option<usize>,
 }
 
 impl Draft {

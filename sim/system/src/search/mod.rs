@@ -8,6 +8,7 @@
 //! | `hand`, `draw` | how choices are dealt, and those that all techniques make |
 //! | `target`, `clues`, `triggers` | what the file says |
 //! | `survey`, `aims` | what a run has shown, and which call site gets which fault next |
+//! | `trials` | which step of a flow gets which trial next |
 //! | `pasts` | what comes before the faults |
 
 mod aims;
@@ -22,6 +23,7 @@ mod target;
 mod techniques;
 #[cfg(test)]
 mod tests;
+mod trials;
 mod triggers;
 
 use crate::techniques::{Class, Joins, Technique};
@@ -38,6 +40,7 @@ use seedstorm::scenario::Choice;
 use seedstorm::{Plan, Strategy};
 pub(crate) use survey::{Site, Survey};
 use target::Target;
+pub(crate) use trials::{ON_TRIAL, STEP_MS, Subject, trial_name};
 pub(crate) use triggers::{spell_out, triggers};
 
 const SURVEY: &str = "survey";
@@ -76,18 +79,21 @@ impl Search {
             (draft, origin) = (target.survey(seed), Some(Origin::of(SURVEY)));
         } else {
             // Others stand in for a technique that finds nothing to do in this survey.
-            let (own, others) = (self.turn(seed), self.schedule.iter().cycle());
-            let others =
-                others.skip(rng.below(self.schedule.len() as u64) as usize).take(self.schedule.len());
+            let others = self
+                .schedule
+                .iter()
+                .cycle()
+                .skip(rng.below(self.schedule.len() as u64) as usize)
+                .take(self.schedule.len());
             let (occasion, any_turn) =
                 (Occasion { seed, survey, strategy: choice.strategy }, rng.below(1 << 32));
-            let mut all = own
-                .map(|it| self.breadth_first(occasion, it))
-                .into_iter()
-                .chain(others.map(|it| (*it, any_turn)));
+            let mut all = self.trials_first(occasion).into_iter().chain(others.map(|it| (*it, any_turn)));
             if let Some(composed) = all.find_map(|(technique, turn)| self.compose(occasion, technique, turn))
             {
                 (draft, origin) = (composed.0, Some(composed.1));
+            }
+            if let Some(load) = draft.on_trial {
+                return (target.plan_of_a_trial(calm, (load, draft), survey), origin);
             }
             if draft.steps.iter().all(|step| step.when.as_ref().is_none_or(|when| when.site().is_none())) {
                 for (index, (trigger, _)) in target.system.faults.triggers.iter().enumerate() {

@@ -53,7 +53,7 @@ impl Target {
 
     /// Gives a calm plan the faults of a draft, and puts a past before them.
     pub(super) fn with_past(&self, calm: Plan, draft: Draft, choice: Choice) -> Plan {
-        let (seed, family) = (calm.seed, calm.seed / Past::FAMILY);
+        let (seed, family) = (calm.seed, calm.seed / self.family());
         let mut plan = Plan { duration_ms: draft.span_ms, ..calm }.with_steps(draft.steps);
         spell_out(&self.system, &mut plan);
         // A trigger that has stayed a knob waits from the first moment.
@@ -65,7 +65,7 @@ impl Target {
                 Hand::new(family).deal(&CALLS_OF_A_LULL).map(|calls| (LULL_CALLS.name.into(), calls)),
             );
         }
-        let boot_seed = family * Past::FAMILY + self.system.tests.as_ref().map_or(0, |_| seed % TEMPLATES);
+        let boot_seed = family * self.family() + self.system.tests.as_ref().map_or(0, |_| seed % TEMPLATES);
         let grown = Past::grown(boot_seed, AGES_MS[(family % AGES_MS.len() as u64) as usize]);
         if choice.faults.is_none() && matches!(beginning, Beginning::Shared(_)) {
             plan.knobs.extend(start_date(&self.system, family, grown.branch_ms));

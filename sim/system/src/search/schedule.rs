@@ -7,7 +7,7 @@ use crate::System;
 use crate::techniques::{Class, Joins, Technique};
 use reports::record::SearchRecord;
 use seedstorm::draw::DrawInput;
-use seedstorm::plan::{Kind, Past};
+use seedstorm::plan::Kind;
 use std::sync::Arc;
 
 /// The technique that is drawn from the surveys of operations and upgrades.
@@ -71,6 +71,7 @@ impl Search {
 
     fn applies(&self, technique: &Technique) -> bool {
         match technique.class {
+            Class::Flows => self.target.system.faults.has_trials(),
             Class::Sites => self.target.surveys() > u64::from(technique.name == OF_MAINTENANCE),
             _ => !self.kinds_at(technique, 0).is_empty(),
         }
@@ -93,14 +94,15 @@ impl Search {
 
     /// `None` for a survey, and in a file without faults.
     pub(crate) fn turn(&self, seed: u64) -> Option<Turn> {
-        let (surveys, family, place) = (self.target.surveys(), seed / Past::FAMILY, seed % Past::FAMILY);
+        let (surveys, family, place) =
+            (self.target.surveys(), seed / self.target.family(), seed % self.target.family());
         let (technique, number) =
-            in_turn(&self.schedule, family * (Past::FAMILY - surveys) + place.checked_sub(surveys)?)?;
+            in_turn(&self.schedule, family * (self.target.family() - surveys) + place.checked_sub(surveys)?)?;
         let (number, survey) = match surveys.checked_sub(1) {
             Some(others) if technique.name == OF_MAINTENANCE => (number / others, Some(number % others)),
             of_a_stop => (number, of_a_stop),
         };
-        Some(Turn { technique, number, survey: survey.map(|place| family * Past::FAMILY + place) })
+        Some(Turn { technique, number, survey: survey.map(|place| family * self.target.family() + place) })
     }
 
     /// The techniques that share a survey's call sites also share their turns, until each has made its first pass.

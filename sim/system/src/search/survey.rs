@@ -9,8 +9,8 @@ use crate::techniques::Class;
 use reports::marks::Age;
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::Fault;
+use seedstorm::plan::Kind;
 use seedstorm::plan::model::{Action, CallSite, Deed, Step};
-use seedstorm::plan::{Kind, Past};
 use serde::{Deserialize, Serialize};
 
 /// How long one machine is away: others have to notice it, and choose a leader.
@@ -33,6 +33,8 @@ pub(crate) struct Survey {
     pub(crate) start_calls: u64,
     /// The lengths that programs have waited with most often.
     pub(crate) timeouts_ms: Vec<u64>,
+    #[serde(default)]
+    pub(crate) subjects: Vec<super::Subject>,
 }
 
 /// A call site of a group of machines.
@@ -94,7 +96,7 @@ impl Site {
 impl Faults {
     /// Faults during the first start leave no room for the past that call sites need.
     pub(crate) fn has_surveys(&self) -> bool {
-        self.mix.has(Class::Sites) && !self.at_start
+        self.mix.has(Class::Sites) && !self.at_start || self.has_trials()
     }
 }
 
@@ -109,7 +111,7 @@ impl Target {
     }
 
     pub(crate) fn is_survey(&self, seed: u64) -> bool {
-        seed % Past::FAMILY < self.surveys()
+        seed % self.family() < self.surveys()
     }
 
     pub(super) fn survey(&self, seed: u64) -> Draft {
@@ -125,7 +127,7 @@ impl Target {
 
     /// Families take turns, so that each way back into service is seen.
     fn surveyed(&self, seed: u64, rng: &mut Rng) -> Option<Step> {
-        let (family, place, last) = (seed / Past::FAMILY, seed % Past::FAMILY, self.surveys() - 1);
+        let (family, place, last) = (seed / self.family(), seed % self.family(), self.surveys() - 1);
         if place < last {
             return match self.operations().get(((family * last + place) % self.maintenance()) as usize) {
                 Some(operation) => self.order(operation, rng),

@@ -62,7 +62,7 @@ impl Context {
         let stream = self.system.clients_before(load, &self.knobs) + number;
         let repeat = self.clone().repeat(client, stream, load.workload.clients, pace);
         match self.system.loads.len() {
-            1 => self.stage.client(repeat),
+            1 if self.system.flows().next().is_none() => self.stage.client(repeat),
             _ => self.stage.world().spawn_on(self.client_machine(load, number), repeat).into(),
         }
     }
@@ -93,7 +93,7 @@ impl Context {
     }
 
     /// It is placed when it is first needed.
-    fn client_machine(&self, load: &Load, number: u32) -> MachineId {
+    pub(super) fn client_machine(&self, load: &Load, number: u32) -> MachineId {
         loop {
             match self.stage.world().machine_named(&self.client_name(load, number)) {
                 Some(machine) => return machine,
@@ -107,7 +107,7 @@ impl Context {
         ClientCall { load, process, number, variables, transcript }: ClientCall<'_>,
         stop: impl Future<Output = ()>,
     ) -> Option<ClientEnd> {
-        let command = self.command(process, &process.words);
+        let command = self.client_command(load, process);
         let command = variables.into_iter().fold(command, |command, (name, value)| command.env(name, value));
         let (tell_to_stop, is_to_stop) = oneshot::channel();
         let (machine, history) = (self.client_machine(load, number), self.history(load));

@@ -3,7 +3,7 @@
 use super::context::{Context, Start};
 use crate::container::Container;
 use crate::driver::{Halt, Host, Purpose, tail};
-use crate::system::{Machine, Process};
+use crate::system::{Load, Machine, Process};
 use rt::sim::machine::MachineId;
 use rt::time::timeout;
 use seedstorm::guest::inspect::RECORDS;
@@ -15,6 +15,13 @@ impl Context {
     /// `words` on the machine of a client or an invariant.
     pub(super) fn command(&self, process: &Process, words: &[String]) -> Command {
         self.system.limits.apply(self.surrounded(process, words))
+    }
+
+    /// That of a workload.
+    pub(super) fn client_command(&self, load: &Load, process: &Process) -> Command {
+        load.mounts
+            .iter()
+            .fold(self.command(process, &process.words), |command, (place, path)| command.mount(path, place))
     }
 
     /// `words` in the surroundings of `process`. It looks at no file of the host: a simulation refuses that.
@@ -78,6 +85,7 @@ impl Context {
         let machine = self.notes().roster.version(&self.system, index);
         let (process, deaths) = (machine.process.with(addition), Host::deaths(self, index));
         self.notes().starts.count(index, deaths);
+        *self.shared.program_starts.lock().entry(index).or_default() += 1;
         self.finish_installing(index);
         self.note_start(index, machine, &process);
         Some(self.dated(index, self.installed(machine, &process, &process.words)))

@@ -2,7 +2,8 @@
 
 use super::SystemScenario;
 use super::operator::Order;
-use crate::search::Survey;
+use super::wiretap::{self, Wiretap};
+use crate::search::{Subject, Survey};
 
 use crate::driver::{Control, Driver, Halt, Leeway, Notes, Phase};
 use crate::launcher::Launcher;
@@ -34,7 +35,11 @@ pub(super) struct Context {
     pub(super) checks: Recorder<String, ()>,
     pub(super) shared: Arc<Shared>,
     pub(super) control: Option<Control>,
+    pub(super) listener: Option<Listener>,
 }
+
+/// Shows a line to the user at once.
+pub(super) type Listener = fn(&str);
 
 /// What outlives the run. Listeners hold this and not the context, which would keep the world alive.
 #[derive(Default)]
@@ -44,7 +49,10 @@ pub(super) struct Shared {
     pub(super) leeway: Mutex<Leeway>,
     /// From the nemesis, until somebody follows them.
     pub(super) orders: Mutex<Option<UnboundedReceiver<Order>>>,
-    /// Machines that a visitor has switched on, and whose programs do not start.
+    pub(super) wiretap: Arc<Mutex<Wiretap>>,
+    /// By machine, how often its program was started.
+    pub(super) program_starts: Mutex<BTreeMap<usize, u64>>,
+    /// Machines that are switched on, and whose programs do not start.
     pub(super) held_down: Mutex<BTreeSet<usize>>,
     /// By the index of a machine, its latest start; `None` unless somebody wants them.
     pub(super) starts: Mutex<Option<BTreeMap<usize, Start>>>,
@@ -78,6 +86,14 @@ pub(super) struct Tally {
     pub(super) start_calls: u64,
     /// The call sites that faults have hit, and all that a survey has found.
     pub(super) sites: (Vec<String>, Option<Survey>),
+    /// The steps of flows that can be put on trial.
+    pub(super) subjects: Vec<Subject>,
+    /// The name of this run's trial, what that has masked, and the aim at which it has failed.
+    pub(super) trial: Option<String>,
+    pub(super) masks: BTreeSet<String>,
+    pub(super) failed_at: Option<String>,
+    /// No seed can work with this file.
+    pub(super) has_a_mistake: bool,
 }
 
 /// A task ends with whoever waits for it.
@@ -91,13 +107,23 @@ impl Drop for Abort {
 
 impl Context {
     pub(super) fn new(stage: Stage, scenario: SystemScenario, knobs: Values, shared: Arc<Shared>) -> Self {
-        let SystemScenario { system, launcher, control, .. } = scenario;
+        let SystemScenario { system, launcher, control, listener, .. } = scenario;
         let operations: Arc<[Recorder<Call, Value>]> =
             system.loads.iter().map(|_| stage.recorder()).collect();
         let checks = stage.recorder();
         operations.iter().for_each(|recorder| stage.keep_history(recorder));
         stage.keep_history(&checks);
-        Context { stage, system, launcher, knobs: knobs.into(), operations, checks, shared, control }
+        Context {
+            stage,
+            system,
+            launcher,
+            knobs: knobs.into(),
+            operations,
+            checks,
+            shared,
+            control,
+            listener,
+        }
     }
 
     pub(super) async fn play(self, scenario: &SystemScenario) -> Verdict {
@@ -108,7 +134,10 @@ impl Context {
             self.stage.set_disk_model(DiskModel::Posix);
         }
         self.system.files.iter().for_each(|file| seedstorm::guest::note_read(file));
-        if self.system.faults.has_surveys() {
+        if self.system.flows().next().is_some() {
+            wiretap::install(self.stage.world(), &self.system, &self.shared.wiretap);
+        }
+        if self.system.faults.has_surveys() && !self.knobs.contains_key(crate::search::ON_TRIAL.name) {
             seedstorm::guest::sites::record();
             seedstorm::guest::timeouts::record();
         }

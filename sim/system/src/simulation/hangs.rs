@@ -162,7 +162,11 @@ impl Context {
         // It is kept to the end, since dropping it would end its faults and its clients.
         let mut play = pin!(self.play(scenario));
         poll_fn(|cx| {
-            if world.now_ns() >= hang.at_ns { Poll::Ready(()) } else { play.as_mut().poll(cx).map(drop) }
+            if world.now_ns() >= hang.at_ns && !world.is_on_a_detour() {
+                Poll::Ready(())
+            } else {
+                play.as_mut().poll(cx).map(drop)
+            }
         })
         .await;
         *sight.lock() = Sight::take(&world, &system, hang.machine);

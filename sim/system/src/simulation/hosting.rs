@@ -4,9 +4,10 @@ use super::context::Context;
 use super::history::in_order;
 use super::rate::Pace;
 use crate::driver::{
-    ClientCall, ClientEnd, Control, Halt, Host, Leeway, Notes, Output, Phase, Purpose, Spell, TestCommands,
-    last_lines,
+    ClientCall, ClientEnd, Control, Errand, Halt, Host, Leeway, Notes, Output, Phase, Purpose, Spell,
+    TestCommands, last_lines,
 };
+use crate::search::ON_TRIAL;
 use crate::system::{Load, Process, System};
 use check::history::Outcome;
 use futures::future::{OptionFuture, join_all};
@@ -140,6 +141,34 @@ impl Host for Context {
 
     fn new_run(&self, load: &Load, workload: Arc<Workload>) -> Option<Run> {
         self.system.new_run(load, workload, self.stage.seed(), Arc::new(self.history(load)))
+    }
+
+    async fn with_its_flow(&self, load: &Load, workload: Arc<Workload>) -> Result<Arc<Workload>, Halt> {
+        Box::pin(self.prepare_a_flow(load, workload)).await
+    }
+
+    fn errand(&self) -> Errand {
+        match self
+            .knobs
+            .get(ON_TRIAL.name)
+            .and_then(|it| self.system.flows().find(|load| load.index as u64 + 1 == *it))
+        {
+            Some(load) => Errand::Trial(load.index),
+            None if self.listener.is_some() => Errand::DryRun,
+            None => Errand::Faults,
+        }
+    }
+
+    async fn hold_a_trial(&self, load: &Load, workload: Arc<Workload>) -> Result<(), Halt> {
+        Box::pin(self.walk_to_the_trial(load, workload)).await
+    }
+
+    async fn try_each_request(&self, load: &Load, run: &Run) -> Vec<String> {
+        self.send_each_request(load, run).await
+    }
+
+    fn can_end(&self) -> bool {
+        !self.stage.world().is_on_a_detour()
     }
 
     fn clients(&self, load: &Load) -> u32 {

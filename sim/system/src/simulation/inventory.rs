@@ -20,7 +20,10 @@ impl SystemScenario {
 
     /// The paths of this host that its machines are given. The file is refused without them, even if no run looks there.
     pub fn given_paths(&self) -> impl Iterator<Item = &PathBuf> {
-        self.system.versions().flat_map(|machine| machine.copies.values().chain(machine.mounts.values()))
+        self.system
+            .versions()
+            .flat_map(|machine| machine.copies.values().chain(machine.mounts.values()))
+            .chain(self.system.loads.iter().flat_map(|load| load.mounts.values()))
     }
 
     /// Where its relative paths begin.

@@ -11,6 +11,8 @@
 //! | `restarts` | what follows a disk error when the faults have ended |
 //! | `entry_scripts` | the first start of an image, which is a set-up |
 //! | `clients`, `rate`, `history` | the machines of the workloads, their pace, and their records |
+//! | `flows`, `wiretap` | the trials of a flow, and the statements that they aim at |
+//! | `dry_run` | each request once, for the author of a file |
 //! | `hangs` | the threads of a system that does not answer |
 //! | `assertions`, `test_commands` | the checks of `[antithesis]` |
 //! | [`branch`] | commands on the machines of a run, from one of its moments on |
@@ -22,8 +24,10 @@ pub mod branch;
 mod clients;
 mod commands;
 mod context;
+mod dry_run;
 mod entry_scripts;
 mod faults;
+mod flows;
 mod hangs;
 mod history;
 mod hosting;
@@ -39,10 +43,11 @@ mod sifting;
 mod surroundings;
 mod survey;
 mod test_commands;
+mod wiretap;
 
 use crate::System;
 use crate::launcher::Launcher;
-use crate::search::{LULL_CALLS, Search, spell_out};
+use crate::search::{LULL_CALLS, ON_TRIAL, Search, spell_out};
 use crate::spec::OnExit;
 pub use alone::FailedStart;
 use reports::record::{Origin, SearchRecord};
@@ -68,6 +73,8 @@ pub struct SystemScenario {
     knobs: Vec<Knob>,
     /// See [`crate::driver::Host::control`].
     control: Option<crate::driver::Control>,
+    /// Of a dry run.
+    listener: Option<context::Listener>,
 }
 
 impl SystemScenario {
@@ -100,6 +107,7 @@ impl SystemScenario {
             .chain(triggers)
             .chain(past)
             .chain([restarts::KNOB, LULL_CALLS])
+            .chain(system.flows().next().map(|_| ON_TRIAL))
             .collect();
         let (input, system) = (system.input(&system.calm(0), Vec::new()), Arc::new(system));
         SystemScenario {
@@ -109,6 +117,7 @@ impl SystemScenario {
             system,
             knobs,
             control: None,
+            listener: None,
         }
     }
 }
@@ -143,7 +152,11 @@ impl System {
             duration_ms: faults.duration.as_millis() as u64,
             // Only the harness's own clients have `buggify!` sites here.
             world: WorldKnobs { buggify: false, ..WorldKnobs::of_seed(seed) },
-            knobs: loads.iter().map(|load| (load.knob(CLIENT_COUNT), load.workload.clients.into())).collect(),
+            knobs: loads
+                .iter()
+                .map(|load| (load.knob(CLIENT_COUNT), load.workload.clients.into()))
+                .chain(self.date_of_its_recording())
+                .collect(),
             faults: Vec::new(),
         }
     }

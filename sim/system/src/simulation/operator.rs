@@ -13,10 +13,10 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 pub(super) struct Order {
-    action: Action,
+    pub(super) action: Action,
     pause: Duration,
     /// Whether there was anything to do.
-    answer: oneshot::Sender<bool>,
+    pub(super) answer: oneshot::Sender<bool>,
 }
 
 /// It holds no context, which has the nemesis and would keep the world alive.
@@ -34,6 +34,10 @@ impl Context {
     /// Never returns.
     pub(super) async fn follow_orders(&self) {
         let follow = async |Order { action, pause, answer }| {
+            // Only a run that is for a trial can hold one.
+            if matches!(action, Action::FlowTrial { .. }) {
+                return;
+            }
             let machines = Vec::from_iter(
                 Action::machines(&action).into_iter().flat_map(|name| self.system.named(name)),
             );

@@ -10,6 +10,7 @@ use reports::marks::known_entry;
 use reports::model::SeedResult;
 use reports::record::{Excuse, Finding, NoResult, Obstacle, RunRecord, Signature};
 use seedstorm::Plan;
+use seedstorm::plan::model::Action;
 use seedstorm::plan::{Kind, Past};
 use seedstorm::scenario::results::{age_of, laws};
 use seedstorm::scenario::{Coverage, Keep, Outcome, Trial};
@@ -56,6 +57,12 @@ impl SystemScenario {
                 record.no_result = Some(no_result).filter(|_| record.violations().next().is_none());
             });
         }
+        if outcome.plan.is_a_trial() {
+            // Its control is the restart and the day after the damage, which it has run by itself or skipped.
+            is_wanted();
+            outcome.result.law = laws(&outcome.result).into_iter().next().unwrap_or_default();
+            return outcome;
+        }
         self.excuse_what_has_expired(
             &mut outcome,
             [leeway.outage, Duration::from_nanos(served_until_ns.unwrap_or(healed_ns))],
@@ -72,6 +79,7 @@ impl SystemScenario {
         calm.knobs.retain(|knob, _| {
             knob.starts_with(CLIENT_COUNT) || knob.starts_with(RATE) || Past::KNOBS.contains(&knob.as_str())
         });
+        calm.knobs.extend(self.system.date_of_its_recording());
         let (scenario, mut broken) =
             (SystemScenario { control: Some(control.clone()), ..self.clone() }, None);
         let run = |trial| {
@@ -101,7 +109,10 @@ impl SystemScenario {
         let (mut notes, mut tally) = (salvage(&kept.notes), salvage(&kept.tally));
         if let Some(plan) = plan {
             let last = Some(std::mem::take(&mut notes.last_stacks)).filter(|stacks| !stacks.is_empty());
-            let branch = || Some(self.stacks_at(Hang::of(&outcome.result, &notes)?, plan, keep));
+            let hangs =
+                !plan.is_a_trial() || outcome.result.violations.iter().all(|it| it.judge != "lost-write");
+            let branch =
+                || Some(self.stacks_at(Hang::of(&outcome.result, &notes).filter(|_| hangs)?, plan, keep));
             outcome.add_stacks(last.or_else(branch).unwrap_or_default());
         }
         if let Some(load) = self.system.loads.get(notes.most_telling_load()).filter(|_| keep.events) {
@@ -124,6 +135,19 @@ impl SystemScenario {
             );
         }
         let record = completed(std::mem::take(&mut notes.record), outcome.result.record());
+        if let Some(failed_at) = tally.failed_at.take() {
+            outcome.plan.change_steps(|step| {
+                if let Action::FlowTrial { at, .. } = &mut step.action {
+                    *at = Some(failed_at.clone());
+                }
+            });
+        }
+        tally
+            .sites
+            .1
+            .iter()
+            .flat_map(|survey| self.search.first_trials(survey))
+            .for_each(|name| coverage.trial(name, false));
         tally.add_to(&mut outcome.result, &coverage);
         age_of(&outcome.plan).into_iter().for_each(|age| outcome.result.set_age(age));
         for entry in &self.system.known {
@@ -163,6 +187,11 @@ impl Tally {
         result.reached.clear();
         self.points.into_iter().for_each(|(name, reached)| coverage.point(result, name, reached));
         self.requirements.into_iter().for_each(|(gap, is_met)| coverage.require(gap, is_met));
+        self.trial.into_iter().for_each(|name| coverage.trial(name, true));
+        self.masks.into_iter().for_each(|name| coverage.mask(name));
+        if self.has_a_mistake {
+            coverage.mistake();
+        }
         let (hit, surveyed) = self.sites;
         hit.into_iter().for_each(|site| coverage.site(site, true));
         if let Some(survey) = surveyed {

@@ -101,14 +101,17 @@ impl Context {
             self.omit_sites(&machine.group, Spared::TooMany);
         }
         let start_calls = self.shared.tally.lock().start_calls;
+        let subjects = self.shared.tally.lock().subjects.clone();
         let survey = |stages| Survey {
             sites: self.sifted(all.into_values().collect()),
             return_ms: self.return_ms(&plan, &stages),
             fault: self.surveyed_fault(&plan),
             start_calls,
+            subjects: subjects.clone(),
             timeouts_ms: timeouts_ms(|id| machines.contains_key(id)),
         };
-        (hit, stages.map(survey))
+        let of_flows = || Survey { subjects: subjects.clone(), ..Survey::default() };
+        (hit, stages.map(survey).or_else(|| (is_survey && !subjects.is_empty()).then(of_flows)))
     }
 
     fn surveyed_fault(&self, plan: &Plan) -> Option<Fault> {

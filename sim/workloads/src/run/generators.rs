@@ -23,7 +23,7 @@ impl Client {
             (Kind::Register, _) => self.write("write", Some(key), self.run.next_value()).await,
             (Kind::Set, 0) if may_read_all => self.read(None).await,
             (Kind::Set | Kind::Counter | Kind::Bank, _) if is_read_due => self.read(None).await,
-            (Kind::Counter | Kind::Bank, 0..4) | (Kind::Availability | Kind::Driver, _) => {
+            (Kind::Counter | Kind::Bank, 0..4) | (Kind::Availability | Kind::Flows | Kind::Driver, _) => {
                 self.read(None).await
             }
             (Kind::Set, _) => self.write("add", None, self.run.next_value()).await,
@@ -57,7 +57,7 @@ impl Client {
                 return Err(RequestFailed(Failure::unknown("the queue does not become empty")));
             }
             Kind::ListAppend | Kind::RwRegister => self.read_every_key().await.map_err(RequestFailed)?,
-            Kind::Mutex | Kind::Watch | Kind::Lease | Kind::Availability | Kind::Driver => {
+            Kind::Mutex | Kind::Watch | Kind::Lease | Kind::Availability | Kind::Flows | Kind::Driver => {
                 self.ask_for_service().await?
             }
         }
@@ -68,7 +68,7 @@ impl Client {
     pub(super) async fn ask_for_service(mut self) -> Result<(), RequestFailed> {
         let answer = match self.run.workload.kind {
             _ if !self.run.workload.listed.is_empty() => self.send_any_request().await,
-            Kind::Set | Kind::Counter | Kind::Bank | Kind::Availability | Kind::Driver => {
+            Kind::Set | Kind::Counter | Kind::Bank | Kind::Availability | Kind::Flows | Kind::Driver => {
                 self.read(None).await
             }
             Kind::Register => self.read(Some(0)).await,
@@ -93,9 +93,9 @@ impl Client {
             Kind::Register => self.look_up("read").await,
             _ => self.session.send("read").await.map(Option::unwrap_or_default),
         };
-        self.note_data(kind == Kind::Availability);
+        self.note_data(matches!(kind, Kind::Availability | Kind::Flows));
         let answer = reply.and_then(|reply| match (kind, reply) {
-            (Kind::Availability, _) => Ok(Value::Null),
+            (Kind::Availability | Kind::Flows, _) => Ok(Value::Null),
             (Kind::Register | Kind::Counter, reply) => self.number_in(&reply),
             (Kind::Bank, reply) => self.balances_in(reply),
             (_, reply) => self.list_in(&reply),

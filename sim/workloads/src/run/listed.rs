@@ -72,6 +72,12 @@ impl Run {
             // A GET that has worked only once or twice may be a long poll.
             let hangs = shared.health.get(&request.title).is_some_and(Health::hangs);
             it.is_expected = it.works() || hangs && !request.title.starts_with("GET /");
+            // A step that writes may meet what a broken lap of its flow has left behind.
+            let flow = &self.workload.flow;
+            it.is_expected &= request
+                .part
+                .and_then(|part| flow.get(part))
+                .is_none_or(|step| step.is_safe() || hangs || !flow.iter().any(|it| it.is_safe()));
         }
     }
 
@@ -85,7 +91,12 @@ impl Run {
     /// Those of the workload's `requests` that are not expected to work, each with its last failure.
     pub fn unexpected_requests(&self) -> Vec<(String, String)> {
         let shared = self.shared.lock();
-        let all = self.workload.listed.iter().zip(&shared.listed).filter(|(_, it)| !it.is_expected);
+        let all = self
+            .workload
+            .listed
+            .iter()
+            .zip(&shared.listed)
+            .filter(|(_, it)| !it.is_expected && self.workload.flow.is_empty());
         all.map(|(request, it)| (request.title.clone(), it.last_failure.clone())).collect()
     }
 

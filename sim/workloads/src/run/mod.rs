@@ -129,7 +129,7 @@ impl Run {
             Kind::ListAppend | Kind::RwRegister => (WRITING_TRANSACTION, WRITING_TRANSACTION),
             Kind::Watch => ("write", "watch"),
             Kind::Lease => ("grant", "renew"),
-            Kind::Availability | Kind::Driver => ("read", "read"),
+            Kind::Availability | Kind::Flows | Kind::Driver => ("read", "read"),
         }
     }
 

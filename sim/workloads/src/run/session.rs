@@ -23,6 +23,7 @@ pub(super) struct Session {
     pub(super) route: Route,
     /// Of the flows of a load scenario.
     pub(super) logins: Logins,
+    pub(super) walk: seedstorm_load::walk::Walk,
     pub(super) values: BTreeMap<String, String>,
     /// The beginning of the last reply, for a message.
     pub(super) last_reply: String,
@@ -66,6 +67,7 @@ impl Session {
             changes,
             route: Route::default(),
             logins: Logins::default(),
+            walk: Default::default(),
             values,
             last_reply: String::new(),
             setbacks: 0,

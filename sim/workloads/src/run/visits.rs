@@ -1,38 +1,80 @@
 //! The requests and flows of a load scenario. Each is one operation, of which only service is asked.
 
+use super::Run;
 use super::session::Session;
+use crate::Target;
 use crate::protocol::{Failure, Link, Reason, Sign, in_keys};
 use seedstorm_load::{Setback, Visitor, connection};
+use std::time::Duration;
 
-impl Session {
-    /// Its connections for the scenario, which end when it moves on; `None` if the workload has none.
-    fn visitor(&mut self) -> Result<Option<Visitor>, Failure> {
-        let (workload, settings) = (&self.run.workload, &self.run.workload.settings);
-        let Some((script, engine)) = self.run.script.clone().zip(settings.engine.as_ref()) else {
+impl Run {
+    /// `None` if the workload has no scenario.
+    fn visitor_of(&self, target: &Target, timeout: Duration) -> Result<Option<Visitor>, Failure> {
+        let (workload, settings) = (&self.workload, &self.workload.settings);
+        let Some((script, engine)) = self.script.clone().zip(settings.engine.as_ref()) else {
             return Ok(None);
         };
-        if let Some(visitor) = self.route.visitor.take() {
-            return Ok(Some(visitor));
-        }
         let Link { client, network, mut address } =
-            engine.link(settings.protocol, (self.target(), settings.port), self.run.machines())?;
+            engine.link(settings.protocol, (target, settings.port), self.machines())?;
         // One name for all machines, as behind a balancer, or a cookie would hold only on the one that has set it.
         let name = engine.server_name.as_deref().unwrap_or("localhost");
         address.host = workload.host_header.clone().unwrap_or_else(|| format!("{name}:{}", settings.port));
-        Ok(Some(Visitor::new(script, (client, network), address, settings.timeout)))
+        Ok(Some(Visitor::new(script, (client, network), address, timeout)))
+    }
+
+    /// New connections for its scenario, to one of its members by number.
+    #[doc(hidden)]
+    pub fn visitor(&self, number: usize, timeout: Duration) -> Option<Visitor> {
+        let members = self.members();
+        self.visitor_of(self.targets.iter().filter(|it| members.has(&it.name)).cycle().nth(number)?, timeout)
+            .ok()?
+    }
+}
+
+impl Session {
+    /// Its connections for the scenario, which end when it moves on.
+    fn visitor(&mut self) -> Result<Option<Visitor>, Failure> {
+        match self.route.visitor.take() {
+            None => self.run.visitor_of(self.target(), self.run.workload.settings.timeout),
+            kept => Ok(kept),
+        }
+    }
+
+    /// A flow may work only once, so whatever the server answers by itself is service.
+    async fn take_step(&mut self, visitor: &mut Visitor, number: usize) -> Result<(), Failure> {
+        let flow = &self.run.workload.flow;
+        let reply = visitor.take(&flow[number], &mut self.walk, None).await;
+        if number + 1 == flow.len() {
+            self.walk.begin_a_lap();
+        }
+        let Some((failure, text)) =
+            reply.ok_or(Failure::declined("an earlier step has given it no value"))?.failure
+        else {
+            return Ok(());
+        };
+        let reason = Reason { text: in_keys(&text), sign: sign_of(failure), ..Reason::default() };
+        Err(match reason.sign {
+            Some(Sign::WrongReply | Sign::Http(..400)) => Failure::declined(&reason.text),
+            _ => Failure::of(failure.reading(), reason),
+        })
     }
 
     /// Sends what is left of the scenario's `[[setup]]`.
     pub(super) async fn set_up_the_scenario(&mut self) -> Result<(), Failure> {
-        let Some(mut visitor) = self.visitor()? else { return Ok(()) };
+        let Some(mut visitor) = self.visitor()?.filter(|_| self.run.workload.flow.is_empty()) else {
+            return Ok(());
+        };
         visitor.set_up().await.map_err(|reason| Failure::unknown(in_keys(&reason)))
     }
 
     pub(super) async fn visit(&mut self, part: usize) -> Result<(), Failure> {
         let Some(mut visitor) = self.visitor()? else { unreachable!("only a scenario has parts") };
-        let sent = visitor.send(part, &mut self.logins).await;
+        let sent = match self.run.workload.flow.is_empty() {
+            true => visitor.send(part, &mut self.logins).await.map_err(failure),
+            false => self.take_step(&mut visitor, part).await,
+        };
         self.route.visitor = Some(visitor);
-        sent.map_err(failure)
+        sent
     }
 }
 
@@ -47,7 +89,13 @@ fn failure(
     let text = format!("{class} at `{request}`{reason}");
     let is_turned_down =
         matches!(failure, connection::Failure::Grpc(_)) && failure.reading().is_without_effect();
-    let sign = match failure {
+    let sign = sign_of(failure);
+    let reason = Reason { text, sign, is_checked, is_foreseen, has_worked };
+    if is_first || is_turned_down { Failure::of(failure.reading(), reason) } else { Failure::Unknown(reason) }
+}
+
+fn sign_of(failure: connection::Failure) -> Option<Sign> {
+    match failure {
         connection::Failure::Status(status) | connection::Failure::NotLeader(status) => {
             Some(Sign::Http(status))
         }
@@ -55,7 +103,5 @@ fn failure(
         connection::Failure::Body | connection::Failure::Unexpected => Some(Sign::WrongReply),
         connection::Failure::Timeout => Some(Sign::Silence),
         _ => None,
-    };
-    let reason = Reason { text, sign, is_checked, is_foreseen, has_worked };
-    if is_first || is_turned_down { Failure::of(failure.reading(), reason) } else { Failure::Unknown(reason) }
+    }
 }

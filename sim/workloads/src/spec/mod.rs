@@ -112,8 +112,14 @@ pub struct WorkloadSpec {
     pub renew: Option<RequestSpec>,
     /// For availability: any requests. Those that are served before the faults must be served again after them.
     pub requests: Option<Vec<RequestSpec>>,
-    /// For availability: the file of a load scenario, whose requests and flows count as `requests`.
+    /// For flows and availability: a HAR file, a load scenario, curl commands, a Postman collection or OpenAPI.
     pub scenario: Option<String>,
+    /// For flows: calls that must be made as often as without faults, such as "payments" or "payments POST /charges".
+    #[serde(default)]
+    pub promises: Vec<String>,
+    /// Files and directories for the `command`, by their paths on its machine.
+    #[serde(default)]
+    pub mounts: BTreeMap<String, String>,
 }
 
 /// A generator with its checker.
@@ -145,6 +151,8 @@ pub enum Kind {
     Availability,
     /// A command that prints no history, such as a test suite, exits with 0 again after the faults.
     Driver,
+    /// Each step of a `scenario`, or of a test suite, ends in a state that a run without races and faults has too.
+    Flows,
 }
 
 /// What the built-in clients speak.
@@ -165,6 +173,11 @@ pub enum Protocol {
 }
 
 impl WorkloadSpec {
+    /// For the `${env:NAME}` of its scenario.
+    pub(crate) fn variables(&self) -> BTreeMap<String, String> {
+        self.env.iter().map(|(name, value)| (name.clone(), value.0.clone())).collect()
+    }
+
     /// True if it has requests of which only service is asked.
     pub(crate) fn has_a_list(&self) -> bool {
         self.requests.is_some() || self.scenario.is_some()

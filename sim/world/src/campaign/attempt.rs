@@ -60,7 +60,9 @@ pub(super) fn run_again(
     mut found: Answer,
     from_start: bool,
 ) -> Option<Answer> {
-    let named = replayed_from_its_case(options, task.clone());
+    // A trial has written down the aim at which it fails.
+    let aimed = found.plan.clone().filter(crate::Plan::is_a_trial).unwrap_or_else(|| task.plan.clone());
+    let named = replayed_from_its_case(options, Task { plan: aimed, ..task.clone() });
     let mut kept =
         named.artifacts.is_some().then(|| record(options, slot, &named, &found.result, from_start)).flatten();
     // A plan that shrinking only tries has no replay line, and is reported to nobody.

@@ -78,7 +78,10 @@ impl Dossier {
     pub(super) fn add(&mut self, plan: &Plan, job: usize, result: &SeedResult) {
         self.runs += 1;
         self.first_starts += u64::from(result.age() == Some(Age::FirstStart));
-        if let Some(result) = as_failure(result).filter(|_| self.failures.len() < MOST_FAILURES) {
+        // A trial is its own essence, and no other seed has it.
+        if let Some(result) =
+            as_failure(result).filter(|_| !plan.is_a_trial() && self.failures.len() < MOST_FAILURES)
+        {
             self.failures.insert(plan.seed, Failure { plan: plan.clone(), job, result, essence: None });
             self.regroup();
         } else if self.runs <= EARLY_RUNS && !self.examined.is_empty() {

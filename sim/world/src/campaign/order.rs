@@ -152,6 +152,7 @@ impl Order {
     #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
     pub(super) fn course(&self) -> crate::script::Course {
         crate::script::Course {
+            skips_control: self.skips_control,
             sparing: self.sparing.clone(),
             ..self.keep().course_of(self.task.plan.clone())
         }
@@ -178,7 +179,8 @@ impl Order {
         let record = has_a_case.then(|| Record::of_run(&scenario.program, &outcome, &inputs()));
         let outcome = self.leave(outcome, &scenario.program, record.as_ref());
         let record = record.filter(|_| self.records);
-        let plan = (self.records || outcome.result.harness_fault.is_some()).then_some(outcome.plan);
+        let plan = (self.records || outcome.result.harness_fault.is_some() || outcome.plan.is_a_trial())
+            .then_some(outcome.plan);
         let (mut evidence, has_hung) = (witness.take(), witness.ending().has_hung);
         evidence
             .host_files

@@ -134,6 +134,8 @@ impl Campaign<'_> {
         self.stragglers.lock().note_end(plan.seed, took);
         if !answer.result.faults.is_empty() {
             patience.note_start();
+        } else if answer.evidence.has_a_mistake {
+            patience.note_mistake();
         }
         patience.note(answer.result.harness_fault.as_deref(), took);
         self.has_failed.fetch_or(answer.result.verdict == SeedVerdict::Violated, Ordering::Relaxed);

@@ -79,7 +79,7 @@ impl Surveys {
                     }
                     Err(reason) => reason.map(|_| Evidence::default())?,
                 };
-                told.sites = found.sites;
+                (told.sites, told.trials) = (found.sites, found.trials);
                 let findings = found.survey.unwrap_or_default();
                 self.keep(survey, findings.clone());
                 findings

@@ -103,7 +103,8 @@ impl Campaign<'_> {
             false => has_surveys(Default::default())
                 .then(|| "No fault aimed at a call site, because of --faults.".into()),
         };
-        evidence.notes.iter().chain(&sites).for_each(|note| report.expected.add_note(note));
+        let trials = evidence.of_trials(self.options.scenario.program.payloads);
+        evidence.notes.iter().chain(&sites).chain(&trials).for_each(|note| report.expected.add_note(note));
         let surroundings = self.options.shard.and(self.options.scenario.program.surroundings.as_ref());
         for (name, hash) in surroundings.into_iter().flat_map(|it| it.inputs(&evidence.host_files)) {
             report.expected.add_input(&name, hash);
@@ -131,7 +132,11 @@ impl Campaign<'_> {
             report.expected.add_note("No seed has ended in the time of --for. Give the campaign more.");
         }
         // Their names have words of requests and logs.
-        let untried = evidence.sites.iter().filter(|(_, was_hit)| !**was_hit && scenario.program.payloads);
+        let untried = evidence
+            .trials
+            .iter()
+            .chain(&evidence.sites)
+            .filter(|(_, was_hit)| !**was_hit && scenario.program.payloads);
         report.amend(|record| {
             record.warnings.extend(stragglers.warning(|seed| scenario.replay_line(seed, build)));
             record.search = self.search.lock().clone();

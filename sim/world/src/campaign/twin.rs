@@ -111,7 +111,9 @@ impl Twin {
         let Some(last) = plan.faults.iter().min_by_key(|fault| Reverse(fault.at_ms)) else {
             return Twin::new(Decider::None);
         };
-        if lasts.is_zero() {
+        if plan.is_a_trial() {
+            return Twin::new(Decider::Fault(last.clone()));
+        } else if lasts.is_zero() {
             return Twin::of(runner, plan, Decider::Unknown);
         }
         let began = runner.elapsed();

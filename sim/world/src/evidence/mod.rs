@@ -44,6 +44,14 @@ pub(crate) struct Evidence {
     /// The call sites of stock programs that faults could aim at, and whether one has hit each.
     #[serde(default)]
     pub(crate) sites: BTreeMap<String, bool>,
+    /// The first trials of flows, and whether each has run; the columns that they have masked.
+    #[serde(default)]
+    pub(crate) trials: BTreeMap<String, bool>,
+    #[serde(default)]
+    pub(crate) masks: BTreeSet<String>,
+    /// The run has met a mistake in the system file that every other one would meet too.
+    #[serde(default)]
+    pub(crate) has_a_mistake: bool,
     /// What one run has learned for the plans of others; see [`crate::Scenario::survey_for`].
     #[serde(default)]
     pub(crate) survey: Option<String>,
@@ -77,6 +85,10 @@ impl Evidence {
         self.host_files.extend(other.host_files);
         self.declared.extend(other.declared);
         self.notes.extend(other.notes);
+        self.masks.extend(other.masks);
+        for (trial, has_run) in other.trials {
+            *self.trials.entry(trial).or_default() |= has_run;
+        }
         for (gap, is_met) in other.requirements {
             *self.requirements.entry(gap).or_default() |= is_met;
         }
@@ -91,6 +103,20 @@ impl Evidence {
         let faults = shard.map_or("Faults".to_owned(), |it| format!("In shard {}, faults", it.number));
         let rest = if hit < seen { " More seeds, or --for, go on to the rest." } else { "" };
         (seen > 0).then(|| format!("{faults} hit {hit} of the {seen} call sites that were seen.{rest}"))
+    }
+
+    /// How far the trials of flows have come, and what they have not compared.
+    pub(crate) fn of_trials(&self, quotes: bool) -> Vec<String> {
+        let (all, run) = (self.trials.len(), self.trials.values().filter(|has_run| **has_run).count());
+        let rest = if run < all { " More seeds, or --for, go on to the rest." } else { "" };
+        let count =
+            (all > 0).then(|| format!("The flow's steps had {run} of their {all} first trials.{rest}"));
+        let masks =
+            self.masks.iter().filter(|_| quotes).cloned().reduce(|all, next| format!("{all}; {next}"));
+        let masks = masks.map(|all| {
+            format!("Beside times and new ids, these differ between reference runs and were masked: {all}.")
+        });
+        count.into_iter().chain(masks).collect()
     }
 
     /// What was never exercised, and how to opt out. The sentences have no figures: shards compare them.

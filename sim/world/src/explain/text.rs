@@ -46,6 +46,9 @@ fn hit(action: &Action) -> String {
             format!("{status} from {node}, {when} its call {nth} takes effect")
         }
         A::ClientCrash { node, nth } => format!("of {node} in its call {nth}"),
+        A::FlowTrial { step, how, other, .. } => {
+            format!("of {step} with {}", how.words(other.as_deref())).replace(char::is_control, " ")
+        }
         A::Operation { name, node } if node == NOBODY => format!("{name:?}"),
         A::Operation { name, node } => format!("{name:?} on {node}"),
         A::Preemption { node, stalled_in, .. } if !stalled_in.is_empty() => {

@@ -69,7 +69,9 @@ impl Nemesis {
             A::Impostor { .. } | A::Liar { .. } | A::Hostile { .. } => self.bring_in(action, pause).await,
             A::Rollback { .. } => self.roll_back(one(), pause).await,
             A::Upgrade { .. } | A::FullUpgrade { .. } => self.operate(action, pause).await,
-            A::Downgrade { .. } | A::Operation { .. } => self.operate(action, pause).await,
+            A::Downgrade { .. } | A::Operation { .. } | A::FlowTrial { .. } => {
+                self.operate(action, pause).await
+            }
         }
     }
 }

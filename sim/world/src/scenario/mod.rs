@@ -55,6 +55,7 @@
 //! # Ok::<(), PlanError>(())
 //! ```
 
+mod coverage;
 pub mod location;
 mod open;
 mod payloads;
@@ -68,6 +69,7 @@ mod trial;
 use crate::guided::Source;
 use crate::plan::Knob;
 use crate::{FaultProfile, Plan, PlanError, Strategy};
+pub use coverage::Coverage;
 pub use open::is_open;
 pub(crate) use payloads::NO_PAYLOADS;
 pub use program::{Program, Target, UnknownScenario};
@@ -77,7 +79,7 @@ use rt::sim::trace::Event;
 pub use selection::Selection;
 pub use staged::Staged;
 pub(crate) use ties::Ties;
-pub use trial::{Coverage, Inputs, Keep, Outcome, Trial};
+pub use trial::{Inputs, Keep, Outcome, Trial};
 
 /// A system, its clients, and what must hold. Campaigns, shrinking, explanations and the debugger work on any of them.
 pub trait Scenario: Send + Sync {

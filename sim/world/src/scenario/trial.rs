@@ -1,5 +1,6 @@
 //! One run of a plan: what is asked of it, and what it leaves.
 
+use super::coverage::Coverage;
 use super::open::take_choice;
 use super::results::{laws, of_run};
 use super::ties::Ties;
@@ -81,38 +82,6 @@ impl Outcome {
     }
 }
 
-/// Adds to what a campaign has to show; see [`Trial::coverage`].
-pub struct Coverage(Witness);
-
-impl Coverage {
-    /// A coverage point that is not in the sources, such as an assertion of a stock program, and how often the run has
-    /// reached it.
-    pub fn point(&self, result: &mut SeedResult, name: String, reached: u64) {
-        result.reached.extend((reached > 0).then(|| (name.clone(), reached)));
-        self.0.evidence().declared.insert(name);
-    }
-
-    /// A sentence for the campaign's report that does not change its verdict. Runs with the same one count once.
-    pub fn note(&self, sentence: &str) {
-        self.0.evidence().notes.insert(sentence.to_owned());
-    }
-
-    /// A call site that faults could aim at, and whether one of this run has hit it.
-    pub fn site(&self, name: String, was_hit: bool) {
-        *self.0.evidence().sites.entry(name).or_default() |= was_hit;
-    }
-
-    /// What this run has learned for the plans of others; see [`super::Scenario::survey_for`].
-    pub fn survey(&self, findings: String) {
-        self.0.evidence().survey = Some(findings);
-    }
-
-    /// Unless some run has met it, the campaign is inconclusive, and says `gap`.
-    pub fn require(&self, gap: String, is_met: bool) {
-        *self.0.evidence().requirements.entry(gap).or_default() |= is_met;
-    }
-}
-
 /// The paths of the host that the stock programs of a run have met.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
@@ -149,7 +118,13 @@ enum Forks {
 
 impl Keep {
     pub(crate) fn course_of(self, plan: Plan) -> Course {
-        Course { plan, reseed: self.continued.map(Into::into), sparing: None, keeps_events: self.events }
+        Course {
+            plan,
+            reseed: self.continued.map(Into::into),
+            sparing: None,
+            keeps_events: self.events,
+            skips_control: false,
+        }
     }
 }
 
@@ -241,6 +216,7 @@ impl Trial {
     }
 
     pub(crate) fn skipping_control(self, skips_control: bool) -> Self {
+        self.ties.script.skip_control(skips_control);
         Trial { skips_control, ..self }
     }
 

@@ -14,6 +14,8 @@ pub(crate) struct Course {
     pub(crate) reseed: Option<Reseed>,
     pub(crate) sparing: Option<Sparing>,
     pub(crate) keeps_events: bool,
+    /// It changes no event.
+    pub(crate) skips_control: bool,
 }
 
 /// How far a run has come.
@@ -123,7 +125,7 @@ mod tests {
             (times.iter().map(pause).collect(), WorldKnobs::of_seed(seed), Default::default());
         let world = WorldKnobs { buggify: false, ..world };
         let plan = Plan { scenario: "s".into(), seed, duration_ms: 900, world, knobs, faults };
-        Course { plan, reseed: None, sparing: None, keeps_events: false }
+        Course { plan, reseed: None, sparing: None, keeps_events: false, skips_control: false }
     }
 
     fn after(course: Course, past: Past) -> Course {

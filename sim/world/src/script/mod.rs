@@ -76,6 +76,21 @@ impl Script {
         (state.stops, state.camera) = (stops, Some(camera));
     }
 
+    /// A detour has neither snapshots nor further faults.
+    pub(crate) fn leave(&self) {
+        let mut state = self.0.lock();
+        state.stops.clear();
+        state.course.plan.faults.clear();
+    }
+
+    pub(crate) fn skips_control(&self) -> bool {
+        self.0.lock().course.skips_control
+    }
+
+    pub(crate) fn skip_control(&self, skips: bool) {
+        self.0.lock().course.skips_control = skips;
+    }
+
     pub(crate) fn plan(&self) -> Plan {
         self.0.lock().course.plan.clone()
     }

@@ -140,6 +140,14 @@ impl<'a, F: Fn(&Plan) -> Vec<String> + Sync> Search<'a, F> {
 
     /// What saves most comes first: the time may not suffice for all of it.
     fn go_round(&mut self) {
+        if self.plan.is_a_trial() {
+            let mut neighbours = self.plan.steps_before_its_trial().len();
+            while neighbours > 0 {
+                self.take(|plan| steps::with_a_shorter_flow(plan, neighbours));
+                neighbours /= 2;
+            }
+            return;
+        }
         self.leave_out_faults();
         // While the faults are long, a half that has the race is likely to fail again.
         self.take(steps::narrower);

@@ -338,3 +338,19 @@ fn fields(fault: &Fault) -> Map<String, Value> {
 fn of_fields(fields: Map<String, Value>) -> Option<Fault> {
     serde_json::from_value(Value::Object(fields)).ok()
 }
+
+/// With a trial that leaves out so many neighbouring steps before it. It has to be known before the flow begins.
+pub(super) fn with_a_shorter_flow(plan: &Plan, neighbours: usize) -> Vec<Candidate> {
+    let all = plan.steps_before_its_trial();
+    let without = |place: usize| {
+        let mut plan = Plan { duration_ms: 1, ..plan.after(Past::young(plan.start().0)) };
+        plan.change_steps(|step| {
+            if let Action::FlowTrial { after: Some(after), .. } = &mut step.action {
+                after.drain(place..all.len().min(place + neighbours));
+            }
+            step.at_ms = 0;
+        });
+        Candidate { place, plan }
+    };
+    (0..all.len()).step_by(neighbours).map(without).collect()
+}

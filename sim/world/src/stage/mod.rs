@@ -3,6 +3,8 @@
 //! It does by itself what every scenario needs and leaves the rest to the scenario: what the machines run,
 //! what clients do, and what must hold. See [`mod@crate::run`] for how to put it on.
 
+#[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+mod detours;
 mod disks;
 mod faults;
 #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]

@@ -72,6 +72,10 @@ impl Stage {
         self.nemesis().carry_out_as_read(read).await;
     }
 
+    pub(super) fn script(&self) -> Script {
+        self.scripted().script
+    }
+
     fn scripted(&self) -> Scripted {
         let scripted = self.state().scripted.clone();
         scripted.unwrap_or_else(|| panic!("this run follows no plan: call `Trial::following_its_plan` first"))

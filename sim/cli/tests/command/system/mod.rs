@@ -12,6 +12,7 @@ mod drivers;
 mod entry_scripts;
 mod export;
 mod facts;
+mod flows;
 mod gdb;
 mod hangs;
 mod jobs;

@@ -86,7 +86,10 @@ fn zone(rng: &mut Rng, system: &System, edge: Edge, of_a_guess: f64) -> Zone {
 /// The knob for all seeds of a family whose faults begin at `age_ms`: they begin so shortly before an edge that it comes
 /// among those faults. Every second family keeps the date of its seed, so that a bug at midnight does not hide the others.
 pub(crate) fn start_date(system: &System, family: u64, age_ms: u64) -> Option<(String, u64)> {
-    if family.is_multiple_of(2) || !system.faults.mix.has_all_of("calendar") {
+    if family.is_multiple_of(2)
+        || system.date_of_its_recording().is_some()
+        || !system.faults.mix.has_all_of("calendar")
+    {
         return None;
     }
     let mut rng = Rng::named(family, Purpose::Plan, START_DATE);

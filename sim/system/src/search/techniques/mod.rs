@@ -3,7 +3,10 @@
 mod calendar;
 mod clock_steps;
 mod disk;
+mod durability;
+mod edge_values;
 mod first_start_sites;
+mod interruptions;
 mod mixture;
 mod one_call;
 mod one_operation;
@@ -11,6 +14,7 @@ mod operation_sites;
 mod outages;
 mod overlaps;
 mod preemption;
+mod races;
 mod recovery_sites;
 mod restarts;
 mod serving_sites;

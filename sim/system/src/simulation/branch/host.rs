@@ -54,6 +54,9 @@ async fn arrival(stage: &Stage, at: Until) {
             let _ = arrived.await;
         }
     }
+    if stage.world().is_on_a_detour() {
+        std::future::pending().await
+    }
 }
 
 impl Desk {

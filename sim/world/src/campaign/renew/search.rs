@@ -104,6 +104,9 @@ impl<'a> Search<'a> {
     }
 
     pub(in crate::campaign) fn run_nearby(&mut self) {
+        if self.plan.is_a_trial() {
+            return self.run_a_thorough_trial();
+        }
         let (scenario, mut plain) = (&self.options.scenario.scenario, self.plan.clone());
         plain.faults.iter_mut().for_each(|fault| *fault = stackless(fault));
         if plain != self.plan {
@@ -111,7 +114,14 @@ impl<'a> Search<'a> {
         }
         let drawn = (0..SAMPLED_SEEDS).map(|seed| scenario.plan(seed, Choice::default()).duration_ms);
         let longest_ms = drawn.fold(plain.duration_ms, u64::max);
-        let visited = self.survey(Plan { duration_ms: longest_ms, ..plain });
+        // With the clients that shrinking has taken away, work that has become rarer still comes in time.
+        let mut counts = scenario.plan(0, Choice::default()).knobs;
+        counts.retain(|name, _| self.has_programs && scenario.counts().iter().any(|knob| knob.name == name));
+        let at_full_load = |mut plan: Plan| {
+            plan.knobs.extend(counts.clone());
+            plan
+        };
+        let visited = self.survey(at_full_load(Plan { duration_ms: longest_ms, ..plain }));
         // The other faults may interrupt an operation in every run.
         let mut alone = self.plan.clone();
         alone.change_steps(|step| {
@@ -134,7 +144,7 @@ impl<'a> Search<'a> {
             let seed = case.seed.wrapping_add(number);
             let at_a_site = if number % 3 == 1 { None } else { aims.plan(aimed.next()?, longest_ms) };
             let plan = match at_a_site {
-                Some(plan) => Plan { seed, ..plan },
+                Some(plan) => at_full_load(Plan { seed, ..plan }),
                 None => match varied.next()? {
                     turn if turn % 4 == 0 => loosen(vary(&aims.plan, turn), longest_ms),
                     turn => vary(&aims.plan, turn),
@@ -144,6 +154,18 @@ impl<'a> Search<'a> {
         });
         let batch = BATCH * self.options.jobs.max(1);
         while self.run(plans.by_ref().take(batch).collect(), Role::Nearby).is_some() {}
+    }
+
+    /// A trial has tried its other aims by itself. This one has every statement, wherever its step is in the flow now.
+    fn run_a_thorough_trial(&mut self) {
+        let mut plan =
+            Plan { duration_ms: 1, ..self.plan.after(crate::plan::Past::young(self.plan.start().0)) };
+        plan.change_steps(|step| {
+            if let crate::plan::model::Action::FlowTrial { thorough, after, .. } = &mut step.action {
+                (step.at_ms, *thorough, *after) = (0, true, None);
+            }
+        });
+        self.run(vec![plan], Role::Nearby);
     }
 
     /// The call sites of a long run with the faults of the case, each at the first occurrence of its moment.

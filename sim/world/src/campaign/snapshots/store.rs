@@ -144,6 +144,7 @@ mod tests {
             reseed: None,
             sparing: None,
             keeps_events: false,
+            skips_control: false,
         }
     }
 

@@ -1,0 +1,225 @@
+//! A scenario one request at a time, for a caller that wants each reply and chooses the order itself.
+
+use super::Scenario;
+use super::call::Call;
+use super::script::{Script, Visitor};
+use super::visit::{Memory, Visit};
+use crate::browsing::{Exchange, Fetched, Jar, Message, Witness};
+use crate::connection::{Answer, Failure, Network};
+use crate::measurement::Outcome;
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+/// The setup and the requests that stand alone. Each flow begins with their values and cookies.
+const COMMON: usize = 0;
+
+/// One request of a scenario.
+#[derive(Clone, Debug)]
+pub struct Step {
+    /// No other step has it.
+    pub name: String,
+    /// In capitals.
+    pub method: String,
+    /// As it was typed, without secrets.
+    pub path: String,
+    /// The numbers of the extracted values that it uses.
+    pub needs: Vec<usize>,
+    /// Those that it extracts.
+    pub gives: Vec<usize>,
+    /// The pause after it.
+    pub think: Duration,
+    /// Among the setup and then the load.
+    call: usize,
+    flow: usize,
+    repetition: u64,
+}
+
+/// What the steps so far have left with the user. A clone sends the very same requests.
+#[derive(Clone, Default)]
+pub struct Walk {
+    lap: u64,
+    /// All by flow.
+    extracted: BTreeMap<(usize, usize), String>,
+    drawn: BTreeMap<usize, Memory>,
+    jars: BTreeMap<usize, Jar>,
+}
+
+/// What has come of a step. It has no `Debug`: bodies may hold secrets.
+#[derive(Default)]
+pub struct Reply {
+    /// The path and the body of the request.
+    pub sent: [String; 2],
+    /// Of the last response, if there is one.
+    pub status: Option<u16>,
+    /// The path that a redirect has led to, or would.
+    pub location: Option<String>,
+    /// Decoded.
+    pub body: Vec<u8>,
+    /// Why it does not count as a success, with words for that which show no secret.
+    pub failure: Option<(Failure, String)>,
+}
+
+impl Scenario {
+    /// Adds a request that stands alone, after those that extract its values.
+    fn put_in_order(&self, number: usize, order: &mut Vec<usize>) {
+        if !order.contains(&number) {
+            let sources = self.load[number].uses.iter().filter_map(|name| self.sources[*name]);
+            sources.for_each(|source| self.put_in_order(source, order));
+            order.push(number);
+        }
+    }
+
+    fn call(&self, number: usize) -> &Call {
+        self.setup.get(number).unwrap_or_else(|| &self.load[number - self.setup.len()])
+    }
+}
+
+#[doc(hidden)]
+impl Script {
+    /// Its setup, the requests that stand alone, and then each flow.
+    pub fn steps(&self) -> impl Iterator<Item = Step> {
+        let (scenario, mut alone) = (&*self.0, Vec::new());
+        (0..scenario.requests_alone()).for_each(|number| scenario.put_in_order(number, &mut alone));
+        let setup = scenario.setup.iter().enumerate().map(|(number, call)| (number, COMMON, call.count));
+        let first = scenario.setup.len();
+        let flows = (1..).zip(&scenario.flows).flat_map(move |(flow, it)| {
+            it.steps.clone().map(move |number| (first + number, flow, scenario.load[number].count))
+        });
+        let all = setup.chain(alone.into_iter().map(move |number| (first + number, COMMON, 1))).chain(flows);
+        let mut counts = BTreeMap::new();
+        all.flat_map(|(call, flow, count)| (0..count).map(move |it| (call, flow, it))).map(
+            move |(call, flow, repetition)| {
+                let Call { name, method, path_shown, uses, expected, think, .. } = scenario.call(call);
+                let count = *counts.entry(name).and_modify(|count| *count += 1).or_insert(1);
+                Step {
+                    name: if count == 1 { name.clone() } else { format!("{name} #{count}") },
+                    method: method.clone(),
+                    path: path_shown.clone(),
+                    needs: uses.iter().copied().filter(|name| scenario.names.is_extracted(*name)).collect(),
+                    gives: expected.extracted().collect(),
+                    think: Script::THINK_MAX.min(*think.start()),
+                    call,
+                    flow,
+                    repetition,
+                }
+            },
+        )
+    }
+}
+
+impl Step {
+    /// Whether its method promises to change nothing.
+    pub fn is_safe(&self) -> bool {
+        ["GET", "HEAD", "OPTIONS"].contains(&self.method.as_str())
+    }
+}
+
+impl Walk {
+    /// From now on, placeholders stand for other values.
+    pub fn begin_a_lap(&mut self) {
+        self.lap += 1;
+        self.drawn.clear();
+    }
+
+    fn value(&self, step: &Step, name: usize) -> Option<&String> {
+        self.extracted.get(&(step.flow, name)).or_else(|| self.extracted.get(&(COMMON, name)))
+    }
+
+    /// The extracted values that a step would use; `None` if one is lacking.
+    pub fn values_for(&self, step: &Step) -> Option<Vec<&String>> {
+        step.needs.iter().map(|name| self.value(step, *name)).collect()
+    }
+
+    fn keep(&mut self, step: &Step, visit: &Visit<'_>, jar: Jar, found: Vec<(usize, String)>) {
+        if step.flow == COMMON {
+            // A new login is for all flows.
+            self.extracted.retain(|(_, name), _| found.iter().all(|(new, _)| new != name));
+            self.jars.retain(|_, _| step.is_safe());
+        } else {
+            self.drawn.insert(step.flow, visit.memory());
+        }
+        self.extracted.extend(found.into_iter().map(|(name, value)| ((step.flow, name), value)));
+        self.jars.insert(step.flow, jar);
+    }
+}
+
+#[doc(hidden)]
+impl Visitor {
+    /// Sends one step, perhaps with another `body`. `None` if it lacks a value, or its conditions do not hold.
+    pub async fn take(&mut self, step: &Step, walk: &mut Walk, body: Option<String>) -> Option<Reply> {
+        let Self { session, connections, network, .. } = self;
+        let (scenario, call) = (&session.scenario, session.scenario.call(step.call));
+        walk.values_for(step)?;
+        let counter = if step.flow == COMMON { walk.lap * call.count + step.repetition } else { walk.lap };
+        let mut visit =
+            session.visit(counter, (walk.lap << 40) | ((step.call as u64) << 20) | step.repetition);
+        walk.drawn.get(&step.flow).into_iter().for_each(|memory| visit.recall(memory));
+        for name in 0..scenario.names.bindings.len() {
+            walk.value(step, name).into_iter().for_each(|value| visit.set(name, value.clone()));
+        }
+        let flow = step.flow.checked_sub(1).map(|flow| &scenario.flows[flow]);
+        flow.is_none_or(|flow| flow.is_sent(call, session, &mut visit)).then_some(())?;
+        let mut message = match session.message(call, &mut visit) {
+            Ok(message) => message,
+            Err(refusal) => {
+                return Some(Reply {
+                    failure: Some((refusal.failure, refusal.to_string())),
+                    ..Reply::default()
+                });
+            }
+        };
+        message.body = body.map(|text| text.into_bytes().into()).or(message.body);
+        let mut reply = Reply { sent: sent(&message), ..Reply::default() };
+        let mut jar = walk.jars.get(&step.flow).or(walk.jars.get(&COMMON)).cloned().unwrap_or_default();
+        let mut exchange = Exchange { router: &session.router, connections, jar: &mut jar };
+        let Fetched { answer, diverted_by } = match &call.wait {
+            Some(wait) => {
+                let matches = |answer: &Answer, jar: &Jar| {
+                    call.expected.check(answer, jar, &mut visit.context).map(drop)
+                };
+                let ends = (&mut exchange, &mut Pauses(&**network));
+                wait.fetch(ends, (&mut message, call.redirects), Instant::now(), matches).await
+            }
+            None => exchange.fetch(&mut message, call.redirects, Instant::now()).await,
+        };
+        let found = answer.map_err(|refusal| (refusal.failure, refusal.to_string())).and_then(|answer| {
+            jar.store(&message, &answer);
+            (reply.status, reply.body) =
+                (Some(answer.status), answer.decoded().unwrap_or_default().into_owned());
+            let named = answer.headers("location").next().filter(|_| answer.status / 100 == 3);
+            reply.location = named
+                .map(|it| String::from_utf8_lossy(it).into())
+                .or(diverted_by.map(|_| message.path.clone()));
+            call.expected.check(&answer, &jar, &mut visit.context).map_err(|refusal| {
+                (refusal.failure, format!("{refusal}: {}", session.quote((&message, &answer), &jar, &visit)))
+            })
+        });
+        reply.failure = found.as_ref().err().cloned();
+        walk.keep(step, &visit, jar, found.unwrap_or_default());
+        Some(reply)
+    }
+}
+
+fn sent(message: &Message<'_>) -> [String; 2] {
+    let body = message.body.as_deref().and_then(|body| str::from_utf8(body).ok());
+    [message.path.clone(), body.unwrap_or_default().to_owned()]
+}
+
+/// For the polls of a step that waits.
+struct Pauses<'a>(&'a dyn Network);
+
+impl Witness for Pauses<'_> {
+    fn send(&mut self, _: usize) -> Instant {
+        Instant::now()
+    }
+
+    fn answered(&mut self, _: usize, _: &Outcome<'_>) {}
+
+    fn think(&self, time: Duration) -> BoxFuture<'_, bool> {
+        self.0.sleep(time).map(|()| true).boxed()
+    }
+
+    fn cut_short(&mut self) {}
+}

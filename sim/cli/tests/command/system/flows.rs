@@ -1,0 +1,105 @@
+//! `kind = "flows"`, on the shop of `tests/flows` with SQLite.
+
+use crate::Sandbox;
+
+const FILE: &str = include_str!("../../../../../tests/flows/shop/sqlite.toml");
+const VISIT: &str = include_str!("../../../../../tests/flows/shop/visit.toml");
+
+fn shop() -> Sandbox {
+    let sandbox = Sandbox::new();
+    sandbox.write("shop.py", include_str!("../../../../../tests/flows/shop/shop.py"));
+    sandbox.write("stores.py", include_str!("../../../../../tests/flows/shop/stores.py"));
+    sandbox.write("visit.toml", VISIT);
+    sandbox
+}
+
+fn with(bug: &str, technique: &str) -> String {
+    FILE.replace("${env:BUG:-none}", bug) + &format!("[faults]\nkinds = [{technique:?}]\n")
+}
+
+#[test]
+fn a_correct_application_passes_with_its_worker_ids_and_times() {
+    let screen = shop().test(FILE, 24, 0);
+    assert!(screen.contains("The flow's steps had 23 of their"), "{screen}");
+    assert!(!screen.contains("damage") && !screen.contains("open-sesame"), "{screen}");
+}
+
+#[test]
+fn a_race_is_shown_minimized_replayed_and_then_fixed() {
+    let sandbox = shop();
+    sandbox.write("seedstorm.toml", &with("race", "races"));
+    let screen = sandbox.line("test --seeds 14 --jobs 1 --fail-fast --no-shrink --seed-wall-limit 1h --out out", 1);
+    for words in ["serializability", "after a race with itself, `deliver`", "amount is 8, not 13", "[is held]"] {
+        assert!(screen.contains(words), "{words}: {screen}");
+    }
+    let failure = format!("out/failures/seed-{}", sandbox.seeds().iter().find(|it| !it.violations.is_empty()).unwrap().seed);
+    sandbox.line(&format!("shrink {failure}/case.toml --for 1h"), 0);
+    let smallest = seedstorm::Plan::from_toml(&sandbox.read(&format!("{failure}/smallest.toml"))).unwrap();
+    assert_eq!(smallest.steps_before_its_trial(), ["sign-up", "create-article"]);
+    assert!(sandbox.line(&format!("replay {failure}/smallest.toml"), 1).contains("amount is 8, not 13"));
+    sandbox.write("seedstorm.toml", &with("none", "races"));
+    sandbox.line(&format!("replay {failure}/smallest.toml"), 0);
+}
+
+#[test]
+fn a_step_that_a_retry_cannot_complete_fails() {
+    shop().assert_says(&with("half", "interruptions"), 4, 1, &["atomicity", "`create-article` is half done", "409"]);
+}
+
+#[test]
+fn a_step_that_is_acknowledged_too_early_is_a_lost_write() {
+    shop().assert_says(&with("early", "durability"), 6, 1, &["lost-write", "`deliver` is acknowledged, and then not there"]);
+}
+
+#[test]
+fn a_program_that_dies_of_an_edge_value_fails() {
+    shop().assert_says(&with("edge", "edge_values"), 5, 1, &["no-stop", "/note = null"]);
+}
+
+#[test]
+fn damage_that_no_read_shows_is_a_warning() {
+    let sandbox = shop();
+    sandbox.write("visit.toml", &VISIT.replace("name = \"list-articles\"\npath = \"/articles\"", "path = \"/orders\""));
+    sandbox.assert_says(&with("race", "races"), 9, 0, &["hidden-damage", "api: stock"]);
+}
+
+#[test]
+fn a_step_that_fails_ends_the_campaign_at_once_and_a_dry_run_shows_it() {
+    let sandbox = shop();
+    sandbox.write("visit.toml", &VISIT.replace("/deliveries", "/delivery"));
+    sandbox.assert_says(FILE, 50, 2, &["the step `deliver` fails", "no such path", "--dry-run"]);
+    assert_eq!(sandbox.seeds().len(), 1);
+    let screen = sandbox.line("test --dry-run", 2);
+    assert!(screen.contains("ok       sign-up ⇒ 201") && screen.contains("FAILED   deliver"), "{screen}");
+    sandbox.write("visit.toml", VISIT);
+    assert!(sandbox.line("test --dry-run", 0).contains("The data is in SQLite's /data/shop.db on api."));
+}
+
+#[test]
+fn a_dry_run_shows_the_requests_of_any_workload() {
+    let (sandbox, workload) = (Sandbox::new(), "[workload]\nkind = \"availability\"\nprotocol = \"http\"\nrequests = [\"GET /no/such/path\"]");
+    sandbox.write("seedstorm.toml", &format!("{}{workload}", super::STORE));
+    assert!(sandbox.line("test --dry-run", 2).contains("FAILED   GET /no/such/path ⇒ 404"));
+}
+
+#[test]
+fn the_requests_of_a_suite_become_the_flow() {
+    let sandbox = shop();
+    sandbox.write("suite.py", r#"
+import http.client, json
+def ask(method, path, body=None, token=""):
+    connection = http.client.HTTPConnection("api", 8080)
+    headers = {"content-type": "application/json"} | ({"authorization": f"Bearer {token}"} if token else {})
+    connection.request(method, path, body and json.dumps(body), headers)
+    return json.load(connection.getresponse())
+user = {"name": "ann", "password": "open-sesame"}
+ask("POST", "/users", user)
+token = ask("POST", "/sessions", user)["token"]
+article = ask("POST", "/articles", {"name": "lamp", "amount": 3}, token)["id"]
+ask("POST", "/deliveries", {"article": article, "amount": 5}, token)
+assert ask("GET", "/articles", None, token)[0]["amount"] == 8
+"#);
+    let suite = "command = [\"/usr/bin/python3\", \"/suite/run.py\"]\nmounts = { \"/suite/run.py\" = \"suite.py\" }";
+    let screen = sandbox.test(&with("race", "races").replace("scenario = \"visit.toml\"", suite), 8, 1);
+    assert!(screen.contains("`POST /deliveries` leaves what no serial order does") && !screen.contains("open-sesame"), "{screen}");
+}

@@ -1,0 +1,34 @@
+//! A tap on the changes that programs are about to make to their disks. It may have the calling thread wait.
+
+use crate::tasks::Thread;
+use crate::trigger::Deed;
+use kernel::machine::MachineId;
+use seedstorm_plan::model;
+use std::cell::RefCell;
+use std::path::{Path, PathBuf};
+use std::sync::Weak;
+
+/// Between two looks at whether a thread may go on.
+const GLANCE_NS: u64 = 1_000_000;
+
+/// The thread waits for as long as somebody holds what this gives.
+pub type Tap = Box<dyn Fn(MachineId, model::Deed, &Path) -> Weak<()>>;
+
+thread_local! {
+    static TAP: RefCell<Option<Tap>> = const { RefCell::new(None) };
+}
+
+/// Replaces the tap of this run. One that holds nothing changes nothing in it.
+pub fn set(tap: Option<Tap>) {
+    TAP.set(tap);
+}
+
+impl Thread {
+    pub(crate) async fn pass_the_tap(&self, deed: Deed, paths: impl FnOnce() -> Vec<PathBuf>) {
+        let hold =
+            TAP.with_borrow(|tap| Some(tap.as_ref()?(self.system.machine, deed.on_disk(), &paths().pop()?)));
+        while hold.as_ref().is_some_and(|hold| hold.strong_count() > 0) {
+            self.system.clock.sleep(GLANCE_NS).await;
+        }
+    }
+}

@@ -1,0 +1,71 @@
+//! What can be done to one step of a flow.
+
+use crate::model::{Action, Step};
+use crate::{Kind, Plan};
+use serde::{Deserialize, Serialize};
+
+/// The `how` of a `flow_trial`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum TrialKind {
+    /// It is held at a statement while another request runs.
+    Race,
+    /// A server that it needs goes away before a statement.
+    Outage,
+    /// A statement takes effect, and its reply is lost.
+    LostReply,
+    /// The program is killed before a statement.
+    Crash,
+    /// All machines lose power as soon as it is acknowledged.
+    PowerLoss,
+    /// Replicas lag while it and the next step run.
+    Lag,
+    /// Its fields are null, empty or missing.
+    EdgeValues,
+}
+
+#[doc(hidden)]
+impl TrialKind {
+    /// Whoever leaves out this kind of fault does not want the trial either.
+    pub fn like(self) -> Option<Kind> {
+        match self {
+            Self::Race | Self::EdgeValues => None,
+            Self::Outage => Some(Kind::ResetConnections),
+            Self::LostReply => Some(Kind::LostReply),
+            Self::Crash => Some(Kind::Crash),
+            Self::PowerLoss => Some(Kind::PowerLoss),
+            Self::Lag => Some(Kind::Clog),
+        }
+    }
+
+    /// Such as `a race with itself`.
+    pub fn words(self, other: Option<&str>) -> String {
+        match self {
+            Self::Race => return format!("a race with {}", other.unwrap_or("itself")),
+            Self::Outage => "an outage",
+            Self::LostReply => "a lost reply",
+            Self::Crash => "a kill",
+            Self::PowerLoss => "a power loss",
+            Self::Lag => "a replica that lags",
+            Self::EdgeValues => "an edge value",
+        }
+        .to_owned()
+    }
+}
+
+#[doc(hidden)]
+impl Plan {
+    /// Whether its one fault is a `flow_trial`. Such a run does its own search, and has its own passing runs.
+    pub fn is_a_trial(&self) -> bool {
+        matches!(&self.faults[..], [only] if only.kind.kind() == Kind::FlowTrial)
+    }
+
+    /// The earlier steps that its trial names.
+    pub fn steps_before_its_trial(&self) -> Vec<String> {
+        match self.faults.first().map(|fault| Step::from(fault).action) {
+            Some(Action::FlowTrial { after, .. }) => after.unwrap_or_default(),
+            _ => Vec::new(),
+        }
+    }
+}

@@ -1,0 +1,162 @@
+//! The trials of flows. Each technique has a list of first ones, and those come before nearly all other seeds.
+
+use super::draft::{Company, Draft};
+use super::draw::Draw;
+use super::target::Target;
+use super::{Occasion, Search, Survey};
+use crate::system::Faults;
+use crate::techniques::{Class, Technique};
+use seedstorm::Plan;
+use seedstorm::plan::model::{Action, Step};
+use seedstorm::plan::{Kind, Knob, Past, TrialKind, WorldKnobs};
+use serde::{Deserialize, Serialize};
+
+/// The time that a step which may be tried has in a plan.
+pub(crate) const STEP_MS: u64 = 2500;
+pub(crate) const ON_TRIAL: Knob = Knob {
+    name: "on_trial",
+    low: 1,
+    high: 10,
+    about: "The number of the workload whose flow waits for a `flow_trial`",
+};
+/// So many seeds share a survey in a file with flows. A trial costs a small part of one.
+const FAMILY: u64 = 20 * Past::FAMILY;
+/// Among the first trials, one seed in so many is of another technique.
+const ONE_IN: u64 = 40;
+/// Runs leave a snapshot at so many steps of a flow at most.
+const MOST_SNAPSHOTS: u64 = 32;
+
+/// A step that writes.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Subject {
+    /// The index of its workload.
+    pub(crate) load: usize,
+    pub(crate) name: String,
+    /// The steps that touch its data, the likeliest first.
+    pub(crate) partners: Vec<String>,
+    /// The earlier steps that write.
+    pub(crate) after: Vec<String>,
+    pub(crate) has_body: bool,
+    /// It talks to a server.
+    pub(crate) calls: bool,
+    pub(crate) is_one_transaction: bool,
+    pub(crate) has_replicas: bool,
+}
+
+/// A trial of a subject, with the round in which it has its turn.
+pub(super) type Wish<'a> = (usize, TrialKind, Option<&'a String>);
+
+pub(crate) fn trial_name(step: &str, how: TrialKind, other: Option<&str>) -> String {
+    format!("{step}: {}", how.words(other))
+}
+
+impl Faults {
+    pub(crate) fn has_trials(&self) -> bool {
+        self.mix.allows(Class::Flows, Kind::FlowTrial)
+    }
+
+    /// A file that names its `kinds` has to name the stops that it survives.
+    fn allows_trial(&self, how: TrialKind) -> bool {
+        let is_survived =
+            |kind: Kind| kind.stop().is_none() || self.mix.groups.is_empty() || self.mix.survives(kind);
+        how.like().is_none_or(|kind| !self.mix.without.contains(&kind) && is_survived(kind))
+    }
+}
+
+impl<'a> Draw<'a> {
+    /// The wishes of so many rounds are the first trials. After those come thorough ones, of all rounds.
+    pub(super) fn trial(
+        &mut self,
+        first_rounds: usize,
+        wishes: impl Fn(&'a Subject) -> Vec<Wish<'a>>,
+    ) -> Option<Draft> {
+        let subjects = &self.survey.subjects;
+        let mut all = Vec::from_iter(
+            subjects
+                .iter()
+                .enumerate()
+                .flat_map(|(place, it)| wishes(it).into_iter().map(move |wish| (wish, place))),
+        );
+        all.retain(|((_, how, _), _)| self.target.system.faults.allows_trial(*how));
+        all.sort_by_key(|((round, ..), _)| *round);
+        self.breadth = all.partition_point(|((round, ..), _)| *round < first_rounds) as u64;
+        let ((_, how, other), place) =
+            all[self.turn.checked_sub(self.breadth).unwrap_or(self.turn).checked_rem(all.len() as u64)?
+                as usize];
+        let Subject { load, name, after, .. } = subjects[place].clone();
+        let trial = Action::FlowTrial {
+            step: name,
+            how,
+            other: other.cloned(),
+            at: None,
+            thorough: self.turn >= self.breadth,
+            after: Some(after),
+        };
+        let at_ms = subjects[..place].iter().filter(|it| it.load == load).count() as u64 * STEP_MS;
+        Some(Draft {
+            company: Company::None,
+            on_trial: Some(load),
+            ..Draft::of([Step::new(at_ms, 1, trial)])
+        })
+    }
+}
+
+impl Target {
+    pub(super) fn family(&self) -> u64 {
+        if self.system.faults.has_trials() { FAMILY } else { Past::FAMILY }
+    }
+
+    pub(super) fn plan_of_a_trial(
+        &self,
+        mut calm: Plan,
+        (load, draft): (usize, Draft),
+        survey: &Survey,
+    ) -> Plan {
+        let stride_ms = (survey.subjects.len() as u64).div_ceil(MOST_SNAPSHOTS) * STEP_MS;
+        calm.knobs.insert(ON_TRIAL.name.into(), load as u64 + 1);
+        let past =
+            Past::young(calm.seed - calm.seed % FAMILY).longer_by(draft.span_ms - draft.span_ms % stride_ms);
+        let world = WorldKnobs { buggify: false, ..WorldKnobs::default() };
+        Plan { duration_ms: draft.span_ms + 1, world, ..calm.after(past) }.with_steps(draft.steps)
+    }
+}
+
+impl Search {
+    /// The turns of all first trials, each technique as often as it weighs.
+    fn first_turns(&self, occasion: Occasion<'_>) -> Vec<(&'static Technique, u64)> {
+        let turns = |it: &'static Technique| {
+            (0..self.draft(occasion, it, 0, None).map_or(0, |(draft, _)| draft.breadth))
+                .map(move |turn| (it, turn))
+        };
+        let mut all = Vec::from_iter(self.techniques().filter(|it| it.class == Class::Flows).flat_map(turns));
+        all.sort_by_key(|(it, turn)| turn * 1000 / it.weights[0]);
+        all
+    }
+
+    /// The technique of a seed that is no survey, and how many turns that has had.
+    pub(super) fn trials_first(&self, occasion: Occasion<'_>) -> Option<(&'static Technique, u64)> {
+        let (first, surveys, seed) = (self.first_turns(occasion), self.target.surveys(), occasion.seed);
+        let number = seed.saturating_sub(surveys);
+        let trials = (number - number / ONE_IN).min(first.len() as u64);
+        if let Some(turn) = first.get(trials as usize).filter(|_| number % ONE_IN != ONE_IN - 1) {
+            return Some(*turn);
+        }
+        // With several surveys, a seed has to keep the technique that its own is for.
+        let turn = self.turn(if surveys == 1 { seed - trials } else { seed })?;
+        let had = first.iter().filter(|(it, _)| *it == turn.technique).count() as u64;
+        Some(if had > 0 { (turn.technique, had + turn.number) } else { self.breadth_first(occasion, turn) })
+    }
+
+    pub(crate) fn first_trials(&self, survey: &Survey) -> Vec<String> {
+        let occasion = Occasion { seed: 0, survey, strategy: Default::default() };
+        let drafts = self
+            .first_turns(occasion)
+            .into_iter()
+            .filter_map(|(it, turn)| self.draft(occasion, it, turn, None));
+        let name = |step: Step| match step.action {
+            Action::FlowTrial { step, how, other, .. } => Some(trial_name(&step, how, other.as_deref())),
+            _ => None,
+        };
+        drafts.flat_map(|(draft, _)| draft.steps).filter_map(name).collect()
+    }
+}

@@ -1,0 +1,101 @@
+//! `test --dry-run`: one boot and each request once, with the replies as they come.
+
+use super::SystemScenario;
+use super::context::Context;
+use crate::driver::Host;
+use crate::system::Load;
+use check::history::Outcome;
+use reports::record::RunRecord;
+use seedstorm::PlanError;
+use seedstorm::scenario::{Keep, Trial};
+use seedstorm_workloads::flows::Reply;
+use seedstorm_workloads::{Client, Run};
+use std::collections::BTreeSet;
+
+/// A generator has drawn each of its requests by then.
+const DRAWS: usize = 40;
+
+/// What to change in a request that has got this status.
+pub(super) fn advice(status: Option<u16>) -> &'static str {
+    match status {
+        None => "Check the workload's `machines`, `port` and `tls`, and that the server listens on 0.0.0.0.",
+        Some(401 | 403 | 419) => {
+            "The system starts empty: create the user in an earlier step or in a [[job]], and begin a recording before the login."
+        }
+        Some(404 | 410) => {
+            "Check the path. The system starts empty, so whatever it names has to be made by an earlier step or by a [[job]]."
+        }
+        Some(500..) => {
+            "`seedstorm replay --seed 0 --logs` shows what the server prints. If tables are missing, run the migrations in a [[job]]."
+        }
+        Some(400..) => {
+            "Compare the method, the headers and the body with what the server expects. If this is a proper answer, name it in `status`."
+        }
+        Some(_) => {
+            "The reply is not what the step expects. If it is the login page, an earlier login has not worked."
+        }
+    }
+}
+
+impl SystemScenario {
+    /// Runs without faults until each request was sent, and gives `show` a line for each.
+    ///
+    /// # Errors
+    /// As any run.
+    #[doc(hidden)]
+    pub fn dry_run(&self, show: fn(&str)) -> Result<RunRecord, PlanError> {
+        let scenario = SystemScenario { listener: Some(show), ..self.clone() };
+        let outcome = Trial::new(self.system.calm(0), Keep::default())
+            .in_attempts(|trial| Ok(scenario.simulate(trial).0))?;
+        Ok(outcome.result.record())
+    }
+}
+
+impl Context {
+    pub(super) fn show(&self, text: &str) {
+        let text = self.notes().outputs.secrets(&self.system).hide(text);
+        self.listener.iter().for_each(|show| rt::sim::outside(|| show(&text)));
+    }
+
+    pub(super) fn show_reply(&self, name: &str, reply: Option<&Reply>) {
+        self.show(&match reply {
+            None => format!(
+                "skipped  {name}: an earlier step has given it no value, or its condition does not hold"
+            ),
+            Some(Reply { failure: Some((_, words)), status, .. }) => {
+                format!("FAILED   {name} ⇒ {words}\n         {}", advice(*status))
+            }
+            Some(Reply { status, body, .. }) => {
+                format!("ok       {name} ⇒ {}, {} bytes", status.unwrap_or_default(), body.len())
+            }
+        });
+    }
+
+    /// For any other kind of workload. Gives the requests that have never succeeded.
+    pub(super) async fn send_each_request(&self, load: &Load, run: &Run) -> Vec<String> {
+        let (mut client, mut shown) = (Some(Client::new(run, 1)), BTreeSet::new());
+        for _ in 0..Some(load.workload.listed_count()).filter(|count| *count > 0).unwrap_or(DRAWS) {
+            let (Some(mut own), first) = (client, self.with_history(load, <[_]>::len)) else { break };
+            client = self
+                .observe(async move {
+                    own.act().await;
+                    own
+                })
+                .await;
+            for entry in self.with_history(load, |history| history[first..].to_vec()) {
+                let (name, is_ok) = (entry.call.f, matches!(entry.outcome, Outcome::Ok(_)));
+                match entry.outcome {
+                    _ if shown.contains(&(name.clone(), true)) || !shown.insert((name.clone(), is_ok)) => {}
+                    Outcome::Ok(value) => self.show(
+                        format!("ok       {name} ⇒ {:.80}", value.to_string()).trim_end_matches(" ⇒ null"),
+                    ),
+                    Outcome::Rejected(words) | Outcome::Unknown(words) => {
+                        self.show(&format!("FAILED   {name} ⇒ {words}"))
+                    }
+                }
+            }
+        }
+        let is_needed = |name: &String| name != "cas" && !shown.contains(&(name.clone(), true));
+        shown.iter().map(|(name, _)| name.clone()).filter(is_needed).collect()
+    }
+}

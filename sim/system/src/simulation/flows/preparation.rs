@@ -1,0 +1,260 @@
+//! A flow up to its trial: the rehearsal, the mistakes that it shows, and the way to the step.
+
+use super::rehearsal::{MOST_OF_A_ROUTE, MOST_SUBJECTS, PAUSE, Rehearsal, Role};
+use super::staging::{MOST_READS, Setting};
+use super::stores::{Stores, covers};
+use super::trial::Charge;
+use super::user::User;
+use crate::driver::{Driver, Halt, Host};
+use crate::search::{STEP_MS, trial_name};
+use crate::simulation::context::Context;
+use crate::simulation::dry_run::advice;
+use crate::simulation::operator::Order;
+use crate::simulation::wiretap;
+use crate::system::Load;
+use futures::{FutureExt, StreamExt};
+use rt::time::{Instant, sleep, sleep_until};
+use seedstorm::plan::model::Action;
+use seedstorm_workloads::Workload;
+use seedstorm_workloads::flows::Walk;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+const NO_TRIAL: &str = "no step of the flow was put on trial: run more seeds";
+
+impl Context {
+    pub(super) async fn detour<T: Serialize + DeserializeOwned>(
+        &self,
+        play: impl Future<Output = T>,
+    ) -> Result<Option<T>, String> {
+        self.stage
+            .detour(play)
+            .await
+            .map_err(|error| format!("flows need copies of the run, which cannot be made here: {error}"))
+    }
+
+    /// The workload with its steps, for clients that send them again and again.
+    pub(in crate::simulation) async fn prepare_a_flow(
+        &self,
+        load: &Load,
+        workload: Arc<Workload>,
+    ) -> Result<Arc<Workload>, Halt> {
+        let (user, rehearsal) = self.rehearse(load, workload).await?;
+        let subjects = user.subjects(&rehearsal);
+        if !subjects.is_empty() && self.system.faults.has_trials() {
+            self.require(NO_TRIAL, false);
+        }
+        self.shared.tally.lock().subjects.extend(subjects);
+        if self.listener.is_some() {
+            user.sum_up(&rehearsal).await;
+        }
+        if self.system.flows().last().is_some_and(|last| last.index == load.index) {
+            wiretap::remove(self.stage.world());
+        }
+        Ok(user.workload)
+    }
+
+    async fn rehearse<'a>(
+        &'a self,
+        load: &'a Load,
+        workload: Arc<Workload>,
+    ) -> Result<(User<'a>, Rehearsal), Halt> {
+        let mistake = |text: String| {
+            self.shared.tally.lock().has_a_mistake = !self.has_had_faults();
+            let driver = Driver::new(self);
+            driver.suspect(driver.unanswered("the flow", self.system.about(load, &text)))
+        };
+        self.client_machine(load, 1);
+        let workload = self.with_steps(load, workload).await.map_err(mistake)?;
+        for script in workload.script().into_iter() {
+            self.notes().outputs.add_secrets(&self.system, &script.secrets());
+            let secrets = self.notes().outputs.secrets(&self.system).clone();
+            self.hide(&secrets);
+            script
+                .omissions()
+                .into_iter()
+                .for_each(|clause| self.omit(secrets.hide(clause.trim_end_matches('.'))));
+        }
+        let Some(run) = self.new_run(load, workload.clone()) else {
+            unreachable!("flows have built-in clients")
+        };
+        run.follow(self.notes().roster.members.clone());
+        let user = User { context: self, load, workload, run };
+        if user.steps().is_empty() {
+            return Ok((user, Rehearsal::default()));
+        }
+        let aside = async || Some(user.rehearse(|_, _| ()).await).filter(|_| self.notes().troubles() == 0);
+        let rehearsed = if self.listener.is_some() {
+            None
+        } else {
+            self.detour(aside()).await.map_err(mistake)?.flatten()
+        };
+        // Where a program has ended, the run itself has to show that.
+        let rehearsal = match rehearsed {
+            Some(rehearsal) => rehearsal,
+            None => user.rehearse(|step, reply| self.show_reply(&user.name(step), reply)).await,
+        };
+        user.review(&rehearsal).map_err(mistake)?;
+        Ok((user, rehearsal))
+    }
+
+    /// The rest of a run that is for a trial.
+    pub(in crate::simulation) async fn walk_to_the_trial(
+        &self,
+        load: &Load,
+        workload: Arc<Workload>,
+    ) -> Result<(), Halt> {
+        let (user, rehearsal) = self.rehearse(load, workload).await?;
+        let (stores, _) = user.open_stores(&rehearsal.stores).await;
+        let Some(mut orders) = self.shared.orders.lock().take() else { return Ok(()) };
+        let walk = async {
+            let mut order = None;
+            let ended = user
+                .walk(&rehearsal, &stores, || {
+                    order = order.take().or_else(|| orders.next().now_or_never().flatten());
+                    order.as_ref().map(|it: &Order| it.action.clone())
+                })
+                .await;
+            let was_tried = !matches!(ended, Ok(false));
+            self.require(NO_TRIAL, was_tried);
+            drop((order.map(|order| order.answer.send(was_tried)), orders));
+            ended
+        };
+        let (driver, mut ended) = (Driver::new(self), Ok(false));
+        rt::select! {
+            injected = driver.inject_faults() => injected?,
+            () = async { ended = walk.await; std::future::pending().await } => {}
+        }
+        ended.map(drop)
+    }
+}
+
+impl User<'_> {
+    /// An error is a mistake in the file. What was recorded or generated may have steps that cannot work here.
+    fn review(&self, rehearsal: &Rehearsal) -> Result<(), String> {
+        let (context, driver, script) = (self.context, Driver::new(self.context), self.workload.script());
+        let is_made = self.load.client.is_some() || script.is_some_and(|it| it.is_generated());
+        let is_recorded = script.is_some_and(|it| it.recorded_at_ms().is_some());
+        let failed = Vec::from_iter(
+            rehearsal
+                .parts
+                .iter()
+                .enumerate()
+                .filter_map(|(step, it)| Some((step, it.failure.as_ref()?, it.status))),
+        );
+        let works = rehearsal.parts.iter().any(|it| it.role != Role::None);
+        let is_needed = |step: usize| {
+            !works
+                || !(is_made
+                    || is_recorded && self.steps()[step].is_safe() && self.steps()[step].gives.is_empty())
+        };
+        if let Some((step, words, status)) = failed.iter().find(|it| is_needed(it.0)) {
+            return Err(format!(
+                "the step `{}` fails: {words}\n{}\n`seedstorm test --dry-run` shows each reply.",
+                self.name(*step),
+                advice(*status)
+            ));
+        }
+        let effects = BTreeSet::from_iter(rehearsal.heard().filter_map(|it| self.effect_of(it)));
+        if let Some(promise) =
+            self.load.spec.promises.iter().find(|it| !effects.iter().any(|effect| covers(it, effect)))
+        {
+            return Err(format!(
+                "the flow makes no call that the promise {promise:?} names. Its calls to `external` machines, without TLS, are {:?}",
+                Vec::from_iter(effects)
+            ));
+        }
+        let warn = |checker, text: String| {
+            driver.warn(driver.found(checker, text).about(&context.system, self.load))
+        };
+        if !failed.is_empty() {
+            let named = Vec::from_iter(
+                failed.iter().take(5).map(|(step, words, _)| format!("`{}` ({words:.60})", self.name(*step))),
+            );
+            warn(
+                "failing-requests",
+                format!(
+                    "{} of the {} steps fail, so what lies behind them was not tested: {}",
+                    failed.len(),
+                    self.steps().len(),
+                    named.join(", ")
+                ),
+            );
+        }
+        let [reads, writes] = [Role::Read, Role::Write].map(|role| rehearsal.with_role(role).count());
+        match (reads, writes) {
+            (_, 0) => warn("no-flow", "no step of the flow writes, so only service is checked. Record a visit that changes something".into()),
+            (0, _) => warn("no-flow", "no step of the flow reads, so damage can only be warned of. Add the requests that list what it writes".into()),
+            _ => {}
+        }
+        if self.tried(rehearsal).len() < writes {
+            context.omit(format!(
+                "only {MOST_OF_A_ROUTE} steps of one route, and {MOST_SUBJECTS} in all, are put on trial"
+            ));
+        }
+        if reads > MOST_READS {
+            context.omit(format!(
+                "a trial sends only the {MOST_READS} distinct reads that are nearest to its step"
+            ));
+        }
+        Ok(())
+    }
+
+    async fn sum_up(&self, rehearsal: &Rehearsal) {
+        let (_, names) = self.open_stores(&rehearsal.stores).await;
+        let stores =
+            if names.is_empty() { "no store that Seedstorm can read".to_owned() } else { names.join(", ") };
+        let [reads, writes] = [Role::Read, Role::Write].map(|role| rehearsal.with_role(role).count());
+        self.context.show(&format!(
+            "\nOf {} steps, {writes} write and {reads} read. The data is in {stores}.",
+            self.steps().len()
+        ));
+    }
+
+    /// Each step that may be tried has its time in the plan, so that the runs of all trials share their beginnings.
+    /// `order` gives the trial once that time has come. False if there was nothing to try.
+    async fn walk(
+        &self,
+        rehearsal: &Rehearsal,
+        stores: &Stores,
+        mut order: impl FnMut() -> Option<Action>,
+    ) -> Result<bool, Halt> {
+        let (began, tried, mut walk) = (Instant::now(), self.tried(rehearsal), Walk::default());
+        for (number, step) in self.steps().iter().enumerate() {
+            if let Some(place) = tried.iter().position(|it| *it == number).filter(|_| order().is_none()) {
+                sleep_until(began + Duration::from_millis(place as u64 * STEP_MS + 50)).await;
+            }
+            let name = self.name(number);
+            match order() {
+                Some(Action::FlowTrial { step, how, other, at, thorough, .. }) if step == name => {
+                    let rival = (0..self.steps().len()).find(|it| Some(self.name(*it)) == other);
+                    if rival.is_none() && other.is_some() {
+                        break;
+                    }
+                    self.context.shared.tally.lock().trial =
+                        Some(trial_name(&step, how, other.as_deref())).filter(|_| !thorough);
+                    sleep(2 * PAUSE).await;
+                    self.context.stage.world().write_back_disks();
+                    let setting = Setting { user: self, rehearsal, stores, step: number, walk };
+                    return Box::pin(setting.hold_a_trial(&Charge {
+                        how,
+                        other: rival,
+                        at,
+                        is_thorough: thorough,
+                    }))
+                    .await;
+                }
+                Some(Action::FlowTrial { after: Some(after), .. })
+                    if rehearsal.parts[number].role == Role::Write && !after.contains(&name) => {}
+                _ => {
+                    self.go_on(number, &mut walk).await;
+                    self.pause_after(step).await;
+                }
+            }
+        }
+        Ok(false)
+    }
+}

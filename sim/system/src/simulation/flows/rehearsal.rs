@@ -1,0 +1,223 @@
+//! The whole flow once, without faults. It shows which steps work, which of them write, and where.
+
+use super::stores::Whereabouts;
+use super::user::User;
+use crate::search::Subject;
+use crate::simulation::wiretap::{Heard, Peer};
+use crate::states::without_numbers;
+use rt::time::sleep;
+use seedstorm_workloads::flows::{Reply, Walk};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// After a step that may write, for the work that it leaves to the background.
+pub(super) const PAUSE: Duration = Duration::from_millis(1200);
+/// What programs still say so long after the flow, and for as long again, they say all the time.
+const IDLING: Duration = Duration::from_secs(6);
+pub(super) const MOST_SUBJECTS: usize = 200;
+/// A suite sends the same request in many tests.
+pub(super) const MOST_OF_A_ROUTE: usize = 3;
+const LOGINS: [&str; 7] = ["login", "signin", "session", "token", "auth", "logon", "jwt"];
+const LOGOUTS: [&str; 3] = ["logout", "signout", "logoff"];
+
+#[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum Role {
+    /// It has failed, was not sent, or is meant to be refused.
+    #[default]
+    None,
+    Read,
+    Write,
+    Login,
+    Logout,
+}
+
+/// What one step has done.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Part {
+    pub(super) role: Role,
+    pub(super) status: Option<u16>,
+    pub(super) failure: Option<String>,
+    has_password: bool,
+    has_body: bool,
+    /// Until its reply, and in the pause after that.
+    own: Vec<Heard>,
+    late: Vec<Heard>,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Rehearsal {
+    pub(super) parts: Vec<Part>,
+    /// The shapes of the statements that need no request.
+    pub(super) background: BTreeSet<String>,
+    /// Tables that most reads write, such as that of sessions.
+    usual: BTreeSet<String>,
+    pub(super) stores: Whereabouts,
+}
+
+impl User<'_> {
+    /// `tell` gets each reply as it comes.
+    pub(super) async fn rehearse(&self, tell: impl Fn(usize, Option<&Reply>)) -> Rehearsal {
+        let (mut walk, mut all) = (Walk::default(), Rehearsal::default());
+        self.tap().listen();
+        for (number, step) in self.steps().iter().enumerate() {
+            let (reply, own) = (self.go_on(number, &mut walk).await, self.tap().listen());
+            tell(number, reply.as_ref());
+            self.pause_after(step).await;
+            let Reply { sent: [_, body], status, failure, .. } = reply.unwrap_or_default();
+            let (has_password, has_body) = (body.to_lowercase().contains("pass"), !body.is_empty());
+            all.parts.push(Part {
+                role: Role::None,
+                status,
+                failure: failure.map(|it| it.1),
+                has_password,
+                has_body,
+                own,
+                late: self.tap().listen(),
+            });
+        }
+        sleep(IDLING).await;
+        let last = self.tap().listen();
+        all.parts.last_mut().into_iter().for_each(|part| part.late.extend(last.clone()));
+        sleep(IDLING).await;
+        all.background = self.tap().listen().into_iter().map(|it| it.shape).collect();
+        all.stores = Whereabouts::of(&self.tap(), all.heard());
+        self.cast(&mut all);
+        all
+    }
+
+    pub(super) async fn pause_after(&self, step: &seedstorm_workloads::flows::Step) {
+        sleep(if step.is_safe() { step.think.min(PAUSE / 10) } else { step.think.max(PAUSE) }).await;
+    }
+
+    fn cast(&self, all: &mut Rehearsal) {
+        let safe = Vec::from_iter(
+            all.parts.iter().zip(self.steps()).filter(|it| it.1.is_safe()).map(|it| all.written(it.0)),
+        );
+        let is_usual =
+            |table: &&String| safe.iter().filter(|it| it.contains(*table)).count() * 2 > safe.len().max(2);
+        all.usual = safe.iter().flatten().filter(is_usual).cloned().collect();
+        for (number, step) in self.steps().iter().enumerate() {
+            let (part, path) = (&all.parts[number], step.path.to_lowercase().replace(['-', '_'], ""));
+            let has = |words: &[&str]| words.iter().any(|word| path.contains(word));
+            let asks = part.own.iter().any(|it| !it.reads.is_empty())
+                || has(&["search", "query", "list", "graphql"]) && !all.stores.is_empty();
+            let only_asks = step.method == "POST"
+                && asks
+                && all.written(part).is_empty()
+                && !part.has_password
+                && !part.own.iter().any(|it| it.is_opaque || it.is_on_disk() || self.is_external(it));
+            all.parts[number].role = match () {
+                () if part.failure.is_some()
+                    || part.status.is_none_or(|status| status >= 400 && !step.is_safe()) =>
+                {
+                    Role::None
+                }
+                () if has(&LOGOUTS) => Role::Logout,
+                () if part.has_password && has(&LOGINS) && !has(&["register", "signup", "password"]) => {
+                    Role::Login
+                }
+                () if step.is_safe() && (!has(&["delete", "remove"]) || all.written(part).is_empty())
+                    || only_asks =>
+                {
+                    Role::Read
+                }
+                () => Role::Write,
+            };
+        }
+    }
+
+    pub(super) fn is_external(&self, heard: &Heard) -> bool {
+        matches!(heard.to, Peer::Server(machine, _) if self.context.system.machines[machine].is_external)
+    }
+
+    /// The steps that are put on trial.
+    pub(super) fn tried(&self, all: &Rehearsal) -> Vec<usize> {
+        let mut counts = BTreeMap::new();
+        let is_rare = |number: &usize| {
+            let step = &self.steps()[*number];
+            let route = (&step.method, without_numbers(&step.path), all.written(&all.parts[*number]));
+            *counts.entry(route).and_modify(|count| *count += 1).or_insert(1) <= MOST_OF_A_ROUTE
+        };
+        all.with_role(Role::Write).filter(is_rare).take(MOST_SUBJECTS).collect()
+    }
+
+    /// The same for the search, each with the later steps that touch its data, the likeliest first.
+    pub(super) fn subjects(&self, all: &Rehearsal) -> Vec<Subject> {
+        let subject = |number: usize| {
+            let (part, earlier) = (&all.parts[number], &self.steps()[..number]);
+            let can_be_sent = |other: &usize| {
+                self.steps()[*other].needs.iter().all(|name| earlier.iter().any(|it| it.gives.contains(name)))
+            };
+            // A read that fills a cache races with whatever makes that stale.
+            let caching = all.with_role(Role::Read).filter(|it| !all.written(&all.parts[*it]).is_empty());
+            let others =
+                all.with_role(Role::Write).filter(|other| *other > number).chain(caching).filter(can_be_sent);
+            let mut ranked = Vec::from_iter(others.map(|other| (self.likeness(all, [number, other]), other)));
+            ranked.sort_by(|one, other| other.0.total_cmp(&one.0));
+            let commits = part.own.iter().filter(|it| it.commits).count();
+            Subject {
+                load: self.load.index,
+                name: self.name(number),
+                partners: ranked
+                    .into_iter()
+                    .filter(|it| it.0 > 0.0)
+                    .map(|(_, other)| self.name(other))
+                    .collect(),
+                after: all
+                    .with_role(Role::Write)
+                    .take_while(|it| *it < number)
+                    .map(|it| self.name(it))
+                    .collect(),
+                has_body: part.has_body,
+                calls: part.own.iter().any(|it| !it.is_on_disk()),
+                is_one_transaction: commits == 1 && !part.own.iter().any(Heard::is_on_disk),
+                has_replicas: !self.replica_links(&all.stores).is_empty(),
+            }
+        };
+        self.tried(all).into_iter().map(subject).collect()
+    }
+
+    /// By their tables. Where those cannot be heard, by their paths and ids.
+    fn likeness(&self, all: &Rehearsal, pair: [usize; 2]) -> f64 {
+        let overlap = |one: &BTreeSet<String>, other| {
+            one.intersection(other).count() as f64 / one.union(other).count().max(1) as f64
+        };
+        let [writes, others] = pair.map(|it| all.written(&all.parts[it]));
+        let reads =
+            pair.map(|it| BTreeSet::from_iter(all.parts[it].own.iter().flat_map(|it| it.reads.clone())));
+        let words = pair.map(|it| &self.steps()[it]).map(|step| {
+            BTreeSet::from_iter(
+                step.path.split('/').map(str::to_owned).chain(step.needs.iter().map(usize::to_string)),
+            )
+        });
+        let by_tables =
+            overlap(&writes, &others) + (overlap(&reads[0], &others) + overlap(&writes, &reads[1])) / 4.0;
+        let is_possible = by_tables > 0.0 || writes.is_empty() || others.is_empty();
+        if is_possible { by_tables + overlap(&words[0], &words[1]) / 10.0 } else { 0.0 }
+    }
+}
+
+impl Rehearsal {
+    pub(super) fn with_role(&self, role: Role) -> impl Iterator<Item = usize> {
+        (0..self.parts.len()).filter(move |number| self.parts[*number].role == role)
+    }
+
+    pub(super) fn heard(&self) -> impl Iterator<Item = &Heard> + Clone {
+        self.parts.iter().flat_map(|part| part.own.iter().chain(&part.late))
+    }
+
+    /// Whether the stores that can be read have all that a step leaves behind.
+    pub(super) fn is_all_stored(&self, user: &User<'_>, step: usize) -> bool {
+        let part = &self.parts[step];
+        let is_elsewhere = |it: &Heard| it.is_opaque && !user.is_external(it);
+        !self.written(part).is_empty() && !part.own.iter().any(is_elsewhere)
+    }
+
+    /// Tables, and whole databases of SQLite's.
+    pub(super) fn written(&self, part: &Part) -> BTreeSet<String> {
+        let own = part.own.iter().chain(part.late.iter().filter(|it| !self.background.contains(&it.shape)));
+        let tables = own.flat_map(|it| it.writes.iter().map(String::as_str).chain(it.sqlite_file()));
+        tables.filter(|table| !self.usual.contains(*table)).map(str::to_owned).collect()
+    }
+}

@@ -1,0 +1,206 @@
+//! A `flow_trial`: its scenes on detours, one for each aim. The first that fails is then played in the run itself, where
+//! timelines and debuggers see it.
+
+use super::edges::variants;
+use super::judge::{Alarm, Flaw, Judge};
+use super::references::{Damage, References, Stop, reference};
+use super::scene::{Depth, Scene, Sight};
+use super::staging::Setting;
+use super::user::Request;
+use crate::driver::{Driver, Halt};
+use crate::simulation::wiretap::{Aim, Heard};
+use seedstorm::plan::TrialKind;
+
+/// Of one request, in a first trial and in a thorough one.
+const MOST_AIMS: [usize; 2] = [12, 60];
+
+/// The fields of the fault.
+pub(super) struct Charge {
+    pub(super) how: TrialKind,
+    pub(super) other: Option<usize>,
+    pub(super) at: Option<String>,
+    pub(super) is_thorough: bool,
+}
+
+/// With the words that `at` has for it.
+type Named = (String, Scene);
+
+impl Setting<'_> {
+    /// False if there was nothing to try.
+    pub(super) async fn hold_a_trial(&self, charge: &Charge) -> Result<bool, Halt> {
+        let (user, context, driver) = (self.user, self.user.context, Driver::new(self.user.context));
+        user.tap().listen();
+        let has_all = |step: usize| self.rehearsal.is_all_stored(user, step);
+        let is_stored = self.stores.are_readable && has_all(self.step) && charge.other.is_none_or(has_all);
+        let depth = if is_stored && !charge.is_thorough && user.load.spec.promises.is_empty() {
+            Depth::Stored
+        } else {
+            Depth::Shown
+        };
+        let mut judge = Judge::new(References::new(self, user.stored(self.stores).await), depth);
+        let found = self.sweep(&mut judge, charge).await;
+        let scenes = judge
+            .references
+            .sights
+            .keys()
+            .filter(|it| it.how.is_some() && it.depth <= depth.max(Depth::Shown));
+        let tried = std::collections::BTreeSet::from_iter(scenes.map(|it| (&it.requests, &it.aim))).len();
+        context.notes().count(super::evidence::checker(charge.how), tried as u64, 0);
+        for masks in judge.references.masks.values() {
+            context.shared.tally.lock().masks.extend(masks.names());
+            for table in masks.unchecked() {
+                context.omit(format!(
+                    "`{}` is unchecked in {table}, on which its reference runs disagree",
+                    user.name(self.step)
+                ));
+            }
+        }
+        match found {
+            Ok(None) => return Ok(tried > 0),
+            Ok(Some((at, alarm))) => {
+                let sight = self.play(&alarm.scene).await?;
+                let found = self.finding(&at, &alarm, &sight);
+                context.shared.tally.lock().failed_at = Some(at);
+                return Err(driver.violation(found));
+            }
+            Err(Stop::Trouble(scene)) => {
+                let troubles = context.notes().troubles();
+                self.play(&scene).await?;
+                if context.notes().troubles() == troubles {
+                    return Err(Halt::Inconclusive(
+                        "a copy of the run has not come to its end, perhaps for lack of memory or time"
+                            .into(),
+                    ));
+                }
+            }
+            Err(Stop::Unchecked(why)) => {
+                context.omit(format!("`{}` is unchecked: {why}", user.name(self.step)));
+                return Ok(false);
+            }
+            Err(Stop::NoDetour(why)) => return Err(Halt::Inconclusive(why)),
+        }
+        Ok(true)
+    }
+
+    async fn sweep(&self, judge: &mut Judge<'_>, charge: &Charge) -> Result<Option<(String, Alarm)>, Stop> {
+        let (mut scenes, context) = (self.scenes(judge, charge).await?, self.user.context);
+        scenes.sort_by_key(|(at, _)| Some(at) != charge.at.as_ref());
+        for (at, scene) in scenes {
+            judge.is_confirmed = context.stage.skips_control() && charge.at.as_ref() == Some(&at);
+            let alarm = match charge.how {
+                TrialKind::EdgeValues => judge.judge_an_edge(&scene).await?,
+                TrialKind::Lag => judge_a_lag(judge, scene).await?,
+                _ => judge.judge(&scene).await?,
+            };
+            let Some(alarm) = alarm else { continue };
+            let (found, driver) = (
+                self.finding(&at, &alarm, &*judge.references.see(&alarm.scene).await?),
+                Driver::new(context),
+            );
+            if !alarm.flaw.fails() {
+                driver.warn(found);
+            } else if driver.unless_known(driver.violation(found)).is_err() {
+                return Ok(Some((at, alarm)));
+            }
+        }
+        Ok(None)
+    }
+
+    async fn scenes(&self, judge: &mut Judge<'_>, charge: &Charge) -> Result<Vec<Named>, Stop> {
+        let (own, how) = (Request::from(self.step), Some(charge.how));
+        let alone = judge.references.see(&reference(std::slice::from_ref(&own), judge.depth)).await?;
+        if !alone.answers[0].is_success {
+            return Err(Stop::Unchecked("it has failed in its reference run".into()));
+        }
+        judge.references.sent = alone.answers[0].sent.concat();
+        let plain =
+            |at: &str, requests: Vec<Request>| (at.to_owned(), Scene { requests, how, ..Scene::default() });
+        let aimed = |requests: Vec<Request>, sight: &Sight| {
+            let name = self.user.name(requests[0].step);
+            Vec::from_iter(self.aims(charge, sight).into_iter().map(|aim| {
+                let at = self.user.hide(&format!("{name}: {} #{}", aim.shape, aim.nth));
+                (at, Scene { requests: requests.clone(), how, aim: Some(aim), ..Scene::default() })
+            }))
+        };
+        Ok(match charge.how {
+            TrialKind::Race => {
+                let rival = Request {
+                    is_rival: self.user.load.targets.len() > 1,
+                    ..charge.other.unwrap_or(self.step).into()
+                };
+                let other =
+                    judge.references.see(&reference(std::slice::from_ref(&rival), judge.depth)).await?;
+                judge.references.sent += &other.answers[0].sent.concat();
+                let mut all = aimed(vec![own.clone(), rival.clone()], &alone);
+                all.extend(charge.other.iter().flat_map(|_| aimed(vec![rival.clone(), own.clone()], &other)));
+                all.push(plain("both at once", vec![own, rival]));
+                // It needs a step that lies between the two.
+                if other.answers[0].is_success { all } else { Vec::new() }
+            }
+            TrialKind::PowerLoss => vec![plain("its reply", vec![own])],
+            TrialKind::Lag => {
+                let next = (self.step + 1..self.user.steps().len())
+                    .find(|it| self.rehearsal.parts[*it].role != super::rehearsal::Role::None);
+                Vec::from_iter(next.map(|next| plain("the next step", vec![own, next.into()])))
+            }
+            TrialKind::EdgeValues => {
+                let mut all = variants(&alone.answers[0].sent[1]);
+                all.truncate(self.most(charge, all.len()));
+                all.into_iter()
+                    .map(|(at, body)| {
+                        plain(&at, vec![Request { body: Some(body), ..own.clone() }, own.clone()])
+                    })
+                    .collect()
+            }
+            _ => aimed(vec![own], &alone),
+        })
+    }
+
+    fn most(&self, charge: &Charge, count: usize) -> usize {
+        let most = MOST_AIMS[usize::from(charge.is_thorough)];
+        if count > most {
+            self.user.context.omit(format!("a trial took only {most} of a step's statements or edge values"));
+        }
+        most.min(count)
+    }
+
+    /// Each transaction's first write and its commit, or all statements in a thorough trial.
+    fn aims(&self, charge: &Charge, sight: &Sight) -> Vec<Aim> {
+        let promises_later =
+            sight.log.iter().any(|it| self.user.is_promised(it)) && charge.how != TrialKind::Race;
+        let is_own = |it: &Heard| {
+            it.at_ns <= sight.answers[0].at_ns
+                || promises_later && !self.rehearsal.background.contains(&it.shape)
+        };
+        let has_tables = sight.log.iter().any(|it| is_own(it) && !it.writes.is_empty());
+        let counts = |it: &Heard| match charge.how {
+            TrialKind::Outage | TrialKind::LostReply if it.is_on_disk() => false,
+            _ if charge.is_thorough => true,
+            // SQLite does not sync each commit, and then nothing tells its transactions apart.
+            _ if it.is_on_disk() => it.sqlite_file().is_some() || it.is_first_write && !has_tables,
+            TrialKind::Race => it.is_first_write || it.commits,
+            TrialKind::LostReply => it.commits,
+            _ => {
+                it.is_first_write
+                    || it.commits && sight.log.iter().any(|it| it.is_on_disk() || self.user.is_external(it))
+            }
+        };
+        let places = Vec::from_iter(
+            (0..sight.log.len()).filter(|it| is_own(&sight.log[*it]) && counts(&sight.log[*it])),
+        );
+        let most = self.most(charge, places.len());
+        let aim = |place: usize| {
+            let shape = sight.log[place].shape.clone();
+            Aim { nth: sight.log[..=place].iter().filter(|it| it.shape == shape).count(), shape }
+        };
+        (0..most).map(|it| aim(places[it * (places.len() - 1) / (most - 1).max(1)])).collect()
+    }
+}
+
+/// The next step has worked in the rehearsal.
+async fn judge_a_lag(judge: &mut Judge<'_>, scene: Scene) -> Result<Option<Alarm>, Stop> {
+    let sight = judge.references.see(&scene).await?;
+    let [step, next] = [&sight.answers[0], &sight.answers[1]];
+    let is_refused = step.is_success && !next.is_success && next.status.is_some_and(|status| status <= 500);
+    Ok(is_refused.then(|| Alarm { scene, flaw: Flaw::NotYetThere, damage: Damage::default() }))
+}

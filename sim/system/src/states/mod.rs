@@ -1,0 +1,57 @@
+//! What an application holds and shows, and whether two runs have left it the same. Pure.
+//!
+//! | module | what it holds |
+//! |---|---|
+//! | `rows` | JSON, pages and plain text as rows |
+//! | `shapes` | times, ids and random words, which are masked for what they look like |
+//! | `masks` | what reference runs disagree on, and what is left of a difference without it |
+
+mod masks;
+mod rows;
+mod shapes;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use masks::{Change, Masks};
+pub(crate) use rows::{of_body, outline};
+use serde::{Deserialize, Serialize};
+pub(crate) use shapes::without_numbers;
+use std::collections::BTreeMap;
+
+/// Where a table comes from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Source {
+    /// Calls to an external machine that the file names in `promises`.
+    Promise,
+    /// The replies to one of the flow's reads.
+    Read,
+    /// A database, or any other calls to an external machine.
+    Store,
+    /// The names of a machine's files. They only say that the reads are worth sending.
+    Files,
+}
+
+impl Source {
+    /// Whether a user would notice a difference in it.
+    pub(crate) fn is_shown(self) -> bool {
+        self <= Source::Read
+    }
+}
+
+/// The rows of each table, as JSON and in any order.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct State(BTreeMap<Source, BTreeMap<String, Vec<String>>>);
+
+impl State {
+    pub(crate) fn add(&mut self, source: Source, table: &str, rows: impl IntoIterator<Item = String>) {
+        self.0.entry(source).or_default().entry(table.to_owned()).or_default().extend(rows);
+    }
+
+    fn tables(&self) -> impl Iterator<Item = (Source, &str)> {
+        self.0.iter().flat_map(|(source, tables)| tables.keys().map(|name| (*source, name.as_str())))
+    }
+
+    fn rows(&self, (source, table): (Source, &str)) -> &[String] {
+        self.0.get(&source).and_then(|tables| tables.get(table)).map_or(&[], Vec::as_slice)
+    }
+}

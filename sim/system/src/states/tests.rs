@@ -1,0 +1,112 @@
+use super::{Masks, Source, State, of_body, outline};
+use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
+use serde_json::{Value, json};
+
+/// 1 January 2022.
+const NOW_MS: u64 = 1_640_995_200_000;
+
+fn table(rows: &[Value]) -> State {
+    let mut state = State::default();
+    state.add(Source::Store, "t", rows.iter().map(Value::to_string));
+    state
+}
+
+fn differ(masks: &Masks, one: &Value, other: &Value) -> bool {
+    let [one, other] = [one, other].map(|row| table(std::slice::from_ref(row)));
+    !masks.difference(&one, &other).is_empty()
+}
+
+#[test]
+fn times_new_ids_and_tokens_are_masked_unasked() {
+    let masks = Masks::new(&table(&[json!({ "id": 1 })]), NOW_MS);
+    for (one, other) in [
+        (json!({ "at": "2022-01-01T10:00:00Z" }), json!({ "at": "2022-01-01T10:00:07.25Z" })),
+        (json!({ "at": NOW_MS }), json!({ "at": NOW_MS + 9 })),
+        (json!({ "id": 2, "url": "/orders/2" }), json!({ "id": 3, "url": "/orders/3" })),
+        (json!({ "key": "0f8fad5b-d9cb-469f-a165-70867728950e" }), json!({ "key": "7c9e6679-7425-40de-944b-e07fc1f90ae7" })),
+        (json!({ "tags": ["a", "b"] }), json!({ "tags": ["b", "a"] })),
+    ] {
+        assert!(!differ(&masks, &one, &other), "{one} and {other}");
+    }
+}
+
+#[test]
+fn amounts_old_ids_zeros_and_what_was_sent_are_compared() {
+    let mut masks = Masks::new(&table(&[json!({ "id": 1 })]), NOW_MS);
+    masks.note_sent("2022-03-01T10:00:00Z 2022-03-02T10:00:00Z");
+    for (one, other) in [
+        (json!({ "stock": 8 }), json!({ "stock": 13 })),
+        (json!({ "id": 1 }), json!({ "id": 2 })),
+        (json!({ "owner_id": null }), json!({ "owner_id": 2 })),
+        (json!({ "at": "1970-01-01T00:00:00Z" }), json!({ "at": "2022-01-01T10:00:00Z" })),
+        (json!({ "due": "2022-03-01T10:00:00Z" }), json!({ "due": "2022-03-02T10:00:00Z" })),
+        (json!({ "tags": ["a", "a"] }), json!({ "tags": ["a"] })),
+    ] {
+        assert!(differ(&masks, &one, &other), "{one} and {other}");
+    }
+}
+
+#[test]
+fn a_learned_mask_covers_its_column_alone_and_is_named() {
+    let (mut masks, row) = (Masks::new(&State::default(), NOW_MS), |pin: Value, total| json!({ "pin": pin, "total": total }));
+    masks.learn([&table(&[row(17.into(), 5)]), &table(&[row(42.into(), 5)])]);
+    assert_eq!(Vec::from_iter(masks.names()), ["t pin"]);
+    assert!(!differ(&masks, &row(1.into(), 5), &row(2.into(), 5)));
+    assert!(differ(&masks, &row(1.into(), 5), &row(1.into(), 6)));
+    assert!(differ(&masks, &row(Value::Null, 5), &row(1.into(), 5)));
+}
+
+#[test]
+fn a_table_whose_size_varies_is_named_as_unchecked() {
+    let mut masks = Masks::new(&State::default(), NOW_MS);
+    masks.learn([&table(&[]), &table(&[json!({ "tick": 1 })])]);
+    assert_eq!(Vec::from_iter(masks.unchecked()), ["t"]);
+}
+
+#[test]
+fn a_page_is_its_texts_and_visible_fields() {
+    let page = r#"<html><script>if (a<b && c>d) go()</script><li class="item">lamp</li>
+        <input type="hidden" name="csrf" value="x"><input name="title" value="Hall">"#;
+    assert_eq!(of_body(page.as_bytes()), json!({ "<li item>": ["lamp"], "<input title>": ["Hall"] }));
+}
+
+#[test]
+fn an_error_inside_a_success_has_another_outline() {
+    let is_like = |reply: &str, usual: &str| outline(reply.as_bytes()).is_subset(&outline(usual.as_bytes()));
+    assert!(is_like(r#"{"id":2,"ok":true}"#, r#"{"id":1,"ok":true}"#));
+    assert!(!is_like(r#"{"ok":false}"#, r#"{"ok":true}"#));
+    assert!(!is_like(r#"{"responses":[{"status":409}]}"#, r#"{"responses":[{"status":201}]}"#));
+    assert!(!is_like(r#"<p class="error">No</p>"#, r#"<p class="done">Saved</p>"#));
+}
+
+fn any_row() -> impl Strategy<Value = Value> {
+    let leaf = prop_oneof![Just(Value::Null), (0..4).prop_map(Value::from), "\\PC{0,20}".prop_map(Value::from)];
+    leaf.prop_recursive(3, 12, 3, |inner| prop_oneof![
+        prop::collection::vec(inner.clone(), 0..3).prop_map(Value::from),
+        prop::collection::btree_map("id|a|b|7", inner, 0..3).prop_map(Value::from_iter),
+    ])
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(64), failure_persistence: None, ..Default::default() })]
+
+    #[test]
+    fn two_runs_that_were_learned_from_are_equal(one in any_row(), other in any_row(), old in any_row()) {
+        let (mut masks, states) = (Masks::new(&table(&[old]), NOW_MS), [table(&[one]), table(&[other])]);
+        masks.learn([&states[0], &states[1]]);
+        prop_assert_eq!(masks.difference(&states[0], &states[1]), []);
+    }
+
+    #[test]
+    fn the_order_of_rows_never_counts_and_a_further_row_always_does(one in any_row(), other in any_row()) {
+        let (masks, both) = (Masks::new(&State::default(), NOW_MS), table(&[one.clone(), other.clone()]));
+        prop_assert_eq!(masks.difference(&both, &table(&[other, one.clone()])), []);
+        prop_assert_ne!(masks.difference(&both, &table(&[one])), []);
+    }
+
+    #[test]
+    fn any_markup_is_read(page in "<(<|>|/|script|input| value=\"|\"| class=\"|é| |1){0,40}") {
+        prop_assert!(of_body(page.as_bytes()).is_object());
+    }
+}

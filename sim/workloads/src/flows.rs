@@ -1,0 +1,75 @@
+//! The steps of a flows workload. Here they are only sent again and again; a simulation also puts them on trial.
+
+use crate::Workload;
+use crate::spec::{Mistake, Protocol, WorkloadSpec};
+use seedstorm_load::Script;
+pub use seedstorm_load::connection::Failure;
+pub use seedstorm_load::walk::{Reply, Step, Walk};
+
+const MOST_STEPS: usize = 2000;
+
+/// What only a run can show.
+pub enum Origin<'a> {
+    /// What a suite has sent and got: the connection, whether the suite has written, and the bytes.
+    Traffic(&'a [(u64, bool, Vec<u8>)]),
+    /// The path of an OpenAPI document that is served, and its text.
+    Document(&'a str, &'a str),
+}
+
+pub(crate) fn refuse_misfits(spec: &WorkloadSpec) -> Result<(), Mistake> {
+    let has_suite = spec.command.is_some();
+    let misfits = [
+        ("protocol", spec.protocol != Some(Protocol::Http), "flows need protocol = \"http\""),
+        ("requests", spec.requests.is_some(), "flows take their requests from a `scenario` or a `command`"),
+        (
+            "scenario",
+            has_suite && spec.scenario.is_some(),
+            "flows come from a `scenario` or from a `command`, not from both",
+        ),
+        (
+            "tls",
+            has_suite && spec.tls.is_some(),
+            "the requests of a `command` cannot be read through TLS; use a plain port",
+        ),
+    ];
+    misfits.into_iter().find(|it| it.1).map_or(Ok(()), |(key, _, cause)| Err(Mistake::at(key, cause)))
+}
+
+#[doc(hidden)]
+impl Workload {
+    /// Gives their names.
+    pub(crate) fn take_steps(&mut self, script: &Script) -> Result<Vec<String>, Mistake> {
+        self.flow = script.steps().take(MOST_STEPS + 1).collect();
+        if self.flow.len() > MOST_STEPS {
+            let cause = format!(
+                "flows may have {MOST_STEPS} requests at most; take a shorter visit, or a part of the suite"
+            );
+            return Err(Mistake::at("scenario", cause));
+        }
+        Ok(self.flow.iter().map(|step| step.name.clone()).collect())
+    }
+
+    /// Empty unless it is a flows workload.
+    pub fn flow(&self) -> &[Step] {
+        &self.flow
+    }
+
+    /// What its `scenario` has become.
+    pub fn script(&self) -> Option<&Script> {
+        self.script.as_ref()
+    }
+
+    /// The same with steps. `spec` is its own.
+    ///
+    /// # Errors
+    /// If none can be made of `origin`.
+    pub fn with_flow_of(&self, spec: &WorkloadSpec, origin: &Origin<'_>) -> Result<Self, Mistake> {
+        let (mut workload, headers) = (self.with_values_of(spec)?, self.plain_headers(spec)?);
+        let script = match origin {
+            Origin::Traffic(traffic) => Script::of_traffic(traffic, &headers),
+            Origin::Document(path, text) => Script::of_text(path, text, &spec.variables(), &headers),
+        };
+        workload.take_script(spec, script.map_err(|error| Mistake::at("scenario", error))?)?;
+        Ok(workload)
+    }
+}

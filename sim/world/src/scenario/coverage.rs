@@ -1,0 +1,54 @@
+//! What a run tells its campaign beside its result.
+
+use crate::evidence::Witness;
+use reports::model::SeedResult;
+
+/// Adds to what a campaign has to show; see [`Trial::coverage`].
+pub struct Coverage(pub(super) Witness);
+
+impl Coverage {
+    /// A coverage point that is not in the sources, such as an assertion of a stock program, and how often the run has
+    /// reached it.
+    pub fn point(&self, result: &mut SeedResult, name: String, reached: u64) {
+        result.reached.extend((reached > 0).then(|| (name.clone(), reached)));
+        self.0.evidence().declared.insert(name);
+    }
+
+    /// A sentence for the campaign's report that does not change its verdict. Runs with the same one count once.
+    pub fn note(&self, sentence: &str) {
+        self.0.evidence().notes.insert(sentence.to_owned());
+    }
+
+    /// A call site that faults could aim at, and whether one of this run has hit it.
+    pub fn site(&self, name: String, was_hit: bool) {
+        *self.0.evidence().sites.entry(name).or_default() |= was_hit;
+    }
+
+    /// What this run has learned for the plans of others; see [`super::Scenario::survey_for`].
+    pub fn survey(&self, findings: String) {
+        self.0.evidence().survey = Some(findings);
+    }
+
+    /// Unless some run has met it, the campaign is inconclusive, and says `gap`.
+    pub fn require(&self, gap: String, is_met: bool) {
+        *self.0.evidence().requirements.entry(gap).or_default() |= is_met;
+    }
+}
+
+#[doc(hidden)]
+impl Coverage {
+    /// A trial that a flow is to have, and whether it has run.
+    pub fn trial(&self, name: String, has_run: bool) {
+        *self.0.evidence().trials.entry(name).or_default() |= has_run;
+    }
+
+    /// Something that trials have not compared.
+    pub fn mask(&self, name: String) {
+        self.0.evidence().masks.insert(name);
+    }
+
+    /// No other seed would get any further.
+    pub fn mistake(&self) {
+        self.0.evidence().has_a_mistake = true;
+    }
+}
