@@ -57,3 +57,5 @@ pub use scenario::walk;
 pub use scenario::{Logins, Request, ScenarioBuilder, ScenarioSource, Script, ScriptRun, Setback, Visitor};
 pub use seedstorm_console::CancelToken;
 pub use workload::{GooseScenarios, SingleRequest, Workload};
+#[doc(hidden)]
+pub use {browsing::SiteCookies, scenario::Extractor};

@@ -26,7 +26,7 @@ pub(crate) use jar::Jar;
 pub(crate) use message::Message;
 pub(crate) use reader::Reader;
 pub(crate) use router::Router;
-pub(crate) use site_cookies::SiteCookies;
+pub use site_cookies::SiteCookies;
 
 /// Many gateways refuse a request without one.
 pub(crate) const USER_AGENT: &str = concat!("seedstorm/", env!("CARGO_PKG_VERSION"));

@@ -13,7 +13,7 @@ const LONG_AGO_S: i64 = 1_000_000_000;
 
 /// Values by path and name.
 #[derive(Clone, Default)]
-pub(crate) struct SiteCookies(BTreeMap<(String, String), String>);
+pub struct SiteCookies(BTreeMap<(String, String), String>);
 
 fn seconds(date: &str) -> Option<i64> {
     Some(DateTime::parse_from_rfc2822(&date.replace('-', " ")).ok()?.timestamp())
@@ -21,7 +21,7 @@ fn seconds(date: &str) -> Option<i64> {
 
 impl SiteCookies {
     /// Follows one `set-cookie` of the response to a request for `path`.
-    pub(crate) fn set(&mut self, header: &str, path: &str, date: Option<&str>) {
+    pub fn set(&mut self, header: &str, path: &str, date: Option<&str>) {
         let mut pairs = header
             .split(';')
             .filter_map(|it| it.split_once('='))
@@ -41,14 +41,14 @@ impl SiteCookies {
     }
 
     /// The names and values that go with a request for `path`, which may have a query.
-    pub(crate) fn sent_to(&self, path: &str) -> impl Iterator<Item = (&str, &str)> {
+    pub fn sent_to(&self, path: &str) -> impl Iterator<Item = (&str, &str)> {
         let is_below = move |own: &str| {
             path.strip_prefix(own).is_some_and(|rest| rest.is_empty() || rest.starts_with(['/', '?']))
         };
         self.0.iter().filter(move |((own, _), _)| is_below(own)).map(|((_, name), value)| (&**name, &**value))
     }
 
-    pub(super) fn all(&self) -> impl Iterator<Item = (&str, &str)> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = (&str, &str)> {
         self.0.iter().map(|((_, name), value)| (&**name, &**value))
     }
 }

@@ -1,7 +1,7 @@
 //! Where a value is in a response: at a JSON pointer, in a header or a cookie, or wherever a pattern matches.
 
 use super::file::Fault;
-use crate::browsing::{Jar, Refusal};
+use crate::browsing::{Jar, Refusal, SiteCookies};
 use crate::connection::{Answer, Failure};
 use encoding_rs::{Encoding, UTF_8};
 use regex::Regex;
@@ -86,6 +86,28 @@ impl Extraction {
             Self::Status => "no status".to_owned(),
         };
         found.ok_or_else(|| Refusal::new(Failure::Unexpected, missing()))
+    }
+}
+
+/// Where a value is, for the steps of a system's workload.
+#[derive(Debug)]
+pub struct Extractor(Extraction);
+
+impl Extractor {
+    /// Of what follows `extract.name =`.
+    ///
+    /// # Errors
+    /// What is allowed there.
+    pub fn new(place: Value) -> Result<Self, String> {
+        Extraction::new(&Spanned::new(0..0, place)).map(Self).map_err(|fault| fault.reason)
+    }
+
+    /// The value, if the answer or the cookies have it.
+    pub fn find(&self, answer: &Answer, cookies: &SiteCookies) -> Option<String> {
+        match &self.0 {
+            Extraction::Cookie(name) => cookies.all().find(|it| it.0 == name).map(|it| it.1.to_owned()),
+            other => other.find(&Response::new(answer, &Jar::default())).ok(),
+        }
     }
 }
 

@@ -159,7 +159,7 @@ impl Entry {
 #[derive(Debug)]
 pub(super) struct Fault {
     at: usize,
-    reason: String,
+    pub(super) reason: String,
 }
 
 impl Fault {

@@ -44,6 +44,7 @@ mod wait;
 pub mod walk;
 
 pub use builder::{Request, ScenarioBuilder};
+pub use extraction::Extractor;
 pub use flow::Logins;
 pub(crate) use mix::Mix;
 pub use script::{Script, ScriptRun, Setback, Visitor};
