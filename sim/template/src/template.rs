@@ -14,6 +14,8 @@ const WORDS: &str = "${counter}, ${run}, ${token}, ${int:1..100}, ${float:0..1},
     ${uniform:1000}, ${zipf:1000}, ${uuid}, ${now}, ${$} for a dollar sign";
 /// Words that a file may also use as names of its own, or send as plain text after `$$`.
 const UNRESERVED: [&str; 2] = ["uuid", "now"];
+/// What the placeholders of one request may add up to. Each request in flight holds a copy.
+const DRAWN_MIB_MAX: u64 = 256;
 
 /// Text with words in it.
 #[derive(Debug)]
@@ -95,7 +97,20 @@ impl Template {
             }
             rest = after;
         }
-        Ok(Self(parts))
+        let template = Self(parts);
+        Self::check_size(template.drawn_bytes(&|_| 0))?;
+        Ok(template)
+    }
+
+    /// Refuses placeholders that give so many bytes in one request that the memory might run out.
+    #[doc(hidden)]
+    pub fn check_size(drawn_bytes: u64) -> Result<(), String> {
+        match drawn_bytes.div_ceil(1 << 20) {
+            ..=DRAWN_MIB_MAX => Ok(()),
+            size => Err(format!(
+                "its placeholders add up to {size} MiB, and the limit is {DRAWN_MIB_MAX} MiB; use fewer or shorter ones"
+            )),
+        }
     }
 
     /// How [`Template::parse`] cuts a text.
@@ -128,6 +143,18 @@ impl Template {
             Word::Value(name) => Some(*name),
             _ => None,
         })
+    }
+
+    /// About how many bytes its placeholders give at most, if `value` says so for each name.
+    #[doc(hidden)]
+    pub fn drawn_bytes(&self, value: &dyn Fn(usize) -> u64) -> u64 {
+        let bytes = |word: &Word| match word {
+            Word::Letters(_, most) => *most,
+            Word::Choice(texts) => texts.iter().map(String::len).max().unwrap_or(0) as u64,
+            Word::Value(name) => value(*name),
+            _ => 0,
+        };
+        self.words().map(bytes).fold(0, u64::saturating_add)
     }
 
     /// What was typed, without the words.

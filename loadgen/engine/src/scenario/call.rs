@@ -131,6 +131,8 @@ impl Call {
             uses: Vec::new(),
             recorded_user: None,
         };
+        let drawn = call.templates().map(|text| names.drawn_bytes(text)).fold(0, u64::saturating_add);
+        Template::check_size(drawn).map_err(|reason| Fault::at(&entry.path, reason))?;
         call.uses = call.templates().flat_map(Template::uses).collect();
         call.uses.sort_unstable();
         call.uses.dedup();

@@ -16,6 +16,8 @@ pub(super) type Environment<'a> = &'a dyn Fn(&str) -> Option<String>;
 pub(super) struct Names {
     all: Vec<String>,
     pub(super) bindings: Vec<Binding>,
+    /// The most bytes of each value, as far as that is known before a run.
+    sizes: Vec<u64>,
     pub(super) tables: Vec<(Table, Order)>,
 }
 
@@ -100,6 +102,10 @@ impl Names {
         })
     }
 
+    pub(super) fn drawn_bytes(&self, template: &Template) -> u64 {
+        template.drawn_bytes(&|name| self.sizes[name])
+    }
+
     pub(super) fn template(&self, text: &Spanned<String>) -> Result<Template, Fault> {
         self.parse(text.get_ref(), text)
     }
@@ -155,15 +161,25 @@ impl Names {
             let reason = "no placeholder names a column of this file; if it has no header, add `columns = [\"user\", …]`";
             return Err(Fault::at(&data.file, reason));
         }
+        self.tables.push((table, data.order));
         for (column, name) in columns.into_iter().enumerate() {
             self.check_unused(&name, &data.file)?;
-            self.add(name, Binding::Column { table: self.tables.len(), column });
+            self.add(name, Binding::Column { table: self.tables.len() - 1, column });
         }
-        self.tables.push((table, data.order));
         Ok(())
     }
 
     fn add(&mut self, name: String, binding: Binding) {
+        self.sizes.push(match &binding {
+            Binding::Variable(value) => value.as_ref().map_or(0, String::len) as u64,
+            Binding::Column { table, column } => {
+                self.tables[*table].0.rows.iter().map(|row| row[*column].len()).max().unwrap_or(0) as u64
+            }
+            Binding::Drawn(template) => self
+                .drawn_bytes(template)
+                .saturating_add(template.typed().map(str::len).sum::<usize>() as u64),
+            Binding::Extracted => 0,
+        });
         self.all.push(name);
         self.bindings.push(binding);
     }
