@@ -19,7 +19,7 @@ const CODE_SAMPLES: [&str; 2] = ["x-codeSamples", "x-code-samples"];
 /// An OpenAPI document.
 #[derive(Debug)]
 pub struct Document {
-    root: Value,
+    pub(crate) root: Value,
     /// A file that cannot be read spoils only what refers to it.
     files: BTreeMap<String, Result<Value, String>>,
 }

@@ -1,9 +1,10 @@
-//! Reads OpenAPI 3 documents. Does no I/O: the caller supplies the text of each file.
+//! Reads OpenAPI 3 and Swagger 2 documents. Does no I/O: the caller supplies the text of each file.
 //!
 //! | module | holds |
 //! |---|---|
 //! | `syntax` | JSON or YAML to a value, within limits |
 //! | `document` | a document with the files that it refers to, and what a `$ref` leads to |
+//! | `swagger` | Swagger 2 in the terms of OpenAPI 3 |
 //! | `operation` | operations, with their parameters, bodies and responses |
 //! | `sample` | values that a schema allows in a request |
 
@@ -11,6 +12,7 @@ mod document;
 mod error;
 mod operation;
 mod sample;
+mod swagger;
 mod syntax;
 
 pub use document::{Document, FILES_MAX};

@@ -4,7 +4,8 @@ use crate::{Document, Error, fields, items};
 use serde_json::Value;
 
 /// The keys of a path item that are operations.
-const METHODS: [&str; 9] = ["delete", "get", "head", "options", "patch", "post", "put", "query", "trace"];
+pub(crate) const METHODS: [&str; 9] =
+    ["delete", "get", "head", "options", "patch", "post", "put", "query", "trace"];
 
 /// Where a parameter goes in a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

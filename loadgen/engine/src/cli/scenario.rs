@@ -1,7 +1,7 @@
 //! `seedstorm scenario` and `loadgen scenario`: what a scenario would send, or the draft of one.
 
 use crate::ScenarioSource;
-use crate::import::{Draft, Selection, draft_openapi, from_curl, from_har, read_input};
+use crate::import::{Draft, Selection, draft_openapi, from_curl, from_har, from_postman, read_input};
 use anyhow::Context;
 use seedstorm_console::{eprintln, print};
 use std::fmt;
@@ -36,7 +36,7 @@ pub struct ScenarioCommand {
     #[arg(value_name = "FILE", group = "source")]
     file: Option<PathBuf>,
 
-    /// Draft a scenario from an OpenAPI 3 document: a URL or a file, JSON or YAML
+    /// Draft a scenario from OpenAPI 3 or Swagger 2: a URL or a file, JSON or YAML
     #[arg(long, value_name = "URL", group = "source")]
     openapi: Option<String>,
 
@@ -48,11 +48,15 @@ pub struct ScenarioCommand {
     #[arg(long, value_name = "FILE", group = "source")]
     har: Option<PathBuf>,
 
+    /// Draft a flow from a Postman collection, or - for standard input
+    #[arg(long, value_name = "FILE", group = "source", conflicts_with = "assets")]
+    postman: Option<PathBuf>,
+
     #[command(flatten)]
     selection: Selection,
 
     /// Accept any TLS certificate from the server of the OpenAPI document
-    #[arg(short = 'k', long, conflicts_with_all = ["file", "curl", "har"])]
+    #[arg(short = 'k', long, conflicts_with_all = ["file", "curl", "har", "postman"])]
     insecure: bool,
 }
 
@@ -92,9 +96,10 @@ impl ScenarioCommand {
     /// # Errors
     /// If its source cannot be read or is invalid.
     pub fn draft(&self) -> anyhow::Result<Option<Draft>> {
-        if let Some(path) = &self.har {
+        if let Some(path) = self.har.as_ref().or(self.postman.as_ref()) {
+            let import = if self.har.is_some() { from_har } else { from_postman };
             let text = read_input(path).with_context(|| format!("cannot read {}", path.display()))?;
-            return from_har(&text, &self.selection).with_context(|| path.display().to_string()).map(Some);
+            return import(&text, &self.selection).with_context(|| path.display().to_string()).map(Some);
         }
         if let Some(argument) = &self.curl {
             let path = Path::new(argument);

@@ -194,6 +194,11 @@ impl Part {
     }
 }
 
+/// A key as one more step of a JSON pointer.
+pub(super) fn pointer_step(key: &str) -> String {
+    format!("/{}", key.replace('~', "~0").replace('/', "~1"))
+}
+
 impl Extraction {
     fn value(&self) -> String {
         match self {

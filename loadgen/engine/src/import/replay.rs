@@ -3,7 +3,7 @@
 use super::draft::{Body, Provenance, Purpose, one_line};
 use super::secrets::is_secret;
 use super::source::read_beside;
-use super::{Draft, ImportError, Selection, curl, har, openapi, traffic};
+use super::{Draft, ImportError, Selection, curl, har, openapi, postman, traffic};
 use serde::de::IgnoredAny;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -19,6 +19,7 @@ const PNG: &[u8] = b"\x89\x50\x4e\x47\x0d\x0a\x1a\x0a\x00\x00\x00\x0d\x49\x48\x4
 pub(crate) enum Format {
     Har,
     Curl,
+    Postman,
     OpenApi,
 }
 
@@ -45,6 +46,7 @@ impl Format {
             let keys: BTreeMap<String, IgnoredAny> = serde_json::from_str(text)
                 .map_err(|error| ImportError::Invalid(format!("not valid JSON: {error}; export it again")))?;
             keys.keys().find_map(|key| match key.as_str() {
+                "item" | "collection" => Some(Self::Postman),
                 "log" => Some(Self::Har),
                 "openapi" | "swagger" => Some(Self::OpenApi),
                 _ => None,
@@ -81,6 +83,7 @@ impl Replay {
         let draft = match Format::of(text)? {
             Format::Har => har::draft(text, &all, Purpose::Replay)?,
             Format::Curl => curl::draft(text, &all, Purpose::Replay)?,
+            Format::Postman => postman::draft(text, &all, Purpose::Replay, variables)?,
             Format::OpenApi => openapi::flow(text, &mut read, variables)?,
         };
         Ok(Self::new(draft, folder, variables))

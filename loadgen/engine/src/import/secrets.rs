@@ -27,26 +27,36 @@ pub(super) struct Secrets {
     by_value: BTreeMap<String, String>,
     /// Where each variable's value was found.
     places: BTreeMap<String, String>,
-    /// The variable for each text that stands in for one of the shell's.
+    /// The placeholder for each text that stands in for one.
     markers: BTreeMap<String, String>,
 }
 
 impl Secrets {
-    /// A variable of the shell, for which `marker` stands in the requests.
-    pub(super) fn inherit(&mut self, marker: String, variable: &str) {
-        self.names.unique(variable, "_");
-        self.places.insert(variable.to_owned(), "as in the command".to_owned());
-        self.markers.insert(marker, variable.to_owned());
+    /// A text that stands for a placeholder in the requests. Lower-case letters and digits pass unchanged through every
+    /// encoding, and [`Secrets::scrub`] replaces them at the end.
+    pub(super) fn marker(&mut self, placeholder: &str) -> String {
+        let marker = format!("zqvariable{}zq", data_encoding::HEXLOWER.encode(placeholder.as_bytes()));
+        self.markers.insert(marker.clone(), placeholder.to_owned());
+        marker
     }
 
-    /// Whether a variable of the shell is part of the text.
+    /// The marker for a variable that the source reads and does not define.
+    pub(super) fn inherit(&mut self, variable: &str, place: &str) -> String {
+        self.names.unique(variable, "_");
+        self.places.insert(variable.to_owned(), place.to_owned());
+        self.marker(&format!("env:{variable}"))
+    }
+
+    /// Whether a marker is part of the text.
     pub(super) fn has_variable(&self, text: &str) -> bool {
         self.markers.keys().any(|marker| text.contains(marker))
     }
 
     /// The placeholder for a secret. Equal values share a variable, which is named after the first.
     pub(super) fn hide(&mut self, name: &str, place: &str, value: &str) -> Text {
-        if value.is_empty() || self.markers.contains_key(value) {
+        let is_computed =
+            self.markers.iter().any(|(marker, it)| !it.starts_with("env:") && value.contains(marker));
+        if value.is_empty() || is_computed || self.markers.contains_key(value) {
             return value.into();
         }
         let variable = self.by_value.entry(value.to_owned()).or_insert_with(|| {
@@ -72,15 +82,16 @@ impl Secrets {
         let mut spellings = self.markers.clone();
         for (value, variable) in self.by_value.iter().filter(|(value, _)| is_distinct(value)) {
             spellings.extend(
-                [component(value), json_escaped(value), value.clone()].map(|it| (it, variable.clone())),
+                [component(value), json_escaped(value), value.clone()]
+                    .map(|it| (it, format!("env:{variable}"))),
             );
         }
         // A secret may contain a shorter one.
         let mut spellings: Vec<_> = spellings.into_iter().collect();
         spellings.sort_by_key(|(spelling, _)| std::cmp::Reverse(spelling.len()));
         for text in texts {
-            for (spelling, variable) in &spellings {
-                text.replace(spelling, || Text::placeholder(format!("env:{variable}")));
+            for (spelling, placeholder) in &spellings {
+                text.replace(spelling, || Text::placeholder(placeholder));
             }
         }
     }
@@ -92,7 +103,8 @@ impl Secrets {
 
     /// What each variable stands for.
     pub(super) fn values(&self) -> BTreeMap<String, String> {
-        self.by_value.iter().map(|(value, variable)| (variable.clone(), value.clone())).collect()
+        let whole = self.by_value.iter().filter(|(value, _)| !self.has_variable(value));
+        whole.map(|(value, variable)| (variable.clone(), value.clone())).collect()
     }
 
     /// The variables that these texts read, with where each was found.

@@ -91,6 +91,15 @@ impl Text {
     }
 }
 
+/// A string without its quotes, and anything else as JSON. Null is empty.
+pub(super) fn plain(value: &Value) -> String {
+    match value {
+        Value::String(text) => text.clone(),
+        Value::Null => String::new(),
+        other => other.to_string(),
+    }
+}
+
 pub(super) fn component(text: &str) -> String {
     utf8_percent_encode(text, COMPONENT).to_string()
 }

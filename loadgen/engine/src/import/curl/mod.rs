@@ -33,12 +33,7 @@ pub(super) fn draft(text: &str, selection: &Selection, purpose: Purpose) -> Resu
     }
     let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
     let mut recording = Recording { purpose, ..Recording::default() };
-    // Lower-case letters pass unchanged through every encoding of a request, and become placeholders at the end.
-    let mut variable = |name: &str| {
-        let marker = format!("zqvariable{}zq", data_encoding::HEXLOWER.encode(name.as_bytes()));
-        recording.secrets.inherit(marker.clone(), name);
-        marker
-    };
+    let mut variable = |name: &str| recording.secrets.inherit(name, "as in the command");
     let commands =
         if windows::is_for_cmd(&text) { windows::split(&text) } else { shell::split(&text, &mut variable) };
     let commands = commands.map_err(|reason| ImportError::Invalid(reason.to_owned()))?;

@@ -60,7 +60,14 @@ impl<'a> Drafter<'a> {
             {
                 Some(Body::Text("{}".into()))
             }
-            Kind::Json => Some(Body::Text(values::json(&self.sample("body", holder, step)?))),
+            Kind::Json => {
+                let sample = self.sample("body", holder, step)?;
+                Some(Body::Text(if self.is_flow() {
+                    self.linked_json(operation, &sample)
+                } else {
+                    values::json(&sample)
+                }))
+            }
             Kind::Form | Kind::Multipart => match self.sample("body", holder, step)? {
                 Sample::Object(all) if kind == Kind::Form => form(&all, &holder["encoding"]),
                 Sample::Object(all) => multipart(&all, &holder["encoding"]),

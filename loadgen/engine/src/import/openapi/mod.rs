@@ -1,4 +1,4 @@
-//! A request for each operation of an OpenAPI 3 document.
+//! A request for each operation of an OpenAPI 3 or Swagger 2 document.
 //!
 //! Reads weigh nine times as much as writes. Where a POST to a collection answers with an id, requests to its items use
 //! those ids. All other values are the document's examples, or follow from its schemas.
@@ -9,14 +9,20 @@
 //! | `parameters` | path, query, headers and cookies, in their styles |
 //! | `body` | the choice of a media type, and the body in it |
 //! | `security` | credentials |
+//! | `flow`, `login`, `links` | the operations as one flow: their order, its first step, and the ids between them |
 
 mod body;
+mod flow;
+mod links;
+mod login;
 mod parameters;
 mod security;
 mod values;
 
+pub(super) use flow::flow;
+
 use super::ImportError;
-use super::draft::{Draft, Extraction, Names, Step, identifier, one_line};
+use super::draft::{Draft, Extraction, Names, Step, identifier, one_line, pointer_step};
 use super::secrets::Secrets;
 use super::text::Text;
 use seedstorm_openapi::{Document, Operation, Sample, Sampler, fields};
@@ -29,22 +35,13 @@ const READ_WEIGHT: u64 = 9;
 /// given its path relative to the document.
 ///
 /// # Errors
-/// If it is not an OpenAPI 3 document, is past a limit, or has no operation that can be drafted.
+/// If it is not such a document, is past a limit, or has no operation that can be drafted.
 pub fn from_openapi(
     text: &str,
     read: &mut dyn FnMut(&str) -> Result<String, String>,
 ) -> Result<Draft, ImportError> {
-    let document = Document::load(text, read)?;
-    let root = document.root();
-    check_version(root)?;
-    let mut drafter = Drafter {
-        document: &document,
-        sampler: Sampler::new(&document),
-        secrets: Secrets::default(),
-        steps: Vec::new(),
-        collections: BTreeMap::new(),
-        names: Names::default(),
-    };
+    let document = load(text, read)?;
+    let mut drafter = Drafter::new(&document);
     let mut left_out = Vec::new();
     // They are ordered by path, so a collection comes before its items.
     for operation in document.operations() {
@@ -55,39 +52,17 @@ pub fn from_openapi(
         });
         left_out.extend(drafted.err().as_deref().map(one_line));
     }
-    let Drafter { mut steps, secrets, .. } = drafter;
-    if steps.is_empty() {
-        return Err(ImportError::Empty(left_out));
-    }
-    let variables = secrets.used_in(&steps.iter_mut().flat_map(Step::texts).collect::<Vec<_>>());
-    let source = root["info"]["title"].as_str().unwrap_or("an OpenAPI document").to_owned();
-    let base = base_path(&root["servers"][0]);
-    Ok(Draft { source, base, steps, variables, left_out, ..Draft::default() })
+    drafter.finish(left_out)
 }
 
-/// The operations as one flow.
-pub(super) fn flow(
-    text: &str,
-    read: &mut dyn FnMut(&str) -> Result<String, String>,
-    _variables: &BTreeMap<String, String>,
-) -> Result<Draft, ImportError> {
-    let mut draft = from_openapi(text, read)?;
-    for step in &mut draft.steps {
-        (step.weight, step.path) = (None, Text::from(&*draft.base).then(step.path.clone()));
-    }
-    draft.provenance.is_generated = true;
-    Ok(draft)
-}
-
-fn check_version(root: &Value) -> Result<(), ImportError> {
+fn load(text: &str, read: &mut dyn FnMut(&str) -> Result<String, String>) -> Result<Document, ImportError> {
+    let document = Document::load(text, read)?.upgraded()?;
     // Without quotes, `3.1` is a number in YAML.
-    if values::plain(&root["openapi"]).starts_with("3.") {
-        return Ok(());
+    if values::plain(&document.root()["openapi"]).starts_with("3.") {
+        return Ok(document);
     }
-    Err(ImportError::Invalid(match root.get("swagger") {
-        Some(_) => "this is Swagger 2; convert it to OpenAPI 3 first".to_owned(),
-        None => "not an OpenAPI 3 document: expected `openapi: 3…` at the top level".to_owned(),
-    }))
+    let reason = "not an OpenAPI 3 document: expected `openapi: 3…` or `swagger: \"2.0\"` at the top level";
+    Err(ImportError::Invalid(reason.to_owned()))
 }
 
 /// The path of a Server Object's URL, without a slash at its end.
@@ -113,21 +88,55 @@ struct Drafter<'a> {
     collections: BTreeMap<&'a str, (usize, &'a Value)>,
     /// Of extracted values.
     names: Names,
+    /// Of a flow: what it can prove its user with.
+    identity: Option<login::Identity>,
+    /// Of a flow: what its steps have created.
+    links: links::Links<'a>,
 }
 
 impl<'a> Drafter<'a> {
+    fn new(document: &'a Document) -> Self {
+        let (secrets, steps, collections, names, identity, links) = Default::default();
+        Self {
+            document,
+            sampler: Sampler::new(document),
+            secrets,
+            steps,
+            collections,
+            names,
+            identity,
+            links,
+        }
+    }
+
+    fn is_flow(&self) -> bool {
+        self.identity.is_some()
+    }
+
+    fn finish(self, left_out: Vec<String>) -> Result<Draft, ImportError> {
+        let Self { document, mut steps, secrets, .. } = self;
+        if steps.is_empty() {
+            return Err(ImportError::Empty(left_out));
+        }
+        let variables = secrets.used_in(&steps.iter_mut().flat_map(Step::texts).collect::<Vec<_>>());
+        let source = document.root()["info"]["title"].as_str().unwrap_or("an OpenAPI document").to_owned();
+        let base = base_path(&document.root()["servers"][0]);
+        Ok(Draft { source, base, steps, variables, left_out, ..Draft::default() })
+    }
+
     /// The error is why the operation is left out.
     fn add(&mut self, operation: &Operation<'a>) -> Result<(), String> {
-        if operation.method == "DELETE" {
+        if operation.method == "DELETE" && !self.is_flow() {
             return Err("it would remove what other requests need".to_owned());
         }
-        let id = operation.object["operationId"].as_str().filter(|id| !id.trim().is_empty());
+        let id =
+            operation.object["operationId"].as_str().filter(|id| !id.trim().is_empty() && !self.is_flow());
         // With its braces, the name would look like a parameter that was not filled in.
         let route = operation.path.replace('{', ":").replace('}', "");
         let mut step = Step {
             name: id.map_or_else(|| format!("{} {route}", operation.method), str::to_owned),
             method: operation.method.clone(),
-            weight: (operation.method == "GET").then_some(READ_WEIGHT),
+            weight: (operation.method == "GET" && !self.is_flow()).then_some(READ_WEIGHT),
             statuses: statuses(operation),
             ..Step::default()
         };
@@ -162,16 +171,21 @@ impl<'a> Drafter<'a> {
         let &(post, schema) = self.collections.get(collection)?;
         let properties = self.document.properties(schema);
         let field = [parameter, "id"].into_iter().find(|field| properties.contains_key(field))?;
-        let pointer = Extraction::Pointer(format!("/{}", field.replace('~', "~0").replace('/', "~1")));
+        Some(self.extract(post, collection, pointer_step(field)))
+    }
+
+    /// The placeholder for what the step `post`, which goes to `collection`, gets at a pointer.
+    fn extract(&mut self, post: usize, collection: &str, pointer: String) -> Text {
+        let (field, pointer) = (identifier(&pointer), Extraction::Pointer(pointer));
         let extract = &mut self.steps[post].extract;
         if let Some((name, _)) = extract.iter().find(|(_, known)| **known == pointer) {
-            return Some(Text::placeholder(name));
+            return Text::placeholder(name);
         }
         let noun = identifier(collection.rsplit('/').next().unwrap_or_default());
         // With its `_`, the name is no built-in one.
-        let name = self.names.unique(&format!("{noun}_{}", identifier(field)), "_");
+        let name = self.names.unique(&format!("{noun}_{field}"), "_");
         extract.insert(name.clone(), pointer);
-        Some(Text::placeholder(name))
+        Text::placeholder(name)
     }
 
     fn sample(&mut self, name: &str, holder: &'a Value, step: &mut Step) -> Result<Sample, String> {
@@ -179,7 +193,7 @@ impl<'a> Drafter<'a> {
         if sampled.is_ambiguous {
             step.comments.push(format!("`{name}` may match more than one alternative of a `oneOf`."));
         }
-        Ok(sampled.sample)
+        Ok(if self.is_flow() { self.links.settle(sampled.sample) } else { sampled.sample })
     }
 }
 

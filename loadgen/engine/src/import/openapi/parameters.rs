@@ -25,7 +25,10 @@ impl<'a> Drafter<'a> {
             match parameter.location {
                 Location::Path => {}
                 Location::Query if query.iter().any(|(known, _)| known == name) => {}
-                Location::Query => query.extend(pairs(name, &self.value(parameter, step)?, parameter.object)),
+                Location::Query => match self.reference(name) {
+                    Some(id) => query.push((name.to_owned(), id)),
+                    None => query.extend(pairs(name, &self.value(parameter, step)?, parameter.object)),
+                },
                 Location::Cookie => {
                     let all = pairs(name, &self.value(parameter, step)?, parameter.object);
                     all.into_iter().try_for_each(|pair| add_header(step, "cookie", encoded([pair])))?;
@@ -33,7 +36,7 @@ impl<'a> Drafter<'a> {
                 // The specification has the first two ignored as parameters.
                 Location::Header if lower == "accept" || lower == "content-type" => {}
                 Location::Header if step.headers.contains_key(&lower) => {}
-                Location::Header if is_secret(name) => {
+                Location::Header if is_secret(name) && !self.is_flow() => {
                     add_header(step, name, self.secrets.hide(name, &format!("the header {name}"), &lower))?;
                 }
                 Location::Header => {
@@ -65,7 +68,14 @@ impl<'a> Drafter<'a> {
             let parameter = declared.find(|it| it.name == name);
             let parameter = parameter.ok_or_else(|| format!("it does not declare the parameter `{name}`"))?;
             path.push(before);
-            match collection.and_then(|collection| self.extracted_id(collection, name)) {
+            let id = match collection {
+                Some(collection) if self.is_flow() => {
+                    let invented = segment(parameter, &self.value(parameter, step)?)?;
+                    Some(self.linked_segment(collection, parameter, invented))
+                }
+                _ => collection.and_then(|collection| self.extracted_id(collection, name)),
+            };
+            match id {
                 Some(id) => path.push(id),
                 None => {
                     step.comments.push("Its path needs ids that exist.".to_owned());

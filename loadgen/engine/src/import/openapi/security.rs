@@ -1,6 +1,7 @@
 //! The credentials that an operation requires, as environment variables.
 
 use super::Drafter;
+use super::login::Identity;
 use super::parameters::Pair;
 use crate::import::draft::Step;
 use crate::import::text::Text;
@@ -33,6 +34,32 @@ impl<'a> Scheme<'a> {
     }
 }
 
+impl Identity {
+    /// Uses the first of the schemes that it can. Many documents declare none, though their service has one.
+    fn prove<'a>(&self, schemes: impl Iterator<Item = Scheme<'a>>, step: &mut Step, query: &mut Vec<Pair>) {
+        for scheme in schemes.chain([Scheme::Bearer]).chain((!self.has_login).then_some(Scheme::Basic)) {
+            let (name, value) = match (scheme, self.token.clone()) {
+                (Scheme::Basic, _) if self.credentials.is_some() => {
+                    return step.basic_auth.clone_from(&self.credentials);
+                }
+                (Scheme::Query(name), Some(token)) => return query.push((name.to_owned(), token)),
+                (Scheme::Header(name), Some(token)) if !name.eq_ignore_ascii_case("authorization") => {
+                    (name, token)
+                }
+                (Scheme::Bearer | Scheme::Header(_), Some(token)) => {
+                    ("authorization", Text::from(self.prefix).then(token))
+                }
+                (Scheme::Cookie(name), Some(token)) if !self.has_login => {
+                    ("cookie", Text::from(name).then("=").then(token))
+                }
+                _ => continue,
+            };
+            step.add_header(name, value);
+            return;
+        }
+    }
+}
+
 impl<'a> Drafter<'a> {
     /// Adds the first of the alternative requirements that a scenario can meet.
     pub(super) fn add_credentials(
@@ -48,6 +75,9 @@ impl<'a> Drafter<'a> {
             Scheme::new(document.resolve(&document.resolve(&all["securitySchemes"]).ok()?[name]).ok()?)
         };
         let schemes = |all| fields(all).map(|(name, _)| scheme(name)).collect::<Option<Vec<_>>>();
+        if let Some(identity) = &self.identity {
+            return identity.prove(required.iter().filter_map(schemes).flatten(), step, query);
+        }
         let Some(schemes) = required.iter().find_map(schemes) else {
             let comment = "It needs credentials of a kind that cannot be drafted.";
             step.comments.extend((!required.is_empty()).then(|| comment.to_owned()));

@@ -1,17 +1,9 @@
 //! The values of a schema as a template.
 
 use crate::import::text::Text;
+pub(super) use crate::import::text::plain;
 use seedstorm_openapi::{Piece, Sample};
 use serde_json::Value;
-
-/// A string without its quotes, and anything else as JSON. Null is empty.
-pub(super) fn plain(value: &Value) -> String {
-    match value {
-        Value::String(text) => text.clone(),
-        Value::Null => String::new(),
-        other => other.to_string(),
-    }
-}
 
 /// As a parameter or a form has it: an array or an object within a value is JSON.
 pub(super) fn text(sample: &Sample) -> Text {
@@ -37,13 +29,14 @@ pub(super) fn json(sample: &Sample) -> Text {
         Sample::Integer(..) | Sample::Number(..) => text(sample),
         Sample::Choice(_) | Sample::Text(_) => text(sample).in_json(),
         Sample::Array(items) => Text::from("[").then(Text::join(items.iter().map(json), ", ")).then("]"),
-        Sample::Object(all) => {
-            let all = all
-                .iter()
-                .map(|(name, field)| Text::from(name.as_str()).in_json().then(": ").then(json(field)));
-            Text::from("{").then(Text::join(all, ", ")).then("}")
-        }
+        Sample::Object(all) => object(all.iter().map(|(name, field)| (name.clone(), json(field)))),
     }
+}
+
+/// An object of values that are JSON already.
+pub(super) fn object(all: impl IntoIterator<Item = (String, Text)>) -> Text {
+    let all = all.into_iter().map(|(name, field)| Text::from(name).in_json().then(": ").then(field));
+    Text::from("{").then(Text::join(all, ", ")).then("}")
 }
 
 /// Those of the values that `${choice:…}` can hold.

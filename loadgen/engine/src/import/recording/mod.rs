@@ -22,10 +22,11 @@ pub use hosts::Selection;
 pub(super) use multipart::is_garbled;
 
 use super::ImportError;
-use super::draft::{Draft, Part, Provenance, Purpose, Step};
+use super::draft::{Draft, Extraction, Part, Provenance, Purpose, Step};
 use super::secrets::Secrets;
 use origins::Origins;
 use reqwest::Url;
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// The most requests of a flow.
@@ -44,6 +45,8 @@ pub(super) struct Exchange {
     /// From its start to the end of its response.
     pub(super) span_ms: Option<Range<i64>>,
     pub(super) comments: Vec<String>,
+    /// What its source says to keep of the response.
+    pub(super) extract: BTreeMap<String, Extraction>,
 }
 
 #[derive(Debug)]
@@ -96,6 +99,7 @@ impl Exchange {
             response: None,
             span_ms: None,
             comments: Vec::new(),
+            extract: BTreeMap::new(),
         })
     }
 }

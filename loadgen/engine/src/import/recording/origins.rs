@@ -5,7 +5,8 @@
 
 use super::pages::{self, Pages, is_token};
 use super::{Exchange, Response};
-use crate::import::draft::{Extraction, Names, Purpose, Step, identifier};
+use crate::import::draft::{Extraction, Names, Purpose, Step, identifier, pointer_step};
+use crate::import::nouns::{id_of, noun};
 use crate::import::secrets::{is_distinct, is_secret};
 use crate::import::text::Text;
 use regex::Regex;
@@ -49,25 +50,12 @@ pub(super) struct Origins {
     pages: Option<Pages>,
 }
 
-/// What `orderId` or `order_id` is the id of; empty for `id`, and `None` for a name that is no id.
-fn id_of(name: &str) -> Option<String> {
-    let endings = ["_id", "-id", "Id", "ID", "_ids", "Ids"];
-    let stem = endings.iter().find_map(|ending| name.strip_suffix(ending));
-    stem.or(["id", "pk"].contains(&name).then_some("")).map(noun)
-}
-
 fn is_opaque(value: &str) -> bool {
     is_distinct(value) && !value.contains(char::is_whitespace)
 }
 
 fn is_drawn_id(segment: &str) -> bool {
     is_token(segment) || is_opaque(segment) && segment.contains(|it: char| it.is_ascii_digit())
-}
-
-/// Equal for `Categories` and `category`.
-fn noun(name: &str) -> String {
-    let name = identifier(name).to_ascii_lowercase().replace('_', "");
-    name.trim_end_matches('s').trim_end_matches(['e', 'i', 'y']).to_owned()
 }
 
 impl Origins {
@@ -218,7 +206,7 @@ impl Found {
         match value {
             Value::Object(all) => {
                 for (key, field) in all {
-                    let pointer = format!("{pointer}/{}", key.replace('~', "~0").replace('/', "~1"));
+                    let pointer = pointer.to_owned() + &pointer_step(key);
                     self.json(field, &pointer, [keys[1], key]);
                 }
             }

@@ -63,6 +63,7 @@ impl Values<'_> {
         let status = exchange.response.as_ref().map(|response| response.status);
         let mut step = Step {
             comments: exchange.comments.clone(),
+            extract: exchange.extract.clone(),
             method: exchange.method.clone(),
             path: self.path(exchange, target),
             // Conditional headers are not kept, so what was 304 will be 200.

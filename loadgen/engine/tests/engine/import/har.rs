@@ -13,7 +13,7 @@ fn message(text: &str) -> (&str, Value, &str) {
     (head.lines().next().unwrap_or_default(), headers, body)
 }
 
-fn entry(second: u32, request: &str, response: &str) -> Value {
+pub(super) fn entry(second: u32, request: &str, response: &str) -> Value {
     let ((line, headers, body), (status, answer_headers, answer)) = (message(request), message(response));
     let (method, url) = line.split_once(' ').expect("a method and a URL");
     let url = if url.starts_with('/') { format!("https://shop.example{url}") } else { url.to_owned() };

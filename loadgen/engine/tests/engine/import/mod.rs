@@ -1,8 +1,11 @@
 //! Drafts from OpenAPI documents, curl commands and HAR files.
 
 mod curl;
+mod generated;
 mod har;
 mod openapi;
+mod postman;
+mod replay;
 
 use clap::Parser;
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};

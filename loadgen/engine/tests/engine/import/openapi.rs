@@ -190,7 +190,7 @@ fn what_is_no_usable_document_is_refused() {
     let table = [
         (format!("openapi: 3.0.0\nx:\n{}a\n", "- ".repeat(100_000)), "levels deep"),
         (format!("openapi: 3.0.0\nx: &a0 a\n{}", (1..10).map(level).collect::<String>()), "aliases"),
-        ("swagger: '2.0'".to_owned(), "convert it"),
+        ("swagger: '1.2'".to_owned(), "or `swagger: \"2.0\"`"),
         ("a: [".to_owned(), "neither JSON nor YAML"),
         ("openapi: 3.1\npaths: {/a: {delete: {}}}".to_owned(), "no request can be drafted; DELETE /a"),
     ];
