@@ -1,12 +1,19 @@
 //! What the programs of a simulation send each other, as a failure's story reads it.
 
 use crate::Target;
+use seedstorm_story::dialogue::Dialogue;
 use seedstorm_story::facts::{Bytes, End, Fact, Facts, What};
 use seedstorm_story::wire::{messages, preview};
 
 /// The decoders.
-pub const TARGETS: &[Target] =
-    &[Target { name: "connection", run: read, seeds: || CONNECTIONS.map(Vec::from).into() }];
+pub const TARGETS: &[Target] = &[
+    Target { name: "connection", run: read, seeds: || CONNECTIONS.map(Vec::from).into() },
+    Target {
+        name: "dialogue",
+        run: follow,
+        seeds: || CONNECTIONS.into_iter().chain([MYSQL]).map(Vec::from).collect(),
+    },
+];
 
 /// The two ends write in turn, the client first, and this byte stands between their writes.
 const TURN: u8 = b'|';
@@ -29,6 +36,21 @@ const CONNECTIONS: [&[u8]; 8] = [
       D\0\0\0\x14\0\x01\0\0\0\x0a\0\x01\0\0\0\0\0\x02\0\x07C\0\0\0\x06S\0Z\0\0\0\x05I",
     b"|INFO {}\r\n|SUB i 1\r\nHPUB a i 12 13\r\nNATS/1.0\r\n\r\nb\r\nPING\r\n|MSG i 1 1\r\nc\r\nPONG\r\n",
 ];
+
+const MYSQL: &[u8] = b"|\x17\0\0\0\x0a9\0....12345678\0\xff\xff.\x02\0\xff\xff|\x04\0\0\x01\0\x82\0\0||\
+    \x0e\0\0\0\x16DELETE FROM t|\x0c\0\0\x01\0\x07\0\0\0.......|\x05\0\0\0\x17\x07\0\0\0\x07\0\0\0\x03COMMIT";
+
+/// Every statement has a shape of one short line.
+fn follow(bytes: &[u8]) {
+    let mut dialogue = Dialogue::default();
+    for (turn, write) in bytes.split(|byte| *byte == TURN).enumerate() {
+        if turn % 2 == 1 {
+            dialogue.received(write);
+        } else if let Some(statement) = dialogue.sent(write) {
+            assert!(statement.shape.chars().count() <= 160 && !statement.shape.contains(char::is_control));
+        }
+    }
+}
 
 /// Every byte is in one message, which is one line and answers only an earlier request.
 fn read(bytes: &[u8]) {

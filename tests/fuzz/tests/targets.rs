@@ -40,7 +40,7 @@ each! {
     system_file compose_file env_file placeholders secrets client_lines workload_history
     image_name image_accounts image_archive
     http_answer data_file curl_command har_file
-    connection crash_output
+    connection dialogue crash_output
 }
 
 #[cfg(feature = "sim")]
