@@ -65,7 +65,7 @@ fn in_addresses(line: &str) -> impl Iterator<Item = String> {
     })
 }
 
-/// As in `PASSWD = x`, `"password": "x"`, `--requirepass x`, `Pwd=x;` and `?password=x&`.
+/// As in `PASSWD = x`, `"password": "x"`, `--requirepass x`, `Pwd=x;`, `IDENTIFIED BY 'x'` and `?password=x&`.
 fn in_settings(line: &str) -> Vec<String> {
     let is_gap = |letter: char| !letter.is_ascii_alphanumeric() && letter != '_';
     let (mut found, mut at) = (Vec::new(), 0);
@@ -74,7 +74,11 @@ fn in_settings(line: &str) -> Vec<String> {
         at += piece.len();
         let rest = &line[start + name.len()..];
         let rest = rest.strip_prefix(QUOTES).unwrap_or(rest);
-        if !is_password(name) || !rest.starts_with([' ', '\t', '=', ':', ',']) || found.len() > MOST {
+        let is_grant = name.eq_ignore_ascii_case("by") && rest.starts_with(" '");
+        if !(is_password(name) || is_grant)
+            || !rest.starts_with([' ', '\t', '=', ':', ','])
+            || found.len() > MOST
+        {
             continue;
         }
         let rest = rest.trim_start();

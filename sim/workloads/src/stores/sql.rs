@@ -1,6 +1,6 @@
 //! Reads PostgreSQL and MySQL in three round trips: the names of the tables, their sizes, and the rows of those with any.
 
-use super::table::{Contents, MOST_ROWS, Table, blob, text};
+use super::table::{Contents, MOST_ROWS, Table, blob, short_hash, text};
 use crate::protocol::{ColumnType, Failure, Mysql, Postgres, ResultSet};
 use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
@@ -34,16 +34,14 @@ enum Server {
 
 pub(super) struct Sql {
     server: Server,
-    /// The query that is prepared as `seedstorm_sizes`.
-    sizes: Option<String>,
+    /// The name of the prepared query for the sizes, which has a hash of that query.
+    prepared: Option<String>,
 }
 
 impl Sql {
     pub(super) async fn postgres(mut postgres: Postgres) -> Result<Self, Failure> {
-        postgres
-            .results(&format!("{POSTGRES_SETTINGS}; PREPARE seedstorm_tables AS {POSTGRES_TABLES}"))
-            .await?;
-        Ok(Sql { server: Server::Postgres(postgres), sizes: None })
+        postgres.results(POSTGRES_SETTINGS).await?;
+        Ok(Sql { server: Server::Postgres(postgres), prepared: None })
     }
 
     pub(super) async fn mysql(mut mysql: Mysql) -> Result<Self, Failure> {
@@ -51,7 +49,7 @@ impl Sql {
             Some(_) => "table_schema = DATABASE()",
             None => "table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')",
         };
-        Ok(Sql { server: Server::Mysql(mysql, scope), sizes: None })
+        Ok(Sql { server: Server::Mysql(mysql, scope), prepared: None })
     }
 
     /// The rows of the last query.
@@ -68,19 +66,33 @@ impl Sql {
             .map(only_value)
     }
 
-    pub(super) async fn contents(&mut self) -> Result<Contents, Failure> {
-        let listing = match self.server {
-            Server::Postgres(_) => {
-                "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; EXECUTE seedstorm_tables".into()
+    /// Each row has the name of a table, and how a query names it if it may be read.
+    async fn begin_and_list(&mut self) -> Result<Vec<Row>, Failure> {
+        match &mut self.server {
+            Server::Postgres(postgres) => {
+                // Behind a pooler, each transaction may find itself in another session.
+                let sql = format!(
+                    "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; {POSTGRES_TABLES}; \
+                     SELECT name FROM pg_prepared_statements WHERE name LIKE 'seedstorm%'"
+                );
+                let mut results = postgres.results(&sql).await?;
+                self.prepared = results.pop().and_then(only_value);
+                results.pop().ok_or_else(unexpected)
             }
-            Server::Mysql(_, scope) => format!(
-                "START TRANSACTION READ ONLY; \
-                 SELECT IF(DATABASE() IS NULL, CONCAT(table_schema, '.', table_name), table_name), {MYSQL_SOURCE} \
-                 FROM information_schema.tables WHERE {scope} AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')"
-            ),
-        };
+            Server::Mysql(mysql, scope) => {
+                let sql = format!(
+                    "START TRANSACTION READ ONLY; \
+                     SELECT IF(DATABASE() IS NULL, CONCAT(table_schema, '.', table_name), table_name), {MYSQL_SOURCE} \
+                     FROM information_schema.tables WHERE {scope} AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')"
+                );
+                mysql.results(&sql).await.map(mysql_texts)
+            }
+        }
+    }
+
+    pub(super) async fn contents(&mut self) -> Result<Contents, Failure> {
         let (listed, mut contents, mut readable) =
-            (self.ask(&listing).await?, Contents::default(), Vec::new());
+            (self.begin_and_list().await?, Contents::default(), Vec::new());
         for row in &listed {
             match &row[..] {
                 [Some(name), Some(source)] => readable.push((name.as_str(), source.as_str())),
@@ -111,23 +123,18 @@ impl Sql {
         let counts =
             Vec::from_iter(tables.iter().map(|(_, source)| format!("(SELECT count(*) FROM {source})")))
                 .join(",");
+        let name = format!("seedstorm_{}", short_hash(counts.as_bytes()));
         // One value, since the number of columns is limited.
-        let preparation = match self.server {
-            _ if self.sizes.as_ref() == Some(&counts) => String::new(),
-            Server::Postgres(_) => format!(
-                "{}PREPARE seedstorm_sizes AS SELECT array_to_string(ARRAY[{counts}], ',');",
-                if self.sizes.is_some() { "DEALLOCATE seedstorm_sizes;" } else { "" }
-            ),
-            Server::Mysql(..) => {
-                format!(
-                    "PREPARE seedstorm_sizes FROM 'SELECT CONCAT_WS('','', {}) n';",
-                    counts.replace('\'', "''")
-                )
-            }
+        let query = match self.server {
+            Server::Postgres(_) => format!("AS SELECT array_to_string(ARRAY[{counts}], ',')"),
+            Server::Mysql(..) => format!("FROM 'SELECT CONCAT_WS('','', {}) n'", counts.replace('\'', "''")),
         };
-        self.sizes = Some(counts);
-        let sizes =
-            only_value(self.ask(&(preparation + "EXECUTE seedstorm_sizes")).await?).unwrap_or_default();
+        let sql = match self.prepared.replace(name.clone()) {
+            Some(old) if old == name => format!("EXECUTE {name}"),
+            Some(old) => format!("DEALLOCATE PREPARE {old}; PREPARE {name} {query}; EXECUTE {name}"),
+            None => format!("PREPARE {name} {query}; EXECUTE {name}"),
+        };
+        let sizes = only_value(self.ask(&sql).await?).unwrap_or_default();
         sizes.split(',').map(|size| size.parse().map_err(|_| unexpected())).collect()
     }
 

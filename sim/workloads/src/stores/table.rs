@@ -92,9 +92,9 @@ pub(super) fn name(bytes: &[u8]) -> String {
 
 /// What is empty stays so, since masks keep empty values.
 fn hash(bytes: &[u8]) -> String {
-    if bytes.is_empty() {
-        String::new()
-    } else {
-        format!("blob:{}", HEXLOWER.encode(&Sha256::digest(bytes)[..6]))
-    }
+    if bytes.is_empty() { String::new() } else { format!("blob:{}", short_hash(bytes)) }
+}
+
+pub(super) fn short_hash(bytes: &[u8]) -> String {
+    HEXLOWER.encode(&Sha256::digest(bytes)[..6])
 }
