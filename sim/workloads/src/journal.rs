@@ -141,7 +141,7 @@ mod tests {
         let history = [entry(0, 10, Some(30)), entry(1, 20, None), entry(2, 50, Some(50))];
         let mut checker = Checker::new(Model::Set);
         (checker.consistency, checker.final_reads_from) = (Consistency::Linearizable, Some(40));
-        (checker.has_every_write, checker.ttl) = (true, Some(7));
+        (checker.has_every_write, checker.may_be_paged, checker.ttl) = (true, true, Some(7));
         let text = jepsen_lines_for(&history, Some(&checker)).join("\n");
         let log = Log::read(&text).unwrap().timed().unwrap();
         let read = log.operations.iter().map(|op| (op.begin_ns, log.machine(op.id).unwrap()));

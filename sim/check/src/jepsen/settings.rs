@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 impl Checker {
     /// What [`super::Log::checker`] reads back. The final reads are marked one by one instead.
     pub fn settings(&self) -> Value {
-        json!({
+        let mut settings = json!({
             "model": self.model.name(),
             "consistency": self.consistency.name(),
             "has_every_write": self.has_every_write,
@@ -16,7 +16,11 @@ impl Checker {
             "is_unfinished": self.is_unfinished,
             "total": self.total,
             "ttl_ns": self.ttl,
-        })
+        });
+        if self.may_be_paged {
+            settings["may_be_paged"] = true.into();
+        }
+        settings
     }
 }
 
@@ -34,6 +38,7 @@ pub(super) fn read(settings: &Datum) -> Option<Checker> {
         negative_balances: is_set("negative_balances"),
         idle_releases: is_set("idle_releases"),
         is_unfinished: is_set("is_unfinished"),
+        may_be_paged: is_set("may_be_paged"),
         total: get("total").and_then(Datum::integer),
         ttl: get("ttl_ns").and_then(Datum::integer).and_then(|ttl| ttl.try_into().ok()),
         ..Checker::new(model)

@@ -23,6 +23,7 @@ mod model;
 mod multi_register;
 mod mutex;
 pub(crate) mod operation;
+mod pages;
 mod queue;
 pub(crate) mod registers;
 mod set;
@@ -38,6 +39,8 @@ pub use datum::Datum;
 pub use model::{Consistency, Model};
 use operation::brief;
 pub use operation::{Invocation, Malformed, Op};
+#[doc(hidden)]
+pub use pages::IGNORED_ROWS;
 use std::collections::BTreeMap;
 
 /// A model, and what else its checker needs to know.
@@ -68,6 +71,8 @@ pub struct Checker {
     pub is_unfinished: bool,
     /// How long a lease or a lock lasts, on the history's axis.
     pub ttl: Option<u64>,
+    /// A read of a set may be only one page of it, as the lists of web applications often are.
+    pub may_be_paged: bool,
 }
 
 /// What a checker has found.
@@ -113,6 +118,7 @@ impl Checker {
             final_reads_from: None,
             is_unfinished: false,
             ttl: None,
+            may_be_paged: false,
         }
     }
 

@@ -3,7 +3,8 @@
 //! An element is *known* once its add is acknowledged. A read that begins later and lacks it is *stale*. If that is a
 //! final read, the element is *lost*, unless another final read has it: then the replicas *differ*.
 
-use super::{Check, Consistency, Datum, Malformed, Model, Op, by_value, some_of};
+use super::pages::{has_newer, is_full, page_size};
+use super::{Check, Consistency, Datum, Groups, Malformed, Model, Op, by_value, some_of};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// An element that is known.
@@ -55,6 +56,7 @@ impl Check<'_> {
             }
         }
         let last_add = history.iter().rfind(|op| op.is("add")).map(|add| add.begin_ns);
+        let has_pages = self.discount_pages(&mut known, &reads, &adds);
         let finals = self.check_presence(&known, &reads, last_add);
 
         let acknowledged = adds.values().flatten().filter(|add| add.is_ok()).map(|add| add.done()).min();
@@ -68,7 +70,7 @@ impl Check<'_> {
                 self.found.undecided.push(format!("no final read succeeded after the adds of {elements}"));
             }
         }
-        if self.checker.consistency == Consistency::Linearizable {
+        if self.checker.consistency == Consistency::Linearizable && !has_pages {
             self.decide_exactly(history, BTreeSet::new(), |set: &mut BTreeSet<Datum>, op| {
                 if op.is("add") {
                     set.insert(op.call.value.clone());
@@ -78,6 +80,33 @@ impl Check<'_> {
             });
         }
         Ok(())
+    }
+
+    /// Forgets the elements that may only be on another page. True if there are any.
+    fn discount_pages(&mut self, known: &mut Vec<Known<'_>>, reads: &[&Op], adds: &Groups<'_>) -> bool {
+        let Some(size) = self.checker.may_be_paged.then(|| page_size(reads, adds)).flatten() else {
+            return false;
+        };
+        let is_strict = self.checker.consistency == Consistency::Linearizable;
+        let (full, short): (Vec<_>, Vec<_>) = (0..reads.len()).partition(|read| is_full(reads[*read], size));
+        let count = known.len();
+        known.retain(|it| {
+            // A read with room for it lacks it for good, and not because it is yet to arrive.
+            let shows_a_loss = |read: &usize| {
+                *read >= it.gone_from()
+                    && (is_strict || !it.seen.is_empty() || has_newer(reads[*read], it.by, adds))
+            };
+            !full.iter().any(|read| it.is_missing_from(*read)) || short.iter().any(shows_a_loss)
+        });
+        if known.len() < count {
+            // The list may yet grow beyond that.
+            self.found.is_behind = true;
+            self.found.undecided.push(format!(
+                "no read returned more than {size} of the elements, so the list may have pages, and what it lacks need \
+                 not be lost. Let `read` ask for all of them, as with `?limit=100000`"
+            ));
+        }
+        known.len() < count
     }
 
     fn reads_make_known(&self) -> bool {

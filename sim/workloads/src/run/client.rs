@@ -246,6 +246,14 @@ impl Client {
         Ok(all.into())
     }
 
+    pub(super) fn elements_in(&self, reply: &Value) -> Result<Value, Failure> {
+        let shared = &mut *self.run.shared.lock();
+        let all = shared.earlier_rows.others_in(reply, shared.last_value);
+        let all = all.ok_or_else(|| unreadable(reply, "a list of numbers"))?;
+        shared.has_seen_data |= all.iter().any(|value| !shared.earlier_rows.may_share(*value));
+        Ok(all.into())
+    }
+
     pub(super) fn balances_in(&self, reply: Value) -> Result<Value, Failure> {
         match reply {
             Value::Object(mut fields) if fields.len() == 1 => {

@@ -4,6 +4,7 @@ use super::{Client, RequestFailed};
 use crate::protocol::Failure;
 use crate::reply::numbers;
 use crate::spec::Kind;
+use check::workload::IGNORED_ROWS;
 use serde_json::{Value, json};
 
 type Answer = Result<Value, Failure>;
@@ -88,7 +89,10 @@ impl Client {
     }
 
     pub(super) async fn read(&mut self, key: Option<u64>) -> Answer {
-        let (pending, kind) = (self.invoke("read", key, Value::Null), self.run.workload.kind);
+        let ignored = Some(self.run.ignored_rows())
+            .filter(|count| *count > 0)
+            .map(|count| json!({ IGNORED_ROWS: count }));
+        let (pending, kind) = (self.invoke("read", key, ignored.into()), self.run.workload.kind);
         let reply = match kind {
             Kind::Register => self.look_up("read").await,
             _ => self.session.send("read").await.map(Option::unwrap_or_default),
@@ -98,7 +102,7 @@ impl Client {
             (Kind::Availability | Kind::Flows, _) => Ok(Value::Null),
             (Kind::Register | Kind::Counter, reply) => self.number_in(&reply),
             (Kind::Bank, reply) => self.balances_in(reply),
-            (_, reply) => self.list_in(&reply),
+            (_, reply) => self.elements_in(&reply),
         });
         self.run.shared.lock().seen.extend(key.zip(answer.as_ref().ok().and_then(Value::as_i64)));
         self.complete(pending, answer)
@@ -113,6 +117,9 @@ impl Client {
             let revision = reply.filter(|_| has_revision).and_then(|reply| numbers(&reply)?.pop());
             revision.map_or(json!(value), |revision| json!([value, revision]))
         });
+        if workload.kind == Kind::Set && answer.is_ok() {
+            self.run.shared.lock().earlier_rows.acknowledge(value);
+        }
         self.complete(pending, answer)
     }
 

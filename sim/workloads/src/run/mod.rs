@@ -6,18 +6,22 @@
 //! | `route` | its connections, and the redirects that it follows |
 //! | `client` | recording an operation; the set-up and the final reads |
 //! | `listed` | which of the `requests` of an availability workload work |
+//! | `earlier_rows` | what a set had before its clients came |
 //! | `health` | which requests hang, or get errors |
 //! | `visits` | the requests and flows of a load scenario |
 //! | `members` | which machines belong to the system now |
 //! | `generators`, `transactions` | what a client of each kind does next |
 
 mod client;
+mod earlier_rows;
 mod generators;
 mod health;
 mod listed;
 mod members;
 mod route;
 mod session;
+#[cfg(test)]
+mod tests;
 mod transactions;
 mod visits;
 
@@ -63,6 +67,7 @@ struct Shared {
     /// Of the operations of the readers that were served: the machine that was asked, and the one that answered.
     readings: BTreeSet<(String, String)>,
     last_value: i64,
+    earlier_rows: earlier_rows::EarlierRows,
     /// Counts messages and connections.
     counter: u64,
     /// By register, what it was last seen to hold.
@@ -215,6 +220,12 @@ impl Run {
         self.shared.lock().misled.clone()
     }
 
+    /// How many rows the reads of a set leave out, because they were there before its clients.
+    #[doc(hidden)]
+    pub fn ignored_rows(&self) -> usize {
+        self.shared.lock().earlier_rows.count
+    }
+
     /// The choices of one client.
     fn random(&self, seed: u64, process: u32) -> Random {
         Random::new(seed, (u64::from(self.workload.place) << 32) + u64::from(process))
@@ -230,6 +241,9 @@ impl Run {
     fn next_value(&self) -> i64 {
         let mut shared = self.shared.lock();
         shared.last_value += 1;
+        while shared.earlier_rows.has_taken(shared.last_value) {
+            shared.last_value += 1;
+        }
         shared.last_value
     }
 

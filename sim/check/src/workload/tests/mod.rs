@@ -2,6 +2,7 @@
 
 mod every_order;
 mod final_reads;
+mod pages;
 
 use super::{Checker, Consistency, Model};
 use crate::jepsen::Log;
