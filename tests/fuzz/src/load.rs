@@ -50,8 +50,8 @@ const POSTMAN: &str = r#"{"variable": [{"key": "b", "value": "http://a"}], "item
 {"auth": {"type": "bearer", "bearer": {"token": "{{n}}"}}, "item": [{"request": "{{b}}/a/{{n}}"}]}]}"#;
 const SWAGGER: &str = "swagger: '2.0'\npaths:\n  /a: {post: {parameters: [{name: f, in: formData, type: file}]}}\n  \
     /a/{id}: {parameters: [{name: id, in: path, type: integer}], delete: {}}";
-const TRAFFIC: &str = "POST /a HTTP/1.1\r\ncontent-length: 1\r\n\r\na|HTTP/1.1 204 OK\r\nset-cookie: a=b\r\n\
-    location: /a/7\r\n\r\n|GET /a/7 HTTP/1.1\r\ncookie: a=b\r\n\r\n|HTTP/1.0 200 OK\r\n\r\nok";
+const TRAFFIC: &str = "POST /a HTTP/1.1\r\ncontent-length: 1\r\n\r\na|HTTP/1.1 204 OK\r\n\
+    set-cookie: a=b\r\nlocation: /a/7\r\n\r\n|GET /a/7 HTTP/1.1\r\ncookie: a=b\r\n\r\n|HTTP/1.0 200 OK\r\n\r\nok";
 
 fn flow(bytes: &[u8]) {
     let (variables, headers) = Default::default();

@@ -39,7 +39,7 @@ each! {
     history exposition rate_limit
     system_file compose_file env_file placeholders secrets client_lines workload_history
     image_name image_accounts image_archive
-    http_answer data_file curl_command har_file
+    http_answer data_file curl_command har_file postman_collection imported_flow http_traffic
     connection dialogue crash_output
 }
 

@@ -1,7 +1,7 @@
 //! The cookies of one user of a recording. Pure.
 //!
-//! A replay has another host, scheme and clock than the application expects. So `Domain` and `Secure` are ignored, and a
-//! cookie lasts until the server removes it.
+//! A replay has another host, scheme and clock than the application expects. So `Domain` and `Secure` are ignored, and
+//! a cookie lasts until the server removes it.
 
 use chrono::DateTime;
 use std::collections::BTreeMap;

@@ -62,5 +62,6 @@ fn entry(one: &Overheard, host: &str, bytes: &mut usize) -> Option<Value> {
 
 fn headers(message: &Answer) -> Value {
     let kept = message.fields().filter(|(name, _)| !name.eq_ignore_ascii_case(b"content-encoding"));
-    kept.map(|(name, value)| json!({"name": String::from_utf8_lossy(name), "value": String::from_utf8_lossy(value)})).collect()
+    let text = String::from_utf8_lossy;
+    kept.map(|(name, value)| json!({"name": text(name), "value": text(value)})).collect()
 }

@@ -71,8 +71,8 @@ impl Script {
 
     /// Reads a file, whose `${env:NAME}` are those of `variables`. Every request gets `headers`.
     ///
-    /// A HAR file, curl commands, a Postman collection or an OpenAPI document becomes one flow. A recording supplies its
-    /// own secrets, unless `variables` has others.
+    /// A HAR file, curl commands, a Postman collection or an OpenAPI document becomes one flow. A recording supplies
+    /// its own secrets, unless `variables` has others.
     ///
     /// # Errors
     /// If it cannot be read or is invalid.

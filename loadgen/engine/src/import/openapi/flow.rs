@@ -17,6 +17,11 @@ const FATAL: [&str; 10] =
     ["shutdown", "restart", "stop", "kill", "exit", "quit", "crash", "drain", "maintenance", "flush"];
 /// Last segments that stand for the user who is logged in.
 const OWN_ACCOUNT: [&str; 5] = ["me", "self", "user", "account", "session"];
+/// The fields of an account that a login depends on.
+const CREDENTIALS: [&str; 7] = ["username", "login", "email", "password", "active", "is_active", "role"];
+
+/// The methods and shapes of all operations.
+type Routes = BTreeSet<(String, String)>;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Phase {
@@ -38,10 +43,11 @@ pub(in crate::import) fn flow(
     let mut operations: Vec<_> = valid.collect();
     let mut left_out = Vec::from_iter(drafter.log_in(&mut operations, variables));
     let (logins, name) = (drafter.steps.len(), |it: Operation<'_>| format!("{} {}", it.method, it.path));
-    let risky: Vec<_> = operations.extract_if(.., |it| may_lock_out(it)).map(name).collect();
+    let routes = operations.iter().map(|it| (it.method.clone(), shape(it.path))).collect();
+    let risky: Vec<_> = operations.extract_if(.., |it| drafter.may_lock_out(it, &routes)).map(name).collect();
     operations.sort_by_key(|it| depth(it.path));
     let surplus: Vec<_> = operations.drain(operations.len().min(REQUESTS_MAX)..).map(name).collect();
-    for (phase, operation) in drafter.in_order(operations) {
+    for (phase, operation) in drafter.in_order(operations, &routes) {
         match drafter.add(&operation) {
             Ok(()) if phase == Phase::Create && operation.method == "POST" => {
                 drafter.note_created(&operation)
@@ -67,22 +73,12 @@ pub(in crate::import) fn flow(
     Ok(draft)
 }
 
-fn may_lock_out(operation: &Operation<'_>) -> bool {
-    let path = operation.path.to_ascii_lowercase().replace(['-', '_'], "");
-    let last = path.trim_end_matches('/').rsplit('/').next().unwrap_or_default();
-    let mut words = operation.path.split(|it: char| !it.is_ascii_alphabetic());
-    words.any(|word| FATAL.iter().any(|it| it.eq_ignore_ascii_case(word)))
-        || FINAL.iter().any(|word| path.contains(word))
-        || OWN_ACCOUNT.contains(&last) && ["PUT", "PATCH", "DELETE"].contains(&&*operation.method)
-}
-
 /// Less for a parent than for its children.
 fn depth(path: &str) -> (usize, usize) {
     (path.matches('{').count(), path.trim_end_matches('/').matches('/').count())
 }
 
-/// `routes` are the methods and shapes of all operations.
-fn phase(operation: &Operation<'_>, routes: &BTreeSet<(String, String)>) -> Phase {
+fn phase(operation: &Operation<'_>, routes: &Routes) -> Phase {
     let own = shape(operation.path);
     let has = |method: &str, shape: &str| routes.contains(&(method.to_owned(), shape.to_owned()));
     let items = format!("{own}/{{}}");
@@ -98,10 +94,31 @@ fn phase(operation: &Operation<'_>, routes: &BTreeSet<(String, String)>) -> Phas
 }
 
 impl<'a> Drafter<'a> {
+    fn may_lock_out(&self, operation: &Operation<'a>, routes: &Routes) -> bool {
+        let (path, own) =
+            (operation.path.to_ascii_lowercase().replace(['-', '_'], ""), shape(operation.path));
+        let mut words = operation.path.split(|it: char| !it.is_ascii_alphabetic());
+        // Where the flow creates no user, the only one is its own.
+        let is_own_account = match own.rsplit_once('/').unwrap_or_default() {
+            (users, "{}") => {
+                kind(users) == "user" && !routes.contains(&("POST".to_owned(), users.to_owned()))
+            }
+            (_, last) => OWN_ACCOUNT.contains(&last),
+        };
+        let changes_login = || match &*operation.method {
+            "PUT" | "PATCH" => {
+                operation.bodies.iter().any(|(_, it)| self.field(&it["schema"], &CREDENTIALS).is_some())
+            }
+            method => method == "DELETE",
+        };
+        words.any(|word| FATAL.iter().any(|it| it.eq_ignore_ascii_case(word)))
+            || FINAL.iter().any(|word| path.contains(word))
+            || is_own_account && changes_login()
+    }
+
     /// The `operations` are sorted by their depth.
-    fn in_order(&self, operations: Vec<Operation<'a>>) -> Vec<(Phase, Operation<'a>)> {
-        let routes = operations.iter().map(|it| (it.method.clone(), shape(it.path))).collect();
-        let mut rest: Vec<_> = operations.into_iter().map(|it| (phase(&it, &routes), it)).collect();
+    fn in_order(&self, operations: Vec<Operation<'a>>, routes: &Routes) -> Vec<(Phase, Operation<'a>)> {
+        let mut rest: Vec<_> = operations.into_iter().map(|it| (phase(&it, routes), it)).collect();
         let creations = rest.extract_if(.., |(phase, _)| *phase == Phase::Create);
         let mut pending: Vec<_> = creations.map(|(_, it)| (self.needs(&it), it)).collect();
         let mut lacking: BTreeSet<String> = pending.iter().map(|(_, it)| kind(it.path)).collect();

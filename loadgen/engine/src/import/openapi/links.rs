@@ -9,6 +9,11 @@ use seedstorm_template::Random;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
+/// Of the users that a flow creates.
+const PASSWORD: &str = "Invented-4-tests";
+/// Fields that take any text.
+const PROSE: [&str; 6] = ["title", "description", "body", "note", "text", "full_name"];
+
 #[derive(Default)]
 pub(super) struct Links<'a> {
     created: Vec<Created<'a>>,
@@ -99,7 +104,8 @@ impl<'a> Drafter<'a> {
             let all = self.document.properties(created.response);
             let guess =
                 if all.contains_key("data") { Some("/data/id") } else { all.is_empty().then_some("/id") };
-            guess.filter(|_| id_of(names[0]).is_some()).map(str::to_owned)
+            let is_list = self.document.resolve(created.response).is_ok_and(|it| it["type"] == "array");
+            guess.filter(|_| !is_list && id_of(names[0]).is_some()).map(str::to_owned)
         })?;
         Some((pointer.clone(), self.extract(created.step, &created.shape, pointer)))
     }
@@ -147,20 +153,37 @@ impl<'a> Drafter<'a> {
 
     /// A body whose references lead to what the flow has created.
     pub(super) fn linked_json(&mut self, operation: &Operation<'a>, sample: &Sample) -> Text {
-        // An update that renames its item would hide it from later steps.
-        let key = self.links.keys.get(&kind(operation.path)).filter(|_| operation.method == "PATCH").cloned();
-        self.linked("", sample, key.as_ref())
+        let Sample::Object(mut all) = sample.clone() else { return self.linked("", sample) };
+        let schema = operation.bodies.first().map_or(&Value::Null, |(_, it)| &it["schema"]);
+        if operation.method == "PATCH" {
+            let required =
+                seedstorm_openapi::items(&self.document.resolve(schema).unwrap_or(schema)["required"]);
+            // Each invented value may be refused, and a new key would hide the item from later steps.
+            let (key, has_prose) =
+                (self.links.keys.get(&kind(operation.path)), PROSE.iter().any(|it| all.contains_key(*it)));
+            all.retain(|name, _| {
+                required.iter().any(|it| it == name)
+                    || Some(name) != key && (!has_prose || PROSE.contains(&&**name))
+            });
+        } else if self.document.properties(schema).contains_key("password") {
+            // Schemas seldom state the policy for passwords.
+            all.iter_mut()
+                .filter(|(name, _)| name.contains("password"))
+                .filter(|(_, it)| matches!(it, Sample::Text(_)))
+                .for_each(|(_, it)| *it = Sample::Fixed(PASSWORD.into()));
+            all.entry("password".to_owned()).or_insert_with(|| Sample::Fixed(PASSWORD.into()));
+        }
+        self.linked("", &Sample::Object(all))
     }
 
-    fn linked(&mut self, name: &str, sample: &Sample, without: Option<&String>) -> Text {
+    fn linked(&mut self, name: &str, sample: &Sample) -> Text {
         match sample {
             Sample::Object(all) => {
-                let kept = all.iter().filter(|(name, _)| Some(*name) != without);
-                values::object(kept.map(|(name, field)| (name.clone(), self.linked(name, field, None))))
+                values::object(all.iter().map(|(name, field)| (name.clone(), self.linked(name, field))))
             }
-            Sample::Array(all) => Text::from("[")
-                .then(Text::join(all.iter().map(|it| self.linked(name, it, None)), ", "))
-                .then("]"),
+            Sample::Array(all) => {
+                Text::from("[").then(Text::join(all.iter().map(|it| self.linked(name, it)), ", ")).then("]")
+            }
             Sample::Fixed(Value::Number(_)) => self.reference(name).unwrap_or_else(|| values::json(sample)),
             _ => self.reference(name).map_or_else(|| values::json(sample), |id| id.in_json()),
         }

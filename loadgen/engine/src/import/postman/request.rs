@@ -114,7 +114,12 @@ impl Runner {
         let is_empty =
             content.is_null() || content == "" || content.is_array() && enabled(content).next().is_none();
         Ok(Some(match mode {
-            _ if is_empty || body["disabled"] == true => return Ok(None),
+            "" | "none" => return Ok(None),
+            "raw" | "urlencoded" | "formdata" | "file" | "graphql"
+                if is_empty || body["disabled"] == true =>
+            {
+                return Ok(None);
+            }
             "raw" => {
                 let text = self.filled(content)?;
                 let media_type = match body["options"]["raw"]["language"].as_str() {

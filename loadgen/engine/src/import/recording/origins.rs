@@ -18,6 +18,8 @@ use std::sync::LazyLock;
 const VALUES_MAX: usize = 2_000;
 /// The most places that are remembered for one value.
 const PLACES_MAX: usize = 64;
+/// After a noun, it stands for an item's number within its parent.
+const NUMBER: &str = "number";
 const LENGTH_MAX: usize = 8_192;
 
 static TAG: LazyLock<Regex> =
@@ -48,6 +50,8 @@ pub(super) struct Origins {
     names: Names,
     /// Of a replay, where nobody adds a missing link by hand.
     pages: Option<Pages>,
+    /// Of a replay: the nouns in the path of the request at hand, which tell what a bare `id` is of.
+    subjects: Vec<String>,
 }
 
 fn is_opaque(value: &str) -> bool {
@@ -64,7 +68,7 @@ impl Origins {
     }
 
     pub(super) fn omission(&self) -> Option<String> {
-        let note = "some links from pages to later requests, because there is too much to search; record a shorter visit";
+        let note = "some links from pages, which are too large to search; record a shorter visit";
         self.pages.as_ref().is_some_and(Pages::is_exhausted).then(|| note.to_owned())
     }
 
@@ -78,6 +82,13 @@ impl Origins {
             Some(self.known(name, bare, steps)?.then(&value[bare.len()..]))
         });
         let found = found.or_else(|| is_drawn.then(|| self.search(name, ["", value], steps))?);
+        let found = found.or_else(|| {
+            // A form may choose a row that an earlier page has linked to.
+            let kind = name.strip_suffix("_id").filter(|_| value.parse::<u64>().is_ok())?;
+            ["/", "s/"]
+                .iter()
+                .find_map(|ending| self.search(name, [&format!("{kind}{ending}"), value], steps))
+        });
         if found.is_none() {
             self.sent.extend((is_opaque(value) || is_secret(name)).then(|| value.to_owned()));
             self.pages.iter_mut().filter(|_| !is_secret(name)).for_each(|pages| pages.note_label(value));
@@ -88,6 +99,13 @@ impl Origins {
     /// The same for a path segment, which is named after the one `before` it, as `orders_id`.
     pub(super) fn find_segment(&mut self, before: &str, value: &str, steps: &mut [Step]) -> Option<Text> {
         let name = format!("{before}_id");
+        self.subjects.extend(self.pages.as_ref().map(|_| noun(value)));
+        // An item that has a number besides its id has that in its path, though the first item's are equal.
+        if !is_opaque(value)
+            && let Some(number) = self.known(&format!("{}{NUMBER}", noun(before)), value, steps)
+        {
+            return Some(number);
+        }
         if let Some((id, ending @ ("json" | "xml" | "html"))) = value.split_once('.')
             && let Some(id) = self.known(&name, id, steps)
         {
@@ -127,6 +145,7 @@ impl Origins {
                 || !origin.nouns.is_empty();
             is_opaque(value) && is_generated
                 || is_secret(name) && origin.key == name
+                || name == "id" && origin.nouns.iter().any(|noun| self.subjects.contains(noun))
                 || wanted.as_ref().is_some_and(|noun| origin.nouns.contains(noun))
         };
         let origin = self.by_value.get_mut(value)?.iter_mut().find(fits)?;
@@ -142,6 +161,7 @@ impl Origins {
 
     /// Remembers the values of a step's response.
     pub(super) fn learn(&mut self, step: usize, exchange: &Exchange) {
+        self.subjects.clear();
         let Some(response) = &exchange.response else { return };
         self.pages.iter_mut().for_each(|pages| pages.learn(step, response));
         let mut segments = exchange.url.path().trim_end_matches(".json").rsplit('/');
@@ -159,6 +179,9 @@ impl Origins {
             Err(_) => found.html(&response.body),
         }
         found.headers(response);
+        if matches!(&exchange.body, Some(super::Payload::Text(body)) if body.contains("\"number\"")) {
+            found.all.retain(|(_, origin)| origin.key != NUMBER);
+        }
         for (value, origin) in found.all {
             if !value.is_empty() && value.len() <= LENGTH_MAX && !self.sent.contains(&value) {
                 let is_reused = exchange.method == "POST"
@@ -192,6 +215,9 @@ impl Found {
                 vec![self.resource.clone()]
             }
             Some(_) => vec![noun(parent)],
+            None if parent.is_empty() && [NUMBER, "iid"].contains(&key) => {
+                vec![format!("{}{NUMBER}", self.resource)]
+            }
             None => Vec::new(),
         };
         let origin = Origin { step: self.step, extraction, key: key.to_owned(), nouns, name: None };

@@ -14,8 +14,8 @@ const TOKENS: [&str; 7] =
 pub(super) struct Users(Vec<SiteCookies>);
 
 impl Users {
-    /// The user whose jar has most of the request's cookies and no others, or else a new one. The request keeps only the
-    /// cookies which that jar lacks.
+    /// The user whose jar has most of the request's cookies and no others, or else a new one. The request keeps only
+    /// the cookies which that jar lacks.
     pub(super) fn identify(&mut self, exchange: &mut Exchange) -> usize {
         let headers: Vec<_> = exchange.headers.extract_if(.., |(name, _)| name == "cookie").collect();
         let cookies = headers.iter().flat_map(|(_, all)| all.split(';'));
@@ -71,7 +71,7 @@ impl Recording {
                 token = TOKENS.iter().find_map(|at| json.pointer(at)?.as_str()).map(str::to_owned).or(token);
             }
         }
-        let note = "the header authorization, which the browser did not export; the login's token is sent as a bearer token";
+        let note = "the header authorization, which was not exported; the login's token is sent instead";
         self.left_out.extend(token.map(|_| note.to_owned()));
     }
 }

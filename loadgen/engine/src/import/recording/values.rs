@@ -15,6 +15,8 @@ use std::sync::LazyLock;
 /// How much of a key is looked at: it is looked at again for each item of its array.
 const KEY_MAX: usize = 256;
 
+/// Words in a path segment after which a token grants access.
+const GRANTS: [&str; 6] = ["reset", "invit", "verif", "confirm", "activat", "token"];
 /// Words in the name of a field that repeats a password.
 const REPETITIONS: [&str; 5] = ["confirm", "repeat", "retype", "again", "verif"];
 
@@ -40,7 +42,7 @@ fn form_decoded(text: &str) -> String {
     decoded(&text.replace('+', " "))
 }
 
-/// An `origin` or a `referer` without its query. One of the `target` becomes a path, which is completed when it is sent.
+/// An `origin` or a `referer` without its query. One of the `target` becomes a path, which a replay completes.
 fn referrer<'a>(url: &'a str, target: &str) -> &'a str {
     let url = url.split('?').next().unwrap_or(url);
     match url.strip_prefix(target) {
@@ -152,6 +154,11 @@ impl Values<'_> {
         let mut before = "";
         for segment in url.path().split('/').skip(1) {
             let id = self.origins.find_segment(before, &decoded(segment), self.earlier);
+            let is_hidden = is_token(&decoded(segment))
+                && (is_secret(before) || GRANTS.iter().any(|it| before.contains(it)));
+            let id = id.or_else(|| {
+                is_hidden.then(|| self.secrets.hide(before, "a token in a path", &decoded(segment)))
+            });
             path = path.then("/").then(id.unwrap_or_else(|| self.other(segment)));
             before = segment;
         }

@@ -69,3 +69,17 @@ fn the_login_depends_on_what_is_given() {
         "POST /v1/token grant_type=password&password=pw&username=ann"
     );
 }
+
+#[test]
+fn the_own_account_is_changed_only_where_the_login_survives() {
+    let text = "
+swagger: '2.0'
+paths:
+  /me:
+    delete: {}
+    put: {parameters: [{name: b, in: body, schema: {properties: {email: {type: string}}}}]}
+    patch: {parameters: [{name: b, in: body, schema: {properties: {note: {enum: [a]}, site: {type: string}}}}]}
+  /users/{id}: {delete: {parameters: [{name: id, in: path, type: integer}]}}
+";
+    assert_eq!(lines(&replay(&read(text, &USER).expect("a flow"), &[])), [r#"PATCH /me {"note": "a"}"#]);
+}

@@ -84,3 +84,9 @@ fn any_script_leaves_a_flow_that_loads() {
     });
     result.expect("it holds");
 }
+
+#[test]
+fn a_body_of_an_unknown_mode_is_refused() {
+    let source = collection().to_string().replace(r#""mode":"raw""#, r#""mode":"Raw""#);
+    assert!(read(&source, &[]).is_err_and(|error| error.contains("request 2: its body's mode")));
+}

@@ -251,3 +251,31 @@ fn placeholders_that_add_up_to_gigabytes_are_refused() {
         assert!(error.contains("up to 5000 MiB"), "{error}");
     }
 }
+
+#[test]
+fn equal_small_ids_are_told_apart() {
+    let text = har(&[
+        entry(0, "GET /", "200\n\n<a href='/teams/1'>"),
+        entry(0, "POST /issues", "201\n\n{\"id\": 1, \"number\": 1}"),
+        entry(0, "PUT /issues/1?id=1&team_id=1&page=1", "200"),
+        entry(0, "POST /tags", "201\n\n{\"id\": 1}"),
+        entry(0, "DELETE /tags/1", "200"),
+        entry(0, "POST /tags", "201\n\n{\"id\": 1}"),
+        entry(0, "GET /tags/1/invite/0123456789abcdef", "200"),
+    ]);
+    let answers = [
+        "200\n\n<a href='/teams/2'>",
+        "201\n\n{\"id\": 3, \"number\": 4}",
+        "200",
+        "201\n\n{\"id\": 5}",
+        "200",
+        "201\n\n{\"id\": 6}",
+    ];
+    let script = read(&text, &[]).expect("a flow");
+    let sent = replay(&script, &answers);
+    assert_eq!(
+        [2, 4, 6].map(|at| &*sent[at].uri),
+        ["/issues/4?id=3&team_id=2&page=1", "/tags/5", "/tags/6/invite/0123456789abcdef"]
+    );
+    assert_eq!(script.secrets(), ["0123456789abcdef"]);
+}
