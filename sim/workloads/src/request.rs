@@ -2,11 +2,13 @@
 
 use crate::protocol::{Message, Redirect};
 use crate::spec::{Mistake, Protocol, RequestSpec, StepSpec, Text, unknown};
+use seedstorm_load::Extractor;
 use seedstorm_template::lexer::{self, Piece};
 use seedstorm_template::{Context, Place, Template};
 use std::collections::BTreeMap;
 
 const MOST_STEPS: usize = 100;
+const FORM: &str = "application/x-www-form-urlencoded";
 
 /// A step, with what is expected of its reply still in `spec`.
 pub(crate) struct Step {
@@ -16,6 +18,9 @@ pub(crate) struct Step {
     word_place: Place,
     headers: Vec<(String, Template)>,
     body: Option<(Template, Place)>,
+    form: Vec<(String, Template)>,
+    /// Of the values that no JSON pointer leads to.
+    pub(crate) extractors: Vec<(String, Extractor)>,
 }
 
 /// The steps of a request in their long form.
@@ -120,6 +125,10 @@ impl Scope<'_> {
             }
             headers.insert(if key == "path" { name.to_lowercase() } else { name.clone() }, value);
         }
+        if spec.form.is_some() && headers.get("content-type").is_none_or(|kind| !kind.starts_with(FORM)) {
+            headers.insert("content-type".to_owned(), FORM);
+        }
+        let field = |(name, value): (&String, &Text)| Ok((name.clone(), self.template("form", &value.0)?));
         let body_place = |body: &str| match headers.get("content-type") {
             _ if lexer::words(body).any(|word| word == "txn") => Place::Plain,
             Some(kind) if kind.contains("urlencoded") => Place::Path,
@@ -136,15 +145,31 @@ impl Scope<'_> {
                 .as_ref()
                 .map(|body| Ok((self.template("body", body)?, body_place(body))))
                 .transpose()?,
+            form: spec.form.iter().flatten().map(field).collect::<Result<_, _>>()?,
+            extractors: self.extractors(&spec).map_err(|mistake| mistake.within("extract"))?,
             spec,
         })
     }
 
+    fn extractors(&self, spec: &StepSpec) -> Result<Vec<(String, Extractor)>, Mistake> {
+        let has_a_response =
+            matches!(self.protocol, Protocol::Http | Protocol::Grpc) && spec.listen.is_none();
+        let one = |(name, place): (&String, _)| match Extractor::new(place) {
+            _ if !has_a_response => {
+                Err(Mistake::at(name, "this step can only extract at a JSON pointer, such as \"/id\""))
+            }
+            Ok(extractor) => Ok((name.clone(), extractor)),
+            Err(reason) => Err(Mistake::at(name, reason)),
+        };
+        spec.other_places().map(one).collect()
+    }
+
     fn refuse_misfits(&self, spec: &StepSpec, main: &str) -> Result<(), Mistake> {
         use Protocol::{Grpc, Http, Nats, Postgres, Resp};
-        let keys: [(&str, bool, &[Protocol]); 9] = [
+        let keys: [(&str, bool, &[Protocol]); 10] = [
             ("path", spec.path.is_some(), &[Http, Grpc]),
             ("method", spec.method.is_some(), &[Http]),
+            ("form", spec.form.is_some(), &[Http]),
             ("status", spec.status.is_some(), &[Http]),
             ("command", spec.command.is_some(), &[Resp]),
             ("sql", spec.sql.is_some(), &[Postgres]),
@@ -164,7 +189,10 @@ impl Scope<'_> {
         if spec.method.as_ref().is_some_and(|method| method.parse::<http::Method>().is_err()) {
             return Err(Mistake::at("method", "expected a method such as GET or PUT"));
         }
-        let mut pointers = spec.result.iter().chain(spec.json.keys()).chain(spec.extract.values());
+        if spec.form.is_some() && spec.body.is_some() {
+            return Err(Mistake::at("form", "a step has either a `body` or a `form`"));
+        }
+        let mut pointers = spec.result.iter().chain(spec.json.keys()).chain(spec.pointers().map(|it| it.1));
         match pointers.find(|pointer| !pointer.is_empty() && !pointer.starts_with('/')) {
             Some(pointer) => {
                 Err(Mistake::at("result", format!("a JSON pointer begins with a slash: \"/{pointer}\"")))
@@ -177,8 +205,12 @@ impl Scope<'_> {
 impl Step {
     /// The values that it needs, by the places of their names.
     pub(crate) fn uses(&self) -> impl Iterator<Item = usize> {
-        let others =
-            self.headers.iter().map(|(_, value)| value).chain(self.body.iter().map(|(body, _)| body));
+        let others = self
+            .headers
+            .iter()
+            .chain(&self.form)
+            .map(|(_, value)| value)
+            .chain(self.body.iter().map(|(body, _)| body));
         self.words.iter().chain(others).flat_map(Template::uses)
     }
 
@@ -188,6 +220,10 @@ impl Step {
             template.write(&mut text, place, context);
             text
         };
+        let form = self.spec.form.is_some().then(|| {
+            let fields = self.form.iter().map(|(name, value)| (name, fill(value, Place::Plain)));
+            form_urlencoded::Serializer::new(String::new()).extend_pairs(fields).finish()
+        });
         Message {
             spec: &self.spec,
             words: self.words.iter().map(|word| fill(word, self.word_place)).collect(),
@@ -196,7 +232,7 @@ impl Step {
                 .iter()
                 .map(|(name, value)| (name.as_str(), fill(value, Place::Header)))
                 .collect(),
-            body: self.body.as_ref().map(|(body, place)| fill(body, *place)),
+            body: self.body.as_ref().map(|(body, place)| fill(body, *place)).or(form),
             redirect: Redirect::default(),
         }
     }

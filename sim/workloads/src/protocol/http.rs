@@ -7,8 +7,9 @@ use crate::reply::{brief, parse, text};
 use crate::spec::Protocol;
 use bytes::Bytes;
 use check::reply::Reading;
-use http::{HeaderMap, Request, StatusCode};
+use http::{HeaderValue, Request, Response, StatusCode};
 use rt::http::{Client, ClientOptions, RequestError};
+use seedstorm_load::connection::Answer;
 use serde_json::Value;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -76,9 +77,9 @@ impl Http {
         request.body(body.clone().unwrap_or_default().into()).map_err(Failure::refused)
     }
 
-    fn note_redirect(&mut self, message: &Message<'_>, status: StatusCode, headers: &HeaderMap) {
+    fn note_redirect(&mut self, message: &Message<'_>, status: StatusCode, location: Option<&[u8]>) {
         let is_redirect = matches!(status.as_u16(), 307 | 308) && message.may_follow(status.as_str(), "");
-        let location = headers.get("location").filter(|_| is_redirect).and_then(|it| it.to_str().ok());
+        let location = location.filter(|_| is_redirect).and_then(|it| str::from_utf8(it).ok());
         self.redirect = location.and_then(|location| Redirect::of_location(location, self.is_encrypted));
     }
 
@@ -86,15 +87,21 @@ impl Http {
         let request = self.request(message)?;
         let response = match &mut self.relay {
             Some(relay) => relay.send(message, request).await?,
-            None => self.client.send(&self.address.to_string(), request, limit).await?,
+            None => answer(&self.client.send(&self.address.to_string(), request, limit).await?),
         };
-        self.note_redirect(message, response.status(), response.headers());
-        check_status(message, response.status(), response.body())?;
-        Ok(match response.status() {
-            StatusCode::NOT_FOUND => Value::Null.into(),
-            _ if response.body().is_empty() => Reply::default(),
-            _ => parse(response.body()).into(),
-        })
+        let status = StatusCode::from_u16(response.status).map_err(Failure::unknown)?;
+        let body = if self.relay.is_some() {
+            response.decoded().map_err(Failure::unknown)?
+        } else {
+            (&response.body).into()
+        };
+        self.note_redirect(message, status, response.headers("location").next());
+        check_status(message, status, &body)?;
+        let value = match status {
+            StatusCode::NOT_FOUND => Some(Value::Null),
+            _ => (!body.is_empty()).then(|| parse(&body)),
+        };
+        Ok(Reply { value, response: Some(response), ..Reply::default() })
     }
 
     /// A message is a line of the body, or the data of a server-sent event.
@@ -105,7 +112,7 @@ impl Http {
     ) -> Result<(), Failure> {
         let (head, mut body) =
             self.client.open(&self.address.to_string(), self.request(message)?, PATIENT).await?.into_parts();
-        self.note_redirect(message, head.status, &head.headers);
+        self.note_redirect(message, head.status, head.headers.get("location").map(HeaderValue::as_bytes));
         check_status(message, head.status, b"")?;
         let has_events = head
             .headers
@@ -128,6 +135,13 @@ impl Http {
         heard.extend(line.strip_prefix(prefix).map(parse));
         Ok(())
     }
+}
+
+fn answer(response: &Response<Bytes>) -> Answer {
+    let bare = Answer::new(response.status().as_u16(), response.body().to_vec());
+    response.headers().iter().fold(bare, |answer, (name, value)| {
+        answer.with_header(name.as_str(), &String::from_utf8_lossy(value.as_bytes()))
+    })
 }
 
 fn check_status(message: &Message<'_>, status: StatusCode, body: &[u8]) -> Result<(), Failure> {

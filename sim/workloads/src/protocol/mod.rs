@@ -22,6 +22,7 @@ pub(crate) use postgres::Postgres;
 pub(crate) use redirect::Redirect;
 pub(crate) use resp::Resp;
 use rt::time::timeout;
+use seedstorm_load::connection::Answer;
 use serde_json::Value;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -76,6 +77,8 @@ pub(crate) struct Reply {
     pub(crate) earlier_rows: Option<Value>,
     /// NATS: the subject on which a delivered message is acknowledged.
     pub(crate) reply_to: Option<String>,
+    /// HTTP and gRPC: all of it, with its headers.
+    pub(crate) response: Option<Answer>,
 }
 
 impl From<Value> for Reply {

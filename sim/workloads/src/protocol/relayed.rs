@@ -3,8 +3,8 @@
 use super::engine::{Link, in_keys};
 use super::{Failure, Message, Sign};
 use bytes::Bytes;
-use http::{HeaderValue, Request, Response, StatusCode};
-use seedstorm_load::connection::{self, Address, Connections};
+use http::Request;
+use seedstorm_load::connection::{self, Address, Answer, Connections};
 use std::time::{Duration, Instant};
 
 pub(super) struct Relay {
@@ -17,16 +17,15 @@ impl Relay {
         Relay { connections: Connections::new(timeout), address: link.address }
     }
 
-    /// Of the headers of the response, only `location` is there.
     pub(super) async fn send(
         &mut self,
         message: &Message<'_>,
         request: Request<Bytes>,
-    ) -> Result<Response<Bytes>, Failure> {
+    ) -> Result<Answer, Failure> {
         #[allow(clippy::disallowed_methods, reason = "on a lent network, the engine does not look at it")]
         let now = Instant::now();
         let bytes = self.spell(&request);
-        let answer = self.connections.ask(&self.address.target, &bytes, now).await.map_err(|failure| {
+        self.connections.ask(&self.address.target, &bytes, now).await.map_err(|failure| {
             let text = format!("{failure}: {}", in_keys(self.connections.reason().unwrap_or_default()));
             match failure {
                 connection::Failure::Grpc(code) => {
@@ -34,14 +33,7 @@ impl Relay {
                 }
                 _ => Failure::of(failure.reading(), text),
             }
-        })?;
-        let mut response =
-            Response::new(Bytes::from(answer.decoded().map_err(Failure::unknown)?.into_owned()));
-        *response.status_mut() = StatusCode::from_u16(answer.status).map_err(Failure::unknown)?;
-        if let Some(location) = answer.headers("location").find_map(|it| HeaderValue::from_bytes(it).ok()) {
-            response.headers_mut().insert("location", location);
-        }
-        Ok(response)
+        })
     }
 
     /// The engine takes every request as the bytes of HTTP/1.1.

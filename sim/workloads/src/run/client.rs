@@ -97,6 +97,7 @@ impl Client {
         let scenario = self.session.set_up_the_scenario().await;
         scenario.inspect_err(|_| self.session.move_on()).map_err(RequestFailed)?;
         self.run.shared.lock().values = self.session.values.clone();
+        self.run.shared.lock().cookies = self.session.cookies.clone();
         if workload.kind == Kind::Bank { self.open_the_books().await.map_err(RequestFailed) } else { Ok(()) }
     }
 

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `session` | a client's connection and values, and what the steps of a request come to |
 //! | `route` | its connections, and the redirects that it follows |
+//! | `cookies` | what servers have it remember |
 //! | `client` | recording an operation; the set-up and the final reads |
 //! | `listed` | which of the `requests` of an availability workload work |
 //! | `earlier_rows` | what a set had before its clients came |
@@ -13,6 +14,7 @@
 //! | `generators`, `transactions` | what a client of each kind does next |
 
 mod client;
+mod cookies;
 mod earlier_rows;
 mod generators;
 mod health;
@@ -31,7 +33,7 @@ use crate::{Target, Workload};
 pub use client::{Client, Ending};
 pub use members::Members;
 use parking_lot::Mutex;
-use seedstorm_load::ScriptRun;
+use seedstorm_load::{ScriptRun, SiteCookies};
 use seedstorm_template::Random;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -61,6 +63,7 @@ pub struct Run {
 struct Shared {
     /// What new clients begin with: the set-up may have extracted some.
     values: BTreeMap<String, String>,
+    cookies: SiteCookies,
     members: Members,
     /// Those that a redirect may lead to, beside the targets.
     machines: Vec<Target>,

@@ -1,13 +1,14 @@
 //! A client's connection and its values, and what the steps of a request come to.
 
 use super::route::Route;
-use super::{Client, FIRST_READER, Run, Target};
+use super::{Client, FIRST_READER, Run, Target, cookies};
 use crate::protocol::{Failure, Reply, Sign};
 use crate::reply::{brief, decode_base64, select, text};
 use crate::request::Step;
 use crate::spec::{Kind, StepSpec};
 use check::reply::Reading;
-use seedstorm_load::Logins;
+use seedstorm_load::connection::Answer;
+use seedstorm_load::{Logins, SiteCookies};
 use seedstorm_template::{Context, Random};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -29,6 +30,7 @@ pub(super) struct Session {
     pub(super) last_reply: String,
     /// Operations in a row that no machine has served.
     pub(super) setbacks: u32,
+    pub(super) cookies: SiteCookies,
 }
 
 impl Client {
@@ -71,6 +73,7 @@ impl Session {
             values,
             last_reply: String::new(),
             setbacks: 0,
+            cookies: run.shared.lock().cookies.clone(),
         }
     }
 
@@ -143,16 +146,18 @@ impl Session {
     async fn exchange_for(&mut self, step: &Step, request: &str) -> Result<Option<Value>, Failure> {
         let wants_rows = ["read", "dequeue", "txn", "watch"].contains(&request);
         let (settings, counter) = (&self.run.workload.settings, self.run.count());
-        let message = step.message(&mut Context {
+        let mut message = step.message(&mut Context {
             counter,
             run: &self.run.seed.to_string(),
             token: settings.password.as_deref().unwrap_or_default(),
             values: self.values.values().cloned().collect(),
             random: Random::new(self.run.seed, !counter),
         });
+        cookies::attach(&self.cookies, &mut message, settings);
+        let asked = message.words[0].clone();
         let home = &self.run.targets[self.target % self.run.targets.len()];
         let began = rt::time::Instant::now();
-        let Reply { value, earlier_rows, reply_to } =
+        let Reply { value, earlier_rows, reply_to, response } =
             match self.route.exchange(&self.run, home, message, counter).await {
                 Err(failure) if began.elapsed() >= settings.timeout => {
                     return Err(failure.shown_by(Sign::Silence));
@@ -166,10 +171,25 @@ impl Session {
         }
         check_expectations(&step.spec, reply, WRITES.contains(&request))?;
         self.values.extend(reply_to.map(|subject| ("reply".to_owned(), subject)));
-        for (name, pointer) in &step.spec.extract {
+        for (name, pointer) in step.spec.pointers() {
             self.values.extend(select(reply, pointer).last().map(|found| (name.clone(), text(found))));
         }
+        if let Some(response) = response {
+            cookies::keep(&mut self.cookies, &asked, &response);
+            self.extract(step, &response)?;
+        }
         Ok(value)
+    }
+
+    fn extract(&mut self, step: &Step, response: &Answer) -> Result<(), Failure> {
+        for (name, extractor) in &step.extractors {
+            let missing = || {
+                Failure::unknown(format!("the reply has nothing for `extract.{name}`"))
+                    .shown_by(Sign::WrongReply)
+            };
+            self.set(name, extractor.find(response, &self.cookies).ok_or_else(missing)?);
+        }
+        Ok(())
     }
 }
 

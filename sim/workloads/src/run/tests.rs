@@ -83,3 +83,55 @@ async fn a_set_leaves_out_the_rows_that_were_there_before() {
     assert!(added.contains(&10) && !added.contains(&9), "{added:?}");
     assert_eq!((read, run.complaint(), run.ignored_rows()), (json!(added), None, 2));
 }
+
+#[tokio::test]
+async fn a_login_with_a_form_serves_all_clients() {
+    let requests = r#"
+        setup = [
+            { path = "/login", extract.csrf = { pattern = 'value="(.+?)"' } },
+            { path = "/login", form = { csrf = "${csrf}", "a b" = "ü=" }, status = 303, extract.sid = { cookie = "sid" } },
+            { path = "/lists", form = {}, extract.list = { header = "location", pattern = '\d+' } },
+            { path = "/token", headers.authorization = "Bearer ${sid}" },
+        ]
+        add = { path = "/lists/${list}", form.name = "item-${value}" }
+        read = "/lists/${list}"
+    "#;
+    let mut items = Vec::new();
+    let answer = |request: &str| {
+        let cookie = request.lines().find_map(|it| it.strip_prefix("cookie: "));
+        assert_eq!(request.starts_with("POST"), request.contains("x-www-form-urlencoded"));
+        match (request.split(" HTTP").next().unwrap(), cookie, request.rsplit('\n').next().unwrap()) {
+            ("GET /login", None, _) => {
+                ("200 OK\r\ncontent-type: text/html\r\nset-cookie: sid=guest", "value=\"x&amp;y\"".into())
+            }
+            ("POST /login", Some("sid=guest"), "a+b=%C3%BC%3D&csrf=x%26y") => {
+                ("303 X\r\nset-cookie: sid=ann", String::new())
+            }
+            ("POST /lists", Some("sid=ann"), "") => ("201 X\r\nlocation: /lists/4", String::new()),
+            ("GET /token", None, _) if request.contains("Bearer ann") => ("200 OK", String::new()),
+            ("POST /lists/4" | "GET /lists/4", Some("sid=ann"), form) => {
+                items.extend(form.strip_prefix("name=").map(str::to_owned));
+                ("200 OK", json!(items).to_string())
+            }
+            _ => panic!("{request}"),
+        }
+    };
+    let (run, read) = final_read(requests, answer).await.unwrap();
+    assert_eq!((read, run.complaint()), (Value::from_iter(1..=items.len()), None));
+}
+
+#[tokio::test]
+async fn a_wrong_step_says_what_to_change() {
+    for (keys, expected) in [
+        ("form.a = 1, body = ''", "either a `body` or a `form`"),
+        ("form.a = '${valeu}'", "valeu"),
+        ("extract.a = { heder = 'etag' }", "{ header = \"etag\" }"),
+        ("extract.a = { pattern = '(' }", "invalid pattern"),
+        ("extract.a = { header = 'etag' }, listen = '1s'", "only extract at a JSON pointer"),
+        ("extract.a = { header = 'etag' }", "nothing for `extract.a`"),
+    ] {
+        let requests = format!("add = 'PUT /${{value}}'\nread = '/'\nsetup = {{ path = '/', {keys} }}");
+        let error = final_read(&requests, |_| ("200 OK", String::new())).await.err().unwrap();
+        assert!(error.contains(expected), "{keys}: {error}");
+    }
+}

@@ -1,8 +1,9 @@
 //! A request as it is written.
 
 use super::{List, Text, Time};
+use crate::reply::text;
 use check::reply::Overrides;
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 use serde_untagged::UntaggedEnumVisitor;
@@ -51,6 +52,8 @@ pub struct StepSpec {
     pub subject: Option<String>,
     /// HTTP, gRPC and NATS: the body.
     pub body: Option<String>,
+    /// HTTP: the fields of a URL-encoded form, in place of a body.
+    pub form: Option<BTreeMap<String, Text>>,
     /// HTTP, gRPC and NATS: more headers.
     pub headers: BTreeMap<String, Text>,
     /// Collects messages for this long. The reply is the list of them.
@@ -67,13 +70,48 @@ pub struct StepSpec {
     pub result: Option<String>,
     /// How the result's strings are encoded.
     pub decode: Option<Encoding>,
-    /// Keeps what is at a JSON pointer for this client's later steps, as `${name}`.
+    /// Keeps a value for this client's later steps, as `${name}`: what is at a JSON pointer, or over HTTP and gRPC in a
+    /// `header`, in a `cookie`, or where a `pattern` matches.
+    #[serde(deserialize_with = "places")]
+    #[schemars(schema_with = "schema_of_places")]
     pub extract: BTreeMap<String, String>,
+}
+
+/// A table is kept as its JSON, which no pointer looks like.
+fn places<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeMap<String, String>, D::Error> {
+    let places = BTreeMap::<String, Value>::deserialize(deserializer)?;
+    Ok(places.into_iter().map(|(name, place)| (name, text(&place))).collect())
+}
+
+fn schema_of_places(_: &mut SchemaGenerator) -> Schema {
+    let string = |description: &str| json_schema!({ "type": "string", "description": description });
+    let table = json_schema!({
+        "type": "object",
+        "additionalProperties": false,
+        "properties": {
+            "header": string("The name of a header."),
+            "cookie": string("The name of a cookie."),
+            "pattern": string("A regular expression for that header, or else for the body. Its first group is kept."),
+            "status": { "type": "boolean", "description": "Keeps the status." },
+        },
+    });
+    json_schema!({ "type": "object", "additionalProperties": { "anyOf": [string("A JSON pointer."), table] } })
 }
 
 impl StepSpec {
     pub(crate) fn overrides(&self) -> Overrides<'_, Text> {
         Overrides::new(&self.fail.0, &self.unknown.0)
+    }
+
+    /// The names in `extract` whose places are JSON pointers, with those.
+    pub(crate) fn pointers(&self) -> impl Iterator<Item = (&String, &String)> {
+        self.extract.iter().filter(|(_, place)| !place.starts_with('{'))
+    }
+
+    /// The other names, with their tables.
+    pub(crate) fn other_places(&self) -> impl Iterator<Item = (&String, Value)> {
+        let others = self.extract.iter().filter(|(_, place)| place.starts_with('{'));
+        others.map(|(name, place)| (name, serde_json::from_str(place).unwrap_or_default()))
     }
 
     /// Does it say what a successful reply has in it?
