@@ -60,8 +60,17 @@ impl Redaction {
         if is_foreign || bytes.trim_ascii().is_empty() || bytes.starts_with(b"\x7fELF") {
             return;
         }
+
         let (text, mut found) = (String::from_utf8_lossy(bytes), Secrets::default());
         let text = text.trim_start_matches('\u{feff}');
+        // A browser records every cookie and login, those of other sites too, and a collection has any variables.
+        if text.trim_start().starts_with('{')
+            && ["\"startedDateTime\"", "postman.com/", "\"_postman_"].iter().any(|it| text.contains(it))
+            || path.extension().is_some_and(|it| it == "har")
+        {
+            self.credentials.insert(bytes.to_vec(), Holds::Credentials);
+            return;
+        }
         let holds = match Holds::of(path) {
             _ if text.starts_with("-----BEGIN ") && key_lines(text).next().is_some() => Holds::Credentials,
             Holds::LikelyCredentials if author == Author::Run || bytes.starts_with(b"#!") => Holds::Other,

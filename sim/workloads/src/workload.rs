@@ -312,9 +312,14 @@ impl Workload {
 
     /// True if its `setup` keeps a value, such as a token, for all later requests. That of a scenario keeps cookies.
     pub fn extracts_in_its_setup(&self) -> bool {
-        self.steps("setup").iter().any(|step| !step.spec.extract.is_empty())
+        self.steps("setup").iter().any(|step| !step.spec.extract.is_empty() || step.spec.form.is_some())
             || self.script.as_ref().is_some_and(Script::has_setup)
             || self.kind == Kind::Flows
+    }
+
+    /// Any other client is that of an API, which a session could subject to checks that are meant for browsers.
+    pub(crate) fn keeps_cookies(&self) -> bool {
+        self.requests.values().flatten().any(|step| step.spec.form.is_some() || !step.extractors.is_empty())
     }
 
     pub(crate) fn has(&self, request: &str) -> bool {
@@ -354,6 +359,7 @@ fn refuse_misfits(spec: &WorkloadSpec) -> Result<(), Mistake> {
             Err(Mistake::at("mounts", "`mounts` is for a workload with a `command`"))
         }
         (Kind::Flows, _) => crate::flows::refuse_misfits(spec),
+        _ if !spec.ignore.is_empty() => Err(Mistake::at("ignore", "`ignore` is for kind = \"flows\"")),
         _ if !spec.promises.is_empty() => Err(Mistake::at("promises", "`promises` is for kind = \"flows\"")),
         (Kind::Driver, _) if spec.command.is_none() => {
             Err(Mistake::at("kind", "a driver needs a `command`, such as [\"pytest\", \"tests\"]"))
@@ -395,6 +401,9 @@ fn checker(model: Model, spec: &WorkloadSpec) -> Result<Checker, Mistake> {
     }
     let ttl = spec.ttl.map(|time| time.0).or((model == Model::Lease).then_some(Duration::from_secs(3)));
     checker.ttl = ttl.map(|ttl| ttl.as_nanos() as u64);
+    checker.may_be_paged = model == Model::Set
+        && spec.command.is_none()
+        && matches!(spec.protocol, Some(Protocol::Http | Protocol::Grpc));
     checker.negative_balances = spec.overdraft.unwrap_or(true);
     (checker.has_every_write, checker.idle_releases) = (true, true);
     Ok(checker)

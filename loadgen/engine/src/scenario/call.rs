@@ -12,6 +12,7 @@ use http::Method;
 use http::header::{COOKIE, HOST, HeaderMap, HeaderName, HeaderValue};
 use seedstorm_template::{Context, Place, Template};
 use std::collections::BTreeMap;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::ops::RangeInclusive;
 use std::path::Path;
 use std::time::Duration;
@@ -155,6 +156,16 @@ impl Call {
         if headers.contains_key(HOST) {
             self.headers.remove(HOST.as_str());
         }
+    }
+
+    /// The same for two requests that one user sends.
+    pub(super) fn sender(&self) -> u64 {
+        let is_personal = |name: &str| {
+            ["auth", "cookie", "key", "token", "user", "tenant"].iter().any(|it| name.contains(it))
+        };
+        let headers = Vec::from_iter(self.headers.iter().filter(|(name, _)| is_personal(name)));
+        BuildHasherDefault::<DefaultHasher>::new()
+            .hash_one(format!("{:?}", (headers, &self.basic_auth, &self.recorded_user)))
     }
 
     /// Every text of it.

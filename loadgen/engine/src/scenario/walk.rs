@@ -28,6 +28,8 @@ pub struct Step {
     pub needs: Vec<usize>,
     /// Those that it extracts.
     pub gives: Vec<usize>,
+    /// Tells its user from the others.
+    pub sender: u64,
     /// The pause after it.
     pub think: Duration,
     /// Among the setup and then the load.
@@ -98,6 +100,7 @@ impl Script {
                     method: method.clone(),
                     path: path_shown.clone(),
                     needs: uses.iter().copied().filter(|name| scenario.names.is_extracted(*name)).collect(),
+                    sender: scenario.call(call).sender() ^ flow as u64,
                     gives: expected.extracted().collect(),
                     think: Script::THINK_MAX.min(*think.start()),
                     call,

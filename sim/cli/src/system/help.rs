@@ -3,7 +3,7 @@
 pub(super) const TEST: &str = "\
 Examples:
   seedstorm test                             100 seeds of ./seedstorm.toml, and a report
-  seedstorm test --seeds 1 --faults calm     does the file work at all?
+  seedstorm test --dry-run                   does the file work at all?
   seedstorm test --cases cases               the kept cases first, as regression tests
   seedstorm test --deny-warnings             what is suspicious fails too
   seedstorm test db.toml --for 20m           as many seeds as fit

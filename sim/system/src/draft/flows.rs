@@ -4,7 +4,7 @@ use super::part::Part;
 use super::recordings::{self, Format, Target};
 use super::stack::Stack;
 use super::stand_ins::STAND_IN;
-use super::text::{comment, escaped, line, table};
+use super::text::{any_answer, comment, escaped, line, table};
 use super::{Checks, account, openapi};
 use crate::file::read_small;
 use http::HeaderMap;
@@ -137,6 +137,8 @@ impl Stack {
         tables += "[[workload]]\nkind = \"flows\"\nprotocol = \"http\"\n";
         tables.extend([line("machines", &*part.name), line("port", i64::from(port))]);
         tables.extend(is_encrypted.then(|| line("tls", true)));
+        let path = part.http().map_or("/".to_owned(), |(_, path)| path);
+        tables.extend(flow.is_a_guess().then(|| any_answer(&path)));
         let account = account::of(part, parts);
         let is_recorded = flow.scenario.as_ref().is_some_and(|(_, script)| !script.is_generated());
         let login = account.iter().filter(|_| !is_recorded);

@@ -47,3 +47,10 @@ pub(super) fn comment(text: &str) -> String {
     }
     lines.join("\n") + "\n"
 }
+
+/// A `read` whose statuses show that the server answers, whatever the path is.
+pub(super) fn any_answer(path: &str) -> String {
+    format!(
+        "read = {{ path = \"{path}\", status = [200, 204, 301, 302, 303, 307, 308, 400, 401, 403, 404, 405] }}\n"
+    )
+}

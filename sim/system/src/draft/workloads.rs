@@ -8,10 +8,8 @@ use super::flows::Flow;
 use super::known::{Role, Store};
 use super::part::Part;
 use super::stack::Stack;
-use super::text::{all_escaped, escaped, line};
+use super::text::{all_escaped, any_answer, escaped, line};
 
-/// Whatever the path is, these show that the server answers.
-const ANSWERS: &str = "[200, 204, 301, 302, 303, 307, 308, 400, 401, 403, 404, 405]";
 const AVAILABILITY: &str =
     "\n# It answers again after the faults. No data is checked.\n[[workload]]\nkind = \"availability\"\n";
 const MOST_WORKLOADS: usize = 5;
@@ -22,8 +20,9 @@ read = { path = "/v3/kv/range", body = '{"key": "MA==", "range_end": "Og=="}', r
 /// For a service of which nothing is known but its port.
 pub(super) fn availability(machines: &str, port: u16, path: &str) -> String {
     format!(
-        "{AVAILABILITY}protocol = \"http\"\n{}port = {port}\nread = {{ path = \"{path}\", status = {ANSWERS} }}\n",
-        line("machines", machines)
+        "{AVAILABILITY}protocol = \"http\"\n{}port = {port}\n{}",
+        line("machines", machines),
+        any_answer(path)
     )
 }
 

@@ -199,6 +199,13 @@ impl<H: Host> Clients<'_, H> {
         complaint.map_or(Ok(()), |(request, complaint)| Err(self.suspect(request.as_deref(), complaint)))?;
         let Source::BuiltIn(run) = &self.source else { return Ok(Serving::new()) };
         self.learn_what_works(run).await;
+        if run.ignored_rows() > 0 {
+            let clause = self
+                .driver
+                .system
+                .about(self.load, "the rows that were there before the clients were not checked");
+            self.driver.notes().record.omissions.insert(clause);
+        }
         let answers = self.ask_each_machine(run).await;
         Ok(answers.into_iter().filter(|(_, answer)| answer.is_ok()).map(|(name, _)| name).collect())
     }

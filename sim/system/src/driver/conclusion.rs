@@ -164,6 +164,10 @@ impl<H: Host> Driver<'_, H> {
     fn record_violations(&self, mut violations: Vec<Found>) {
         // What was seen first is nearest to the cause.
         violations.sort_by_key(|found| found.at_ns);
+        let occasion = self.notes().occasion.take();
+        violations
+            .iter_mut()
+            .for_each(|it| it.evidence.extend(occasion.iter().map(|text| format!("\n{text}"))));
         // A job may have made up a secret since.
         let texts = violations.iter_mut().flat_map(|it| it.clues.texts_mut().chain([&mut it.evidence]));
         texts.for_each(|text| *text = self.hide(text));

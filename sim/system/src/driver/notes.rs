@@ -64,6 +64,8 @@ pub(crate) struct Notes {
     #[cfg(feature = "sim")]
     pub(crate) last_stacks: Vec<reports::story::Stacks>,
     pub(crate) remarks: BTreeSet<String>,
+    /// A sentence on what is being done to the system, for the findings of all checkers.
+    pub(crate) occasion: Option<String>,
     /// An invariant, a test command or an assertion has had its say.
     pub(crate) has_checked: bool,
     pub(crate) leaders: Leaders,

@@ -22,7 +22,9 @@ pub(crate) const ON_TRIAL: Knob = Knob {
 /// So many seeds share a survey in a file with flows. A trial costs a small part of one.
 const FAMILY: u64 = 20 * Past::FAMILY;
 /// Among the first trials, one seed in so many is of another technique.
-const ONE_IN: u64 = 40;
+const ONE_IN: u64 = 50;
+/// Times the median cost of a step.
+const DEAR: u64 = 8;
 /// Runs leave a snapshot at so many steps of a flow at most.
 const MOST_SNAPSHOTS: u64 = 32;
 
@@ -37,6 +39,8 @@ pub(crate) struct Subject {
     /// The earlier steps that write.
     pub(crate) after: Vec<String>,
     pub(crate) has_body: bool,
+    /// In system calls.
+    pub(crate) cost: u64,
     /// It talks to a server.
     pub(crate) calls: bool,
     pub(crate) is_one_transaction: bool,
@@ -55,7 +59,7 @@ impl Faults {
         self.mix.allows(Class::Flows, Kind::FlowTrial)
     }
 
-    /// A file that names its `kinds` has to name the stops that it survives.
+    /// A file whose `kinds` name any faults has to name the stops that it survives.
     fn allows_trial(&self, how: TrialKind) -> bool {
         let is_survived =
             |kind: Kind| kind.stop().is_none() || self.mix.groups.is_empty() || self.mix.survives(kind);
@@ -78,7 +82,13 @@ impl<'a> Draw<'a> {
                 .flat_map(|(place, it)| wishes(it).into_iter().map(move |wish| (wish, place))),
         );
         all.retain(|((_, how, _), _)| self.target.system.faults.allows_trial(*how));
-        all.sort_by_key(|((round, ..), _)| *round);
+        // A step that is far dearer than most is the last of its round.
+        let mut costs = Vec::from_iter(subjects.iter().map(|it| it.cost));
+        costs.sort_unstable();
+        let is_dear = |place: usize| subjects[place].cost > DEAR * costs[costs.len() / 2];
+        all.sort_by_key(|((round, ..), place)| {
+            (*round >= first_rounds, 2 * round + usize::from(is_dear(*place)))
+        });
         self.breadth = all.partition_point(|((round, ..), _)| *round < first_rounds) as u64;
         let ((_, how, other), place) =
             all[self.turn.checked_sub(self.breadth).unwrap_or(self.turn).checked_rem(all.len() as u64)?
@@ -136,6 +146,8 @@ impl Search {
     /// The technique of a seed that is no survey, and how many turns that has had.
     pub(super) fn trials_first(&self, occasion: Occasion<'_>) -> Option<(&'static Technique, u64)> {
         let (first, surveys, seed) = (self.first_turns(occasion), self.target.surveys(), occasion.seed);
+        // A file that names its `kinds` gives each of them its share from the start.
+        let first = if self.target.system.faults.is_plain { first } else { Vec::new() };
         let number = seed.saturating_sub(surveys);
         let trials = (number - number / ONE_IN).min(first.len() as u64);
         if let Some(turn) = first.get(trials as usize).filter(|_| number % ONE_IN != ONE_IN - 1) {

@@ -3,7 +3,7 @@
 use super::SystemScenario;
 use super::context::Context;
 use super::sifting::Spared;
-use crate::driver::Phase;
+use crate::driver::{Errand, Host, Phase};
 use crate::search::{Site, Survey};
 use crate::spec::OnExit;
 use crate::system::Machine;
@@ -59,7 +59,9 @@ impl Context {
     /// The sites of this run that faults have hit, by their keys; and all that they could hit, if it is a survey.
     pub(super) fn sites(&self, scenario: &SystemScenario) -> (Vec<String>, Option<Survey>) {
         let (plan, placed) = (self.stage.plan(), self.stage.machines());
-        scenario.search.omissions().into_iter().for_each(|clause| self.omit(clause));
+        if self.errand() == Errand::Faults {
+            scenario.search.omissions().into_iter().for_each(|clause| self.omit(clause));
+        }
         let names = &scenario.search.target.own;
         let machines = self.system.machines.iter().filter(|it| names.contains(&it.name));
         let machines = BTreeMap::from_iter(machines.filter_map(|it| Some((*placed.get(&it.name)?, it))));

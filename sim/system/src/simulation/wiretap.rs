@@ -18,6 +18,10 @@ use std::sync::{Arc, Weak};
 /// A program that tries again and again gets through after this.
 const OUTAGE_NS: u64 = 3_000_000_000;
 
+/// Parts of the names of idempotency keys.
+const KEYS: [&str; 5] =
+    ["idempoten", "paypal-request-id", "repeatability-request-id", "deduplication", "clienttoken"];
+
 /// Whom a statement is for.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) enum Peer {
@@ -117,11 +121,25 @@ pub(super) fn is_data(path: &Path) -> bool {
     ![".log", "/log/", "/logs/", "__pycache__", "-shm"].iter().any(|part| path.contains(part))
 }
 
+/// A `SELECT` of the application's own function may write anything.
+fn with_its_function(statement: Statement) -> Statement {
+    const BUILT_IN: [&str; 10] =
+        ["pg_", "version", "set_config", "now(", "current_", "last", "val(", "database(", "_lock(", "count("];
+    let shape = statement.shape.to_lowercase();
+    let calls_one =
+        shape.starts_with("select") && shape.contains('(') && !BUILT_IN.iter().any(|it| shape.contains(it));
+    match calls_one && statement.reads.is_empty() && statement.writes.is_empty() {
+        true => Statement { writes: vec!["?".into()], is_first_write: true, commits: true, ..statement },
+        false => statement,
+    }
+}
+
 /// A PUT or a DELETE needs none.
 fn idempotency_key(request: &[u8]) -> Option<String> {
     let text = String::from_utf8_lossy(request).to_lowercase();
-    let is_key =
-        |line: &&str| line.starts_with("put ") || line.starts_with("delete ") || line.contains("idempotency");
+    let is_key = |line: &&str| {
+        line.starts_with("put ") || line.starts_with("delete ") || KEYS.iter().any(|key| line.contains(key))
+    };
     text.lines().find(is_key).map(str::to_owned)
 }
 
@@ -153,11 +171,17 @@ impl Wiretap {
             dialogue.received(bytes);
             return if self.loses_its_reply == Some(connection) { Fate::Break } else { Fate::Pass };
         };
-        let (statement, server) = (dialogue.sent(bytes), Peer::Server(to, port));
+        let (statement, server) = (dialogue.sent(bytes).map(with_its_function), Peer::Server(to, port));
         if self.outage.as_ref().is_some_and(|(away, until_ns)| *away == server && at_ns < *until_ns) {
             return Fate::Break;
         }
         let Some(Statement { shape, reads, writes, is_first_write, commits, is_opaque }) = statement else {
+            // A body may come apart from its head.
+            if let Some(call) =
+                is_external.then(|| self.log.iter_mut().rfind(|it| it.connection == connection)).flatten()
+            {
+                call.idempotency_key = call.idempotency_key.take().or_else(|| idempotency_key(bytes));
+            }
             return Fate::Pass;
         };
         let login = dialogue.login();

@@ -1,7 +1,7 @@
 //! The difference between two states, without what two runs of the same requests disagree on.
 
 use super::rows::{Row, flatten};
-use super::shapes::{MASK, is_id, steady};
+use super::shapes::{MASK, is_id, is_serial, steady};
 use super::{Source, State};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,6 +29,17 @@ pub(crate) struct Change {
 }
 
 impl Change {
+    /// Whether both states have the row, and `holds` for each column that differs, with either value.
+    pub(crate) fn is_only_in(&self, holds: impl Fn(&str, &str) -> bool) -> bool {
+        let fits = |column: &&String| {
+            self.got
+                .iter()
+                .chain(&self.wanted)
+                .all(|row| row.get(*column).is_some_and(|it| holds(column, it)))
+        };
+        self.got.is_some() && self.wanted.is_some() && self.columns().iter().all(fits)
+    }
+
     /// Those that differ, if both states have the row.
     pub(crate) fn columns(&self) -> BTreeSet<&String> {
         self.got.iter().zip(&self.wanted).flat_map(|(got, wanted)| differing(got, wanted)).collect()
@@ -57,6 +68,8 @@ fn place((source, table): (Source, &str), list: &str) -> Place {
 pub(crate) struct Masks {
     now_s: f64,
     sent: String,
+    /// What the file does not want compared.
+    ignored: Vec<String>,
     /// The columns and values of the state before the step.
     old: BTreeMap<Place, BTreeSet<(String, String)>>,
     columns: BTreeMap<Place, BTreeMap<String, Mask>>,
@@ -80,6 +93,16 @@ impl Masks {
         self.sent.push_str(text);
     }
 
+    pub(crate) fn ignore(&mut self, names: &[String]) {
+        self.ignored.extend_from_slice(names);
+    }
+
+    /// A name stands for all that is inside it.
+    fn is_ignored(&self, table: &str, column: &str) -> bool {
+        let is_inside = |rest: &str| rest.is_empty() || rest.starts_with([' ', '.', '[']);
+        self.ignored.iter().any(|name| format!("{table} {column}").strip_prefix(name).is_some_and(is_inside))
+    }
+
     fn masked(&self, place: &Place, row: Row) -> Row {
         let (old, masks) = (self.old.get(place), self.columns.get(place));
         let mask = |cell: (String, String)| {
@@ -92,6 +115,7 @@ impl Masks {
             let value =
                 match (masks.and_then(|masks| masks.get(&cell.0)), steady(&cell.1, self.now_s, &self.sent)) {
                     (Some(Mask::Whole), _) => return None,
+                    _ if self.is_ignored(&place.1, &cell.0) => return None,
                     (mask, value) if (mask.is_some() || is_counted()) && (value != cell.1 || is_new()) => {
                         MASK.to_owned()
                     }
@@ -116,7 +140,7 @@ impl Masks {
                     .into_iter()
                     .flat_map(|row| flatten(row))
                     .map(|(list, row)| (place(table, &list), row));
-                flat.filter(|(place, _)| !self.unchecked.contains(place))
+                flat.filter(|(place, _)| !self.unchecked.contains(place) && !self.is_ignored(&place.1, ""))
                     .map(|(place, row)| (self.masked(&place, row), place))
             });
             for (side, rows) in surplus(rows).into_iter().enumerate() {
@@ -160,7 +184,42 @@ impl Masks {
                 wanted: Some(row),
             }));
         }
+        let repeated =
+            self.repeats(got, wanted).filter(|it| changes.iter().all(|other| other.place != it.place));
+        changes.extend(Vec::from_iter(repeated));
         changes
+    }
+
+    /// Two invoices must not have one number, even if that is masked.
+    fn repeats(&self, got: &State, wanted: &State) -> impl Iterator<Item = Change> {
+        let repeated = |state: &State, table| {
+            let (mut seen, mut all) = (BTreeSet::new(), BTreeSet::new());
+            for (list, row) in state.rows(table).iter().flat_map(|row| flatten(row)) {
+                let cells = row
+                    .into_iter()
+                    .filter(|(column, value)| is_serial(column, value) && !EMPTY.contains(&value.as_str()));
+                all.extend(
+                    cells
+                        .filter(|cell| !seen.insert((list.clone(), cell.clone())))
+                        .map(|(column, _)| (place(table, &list), column)),
+                );
+            }
+            all
+        };
+        let tables = got
+            .tables()
+            .filter(|it| got.rows(*it) != wanted.rows(*it) && got.rows(*it).len() == wanted.rows(*it).len());
+        let found = tables.flat_map(move |table| &repeated(got, table) - &repeated(wanted, table));
+        let is_compared = |(place, column): &(Place, String)| {
+            !self.unchecked.contains(place)
+                && !self.is_ignored(&place.1, column)
+                && self.columns.get(place).and_then(|it| it.get(column)) != Some(&Mask::Whole)
+        };
+        found.filter(is_compared).map(|(place, column)| {
+            let [got, wanted] = ["the same in two rows", "distinct"]
+                .map(|it| Some(Row::from([(column.clone(), it.to_owned())])));
+            Change { place, got, wanted }
+        })
     }
 
     /// The columns that it has learned to mask.

@@ -40,6 +40,33 @@ pub(crate) fn without_numbers(text: &str) -> String {
     replace_words(text, |word| has_digit(word) || is_random(word))
 }
 
+fn has_time_of_day(text: &str) -> bool {
+    text.as_bytes()
+        .windows(5)
+        .any(|it| matches!(it, [b'0'..=b'9', b':', b'0'..=b'5', b'0'..=b'9', b':' | b' ']))
+}
+
+/// A year of this century, with more around it.
+pub(crate) fn has_date(text: &str) -> bool {
+    let numbers = Vec::from_iter(text.split(|it: char| !it.is_ascii_digit()).filter(|it| !it.is_empty()));
+    numbers.len() > 1 && numbers.iter().any(|it| it.len() == 4 && it.starts_with("20"))
+}
+
+/// Whether a column may have a value of its own for each row, which is counted or drawn.
+pub(crate) fn is_serial(column: &str, value: &str) -> bool {
+    let (name, text) = (column.to_lowercase(), value.trim_matches('"'));
+    // Such as `INV-2026-17`.
+    let count = text.trim_start_matches(|it: char| it.is_ascii_uppercase());
+    text.len() - count.len() >= 2
+        && has_digit(count)
+        && count.bytes().all(|it| it.is_ascii_digit() || b"-/".contains(&it))
+        || ["id", "no", "nr", "pin"].contains(&name.as_str())
+        || ![".", "stat", "type", "error"].iter().any(|it| name.contains(it))
+            && ["number", "_no", "_nr", "code", "reference", "invoice", "serial", "slug"]
+                .iter()
+                .any(|end| name.ends_with(end))
+}
+
 pub(super) fn is_id(column: &str) -> bool {
     let name = column.trim_end_matches("[]").rsplit('.').next().unwrap_or_default().trim_end_matches('s');
     ["id", "pk", "rowid"].contains(&name) || ["_id", "Id", "ID"].iter().any(|end| name.ends_with(end))
@@ -51,10 +78,7 @@ pub(super) fn steady(value: &str, now_s: f64, sent: &str) -> String {
     let is_near = |number: f64| {
         [1.0, 1e3, 1e6, 1e9].iter().any(|unit| NEAR_DAYS.contains(&((number / unit - now_s) / DAY_S)))
     };
-    let has_time_of_day = text
-        .as_bytes()
-        .windows(5)
-        .any(|it| matches!(it, [b'0'..=b'9', b':', b'0'..=b'5', b'0'..=b'9', b':' | b' ']));
+
     let is_base64 = text.len() >= 20
         && has_digit(text)
         && text.contains(char::is_uppercase)
@@ -63,7 +87,10 @@ pub(super) fn steady(value: &str, now_s: f64, sent: &str) -> String {
         value.to_owned()
     } else if text.parse().is_ok_and(is_near) || is_base64 {
         MASK.to_owned()
-    } else if has_time_of_day || text.starts_with('/') || text.contains("://") || text.ends_with(" ago") {
+    } else if has_time_of_day(text) {
+        let is_time = |word: &str| has_digit(word) && word.contains(':') || has_date(word);
+        Vec::from_iter(text.split(' ').map(|word| if is_time(word) { MASK } else { word })).join(" ")
+    } else if text.starts_with('/') || text.contains("://") || text.ends_with(" ago") {
         without_numbers(value)
     } else if text == value {
         value.to_owned()

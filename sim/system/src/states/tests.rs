@@ -24,7 +24,10 @@ fn times_new_ids_and_tokens_are_masked_unasked() {
         (json!({ "at": "2022-01-01T10:00:00Z" }), json!({ "at": "2022-01-01T10:00:07.25Z" })),
         (json!({ "at": NOW_MS }), json!({ "at": NOW_MS + 9 })),
         (json!({ "id": 2, "url": "/orders/2" }), json!({ "id": 3, "url": "/orders/3" })),
-        (json!({ "key": "0f8fad5b-d9cb-469f-a165-70867728950e" }), json!({ "key": "7c9e6679-7425-40de-944b-e07fc1f90ae7" })),
+        (
+            json!({ "key": "0f8fad5b-d9cb-469f-a165-70867728950e" }),
+            json!({ "key": "7c9e6679-7425-40de-944b-e07fc1f90ae7" }),
+        ),
         (json!({ "tags": ["a", "b"] }), json!({ "tags": ["b", "a"] })),
     ] {
         assert!(!differ(&masks, &one, &other), "{one} and {other}");
@@ -49,7 +52,8 @@ fn amounts_old_ids_zeros_and_what_was_sent_are_compared() {
 
 #[test]
 fn a_learned_mask_covers_its_column_alone_and_is_named() {
-    let (mut masks, row) = (Masks::new(&State::default(), NOW_MS), |pin: Value, total| json!({ "pin": pin, "total": total }));
+    let (mut masks, row) =
+        (Masks::new(&State::default(), NOW_MS), |pin: Value, total| json!({ "pin": pin, "total": total }));
     masks.learn([&table(&[row(17.into(), 5)]), &table(&[row(42.into(), 5)])]);
     assert_eq!(Vec::from_iter(masks.names()), ["t pin"]);
     assert!(!differ(&masks, &row(1.into(), 5), &row(2.into(), 5)));
@@ -81,11 +85,14 @@ fn an_error_inside_a_success_has_another_outline() {
 }
 
 fn any_row() -> impl Strategy<Value = Value> {
-    let leaf = prop_oneof![Just(Value::Null), (0..4).prop_map(Value::from), "\\PC{0,20}".prop_map(Value::from)];
-    leaf.prop_recursive(3, 12, 3, |inner| prop_oneof![
-        prop::collection::vec(inner.clone(), 0..3).prop_map(Value::from),
-        prop::collection::btree_map("id|a|b|7", inner, 0..3).prop_map(Value::from_iter),
-    ])
+    let leaf =
+        prop_oneof![Just(Value::Null), (0..4).prop_map(Value::from), "\\PC{0,20}".prop_map(Value::from)];
+    leaf.prop_recursive(3, 12, 3, |inner| {
+        prop_oneof![
+            prop::collection::vec(inner.clone(), 0..3).prop_map(Value::from),
+            prop::collection::btree_map("id|a|b|7", inner, 0..3).prop_map(Value::from_iter),
+        ]
+    })
 }
 
 proptest! {

@@ -161,12 +161,19 @@ impl Client {
         let (request, round) = (&workload.listed[index], self.run.shared.lock().round);
         let value = self.run.next_value();
         self.session.set("value", value);
-        let pending = self.invoke_as("request", &request.title, None, Value::Null);
+        // A step to which its flow has given no id is not sent, and so is no operation.
+        let is_sent =
+            workload.flow.get(index).is_none_or(|step| self.session.walk.values_for(step).is_some());
+        let pending = is_sent.then(|| self.invoke_as("request", &request.title, None, Value::Null));
         let answer = match request.part {
             Some(part) => self.session.visit(part).await,
             None => self.session.send(&request.key).await.map(drop),
         };
-        let answer = self.complete(pending, answer.map(|()| Value::Null).map_err(as_service));
+        let answer = answer.map(|()| Value::Null).map_err(as_service);
+        let answer = match pending {
+            Some(pending) => self.complete(pending, answer),
+            None => answer,
+        };
         let record = &mut self.run.shared.lock().listed[index];
         record.has_succeeded |= answer.is_ok();
         if matches!(answer, Ok(_) | Err(Failure::Declined(_))) {

@@ -153,7 +153,9 @@ impl Session {
             values: self.values.values().cloned().collect(),
             random: Random::new(self.run.seed, !counter),
         });
-        cookies::attach(&self.cookies, &mut message, settings);
+        if self.run.workload.keeps_cookies() {
+            cookies::attach(&self.cookies, &mut message, settings);
+        }
         let asked = message.words[0].clone();
         let home = &self.run.targets[self.target % self.run.targets.len()];
         let began = rt::time::Instant::now();

@@ -117,6 +117,9 @@ pub struct WorkloadSpec {
     /// For flows: calls that must be made as often as without faults, such as "payments" or "payments POST /charges".
     #[serde(default)]
     pub promises: Vec<String>,
+    /// For flows: reads, tables and columns that are not compared, as a finding names them, such as "GET /audit-log".
+    #[serde(default)]
+    pub ignore: Vec<String>,
     /// Files and directories for the `command`, by their paths on its machine.
     #[serde(default)]
     pub mounts: BTreeMap<String, String>,

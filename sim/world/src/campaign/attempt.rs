@@ -45,7 +45,8 @@ pub(super) fn run(
     match place(options, slot, Order { deadline, ..Order::of(Task { artifacts: None, ..task.clone() }) }) {
         Ok(found) if found.is_overdue || found.result.verdict == SeedVerdict::Held => Some(found),
         Ok(found) => {
-            let from_start = is_new(&found.result);
+            // A flow has many causes. Their second runs share a boot, which is another than that of their first.
+            let from_start = !task.plan.is_a_trial() && is_new(&found.result);
             run_again(options, slot, task, found, from_start)
         }
         Err(reason) => Some(with_plan(options, task, task.harness_fault(reason?)).into()),
@@ -70,8 +71,9 @@ pub(super) fn run_again(
     {
         let unrepeated =
             |first: &Answer, again: &Answer| Run::from(&first.result).unrepeated(&Run::from(&again.result));
-        found.is_replayed =
-            kept.as_ref().is_some_and(|kept| !kept.is_branch && unrepeated(&found, kept).is_none());
+        found.is_replayed = kept.as_ref().is_some_and(|kept| {
+            (!kept.is_branch || task.plan.is_a_trial()) && unrepeated(&found, kept).is_none()
+        });
         // Keeping every event may have exceeded the limits, so a run without them has the last word.
         if kept.as_ref().is_none_or(|kept| unrepeated(&found, kept).is_some()) {
             let reason = match attempt(options, slot, &Task { artifacts: None, ..task.clone() }) {

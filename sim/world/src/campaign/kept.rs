@@ -208,6 +208,9 @@ fn weigh(case: &Case, search: &Search<'_>) -> (CaseOutcome, String) {
             Fate::Met => met += 1,
             _ if is_idle => {}
             Fate::Gone => clauses.push(format!("{moment} is gone")),
+            Fate::Missed if case.plan.is_a_trial() => {
+                return (CaseOutcome::Unproven, "the flow has no such step, or that has no aim: edit the case's `step`, `other` and `how`".into());
+            }
             Fate::Missed if fault.kind.kind() == Kind::Operation => {
                 return (
                     CaseOutcome::Unproven,

@@ -28,11 +28,17 @@ fn a_correct_application_passes_with_its_worker_ids_and_times() {
 fn a_race_is_shown_minimized_replayed_and_then_fixed() {
     let sandbox = shop();
     sandbox.write("seedstorm.toml", &with("race", "races"));
-    let screen = sandbox.line("test --seeds 14 --jobs 1 --fail-fast --no-shrink --seed-wall-limit 1h --out out", 1);
-    for words in ["serializability", "after a race with itself, `deliver`", "amount is 8, not 13", "[is held]"] {
+    let screen =
+        sandbox.line("test --seeds 14 --jobs 1 --fail-fast --no-shrink --seed-wall-limit 1h --out out", 1);
+    for words in
+        ["serializability", "after a race with itself, `deliver`", "amount is 8, not 13", "[is held]"]
+    {
         assert!(screen.contains(words), "{words}: {screen}");
     }
-    let failure = format!("out/failures/seed-{}", sandbox.seeds().iter().find(|it| !it.violations.is_empty()).unwrap().seed);
+    let failure = format!(
+        "out/failures/seed-{}",
+        sandbox.seeds().iter().find(|it| !it.violations.is_empty()).unwrap().seed
+    );
     sandbox.line(&format!("shrink {failure}/case.toml --for 1h"), 0);
     let smallest = seedstorm::Plan::from_toml(&sandbox.read(&format!("{failure}/smallest.toml"))).unwrap();
     assert_eq!(smallest.steps_before_its_trial(), ["sign-up", "create-article"]);
@@ -43,12 +49,22 @@ fn a_race_is_shown_minimized_replayed_and_then_fixed() {
 
 #[test]
 fn a_step_that_a_retry_cannot_complete_fails() {
-    shop().assert_says(&with("half", "interruptions"), 4, 1, &["atomicity", "`create-article` is half done", "409"]);
+    shop().assert_says(
+        &with("half", "interruptions"),
+        4,
+        1,
+        &["atomicity", "`create-article` is half done", "409"],
+    );
 }
 
 #[test]
 fn a_step_that_is_acknowledged_too_early_is_a_lost_write() {
-    shop().assert_says(&with("early", "durability"), 6, 1, &["lost-write", "`deliver` is acknowledged, and then not there"]);
+    shop().assert_says(
+        &with("early", "durability"),
+        6,
+        1,
+        &["lost-write", "`deliver` is acknowledged, and then not there"],
+    );
 }
 
 #[test]
@@ -59,7 +75,10 @@ fn a_program_that_dies_of_an_edge_value_fails() {
 #[test]
 fn damage_that_no_read_shows_is_a_warning() {
     let sandbox = shop();
-    sandbox.write("visit.toml", &VISIT.replace("name = \"list-articles\"\npath = \"/articles\"", "path = \"/orders\""));
+    sandbox.write(
+        "visit.toml",
+        &VISIT.replace("name = \"list-articles\"\npath = \"/articles\"", "path = \"/orders\""),
+    );
     sandbox.assert_says(&with("race", "races"), 9, 0, &["hidden-damage", "api: stock"]);
 }
 
@@ -77,7 +96,10 @@ fn a_step_that_fails_ends_the_campaign_at_once_and_a_dry_run_shows_it() {
 
 #[test]
 fn a_dry_run_shows_the_requests_of_any_workload() {
-    let (sandbox, workload) = (Sandbox::new(), "[workload]\nkind = \"availability\"\nprotocol = \"http\"\nrequests = [\"GET /no/such/path\"]");
+    let (sandbox, workload) = (
+        Sandbox::new(),
+        "[workload]\nkind = \"availability\"\nprotocol = \"http\"\nrequests = [\"GET /no/such/path\"]",
+    );
     sandbox.write("seedstorm.toml", &format!("{}{workload}", super::STORE));
     assert!(sandbox.line("test --dry-run", 2).contains("FAILED   GET /no/such/path ⇒ 404"));
 }
@@ -85,7 +107,9 @@ fn a_dry_run_shows_the_requests_of_any_workload() {
 #[test]
 fn the_requests_of_a_suite_become_the_flow() {
     let sandbox = shop();
-    sandbox.write("suite.py", r#"
+    sandbox.write(
+        "suite.py",
+        r#"
 import http.client, json
 def ask(method, path, body=None, token=""):
     connection = http.client.HTTPConnection("api", 8080)
@@ -98,8 +122,14 @@ token = ask("POST", "/sessions", user)["token"]
 article = ask("POST", "/articles", {"name": "lamp", "amount": 3}, token)["id"]
 ask("POST", "/deliveries", {"article": article, "amount": 5}, token)
 assert ask("GET", "/articles", None, token)[0]["amount"] == 8
-"#);
-    let suite = "command = [\"/usr/bin/python3\", \"/suite/run.py\"]\nmounts = { \"/suite/run.py\" = \"suite.py\" }";
+"#,
+    );
+    let suite =
+        "command = [\"/usr/bin/python3\", \"/suite/run.py\"]\nmounts = { \"/suite/run.py\" = \"suite.py\" }";
     let screen = sandbox.test(&with("race", "races").replace("scenario = \"visit.toml\"", suite), 8, 1);
-    assert!(screen.contains("`POST /deliveries` leaves what no serial order does") && !screen.contains("open-sesame"), "{screen}");
+    assert!(
+        screen.contains("`POST /deliveries` leaves what no serial order does")
+            && !screen.contains("open-sesame"),
+        "{screen}"
+    );
 }

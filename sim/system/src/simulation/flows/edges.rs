@@ -2,7 +2,7 @@
 
 use super::judge::{Alarm, Flaw, Judge};
 use super::references::{Damage, Stop, reference};
-use super::scene::{Depth, Scene, Sight};
+use super::scene::{Depth, Scene, Sight, Variation};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -69,8 +69,9 @@ impl Judge<'_> {
         let twice = self.references.see(&reference(&[usual.clone(), usual], Depth::Shown)).await?;
         let (setting, [odd, next]) = (self.references.setting, [&sight.answers[0], &sight.answers[1]]);
         let late_work = |sight: &Sight| {
-            let late =
-                sight.log.iter().filter(|it| it.at_ns > sight.answers[1].at_ns && !it.writes.is_empty());
+            let late = sight.log.iter().filter(|it| {
+                it.at_ns > sight.answers[1].at_ns && (!it.writes.is_empty() || it.sqlite_file().is_some())
+            });
             BTreeSet::from_iter(
                 late.map(|it| it.shape.clone()).filter(|it| !setting.rehearsal.background.contains(it)),
             )
@@ -98,6 +99,11 @@ impl Judge<'_> {
 
     /// A worker may only have been waiting to try the bad job again.
     async fn stays_undone(&mut self, scene: &Scene, shape: &str) -> Result<bool, Stop> {
-        Ok(!self.references.see(&Scene { depth: Depth::Aged, ..scene.clone() }).await?.shapes.contains(shape))
+        Ok(!self
+            .references
+            .see(&Scene { depth: Depth::Aged, variation: Variation::NoRestart, ..scene.clone() })
+            .await?
+            .shapes
+            .contains(shape))
     }
 }

@@ -55,7 +55,8 @@ impl Setting<'_> {
             Flaw::Lasting if how != TrialKind::PowerLoss => {
                 (checker(how), "is half done, and a retry does not repair that".into())
             }
-            Flaw::Lasting | Flaw::Lost => ("lost-write", "is acknowledged, and then not there".into()),
+            Flaw::Lasting => ("lost-write", "is acknowledged, and a part of it is then not there".into()),
+            Flaw::Lost => ("lost-write", "is acknowledged, and then not there".into()),
             Flaw::NotYetThere => {
                 (checker(how), "is acknowledged, and the user's next step is refused".into())
             }
@@ -73,6 +74,12 @@ impl Setting<'_> {
             Flaw::Volatile => {
                 ("volatile-data", format!("is gone, as it is after an orderly restart: {tables}"))
             }
+            Flaw::Stale(read) => {
+                ("stale-read", format!("is acknowledged, and `{read}` does not show it yet"))
+            }
+            Flaw::Gap => {
+                ("skipped-number", format!("has used up a number or a code although it has failed: {tables}"))
+            }
             Flaw::BothAccepted => {
                 ("both-accepted", "succeeds twice, although one after the other the second is refused".into())
             }
@@ -81,13 +88,16 @@ impl Setting<'_> {
         let mut found = Found::new(checker, sight.at_ns, format!("after {cause}, `{name}` {gist}"));
         (found.signature.request, found.signature.error) = match flaw {
             // One setting of a store loses any step.
-            Flaw::Lost | Flaw::Lasting if how == TrialKind::PowerLoss => {
-                (None, Some(format!("{cause} takes what {} held", self.holders(&damage.changes))))
+            Flaw::Lost
+                if how == TrialKind::PowerLoss
+                    && sight.log.iter().any(|it| it.commits || it.sqlite_file().is_some()) =>
+            {
+                (None, Some("a power loss takes what a store has committed".into()))
             }
-            Flaw::OnlyStored | Flaw::RepairedByRetry | Flaw::RepairedInTime | Flaw::Volatile => {
+            Flaw::OnlyStored | Flaw::Gap | Flaw::RepairedByRetry | Flaw::RepairedInTime | Flaw::Volatile => {
                 (None, Some(tables))
             }
-            Flaw::BothAccepted | Flaw::ServerError(_) => (Some(name), None),
+            Flaw::BothAccepted | Flaw::ServerError(_) | Flaw::Stale(_) => (Some(name), None),
             Flaw::Lasting if how != TrialKind::Race && !scene.retries.is_empty() => {
                 (Some(name), Some("it stays half done".into()))
             }
@@ -110,10 +120,6 @@ impl Setting<'_> {
                 self.story(at, scene, sight, format!("{checker}: `{}` {gist}", self.user.name(self.step)));
         }
         found.about(&self.user.context.system, self.user.load)
-    }
-
-    fn holders(&self, changes: &[Change]) -> &'static str {
-        if changes.iter().any(|it| it.place.0 == Source::Store) { "a store" } else { "the application" }
     }
 
     fn rows(&self, changes: &[Change]) -> Vec<String> {

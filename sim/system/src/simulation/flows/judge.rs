@@ -3,7 +3,7 @@
 
 use super::references::{Damage, Order, References, Stop, reference};
 use super::scene::{Depth, Scene, Sight, Variation};
-use crate::states::{Change, Source};
+use crate::states::{Change, Place, Source, has_date, is_serial};
 use seedstorm::plan::TrialKind;
 use std::collections::BTreeSet;
 
@@ -27,6 +27,10 @@ pub(super) enum Flaw {
     // The others are warnings.
     OnlyStored,
     RepairedByRetry,
+    /// The name of a read that lacks rows while a replica lags.
+    Stale(String),
+    /// A request that has failed has used up a number or a code.
+    Gap,
     RepairedInTime,
     /// An orderly restart loses it too.
     Volatile,
@@ -48,8 +52,12 @@ pub(super) struct Judge<'a> {
     pub(super) depth: Depth,
     /// Many aims end in the same way.
     judged: BTreeSet<(Vec<Order>, Vec<Change>)>,
+    /// Differences that no read has shown: from which order, where, in which columns, and whether the row is there.
+    hidden: BTreeSet<(Order, Place, Vec<String>, bool)>,
     /// An earlier run has seen that the damage of the next scene lasts.
     pub(super) is_confirmed: bool,
+    /// What a case calls the aim of that scene.
+    pub(super) at: Option<String>,
 }
 
 fn is_shown(change: &Change) -> bool {
@@ -58,6 +66,11 @@ fn is_shown(change: &Change) -> bool {
 
 fn is_stored(change: &Change) -> bool {
     change.place.0 == Source::Store
+}
+
+fn overlaps(one: &Change, other: &Change) -> bool {
+    let [own, others] = [one, other].map(Change::columns);
+    one.place == other.place && (own.is_empty() || others.is_empty() || !own.is_disjoint(&others))
 }
 
 /// Every order of the requests that has all but those which are `in_doubt`, the likeliest first.
@@ -77,7 +90,14 @@ fn allowed(scene: &Scene, in_doubt: &[usize]) -> Vec<Order> {
 
 impl<'a> Judge<'a> {
     pub(super) fn new(references: References<'a>, depth: Depth) -> Self {
-        Judge { references, depth, judged: BTreeSet::new(), is_confirmed: false }
+        Judge {
+            references,
+            depth,
+            judged: BTreeSet::new(),
+            hidden: BTreeSet::new(),
+            is_confirmed: false,
+            at: None,
+        }
     }
 
     /// The places of the requests that were not acknowledged. A page may report an error with a 200, or on the page that
@@ -105,10 +125,26 @@ impl<'a> Judge<'a> {
         if damage.changes.is_empty() && !sight.answers.iter().any(|it| it.has_timed_out) {
             let is_odd = in_doubt.is_empty() && self.is_one_refused(&orders).await?;
             return Ok(is_odd.then_some(Alarm { scene: first, flaw: Flaw::BothAccepted, damage }));
-        } else if !self.judged.insert((orders.clone(), damage.changes)) {
+        }
+        let marks = |it: &Change| {
+            (
+                damage.order.clone(),
+                it.place.clone(),
+                it.columns().into_iter().cloned().collect(),
+                it.got.is_some(),
+            )
+        };
+        let marks = BTreeSet::from_iter(damage.changes.iter().map(marks));
+        let is_hidden = !marks.is_empty() && marks.is_subset(&self.hidden) && !damage.order.is_empty();
+        if is_hidden || !self.judged.insert((orders.clone(), damage.changes.clone())) {
             return Ok(None);
         }
-        self.ask_the_reads(Scene { depth: Depth::Shown, ..first }, in_doubt, orders).await
+        let alarm =
+            self.ask_the_reads(Scene { depth: Depth::Shown, ..first }, in_doubt, orders, &damage).await?;
+        if alarm.as_ref().is_some_and(|it| it.flaw == Flaw::OnlyStored) {
+            self.hidden.extend(marks);
+        }
+        Ok(alarm)
     }
 
     /// Whether each serial order of two requests refuses one. To delete something twice harms nobody.
@@ -154,6 +190,7 @@ impl<'a> Judge<'a> {
         scene: Scene,
         in_doubt: Vec<usize>,
         orders: Vec<Order>,
+        first: &Damage,
     ) -> Result<Option<Alarm>, Stop> {
         let sight = self.references.see(&scene).await?;
         let alarm = |flaw, damage| Ok(Some(Alarm { scene: scene.clone(), flaw, damage }));
@@ -178,7 +215,8 @@ impl<'a> Judge<'a> {
                 return alarm(Flaw::Volatile, effect);
             }
         }
-        let stored = self.references.damage(&sight.state, (&orders, Depth::Shown), &is_stored).await?;
+        let was_stored = |it: &Change| is_stored(it) && first.changes.iter().any(|own| overlaps(own, it));
+        let stored = self.references.nearest(&sight.state, (&orders, Depth::Shown), &was_stored).await?;
         let is_unseen = shown.changes.is_empty();
         // What looks undone may still be in the way of a retry.
         let may_block = scene.requests.len() == 1 && shown.order.is_empty();
@@ -188,7 +226,7 @@ impl<'a> Judge<'a> {
             return alarm(Flaw::OnlyStored, stored);
         } else if in_doubt.is_empty() {
             let flaw = if idle.changes.is_empty() { Flaw::Lost } else { Flaw::Lasting };
-            return self.unless_time_repairs(Alarm { scene, flaw, damage: shown }, &orders).await.map(Some);
+            return self.unless_time_repairs(Alarm { scene, flaw, damage: shown }, &orders).await;
         }
         let retried = Scene { retries: in_doubt, ..scene.clone() };
         let (after, mut orders) = (self.references.see(&retried).await?, allowed(&scene, &[]));
@@ -202,26 +240,60 @@ impl<'a> Judge<'a> {
             return alarm(Flaw::OnlyStored, stored);
         }
         let left = self.references.damage(&after.state, (&orders, Depth::Shown), &is_shown).await?;
-        if left.changes.is_empty() || after.retries.iter().any(|it| it.is_logged_out) {
+        if left.changes.is_empty()
+            || after.retries.iter().any(|it| it.is_logged_out && it.status != Some(403))
+        {
             return if is_unseen {
                 alarm(Flaw::OnlyStored, stored)
             } else {
                 alarm(Flaw::RepairedByRetry, shown)
             };
         }
-        self.unless_time_repairs(Alarm { scene: retried, flaw: Flaw::Lasting, damage: left }, &orders)
-            .await
-            .map(Some)
+        let is_new = |it: &Change| {
+            it.is_only_in(|column, value| {
+                is_serial(column, value)
+                    && value.contains(|it| ('1'..='9').contains(&it))
+                    && !value.contains(' ')
+            })
+        };
+        if left.changes.iter().all(is_new) {
+            return alarm(Flaw::Gap, left);
+        }
+        self.unless_time_repairs(Alarm { scene: retried, flaw: Flaw::Lasting, damage: left }, &orders).await
     }
 
     /// Adds the stored rows that differ, too.
-    async fn unless_time_repairs(&mut self, mut alarm: Alarm, orders: &[Order]) -> Result<Alarm, Stop> {
+    async fn unless_time_repairs(
+        &mut self,
+        mut alarm: Alarm,
+        orders: &[Order],
+    ) -> Result<Option<Alarm>, Stop> {
         let sight = self.references.see(&alarm.scene).await?;
+        self.references.rule_out_chance(&alarm.scene, &alarm.damage).await?;
+        alarm.damage = self.references.nearest(&sight.state, (orders, Depth::Shown), &is_shown).await?;
+        if alarm.damage.changes.is_empty() {
+            return Ok(None);
+        }
         let nearest = std::slice::from_ref(&alarm.damage.order);
         let stored = self.references.nearest(&sight.state, (nearest, Depth::Shown), &is_stored).await?;
         alarm.damage.changes.extend(stored.changes);
-        let lasts = self.is_confirmed || self.lasts(&alarm, &sight, orders).await?;
-        Ok(if lasts { alarm } else { Alarm { flaw: Flaw::RepairedInTime, ..alarm } })
+        let usual = self.references.see(&reference(&alarm.damage.order, Depth::Shown)).await?;
+        let broken = sight
+            .unserved
+            .iter()
+            .find(|(step, it)| it.status != Some(429) && usual.unserved.iter().all(|it| it.0 != *step));
+        if self.is_confirmed && broken.is_none() || self.lasts(&alarm, &sight, orders).await? {
+            return Ok(Some(alarm));
+        }
+        // It has had its time to recover from the fault.
+        let stuck = broken.filter(|_| alarm.scene.how != Some(TrialKind::Race)).map(|(step, answer)| {
+            Flaw::Stuck(format!(
+                "`{}` was not served until a restart: {}",
+                self.references.setting.user.name(*step),
+                answer.words
+            ))
+        });
+        Ok(Some(Alarm { flaw: stuck.unwrap_or(Flaw::RepairedInTime), ..alarm }))
     }
 
     async fn lasts(
@@ -231,10 +303,7 @@ impl<'a> Judge<'a> {
         orders: &[Order],
     ) -> Result<bool, Stop> {
         let (references, changes) = (&mut self.references, &damage.changes);
-        let overlaps = |one: &Change, other: &Change| {
-            let [own, others] = [one, other].map(Change::columns);
-            one.place == other.place && (own.is_empty() || others.is_empty() || !own.is_disjoint(&others))
-        };
+
         let is_damaged = |it: &Change| changes.iter().any(|own| overlaps(own, it));
         let counts = |it: &Change| is_shown(it) && is_damaged(it);
         let aged = references.see(&Scene { depth: Depth::Aged, ..scene.clone() }).await?;
@@ -249,16 +318,21 @@ impl<'a> Judge<'a> {
         }
         let mut orders = orders.to_vec();
         orders.sort_by_key(|order| *order != damage.order);
-        if !references.nearest(&aged.state, (&orders, Depth::Aged), &counts).await?.changes.is_empty() {
+        // What was repaired on the next day has that date.
+        let is_left = |it: &Change| counts(it) && !it.is_only_in(|_, value| has_date(value));
+        if !references.nearest(&aged.state, (&orders, Depth::Aged), &is_left).await?.changes.is_empty() {
             return Ok(true);
         }
-        // To forget everything is no repair.
-        let has_no_store = references.setting.rehearsal.stores.is_empty() && !damage.order.is_empty();
-        Ok(has_no_store
-            && references
-                .nearest(&aged.state, (&[Vec::new()], Depth::Aged), &is_shown)
+        // To forget the whole step is no repair, and neither is to show it no more.
+        let is_unrepaired = is_still_stored || references.setting.rehearsal.stores.is_empty();
+        let is_there = |it: &Change| is_shown(it) && changes.iter().any(|own| own.place == it.place);
+        let (nothing, done) = ([Vec::new()], references.see(&reference(&damage.order, Depth::Shown)).await?);
+        Ok(is_unrepaired
+            && !references
+                .nearest(&done.state, (&nothing, Depth::Shown), &is_there)
                 .await?
                 .changes
-                .is_empty())
+                .is_empty()
+            && references.nearest(&aged.state, (&nothing, Depth::Aged), &is_there).await?.changes.is_empty())
     }
 }

@@ -25,6 +25,11 @@ use std::time::Duration;
 
 const NO_TRIAL: &str = "no step of the flow was put on trial: run more seeds";
 
+fn as_a_clause(sentence: &str) -> String {
+    let mut letters = sentence.trim_end_matches('.').chars();
+    letters.next().into_iter().flat_map(char::to_lowercase).chain(letters).collect()
+}
+
 impl Context {
     pub(super) async fn detour<T: Serialize + DeserializeOwned>(
         &self,
@@ -73,10 +78,7 @@ impl Context {
             self.notes().outputs.add_secrets(&self.system, &script.secrets());
             let secrets = self.notes().outputs.secrets(&self.system).clone();
             self.hide(&secrets);
-            script
-                .omissions()
-                .into_iter()
-                .for_each(|clause| self.omit(secrets.hide(clause.trim_end_matches('.'))));
+            script.omissions().into_iter().for_each(|clause| self.omit(secrets.hide(&as_a_clause(&clause))));
         }
         let Some(run) = self.new_run(load, workload.clone()) else {
             unreachable!("flows have built-in clients")
@@ -195,6 +197,7 @@ impl User<'_> {
                 "only {MOST_OF_A_ROUTE} steps of one route, and {MOST_SUBJECTS} in all, are put on trial"
             ));
         }
+        self.load.spec.ignore.iter().for_each(|name| context.omit(format!("the workload ignores {name}")));
         if reads > MOST_READS {
             context.omit(format!(
                 "a trial sends only the {MOST_READS} distinct reads that are nearest to its step"
@@ -204,12 +207,24 @@ impl User<'_> {
     }
 
     async fn sum_up(&self, rehearsal: &Rehearsal) {
+        let untried = (0..self.steps().len()).filter(|it| !self.steps()[*it].is_safe());
+        for (step, role) in untried.map(|it| (self.name(it), rehearsal.parts[it].role)) {
+            match role {
+                Role::Read => {
+                    self.context.show(&format!("note: `{step}` changes nothing, and counts as a read"))
+                }
+                Role::Login | Role::Logout => {
+                    self.context.show(&format!("note: `{step}` logs in or out, and is not put on trial"))
+                }
+                Role::Write | Role::None => {}
+            }
+        }
         let (_, names) = self.open_stores(&rehearsal.stores).await;
         let stores =
             if names.is_empty() { "no store that Seedstorm can read".to_owned() } else { names.join(", ") };
         let [reads, writes] = [Role::Read, Role::Write].map(|role| rehearsal.with_role(role).count());
         self.context.show(&format!(
-            "\nOf {} steps, {writes} write and {reads} read. The data is in {stores}.",
+            "\nOf {} steps, {writes} change data and {reads} show it. The data is in {stores}.",
             self.steps().len()
         ));
     }
@@ -236,6 +251,9 @@ impl User<'_> {
                     }
                     self.context.shared.tally.lock().trial =
                         Some(trial_name(&step, how, other.as_deref())).filter(|_| !thorough);
+                    for step in rival.and_then(|it| self.way_to(rehearsal, it, number)).unwrap_or_default() {
+                        self.send(step, &mut walk).await;
+                    }
                     sleep(2 * PAUSE).await;
                     self.context.stage.world().write_back_disks();
                     let setting = Setting { user: self, rehearsal, stores, step: number, walk };

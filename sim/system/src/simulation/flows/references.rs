@@ -8,6 +8,9 @@ use crate::states::{Change, Masks, State};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+/// The shortest code that a program would draw.
+const CODE_DIGITS: usize = 4;
+
 /// Why a trial cannot go on.
 pub(super) enum Stop {
     /// A program has ended in this scene, or the world has not come to its end. The run itself has to show why.
@@ -73,6 +76,7 @@ impl<'a> References<'a> {
             let now_ms = self.setting.user.context.stage.world().date_ms();
             let mut masks = Masks::new(idle.as_ref().map_or(&self.before, |it| &it.state), now_ms);
             masks.note_sent(&self.sent);
+            masks.ignore(&self.setting.user.load.spec.ignore);
             masks
         }))
     }
@@ -91,6 +95,40 @@ impl<'a> References<'a> {
                 return Err(Stop::Unchecked("its reference runs disagree on whether it succeeds".into()));
             }
             self.masks(depth).await?.learn([&one.state, &other.state]);
+        }
+        Ok(())
+    }
+
+    /// Masks how long a step has taken, and what it has drawn from a generator in memory. That is dear, so it is done only
+    /// for damage that looks like either.
+    pub(super) async fn rule_out_chance(&mut self, scene: &Scene, damage: &Damage) -> Result<(), Stop> {
+        let is_all = |least: usize| {
+            damage.changes.iter().all(|it| {
+                it.is_only_in(|_, value| {
+                    value.len() >= least && value.contains(|it: char| it.is_ascii_digit())
+                })
+            })
+        };
+        let usual = reference(&damage.order, Depth::Shown);
+        let slow = (is_all(1) && scene.aim.is_some()).then(|| Scene {
+            variation: Variation::Slow,
+            aim: scene.aim.clone(),
+            ..usual.clone()
+        });
+        let afresh = is_all(CODE_DIGITS).then(|| Scene { variation: Variation::Afresh, ..usual.clone() });
+        for varied in slow.into_iter().chain(afresh).filter(|_| !damage.changes.is_empty()) {
+            let (one, other) = (self.see(&usual).await?, self.see(&varied).await?);
+            // A restart also takes away what was only in memory, and that says nothing about the step.
+            let masks = self.masks(Depth::Shown).await?;
+            let keeps_its_rows = masks
+                .difference(&one.state, &other.state)
+                .iter()
+                .all(|it| !it.place.0.is_shown() || it.is_only_in(|_, _| true));
+            if keeps_its_rows
+                && one.answers.iter().map(|it| it.status).eq(other.answers.iter().map(|it| it.status))
+            {
+                masks.learn([&one.state, &other.state]);
+            }
         }
         Ok(())
     }
@@ -135,7 +173,12 @@ impl<'a> References<'a> {
         let mut damage = self.nearest(state, allowed, counts).await?;
         let others = orders.iter().filter(|_| depth > Depth::Stored);
         for order in [&damage.order.clone()].into_iter().chain(others) {
-            if !damage.changes.is_empty() {
+            if damage.changes.is_empty() {
+                break;
+            }
+            // No mask of a column brings a row back.
+            let own = self.nearest(state, (std::slice::from_ref(order), depth), counts).await?;
+            if *order == damage.order || own.changes.iter().all(|it| it.is_only_in(|_, _| true)) {
                 self.vary(order, depth, Variation::Elsewhen).await?;
                 damage = self.nearest(state, allowed, counts).await?;
             }

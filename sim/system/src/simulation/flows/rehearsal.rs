@@ -19,6 +19,7 @@ pub(super) const MOST_SUBJECTS: usize = 200;
 /// A suite sends the same request in many tests.
 pub(super) const MOST_OF_A_ROUTE: usize = 3;
 const LOGINS: [&str; 7] = ["login", "signin", "session", "token", "auth", "logon", "jwt"];
+const PASSWORDS: [&str; 5] = ["passw", "pwd", "\"pass\"", "pass=", "client_secret"];
 const LOGOUTS: [&str; 3] = ["logout", "signout", "logoff"];
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,6 +41,8 @@ pub(super) struct Part {
     pub(super) failure: Option<String>,
     has_password: bool,
     has_body: bool,
+    /// The system calls of all machines.
+    cost: u64,
     /// Until its reply, and in the pause after that.
     own: Vec<Heard>,
     late: Vec<Heard>,
@@ -55,19 +58,26 @@ pub(super) struct Rehearsal {
     pub(super) stores: Whereabouts,
 }
 
+fn calls() -> u64 {
+    seedstorm::guest::inspect::usage().iter().map(|machine| machine.calls).sum()
+}
+
 impl User<'_> {
     /// `tell` gets each reply as it comes.
     pub(super) async fn rehearse(&self, tell: impl Fn(usize, Option<&Reply>)) -> Rehearsal {
         let (mut walk, mut all) = (Walk::default(), Rehearsal::default());
         self.tap().listen();
         for (number, step) in self.steps().iter().enumerate() {
+            let calls_before = calls();
             let (reply, own) = (self.go_on(number, &mut walk).await, self.tap().listen());
             tell(number, reply.as_ref());
             self.pause_after(step).await;
             let Reply { sent: [_, body], status, failure, .. } = reply.unwrap_or_default();
-            let (has_password, has_body) = (body.to_lowercase().contains("pass"), !body.is_empty());
+            let (has_password, has_body) =
+                (PASSWORDS.iter().any(|it| body.to_lowercase().contains(it)), !body.is_empty());
             all.parts.push(Part {
                 role: Role::None,
+                cost: calls() - calls_before,
                 status,
                 failure: failure.map(|it| it.1),
                 has_password,
@@ -114,7 +124,10 @@ impl User<'_> {
                     Role::None
                 }
                 () if has(&LOGOUTS) => Role::Logout,
-                () if part.has_password && has(&LOGINS) && !has(&["register", "signup", "password"]) => {
+                () if part.has_password
+                    && has(&LOGINS)
+                    && !has(&["register", "signup", "password", "authors"]) =>
+                {
                     Role::Login
                 }
                 () if step.is_safe() && (!has(&["delete", "remove"]) || all.written(part).is_empty())
@@ -145,10 +158,8 @@ impl User<'_> {
     /// The same for the search, each with the later steps that touch its data, the likeliest first.
     pub(super) fn subjects(&self, all: &Rehearsal) -> Vec<Subject> {
         let subject = |number: usize| {
-            let (part, earlier) = (&all.parts[number], &self.steps()[..number]);
-            let can_be_sent = |other: &usize| {
-                self.steps()[*other].needs.iter().all(|name| earlier.iter().any(|it| it.gives.contains(name)))
-            };
+            let part = &all.parts[number];
+            let can_be_sent = |other: &usize| self.way_to(all, *other, number).is_some();
             // A read that fills a cache races with whatever makes that stale.
             let caching = all.with_role(Role::Read).filter(|it| !all.written(&all.parts[*it]).is_empty());
             let others =
@@ -170,12 +181,26 @@ impl User<'_> {
                     .map(|it| self.name(it))
                     .collect(),
                 has_body: part.has_body,
+                cost: part.cost,
                 calls: part.own.iter().any(|it| !it.is_on_disk()),
                 is_one_transaction: commits == 1 && !part.own.iter().any(Heard::is_on_disk),
                 has_replicas: !self.replica_links(&all.stores).is_empty(),
             }
         };
         self.tried(all).into_iter().map(subject).collect()
+    }
+
+    /// The forms and logins from step `from` on that `step` has values from, in order. `None` if it needs a step that writes.
+    pub(super) fn way_to(&self, all: &Rehearsal, step: usize, from: usize) -> Option<BTreeSet<usize>> {
+        let (steps, mut way, mut ahead) = (self.steps(), BTreeSet::new(), vec![step]);
+        while let Some(next) = ahead.pop() {
+            for name in &steps[next].needs {
+                let giver = (0..next).find(|it| steps[*it].gives.contains(name))?;
+                (giver < from || matches!(all.parts[giver].role, Role::Read | Role::Login)).then_some(())?;
+                ahead.extend((giver >= from && way.insert(giver)).then_some(giver));
+            }
+        }
+        Some(way)
     }
 
     /// By their tables. Where those cannot be heard, by their paths and ids.
@@ -212,6 +237,15 @@ impl Rehearsal {
         let part = &self.parts[step];
         let is_elsewhere = |it: &Heard| it.is_opaque && !user.is_external(it);
         !self.written(part).is_empty() && !part.own.iter().any(is_elsewhere)
+    }
+
+    /// Whether it is still at work after its reply, or keeps data in files whose contents only the reads show.
+    pub(super) fn has_loose_ends(&self, step: usize) -> bool {
+        let (part, is_news) = (&self.parts[step], |it: &&Heard| !self.background.contains(&it.shape));
+        let has_files = part.own.iter().filter(is_news).any(|it| it.is_on_disk())
+            && part.own.iter().all(|it| it.sqlite_file().is_none());
+        has_files
+            || part.late.iter().filter(is_news).any(|it| !it.writes.is_empty() || it.sqlite_file().is_some())
     }
 
     /// Tables, and whole databases of SQLite's.

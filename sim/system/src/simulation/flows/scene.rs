@@ -2,7 +2,7 @@
 
 use super::user::Request;
 use crate::simulation::wiretap::{Aim, Heard};
-use crate::states::{State, outline, without_numbers};
+use crate::states::{State, count_rows, outline, without_numbers};
 use seedstorm::plan::TrialKind;
 use seedstorm_workloads::flows::{Failure, Reply};
 use serde::{Deserialize, Serialize};
@@ -15,6 +15,8 @@ pub(super) struct Scene {
     /// What happens to the first of them; nothing in a reference run.
     pub(super) how: Option<TrialKind>,
     pub(super) aim: Option<Aim>,
+    /// Decides what a power loss takes.
+    pub(super) luck: u64,
     /// The places of the requests that are then sent again.
     pub(super) retries: Vec<usize>,
     pub(super) variation: Variation,
@@ -28,6 +30,14 @@ pub(super) enum Variation {
     None,
     /// Another seed, a later time, later ids, and each read twice.
     Elsewhen,
+    /// It is held at its aim, with no other request meanwhile.
+    Slow,
+    /// The application is restarted first, and so seeds its random generators anew.
+    Afresh,
+    /// The replicas of a trial of lag keep up.
+    NoLag,
+    /// A day passes without the restart.
+    NoRestart,
     /// The application is restarted in an orderly way at the end.
     Restart,
     /// Its stores are too.
@@ -62,6 +72,7 @@ pub(super) struct Answer {
     /// Its status, or how it has failed.
     pub(super) words: String,
     pub(super) outline: BTreeSet<String>,
+    pub(super) rows: usize,
 }
 
 /// The server does not know the user, or the token of a form.
@@ -90,6 +101,7 @@ impl Answer {
             sent,
             status,
             is_unconfirmed: false,
+            rows: count_rows(&body),
             is_success,
             has_timed_out,
             is_logged_out,
@@ -108,7 +120,7 @@ pub(super) struct Sight {
     pub(super) log: Vec<Heard>,
     pub(super) caught: Option<usize>,
     pub(super) released_ns: u64,
-    /// Those of all statements, to the very end.
+    /// Those of all statements after the last reply, to the very end.
     pub(super) shapes: BTreeSet<String>,
     pub(super) state: State,
     pub(super) at_ns: u64,

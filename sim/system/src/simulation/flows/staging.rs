@@ -24,8 +24,7 @@ const SETTLING: Duration = Duration::from_secs(8);
 const A_LITTLE_LATER: Duration = Duration::from_millis(2300);
 const A_DAY: Duration = Duration::from_secs(25 * 3600);
 const LAG: Duration = Duration::from_secs(2);
-/// Each try may use up one dead connection of a pool.
-const RECONNECTING: Duration = Duration::from_secs(30);
+
 pub(super) const MOST_READS: usize = 40;
 const CRASH_LOOP: u64 = 4;
 
@@ -49,12 +48,15 @@ impl Setting<'_> {
             user.burn_ids(self.stores).await;
             sleep(A_LITTLE_LATER).await;
         }
+        if scene.variation == Variation::Afresh {
+            self.restart(false).await?;
+        }
         let (began, starts) = (Instant::now(), user.context.shared.program_starts.lock().clone());
         user.tap().listen();
-        user.tap().trap = scene.aim.clone().zip(scene.how);
+        user.tap().trap = scene.aim.clone().map(|aim| (aim, scene.how.unwrap_or(TrialKind::Race)));
         let sent = rt::select! {
             sent = self.send_all(scene, &mut sight) => sent,
-            never = self.kill_at_the_aim(scene) => never,
+            never = self.attend_the_aim(scene) => never,
         };
         (sight.log, sight.caught) = {
             let tap = &mut *user.tap();
@@ -66,7 +68,9 @@ impl Setting<'_> {
         self.come_back(scene).await?;
         self.retry(scene, &mut walks, &mut sight).await;
         if scene.depth == Depth::Aged {
-            self.restart(false).await?;
+            if scene.variation != Variation::NoRestart {
+                self.restart(false).await?;
+            }
             world.mend(world.let_time_pass(A_DAY));
             sleep(2 * SETTLING).await;
             self.retry(scene, &mut walks, &mut sight).await;
@@ -74,7 +78,9 @@ impl Setting<'_> {
         if scene.depth > Depth::Stored {
             sleep_until(began + 2 * SETTLING).await;
         }
-        sight.shapes = user.tap().log.iter().map(|it| it.shape.clone()).collect();
+        let last_ns = sight.answers.last().map_or(0, |it| it.at_ns);
+        sight.shapes =
+            user.tap().log.iter().filter(|it| it.at_ns > last_ns).map(|it| it.shape.clone()).collect();
         // Reads may write, so they come last.
         sight.state = user.stored(self.stores).await;
         if scene.depth > Depth::Stored {
@@ -113,10 +119,15 @@ impl Setting<'_> {
     async fn load_the_next_page(&self, step: usize, walk: &mut Walk) -> Answer {
         let parts = &self.rehearsal.parts;
         let redirects = parts[step].status.is_some_and(|status| status / 100 == 3);
-        if !redirects || parts.get(step + 1).is_none_or(|it| it.role != Role::Read) {
+        // Any page shows the messages that wait for the user.
+        let pages = self
+            .rehearsal
+            .with_role(Role::Read)
+            .filter(|it| redirects && walk.values_for(&self.user.steps()[*it]).is_some());
+        let Some(next) = pages.min_by_key(|it| (*it < step, it.abs_diff(step))) else {
             return Answer::default();
-        }
-        let (page, after) = self.send(&(step + 1).into(), walk.clone()).await;
+        };
+        let (page, after) = self.send(&next.into(), walk.clone()).await;
         *walk = after;
         page
     }
@@ -139,13 +150,18 @@ impl Setting<'_> {
                 all.extend(self.race([first, second], scene, sight).await)
             }
             (Some(TrialKind::Lag), requests) => {
-                let (lag, mut walk) =
-                    (world.clog(&user.replica_links(&self.rehearsal.stores)), self.walk.clone());
+                let links = if scene.variation == Variation::NoLag {
+                    Vec::new()
+                } else {
+                    user.replica_links(&self.rehearsal.stores)
+                };
+                let (lag, mut walk) = (world.clog(&links), self.walk.clone());
                 let go_on = async {
                     for request in requests {
                         let sent = self.send(request, walk).await;
                         walk = sent.1.clone();
                         all.push(sent);
+                        sleep(user.steps()[request.step].think.min(LAG / 2)).await;
                     }
                 };
                 join(go_on, async {
@@ -166,6 +182,10 @@ impl Setting<'_> {
             }
         }
         if scene.how == Some(TrialKind::PowerLoss) {
+            world.hand_over_to(
+                user.context.stage.seed_in_force() ^ scene.luck.rotate_right(8),
+                &WorldKnobs::default().options(),
+            );
             self.machines(true).into_iter().for_each(|it| _ = world.power_loss(user.context.machine(it)));
         } else {
             self.settle(scene.depth).await;
@@ -195,7 +215,12 @@ impl Setting<'_> {
     }
 
     /// Never returns.
-    async fn kill_at_the_aim<T>(&self, scene: &Scene) -> T {
+    async fn attend_the_aim<T>(&self, scene: &Scene) -> T {
+        if scene.variation == Variation::Slow {
+            until(|| self.user.tap().caught.is_some()).await;
+            sleep(A_LITTLE_LATER).await;
+            self.user.tap().relent(self.user.context.stage.world());
+        }
         if scene.how == Some(TrialKind::Crash) {
             let caught = || {
                 let tap = self.user.tap();
@@ -267,24 +292,25 @@ impl Setting<'_> {
         match scene.variation {
             Variation::Restart => self.restart(false).await,
             Variation::FullRestart => self.restart(true).await,
-            Variation::None | Variation::Elsewhen => self.start(scene.depth).await,
+            _ => self.start(scene.depth).await,
         }
     }
 
-    /// Sends the logins again, and then loads the forms that `step` has its tokens from.
-    async fn log_in(&self, step: usize, walk: &mut Walk) {
+    /// The earlier pages that a step has its tokens from.
+    fn forms_of(&self, step: usize) -> BTreeSet<usize> {
         let steps = self.user.steps();
-        let forms = |of: usize| {
-            let giver = move |name| (0..of).rfind(|it| steps[*it].gives.contains(name));
-            BTreeSet::from_iter(steps[of].needs.iter().filter_map(giver).filter(|it| steps[*it].is_safe()))
-        };
+        let giver = |name| (0..step).rfind(|it| steps[*it].gives.contains(name));
+        steps[step].needs.iter().filter_map(giver).filter(|it| steps[*it].is_safe()).collect()
+    }
+
+    async fn log_in(&self, walk: &mut Walk) {
         let logins = self.rehearsal.with_role(Role::Login).filter(|it| *it < self.step);
-        let own = forms(step).into_iter().filter(|_| !steps[step].is_safe());
-        for number in logins.flat_map(|login| forms(login).into_iter().chain([login])).chain(own) {
-            self.user.insist(number, walk, &Backoff::new(RECONNECTING)).await;
+        for number in logins.flat_map(|login| self.forms_of(login).into_iter().chain([login])) {
+            self.user.insist(number, walk, &Backoff::new(self.user.context.system.faults.recovery)).await;
         }
     }
 
+    /// As a user would, who logs in again and reloads the form if the first retry fails.
     async fn retry(&self, scene: &Scene, walks: &mut [Walk], sight: &mut Sight) {
         sight.retries.resize(scene.retries.len(), Answer::default());
         for (place, answer) in scene.retries.iter().zip(&mut sight.retries).filter(|it| !it.1.is_success) {
@@ -292,9 +318,12 @@ impl Setting<'_> {
             for _ in 0..2 {
                 (*answer, walks[*place]) = self.submit(request, walk.clone()).await;
                 if answer.is_logged_out {
-                    self.log_in(request.step, &mut walk).await;
-                } else if answer.status.is_some_and(|status| status < 500) {
+                    self.log_in(&mut walk).await;
+                } else if answer.is_success {
                     break;
+                }
+                for form in self.forms_of(request.step) {
+                    self.user.send(form, &mut walk).await;
                 }
             }
             self.settle(scene.depth).await;
@@ -314,20 +343,22 @@ impl Setting<'_> {
             || scene.variation >= Variation::Restart
             || matches!(scene.how, Some(TrialKind::Crash | TrialKind::PowerLoss));
         let is_shaken = has_restarted || matches!(scene.how, Some(TrialKind::Outage | TrialKind::LostReply));
-        let (backoff, mut asked) =
-            (Backoff::new(if is_shaken { RECONNECTING } else { Duration::ZERO }), BTreeSet::new());
+        let (backoff, mut asked) = (
+            Backoff::new(if is_shaken { user.context.system.faults.recovery } else { Duration::ZERO }),
+            BTreeSet::new(),
+        );
         for known in walks.iter().rev() {
             let (mut walk, mut may_log_in) = (known.clone(), has_restarted);
             let is_new = |number: &usize| {
                 let step = &user.steps()[*number];
                 known.values_for(step).is_some_and(|values| {
-                    asked.insert((&step.path, (!step.is_safe()).then_some(*number), values))
+                    asked.insert((&step.path, step.sender, (!step.is_safe()).then_some(*number), values))
                 })
             };
             for number in Vec::from_iter(reads.iter().copied().filter(is_new)).into_iter().take(MOST_READS) {
                 let mut reply = user.insist(number, &mut walk.clone(), &backoff).await;
                 if reply.as_ref().is_some_and(is_logged_out) && std::mem::take(&mut may_log_in) {
-                    self.log_in(number, &mut walk).await;
+                    self.log_in(&mut walk).await;
                     reply = user.insist(number, &mut walk.clone(), &backoff).await;
                 }
                 let Some(reply) = reply else { continue };

@@ -137,6 +137,9 @@ impl User<'_> {
                     store.capped().iter().for_each(|table| {
                         context.omit(format!("{table} is so large that only its rows were counted"))
                     });
+                    store.forbidden().iter().for_each(|table| {
+                        context.omit(format!("{table} may not be read, and was not compared"))
+                    });
                     stores.servers.get_mut().push((machine.name.clone(), store));
                     names.push(name);
                 }

@@ -4,7 +4,8 @@
 use super::edges::variants;
 use super::judge::{Alarm, Flaw, Judge};
 use super::references::{Damage, References, Stop, reference};
-use super::scene::{Depth, Scene, Sight};
+use super::rehearsal::Role;
+use super::scene::{Depth, Scene, Sight, Variation};
 use super::staging::Setting;
 use super::user::Request;
 use crate::driver::{Driver, Halt};
@@ -13,6 +14,9 @@ use seedstorm::plan::TrialKind;
 
 /// Of one request, in a first trial and in a thorough one.
 const MOST_AIMS: [usize; 2] = [12, 60];
+
+/// Each takes all unsynced writes of a file one time in two.
+const POWER_LOSSES: u64 = 4;
 
 /// The fields of the fault.
 pub(super) struct Charge {
@@ -31,7 +35,9 @@ impl Setting<'_> {
         let (user, context, driver) = (self.user, self.user.context, Driver::new(self.user.context));
         user.tap().listen();
         let has_all = |step: usize| self.rehearsal.is_all_stored(user, step);
-        let is_stored = self.stores.are_readable && has_all(self.step) && charge.other.is_none_or(has_all);
+        let is_loose = charge.how == TrialKind::PowerLoss && self.rehearsal.has_loose_ends(self.step);
+        let is_stored =
+            !is_loose && self.stores.are_readable && has_all(self.step) && charge.other.is_none_or(has_all);
         let depth = if is_stored && !charge.is_thorough && user.load.spec.promises.is_empty() {
             Depth::Stored
         } else {
@@ -44,7 +50,8 @@ impl Setting<'_> {
             .sights
             .keys()
             .filter(|it| it.how.is_some() && it.depth <= depth.max(Depth::Shown));
-        let tried = std::collections::BTreeSet::from_iter(scenes.map(|it| (&it.requests, &it.aim))).len();
+        let tried =
+            std::collections::BTreeSet::from_iter(scenes.map(|it| (&it.requests, &it.aim, it.luck))).len();
         context.notes().count(super::evidence::checker(charge.how), tried as u64, 0);
         for masks in judge.references.masks.values() {
             context.shared.tally.lock().masks.extend(masks.names());
@@ -64,6 +71,15 @@ impl Setting<'_> {
                 return Err(driver.violation(found));
             }
             Err(Stop::Trouble(scene)) => {
+                let at = judge.at.iter().filter(|_| scene.how.is_some()).map(|at| format!(" ({at})"));
+                let what = scene.how.map_or("a reference run".into(), |how| {
+                    how.words(charge.other.map(|it| user.name(it)).as_deref())
+                });
+                context.notes().occasion = Some(format!(
+                    "That was in a trial of `{}`, with {what}{}.",
+                    user.name(self.step),
+                    String::from_iter(at)
+                ));
                 let troubles = context.notes().troubles();
                 self.play(&scene).await?;
                 if context.notes().troubles() == troubles {
@@ -87,6 +103,7 @@ impl Setting<'_> {
         scenes.sort_by_key(|(at, _)| Some(at) != charge.at.as_ref());
         for (at, scene) in scenes {
             judge.is_confirmed = context.stage.skips_control() && charge.at.as_ref() == Some(&at);
+            judge.at = Some(at.clone());
             let alarm = match charge.how {
                 TrialKind::EdgeValues => judge.judge_an_edge(&scene).await?,
                 TrialKind::Lag => judge_a_lag(judge, scene).await?,
@@ -108,6 +125,15 @@ impl Setting<'_> {
 
     async fn scenes(&self, judge: &mut Judge<'_>, charge: &Charge) -> Result<Vec<Named>, Stop> {
         let (own, how) = (Request::from(self.step), Some(charge.how));
+        let rival = Request {
+            is_rival: self.user.load.targets.len() > 1 && charge.how == TrialKind::Race,
+            ..charge.other.unwrap_or(self.step).into()
+        };
+        let other = judge.references.see(&reference(std::slice::from_ref(&rival), judge.depth)).await?;
+        // It needs a step that lies between the two.
+        if charge.other.is_some() && !other.answers[0].is_success {
+            return Ok(Vec::new());
+        }
         let alone = judge.references.see(&reference(std::slice::from_ref(&own), judge.depth)).await?;
         if !alone.answers[0].is_success {
             return Err(Stop::Unchecked("it has failed in its reference run".into()));
@@ -124,24 +150,25 @@ impl Setting<'_> {
         };
         Ok(match charge.how {
             TrialKind::Race => {
-                let rival = Request {
-                    is_rival: self.user.load.targets.len() > 1,
-                    ..charge.other.unwrap_or(self.step).into()
-                };
-                let other =
-                    judge.references.see(&reference(std::slice::from_ref(&rival), judge.depth)).await?;
                 judge.references.sent += &other.answers[0].sent.concat();
                 let mut all = aimed(vec![own.clone(), rival.clone()], &alone);
                 all.extend(charge.other.iter().flat_map(|_| aimed(vec![rival.clone(), own.clone()], &other)));
                 all.push(plain("both at once", vec![own, rival]));
-                // It needs a step that lies between the two.
-                if other.answers[0].is_success { all } else { Vec::new() }
+                all
             }
-            TrialKind::PowerLoss => vec![plain("its reply", vec![own])],
+            TrialKind::PowerLoss => (1..=POWER_LOSSES)
+                .map(|luck| (format!("power loss {luck}"), Scene { luck, ..plain("", vec![own.clone()]).1 }))
+                .collect(),
             TrialKind::Lag => {
-                let next = (self.step + 1..self.user.steps().len())
-                    .find(|it| self.rehearsal.parts[*it].role != super::rehearsal::Role::None);
-                Vec::from_iter(next.map(|next| plain("the next step", vec![own, next.into()])))
+                let last = self
+                    .rehearsal
+                    .with_role(Role::Write)
+                    .find(|it| *it > self.step)
+                    .unwrap_or(self.user.steps().len() - 1);
+                Vec::from_iter(
+                    (last > self.step)
+                        .then(|| plain("the next steps", (self.step..=last).map(Request::from).collect())),
+                )
             }
             TrialKind::EdgeValues => {
                 let mut all = variants(&alone.answers[0].sent[1]);
@@ -197,10 +224,21 @@ impl Setting<'_> {
     }
 }
 
-/// The next step has worked in the rehearsal.
+/// Its reference run sends the same steps at the same pace.
 async fn judge_a_lag(judge: &mut Judge<'_>, scene: Scene) -> Result<Option<Alarm>, Stop> {
     let sight = judge.references.see(&scene).await?;
-    let [step, next] = [&sight.answers[0], &sight.answers[1]];
-    let is_refused = step.is_success && !next.is_success && next.status.is_some_and(|status| status <= 500);
-    Ok(is_refused.then(|| Alarm { scene, flaw: Flaw::NotYetThere, damage: Damage::default() }))
+    let usual = judge.references.see(&Scene { variation: Variation::NoLag, ..scene.clone() }).await?;
+    let next = || {
+        (1..scene.requests.len()).filter(|it| sight.answers[0].is_success && usual.answers[*it].is_success)
+    };
+    let is_refused = next()
+        .map(|it| &sight.answers[it])
+        .any(|it| !it.is_success && it.status.is_some_and(|status| status <= 500));
+    let stale = next().find(|it| sight.answers[*it].rows != usual.answers[*it].rows);
+    let stale = stale.map(|it| Flaw::Stale(judge.references.setting.user.name(scene.requests[it].step)));
+    Ok(is_refused.then_some(Flaw::NotYetThere).or(stale).map(|flaw| Alarm {
+        scene,
+        flaw,
+        damage: Damage::default(),
+    }))
 }

@@ -5,6 +5,8 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 const MOST_SNAPSHOTS: usize = 16;
+/// Trials leave one at each step of their flow, and so do their second runs.
+const MOST_OF_TRIALS: usize = 72;
 /// Snapshots of so many different boots are kept.
 const MOST_BOOTS: usize = 3;
 /// So many of the latest runs say where later ones will part from a run.
@@ -123,7 +125,10 @@ impl<H> Store<H> {
     fn is_crowded(&self) -> bool {
         let boots = self.all.iter().filter(|it| it.ancestors.is_empty()).count();
         let bytes: u64 = self.all.iter().map(|it| it.bytes).sum();
-        self.all.len() > MOST_SNAPSHOTS || boots > MOST_BOOTS || bytes > self.budget_bytes
+        let trials = self.all.iter().filter(|it| it.course.plan.is_a_trial()).count();
+        self.all.len() > MOST_SNAPSHOTS + trials.min(MOST_OF_TRIALS)
+            || boots > MOST_BOOTS + trials.min(2)
+            || bytes > self.budget_bytes
     }
 
     pub(super) fn clear(&mut self) {
