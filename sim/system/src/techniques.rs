@@ -24,8 +24,8 @@ macro_rules! table {
             upgrades Upgrades [8, 8] Never "Machines are upgraded one by one, in part or all at once, and go back."
             one_operation Operations [3, 3] Never "An operation runs, and others may follow."
             overlaps Operations [4, 6] Never "An operation meets another one, a cut, a paused thread or a new version."
-            races Flows [12, 12] Never "A step of a flow races with itself, or with a step that touches the same data."
-            interruptions Flows [7, 7] Never "An outage, a lost reply or a kill comes inside a step of a flow."
+            races Flows [20, 20] Never "A step of a flow races with itself, or with a step that touches the same data."
+            interruptions Flows [10, 10] Never "An outage, a lost reply or a kill comes inside a step of a flow."
             durability Flows [2, 2] Never "Power fails, or replicas lag, as soon as a step of a flow is acknowledged."
             edge_values Flows [1, 1] Never "The fields of a step of a flow are null, empty or missing."
         }

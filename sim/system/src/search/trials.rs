@@ -20,9 +20,14 @@ pub(crate) const ON_TRIAL: Knob = Knob {
     about: "The number of the workload whose flow waits for a `flow_trial`",
 };
 /// So many seeds share a survey in a file with flows. A trial costs a small part of one.
-const FAMILY: u64 = 20 * Past::FAMILY;
-/// Among the first trials, one seed in so many is of another technique.
-const ONE_IN: u64 = 50;
+const FAMILY: u64 = 10 * Past::FAMILY;
+/// A flow with so many steps that may write has a whole family of first trials, about so many for each.
+const LONG_FLOW: u64 = 12;
+const TRIALS_OF_A_STEP: u64 = 7;
+/// Among the first trials, one seed in so many is of another technique. That restarts the system again and again, so
+/// one more trial comes first for so many system calls of a start.
+const ONE_IN: u64 = 25;
+const CALLS_OF_A_START: u64 = 100;
 /// Times the median cost of a step.
 const DEAR: u64 = 8;
 /// Runs leave a snapshot at so many steps of a flow at most.
@@ -113,7 +118,17 @@ impl<'a> Draw<'a> {
 
 impl Target {
     pub(super) fn family(&self) -> u64 {
-        if self.system.faults.has_trials() { FAMILY } else { Past::FAMILY }
+        let usual = if self.system.faults.has_trials() { FAMILY } else { Past::FAMILY };
+        self.long_flow().map_or(usual, |writes| writes * TRIALS_OF_A_STEP)
+    }
+
+    /// Its steps that may write, if a plain file has nothing but such a flow. The first survey is then only its rehearsal,
+    /// and shares the boot of the trials.
+    pub(super) fn long_flow(&self) -> Option<u64> {
+        let (faults, [load]) = (&self.system.faults, &self.system.loads[..]) else { return None };
+        let writes = load.workload.flow().iter().filter(|step| !step.is_safe()).count() as u64;
+        (writes >= LONG_FLOW && faults.is_plain && faults.has_trials() && self.surveys() == 1)
+            .then_some(writes.min(FAMILY / TRIALS_OF_A_STEP))
     }
 
     pub(super) fn plan_of_a_trial(
@@ -122,7 +137,7 @@ impl Target {
         (load, draft): (usize, Draft),
         survey: &Survey,
     ) -> Plan {
-        let stride_ms = (survey.subjects.len() as u64).div_ceil(MOST_SNAPSHOTS) * STEP_MS;
+        let stride_ms = (survey.subjects.len() as u64).div_ceil(MOST_SNAPSHOTS).max(1) * STEP_MS;
         calm.knobs.insert(ON_TRIAL.name.into(), load as u64 + 1);
         let past =
             Past::young(calm.seed - calm.seed % FAMILY).longer_by(draft.span_ms - draft.span_ms % stride_ms);
@@ -149,8 +164,9 @@ impl Search {
         // A file that names its `kinds` gives each of them its share from the start.
         let first = if self.target.system.faults.is_plain { first } else { Vec::new() };
         let number = seed.saturating_sub(surveys);
-        let trials = (number - number / ONE_IN).min(first.len() as u64);
-        if let Some(turn) = first.get(trials as usize).filter(|_| number % ONE_IN != ONE_IN - 1) {
+        let one_in = ONE_IN + occasion.survey.start_calls / CALLS_OF_A_START;
+        let trials = (number - number / one_in).min(first.len() as u64);
+        if let Some(turn) = first.get(trials as usize).filter(|_| number % one_in != one_in - 1) {
             return Some(*turn);
         }
         // With several surveys, a seed has to keep the technique that its own is for.

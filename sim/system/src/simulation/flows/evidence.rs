@@ -125,7 +125,7 @@ impl Setting<'_> {
     fn rows(&self, changes: &[Change]) -> Vec<String> {
         let value = |row: &BTreeMap<String, String>, column: &str| match row.get(column) {
             Some(_) if is_secret(column) && !column.ends_with("key") => "***".to_owned(),
-            value => clip(&self.user.hide(value.map_or("absent", String::as_str)), WIDTH / 3),
+            value => self.user.hide(value.map_or("absent", String::as_str)),
         };
         let telling = |row: &BTreeMap<String, String>, without: &BTreeSet<&String>| {
             let is_telling = |(column, value): &(&String, &String)| {
@@ -137,12 +137,9 @@ impl Setting<'_> {
             cells.sort_by_key(|(column, _)| {
                 (!["id", "name", "title"].contains(&column.as_str()), column.len())
             });
-            Vec::from_iter(
-                cells
-                    .into_iter()
-                    .take(5)
-                    .map(|(column, _)| format!("{column} {}", value(row, column)).trim().to_owned()),
-            )
+            Vec::from_iter(cells.into_iter().take(5).map(|(column, _)| {
+                format!("{column} {}", clip(&value(row, column), WIDTH / 3)).trim().to_owned()
+            }))
             .join(", ")
         };
         let lines = |change: &Change| {
@@ -153,7 +150,17 @@ impl Setting<'_> {
             match (&change.got, &change.wanted) {
                 (Some(got), Some(wanted)) => {
                     let cell = |column: &&String| {
-                        format!("    {column} is {}, not {}", value(got, column), value(wanted, column))
+                        let [got, wanted] = [got, wanted].map(|row| value(row, column));
+                        let same =
+                            got.chars().zip(wanted.chars()).take_while(|(one, other)| one == other).count();
+                        let [got, wanted] = [got, wanted].map(|text| match same.checked_sub(WIDTH / 6) {
+                            Some(skipped @ 1..) => clip(
+                                &String::from_iter(['…'].into_iter().chain(text.chars().skip(skipped))),
+                                WIDTH / 3,
+                            ),
+                            _ => clip(&text, WIDTH / 3),
+                        });
+                        format!("    {column} is {got}, not {wanted}")
                     };
                     [head("", got)].into_iter().chain(columns.iter().take(3).map(cell)).collect()
                 }

@@ -6,7 +6,7 @@ use super::stores::{Stores, covers};
 use super::trial::Charge;
 use super::user::User;
 use crate::driver::{Driver, Halt, Host};
-use crate::search::{STEP_MS, trial_name};
+use crate::search::{LULL_CALLS, ON_TRIAL, STEP_MS, trial_name};
 use crate::simulation::context::Context;
 use crate::simulation::dry_run::advice;
 use crate::simulation::operator::Order;
@@ -48,11 +48,7 @@ impl Context {
         workload: Arc<Workload>,
     ) -> Result<Arc<Workload>, Halt> {
         let (user, rehearsal) = self.rehearse(load, workload).await?;
-        let subjects = user.subjects(&rehearsal);
-        if !subjects.is_empty() && self.system.faults.has_trials() {
-            self.require(NO_TRIAL, false);
-        }
-        self.shared.tally.lock().subjects.extend(subjects);
+
         if self.listener.is_some() {
             user.sum_up(&rehearsal).await;
         }
@@ -100,6 +96,13 @@ impl Context {
             None => user.rehearse(|step, reply| self.show_reply(&user.name(step), reply)).await,
         };
         user.review(&rehearsal).map_err(mistake)?;
+        let subjects = user.subjects(&rehearsal);
+        // A plan of `--faults` has neither knob, and its campaign has no trials.
+        let is_searched = [ON_TRIAL, LULL_CALLS].iter().any(|knob| self.knobs.contains_key(knob.name));
+        if is_searched && !subjects.is_empty() && self.system.faults.has_trials() {
+            self.require(NO_TRIAL, false);
+        }
+        self.shared.tally.lock().subjects.extend(subjects);
         Ok((user, rehearsal))
     }
 

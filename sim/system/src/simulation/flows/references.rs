@@ -115,7 +115,9 @@ impl<'a> References<'a> {
             aim: scene.aim.clone(),
             ..usual.clone()
         });
-        let afresh = is_all(CODE_DIGITS).then(|| Scene { variation: Variation::Afresh, ..usual.clone() });
+        let is_one_word = |it: &Change| it.is_only_in(|_, value| !value.contains([' ', ':', ',']));
+        let afresh = (is_all(CODE_DIGITS) && damage.changes.iter().all(is_one_word))
+            .then(|| Scene { variation: Variation::Afresh, ..usual.clone() });
         for varied in slow.into_iter().chain(afresh).filter(|_| !damage.changes.is_empty()) {
             let (one, other) = (self.see(&usual).await?, self.see(&varied).await?);
             // A restart also takes away what was only in memory, and that says nothing about the step.

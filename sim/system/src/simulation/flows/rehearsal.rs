@@ -166,7 +166,11 @@ impl User<'_> {
                 all.with_role(Role::Write).filter(|other| *other > number).chain(caching).filter(can_be_sent);
             let mut ranked = Vec::from_iter(others.map(|other| (self.likeness(all, [number, other]), other)));
             ranked.sort_by(|one, other| other.0.total_cmp(&one.0));
-            let commits = part.own.iter().filter(|it| it.commits).count();
+            let commits = part
+                .own
+                .iter()
+                .filter(|it| it.commits && !it.writes.iter().any(|it| all.usual.contains(it)))
+                .count();
             Subject {
                 load: self.load.index,
                 name: self.name(number),
