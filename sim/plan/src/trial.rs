@@ -1,7 +1,6 @@
 //! What can be done to one step of a flow.
 
-use crate::model::{Action, Step};
-use crate::{Kind, Plan};
+use crate::Kind;
 use serde::{Deserialize, Serialize};
 
 /// The `how` of a `flow_trial`.
@@ -51,21 +50,5 @@ impl TrialKind {
             Self::EdgeValues => "an edge value",
         }
         .to_owned()
-    }
-}
-
-#[doc(hidden)]
-impl Plan {
-    /// Whether its one fault is a `flow_trial`. Such a run does its own search, and has its own passing runs.
-    pub fn is_a_trial(&self) -> bool {
-        matches!(&self.faults[..], [only] if only.kind.kind() == Kind::FlowTrial)
-    }
-
-    /// The earlier steps that its trial names.
-    pub fn steps_before_its_trial(&self) -> Vec<String> {
-        match self.faults.first().map(|fault| Step::from(fault).action) {
-            Some(Action::FlowTrial { after, .. }) => after.unwrap_or_default(),
-            _ => Vec::new(),
-        }
     }
 }

@@ -8,8 +8,8 @@
 pub(crate) mod aims;
 mod kinds;
 
-use crate::model::Step;
-use crate::{Fault, Plan};
+use crate::model::{Action, Step};
+use crate::{Fault, Kind, Plan};
 
 impl From<&Fault> for Step {
     fn from(fault: &Fault) -> Self {
@@ -33,6 +33,19 @@ impl Step {
 
 #[doc(hidden)]
 impl Plan {
+    /// Whether its one fault is a `flow_trial`. Such a run does its own search, and has its own passing runs.
+    pub fn is_a_trial(&self) -> bool {
+        matches!(&self.faults[..], [only] if only.kind.kind() == Kind::FlowTrial)
+    }
+
+    /// The earlier steps that its trial names.
+    pub fn steps_before_its_trial(&self) -> Vec<String> {
+        match self.faults.first().map(|fault| Step::from(fault).action) {
+            Some(Action::FlowTrial { after, .. }) => after.unwrap_or_default(),
+            _ => Vec::new(),
+        }
+    }
+
     /// Its faults.
     pub fn steps(&self) -> Vec<Step> {
         Step::all_of(&self.faults)

@@ -27,6 +27,19 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use tables::{PLAIN, each, is_plain};
 
+/// The techniques that apply only to a file that has something for them.
+fn further_classes(spec: &FileSpec, machines: &[Machine]) -> Vec<Class> {
+    let has_upgrade = machines.iter().any(|machine| machine.next.is_some());
+    let has_flows = spec.workload.iter().flat_map(|it| it.all()).any(|it| it.kind == Kind::Flows)
+        && !spec.faults.at_start;
+    let classes = [
+        (has_flows, Class::Flows),
+        (has_upgrade, Class::Upgrades),
+        (!spec.operation.is_empty(), Class::Operations),
+    ];
+    Vec::from_iter(classes.into_iter().filter_map(|(has, it)| has.then_some(it)))
+}
+
 /// `outputs` has the name in each `${output:NAME}` of the file.
 pub(crate) fn system(
     spec: &FileSpec,
@@ -60,15 +73,7 @@ pub(crate) fn system(
         machines
             .push(Machine { leads: leads.map_err(|it| it.within("leader").within("faults"))?, ..machine });
     }
-    let has_upgrade = machines.iter().any(|machine| machine.next.is_some());
-    let has_flows = spec.workload.iter().flat_map(|it| it.all()).any(|it| it.kind == Kind::Flows)
-        && !spec.faults.at_start;
-    let maintenance = [
-        (has_flows, Class::Flows),
-        (has_upgrade, Class::Upgrades),
-        (!spec.operation.is_empty(), Class::Operations),
-    ];
-    let maintenance = Vec::from_iter(maintenance.into_iter().filter_map(|(has, it)| has.then_some(it)));
+    let maintenance = further_classes(spec, &machines);
     let loads = spec.workload.as_ref().map_or(Ok(Vec::new()), |it| scope.loads(it, &mut machines))?;
     let invariants = each("invariant", &spec.invariant, |it| scope.invariants(it, &machines, &loads))?;
     let mut system = System {

@@ -135,19 +135,7 @@ impl SystemScenario {
             );
         }
         let record = completed(std::mem::take(&mut notes.record), outcome.result.record());
-        if let Some(failed_at) = tally.failed_at.take() {
-            outcome.plan.change_steps(|step| {
-                if let Action::FlowTrial { at, .. } = &mut step.action {
-                    *at = Some(failed_at.clone());
-                }
-            });
-        }
-        tally
-            .sites
-            .1
-            .iter()
-            .flat_map(|survey| self.search.first_trials(survey))
-            .for_each(|name| coverage.trial(name, false));
+        self.note_trials(&mut tally, &mut outcome.plan, &coverage);
         tally.add_to(&mut outcome.result, &coverage);
         age_of(&outcome.plan).into_iter().for_each(|age| outcome.result.set_age(age));
         for entry in &self.system.known {
@@ -169,6 +157,23 @@ impl SystemScenario {
             self.advice(&notes, leeway).for_each(|it| coverage.note(it));
         }
         (outcome, notes, leeway)
+    }
+
+    /// A trial's case names the aim at which it has failed, and a survey announces the trials to come.
+    fn note_trials(&self, tally: &mut Tally, plan: &mut Plan, coverage: &Coverage) {
+        if let Some(failed_at) = tally.failed_at.take() {
+            plan.change_steps(|step| {
+                if let Action::FlowTrial { at, .. } = &mut step.action {
+                    *at = Some(failed_at.clone());
+                }
+            });
+        }
+        tally
+            .sites
+            .1
+            .iter()
+            .flat_map(|survey| self.search.first_trials(survey))
+            .for_each(|name| coverage.trial(name, false));
     }
 
     /// For a run that has failed under what its system may never have promised to bear.

@@ -1,3 +1,5 @@
+//! Which states count as the same.
+
 use super::{Masks, Source, State, of_body, outline};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;

@@ -31,18 +31,12 @@ fn clip(text: &str, width: usize) -> String {
     if text.chars().count() > width { text.chars().take(width - 1).chain(['…']).collect() } else { text }
 }
 
-impl Setting<'_> {
-    pub(super) fn finding(&self, at: &str, Alarm { scene, flaw, damage }: &Alarm, sight: &Sight) -> Found {
-        let (how, name) = (scene.how.unwrap_or(TrialKind::Race), self.user.name(self.step));
-        let other = scene.requests.iter().find(|it| it.step != self.step).map(|it| self.user.name(it.step));
-        let cause =
-            if how == TrialKind::EdgeValues { format!("`{at}`") } else { how.words(other.as_deref()) };
-        let tables = Vec::from_iter(BTreeSet::from_iter(damage.changes.iter().map(|it| it.place.1.as_str())));
-        let (tables, is_promise) = (
-            clip(&tables.join(", "), 2 * WIDTH),
-            damage.changes.iter().any(|it| it.place.0 == Source::Promise),
-        );
-        let (checker, gist) = match flaw {
+impl Alarm {
+    /// Its checker, and what that says of the step.
+    fn words(&self, how: TrialKind, tables: &str) -> (&'static str, String) {
+        let Self { scene, flaw, damage } = self;
+        let is_promise = damage.changes.iter().any(|it| it.place.0 == Source::Promise);
+        match flaw {
             Flaw::Lasting | Flaw::Lost if is_promise => {
                 ("lost-write", "makes a promised call too often, or too seldom".to_owned())
             }
@@ -84,7 +78,20 @@ impl Setting<'_> {
                 ("both-accepted", "succeeds twice, although one after the other the second is refused".into())
             }
             Flaw::ServerError(words) => ("server-error", format!("ends in an error: {}", clip(words, WIDTH))),
-        };
+        }
+    }
+}
+
+impl Setting<'_> {
+    pub(super) fn finding(&self, at: &str, alarm: &Alarm, sight: &Sight) -> Found {
+        let Alarm { scene, flaw, damage } = alarm;
+        let (how, name) = (scene.how.unwrap_or(TrialKind::Race), self.user.name(self.step));
+        let other = scene.requests.iter().find(|it| it.step != self.step).map(|it| self.user.name(it.step));
+        let cause =
+            if how == TrialKind::EdgeValues { format!("`{at}`") } else { how.words(other.as_deref()) };
+        let tables = Vec::from_iter(BTreeSet::from_iter(damage.changes.iter().map(|it| it.place.1.as_str())));
+        let tables = clip(&tables.join(", "), 2 * WIDTH);
+        let (checker, gist) = alarm.words(how, &tables);
         let mut found = Found::new(checker, sight.at_ns, format!("after {cause}, `{name}` {gist}"));
         (found.signature.request, found.signature.error) = match flaw {
             // One setting of a store loses any step.

@@ -249,14 +249,7 @@ impl<'a> Judge<'a> {
                 alarm(Flaw::RepairedByRetry, shown)
             };
         }
-        let is_new = |it: &Change| {
-            it.is_only_in(|column, value| {
-                is_serial(column, value)
-                    && value.contains(|it| ('1'..='9').contains(&it))
-                    && !value.contains(' ')
-            })
-        };
-        if left.changes.iter().all(is_new) {
+        if left.changes.iter().all(is_another_number) {
             return alarm(Flaw::Gap, left);
         }
         self.unless_time_repairs(Alarm { scene: retried, flaw: Flaw::Lasting, damage: left }, &orders).await
@@ -335,4 +328,10 @@ impl<'a> Judge<'a> {
                 .is_empty()
             && references.nearest(&aged.state, (&nothing, Depth::Aged), &is_there).await?.changes.is_empty())
     }
+}
+
+fn is_another_number(change: &Change) -> bool {
+    change.is_only_in(|column, value| {
+        is_serial(column, value) && value.contains(|it| ('1'..='9').contains(&it)) && !value.contains(' ')
+    })
 }
