@@ -27,7 +27,7 @@ fn a_correct_application_passes_with_its_worker_ids_and_times() {
 #[test]
 fn a_race_is_shown_minimized_replayed_and_then_fixed() {
     let sandbox = shop();
-    sandbox.write("seedstorm.toml", &with("race", "races"));
+    sandbox.write("seedstorm.toml", with("race", "races"));
     let screen =
         sandbox.line("test --seeds 14 --jobs 1 --fail-fast --no-shrink --seed-wall-limit 1h --out out", 1);
     for words in
@@ -43,7 +43,7 @@ fn a_race_is_shown_minimized_replayed_and_then_fixed() {
     let smallest = seedstorm::Plan::from_toml(&sandbox.read(&format!("{failure}/smallest.toml"))).unwrap();
     assert_eq!(smallest.steps_before_its_trial(), ["sign-up", "create-article"]);
     assert!(sandbox.line(&format!("replay {failure}/smallest.toml"), 1).contains("amount is 8, not 13"));
-    sandbox.write("seedstorm.toml", &with("none", "races"));
+    sandbox.write("seedstorm.toml", with("none", "races"));
     sandbox.line(&format!("replay {failure}/smallest.toml"), 0);
 }
 
@@ -77,7 +77,7 @@ fn damage_that_no_read_shows_is_a_warning() {
     let sandbox = shop();
     sandbox.write(
         "visit.toml",
-        &VISIT.replace("name = \"list-articles\"\npath = \"/articles\"", "path = \"/orders\""),
+        VISIT.replace("name = \"list-articles\"\npath = \"/articles\"", "path = \"/orders\""),
     );
     sandbox.assert_says(&with("race", "races"), 9, 0, &["hidden-damage", "api: stock"]);
 }
@@ -85,7 +85,7 @@ fn damage_that_no_read_shows_is_a_warning() {
 #[test]
 fn a_step_that_fails_ends_the_campaign_at_once_and_a_dry_run_shows_it() {
     let sandbox = shop();
-    sandbox.write("visit.toml", &VISIT.replace("/deliveries", "/delivery"));
+    sandbox.write("visit.toml", VISIT.replace("/deliveries", "/delivery"));
     sandbox.assert_says(FILE, 50, 2, &["the step `deliver` fails", "no such path", "--dry-run"]);
     assert_eq!(sandbox.seeds().len(), 1);
     let screen = sandbox.line("test --dry-run", 2);
@@ -100,7 +100,7 @@ fn a_dry_run_shows_the_requests_of_any_workload() {
         Sandbox::new(),
         "[workload]\nkind = \"availability\"\nprotocol = \"http\"\nrequests = [\"GET /no/such/path\"]",
     );
-    sandbox.write("seedstorm.toml", &format!("{}{workload}", super::STORE));
+    sandbox.write("seedstorm.toml", format!("{}{workload}", super::STORE));
     assert!(sandbox.line("test --dry-run", 2).contains("FAILED   GET /no/such/path ⇒ 404"));
 }
 
