@@ -144,7 +144,7 @@ fn evidence(violation: &ViolationReport) -> Markup {
             strong { (violation.judge) }
             @if let Some(at) = violation.at_seconds { " at " (instant(at)) }
         }
-        p.evidence { (violation.evidence) }
+        p.evidence.aligned[violation.evidence.contains('\n')] { (violation.evidence) }
         (window::drawing(&violation.window))
     }
 }

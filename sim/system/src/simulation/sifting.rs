@@ -1,7 +1,7 @@
 //! Which of the call sites that a survey has seen get no fault. The report names each reason that has applied.
 
 use super::context::Context;
-use crate::search::Site;
+use crate::search::{ON_TRIAL, Site};
 use seedstorm::plan::model::{CallSite, Deed};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -64,7 +64,8 @@ impl Context {
             *count += usize::from(site.call.deed == Deed::Log);
             site.call.deed == Deed::Log && *count > MOST_LINES
         });
-        if sites.is_empty() {
+        // The rehearsal of a long flow looks for none.
+        if sites.is_empty() && !self.knobs.contains_key(ON_TRIAL.name) {
             self.omit("the survey found no call site, so its family had other faults in their place".into());
         }
         with_strays_marked(sites)
