@@ -4,6 +4,7 @@
 //! | module | what it holds |
 //! |---|---|
 //! | [`facts`], `kinds` | what was recorded, and the properties of its faults |
+//! | `compat` | what those frozen types say only in words, as types |
 //! | [`wire`] | the bytes of connections, read as messages |
 //! | `dialogue` | a connection to a store, read as statements while it is in use |
 //! | [`dumps`] | what programs print when they crash, and their stacks |
@@ -14,6 +15,8 @@
 //! | `twin`, `lapses` | what a passing run does otherwise, and what a machine has stopped doing |
 //! | `plot`, `entries` | which events are the story, and which the page lists |
 
+#[doc(hidden)]
+pub mod compat;
 #[doc(hidden)]
 pub mod damage;
 #[doc(hidden)]
@@ -96,7 +99,9 @@ impl Telling<'_> {
         };
         account.story.notes.extend(account.twin.as_ref().map(passes));
         let cut = "The run was long, so its oldest messages and writes are left out.";
-        account.story.notes.extend((self.run.is_cut && !self.run.violations.is_empty()).then(|| cut.into()));
+        account.story.notes.extend(
+            (self.run.is_cut && !self.run.violations.is_empty() && staged.is_none()).then(|| cut.into()),
+        );
         account.story.lacks_its_file = staged.is_none() && plot.lacks_its_file();
         account.stacks = plot.stacks();
 

@@ -159,7 +159,7 @@ impl<'a> Run<'a> {
 /// Its order among the events of its instant. A fault that strikes just after a call comes after what that has done.
 fn rank(facts: &Facts, event: &Event) -> (Source, bool) {
     let Source::Fault(place) = event.source else { return (event.source, false) };
-    let is_after = facts.faults[place].moment.as_ref().is_some_and(|it| it.starts_with("just after"));
+    let is_after = facts.faults[place].struck_at().is_some_and(|it| it.is_after);
     let then = facts.facts.partition_point(|it| it.at_ns < event.at_ns)
         ..facts.facts.partition_point(|it| it.at_ns <= event.at_ns);
     let is_call = |place: &usize| {

@@ -3,7 +3,6 @@
 use crate::facts::What;
 use crate::lapses::{Lapse, lapses};
 use crate::run::{Id, Run, Source};
-use crate::words::IN_A_CALL;
 use crate::words::units::instant;
 use reports::story::{EntryKind, Line, Twin};
 use std::collections::{BTreeMap, BTreeSet};
@@ -125,8 +124,7 @@ pub(crate) fn compare(
     let (id, fault) = (run.find(Source::Fault(place))?, run.facts.faults.get(place)?);
     // Any thread waits now and then, and the harness notes the moment of a fault in both runs.
     let is_deed = |run: &Run<'_>, id: &Id| match run.what(*id) {
-        Some(What::Stalls { place, .. }) => !place.starts_with(IN_A_CALL),
-        Some(What::Note(text)) => !text.starts_with("trigger: "),
+        Some(what @ (What::Stalls { .. } | What::Note(_))) => !what.is_wait_in_a_call() && !what.is_trigger(),
         _ => matches!(run.events[*id].source, Source::Fact(..)),
     };
     let deeds =

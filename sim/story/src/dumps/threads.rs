@@ -143,10 +143,7 @@ impl Entry {
             let outer = frames.split_off(MOST_FRAMES - 1);
             frames.push(format!("… {} frames", outer.len()));
         }
-        let waits_for = match wait.for_ns / SECOND_NS {
-            0 => bounded(&wait.words),
-            seconds => format!("{}, for {seconds} s", bounded(&wait.words)),
-        };
+        let waits_for = crate::compat::waiting_words(&bounded(&wait.words), wait.for_ns / SECOND_NS);
         let frames = frames.iter().map(|frame| bounded(frame)).collect();
         Thread { name: bounded(&name), count, waits_for, frames, own_frame }
     }

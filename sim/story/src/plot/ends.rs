@@ -1,6 +1,7 @@
 //! The error of a program that ends.
 
 use super::{Plot, Weight};
+use crate::compat::Ending;
 use crate::dumps::error_of;
 use crate::facts::{Violation, What};
 use crate::run::Id;
@@ -12,7 +13,8 @@ impl Plot<'_> {
     pub(super) fn tell_ends(&mut self, violation: &Violation) {
         let run = self.run;
         let is_end = |id: &Id| {
-            matches!(run.what(*id), Some(What::Ends { how, .. }) if !how.contains("SIGTERM") && (how != "exit code 0" || violation.checker == "no-stop"))
+            let ending = run.what(*id).and_then(What::exit).map(|exit| exit.ending);
+            (ending == Some(Ending::Badly) || ending == Some(Ending::Well) && violation.checker == "no-stop")
                 && !run.involves_client(*id)
         };
         // A child may have crashed long before any fault, and its finding has the very moment of that.

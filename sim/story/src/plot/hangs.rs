@@ -1,8 +1,8 @@
 //! Which machines are stuck, and what their threads wait for.
 
 use super::{Plot, WIDTH, Weight};
+use crate::compat::seconds_waited;
 use crate::dumps::Wait;
-use crate::operations::leading_number;
 use crate::run::Id;
 use crate::words::units::{clip, count, duration};
 use reports::story::{Stacks, Thread};
@@ -81,9 +81,8 @@ impl Plot<'_> {
 
     /// The threads of a pool wait for work as for a lock. One that has done so since before the faults is such.
     fn is_idle(&self, stacks: &Stacks, thread: &Thread) -> bool {
-        let seconds = thread.waits_for.strip_prefix(Wait::FUTEX).and_then(|it| it.strip_prefix(", for "));
         let since_ns =
-            seconds.and_then(leading_number).map(|it| stacks.at_ns.saturating_sub(it * 1_000_000_000));
+            seconds_waited(thread, Wait::FUTEX).map(|it| stacks.at_ns.saturating_sub(it * 1_000_000_000));
         since_ns.zip(self.run.facts.faults.first()).is_some_and(|(since_ns, fault)| since_ns < fault.from_ns)
     }
 

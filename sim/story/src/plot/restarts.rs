@@ -2,8 +2,9 @@
 
 use super::faults::MOST_FAULTS;
 use super::{Plot, Weight};
+use crate::compat::{Ending, Exit};
 use crate::facts::{Fault, What};
-use crate::operations::{is_near, leading_number};
+use crate::operations::is_near;
 use crate::run::Id;
 use crate::words::units::{duration, instant};
 use seedstorm_plan::model::{Call, Restart};
@@ -61,16 +62,12 @@ impl Plot<'_> {
         let run = self.run;
         let life = (start..next).filter(|id| run.events[*id].machine == run.events[next].machine);
         let first = life.clone().filter_map(|id| run.events[id].thread).min().map_or(u64::MAX, u64::from);
-        let ends = Vec::from_iter(life.clone().filter_map(|id| match run.what(id)? {
-            What::Ends { program, how } => Some((id, program, how)),
-            _ => None,
-        }));
-        let pid = |program: &str| leading_number(program.rsplit_once("(pid ")?.1);
-        let own = ends.iter().find(|(_, program, _)| pid(program).is_none_or(|pid| pid <= first))?;
+        let ends = Vec::from_iter(life.clone().filter_map(|id| Some((id, run.what(id)?.exit()?))));
+        let own = ends.iter().find(|(_, exit)| exit.pid.is_none_or(|pid| pid <= first))?;
         // It may have left a daemon behind.
         let is_last = |end: Id| life.clone().all(|id| id < end || run.events[id].to.is_none());
-        let (end, _, how) =
-            if own.2 == "exit code 0" { ends.last().filter(|it| is_last(it.0))? } else { own };
+        let (end, Exit { words: how, .. }) =
+            if own.1.ending == Ending::Well { ends.last().filter(|it| is_last(it.0))? } else { own };
         Some(format!("starts again, {} after it has ended with {how}", duration(run.at(next) - run.at(*end))))
     }
 

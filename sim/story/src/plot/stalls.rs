@@ -8,7 +8,7 @@ use super::violation::Subject;
 use super::{Plot, WIDTH, Weight};
 use crate::facts::{Fault, What};
 use crate::run::Id;
-use crate::words::{IN_A_CALL, file_of};
+use crate::words::file_of;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
@@ -17,7 +17,7 @@ impl Plot<'_> {
     pub(super) fn tell_stalls(&mut self, fault: &Fault, subject: &Subject<'_>) -> bool {
         let (run, seen_ns) = (self.run, self.seen_ns);
         let stall = |id| match run.what(id)? {
-            What::Stalls { for_ns, place } if !place.starts_with(IN_A_CALL) => Some((id, *for_ns)),
+            what @ What::Stalls { for_ns, .. } if !what.is_wait_in_a_call() => Some((id, *for_ns)),
             _ => None,
         };
         let own = run.between(fault.from_ns, fault.to_ns.min(seen_ns));

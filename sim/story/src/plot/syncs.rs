@@ -5,7 +5,7 @@ use crate::facts::{Fault, What};
 use crate::run::Id;
 use crate::words::file_of;
 use crate::words::units::instant;
-use seedstorm_plan::model::{Property, Restart};
+use seedstorm_plan::model::{Deed, Property, Restart};
 
 /// A sync is recorded when it ends. On a healthy disk, that is so soon after the write that it follows.
 const SYNC_NS: u64 = 100_000_000;
@@ -87,7 +87,8 @@ impl<'a> Plot<'a> {
         };
         let stop_ns = faults().find(stops).map_or(until_ns, |it| it.from_ns);
         let is_before_sync = |it: &Fault| {
-            it.from_ns == stop_ns && it.moment.as_ref().is_some_and(|it| it.starts_with("just before sync"))
+            it.from_ns == stop_ns
+                && it.struck_at().is_some_and(|it| !it.is_after && it.deed == Some(Deed::Sync))
         };
         let slows =
             |it: &Fault| it.has(Property::SlowsDisk) && it.from_ns <= stop_ns && event.at_ns <= it.to_ns;

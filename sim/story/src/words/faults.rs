@@ -78,10 +78,9 @@ pub(crate) fn sentence(fault: &Fault, quote: impl Fn(&str) -> Option<String>) ->
     };
     let site = serde_json::from_value(settings["when"].clone()).ok().as_ref().and_then(When::site);
     let quote = |line| quote(line).filter(|_| site.as_ref().is_none_or(|site| !site.is_concealed()));
-    let moment = fault.moment.iter().map(|moment| match moment.strip_prefix("just after log ") {
+    let moment = fault.struck_at().map(|moment| match moment.line {
         Some(line) => format!(", just after it prints {}", quote(line).unwrap_or("a line".into())),
-        // It ends with the hash of its call site.
-        None => format!(", {}", moment.rsplit_once(" [").map_or(moment.as_str(), |(words, _)| words)),
+        None => format!(", {}", moment.words),
     });
     pattern.split('{').map(fill).chain(moment).collect()
 }

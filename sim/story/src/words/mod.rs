@@ -14,9 +14,6 @@ use units::{clip, count, date, duration, instant};
 /// The letters of an event that a page keeps.
 const LONGEST: usize = 600;
 
-/// Begins the place of a stall that is no preemption: any thread may wait in a system call.
-pub(crate) const IN_A_CALL: &str = "its call of";
-
 impl Run<'_> {
     /// The text without secrets, or nothing if it may not be shown. Clip it afterwards: half a secret is not found.
     pub(crate) fn quote(&self, text: impl FnOnce() -> String) -> Option<String> {
@@ -108,7 +105,7 @@ impl Run<'_> {
             (_, Some(What::LosesData { .. } | What::LosesName { .. } | What::CallFails { .. })) => {
                 EntryKind::Fault
             }
-            (_, Some(What::Stalls { place, .. })) if !place.starts_with(IN_A_CALL) => EntryKind::Fault,
+            (_, Some(what @ What::Stalls { .. })) if !what.is_wait_in_a_call() => EntryKind::Fault,
             (_, Some(What::Clock { from: Some(_), .. })) => EntryKind::Fault,
             (_, Some(what)) if file_of(what).is_some() => EntryKind::Disk,
             _ => EntryKind::Process,

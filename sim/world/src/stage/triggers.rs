@@ -37,7 +37,7 @@ impl Stage {
             .or_insert((format!("{trigger} on {machine}"), false));
         trigger.arm(self.find(machine), move |what| {
             if let Some((act, sender)) = once.take() {
-                stage.timeline().note(format!("trigger: {what}"));
+                stage.timeline().note(format!("{}{what}", seedstorm_story::compat::TRIGGER));
                 stage.witness.evidence().triggers.entry(place.clone()).or_default().1 = true;
                 act(&stage);
                 // Nobody need wait for it.

@@ -7,6 +7,7 @@ use guest::masking::Mask;
 use parking_lot::{Mutex, MutexGuard};
 use rt::sim::World;
 use rt::sim::acts::Acts;
+use seedstorm_story::compat::{TRIGGER, moment_words};
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -111,11 +112,9 @@ impl Lanes {
 
     /// The moment of an aimed fault has come: `what` has happened.
     pub(crate) fn note_aim(&self, fault: &Fault, what: &str) {
-        self.note(format!("trigger: {what}"));
+        self.note(format!("{TRIGGER}{what}"));
         if is_recording() {
-            let is_worded = what.starts_with("after ") || what.starts_with("before ");
-            let moment = format!("just {}{what}", if is_worded { "" } else { "after " });
-            self.added().aimed = Some((settings(fault), moment));
+            self.added().aimed = Some((settings(fault), moment_words(what)));
         }
     }
 
