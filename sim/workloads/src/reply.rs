@@ -1,5 +1,6 @@
 //! The values in a reply. Every protocol's reply is JSON by the time it gets here.
 
+use seedstorm_template::secrets::cut;
 use serde_json::Value;
 
 /// A body as JSON, or else as one string. An empty one is nothing.
@@ -15,7 +16,7 @@ pub(crate) fn text(value: &Value) -> String {
 
 /// Its beginning, on one line.
 pub(crate) fn brief(value: &Value) -> String {
-    format!("{:.200}", text(value)).replace(char::is_control, " ")
+    cut(&text(value), 200).replace(char::is_control, " ")
 }
 
 /// Everything that a JSON pointer leads to, where `*` stands for all elements and `#` for all keys.

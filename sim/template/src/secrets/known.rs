@@ -162,6 +162,11 @@ impl Secrets {
     }
 }
 
+/// The first letters of a text. If there are more it ends in `…`, by which [`Secrets::hide`] knows a secret that was cut.
+pub fn cut(text: &str, letters: usize) -> String {
+    text.char_indices().nth(letters).map_or_else(|| text.to_owned(), |(end, _)| format!("{}…", &text[..end]))
+}
+
 fn is_in_word(letter: char) -> bool {
     letter.is_alphanumeric() || letter == '_'
 }

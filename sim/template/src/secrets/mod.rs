@@ -23,6 +23,8 @@ mod settings;
 #[cfg(test)]
 mod tests;
 
+#[doc(hidden)]
+pub use known::cut;
 pub use known::{MASK, Secrets};
 #[doc(hidden)]
 pub use names::holds_secret;

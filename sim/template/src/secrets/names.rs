@@ -6,7 +6,8 @@ const PARTS: &str = "password passwd passphrase passcode secret credential apike
 /// So does a name that ends in one of these: `access_token` and `requirepass`, but not `max_tokens`.
 const ENDINGS: &str = "token pass pwd auth sessionid cookie assertion verifier samlresponse";
 /// And one whose last word is one of these: `API_KEY`, but not `monkey`.
-const LAST_WORDS: &str = "authentication key pw rootpw pin otp totp jwt sig sid session cvv";
+const LAST_WORDS: &str =
+    "authentication key pw rootpw pin otp totp jwt sig sid session cvv cvc newpw oldpw mfacode otpcode";
 /// Words at the end that say which of several secrets it is: `API_KEY_PROD`.
 const VARIANTS: &str = "prod production staging dev test old new base base64 b64 hex";
 /// Endings that the rules above would take for those of secrets.

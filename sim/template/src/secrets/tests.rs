@@ -227,3 +227,11 @@ fn a_known_secret_is_never_left_in_a_text() {
         assert_eq!(knowing("absent-1").hide(&around), around);
     }
 }
+
+#[test]
+fn a_secret_that_is_cut_in_the_middle_of_a_text_is_still_hidden() {
+    let (mut secrets, token) = (Secrets::default(), "made-up-0123456789-abcdefghij");
+    secrets.note("token", token);
+    assert!(!secrets.hide(&format!("({}) and more", super::cut(token, 20))).contains("made-up"));
+    assert_eq!(super::cut("äöü", 3), "äöü");
+}

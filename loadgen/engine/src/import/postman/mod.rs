@@ -69,6 +69,10 @@ struct Runner {
     recording: Recording,
     environment: BTreeMap<String, String>,
     variables: BTreeMap<String, String>,
+    /// The names in `environment` that stand for a value of a response.
+    extracted: BTreeSet<String>,
+    /// Those that the collection gives the type `secret`.
+    declared_secret: BTreeSet<String>,
     /// The bytes that variables have stood for.
     expanded: usize,
     /// Of extracted values.
@@ -90,8 +94,9 @@ impl Runner {
     /// A folder or a request. `auth` is that of the folder around it.
     fn visit(&mut self, item: &Value, auth: &Value) -> Result<(), String> {
         for variable in enabled(&item["variable"]) {
-            self.variables
-                .insert(plain(variable.get("key").unwrap_or(&variable["id"])), plain(&variable["value"]));
+            let name = plain(variable.get("key").unwrap_or(&variable["id"]));
+            self.declared_secret.extend((variable["type"] == "secret").then(|| name.clone()));
+            self.variables.insert(name, plain(&variable["value"]));
         }
         let mut own = [&item["request"]["auth"], &item["auth"]].into_iter();
         let auth = own.find(|it| it["type"].as_str().is_some_and(|kind| kind != "inherit")).unwrap_or(auth);
@@ -121,7 +126,8 @@ impl Runner {
             if let Source::Response(place) = source {
                 // With its `_`, the name is no built-in one.
                 let unique = self.names.unique(&format!("{}_value", identifier(&name)), "_");
-                self.environment.insert(name, self.recording.secrets.marker(&unique));
+                self.environment.insert(name.clone(), self.recording.secrets.marker(&unique));
+                self.extracted.insert(name);
                 exchange.extract.insert(unique, place);
             } else {
                 self.assign(name, source);
@@ -141,6 +147,9 @@ impl Runner {
             let saved = self.variables.get(&name).filter(|value| !value.is_empty()).cloned();
             saved.unwrap_or_else(|| format!("standin{}{domain}", self.variables.len()))
         };
+        if self.extracted.remove(&name) {
+            self.environment.remove(&name);
+        }
         self.variables.insert(name, value);
     }
 }

@@ -60,7 +60,7 @@ impl Runner {
             let name = found.as_str().trim_matches(['{', '}']);
             let value = self.value(name).unwrap_or_else(|| self.undefined(name));
             let value = self.expand(&value, depth + 1)?;
-            if holds_secret(name, &value) {
+            if holds_secret(name, &value) || self.declared_secret.contains(name) {
                 self.recording.secrets.hide(name, &format!("the variable {name}"), &value);
             }
             out.extend([&text[end..found.start()], &value]);

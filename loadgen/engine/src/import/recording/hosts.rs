@@ -73,7 +73,12 @@ impl Selection {
                 // Where one server has the pages and another the API, a replay is about the one that is written to.
                 let writes = exchanges.iter().filter(|it| purpose == Purpose::Replay && it.method != "GET");
                 let is_own = |url: &&Url| site(url) == site(first);
-                busiest(writes.map(|it| &it.url).filter(is_own)).or_else(|| busiest(urls().filter(is_own)))
+                // A recording may begin on any page. Elsewhere than on localhost, a write may be a beacon.
+                let is_local = |url: &&Url| site(url) == ["localhost"];
+                let written = writes.map(|it| &it.url);
+                let by_writes =
+                    busiest(written.clone().filter(is_own)).or_else(|| busiest(written.filter(is_local)));
+                by_writes.or_else(|| busiest(urls().filter(is_own)))
             }
         };
         let mut others: BTreeMap<String, usize> = BTreeMap::new();

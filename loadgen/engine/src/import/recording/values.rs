@@ -52,6 +52,10 @@ fn referrer<'a>(url: &'a str, target: &str) -> &'a str {
     }
 }
 
+fn is_a_grant(before: &str, segment: &str) -> bool {
+    is_token(&decoded(segment)) && (is_secret(before) || GRANTS.iter().any(|it| before.contains(it)))
+}
+
 pub(super) struct Values<'a> {
     pub(super) purpose: Purpose,
     pub(super) secrets: &'a mut Secrets,
@@ -82,7 +86,7 @@ impl Values<'_> {
         for (name, value) in &exchange.headers {
             let value = match (self.purpose, name.to_ascii_lowercase().as_str()) {
                 (Purpose::Replay, "cookie") if value.contains('=') => self.cookies(value),
-                (Purpose::Replay, "origin" | "referer") => referrer(value, target).into(),
+                (Purpose::Replay, "origin" | "referer") => self.without_grants(referrer(value, target)),
                 _ => self.header(name, value.trim()),
             };
             if !step.add_header(name, value) {
@@ -137,6 +141,8 @@ impl Values<'_> {
             // A replay's secrets are masked in all output, where an ordinary `key` has to stay readable.
             let is_hidden =
                 if self.purpose == Purpose::Load { is_secret(name) } else { holds_secret(name, value) };
+            // Of OAuth, or of a link in a mail.
+            let is_hidden = is_hidden || name == "code" && is_token(value);
             let is_repeated = self.secrets.knows(value) && REPETITIONS.iter().any(|word| name.contains(word));
             ((is_hidden || is_repeated) && !value.is_empty())
                 .then(|| self.secrets.hide(name, &format!("the value of {name}"), value))
@@ -154,8 +160,7 @@ impl Values<'_> {
         let mut before = "";
         for segment in url.path().split('/').skip(1) {
             let id = self.origins.find_segment(before, &decoded(segment), self.earlier);
-            let is_hidden = is_token(&decoded(segment))
-                && (is_secret(before) || GRANTS.iter().any(|it| before.contains(it)));
+            let is_hidden = is_a_grant(before, segment);
             let id = id.or_else(|| {
                 is_hidden.then(|| self.secrets.hide(before, "a token in a path", &decoded(segment)))
             });
@@ -166,6 +171,16 @@ impl Values<'_> {
             path = path.then("?").then(self.pairs(query));
         }
         path.in_target()
+    }
+
+    /// A page may have had a token in its path.
+    fn without_grants(&mut self, url: &str) -> Text {
+        let segments = [""].into_iter().chain(url.split('/')).zip(url.split('/'));
+        let hide = |(before, segment): (&str, &str)| match is_a_grant(before, segment) {
+            true => self.secret(before, "a token in a path", segment),
+            false => segment.into(),
+        };
+        Text::join(segments.map(hide), "/")
     }
 
     /// `a=1&b=2`, encoded as it was.

@@ -90,3 +90,17 @@ fn a_body_of_an_unknown_mode_is_refused() {
     let source = collection().to_string().replace(r#""mode":"raw""#, r#""mode":"Raw""#);
     assert!(read(&source, &[]).is_err_and(|error| error.contains("request 2: its body's mode")));
 }
+
+#[test]
+fn a_script_may_overwrite_a_kept_value_and_a_declared_secret_is_hidden() {
+    let event = |listen: &str, script: &str| json!([{"listen": listen, "script": {"exec": [script]}}]);
+    let source = json!({
+        "variable": [{"key": "client", "value": "made-up-9f8e7d6c", "type": "secret"}],
+        "item": [
+            {"request": "http://a/{{client}}", "event": event("test", "pm.globals.set('n', pm.response.json().id)")},
+            {"request": "http://a/items/{{n}}", "event": event("prerequest", "pm.globals.set('n', '999')")},
+        ],
+    });
+    let text = text(&draft(&["--postman", name(&file(source.to_string()))]).expect("a draft"));
+    assert!(text.contains("/items/999") && !text.contains("made-up"), "{text}");
+}
