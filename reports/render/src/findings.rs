@@ -7,7 +7,7 @@ use crate::by_request::{decisive, found_text};
 use crate::causes::{Cause, causes};
 use crate::format::clip;
 use crate::model::{CodePlace, LoadReport, SeedResult, SeedVerdict, SimulationReport, StepBreakdown};
-use crate::record::CaseOutcome;
+use crate::record::{CaseOutcome, Warning};
 use crate::totals::Campaign;
 use crate::verdict::{Half, HalfVerdict};
 
@@ -68,11 +68,25 @@ pub(crate) fn by_cause(simulation: &SimulationReport) -> Vec<Located<'_>> {
         first.text.extend(cause.others_text(10).map(|others| format!("\n{others}.")));
         Some(Located { signature: cause.title(), ..first })
     });
-    firsts.chain(beside_causes(simulation)).collect()
+    let later = crate::overview::overshadowed(simulation).into_iter().filter_map(|(signature, seed)| {
+        let place = seed.record().violations().position(|it| it.signature == signature)?;
+        Some(Located { signature: Some(signature.to_string()), ..of_seed(seed).into_iter().nth(place)? })
+    });
+    firsts.chain(later).chain(beside_causes(simulation)).collect()
 }
 
-/// What a load that has failed says about the service: its verdict, and the limits and requests behind a miss.
+/// What a load says about the service: why it has failed, and its warnings.
 pub(crate) fn of_load(load: &LoadReport, breakdowns: &[StepBreakdown], half: &Half) -> Vec<Located<'static>> {
+    let warnings = load.judged.warnings().into_iter().map(|Warning { signature, text }| Located {
+        is_warning: true,
+        signature: Some(signature.to_string()),
+        ..Located::error(&signature.checker, &text, None)
+    });
+    of_failed_load(load, breakdowns, half).into_iter().chain(warnings).collect()
+}
+
+/// Its verdict, and the limits and requests behind a miss.
+fn of_failed_load(load: &LoadReport, breakdowns: &[StepBreakdown], half: &Half) -> Vec<Located<'static>> {
     let rule = match half.verdict {
         HalfVerdict::Violated => "load-consistency",
         HalfVerdict::LoadMissed => "load-target",

@@ -59,7 +59,7 @@ pub(crate) fn overview(simulation: &SimulationReport) -> Vec<Item> {
 
 /// A seed counts under the cause of its first violation. These come first in none. One bug often fails several
 /// checkers, so one of the two has to be the end of a program.
-fn overshadowed(simulation: &SimulationReport) -> BTreeMap<Signature, &SeedResult> {
+pub(crate) fn overshadowed(simulation: &SimulationReport) -> BTreeMap<Signature, &SeedResult> {
     let (mut firsts, mut later) = (BTreeSet::new(), BTreeMap::new());
     for seed in failing(simulation).into_iter().rev() {
         let record = seed.record();

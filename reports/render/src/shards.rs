@@ -83,10 +83,17 @@ fn part((name, mut report): (String, Report)) -> Result<Part, MergeError> {
 fn same_campaign(one: &Part, other: &Part) -> Result<(), MergeError> {
     // Reports of earlier releases do not say.
     let file = |part: &Part| Some(("the hash of the system file", part.simulation.record().system_file?));
+    // Each runs only its share of them.
+    let cases = |part: &Part| {
+        let record = part.simulation.record();
+        let given = if record.cases_directory.is_some() { "given" } else { "not given" };
+        record.system_file.map(|_| ("--cases", given.to_owned()))
+    };
     let different = identity(one)
         .into_iter()
         .zip(identity(other))
         .chain(file(one).zip(file(other)))
+        .chain(cases(one).zip(cases(other)))
         .find(|(here, there)| here != there);
     let Some(((what, here), (_, there))) = different else { return Ok(()) };
     let (one, other) = (&one.name, &other.name);

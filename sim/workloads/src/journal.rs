@@ -6,6 +6,10 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
+/// What the reason of an operation begins with if it has got no connection. A history's outcomes have only words.
+#[doc(hidden)]
+pub const NOT_CONNECTED: &str = "cannot connect";
+
 /// What a client asks for, in Jepsen's terms.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Call {

@@ -10,9 +10,6 @@ use rt::sim::SimulationError;
 use rt::sim::stuck::Diagnosis;
 use std::time::Duration;
 
-/// In the reason of a run, from [`guest::SpawnError::Setup`]. No seed has a say in a set-up.
-const FAILED_SETUP: &str = "the set-up failed: ";
-
 /// A sweep goes on until this many seeds have not ended, or they have cost this much.
 const MOST_SEEDS: u32 = 3;
 const MOST_WALL: Duration = Duration::from_secs(30);
@@ -138,9 +135,7 @@ impl Patience {
         let spent = &mut *self.spent.lock();
         (spent.seeds, spent.has_started) =
             (spent.seeds.saturating_add(1), spent.has_started || reason.is_none());
-        let is_for_good =
-            spent.seeds >= MOST_SEEDS || reason.is_some_and(|reason| reason.contains(FAILED_SETUP));
-        spent.is_over |= self.needs_a_start && !spent.has_started && is_for_good;
+        spent.is_over |= self.needs_a_start && !spent.has_started && spent.seeds >= MOST_SEEDS;
         if !reason.is_some_and(did_not_end) {
             spent.others += took;
             return;

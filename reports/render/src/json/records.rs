@@ -15,9 +15,14 @@ use serde_json::{Value, json};
 pub(super) fn write(report: &Report, all: &mut Value) {
     let verdict = Verdict::of(report);
     all["verdict"] = json!({ "result": verdict.overall().label(), "exit_code": verdict.exit_code() });
+    let of_load = report.load.iter().map(|load| load.judged.warnings());
+    of_load.filter(|it| !it.is_empty()).for_each(|warnings| all["load"]["warnings"] = json!(warnings));
     let Some(simulation) = &report.simulation else { return };
     let (own, record) = (&mut all["simulation"], simulation.record());
     own["causes"] = causes(simulation).iter().filter_map(cause).collect();
+    let later = crate::overview::overshadowed(simulation).into_iter();
+    own["also_found"] =
+        later.map(|(signature, seed)| json!({ "signature": signature, "seed": seed.seed })).collect();
     own["warnings"] = simulation.warnings().iter().map(warning).collect();
     own["gaps"] = simulation.expected.gaps().collect();
     own["notes"] = simulation.remarks().into_iter().map(|remark| remark.text).collect();

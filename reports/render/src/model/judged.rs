@@ -11,7 +11,7 @@ const MOST_PER_JUDGE: usize = 5;
 pub struct Judged {
     /// Answered operations in the history that they saw.
     pub operations: u64,
-    /// Judges that saw it; and a [mark](crate::marks) for what was set aside.
+    /// Judges that saw it; and [marks](crate::marks) for warnings and for what was set aside.
     pub judges: Vec<String>,
     /// The first violations of each law.
     pub violations: Vec<ViolationReport>,

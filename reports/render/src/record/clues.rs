@@ -14,6 +14,9 @@ pub struct Clues {
     pub lacking_since_ns: Option<u64>,
     /// What the reads of a register have seen, and what it held before them.
     pub values: Vec<u64>,
+    /// The kind of workload or the invariant that has found it. The checkers that always run have none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub check: Option<String>,
     /// The story itself, if the checker has staged all of it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub lines: Vec<crate::story::Line>,

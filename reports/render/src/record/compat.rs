@@ -3,9 +3,9 @@
 //! What a frozen field says is kept there alone, since programs may change it. The rest is one [mark](crate::marks).
 //! Further marks list what has to add up over folded seeds and shards, or what earlier releases have written.
 
-use super::{CampaignRecord, Excuse, Finding, NoResult, Obstacle, RunRecord, Signature};
+use super::{CampaignRecord, Excuse, Finding, NoResult, Obstacle, RunRecord, Signature, Warning};
 use crate::marks::Topic;
-use crate::model::{SeedResult, SeedVerdict, SimulationReport, ViolationReport};
+use crate::model::{Judged, SeedResult, SeedVerdict, SimulationReport, ViolationReport};
 
 /// In the evidence of a program's end, what precedes the reason that it has printed. That is a part of the law.
 pub const LAST_WORDS: &str = "\nIts reason seems to be: ";
@@ -125,5 +125,32 @@ impl SimulationReport {
         if record != CampaignRecord::default() {
             self.expected.add_mark(Topic::Record, &serde_json::to_string(&record).unwrap_or_default());
         }
+    }
+}
+
+impl Judged {
+    /// Notes something suspicious about a run on real processes.
+    #[doc(hidden)]
+    pub fn add_warning(&mut self, warning: &Warning) {
+        self.judges.push(Topic::Warning.key(&serde_json::to_string(warning).unwrap_or_default()));
+    }
+
+    pub(crate) fn warnings(&self) -> Vec<Warning> {
+        let all = self.judges.iter().filter_map(|judge| Topic::Warning.value(judge));
+        all.filter_map(|json| serde_json::from_str(json).ok()).collect()
+    }
+
+    /// Makes a violation of each warning.
+    #[doc(hidden)]
+    pub fn deny_warnings(&mut self) {
+        for Warning { signature, text } in self.warnings() {
+            let evidence = format!("a warning with --deny-warnings: {text}");
+            self.violations.push(ViolationReport {
+                judge: signature.checker,
+                evidence,
+                ..Default::default()
+            });
+        }
+        self.judges.retain(|judge| Topic::Warning.value(judge).is_none());
     }
 }

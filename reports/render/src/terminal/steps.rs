@@ -159,10 +159,10 @@ fn judge_lines(load: &LoadReport, paint: Paint) -> Vec<String> {
     }
     if let Some(text) = judged.set_aside_text() {
         lines.extend(super::wrap(&text, WIDTH - 2, 6).iter().map(|line| format!("  {line}")));
-    } else if lines.is_empty() && !judged.judges.is_empty() {
+    } else if lines.is_empty() && !judged.names().is_empty() {
         let held = paint.colour(Colour::Green, "PASS:");
         let (checkers, operations) =
-            (plural(judged.judges.len() as u64, "checker"), count(judged.operations));
+            (plural(judged.names().len() as u64, "checker"), count(judged.operations));
         lines.push(format!("  history: {held} {operations} recorded operations, {checkers}"));
     }
     lines

@@ -10,6 +10,7 @@ mod simulation;
 use crate::comparison::LoadChange;
 use crate::format::{capital, clip, count, percent, plural, rate};
 use crate::model::{LoadConsistency, LoadReport, LoadStep, Report, Validity};
+use crate::record::Warning;
 use crate::repeats::{at_rate, lowest_failing};
 use crate::totals::{goodput, highest_carried, is_closed_loop, is_valid};
 use simulation::judge_simulation;
@@ -154,7 +155,7 @@ pub fn correctness(load: &LoadReport) -> Option<Half> {
     if let Some(found) = &load.consistency {
         parts.push(format!("every acknowledged write is stored ({})", count(found.acknowledged)));
     }
-    if !load.judged.judges.is_empty() {
+    if !load.judged.names().is_empty() {
         parts.push(format!("{} recorded operations passed every checker", count(load.judged.operations)));
     }
     (!parts.is_empty()).then(|| half(HalfVerdict::Held, sentence(&parts)))
@@ -178,7 +179,7 @@ pub(crate) fn writes(load: &LoadReport) -> Half {
         _ if load.judged.set_aside_text().is_some() => {
             (HalfVerdict::NotRun, load.judged.set_aside_text().unwrap_or_default())
         }
-        _ if load.judged.judges.is_empty() => {
+        _ if load.judged.names().is_empty() => {
             (HalfVerdict::NotRun, "Whether acknowledged writes survived was not checked.".to_owned())
         }
         _ => {
@@ -202,6 +203,9 @@ fn judge_load(load: &LoadReport, interrupted: bool) -> Half {
     let mut half = judge_what_is_not_known(load, interrupted);
     half.sentence.extend(lateness(load));
     half.sentence.extend(load.judged.set_aside_text().map(|text| format!(" {text}")));
+    for Warning { signature, text } in load.judged.warnings() {
+        half.sentence += &format!(" Warning {}: {}.", signature.checker, clip(first_line(&text), 300));
+    }
     half
 }
 

@@ -63,6 +63,10 @@ pub(crate) struct Load {
     /// Keep a system's history and the output of its programs in this directory
     #[arg(long, value_name = "DIR", help_heading = "Faults")]
     save: Option<PathBuf>,
+
+    /// Fail if a system's run has a warning
+    #[arg(long, help_heading = "Faults")]
+    deny_warnings: bool,
 }
 
 /// What sends no load.
@@ -90,6 +94,7 @@ impl Load {
             self.save.is_none(),
             "--save needs a system file; --json and --page keep the results for a URL"
         );
+        ensure!(!self.deny_warnings, "--deny-warnings needs a system file; for a URL, set limits with --slo");
         if self.fault.is_empty() { self.load.run() } else { commands::run(&self.load, &self.fault) }
     }
 }

@@ -14,7 +14,7 @@ const EXAMPLES: &str = "for example `at 5s crash db-1 for 2s`, `at 5s terminate 
     `at 5s slow_disk db-1 by 50ms`, `at 5s disk_full db-1`, `at 5s clock_jump db-1 by -1h`, `at 5s upgrade db-1` or \
     `at 5s operation compact db-1`";
 
-pub(super) fn run(Load { load, fault, plan, save, .. }: &Load) -> anyhow::Result<u8> {
+pub(super) fn run(Load { load, fault, plan, save, deny_warnings, .. }: &Load) -> anyhow::Result<u8> {
     let file = system_file(load.target().map(PathBuf::from).as_ref(), plan.as_ref())?;
     let (system, case) = (read_system(&file, plan.as_deref())?, plan.as_deref().map(read_case).transpose()?);
     let parse =
@@ -44,7 +44,13 @@ pub(super) fn run(Load { load, fault, plan, save, .. }: &Load) -> anyhow::Result
         let title = format!("{}, simulated and real", path.display());
         reporting = reporting.beside(simulate([&file, path], case, title, real.checkers())?);
     }
-    reporting.run(&options.cancel, &[], |progress| real.run(&options, progress))
+    reporting.run(&options.cancel, &[], |progress| {
+        let mut results = real.run(&options, progress)?;
+        if *deny_warnings {
+            results.load.judged.deny_warnings();
+        }
+        Ok(results)
+    })
 }
 
 fn read_case(path: &Path) -> anyhow::Result<Plan> {

@@ -3,6 +3,8 @@
 /// Libraries, and functions of a static one, that only pass a crash on.
 const RUNTIMES: [&str; 5] = ["libc.so", "libstdc++", "libgcc", "libpthread", "ld-musl"];
 const MESSENGERS: [&str; 7] = ["__", "_start ", "raise ", "gsignal ", "abort ", "pthread_kill ", "kill "];
+/// Mangled names in `std` and `__gnu_cxx`. Without optimisation, their templates are functions of the program's file.
+const TEMPLATES: [&str; 5] = ["_ZNSt", "_ZNKSt", "_ZSt", "_ZN9__gnu_cxx", "_ZNK9__gnu_cxx"];
 
 /// `append (src/log.c:17)` without its directory and its line. A frame without a name has only its address to go by.
 pub fn steady_function(frame: &str) -> String {
@@ -22,7 +24,7 @@ pub fn steady_function(frame: &str) -> String {
 pub fn crashed_function(frames: &[String], is_raised_again: bool, is_deliberate: bool) -> Option<String> {
     let is_own = |frame: &String| {
         !(RUNTIMES.iter().any(|it| frame.contains(it))
-            || MESSENGERS.iter().any(|it| frame.starts_with(it))
+            || MESSENGERS.iter().chain(&TEMPLATES).any(|it| frame.starts_with(it))
             || frame.starts_with("?? (0x"))
     };
     let own = frames.split(|frame| !is_own(frame)).filter(|own| !own.is_empty());
@@ -54,5 +56,7 @@ mod tests {
         let frames =
             ["abort (libc.so.6+0x1)", "die (a.c:1)", "add (a.c:2)", "main (a.c:3)"].map(String::from);
         assert_eq!(crashed_function(&frames, false, true).unwrap(), "die (a.c) from add (a.c)");
+        let frames = ["_ZNKSt6vectorIiSaIiEE4sizeEv (stl_vector.h:9)", "_Z3addi (a.cc:2)"].map(String::from);
+        assert_eq!(crashed_function(&frames, false, false).unwrap(), "_Z3addi (a.cc)");
     }
 }

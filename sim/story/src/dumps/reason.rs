@@ -82,7 +82,11 @@ pub fn steady_part(line: &str) -> Option<&str> {
         }
     }
     let (start, longest) = longest;
-    let end = longest.char_indices().nth(MOST_LETTERS).map_or(longest.len(), |(end, _)| end);
+    // Between words, since a part of a secret would not be recognised.
+    let end = longest
+        .char_indices()
+        .nth(MOST_LETTERS)
+        .map_or(longest.len(), |(end, _)| longest[..end].rfind(' ').unwrap_or(0));
     let ends = codes.into_iter().filter_map(|end| end.checked_sub(start));
     let end = ends.filter(|end| *end <= longest.len().min(3 * MOST_LETTERS)).fold(end, usize::max);
     Some(longest[..end].trim_end()).filter(|part| part.chars().filter(|it| it.is_alphabetic()).count() >= 4)

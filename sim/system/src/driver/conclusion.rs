@@ -76,7 +76,8 @@ impl<H: Host> Driver<'_, H> {
         self.notes().count(&self.system.about(load, model), count as u64, covered_ns);
         let is_excused = |it: &Found| found.iter().all(|other| other.signature != it.signature);
         strict.into_iter().flatten().filter(is_excused).for_each(|it| self.excuse_as_expired(load, it));
-        let sift = |found: Found| {
+        let sift = |mut found: Found| {
+            found.clues.check = Some(model.to_owned());
             // Among replicas, a write that reads have lacked may only have been late.
             let lacking_ns = found.clues.lacking_since_ns.filter(|_| load.targets.len() == 1);
             let done_by_ns = lacking_ns.map(|ns| found.at_ns.min(ns + LAG_NS));

@@ -6,7 +6,7 @@ use super::{Driver, Halt, Host, Notes};
 use crate::system::System;
 use reports::record::{AbnormalEnd, Excuse, LAST_WORDS, Signature};
 use seedstorm_story::dumps::{Omens, steady_function, steady_part};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// An ordinary line is taken for the reason of an exit only if it is this fresh.
 const FRESH_NS: u64 = 1_000_000_000;
@@ -48,8 +48,8 @@ struct Mishap {
 pub(super) struct Ends {
     omens: BTreeMap<String, Omens>,
     mishaps: Vec<Mishap>,
-    /// Those of children that have ended before the system was up.
-    trials: BTreeSet<Signature>,
+    /// How often children have ended in each way before the system was up.
+    trials: BTreeMap<Signature, usize>,
     /// By machine: when its latest crash was, and in which function.
     crashes: BTreeMap<usize, (u64, Option<String>)>,
 }
@@ -85,16 +85,22 @@ impl Notes {
         let found = self.weigh(system, found, |_| end.deaths);
         // Programs try instructions and libraries in a child while they start, and do so again at each restart.
         if !self.was_up {
-            self.ends.trials.insert(found.signature);
+            *self.ends.trials.entry(found.signature).or_default() += 1;
             return;
         }
         let omens = self.ends.omens.get(name).copied().unwrap_or_default();
         // A shell only passes the status of a crash on.
         let status = if end.has_crashed { end.status } else { 1 };
         let is_bad_access = BAD_ACCESSES.contains(&status) && !end.has_met_a_disk_error;
-        let is_memory_fault = (is_bad_access || omens.is_memory_fault(Some(status), end.at_ns))
-            && !self.ends.trials.contains(&found.signature);
-        if self.ends.mishaps.iter().filter(|it| it.found.signature == found.signature).count() < MOST_ENDS {
+        let alike = self.ends.mishaps.iter().filter(|it| it.found.signature == found.signature);
+        // Each start of a machine may have as many as the first one had.
+        let trials = self.ends.trials.get(&found.signature).copied().unwrap_or(0);
+        let is_a_trial =
+            alike.clone().filter(|it| (it.end.machine, it.end.deaths) == (end.machine, end.deaths)).count()
+                < trials;
+        let is_memory_fault =
+            (is_bad_access || omens.is_memory_fault(Some(status), end.at_ns)) && !is_a_trial;
+        if alike.count() < MOST_ENDS {
             self.ends.mishaps.push(Mishap { found, end, is_memory_fault });
         }
     }
@@ -136,20 +142,16 @@ impl<H: Host> Driver<'_, H> {
         let is_banner = |it: &str| notes.banners.contain(it);
         let error = life.error_beyond(&found.evidence, |line| steady_part(line).is_some_and(is_banner));
         found.evidence.extend(error.map(|error| format!("\nIts last error:{error}")));
-        let words = life.reason(takes_any, is_banner).map(str::to_owned);
+        let words = life.reason(takes_any, is_banner).filter(|it| ending.is_none() || !life.is_routine(it));
+        let words = words.map(str::to_owned);
         let thrown = life.exception().filter(|(own, _)| Some(*own) == words.as_deref());
         let function = thrown.map(|(_, place)| steady_function(&place));
+        let (has_ended, has_own_words) = (ending.is_some(), words.is_some());
         if let Some((how, _)) = ending {
             found.evidence.extend(words.iter().map(|words| format!("{LAST_WORDS}{words}")));
             // A wrapper or a master ends because its child has, and the two are one finding.
             let crash = notes.ends.crashes.remove(&index).filter(|(at_ns, _)| *at_ns >= recent_ns);
             let function = function.or(crash.and_then(|(_, function)| function));
-            let is_its_cause = |it: &Mishap| {
-                it.end.machine == index
-                    && it.end.at_ns >= recent_ns
-                    && it.found.signature.function == function
-            };
-            notes.ends.mishaps.retain(|it| !is_its_cause(it));
             let group = (words.is_none() && function.is_none()).then(|| machine.group.clone());
             found.signature =
                 Signature { machine: group, error: words.or(Some(how)), function, ..found.signature };
@@ -157,7 +159,21 @@ impl<H: Host> Driver<'_, H> {
             (found.signature.machine, found.last_words) = (Some(machine.group.clone()), words);
         }
         drop(notes);
-        self.violation(Found { machine: Some(index), ..*found })
+        let found = self.weigh(Found { machine: Some(index), ..*found });
+        // An entry for the parent's own words says nothing about a child that has crashed shortly before.
+        let is_for_the_words = |entry: &usize| {
+            let Signature { error, function, .. } = &self.system.known[*entry].signature;
+            has_own_words && error.is_some() && function.is_none()
+        };
+        if has_ended && (self.entries_for(&found).is_empty() || !found.known.iter().all(is_for_the_words)) {
+            let is_its_cause = |Mishap { end, found: own, .. }: &Mishap| {
+                end.machine == index
+                    && end.at_ns >= recent_ns
+                    && own.signature.function == found.signature.function
+            };
+            self.notes().ends.mishaps.retain(|it| !is_its_cause(it));
+        }
+        Halt::Violation(found.into())
     }
 
     /// Records an end of a machine's program that does not count.

@@ -10,7 +10,7 @@ use serde_json::Value;
 use std::collections::HashSet;
 
 /// Anomalies in which something is there that should not be.
-const NO_LOSS: [&str; 5] = ["garbage-read", "dirty-read", "duplicate-elements", "G1a", "G1b"];
+pub(crate) const NO_LOSS: [&str; 5] = ["garbage-read", "dirty-read", "duplicate-elements", "G1a", "G1b"];
 
 /// For a workload of this kind, in whose run time has passed at these moments.
 pub(super) struct Expiry<'a> {

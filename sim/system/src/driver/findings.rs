@@ -1,6 +1,6 @@
 //! A finding, from the moment at which a checker makes it until it stands in the run's record.
 
-use super::{Driver, Halt, Host};
+use super::{Driver, Halt, Host, Phase};
 use crate::system::{Load, System};
 use reports::model::{CodePlace, ViolationReport, WindowOperation};
 use reports::record::{Clues, Excuse, Finding, Offer, Signature};
@@ -124,6 +124,9 @@ impl<H: Host> Driver<'_, H> {
             // It will be excused, and needs no control.
             return self.violation(Found { control: None, ..found });
         } else if !self.host.has_had_faults() {
+            if self.phase() == Phase::WarmUp && found.checker() == "recovery" {
+                self.host.note_mistake();
+            }
             return Halt::Inconclusive(format!("without any fault, {}", found.evidence));
         } else if !H::CAN_RUN_CONTROL {
             return Halt::Inconclusive(found.evidence);

@@ -189,6 +189,9 @@ pub(crate) trait Host: FaultRecord {
     /// Unless some run of a campaign has met it, `gap` makes that inconclusive.
     fn require(&self, _gap: String, _is_met: bool) {}
 
+    /// The file has a mistake that any other seed would meet too.
+    fn note_mistake(&self) {}
+
     /// For the timeline.
     fn note(&self, _text: String) {}
 

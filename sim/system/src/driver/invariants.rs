@@ -100,7 +100,11 @@ impl<H: Host> Driver<'_, H> {
                 self.unless_known(self.violation(Found {
                     machine: *machine,
                     control,
-                    clues: Clues { output: output.last_lines, ..Clues::default() },
+                    clues: Clues {
+                        output: output.last_lines,
+                        check: Some(invariant.checker()),
+                        ..Clues::default()
+                    },
                     ..self.found(&invariant.checker(), evidence)
                 }))?;
                 self.notes().has_checked = true;

@@ -95,6 +95,12 @@ impl<'a> Life<'a> {
             .or_else(|| reason(&self.lines, self.recent, takes_any, is_routine))
     }
 
+    /// Whether it has said these words again and again, as an access log does, and with no sign of an error.
+    pub(super) fn is_routine(&self, words: &str) -> bool {
+        self.lines.iter().filter(|line| steady_part(line) == Some(words)).count() > 2
+            && reason(&self.lines, self.recent, false, |part| part != words).is_none()
+    }
+
     /// The steady words and the place of a recent exception or panic.
     pub(super) fn exception(&self) -> Option<(&'a str, String)> {
         let recent = &self.lines[self.recent..];

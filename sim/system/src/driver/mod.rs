@@ -69,7 +69,7 @@ pub(crate) use own_client::GRACE;
 use parking_lot::MutexGuard;
 pub(crate) use quotes::{last_lines, tail};
 #[cfg(feature = "sim")]
-pub(crate) use {ends::ProcessEnd, findings::Origin};
+pub(crate) use {ends::ProcessEnd, expiry::NO_LOSS, findings::Origin};
 
 use std::time::Duration;
 pub(crate) use stretches::Spell;

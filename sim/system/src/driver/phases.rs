@@ -2,24 +2,10 @@
 //! wrong, and not that the system is.
 
 use super::clients::Clients;
+use super::findings::Found;
 use super::patience::until;
-
 use super::{Conclusion, Driver, Errand, Halt, Host, Phase, TestCommands};
-
 use futures::future::{FutureExt, OptionFuture, join_all, try_join, try_join_all, try_join3};
-
-/// A step of all workloads. Only a violation that stands by itself ends it for the others, who may yet find one.
-async fn all_or_the_worst<T>(
-    steps: impl Iterator<Item = impl Future<Output = Result<T, Halt>>>,
-) -> Result<Vec<T>, Halt> {
-    let unless_certain = |ended| match ended {
-        Err(Halt::Violation(found)) if found.control.is_none() => Err(Halt::Violation(found)),
-        other => Ok(other),
-    };
-    let mut all = try_join_all(steps.map(|step| step.map(unless_certain))).await?;
-    all.sort_by_key(|ended| !matches!(ended, Err(Halt::Violation(_))));
-    all.into_iter().collect()
-}
 
 impl<'a, H: Host> Driver<'a, H> {
     pub(crate) async fn run(&'a self) -> Conclusion {
@@ -95,6 +81,31 @@ impl<'a, H: Host> Driver<'a, H> {
         Ok(())
     }
 
+    /// A step of all workloads. Only a new violation that stands by itself ends it for the others, who may yet find one.
+    async fn all_or_the_worst<T>(
+        &self,
+        steps: impl Iterator<Item = impl Future<Output = Result<T, Halt>>>,
+    ) -> Result<Vec<T>, Halt> {
+        let is_new = |found: &Found| self.entries_for(found).is_empty();
+        let unless_certain = |ended| match ended {
+            Err(Halt::Violation(found)) if found.control.is_none() && is_new(&found) => {
+                Err(Halt::Violation(found))
+            }
+            other => Ok(other),
+        };
+        let (mut done, mut halts) = (Vec::new(), Vec::new());
+        for ended in try_join_all(steps.map(|step| step.map(unless_certain))).await? {
+            ended.map_or_else(|halt| halts.push(halt), |it| done.push(it));
+        }
+        halts
+            .sort_by_key(|halt| if let Halt::Violation(found) = halt { u8::from(!is_new(found)) } else { 2 });
+        let mut halts = halts.into_iter();
+        let Some(worst) = halts.next() else { return Ok(done) };
+        // The known ones among the others still go into the record.
+        halts.for_each(|halt| drop(self.unless_known(halt)));
+        Err(worst)
+    }
+
     /// The workloads take each step together, up to their final reads.
     async fn serve_through(
         &self,
@@ -110,10 +121,10 @@ impl<'a, H: Host> Driver<'a, H> {
             return ordeal.await.map(|()| self.warn_of_a_long_backoff());
         }
         let serve = async {
-            let serving = all_or_the_worst(clients.iter().map(Clients::warm_up)).await?;
+            let serving = self.all_or_the_worst(clients.iter().map(Clients::warm_up)).await?;
 
             ordeal.await?;
-            all_or_the_worst(clients.iter().map(Clients::recover)).await?;
+            self.all_or_the_worst(clients.iter().map(Clients::recover)).await?;
             self.warn_of_a_long_backoff();
             join_all(clients.iter().map(Clients::wait_until_it_is_quick)).await;
             self.notes().phase = Phase::Final;
@@ -121,7 +132,8 @@ impl<'a, H: Host> Driver<'a, H> {
             Ok(serving)
         };
         let (_, serving) = try_join(try_join_all(clients.iter().map(Clients::run)), serve).await?;
-        all_or_the_worst(clients.iter().zip(&serving).map(|(it, serving)| it.read_finally(serving))).await?;
+        self.all_or_the_worst(clients.iter().zip(&serving).map(|(it, serving)| it.read_finally(serving)))
+            .await?;
 
         Ok(())
     }

@@ -41,6 +41,7 @@ impl<H: Host> Driver<'_, H> {
         let evidence = format!("the invariant \"{name}\" on {place} gave {count}:{}", quoted(&output));
         let mut found = self.found(&invariant.checker(), evidence);
         (found.machine, found.clues.output) = (Some(machine), output);
+        found.clues.check = Some(invariant.checker());
         self.unless_known(self.violation(found))
     }
 

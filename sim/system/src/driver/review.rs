@@ -8,6 +8,7 @@ use check::workload::{Analysis, Checker, Malformed};
 use reports::cycle::Link;
 use reports::model::WindowOperation;
 use reports::record::Clues;
+use seedstorm_template::secrets::cut;
 use seedstorm_workloads::Workload;
 use seedstorm_workloads::journal::{Entry, checkable, jepsen_lines_for};
 use serde_json::Value;
@@ -159,13 +160,13 @@ pub(super) fn drawn(operation: &Entry, link: Option<&check::anomaly::Link>) -> W
     for (before, value) in
         [("", &call.value), ("key ", &call.key)].into_iter().filter(|(_, value)| !value.is_null())
     {
-        text += &format!(" {before}{:.80}", value.to_string());
+        text += &format!(" {before}{}", cut(&value.to_string(), 80));
     }
     text.extend(call.node.iter().map(|node| format!(" on {node}")));
     match outcome {
         Outcome::Ok(Value::Array(all)) if all.len() > 12 => text += &format!(": {} elements", all.len()),
         Outcome::Ok(answer) if *answer != call.value || answer.is_null() => {
-            text += &format!(": {:.80}", answer.to_string())
+            text += &format!(": {}", cut(&answer.to_string(), 80))
         }
         Outcome::Ok(_) => {}
         Outcome::Rejected(reason) | Outcome::Unknown(reason) => text += &format!(": {reason}"),

@@ -7,6 +7,7 @@ use super::{Driver, Host};
 use check::history::Outcome;
 use reports::record::{Excuse, Warning};
 use seedstorm_plan::Kind;
+use seedstorm_template::secrets::cut;
 use seedstorm_workloads::journal::Entry;
 
 /// After a fault, for pools to notice their dead connections.
@@ -136,7 +137,7 @@ impl<H: Host> Clients<'_, H> {
         let named = telling
             .iter()
             .take(MOST_NAMED)
-            .map(|(name, _)| format!("`{name}` ({:.60})", first_failure(name).unwrap_or_default()));
+            .map(|(name, _)| format!("`{name}` ({})", cut(first_failure(name).unwrap_or_default(), 60)));
         let text = format!(
             "{} of the {all} requests never succeeded, so what lies behind them was not tested: {}",
             idle.len(),

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use seedstorm_load::connection::Failure;
 use seedstorm_load::{Arrival, Driver, User};
 use seedstorm_workloads::Ending;
-use seedstorm_workloads::journal::Call;
+use seedstorm_workloads::journal::{Call, NOT_CONNECTED};
 use serde_json::Value;
 use std::fmt;
 use std::sync::Arc;
@@ -58,7 +58,7 @@ impl User for Source {
             };
             let failure = match ending {
                 Ending::Served => return arrival.record(&request, time, Ok(()), None),
-                _ if reason.starts_with("cannot connect") => Failure::Connect,
+                _ if reason.starts_with(NOT_CONNECTED) => Failure::Connect,
                 _ if time.end - time.start >= self.timeout() => Failure::Timeout,
                 Ending::Refused => Failure::Declined,
                 Ending::Unanswered => Failure::Unknown,

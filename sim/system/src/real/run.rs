@@ -225,6 +225,7 @@ fn complete(
     report.unchecked = inconclusive.filter(|_| violations.is_empty());
     report.judged = Judged { operations: operations as u64, judges, violations };
     known.into_iter().for_each(|(name, reason)| report.judged.add_set_aside(name, reason));
+    record.warnings.iter().for_each(|warning| report.judged.add_warning(warning));
     // The count of stored writes repeats what the checker of the history has found.
     if report.judged.violations.is_empty()
         && record.findings.iter().any(|it| it.signature.checker == "lost-write")

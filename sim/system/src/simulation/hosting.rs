@@ -254,6 +254,10 @@ impl Host for Context {
             .collect()
     }
 
+    fn note_mistake(&self) {
+        self.shared.tally.lock().has_a_mistake = true;
+    }
+
     fn require(&self, gap: String, is_met: bool) {
         Context::require(self, gap, is_met);
     }

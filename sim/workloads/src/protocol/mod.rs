@@ -12,6 +12,7 @@ mod resp;
 mod statements;
 mod wire;
 
+use crate::journal::NOT_CONNECTED;
 use crate::spec::{Protocol, StepSpec};
 use check::reply::Reading;
 pub(crate) use engine::{Engine, Link, address_among, in_keys};
@@ -146,7 +147,7 @@ impl Connection {
         };
         let opened =
             timeout(settings.timeout, open).await.unwrap_or_else(|_| Err(Failure::unknown("timed out")));
-        opened.map_err(|error| Failure::refused(format!("cannot connect to {address}: {error}")))
+        opened.map_err(|error| Failure::refused(format!("{NOT_CONNECTED} to {address}: {error}")))
     }
 
     /// After an unknown outcome, and after listening, the connection must not be used again.

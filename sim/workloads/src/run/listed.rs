@@ -17,6 +17,9 @@ const OF_THE_SERVER: [u16; 4] = [408, 421, 429, 499];
 const OF_THE_CALL: [u8; 4] = [3, 7, 12, 16];
 
 /// What has become of one request.
+/// What the requests begin with that may wait for news: a GET, and the blocking commands of Redis.
+const WAITING: [&str; 5] = ["GET /", "BL", "BRPOP", "BZ", "XREAD"];
+
 #[derive(Clone, Default)]
 pub(super) struct Record {
     has_succeeded: bool,
@@ -69,9 +72,10 @@ impl Run {
     pub fn expect_what_works(&self) {
         let shared = &mut *self.shared.lock();
         for (request, it) in self.workload.listed.iter().zip(&mut shared.listed) {
-            // A GET that has worked only once or twice may be a long poll.
+            // One that has worked only once or twice may be a long poll.
+            let may_wait = WAITING.iter().any(|it| request.title.starts_with(it));
             let hangs = shared.health.get(&request.title).is_some_and(Health::hangs);
-            it.is_expected = it.works() || hangs && !request.title.starts_with("GET /");
+            it.is_expected = it.works() || hangs && !may_wait;
             // A step that writes may meet what a broken lap of its flow has left behind.
             let flow = &self.workload.flow;
             it.is_expected &= request

@@ -15,7 +15,7 @@ use crate::scenario::Program;
 use crate::stackless::from_any_stack;
 use crate::{Plan, PlanError};
 use reports::model::{SeedResult, SeedVerdict};
-use reports::record::{CaseOutcome, KeptCase};
+use reports::record::{CaseOutcome, Excuse, KeptCase};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 use std::time::Instant;
@@ -135,6 +135,7 @@ fn examine(
 ) -> Option<(CaseOutcome, String, SeedResult)> {
     let began = Instant::now();
     let mut search = Search::new(options, &case.plan, case.checker.as_deref(), tried);
+    search.signature = case.record.signature().map(|it| it.of_one_run());
     let own = SeedResult { replay: case.replay_line(options), ..search.run_the_case()? };
     if own.verdict == SeedVerdict::Violated {
         return Some((
@@ -147,9 +148,16 @@ fn examine(
         let summary = obstacle.reason.lines().next().unwrap_or_default();
         return Some((CaseOutcome::Unproven, format!("its run has no verdict: {summary}"), own));
     }
-    let signature = case.record.signature().map(|it| it.of_one_run());
-    let is_its_own = own.record().findings.iter().any(|it| Some(&it.signature) == signature.as_ref());
-    if search.known.is_none() || !is_its_own {
+    let record = own.record();
+    // The name of a check begins with that of its workload, if the file has several.
+    let lacks = |check: &&str| record.checks.iter().all(|it| !it.checker.ends_with(check));
+    if let Some(check) = case.record.check().filter(lacks).filter(|_| record.cut_short.is_none()) {
+        let reason =
+            format!("`{check}` has found its failure, and no longer runs: restore that, or delete the case");
+        return Some((CaseOutcome::Unproven, reason, own));
+    }
+    let is_its_own = record.findings.iter().any(|it| Some(&it.signature) == search.signature.as_ref());
+    if search.excuse.is_none() || !is_its_own {
         search.run_nearby();
     }
     let Some((plan, found)) = search.renewal.found.iter().chain(search.renewal.other_cases.values()).next()
@@ -189,8 +197,12 @@ fn violates(case: &Case, result: &SeedResult) -> String {
 
 /// What a search that has found nothing proves.
 fn weigh(case: &Case, search: &Search<'_>) -> (CaseOutcome, String) {
-    if let Some(entry) = &search.known {
-        return (CaseOutcome::SetAside, format!("what it finds is known: {entry}"));
+    if let Some(excuse) = &search.excuse {
+        let reason = match excuse {
+            Excuse::Known { entries } => format!("what it finds is known: {}", entries.join(", ")),
+            other => format!("what it finds does not count, because {other}"),
+        };
+        return (CaseOutcome::SetAside, reason);
     }
     let (nearby, lost) = (search.renewal.tries - 1, search.renewal.tries - search.passes);
     if lost >= search.passes {

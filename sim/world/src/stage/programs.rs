@@ -153,6 +153,8 @@ impl Stage {
     }
 
     async fn fail_to_start<T>(&self, error: SpawnError) -> T {
+        // No seed has a say in a set-up.
+        self.witness.evidence().has_a_mistake |= matches!(error, SpawnError::Setup(_));
         let listen =
             self.state().on_failed_start.clone().filter(|_| !matches!(error, SpawnError::Harness(_)));
         let Some(listen) = listen else { return self.abandon(error).await };

@@ -45,7 +45,8 @@ fn a_file_that_does_not_work_is_inconclusive_at_once() {
         (store.replace("'/items'", "{ path = '/items', result = '/all' }"), &["no `read` returned anything"]),
     ] {
         sandbox.assert_says(&file, 100, 2, words);
-        assert_eq!(sandbox.seeds().len(), 3);
+        // A start may go otherwise in another seed.
+        assert_eq!(sandbox.seeds().len(), if words[0].starts_with("no `") { 1 } else { 3 });
     }
     sandbox.assert_says(&shell("echo up", ""), 1, 2, &["no operation succeeded"]);
     sandbox.assert_says(

@@ -59,6 +59,9 @@ struct Run {
     /// The checkers that have failed, the first one first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     violated: Vec<String>,
+    /// The kind of workload or the invariant that has found the first. Those that always run have none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    check: Option<String>,
     /// The faults of the plan that have not struck, counted from 1. The failure needs none of them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     unmet: Vec<usize>,
@@ -130,6 +133,10 @@ impl Record {
         self.run.as_ref()?.violated.first().map(String::as_str)
     }
 
+    pub(super) fn check(&self) -> Option<&str> {
+        self.run.as_ref()?.check.as_deref()
+    }
+
     /// What tells its failure from others.
     #[doc(hidden)]
     pub fn signature(&self) -> Option<&Signature> {
@@ -184,6 +191,7 @@ impl Run {
         Run {
             verdict: verdict(result).to_owned(),
             violated,
+            check: result.record().violations().next().and_then(|found| found.clues.check.clone()),
             unmet: (1..=plan.faults.len())
                 .filter(|it| !has_met(result, it - 1, &plan.faults[it - 1]))
                 .collect(),

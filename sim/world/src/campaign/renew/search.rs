@@ -18,7 +18,7 @@ use crate::stackless::from_any_stack;
 use crate::visits::Visited;
 use crate::{Fault, FaultKind, Plan, Run};
 use reports::model::{SeedResult, SeedVerdict};
-use reports::record::Excuse;
+use reports::record::{Excuse, Finding, Signature};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
@@ -65,8 +65,10 @@ pub(in crate::campaign) struct Search<'a> {
     pub(in crate::campaign) fates: Vec<Fate>,
     /// Runs that have passed with all of their checks.
     pub(in crate::campaign) passes: u64,
-    /// A `[[known]]` entry that has covered a finding of the checker.
-    pub(in crate::campaign) known: Option<String>,
+    /// That of the case's failure, if it has recorded one.
+    pub(in crate::campaign) signature: Option<Signature>,
+    /// What has covered that failure in a run: a `[[known]]` entry, or something else in the system file.
+    pub(in crate::campaign) excuse: Option<Excuse>,
     pub(in crate::campaign) renewal: Renewal,
 }
 
@@ -91,7 +93,8 @@ impl<'a> Search<'a> {
             fates: plan.faults.iter().map(fate_before_any_run).collect(),
             plan,
             passes: 0,
-            known: None,
+            signature: None,
+            excuse: None,
             renewal: Renewal { found: None, tries: 0, others, other_cases, recorded: None },
         }
     }
@@ -285,11 +288,20 @@ impl<'a> Search<'a> {
                 renewal.other_cases.entry(found.judge.clone()).or_insert_with(both);
             }
         }
-        for finding in result.record().findings {
-            if let Some(Excuse::Known { entries }) = finding.excuse
-                && self.checker.is_none_or(|name| name == finding.signature.checker)
-            {
-                self.known.get_or_insert(entries.join(", "));
+        for Finding { signature, excuse, .. } in result.record().findings {
+            // A function may have been renamed, so that does not tell two failures apart.
+            let is_alike =
+                |own: &Signature| (&own.error, &own.request) == (&signature.error, &signature.request);
+            let covers = match excuse {
+                Some(Excuse::Known { .. }) => self.signature.as_ref().is_none_or(is_alike),
+                // Near the case, other faults may give a program good reasons for these.
+                Some(Excuse::Supervised | Excuse::Ignored | Excuse::Expired) => {
+                    self.checker.is_some() && self.renewal.tries == 1
+                }
+                _ => false,
+            };
+            if covers && self.checker.is_none_or(|name| name == signature.checker) {
+                self.excuse = self.excuse.take().or(excuse);
             }
         }
         if has_passed(result) {

@@ -3,7 +3,7 @@
 use super::{Flawed, SET, entry, violated, visits};
 use crate::system::several::CRASH;
 use reports::model::SeedVerdict;
-use reports::record::{Excuse, Obstacle};
+use reports::record::{CaseOutcome, Excuse, Obstacle};
 
 #[test]
 fn the_entry_for_one_crash_does_not_cover_another_function() {
@@ -42,6 +42,7 @@ fn a_crash_is_told_with_its_request_and_hides_no_other_bug_from_the_list() {
     for words in ["cause 1: no-crash", "after another violation: lost-write", "PUT /"] {
         assert!(screen.contains(words), "{words}: {screen}");
     }
+    assert!(server.0.read("reports/out/findings.sarif").contains(r#""ruleId": "lost-write""#));
 }
 
 #[test]
@@ -142,4 +143,57 @@ fn an_invariant_that_cannot_run_is_a_mistake_of_the_file() {
     assert_eq!(violated(&server.run("drop", &file, "")), ["lost-write"]);
     server.0.write("audit.py", "assert not open('/data/items').read()");
     assert_eq!(violated(&server.run("", &file, "")), ["invariant rule"]);
+}
+
+#[test]
+fn a_line_of_an_access_log_is_not_the_reason_of_an_exit() {
+    let server = Flawed::new();
+    let file = format!("{SET}{}", server.run("chatty quit", SET, "").offers[0]);
+    assert_eq!(server.run("chatty quit", &file, "").verdict(), SeedVerdict::Held);
+    assert_eq!(violated(&server.run("chatty quit 70", &file, "")), ["no-stop on web: exited with code 70"]);
+}
+
+#[test]
+fn the_entry_for_a_parent_does_not_cover_the_crash_of_its_child() {
+    let server = Flawed::new();
+    let file = format!("{SET}{}", server.run("full", SET, "").offers[0]);
+    let crash = "no-crash in renew_lease (flawed.c): crashed with SIGSEGV";
+    assert_eq!(violated(&server.run("worker full", &file, "")), [crash]);
+}
+
+#[test]
+fn a_crash_of_the_first_start_does_not_excuse_many_later_ones() {
+    let found = violated(&Flawed::new().run("probe again", SET, ""));
+    assert_eq!(found[..1], ["no-crash in find_session (flawed.c): crashed with SIGSEGV"]);
+}
+
+#[test]
+fn a_known_finding_of_one_workload_does_not_end_the_wait_of_another() {
+    let workload = |name: &str| visits(&format!("'/fragile-{name}'")).replace("visits", name);
+    for (known, other) in [("a", "b"), ("b", "a")] {
+        let file = workload("a") + &workload("b") + &entry("recovery", &format!("workload = '{known}'"));
+        let record = Flawed::new().run("", &file, CRASH);
+        let workloads = Vec::from_iter(record.violations().map(|it| it.signature.workload.as_deref()));
+        assert_eq!(workloads, [Some(other)]);
+    }
+}
+
+#[test]
+fn a_case_is_not_fixed_by_a_change_of_the_system_file() {
+    let server = Flawed::new();
+    let outcome = |flaws, file: &str, later: &dyn Fn(String) -> String, code| {
+        server.run(flaws, file, "");
+        server.0.line("replay plan.toml --seed-wall-limit 1h --save out", 1);
+        server.0.write("cases/kept.toml", server.0.read("out/case.toml"));
+        server.0.write("seedstorm.toml", later(server.0.read("seedstorm.toml")));
+        server.0.line(
+            "test --cases cases --nearby 2 --seeds 1 --faults calm --seed-wall-limit 1h --out out",
+            code,
+        );
+        server.0.report("out/report.json").simulation.unwrap().record().cases[0].outcome
+    };
+    let unchecked = |file: String| file.replace(SET, &visits("'/ok'"));
+    assert_eq!(outcome("drop", SET, &unchecked, 2), CaseOutcome::Unproven);
+    let supervised = |file: String| file.replace("ready.tcp", "on_exit = 'restart'\nready.tcp");
+    assert_eq!(outcome("full", SET, &supervised, 0), CaseOutcome::SetAside);
 }

@@ -27,6 +27,10 @@ static int add(int value) {
     if (turn == 20 && has("stall")) sleep(5);
     if (turn == 24 && has("noisy")) fputs("FATAL: no such role\n", stderr);
     if (turn == 25 && has("worker") && !fork()) renew_lease();
+    if (turn == 30 && has("full")) fputs("fatal: the queue is full\n", stderr), exit(1);
+    if (has("chatty")) fprintf(stderr, "handling a request for item %d\n", value);
+    if (turn == 30 && has("quit")) exit(has("70") ? 70 : 3);
+    if (turn > 0 && has("again") && !fork()) find_session();
     if (turn == 90 && has("session")) find_session();
     if (turn == 90 && has("lease")) renew_lease();
     dprintf(items, "%d\n", value);

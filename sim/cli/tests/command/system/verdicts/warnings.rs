@@ -86,3 +86,25 @@ fn a_crash_that_every_start_has_and_a_long_poll_prove_nothing() {
         ["no-answer at GET /hangs-early"]
     );
 }
+
+#[test]
+fn errors_of_real_processes_warn_too_and_fail_if_they_are_denied() {
+    let server = Flawed::new();
+    server.describe("", &visits("'/ok', '/flaky'"));
+    let load = |more: &str| {
+        let line = format!("load --duration 2s --settle 100ms --json load.json --sarif load.sarif {more}");
+        let ran = server.0.run(&Vec::from_iter(line.split_whitespace()));
+        let sarif: serde_json::Value = serde_json::from_str(&server.0.read("load.sarif")).unwrap();
+        let results = sarif["runs"][0]["results"].as_array().unwrap();
+        let is_it = |it: &&serde_json::Value| it["message"]["text"].to_string().contains("server-error");
+        let found = results.iter().find(|it| it["ruleId"] == "server-error").or(results.iter().find(is_it));
+        (ran, found.map(|it| it["level"].clone()))
+    };
+    let (ran, level) = load("");
+    ran.assert_load_ran();
+    assert_eq!(level, Some("warning".into()));
+    let report: serde_json::Value = serde_json::from_str(&server.0.read("load.json")).unwrap();
+    assert_eq!(report["load"]["warnings"][0]["signature"]["request"], "GET /flaky");
+    let (ran, level) = load("--deny-warnings");
+    assert_eq!((ran.code, level), (Some(1), Some("error".into())), "{ran:?}");
+}
