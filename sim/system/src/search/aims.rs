@@ -13,6 +13,9 @@ use {Deed::*, Kind::*, Side::*};
 /// The system calls that the restarts of one seed may cost.
 const CALLS_OF_RESTARTS: u64 = 600_000;
 
+/// Of so many later turns, one goes on repeating the first pass, since a campaign may begin at any seed.
+const ROUND: u64 = 3;
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Side {
     Before,
@@ -105,8 +108,12 @@ impl<'a> Draw<'a> {
             |pass| lists.iter().map(|(sites, most)| fitting(pass, sites).len().div_ceil(*most) as u64).max();
         let passes = Vec::from_iter(passes.iter().copied().filter(|pass| seeds(*pass) > Some(0)));
         let breadth = seeds(*passes.last()?)?;
-        let later = self.turn.checked_sub(breadth);
-        let (pass, turn) = later.map_or(Some((*passes.last()?, self.turn)), |turn| in_turn(&passes, turn))?;
+        let (later, turn) = match self.turn.checked_sub(breadth) {
+            None => (None, self.turn),
+            Some(turn) if turn % ROUND == ROUND - 1 => (None, turn / ROUND % breadth),
+            Some(turn) => (Some(turn - turn / ROUND), 0),
+        };
+        let (pass, turn) = later.map_or(Some((*passes.last()?, turn)), |turn| in_turn(&passes, turn))?;
         let mut chosen = Vec::new();
         for (sites, most) in lists {
             let mut sites = fitting(pass, sites);

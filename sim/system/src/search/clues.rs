@@ -39,7 +39,7 @@ pub(super) fn omissions(system: &System) -> Vec<(Class, String)> {
         (
             Class::Time,
             !has_lifetime && trusts_another_clock(system),
-            "no clock was set back by minutes, because tokens or certificates might not be valid yet",
+            "no clock was set back by minutes, because tokens, certificates or an invariant go by another one",
         ),
         (
             Class::Time,
@@ -76,6 +76,7 @@ pub(super) fn trusts_another_clock(system: &System) -> bool {
     would_expire_a_token(system)
         || may_make_certificates(system)
         || system.machines.iter().any(|it| it.is_external)
+        || system.invariants.iter().any(|it| it.machine.is_none() && it.query.is_none())
 }
 
 /// A workload's checker holds leases or locks to a number of seconds, which only right clocks can keep.

@@ -98,8 +98,8 @@ impl Draw<'_> {
         let most_ms = longest_ms(kind).filter(|ms| may_lull && *ms > lull_ms).unwrap_or(FULL_LOAD_MS);
         let most_ms = most_ms.min(faults.longest.as_millis() as u64);
         // The long ones are dear, and often only the naps of a runtime.
-        let is_worth_it =
-            |ms: &u64| *ms < most_ms && (*ms < FULL_LOAD_MS || *ms > lull_ms && self.turn.is_multiple_of(2));
+        let may_be_long = self.rng.chance(0.5);
+        let is_worth_it = |ms: &u64| *ms < most_ms && (*ms < FULL_LOAD_MS || *ms > lull_ms && may_be_long);
         let timeouts = Vec::from_iter(self.survey.timeouts_ms.iter().copied().filter(is_worth_it));
         let ms = match (self.length, self.rng.pick(&timeouts).copied()) {
             (Length::Minutes, _) if most_ms > lull_ms => {

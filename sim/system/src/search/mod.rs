@@ -203,6 +203,10 @@ impl Search {
                 format!("no fault aimed at the operation `{}`, which runs an entry script", it.name)
             }),
         );
+        all.extend(
+            self.idle_entries()
+                .map(|it| format!("`kinds` asks for what does not apply to this system: {it}")),
+        );
         all.extend(mix.switched_off.clone());
         all
     }

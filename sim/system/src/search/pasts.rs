@@ -10,6 +10,7 @@ use super::triggers::spell_out;
 use reports::marks::Age;
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::draw::DrawInput;
+use seedstorm::plan::model::Property;
 use seedstorm::plan::{Group, Kind, Knob, Past};
 use seedstorm::scenario::Choice;
 use seedstorm::{Fault, Plan};
@@ -54,6 +55,8 @@ impl Target {
     /// Gives a calm plan the faults of a draft, and puts a past before them.
     pub(super) fn with_past(&self, calm: Plan, draft: Draft, choice: Choice) -> Plan {
         let (seed, family) = (calm.seed, calm.seed / self.family());
+        // A machine may still be starting after its earlier faults, and need not survive hours in the middle of that.
+        let passes_time = draft.steps.iter().any(|step| step.kind().has(Property::PassesTime));
         let mut plan = Plan { duration_ms: draft.span_ms, ..calm }.with_steps(draft.steps);
         spell_out(&self.system, &mut plan);
         // A trigger that has stayed a knob waits from the first moment.
@@ -73,7 +76,7 @@ impl Target {
         match beginning {
             Beginning::OwnBoot => plan,
             Beginning::Shared(Age::FirstStart) => plan.after(Past::young(boot_seed)),
-            Beginning::Shared(Age::Survivor) => {
+            Beginning::Shared(Age::Survivor) if !passes_time => {
                 let earlier = self.earlier_faults(grown, choice);
                 let more_ms = if earlier.is_empty() { 0 } else { SURVIVING_MS };
                 let mut plan = without_calm(plan).after(grown.longer_by(more_ms));

@@ -73,8 +73,24 @@ impl Search {
         match technique.class {
             Class::Flows => self.target.system.faults.has_trials(),
             Class::Sites => self.target.surveys() > u64::from(technique.name == OF_MAINTENANCE),
+            // Some of them need the call sites of a survey.
+            Class::Operations if self.target.surveys() > 0 => !self.target.operations().is_empty(),
             _ => !self.kinds_at(technique, 0).is_empty(),
         }
+    }
+
+    /// The entries of `kinds` whose techniques all have nothing to do in this system.
+    pub(super) fn idle_entries(&self) -> impl Iterator<Item = String> {
+        let entries =
+            self.target.system.faults.mix.entries.iter().filter(|_| !self.target.system.faults.is_plain);
+        let idle = entries.filter(|entry| !entry.techniques.iter().any(|it| self.schedule.contains(it)));
+        idle.filter(|entry| !entry.techniques.is_empty())
+            .map(|entry| Vec::from_iter(entry.techniques.iter().map(|it| it.name)).join(", "))
+    }
+
+    /// Whether the file asks for faults, and gets none.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.schedule.is_empty() && self.idle_entries().next().is_some()
     }
 
     fn kinds_at(&self, technique: &Technique, turn: u64) -> Vec<Kind> {

@@ -5,6 +5,7 @@ use super::{Site, Survey};
 use crate::techniques::{Joins, Technique};
 use crate::{System, SystemScenario};
 use proptest::prelude::*;
+use reports::marks::Age;
 use reports::record::Origin;
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::plan::Kind;
@@ -114,17 +115,21 @@ proptest! {
 }
 
 #[test]
-fn each_technique_comes_within_30_seeds_and_meets_each_age_and_companion_within_400() {
+fn each_technique_comes_within_31_seeds_and_meets_each_age_and_companion_within_400() {
     for first in FIRST_SEEDS {
         let seeds = drawn(STACK, first..first + 400);
-        assert_eq!(BTreeSet::from_iter(seeds[..30].iter().map(|it| &it.origin.technique)).len(), 14);
+        for row in seeds.windows(31) {
+            assert_eq!(BTreeSet::from_iter(row.iter().map(|it| &it.origin.technique)).len(), 14);
+        }
         let but =
             |names: [&'static str; 2]| seeds.iter().filter(move |it| !names.contains(&&*it.origin.technique));
         let ages = but(["survey", "first_start_sites"]);
-        assert_all_pairs(
-            ages.map(|it| (&it.origin.technique, (age_of(&it.plan), it.plan.past().is_some()))),
-            [12, 4],
+        let pairs = Vec::from_iter(
+            ages.map(|it| (&*it.origin.technique, (age_of(&it.plan), it.plan.past().is_some()))),
         );
+        let forbidden = ("calendar", (Some(Age::Survivor), true));
+        assert!(!pairs.contains(&forbidden));
+        assert_all_pairs(pairs.into_iter().chain([forbidden]), [12, 4]);
 
         // Most steps of clocks bear no company, so they come as companions. None is its own.
         let joining =
@@ -188,6 +193,17 @@ fn each_call_site_has_a_fault_before_any_has_two_and_those_of_the_application_co
         let paths = Vec::from_iter(steps.filter_map(|step| Some(step.when?.site()?.object)).take(20));
         assert_eq!(BTreeSet::from_iter(&paths).len(), 20);
         assert!(paths[..10].iter().all(|path| path.starts_with("/app")), "{paths:?}");
+    }
+}
+
+#[test]
+fn the_first_pass_comes_again_in_a_campaign_that_begins_anywhere() {
+    for first in FIRST_SEEDS {
+        let seeds = drawn(STACK, first..first + 31);
+        let steps =
+            seeds.into_iter().filter(|it| it.origin.technique == "serving_sites").flat_map(|it| it.steps);
+        let stops = steps.filter(|step| step.kind().stop().is_some());
+        assert_eq!(BTreeSet::from_iter(stops.filter_map(|step| Some(step.when?.site()?.object))).len(), 20);
     }
 }
 

@@ -3,7 +3,7 @@
 
 use super::SystemScenario;
 use super::context::Context;
-use crate::driver::{Leeway, Phase};
+use crate::driver::{Leeway, NO_LOSS, Phase};
 use crate::search::LULL_CALLS;
 use reports::record::{Excuse, Signature, Warning};
 use rt::time::{Instant, sleep};
@@ -71,6 +71,9 @@ impl SystemScenario {
         let has_hours = self.search.lets_hours_pass();
         match checker {
             "no-stop" | "no-crash" | "starts-again" | "outage" | "latency" => false,
+            // Money does not expire.
+            "wrong-total" | "negative-balance" => false,
+            _ if NO_LOSS.contains(&checker) => false,
             "recovery" => {
                 !has_hours
                     && self

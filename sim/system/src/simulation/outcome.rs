@@ -121,7 +121,7 @@ impl SystemScenario {
             let whose = || format!("the saved history is that of the workload {}", load.name);
             outcome.remarks.extend((self.system.loads.len() > 1).then(whose));
         }
-        if !outcome.plan.faults.is_empty() {
+        if !outcome.plan.faults.is_empty() || self.search.is_idle() {
             let gap = "no fault took effect in any seed: run more seeds, or choose other `kinds`";
             tally.requirements.insert(gap.into(), outcome.result.faults.iter().any(|fault| fault.bit > 0));
         }

@@ -126,7 +126,11 @@ impl Campaign<'_> {
             if allowance.is_some() {
                 self.stragglers.lock().put_aside(drawn);
             } else {
-                self.stragglers.lock().cut_off.insert(drawn.plan.seed);
+                self.stragglers.lock().cut_off(
+                    &drawn.plan,
+                    took,
+                    self.options.lasts.unwrap_or(Duration::MAX),
+                );
             }
             return Some(Fate::Skipped);
         }

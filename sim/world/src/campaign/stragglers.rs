@@ -1,6 +1,7 @@
 //! Seeds that take far longer than the others. They are put aside, and run again when the others have had their time.
 
 use super::surveys::Drawn;
+use crate::Plan;
 use crate::nemesis::FULL_LOAD_MS;
 use reports::record::{Signature, Warning};
 use std::collections::{BTreeSet, VecDeque};
@@ -11,6 +12,8 @@ const TIMES_THE_MEAN: u32 = 20;
 const TIMES_THE_FIRST: u32 = 5;
 /// Of so many seeds, one may be put aside. If more are slow, that is how the system is.
 const ONE_IN: u32 = 10;
+/// A slow seed that has had this part of the campaign is no ordinary victim of its end.
+const EATEN_PART: u32 = 3;
 
 #[derive(Default)]
 pub(super) struct Stragglers {
@@ -23,7 +26,7 @@ pub(super) struct Stragglers {
     /// Those that have no long fault to explain their time.
     suspects: BTreeSet<u64>,
     /// Those that were under way when the time was up.
-    pub(super) cut_off: BTreeSet<u64>,
+    cut_off: BTreeSet<u64>,
 }
 
 impl Stragglers {
@@ -41,10 +44,22 @@ impl Stragglers {
 
     pub(super) fn put_aside(&mut self, drawn: Drawn) {
         self.put_aside.insert(drawn.plan.seed);
-        self.unfinished.insert(drawn.plan.seed);
-        self.suspects
-            .extend(drawn.plan.faults.iter().all(|it| it.for_ms <= FULL_LOAD_MS).then_some(drawn.plan.seed));
+        self.note_unfinished(&drawn.plan);
         self.waiting.push_back(drawn);
+    }
+
+    /// The time is up. A campaign of a few seeds has no room to put one aside, so one may have eaten it.
+    pub(super) fn cut_off(&mut self, plan: &Plan, took: Duration, lasts: Duration) {
+        self.cut_off.insert(plan.seed);
+        let usual = self.first.map(|first| first.max(self.spent / self.ended));
+        if usual.is_some_and(|usual| took > (usual * TIMES_THE_FIRST).max(lasts / EATEN_PART)) {
+            self.note_unfinished(plan);
+        }
+    }
+
+    fn note_unfinished(&mut self, plan: &Plan) {
+        self.unfinished.insert(plan.seed);
+        self.suspects.extend(plan.faults.iter().all(|it| it.for_ms <= FULL_LOAD_MS).then_some(plan.seed));
     }
 
     pub(super) fn resume(&mut self) -> Option<Drawn> {
@@ -68,7 +83,7 @@ impl Stragglers {
     pub(super) fn warning(&self, replay: impl Fn(u64) -> String) -> Option<Warning> {
         let (seeds, command) = (listed(self.unfinished.iter())?, replay(*self.unfinished.first()?));
         let text = format!(
-            "slow seeds were put aside, and no time was left to finish them: {seeds}. A program may be caught in a \
+            "no time was left to finish slow seeds: {seeds}. A program may be caught in a \
              loop. To see that, run: {command}"
         );
         Some(Warning { signature: Signature::of("slow-seed"), text })
@@ -82,7 +97,18 @@ fn listed<'a>(seeds: impl Iterator<Item = &'a u64>) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Plan;
+
+    #[test]
+    fn a_seed_that_has_eaten_a_short_campaign_is_a_gap() {
+        let (mut all, seconds) = (Stragglers::default(), Duration::from_secs);
+        let plan = Plan::from_toml("scenario = 's'\nseed = 1\nduration_ms = 1").unwrap();
+        all.note_end(0, seconds(1));
+        all.cut_off(&plan, seconds(4), seconds(9));
+        all.cut_off(&plan, seconds(6), seconds(60));
+        assert_eq!(all.gap(), None);
+        all.cut_off(&plan, seconds(6), seconds(9));
+        assert!(all.gap().is_some());
+    }
 
     #[test]
     fn one_slow_seed_in_ten_is_put_aside_and_is_a_warning_until_it_has_ended() {

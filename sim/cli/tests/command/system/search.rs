@@ -38,7 +38,8 @@ fn a_failure_that_needs_a_long_outage_is_found_and_named_with_its_technique() {
     let (sandbox, file) = (Sandbox::new(), |faults| machine(faults, script) + TRUE);
     sandbox.assert_says(&file("kinds = ['outages']"), 60, 1, &["too old", "technique `outages`"]);
     let (seeds, search) = (sandbox.seeds(), sandbox.simulation_report().record().search);
-    let case = sandbox.read(&format!("out/failures/seed-{}/case.toml", seeds.last().unwrap().seed));
+    let failed = seeds.iter().find(|it| !it.violations.is_empty()).unwrap().seed;
+    let case = sandbox.read(&format!("out/failures/seed-{failed}/case.toml"));
     assert!(case.contains("#: technique = \"outages\""), "{case}");
     assert_eq!((search.techniques.len(), search.techniques[0].runs), (1, seeds.len() as u64));
     sandbox.test(&file("kinds = ['outages'], longest = '20s'"), seeds.len() as u32, 0);

@@ -1,19 +1,21 @@
 //! Faults at the call sites of a system that serves. Those for rare sites wait all the time, and those for busy ones come
 //! one after the other.
 
-use super::{Aim, Batch, Beginning, Draft, Draw, Pass, TAIL_MS, action, at_visit, waiting};
+use super::{Aim, Batch, Beginning, Company, Draft, Draw, Pass, TAIL_MS, action, at_visit, waiting};
 use reports::marks::Age;
 use seedstorm::plan::Kind;
 use seedstorm::plan::model::Step;
 use std::cmp::Reverse;
 
-const PASSES: [Pass; 9] = {
+const PASSES: [Pass; 7] = {
     use Pass::*;
-    [Errors, Likeliest, FailedSyncs, SingleErrors, OtherStops, Likeliest, Pauses, OrderlyStops, Likeliest]
+    [Errors, FailedSyncs, SingleErrors, OtherStops, Pauses, OrderlyStops, Likeliest]
 };
 
 pub(super) fn draw(draw: &mut Draw<'_>) -> Option<Draft> {
-    of_passes(draw, &PASSES)
+    let draft = of_passes(draw, &PASSES)?;
+    // A companion that comes afterwards would only make the first pass longer.
+    Some(if draft.company == Company::Afterwards { Draft { company: Company::None, ..draft } } else { draft })
 }
 
 pub(super) fn of_passes(draw: &mut Draw<'_>, passes: &[Pass]) -> Option<Draft> {
