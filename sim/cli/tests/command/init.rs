@@ -356,7 +356,7 @@ fn a_draft_passes_a_stack_that_counts_on_restart_and_fails_one_that_serves_no_mo
     for (restart, stubborn, code, verdict) in [
         ("always", "", 0, "All 6 seeds passed"),
         ("no", "", 1, "no-stop"),
-        ("always", "yes", 1, "/v1/orders` was not served"),
+        ("always", "yes", 1, "`GET /orders` was not served"),
     ] {
         let draft = sandbox.init(&[], &[("RESTART", restart), ("STUBBORN", stubborn)]);
         draft.assert_has("migrate", "after = ['store:9000']");

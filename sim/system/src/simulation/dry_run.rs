@@ -87,7 +87,11 @@ impl Context {
                 match entry.outcome {
                     _ if shown.contains(&(name.clone(), true)) || !shown.insert((name.clone(), is_ok)) => {}
                     Outcome::Ok(value) => self.show(
-                        format!("ok       {name} ⇒ {:.80}", value.to_string()).trim_end_matches(" ⇒ null"),
+                        format!(
+                            "ok       {name} ⇒ {}",
+                            seedstorm_template::secrets::cut(&value.to_string(), 80)
+                        )
+                        .trim_end_matches(" ⇒ null"),
                     ),
                     Outcome::Rejected(words) | Outcome::Unknown(words) => {
                         self.show(&format!("FAILED   {name} ⇒ {words}"))

@@ -137,10 +137,20 @@ fn with_its_function(statement: Statement) -> Statement {
 /// A PUT or a DELETE needs none.
 fn idempotency_key(request: &[u8]) -> Option<String> {
     let text = String::from_utf8_lossy(request).to_lowercase();
-    let is_key = |line: &&str| {
-        line.starts_with("put ") || line.starts_with("delete ") || KEYS.iter().any(|key| line.contains(key))
+    if text.starts_with("put ") || text.starts_with("delete ") {
+        return text.lines().next().map(str::to_owned);
+    }
+    // Its value alone: the line may be a whole body, with a time that differs in each try.
+    let value = |(at, _): (usize, &str)| {
+        let rest = text[at..].trim_start_matches(|it: char| it.is_alphanumeric() || "-_\" ".contains(it));
+        let rest = rest.strip_prefix([':', '=', '>'])?.trim_start_matches(' ');
+        let word = match rest.strip_prefix('"') {
+            Some(quoted) => quoted.split('"').next()?,
+            None => rest.split(['\r', '\n', '&', ',', '}', '<']).next()?.trim(),
+        };
+        (!["", "null"].contains(&word) && !word.starts_with('{')).then(|| word.to_owned())
     };
-    text.lines().find(is_key).map(str::to_owned)
+    KEYS.iter().find_map(|key| text.match_indices(key).find_map(value))
 }
 
 impl Wiretap {
@@ -258,5 +268,23 @@ impl Wiretap {
         self.caught = self.caught.or(how.map(|_| self.log.len()));
         self.log.push(Heard { is_lost: matches!(how, Some(TrialKind::Outage | TrialKind::Crash)), ..heard });
         how
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn an_idempotency_key_is_its_value_alone() {
+        for (request, key) in [
+            ("POST /a HTTP/1.1\r\nIdempotency-Key: K-1\r\n\r\n", Some("k-1")),
+            (r#"{"idempotency_key": "k-1", "sent_at": 17}"#, Some("k-1")),
+            (r#"{"idempotency_key": "", "amount": 5}"#, None),
+            (r#"{"idempotency_key": null}"#, None),
+            ("a=1&ClientToken=k-1&at=17", Some("k-1")),
+            ("PUT /a/1 HTTP/1.1\r\n", Some("put /a/1 http/1.1")),
+            ("POST /idempotent HTTP/1.1\r\nhost: a\r\n", None),
+        ] {
+            assert_eq!(super::idempotency_key(request.as_bytes()).as_deref(), key, "{request}");
+        }
     }
 }

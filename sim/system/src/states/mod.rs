@@ -15,7 +15,7 @@ mod tests;
 pub(crate) use masks::{Change, Masks, Place};
 pub(crate) use rows::{count_rows, of_body, outline};
 use serde::{Deserialize, Serialize};
-pub(crate) use shapes::{has_date, is_serial, without_numbers};
+pub(crate) use shapes::{has_date, has_digit, is_serial, without_numbers};
 use std::collections::BTreeMap;
 
 /// Where a table comes from.

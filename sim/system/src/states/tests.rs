@@ -25,10 +25,16 @@ fn times_new_ids_and_tokens_are_masked_unasked() {
     for (one, other) in [
         (json!({ "at": "2022-01-01T10:00:00Z" }), json!({ "at": "2022-01-01T10:00:07.25Z" })),
         (json!({ "at": NOW_MS }), json!({ "at": NOW_MS + 9 })),
+        (json!({ "until": "2022-01-30T23:59:59Z" }), json!({ "until": "2022-01-31 00:03:07.25+00" })),
         (json!({ "id": 2, "url": "/orders/2" }), json!({ "id": 3, "url": "/orders/3" })),
         (
             json!({ "key": "0f8fad5b-d9cb-469f-a165-70867728950e" }),
             json!({ "key": "7c9e6679-7425-40de-944b-e07fc1f90ae7" }),
+        ),
+        (json!({ "text": "nR4e-CpLm0Qw_x8Zt1vB2yQ=" }), json!({ "text": "Xk39dLq0PzA7mW2cRt5Ub1E=" })),
+        (
+            json!({ "text": "nR4e0CpLm0Qw1x8Z:t1vB2yQnR4e0CpLm0Q" }),
+            json!({ "text": "Xk39dLq0PzA7mW2cRt5Ub1E" }),
         ),
         (json!({ "tags": ["a", "b"] }), json!({ "tags": ["b", "a"] })),
     ] {
@@ -46,6 +52,9 @@ fn amounts_old_ids_zeros_and_what_was_sent_are_compared() {
         (json!({ "owner_id": null }), json!({ "owner_id": 2 })),
         (json!({ "at": "1970-01-01T00:00:00Z" }), json!({ "at": "2022-01-01T10:00:00Z" })),
         (json!({ "due": "2022-03-01T10:00:00Z" }), json!({ "due": "2022-03-02T10:00:00Z" })),
+        (json!({ "until": "2022-01-31T00:00:03+00:00" }), json!({ "until": "2022-01-31T01:00:03+00:00" })),
+        (json!({ "until": NOW_MS + 30 * 86_400_000 }), json!({ "until": NOW_MS + 60 * 86_400_000 })),
+        (json!({ "text": "0f8fad5b-d9cb,7c9e6679-7425" }), json!({ "text": "0f8fad5b-d9cb" })),
         (json!({ "tags": ["a", "a"] }), json!({ "tags": ["a"] })),
     ] {
         assert!(differ(&masks, &one, &other), "{one} and {other}");

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 /// Partitions are read through their parents. What an extension has brought is not the application's.
 const POSTGRES_TABLES: &str = "SELECT CASE nspname WHEN 'public' THEN '' ELSE nspname || '.' END || relname, \
-    CASE WHEN has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT') \
+    CASE WHEN has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT') AND NOT row_security_active(c.oid) \
     THEN CASE relkind WHEN 'r' THEN 'ONLY ' ELSE '' END || quote_ident(nspname) || '.' || quote_ident(relname) END \
     FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace \
     WHERE relkind IN ('r', 'p') AND NOT relispartition AND left(nspname, 3) <> 'pg_' AND nspname <> 'information_schema' \

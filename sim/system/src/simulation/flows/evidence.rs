@@ -31,6 +31,17 @@ fn clip(text: &str, width: usize) -> String {
     if text.chars().count() > width { text.chars().take(width - 1).chain(['…']).collect() } else { text }
 }
 
+/// The settings by which a store loses what it has committed.
+fn durability_advice(log: &[Heard]) -> Option<&'static str> {
+    if log.iter().any(|it| it.sqlite_file().is_some()) {
+        return Some("SQLite keeps each commit only with `synchronous = EXTRA`, or with `FULL` and a WAL.");
+    }
+    log.iter().any(|it| !it.writes.is_empty()).then_some(
+        "Check the store's settings: `fsync` and `synchronous_commit` of PostgreSQL, \
+         `innodb_flush_log_at_trx_commit` of MySQL, or `appendfsync` of Redis.",
+    )
+}
+
 impl Alarm {
     /// Its checker, and what that says of the step.
     fn words(&self, how: TrialKind, tables: &str) -> (&'static str, String) {
@@ -68,6 +79,9 @@ impl Alarm {
             Flaw::Volatile => {
                 ("volatile-data", format!("is gone, as it is after an orderly restart: {tables}"))
             }
+            Flaw::BestEffort => {
+                ("best-effort", format!("shows that a call to an external machine has failed: {tables}"))
+            }
             Flaw::Stale(read) => {
                 ("stale-read", format!("is acknowledged, and `{read}` does not show it yet"))
             }
@@ -104,7 +118,9 @@ impl Setting<'_> {
             Flaw::OnlyStored | Flaw::Gap | Flaw::RepairedByRetry | Flaw::RepairedInTime | Flaw::Volatile => {
                 (None, Some(tables))
             }
-            Flaw::BothAccepted | Flaw::ServerError(_) | Flaw::Stale(_) => (Some(name), None),
+            Flaw::BestEffort | Flaw::BothAccepted | Flaw::ServerError(_) | Flaw::Stale(_) => {
+                (Some(name), None)
+            }
             Flaw::Lasting if how != TrialKind::Race && !scene.retries.is_empty() => {
                 (Some(name), Some("it stays half done".into()))
             }
@@ -122,6 +138,9 @@ impl Setting<'_> {
             ] {
                 found.evidence.extend(lines.first().map(|_| format!("\n{title}:")));
                 found.evidence.extend(lines.iter().map(|line| format!("\n  | {}", line.trim_end())));
+            }
+            if *flaw == Flaw::Lost && how == TrialKind::PowerLoss {
+                found.evidence.extend(durability_advice(&sight.log).map(|it| format!("\n{it}")));
             }
             found.clues.lines =
                 self.story(at, scene, sight, format!("{checker}: `{}` {gist}", self.user.name(self.step)));
@@ -167,7 +186,11 @@ impl Setting<'_> {
                             ),
                             _ => clip(&text, WIDTH / 3),
                         });
-                        format!("    {column} is {got}, not {wanted}")
+                        if got == wanted {
+                            format!("    {column} differs")
+                        } else {
+                            format!("    {column} is {got}, not {wanted}")
+                        }
                     };
                     [head("", got)].into_iter().chain(columns.iter().take(3).map(cell)).collect()
                 }
@@ -180,7 +203,7 @@ impl Setting<'_> {
             let rest = (all.len() > MOST_CHANGES).then(|| format!("… and {} more", all.len() - MOST_CHANGES));
             Vec::from_iter(all.into_iter().take(MOST_CHANGES).flat_map(lines).chain(rest))
         };
-        [section(shown), section(stored)].concat()
+        [section(stored), section(shown)].concat()
     }
 
     /// Those that write, and those that read what is written. While both requests run, connections tell them apart.

@@ -3,6 +3,7 @@
 
 use super::references::{Damage, Order, References, Stop, reference};
 use super::scene::{Depth, Scene, Sight, Variation};
+use crate::simulation::wiretap::Heard;
 use crate::states::{Change, Place, Source, has_date, is_serial};
 use seedstorm::plan::TrialKind;
 use std::collections::BTreeSet;
@@ -32,6 +33,8 @@ pub(super) enum Flaw {
     /// A request that has failed has used up a number or a code.
     Gap,
     RepairedInTime,
+    /// A call that the file does not call a promise has failed, and the application shows that.
+    BestEffort,
     /// An orderly restart loses it too.
     Volatile,
     /// One after the other, the second would have been refused.
@@ -212,23 +215,46 @@ impl<'a> Judge<'a> {
             shown = self.references.nearest(&sight.state, (&orders, Depth::Shown), &is_shown).await?;
             let left = self.references.nearest(&done.state, (&[Vec::new()], Depth::Shown), &is_shown).await?;
             if shown.changes.is_empty() && left.changes.is_empty() && !effect.changes.is_empty() {
+                if sight.is_logged_out {
+                    return Err(Stop::Unchecked(
+                        "after a restart its reads are logged out, and no step logs in".into(),
+                    ));
+                }
                 return alarm(Flaw::Volatile, effect);
             }
         }
         let was_stored = |it: &Change| is_stored(it) && first.changes.iter().any(|own| overlaps(own, it));
         let stored = self.references.nearest(&sight.state, (&orders, Depth::Shown), &was_stored).await?;
         let is_unseen = shown.changes.is_empty();
+        let is_best_effort = self.has_lost_only_a_call(&scene, &sight);
         // What looks undone may still be in the way of a retry.
         let may_block = scene.requests.len() == 1 && shown.order.is_empty();
         if is_unseen && stored.changes.is_empty() {
             return Ok(None);
         } else if is_unseen && !may_block {
             return alarm(Flaw::OnlyStored, stored);
+        } else if in_doubt.is_empty()
+            && is_best_effort
+            && shown.changes.iter().all(|it| it.is_only_in(|_, _| true))
+        {
+            return alarm(Flaw::BestEffort, shown);
         } else if in_doubt.is_empty() {
             let flaw = if idle.changes.is_empty() { Flaw::Lost } else { Flaw::Lasting };
             return self.unless_time_repairs(Alarm { scene, flaw, damage: shown }, &orders).await;
         }
-        let retried = Scene { retries: in_doubt, ..scene.clone() };
+        self.try_a_retry(scene.clone(), in_doubt, [shown, stored], is_best_effort).await
+    }
+
+    /// `shown` and `stored` are the damage before it.
+    async fn try_a_retry(
+        &mut self,
+        scene: Scene,
+        in_doubt: Vec<usize>,
+        [shown, stored]: [Damage; 2],
+        is_best_effort: bool,
+    ) -> Result<Option<Alarm>, Stop> {
+        let alarm = |flaw, damage| Ok(Some(Alarm { scene: scene.clone(), flaw, damage }));
+        let (retried, is_unseen) = (Scene { retries: in_doubt, ..scene.clone() }, shown.changes.is_empty());
         let (after, mut orders) = (self.references.see(&retried).await?, allowed(&scene, &[]));
         let again = Vec::from_iter(retried.retries.iter().map(|it| scene.requests[*it].clone()));
         let has_promises = shown.changes.iter().any(|it| it.place.0 == Source::Promise);
@@ -252,7 +278,22 @@ impl<'a> Judge<'a> {
         if left.changes.iter().all(is_another_number) {
             return alarm(Flaw::Gap, left);
         }
+        // The list has the attempt that has failed, too.
+        if is_best_effort
+            && after.retries.iter().all(|it| it.is_success)
+            && left.changes.iter().all(|it| it.wanted.is_none() && it.place.0 != Source::Promise)
+        {
+            return alarm(Flaw::BestEffort, left);
+        }
         self.unless_time_repairs(Alarm { scene: retried, flaw: Flaw::Lasting, damage: left }, &orders).await
+    }
+
+    /// Whether the fault has hit nothing but a call to an external machine that is no promise.
+    fn has_lost_only_a_call(&self, scene: &Scene, sight: &Sight) -> bool {
+        let user = self.references.setting.user;
+        let call = sight.caught.map(|place| Heard { is_lost: false, ..sight.log[place].clone() });
+        matches!(scene.how, Some(TrialKind::Outage | TrialKind::LostReply))
+            && call.is_some_and(|call| user.is_external(&call) && !user.is_promised(&call))
     }
 
     /// Adds the stored rows that differ, too.

@@ -3,7 +3,7 @@
 //!
 //! | module | what it holds |
 //! |---|---|
-//! | `preparation`, `origin`, `rehearsal` | before the faults: where the steps come from, and what each does |
+//! | `preparation`, `origin`, `rehearsal`, `review` | before the faults: where the steps come from, what each does, and what is wrong with them |
 //! | `user`, `stores` | sending steps, and reading what they have stored |
 //! | `trial`, `edges` | the scenes of one `flow_trial` |
 //! | `scene`, `staging`, `references` | one of those, playing it, and its reference runs |
@@ -16,6 +16,7 @@ mod origin;
 mod preparation;
 mod references;
 mod rehearsal;
+mod review;
 mod scene;
 mod staging;
 mod stores;

@@ -1,14 +1,13 @@
-//! A flow up to its trial: the rehearsal, the mistakes that it shows, and the way to the step.
+//! A flow up to its trial: the rehearsal, and the way to the step.
 
-use super::rehearsal::{MOST_OF_A_ROUTE, MOST_SUBJECTS, PAUSE, Rehearsal, Role};
-use super::staging::{MOST_READS, Setting};
-use super::stores::{Stores, covers};
+use super::rehearsal::{PAUSE, Rehearsal, Role};
+use super::staging::Setting;
+use super::stores::Stores;
 use super::trial::Charge;
 use super::user::User;
 use crate::driver::{Driver, Halt, Host};
 use crate::search::{LULL_CALLS, ON_TRIAL, STEP_MS, trial_name};
 use crate::simulation::context::Context;
-use crate::simulation::dry_run::advice;
 use crate::simulation::operator::Order;
 use crate::simulation::wiretap;
 use crate::system::Load;
@@ -19,7 +18,6 @@ use seedstorm_workloads::Workload;
 use seedstorm_workloads::flows::Walk;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -64,7 +62,6 @@ impl Context {
         workload: Arc<Workload>,
     ) -> Result<(User<'a>, Rehearsal), Halt> {
         let mistake = |text: String| {
-            self.shared.tally.lock().has_a_mistake = !self.has_had_faults();
             let driver = Driver::new(self);
             driver.suspect(driver.unanswered("the flow", self.system.about(load, &text)))
         };
@@ -138,100 +135,6 @@ impl Context {
 }
 
 impl User<'_> {
-    /// An error is a mistake in the file. What was recorded or generated may have steps that cannot work here.
-    fn review(&self, rehearsal: &Rehearsal) -> Result<(), String> {
-        let (context, driver, script) = (self.context, Driver::new(self.context), self.workload.script());
-        let is_made = self.load.client.is_some() || script.is_some_and(|it| it.is_generated());
-        let is_recorded = script.is_some_and(|it| it.recorded_at_ms().is_some());
-        let failed = Vec::from_iter(
-            rehearsal
-                .parts
-                .iter()
-                .enumerate()
-                .filter_map(|(step, it)| Some((step, it.failure.as_ref()?, it.status))),
-        );
-        let works = rehearsal.parts.iter().any(|it| it.role != Role::None);
-        let is_needed = |step: usize| {
-            !works
-                || !(is_made
-                    || is_recorded && self.steps()[step].is_safe() && self.steps()[step].gives.is_empty())
-        };
-        if let Some((step, words, status)) = failed.iter().find(|it| is_needed(it.0)) {
-            return Err(format!(
-                "the step `{}` fails: {words}\n{}\n`seedstorm test --dry-run` shows each reply.",
-                self.name(*step),
-                advice(*status)
-            ));
-        }
-        let effects = BTreeSet::from_iter(rehearsal.heard().filter_map(|it| self.effect_of(it)));
-        if let Some(promise) =
-            self.load.spec.promises.iter().find(|it| !effects.iter().any(|effect| covers(it, effect)))
-        {
-            return Err(format!(
-                "the flow makes no call that the promise {promise:?} names. Its calls to `external` machines, without TLS, are {:?}",
-                Vec::from_iter(effects)
-            ));
-        }
-        let warn = |checker, text: String| {
-            driver.warn(driver.found(checker, text).about(&context.system, self.load))
-        };
-        if !failed.is_empty() {
-            let named = Vec::from_iter(
-                failed.iter().take(5).map(|(step, words, _)| format!("`{}` ({words:.60})", self.name(*step))),
-            );
-            warn(
-                "failing-requests",
-                format!(
-                    "{} of the {} steps fail, so what lies behind them was not tested: {}",
-                    failed.len(),
-                    self.steps().len(),
-                    named.join(", ")
-                ),
-            );
-        }
-        let [reads, writes] = [Role::Read, Role::Write].map(|role| rehearsal.with_role(role).count());
-        match (reads, writes) {
-            (_, 0) => warn("no-flow", "no step of the flow writes, so only service is checked. Record a visit that changes something".into()),
-            (0, _) => warn("no-flow", "no step of the flow reads, so damage can only be warned of. Add the requests that list what it writes".into()),
-            _ => {}
-        }
-        if self.tried(rehearsal).len() < writes {
-            context.omit(format!(
-                "only {MOST_OF_A_ROUTE} steps of one route, and {MOST_SUBJECTS} in all, are put on trial"
-            ));
-        }
-        self.load.spec.ignore.iter().for_each(|name| context.omit(format!("the workload ignores {name}")));
-        if reads > MOST_READS {
-            context.omit(format!(
-                "a trial sends only the {MOST_READS} distinct reads that are nearest to its step"
-            ));
-        }
-        Ok(())
-    }
-
-    async fn sum_up(&self, rehearsal: &Rehearsal) {
-        let untried = (0..self.steps().len()).filter(|it| !self.steps()[*it].is_safe());
-        for (step, role) in untried.map(|it| (self.name(it), rehearsal.parts[it].role)) {
-            match role {
-                Role::Read => {
-                    self.context.show(&format!("note: `{step}` changes nothing, and counts as a read"))
-                }
-                Role::Login | Role::Logout => {
-                    self.context.show(&format!("note: `{step}` logs in or out, and is not put on trial"))
-                }
-                Role::Write | Role::None => {}
-            }
-        }
-        let (_, names) = self.open_stores(&rehearsal.stores).await;
-        let stores =
-            if names.is_empty() { "no store that Seedstorm can read".to_owned() } else { names.join(", ") };
-        let [reads, writes] = [Role::Read, Role::Write].map(|role| rehearsal.with_role(role).count());
-        self.context.show(&format!(
-            "\nOf {} steps, {writes} change data and {reads} show it. The data is in {stores}.",
-            self.steps().len()
-        ));
-    }
-
     /// Each step that may be tried has its time in the plan, so that the runs of all trials share their beginnings.
     /// `order` gives the trial once that time has come. False if there was nothing to try.
     async fn walk(

@@ -4,7 +4,7 @@ use super::scene::{Depth, Scene, Sight, Variation};
 use super::staging::Setting;
 use super::user::Request;
 use crate::driver::patience::until;
-use crate::states::{Change, Masks, State};
+use crate::states::{Change, Masks, State, has_digit};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -102,22 +102,20 @@ impl<'a> References<'a> {
     /// Masks how long a step has taken, and what it has drawn from a generator in memory. That is dear, so it is done only
     /// for damage that looks like either.
     pub(super) async fn rule_out_chance(&mut self, scene: &Scene, damage: &Damage) -> Result<(), Stop> {
-        let is_all = |least: usize| {
-            damage.changes.iter().all(|it| {
-                it.is_only_in(|_, value| {
-                    value.len() >= least && value.contains(|it: char| it.is_ascii_digit())
-                })
-            })
-        };
+        let is_all =
+            |holds: fn(&str) -> bool| damage.changes.iter().all(|it| it.is_only_in(|_, value| holds(value)));
         let usual = reference(&damage.order, Depth::Shown);
-        let slow = (is_all(1) && scene.aim.is_some()).then(|| Scene {
+        let slow = (is_all(has_digit) && scene.aim.is_some()).then(|| Scene {
             variation: Variation::Slow,
             aim: scene.aim.clone(),
             ..usual.clone()
         });
-        let is_one_word = |it: &Change| it.is_only_in(|_, value| !value.contains([' ', ':', ',']));
-        let afresh = (is_all(CODE_DIGITS) && damage.changes.iter().all(is_one_word))
-            .then(|| Scene { variation: Variation::Afresh, ..usual.clone() });
+        let is_a_code = |value: &str| {
+            value.len() >= CODE_DIGITS
+                && !value.contains([' ', ':', ','])
+                && (has_digit(value) || value.starts_with('"'))
+        };
+        let afresh = is_all(is_a_code).then(|| Scene { variation: Variation::Afresh, ..usual.clone() });
         for varied in slow.into_iter().chain(afresh).filter(|_| !damage.changes.is_empty()) {
             let (one, other) = (self.see(&usual).await?, self.see(&varied).await?);
             // A restart also takes away what was only in memory, and that says nothing about the step.

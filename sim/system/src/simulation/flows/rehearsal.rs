@@ -1,5 +1,6 @@
 //! The whole flow once, without faults. It shows which steps work, which of them write, and where.
 
+use super::scene::is_logged_out;
 use super::stores::Whereabouts;
 use super::user::User;
 use crate::search::Subject;
@@ -8,6 +9,7 @@ use crate::states::without_numbers;
 use rt::time::sleep;
 use seedstorm_workloads::flows::{Reply, Walk};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -39,6 +41,9 @@ pub(super) struct Part {
     pub(super) role: Role,
     pub(super) status: Option<u16>,
     pub(super) failure: Option<String>,
+    pub(super) is_logged_out: bool,
+    /// Its status is that of a success, and its body has nothing but errors.
+    pub(super) has_only_errors: bool,
     has_password: bool,
     has_body: bool,
     /// The system calls of all machines.
@@ -53,13 +58,31 @@ pub(super) struct Rehearsal {
     pub(super) parts: Vec<Part>,
     /// The shapes of the statements that need no request.
     pub(super) background: BTreeSet<String>,
-    /// Tables that most reads write, such as that of sessions.
+    /// The shapes of the statements with which most reads write, such as the time of a session.
     usual: BTreeSet<String>,
     pub(super) stores: Whereabouts,
 }
 
 fn calls() -> u64 {
     seedstorm::guest::inspect::usage().iter().map(|machine| machine.calls).sum()
+}
+
+/// `path` is in small letters, and has no dashes. So `/catalog-offers` has `logoff` in it.
+fn is_a_logout(path: &str) -> bool {
+    let mut words = path.split(|it: char| !it.is_alphanumeric());
+    words.any(|word| LOGOUTS.iter().any(|it| word.starts_with(it) || word.ends_with(it)))
+}
+
+/// As GraphQL says that a request has failed.
+fn has_only_errors(reply: &Reply) -> bool {
+    let body: Value = serde_json::from_slice(&reply.body).unwrap_or_default();
+    let is_empty =
+        |data: &Value| data.is_null() || data.as_object().is_some_and(|it| it.values().all(Value::is_null));
+    reply.status == Some(200)
+        && body["errors"].as_array().is_some_and(|it| !it.is_empty())
+        && body.as_object().is_some_and(|it| {
+            it.iter().all(|(key, it)| ["errors", "extensions"].contains(&&**key) || is_empty(it))
+        })
 }
 
 impl User<'_> {
@@ -72,14 +95,20 @@ impl User<'_> {
             let (reply, own) = (self.go_on(number, &mut walk).await, self.tap().listen());
             tell(number, reply.as_ref());
             self.pause_after(step).await;
+            let (is_logged_out, has_only_errors) =
+                reply.as_ref().map_or((false, false), |it| (is_logged_out(it), has_only_errors(it)));
             let Reply { sent: [_, body], status, failure, .. } = reply.unwrap_or_default();
+            let failure =
+                failure.map(|it| it.1).or(has_only_errors.then(|| "its reply has only `errors`".into()));
             let (has_password, has_body) =
                 (PASSWORDS.iter().any(|it| body.to_lowercase().contains(it)), !body.is_empty());
             all.parts.push(Part {
                 role: Role::None,
                 cost: calls() - calls_before,
                 status,
-                failure: failure.map(|it| it.1),
+                failure,
+                is_logged_out,
+                has_only_errors,
                 has_password,
                 has_body,
                 own,
@@ -102,14 +131,20 @@ impl User<'_> {
 
     fn cast(&self, all: &mut Rehearsal) {
         let safe = Vec::from_iter(
-            all.parts.iter().zip(self.steps()).filter(|it| it.1.is_safe()).map(|it| all.written(it.0)),
+            all.parts
+                .iter()
+                .zip(self.steps())
+                .filter(|it| it.1.is_safe())
+                .map(|(part, _)| BTreeSet::from_iter(all.writing(part).map(|it| it.shape.clone()))),
         );
         let is_usual =
-            |table: &&String| safe.iter().filter(|it| it.contains(*table)).count() * 2 > safe.len().max(2);
+            |shape: &&String| safe.iter().filter(|it| it.contains(*shape)).count() * 2 > safe.len().max(2);
         all.usual = safe.iter().flatten().filter(is_usual).cloned().collect();
         for (number, step) in self.steps().iter().enumerate() {
             let (part, path) = (&all.parts[number], step.path.to_lowercase().replace(['-', '_'], ""));
             let has = |words: &[&str]| words.iter().any(|word| path.contains(word));
+            let route = path.split('?').next().unwrap_or_default();
+            let last = route.rsplit('/').find(|it| !it.is_empty()).unwrap_or_default();
             let asks = part.own.iter().any(|it| !it.reads.is_empty())
                 || has(&["search", "query", "list", "graphql"]) && !all.stores.is_empty();
             let only_asks = step.method == "POST"
@@ -123,10 +158,12 @@ impl User<'_> {
                 {
                     Role::None
                 }
-                () if has(&LOGOUTS) => Role::Logout,
+                () if is_a_logout(&path) => Role::Logout,
+
                 () if part.has_password
                     && has(&LOGINS)
-                    && !has(&["register", "signup", "password", "authors"]) =>
+                    && !has(&["register", "signup", "password", "authors"])
+                    && !["users", "accounts"].contains(&last) =>
                 {
                     Role::Login
                 }
@@ -166,11 +203,7 @@ impl User<'_> {
                 all.with_role(Role::Write).filter(|other| *other > number).chain(caching).filter(can_be_sent);
             let mut ranked = Vec::from_iter(others.map(|other| (self.likeness(all, [number, other]), other)));
             ranked.sort_by(|one, other| other.0.total_cmp(&one.0));
-            let commits = part
-                .own
-                .iter()
-                .filter(|it| it.commits && !it.writes.iter().any(|it| all.usual.contains(it)))
-                .count();
+            let commits = part.own.iter().filter(|it| it.commits && !all.usual.contains(&it.shape)).count();
             Subject {
                 load: self.load.index,
                 name: self.name(number),
@@ -254,8 +287,15 @@ impl Rehearsal {
 
     /// Tables, and whole databases of SQLite's.
     pub(super) fn written(&self, part: &Part) -> BTreeSet<String> {
+        let tables =
+            self.writing(part).flat_map(|it| it.writes.iter().map(String::as_str).chain(it.sqlite_file()));
+        tables.map(str::to_owned).collect()
+    }
+
+    fn writing<'p>(&self, part: &'p Part) -> impl Iterator<Item = &'p Heard> {
         let own = part.own.iter().chain(part.late.iter().filter(|it| !self.background.contains(&it.shape)));
-        let tables = own.flat_map(|it| it.writes.iter().map(String::as_str).chain(it.sqlite_file()));
-        tables.filter(|table| !self.usual.contains(*table)).map(str::to_owned).collect()
+        own.filter(|it| {
+            (!it.writes.is_empty() || it.sqlite_file().is_some()) && !self.usual.contains(&it.shape)
+        })
     }
 }

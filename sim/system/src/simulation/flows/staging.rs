@@ -11,6 +11,7 @@ use crate::states::{Source, of_body};
 use futures::future::join;
 use rt::time::{Instant, sleep, sleep_until, timeout};
 use seedstorm::plan::{TrialKind, WorldKnobs};
+use seedstorm_template::secrets::MASK;
 use seedstorm_workloads::flows::Walk;
 use serde_json::json;
 use std::cell::Cell;
@@ -352,7 +353,8 @@ impl Setting<'_> {
             let is_new = |number: &usize| {
                 let step = &user.steps()[*number];
                 known.values_for(step).is_some_and(|values| {
-                    asked.insert((&step.path, step.sender, (!step.is_safe()).then_some(*number), values))
+                    let may_differ = !step.is_safe() || step.path.contains(MASK);
+                    asked.insert((&step.path, step.sender, may_differ.then_some(*number), values))
                 })
             };
             for number in Vec::from_iter(reads.iter().copied().filter(is_new)).into_iter().take(MOST_READS) {

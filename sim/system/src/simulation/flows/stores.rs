@@ -77,7 +77,7 @@ pub(super) struct Stores {
     servers: RefCell<Vec<(String, Store)>>,
     sqlite: Vec<(usize, String)>,
     with_files: BTreeSet<usize>,
-    /// There is one, and each could be opened.
+    /// There is one, and all of each can be read.
     pub(super) are_readable: bool,
 }
 
@@ -119,6 +119,9 @@ impl User<'_> {
                 "{name} could not be read, so only the flow's reads show what it holds: {why}"
             ));
         };
+        let mut is_whole = true;
+        let capped =
+            |table: &str| context.omit(format!("{table} is so large that only its rows were counted"));
         for server in &found.servers {
             let (Server { port, dialect, user, database, .. }, passwords) =
                 (server.clone(), self.passwords(server));
@@ -134,9 +137,8 @@ impl User<'_> {
             };
             match context.observe(open).await {
                 Some(Ok(store)) => {
-                    store.capped().iter().for_each(|table| {
-                        context.omit(format!("{table} is so large that only its rows were counted"))
-                    });
+                    is_whole &= store.capped().is_empty() && store.forbidden().is_empty();
+                    store.capped().iter().for_each(|table| capped(table));
                     store.forbidden().iter().for_each(|table| {
                         context.omit(format!("{table} may not be read, and was not compared"))
                     });
@@ -151,14 +153,17 @@ impl User<'_> {
         for file in &found.sqlite {
             let name = format!("SQLite's {} on {}", file.1, context.system.machines[file.0].name);
             match self.read_sqlite(file).await {
-                Ok(_) => {
+                Ok(tables) => {
+                    is_whole &= !tables.iter().any(Table::is_capped);
+                    tables.iter().filter(|it| it.is_capped()).for_each(|it| capped(&it.name));
                     stores.sqlite.push(file.clone());
                     names.push(name);
                 }
                 Err(why) => give_up(&name, why),
             }
         }
-        stores.are_readable = !found.is_empty() && names.len() == found.servers.len() + found.sqlite.len();
+        stores.are_readable =
+            is_whole && !found.is_empty() && names.len() == found.servers.len() + found.sqlite.len();
         (stores, names)
     }
 

@@ -53,17 +53,14 @@ impl Setting<'_> {
         let tried =
             std::collections::BTreeSet::from_iter(scenes.map(|it| (&it.requests, &it.aim, it.luck))).len();
         context.notes().count(super::evidence::checker(charge.how), tried as u64, 0);
-        for masks in judge.references.masks.values() {
-            context.shared.tally.lock().masks.extend(masks.names());
-            for table in masks.unchecked() {
-                context.omit(format!(
-                    "`{}` is unchecked in {table}, on which its reference runs disagree",
-                    user.name(self.step)
-                ));
-            }
-        }
+        self.report_the_masks(&judge);
         match found {
-            Ok(None) => return Ok(tried > 0),
+            Ok(None) if tried == 0 => {
+                let how = charge.how.words(charge.other.map(|it| user.name(it)).as_deref());
+                context.omit(format!("`{}` has nothing to aim at for {how}", user.name(self.step)));
+                return Ok(false);
+            }
+            Ok(None) => {}
             Ok(Some((at, alarm))) => {
                 let sight = self.play(&alarm.scene).await?;
                 let found = self.finding(&at, &alarm, &sight);
@@ -96,6 +93,19 @@ impl Setting<'_> {
             Err(Stop::NoDetour(why)) => return Err(Halt::Inconclusive(why)),
         }
         Ok(true)
+    }
+
+    fn report_the_masks(&self, judge: &Judge<'_>) {
+        let (user, context) = (self.user, self.user.context);
+        for masks in judge.references.masks.values() {
+            context.shared.tally.lock().masks.extend(masks.names());
+            for table in masks.unchecked() {
+                context.omit(format!(
+                    "`{}` is unchecked in {table}, on which its reference runs disagree",
+                    user.name(self.step)
+                ));
+            }
+        }
     }
 
     async fn sweep(&self, judge: &mut Judge<'_>, charge: &Charge) -> Result<Option<(String, Alarm)>, Stop> {

@@ -16,6 +16,8 @@ use std::time::Duration;
 
 /// A request may be held, and then wait for a lock or for a server that is away.
 const PATIENCE: Duration = Duration::from_secs(40);
+/// The pauses of a recording are cut short, so a step that has come too early for some job is sent again for so long.
+const LONGEST_PAUSE: Duration = Duration::from_secs(30);
 
 pub(super) struct User<'a> {
     pub(super) context: &'a Context,
@@ -106,7 +108,19 @@ impl User<'_> {
     /// The next step of the flow. A port may be open before the server behind it works.
     pub(super) async fn go_on(&self, step: usize, walk: &mut Walk) -> Option<Reply> {
         let limit = if step == 0 { self.context.system.faults.recovery } else { Duration::ZERO };
-        self.insist(step, walk, &Backoff::new(limit)).await
+        let is_recorded = self.workload.script().is_some_and(|it| it.recorded_at_ms().is_some());
+        let waits = Backoff::new(if is_recorded && !self.steps()[step].is_safe() {
+            LONGEST_PAUSE
+        } else {
+            Duration::ZERO
+        });
+        loop {
+            let reply = self.insist(step, walk, &Backoff::new(limit)).await?;
+            let is_early = reply.failure.is_some() && matches!(reply.status, Some(404 | 409 | 423 | 425));
+            if !is_early || !waits.again().await {
+                return Some(reply);
+            }
+        }
     }
 
     /// Returns when nothing that `counts` was heard for a time, or after ten such times.

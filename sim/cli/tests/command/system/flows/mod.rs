@@ -1,14 +1,16 @@
 //! `kind = "flows"`, on the shop of `tests/flows` with SQLite.
 
+mod habits;
+
 use crate::Sandbox;
 
-const FILE: &str = include_str!("../../../../../tests/flows/shop/sqlite.toml");
-const VISIT: &str = include_str!("../../../../../tests/flows/shop/visit.toml");
+const FILE: &str = include_str!("../../../../../../tests/flows/shop/sqlite.toml");
+const VISIT: &str = include_str!("../../../../../../tests/flows/shop/visit.toml");
 
 fn shop() -> Sandbox {
     let sandbox = Sandbox::new();
-    sandbox.write("shop.py", include_str!("../../../../../tests/flows/shop/shop.py"));
-    sandbox.write("stores.py", include_str!("../../../../../tests/flows/shop/stores.py"));
+    sandbox.write("shop.py", include_str!("../../../../../../tests/flows/shop/shop.py"));
+    sandbox.write("stores.py", include_str!("../../../../../../tests/flows/shop/stores.py"));
     sandbox.write("visit.toml", VISIT);
     sandbox
 }

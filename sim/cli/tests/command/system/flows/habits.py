@@ -1,0 +1,71 @@
+"""A route for each habit of ordinary applications that could mislead a trial. Any GET lists the rows."""
+
+import json
+import os
+import random
+import sqlite3
+import time
+import urllib.request
+from contextlib import closing
+from datetime import datetime, timedelta
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+
+def connect():
+    return closing(sqlite3.connect("/data/app.db", timeout=20, isolation_level=None))
+
+
+def change(db, path):
+    """The status and the body."""
+    (value,) = db.execute("SELECT value FROM row WHERE id = 1").fetchone()
+    if path == "/renew":
+        # The bug: two renewals at once give one extension.
+        later = datetime.fromisoformat(value) + timedelta(30)
+        db.execute("UPDATE row SET value = ? WHERE id = 1", [later.isoformat()])
+    elif path == "/invite":
+        code = "".join(random.choices("abcdefghijklmnopqrstuvwxyz", k=6))
+        if not db.execute("INSERT OR IGNORE INTO row VALUES (0, ?)", [code]).rowcount:
+            return 409, {}
+    elif path == "/bookmark":
+        try:
+            preview = str(urllib.request.urlopen("http://previews:8080/preview", b"{}", 5).status)
+        except OSError:
+            preview = "no preview"
+        db.execute("INSERT OR REPLACE INTO row VALUES (0, ?)", [preview])
+    elif path == "/upload":
+        db.execute("INSERT OR REPLACE INTO row VALUES (0, ?)", [time.time()])
+    elif path == "/publish":
+        is_ready = db.execute("DELETE FROM row WHERE id = 0 AND value < ?", [time.time() - 6]).rowcount
+        return 200 if is_ready else 409, {}
+    elif path == "/graphql":
+        return 200, {"data": None, "errors": [{"message": "not authenticated"}]}
+    return 200, {}
+
+
+class Handler(BaseHTTPRequestHandler):
+    def answer(self, status, body):
+        text = json.dumps(body).encode()
+        self.send_response(status)
+        if status == 302:
+            self.send_header("location", "/login")
+        self.send_header("content-length", str(len(text)))
+        self.end_headers()
+        self.wfile.write(text)
+
+    def do_GET(self):
+        with connect() as db:
+            rows = db.execute("SELECT value FROM row WHERE id < 2").fetchall()
+        self.answer(302 if self.path == "/private" else 200, [] if self.path.endswith("=other") else rows)
+
+    def do_POST(self):
+        self.rfile.read(int(self.headers.get("content-length", 0)))
+        with connect() as db:
+            self.answer(*((302, {}) if self.path in ("/login", "/private") else change(db, self.path)))
+
+
+with connect() as db:
+    db.executescript("CREATE TABLE IF NOT EXISTS row (id INTEGER PRIMARY KEY, value); BEGIN")
+    rows = [[1 + number] for number in range(int(os.environ.get("ROWS", 1)))]
+    db.executemany("INSERT OR IGNORE INTO row VALUES (?, '2027-03-01T09:00:00+00:00')", rows)
+    db.commit()
+ThreadingHTTPServer(("0.0.0.0", 8080), Handler).serve_forever()

@@ -1,0 +1,78 @@
+//! Habits of ordinary applications and recordings that must not turn a verdict.
+
+use crate::Sandbox;
+use serde_json::json;
+
+const PROGRAM: &str = "command = ['/usr/bin/python3', '-S', '-B', 'habits.py']\nready.tcp = 8080\n";
+
+/// Each step is a method, a path and the status that was recorded.
+fn visit(steps: &[(&str, &str, u16)]) -> Sandbox {
+    let (sandbox, headers) = (Sandbox::new(), json!([]));
+    let entry = |(number, (method, path, status)): (usize, &(&str, &str, u16))| {
+        json!({
+            "startedDateTime": format!("2026-12-01T10:00:{number}0.000Z"),
+            "request": { "method": method, "url": format!("http://localhost{path}"), "headers": headers },
+            "response": { "status": status, "headers": headers, "content": { "mimeType": "application/json" } },
+        })
+    };
+    let entries = Vec::from_iter(steps.iter().enumerate().map(entry));
+    sandbox.write("happy.har", json!({ "log": { "entries": entries } }).to_string());
+    sandbox.write("habits.py", include_str!("habits.py"));
+    sandbox
+}
+
+/// `more` continues the table of the application's machine.
+fn file(technique: &str, more: &str) -> String {
+    format!(
+        "faults.kinds = [{technique:?}]\n[[machine]]\nname = 'api'\n{PROGRAM}{more}\n\
+         [workload]\nkind = 'flows'\nprotocol = 'http'\nmachines = 'api'\nport = 8080\nscenario = 'happy.har'\n"
+    )
+}
+
+#[test]
+fn a_recording_whose_login_fails_with_a_redirect_is_a_mistake() {
+    let steps = [
+        ("GET", "/login", 200),
+        ("POST", "/login", 302),
+        ("POST", "/private", 302),
+        ("GET", "/private", 200),
+    ];
+    visit(&steps).assert_says(&file("races", ""), 3, 2, &["create the user"]);
+}
+
+#[test]
+fn a_reply_with_nothing_but_errors_is_no_success() {
+    let sandbox = visit(&[("POST", "/graphql", 200), ("GET", "/rows", 200)]);
+    sandbox.assert_says(&file("races", ""), 2, 0, &["failing-requests", "only `errors`", "no-flow"]);
+}
+
+#[test]
+fn a_step_may_wait_for_a_job_as_its_user_did() {
+    let sandbox = visit(&[("POST", "/upload", 200), ("POST", "/publish", 200), ("GET", "/rows", 200)]);
+    sandbox.write("seedstorm.toml", file("races", ""));
+    assert!(sandbox.line("test --dry-run", 0).contains("ok       POST /publish"));
+}
+
+#[test]
+fn a_lost_update_of_a_date_is_found_in_a_large_table_and_by_the_second_of_two_masked_reads() {
+    let steps = [("POST", "/renew", 200), ("GET", "/rows?key=other", 200), ("GET", "/rows?key=own", 200)];
+    let words = ["`POST /renew` leaves what no serial order does", "only its rows were counted"];
+    visit(&steps).assert_says(&file("races", "env.ROWS = '10001'"), 2, 1, &words);
+}
+
+#[test]
+fn a_code_of_letters_that_is_drawn_in_memory_is_no_damage() {
+    visit(&[("POST", "/invite", 200), ("GET", "/rows", 200)]).assert_says(
+        &file("races", ""),
+        2,
+        0,
+        &["PASS"],
+    );
+}
+
+#[test]
+fn a_call_that_is_no_promise_may_fail() {
+    let previews = format!("[[machine]]\nname = 'previews'\nexternal = true\n{PROGRAM}");
+    let sandbox = visit(&[("POST", "/bookmark", 200), ("GET", "/rows", 200)]);
+    sandbox.assert_says(&file("interruptions", &previews), 4, 0, &["best-effort"]);
+}
