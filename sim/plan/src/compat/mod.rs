@@ -93,10 +93,11 @@ mod tests {
 
         fn field(&mut self, kind: Kind, name: &str) -> Value {
             match (name, kind) {
-                ("node" | "bridge" | "name", _) => self.text().into(),
+                ("node" | "bridge" | "name" | "step" | "other" | "at", _) => self.text().into(),
+                ("after", Kind::FlowTrial) => json!([self.text()]),
                 ("nodes" | "left" | "from", _) => (0..=self.below(3)).map(|_| self.text()).collect(),
                 ("right" | "to" | "stalled_in", _) => (0..self.below(3)).map(|_| self.text()).collect(),
-                ("applied" | "keeps_journal", _) => (self.below(2) == 0).into(),
+                ("applied" | "keeps_journal" | "thorough", _) => (self.below(2) == 0).into(),
                 ("shape", _) => "two_mode".into(),
                 ("folder", _) => "copied".into(),
                 ("what", _) => "terms".into(),
@@ -104,6 +105,7 @@ mod tests {
                 ("zone", _) => json!(crate::Zone::Berlin),
                 ("how", Kind::Hostile) => "flood".into(),
                 ("how", Kind::Ruin) => "together".into(),
+                ("how", Kind::FlowTrial) => "race".into(),
                 ("how", _) => "refuse".into(),
                 _ => self.below(1 << 30).into(),
             }

@@ -209,9 +209,9 @@ fn the_first_pass_comes_again_in_a_campaign_that_begins_anywhere() {
 
 #[test]
 fn a_file_gets_each_kind_that_it_names_and_none_that_it_leaves_out() {
-    for kind in
-        Kind::ALL.iter().filter(|it| it.is_later() && ![Kind::Downgrade, Kind::ContainerRestart].contains(it))
-    {
+    // A trial needs a flow, and the command's tests name its techniques.
+    let apart = [Kind::Downgrade, Kind::ContainerRestart, Kind::FlowTrial];
+    for kind in Kind::ALL.iter().filter(|it| it.is_later() && !apart.contains(it)) {
         let others = if matches!(kind, Kind::Upgrade | Kind::FullUpgrade | Kind::Operation) {
             ""
         } else {
