@@ -77,6 +77,11 @@ func load() {
 		}
 		items, whole = append(items, value), whole+len(line)
 	}
+	// What a failed sync has left can be read, but reaches the disk only if it is written again.
+	again := open("log", os.O_WRONLY)
+	_, err = again.Write(text[:whole])
+	need(err)
+	need(again.Close())
 	need(journal.Truncate(int64(whole)))
 	need(journal.Sync())
 	syncNames()
