@@ -108,10 +108,13 @@ impl<'a> Draw<'a> {
             |pass| lists.iter().map(|(sites, most)| fitting(pass, sites).len().div_ceil(*most) as u64).max();
         let passes = Vec::from_iter(passes.iter().copied().filter(|pass| seeds(*pass) > Some(0)));
         let breadth = seeds(*passes.last()?)?;
-        let (later, turn) = match self.turn.checked_sub(breadth) {
-            None => (None, self.turn),
-            Some(turn) if turn % ROUND == ROUND - 1 => (None, turn / ROUND % breadth),
-            Some(turn) => (Some(turn - turn / ROUND), 0),
+        // Each repetition of the first pass gives a site its next fault.
+        let (later, turn, repetition) = match self.turn.checked_sub(breadth) {
+            None => (None, self.turn, 0),
+            Some(turn) if turn % ROUND == ROUND - 1 => {
+                (None, turn / ROUND % breadth, 1 + turn / ROUND / breadth)
+            }
+            Some(turn) => (Some(turn - turn / ROUND), 0, 0),
         };
         let (pass, turn) = later.map_or(Some((*passes.last()?, turn)), |turn| in_turn(&passes, turn))?;
         let mut chosen = Vec::new();
@@ -130,9 +133,11 @@ impl<'a> Draw<'a> {
             let (most, count) = (most.div_ceil(part).min(3 * sites.len()), sites.len());
             let first = (turn % (1 << 32)) as usize * most;
             for number in (first..first + most).filter(|number| later.is_some() || *number < count) {
-                let (site, depth) =
-                    (sites[number % count], later.map_or(0, |_| number / count + number % count));
-                chosen.extend(in_turn(&faults(pass, site), depth as u64).map(|(fault, _)| (site, *fault)));
+                let (site, depth) = (
+                    sites[number % count],
+                    later.map_or(repetition, |_| (number / count + number % count) as u64),
+                );
+                chosen.extend(in_turn(&faults(pass, site), depth).map(|(fault, _)| (site, *fault)));
             }
         }
         self.breadth = breadth;

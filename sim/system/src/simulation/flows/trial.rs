@@ -56,8 +56,14 @@ impl Setting<'_> {
         self.report_the_masks(&judge);
         match found {
             Ok(None) if tried == 0 => {
-                let how = charge.how.words(charge.other.map(|it| user.name(it)).as_deref());
-                context.omit(format!("`{}` has nothing to aim at for {how}", user.name(self.step)));
+                context.omit(match charge.other {
+                    Some(_) => "a race was left out, because its later step does not work so early".into(),
+                    None => format!(
+                        "`{}` has nothing to aim at for {}",
+                        user.name(self.step),
+                        charge.how.words(None)
+                    ),
+                });
                 return Ok(false);
             }
             Ok(None) => {}
