@@ -23,7 +23,10 @@ pub(super) fn of_passes(draw: &mut Draw<'_>, passes: &[Pass]) -> Option<Draft> {
         (site.visits > 0 && !site.is_busy()).then_some((site.dwindles(), Reverse(site.visits)))
     });
     let busy = draw.sites(|site| site.is_busy().then_some(Reverse(site.visits)));
-    let lists = [(rare, draw.affordable(6)), (busy, draw.affordable(12))];
+    // With more faults than passages, the first sites of a path would have them all in every seed.
+    let passage_ms = rare.iter().map(|site| site.wait_ms() + draw.survey.return_ms).min().unwrap_or(0);
+    let passages = (draw.target.limit_ms() / passage_ms.max(1)).max(1) as usize;
+    let lists = [(rare, draw.affordable(6).min(passages)), (busy, draw.affordable(12))];
     let Batch { pass, mut aims, company } = draw.batch(passes, &lists)?;
     if pass == Pass::SingleErrors {
         return Some(
