@@ -36,6 +36,26 @@ pub(super) fn has_newer(read: &Op, earlier: &Op, adds: &Groups<'_>) -> bool {
         .any(|add| add.begin_ns > earlier.done())
 }
 
+/// Whether a read is in the order of the adds, and has older and newer elements than `missing`. No page has such a hole.
+pub(super) fn has_a_hole_at(read: &Op, missing: &Datum, adds: &Groups<'_>) -> bool {
+    let add_of = |element| adds.get(element).and_then(|all| all.first().copied());
+    let (Some(own), all) = (add_of(missing), Vec::from_iter(elements(read).iter().filter_map(add_of))) else {
+        return false;
+    };
+    let precedes = |one: &Op, other: &Op| one.done() < other.begin_ns;
+    let is_in_order = all.is_sorted_by(|one, next| !precedes(next, one))
+        || all.is_sorted_by(|one, next| !precedes(one, next));
+    // By name, 10 to 19 follow 1, and that looks like the order of the adds too.
+    let name_of = |element: &Datum| format!("{element:?}");
+    let (names, name) = (Vec::from_iter(elements(read).iter().map(name_of)), name_of(missing));
+    let is_by_name = names.is_sorted() || names.iter().rev().is_sorted();
+    let is_outside = names.iter().all(|it| *it < name) || names.iter().all(|it| *it > name);
+    is_in_order
+        && !(is_by_name && is_outside)
+        && all.iter().any(|it| precedes(it, own))
+        && all.iter().any(|it| precedes(own, it))
+}
+
 fn ignored(read: &Op) -> i128 {
     let Datum::Map(pairs) = &read.call.value else { return 0 };
     let count = pairs.iter().find(|(key, _)| key.name() == Some(IGNORED_ROWS));

@@ -3,7 +3,7 @@
 //! An element is *known* once its add is acknowledged. A read that begins later and lacks it is *stale*. If that is a
 //! final read, the element is *lost*, unless another final read has it: then the replicas *differ*.
 
-use super::pages::{has_newer, is_full, page_size};
+use super::pages::{has_a_hole_at, has_newer, is_full, page_size};
 use super::{Check, Consistency, Datum, Groups, Malformed, Model, Op, by_value, some_of};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -96,7 +96,11 @@ impl Check<'_> {
                 *read >= it.gone_from()
                     && (is_strict || !it.seen.is_empty() || has_newer(reads[*read], it.by, adds))
             };
-            !full.iter().any(|read| it.is_missing_from(*read)) || short.iter().any(shows_a_loss)
+            let is_a_hole =
+                |read: &usize| it.is_missing_from(*read) && has_a_hole_at(reads[*read], it.element, adds);
+            !full.iter().any(|read| it.is_missing_from(*read))
+                || short.iter().any(shows_a_loss)
+                || full.last().is_some_and(is_a_hole)
         });
         if known.len() < count {
             // The list may yet grow beyond that.

@@ -52,3 +52,15 @@ fn a_loss_is_still_a_loss() {
     }
     assert_eq!(verdict(60, "", |all| newest(25)(&without_one(all))), "lost-write undecided");
 }
+
+#[test]
+fn a_hole_is_a_loss_unless_the_list_is_sorted_by_name() {
+    let without_three = |all: &[usize]| Vec::from_iter(all.iter().copied().filter(|it| !(4..7).contains(it)));
+    assert_eq!(verdict(13, "", without_three), "lost-write");
+    let by_name = |all: &[usize]| {
+        let mut all = all.to_vec();
+        all.sort_by_key(usize::to_string);
+        oldest(10)(&all)
+    };
+    assert_eq!(verdict(30, "", by_name), "undecided");
+}
