@@ -4,7 +4,7 @@
 
 use super::Renewal;
 use super::aims::{Aims, is_visited};
-use super::vary::{loosen, vary};
+use super::vary::{loosen, singles, vary};
 use crate::campaign::attempt::{answer_to, is_over};
 use crate::campaign::crew::Crew;
 use crate::campaign::order::{Answer, Order};
@@ -142,10 +142,15 @@ impl<'a> Search<'a> {
         }
         let may_crash = self.may_draw(Kind::Crash);
         let (aims, case) = (Aims::new(&self.plan, &visited, may_crash), self.case);
-        let (mut aimed, mut varied) = (0.., 1..);
+        let (mut aimed, mut varied, singles) = (0.., 1.., singles(&aims.plan, longest_ms));
+        let mut singles = singles.iter().cycle();
         let mut plans = (1..).filter_map(|number: u64| {
             let seed = case.seed.wrapping_add(number);
-            let at_a_site = if number % 3 == 1 { None } else { aims.plan(aimed.next()?, longest_ms) };
+            let single = number.is_multiple_of(4).then(|| singles.next().cloned()).flatten();
+            let at_a_site = match single {
+                None if number % 3 != 1 => aims.plan(aimed.next()?, longest_ms),
+                single => single,
+            };
             let plan = match at_a_site {
                 Some(plan) => at_full_load(Plan { seed, ..plan }),
                 None => match varied.next()? {

@@ -58,6 +58,23 @@ pub(super) fn vary(plan: &Plan, number: u64) -> Plan {
     plan
 }
 
+/// For a plan with several aimed faults: one for each aim, in which all other faults do nothing. In a case that was not
+/// minimized, the needless ones may keep a program from the call that decides.
+pub(super) fn singles(plan: &Plan, longest_ms: u64) -> Vec<Plan> {
+    let (steps, mut aims) = (plan.steps(), Vec::new());
+    let single = |(place, fault): (usize, &crate::Fault)| {
+        let own = Step::from(&from_any_stack(fault).unwrap_or(fault.clone()));
+        let own = Step { when: Some(own.when.clone()?.nth(1)), ..own };
+        let aim = (own.kind(), own.when.clone());
+        (!is_rigid(own.kind()) && !aims.contains(&aim)).then(|| aims.push(aim))?;
+        let mut alone = Vec::from_iter(steps.iter().cloned().map(Step::harmless));
+        alone[place] = own;
+        Some(Plan { duration_ms: plan.duration_ms.max(longest_ms), ..plan.clone() }.with_steps(alone))
+    };
+    let all = Vec::from_iter(plan.faults.iter().enumerate().filter_map(single));
+    if all.len() > 1 { all } else { Vec::new() }
+}
+
 /// Within a twentieth, and a few milliseconds.
 fn near(rng: &mut Rng, ms: u64) -> u64 {
     let reach = ms / 20 + 5;
@@ -98,6 +115,22 @@ pub(super) fn loosen(mut plan: Plan, longest_ms: u64) -> Plan {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_aim_of_a_crowded_plan_is_tried_alone() {
+        let fault = |site: &str| {
+            format!(
+                "[[fault]]\nkind = 'failed_sync'\nnode = 'a'\nat_ms = 0\nfor_ms = 9\nwhen.before_site = '{site}'\n"
+            )
+        };
+        let faults = ["sync /a [0a1b2c3d]", "sync /b", "sync /b"].map(fault).concat();
+        let plan = Plan::from_toml(&format!("scenario = 's'\nseed = 1\nduration_ms = 9\n{faults}")).unwrap();
+        let harmful = |plan: &Plan| {
+            let steps = plan.steps().into_iter().filter(|it| it.clone().harmless() != *it);
+            Vec::from_iter(steps.filter_map(|it| Some(it.when?.site()?.to_string())))
+        };
+        assert_eq!(Vec::from_iter(singles(&plan, 9).iter().map(harmful)), [["sync /a"], ["sync /b"]]);
+    }
 
     #[test]
     fn clocks_that_step_together_stay_together() {
