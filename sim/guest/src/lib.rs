@@ -24,6 +24,7 @@
 //! | `sites` | the call sites that faults aim at |
 //! | [`spins`] | loops that count while they wait, for which a run begins again; all may use it too |
 //! | [`threads`] | what the threads of a program wait for, and their stacks |
+//! | `census`, `work` | what programs hold, and where they have made it; their calls and answers, and what those cost |
 //! | `calls` | the system calls, and the loop that answers them |
 //! | `debugger` | breakpoints, steps and a look inside, for gdb |
 //! | `generated`, `crash` | `/proc` and its kin; backtraces and core files |
@@ -45,6 +46,9 @@
 mod abi;
 #[cfg(supported)]
 mod calls;
+#[cfg(supported)]
+#[doc(hidden)]
+pub mod census;
 pub mod coverage;
 #[cfg(supported)]
 mod cpu;
@@ -89,6 +93,9 @@ pub mod timeouts;
 mod trigger;
 #[cfg(supported)]
 mod waiters;
+#[cfg(supported)]
+#[doc(hidden)]
+pub mod work;
 
 #[cfg(supported)]
 pub use abi::Fault;

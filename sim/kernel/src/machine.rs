@@ -22,6 +22,8 @@ pub(crate) struct Machine {
     /// Its further names, which other machines may have too.
     pub(crate) aliases: Vec<String>,
     pub(crate) ip: IpAddr,
+    /// The addresses that it had before, each with the machines to which that now means nobody.
+    pub(crate) former: Vec<(IpAddr, Vec<MachineId>)>,
     pub(crate) node: madsim::task::NodeId,
     pub(crate) incarnation: u32,
     pub(crate) running: bool,
@@ -109,6 +111,7 @@ impl World {
             name: name.into(),
             aliases: Vec::new(),
             ip,
+            former: Vec::new(),
             node: node.id(),
             incarnation: 0,
             running: true,

@@ -316,6 +316,21 @@ kinds! {
             #[serde(default, skip_serializing_if = "Option::is_none")]
             after: Option<Vec<String>>,
         }
+        /// Requests arrive at `percent` of a workload's rate, whether or not they are answered, until the system has
+        /// recovered from the other faults. The answers of the machines in `busy` take up `busy_percent` of their time.
+        OpenLoad "open_load" Stranger [busy] {
+            percent: u64, #[serde(default)] busy: Vec<String>, #[serde(default)] busy_percent: u64
+        }
+        /// Further requests arrive at `percent` of a workload's rate, whether or not they are answered.
+        Surge "surge" Stranger [] { percent: u64 }
+        /// A copy of the run repeats requests, or an outage of `nodes` that is as long as this fault, and counts what
+        /// the programs keep. The outage is a pause, or with `kills` a crash.
+        Repetition "repetition" Stranger [nodes] { #[serde(default)] nodes: Vec<String>, #[serde(default)] kills: bool }
+        /// The process that has mapped the most memory is killed. Unless something has replaced it by the end, its
+        /// machine is restarted.
+        OomKill "oom_kill" Process [node] { node: String }
+        /// The program is asked to end, and starts again at another address. Its names follow it.
+        NewAddress "new_address" Process [node] { node: String }
     }
 }
 
@@ -408,6 +423,10 @@ impl Action {
             A::Preemption { max_ms, part, .. } => {
                 vec![n("max_ms", *max_ms, 1, 60_000), n("part", *part, 1, u32::MAX.into())]
             }
+            A::OpenLoad { percent, busy_percent, .. } => {
+                vec![n("percent", *percent, 1, 100_000), n("busy_percent", *busy_percent, 0, 95)]
+            }
+            A::Surge { percent } => vec![n("percent", *percent, 1, 100_000)],
             _ => Vec::new(),
         }
     }

@@ -212,6 +212,12 @@ impl System {
         self.loads.iter().filter(|load| load.workload.kind == Kind::Flows)
     }
 
+    /// The first workload whose built-in clients have requests of which no checker has to know.
+    pub(crate) fn unchecked_load(&self) -> Option<&Load> {
+        let is_built_in = |load: &Load| load.client.is_none() || load.workload.kind == Kind::Flows;
+        self.loads.iter().find(|load| is_built_in(load) && load.workload.unchecked().is_some())
+    }
+
     /// The knob that has runs begin when a flow was recorded, so that the dates in its requests make sense.
     pub(crate) fn date_of_its_recording(&self) -> Option<(String, u64)> {
         let recorded_ms = self.flows().find_map(|load| load.workload.script()?.recorded_at_ms())?;

@@ -2,6 +2,9 @@
 
 use seedstorm_plan::{Family, Kind};
 
+const OF_SERVICES: [Kind; 5] =
+    [Kind::OpenLoad, Kind::Surge, Kind::Repetition, Kind::OomKill, Kind::NewAddress];
+
 /// Hands the rows to the macro `$make`. A row has a name, a [`Class`], its weights for one machine and for several, and
 /// how it [joins](Joins) the seeds of others.
 macro_rules! table {
@@ -28,6 +31,9 @@ macro_rules! table {
             interruptions Flows [10, 10] Never "An outage, a lost reply or a kill comes inside a step of a flow."
             durability Flows [2, 2] Never "Power fails, or replicas lag, as soon as a step of a flow is acknowledged."
             edge_values Flows [1, 1] Never "The fields of a step of a flow are null, empty or missing."
+            overload Services [1, 2] Never "Requests keep arriving during a pause or a surge, and after it."
+            growth Services [1, 1] Never "Requests or outages are repeated, and what the programs keep is counted."
+            deploys Services [1, 1] Never "A machine is stopped amid a request, gets a new address, or loses a process."
         }
     };
 }
@@ -75,6 +81,7 @@ pub(crate) enum Class {
     Upgrades,
     Operations,
     Flows,
+    Services,
 }
 
 impl Technique {
@@ -102,6 +109,7 @@ impl Class {
     pub(crate) fn of(kind: Kind) -> Class {
         match kind.family() {
             _ if kind == Kind::FlowTrial => Class::Flows,
+            _ if OF_SERVICES.contains(&kind) => Class::Services,
             Family::Network => Class::Calls,
             Family::Clock => Class::Time,
             Family::Processor => Class::Preemption,

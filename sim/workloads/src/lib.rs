@@ -35,4 +35,6 @@ mod workload;
 pub use protocol::Target;
 pub use query::{Query, QueryError};
 pub use run::{Answers, Client, Ending, Members, RequestFailed, Run};
+#[doc(hidden)]
+pub use run::{Sent, Wish};
 pub use workload::Workload;

@@ -340,6 +340,7 @@ fn refuse_built_in_keys(spec: &WorkloadSpec) -> Result<(), Mistake> {
     let built_in = [
         ("protocol", spec.protocol.is_some()),
         ("rate", spec.rate.is_some()),
+        ("arrivals", spec.arrivals.is_some()),
         ("requests", spec.requests.is_some()),
         ("tls", spec.tls.is_some()),
         ("protoset", spec.protoset.is_some()),

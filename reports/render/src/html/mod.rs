@@ -51,6 +51,7 @@ pub mod side_by_side;
 mod simulation;
 mod slo;
 mod steps;
+mod storm;
 mod story;
 mod terms;
 mod timeline;

@@ -5,6 +5,7 @@ use super::violations::linked;
 use crate::format::{capital, count, duration, plural};
 use crate::model::SimulationReport;
 use crate::overview::overview;
+use crate::record::Rate;
 use maud::{Markup, html};
 use std::collections::BTreeMap;
 
@@ -36,10 +37,14 @@ pub(super) fn overview_panel(simulation: &SimulationReport) -> Markup {
 
 pub(super) fn checks_panel(simulation: &SimulationReport) -> Markup {
     let (mut checks, mut ends) = (BTreeMap::<_, (u64, u64, f64)>::new(), BTreeMap::new());
+    let mut rates = BTreeMap::<_, Vec<u64>>::new();
     for (seed, record) in simulation.seeds.iter().map(|seed| (seed.seed, seed.record())) {
         for check in record.checks {
             let sum = checks.entry(check.checker).or_default();
             *sum = (sum.0 + 1, sum.1 + check.observations, sum.2 + check.covered_ns as f64 / 1e9);
+        }
+        for Rate { workload, offered, delivered } in record.rates {
+            rates.entry((workload, offered)).or_default().push(delivered);
         }
         for end in record.ends {
             ends.entry((end.machine, end.program, end.ending)).or_insert((0, seed)).0 += end.count;
@@ -73,10 +78,34 @@ pub(super) fn checks_panel(simulation: &SimulationReport) -> Markup {
                 (table(&["Checker", "#Runs", "#Observations", "#Simulated time"], &check_rows))
             }
         }
+        (rates_panel(&rates))
         @if !ends.is_empty() {
             div.panel id="ends" {
                 h3 { "Processes that did not end with success" }
                 (table(&["Machine", "Program", "End", "#Times", "#First seed"], &end_rows))
+            }
+        }
+    }
+}
+
+/// By workload and offered rate, what each run has delivered.
+fn rates_panel(rates: &BTreeMap<(String, u64), Vec<u64>>) -> Markup {
+    let rows = html! {
+        @for ((workload, offered), delivered) in rates {
+            tr {
+                th scope="row" { (workload) }
+                td.number { (count(delivered.len() as u64)) }
+                td.number { (count(*offered)) }
+                td.number { (count(delivered.iter().sum::<u64>() / delivered.len() as u64)) }
+            }
+        }
+    };
+    html! {
+        @if !rates.is_empty() {
+            div.panel id="rates" {
+                h3 { "Operations a second, before the faults" }
+                p.remark { "A simulation says nothing about capacity or latency." }
+                (table(&["Workload", "#Runs", "#Offered", "#Delivered"], &rows))
             }
         }
     }

@@ -3,7 +3,7 @@
 
 use super::parts::{Tone, command, seed_badge};
 use super::timeline::{self, Embedded, Exists};
-use super::{story, window};
+use super::{storm, story, window};
 use crate::causes::{Cause, causes};
 use crate::format::{capital, instant, list, plural};
 use crate::known::{KEEP, PASTE};
@@ -73,6 +73,9 @@ fn card(
                 @if let Some(path) = timeline { a.open href=(path) { "Open timeline" } }
             }
             @for violation in &firsts { (evidence(violation)) }
+            @for curve in seed.record().violations().filter_map(|it| it.clues.curve.as_deref()) {
+                (storm::charts(curve))
+            }
             @if !others.is_empty() {
                 details {
                     summary { (plural(others.len() as u64, "more finding")) }

@@ -20,6 +20,9 @@ pub struct Clues {
     /// The story itself, if the checker has staged all of it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub lines: Vec<crate::story::Line>,
+    /// The load under which the system has not recovered.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub curve: Option<Box<super::Curve>>,
 }
 
 impl Clues {

@@ -7,6 +7,7 @@
 //! | `run` | the record of one run, and its verdict |
 //! | `signature`, `offer` | what tells one cause from another, and its `[[known]]` entry |
 //! | `clues` | what a story needs to know of a finding |
+//! | `traffic` | offered and delivered load |
 //! | `campaign` | what belongs to no seed: kept cases, and how strict the campaign is |
 //! | `search` | the techniques of a seed, and what each has had in a campaign |
 //! | `compat` | how both travel in the frozen types of [`crate::model`] |
@@ -20,6 +21,7 @@ mod search;
 mod signature;
 #[cfg(test)]
 mod tests;
+mod traffic;
 
 pub use campaign::{CampaignRecord, CaseOutcome, KeptCase};
 pub use clues::Clues;
@@ -28,3 +30,4 @@ pub use offer::{Offer, quoted};
 pub use run::{AbnormalEnd, Check, Excuse, Finding, NoResult, Obstacle, PlannedFault, RunRecord, Warning};
 pub use search::{Origin, SearchRecord, TechniqueTotal};
 pub use signature::Signature;
+pub use traffic::{Curve, Rate, Second};

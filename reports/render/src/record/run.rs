@@ -1,6 +1,6 @@
 //! The record of one run, and the verdict that follows from it.
 
-use super::{Clues, Offer, Origin, Signature};
+use super::{Clues, Offer, Origin, Rate, Signature};
 use crate::model::{SeedVerdict, ViolationReport};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -35,6 +35,9 @@ pub struct RunRecord {
     /// What has drawn its plan, if a campaign has.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
+    /// Of the workloads that name a rate.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub rates: Vec<Rate>,
 }
 
 impl RunRecord {
@@ -148,6 +151,14 @@ pub enum Excuse {
     Ignored,
     /// The same seed fails in the same place without its faults, so the system file is probably wrong.
     FailsWithoutFaults,
+    /// A program may end when one of its processes is killed.
+    Killed,
+    /// The system does not carry the same load without the faults either.
+    Overloaded,
+    /// The system carries its load again when it is given the time.
+    Recovered,
+    /// It rests on what work is assumed to cost.
+    Unconfirmed,
 }
 
 /// A clause that can follow "because".
@@ -166,6 +177,10 @@ impl fmt::Display for Excuse {
             Self::Supervised => f.write_str("the machine has `on_exit = \"restart\"`"),
             Self::Ignored => f.write_str("the system file ignores that assertion"),
             Self::FailsWithoutFaults => f.write_str("that does not work without faults either"),
+            Self::Killed => f.write_str("a program may end when one of its processes is killed"),
+            Self::Overloaded => f.write_str("the system does not carry that load without faults either"),
+            Self::Recovered => f.write_str("the system recovers when it is given the time"),
+            Self::Unconfirmed => f.write_str("it rests on what work is assumed to cost"),
         }
     }
 }

@@ -71,6 +71,10 @@ pub(super) fn one_cause(cause: &Cause<'_>, simulation: &SimulationReport, paint:
     let commands = commands.filter(|command| !command.is_empty());
     lines.extend(commands.map(|command| format!("    {}", paint.bold(command))));
     lines.extend(cause.others_text(8).map(|text| clip(&format!("    {text}"), WIDTH)));
+    for line in cause.shown.record().violations().filter_map(|it| it.clues.curve.as_ref()?.command.as_ref()) {
+        lines.push(format!("    {}", paint.dim("To try it on real processes:")));
+        lines.push(format!("      {}", plain(line)));
+    }
     if let Some(command) = cause.keep_command(simulation) {
         lines.push(format!("    {}", paint.dim(&format!("{KEEP}:"))));
         lines.push(format!("      {}", plain(&command)));

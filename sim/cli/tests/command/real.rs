@@ -322,3 +322,48 @@ fn further_workloads_run_beside_the_load() {
     assert!(sandbox.text("saved/history-suite.jsonl").contains("\"type\":\"ok\""));
     assert!(!sandbox.text("saved/history.jsonl").contains("GET /"));
 }
+
+/// After a restart, it serves one request in five. The others are refused: after a wait, or at once.
+const WORN: &str = "
+import http.server, itertools, os, sys, time
+is_worn, numbers = os.path.exists('/data/started'), itertools.count()
+open('/data/started', 'w').close()
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        fails = is_worn and next(numbers) % 5 > 0
+        time.sleep(float(sys.argv[1]) if fails else 0)
+        self.wfile.write(b'HTTP/1.0 %d X\\r\\n\\r\\n' % (503 if fails else 200))
+http.server.ThreadingHTTPServer.request_queue_size = 512
+http.server.ThreadingHTTPServer(('', 8080), Handler).serve_forever()";
+
+#[test]
+fn a_backlog_that_outlasts_a_fault_fails_and_quick_refusals_only_warn() {
+    let judged = |wait: &str| {
+        let (sandbox, workload) = (Sandbox::new(), "kind = 'availability'\nprotocol = 'http'\nport = 8080");
+        let machine = format!("name = 'web'\ncommand = ['python3', 'worn.py', '{wait}']\nready.tcp = 8080");
+        sandbox.write("worn.py", WORN);
+        sandbox.write(
+            "seedstorm.toml",
+            format!("[[machine]]\n{machine}\n[workload]\n{workload}\nread = '/'\ntimeout = '9s'"),
+        );
+        let flags = [
+            "--rps",
+            "20",
+            "--duration",
+            "18s",
+            "--fault",
+            "at 4s crash web for 100ms",
+            "--json",
+            "load.json",
+        ];
+        Outcome::of(sandbox.command(&["load"]).args(flags).env("PATH", "/usr/bin:/bin"));
+        sandbox.report("load.json").load.unwrap()
+    };
+    let (slow, quick) = std::thread::scope(|scope| {
+        let (slow, quick) = (scope.spawn(|| judged("2")), judged("0"));
+        (slow.join().unwrap(), quick)
+    });
+    assert_eq!(slow.judged.violations[0].judge, "overload");
+    assert!(slow.faults[0].silence_seconds > 0.0, "{:?}", slow.faults);
+    assert!(quick.judged.violations.is_empty() && format!("{:?}", quick.judged).contains("a longer load"));
+}

@@ -143,7 +143,12 @@ impl Thread {
                 };
                 self.change_file(fd, Deed::Write, store).await
             }
-            None => self.write_all(&description, bytes, 0, write).await,
+            None => {
+                if let Some(socket) = description.downcast::<Socket>() {
+                    self.work_for(socket, None, bytes).await;
+                }
+                self.write_all(&description, bytes, 0, write).await
+            }
         }
     }
 

@@ -62,6 +62,7 @@ impl Thread {
         let has_address = to != 0 && len as u32 != 0 && !is_tcp && !socket.has_records;
         let to = has_address.then(|| self.read_destination(socket, to, len)).transpose()?;
         self.check_fragments(socket, bytes.len(), to.as_ref())?;
+        self.work_for(socket, to.as_ref(), bytes).await;
         let send = |bytes: &[u8]| {
             socket.send(bytes, to.as_ref(), envelope, &enclosures).inspect(|_| enclosures.rights.clear())
         };

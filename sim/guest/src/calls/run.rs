@@ -190,6 +190,7 @@ impl Thread {
         if let Some(result) = result {
             self.registers.borrow_mut()[REG_RAX] = result;
             self.note_habit(number, arguments, result.cast_signed());
+            self.note_origin(number, arguments, result.cast_signed());
         }
         let pause_ns = result.and_then(|it| self.note_call(number, arguments, it.cast_signed(), began_ns));
         if trigger::take_fired() {

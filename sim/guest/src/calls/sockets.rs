@@ -196,6 +196,9 @@ impl Thread {
         let socket = socket_of(&description)?;
         let address = self.read_destination(socket, address, len)?;
         let deadline = self.socket_deadline(&description, WRITABLE);
+        if socket.is_stream() {
+            self.count_call(&address);
+        }
         loop {
             match socket.connect(&address, self.identity()) {
                 outcome if !description.blocks() => return outcome,

@@ -52,6 +52,8 @@ pub(crate) struct Socket {
     received_bytes: Cell<u64>,
     /// When it last sent something, unless it has received something since.
     pub(crate) unanswered_ns: Cell<Option<u64>>,
+    /// When it first received something, unless it has sent something since.
+    pub(crate) heard_ns: Cell<Option<u64>>,
 }
 
 impl Socket {
@@ -65,9 +67,19 @@ impl Socket {
         inner.hand_to_program();
         let mut account = in_transit.open(inner.number());
         (account.uid, account.has_records, account.wants_credentials) = (uid, has_records, Some(false));
-        let (options, sent_bytes, received_bytes, unanswered_ns) = Default::default();
+        let (options, sent_bytes, received_bytes, unanswered_ns, heard_ns) = Default::default();
         let (in_transit, caller) = (in_transit.clone(), Box::new(caller));
-        Socket { inner, has_records, options, in_transit, caller, sent_bytes, received_bytes, unanswered_ns }
+        Socket {
+            inner,
+            has_records,
+            options,
+            in_transit,
+            caller,
+            sent_bytes,
+            received_bytes,
+            unanswered_ns,
+            heard_ns,
+        }
     }
 
     fn account(&self) -> RefMut<'_, Account> {
@@ -152,6 +164,7 @@ impl Socket {
         enclosures: &Enclosures,
     ) -> Result<usize> {
         self.unanswered_ns.set(kernel::with_current(kernel::World::now_ns));
+        self.heard_ns.set(None);
         if !self.is_unix() {
             return Ok(self.inner.send_message(bytes, to, envelope)?);
         }
@@ -205,6 +218,9 @@ impl Socket {
         let received = if peeks { self.inner.peek(&mut buffer) } else { self.inner.receive(&mut buffer) }?;
         bytes.truncate(received.len);
         self.unanswered_ns.set(None);
+        if !bytes.is_empty() && self.heard_ns.get().is_none() {
+            self.heard_ns.set(kernel::with_current(kernel::World::now_ns));
+        }
         let (full_len, from, envelope) = (received.full_len, received.from, received.envelope);
         Ok(Message { bytes, full_len, from, envelope, enclosures: Enclosures::default() })
     }
@@ -212,6 +228,7 @@ impl Socket {
 
 impl Drop for Socket {
     fn drop(&mut self) {
+        crate::work::note_closed(self);
         self.in_transit.close(self.inner.number());
     }
 }

@@ -108,7 +108,8 @@ pub(super) fn generate(thread: &Thread, path: &str) -> Option<Node> {
                 thread.process.is_spared() || thread.system.world.can_look_up(thread.system.machine);
             let content = Content::Bytes((text(&thread.system, can_look_up) + "\n").into_bytes().into());
             // Go tells by the time alone that it has changed.
-            Node::File { content, mode: 0o644, modified_s: u64::from(!can_look_up) }
+            let modified_s = 2 * thread.system.world.readdressings() + u64::from(!can_look_up);
+            Node::File { content, mode: 0o644, modified_s }
         }
         Link(target) => Node::Link(target(thread).into()),
         Special(device) => Node::Device(*device),

@@ -19,6 +19,7 @@ mod survey;
 
 pub(crate) use entries::{cover, note_entry};
 pub(crate) use owner::{Owner, Owners};
+pub(crate) use python::Python;
 
 use crate::abi::{Registers, Result};
 use crate::memory::Space;

@@ -17,6 +17,11 @@ use std::rc::Rc;
 const CODE_WORDS: [usize; 2] = [4, 0];
 /// From Python 3.11 on, this one points into the code.
 const BYTECODE_WORD: usize = 7;
+/// The words of a frame that have its code and its caller: in Python 3.11, after that, and before.
+const LINKS: [(usize, usize); 3] = [(4, 6), (0, 1), (4, 3)];
+/// How far a stack of machine code is searched for a frame, and how many callers of that are followed.
+const STACK_WORDS: u64 = 4096;
+const MOST_FRAMES: usize = 64;
 const LONGEST_CODE: u64 = 1 << 16;
 /// Where the letters of an ASCII string lie: after Python 3.11, and until then.
 const LETTERS: [u64; 2] = [40, 48];
@@ -24,7 +29,7 @@ const LONGEST_PATH: usize = 512;
 /// In the paths of the standard library and of installed packages.
 const FOREIGN: [&str; 4] = ["/lib/python", "/lib64/python", "-packages/", "<frozen "];
 
-pub(super) struct Python {
+pub(crate) struct Python {
     /// The addresses of these types.
     code_type: u64,
     string_type: u64,
@@ -36,7 +41,7 @@ pub(super) struct Python {
 
 impl Python {
     /// For an interpreter that lies `shift` bytes from where it was linked.
-    pub(super) fn new(symbols: &Functions, shift: u64) -> Option<Self> {
+    pub(crate) fn new(symbols: &Functions, shift: u64) -> Option<Self> {
         Some(Python {
             code_type: symbols.address_of("PyCode_Type")?.wrapping_add(shift),
             string_type: symbols.address_of("PyUnicode_Type")?.wrapping_add(shift),
@@ -57,6 +62,31 @@ impl Python {
             let bytecode = Some(frame[BYTECODE_WORD]).filter(|at| at.wrapping_sub(code) < LONGEST_CODE);
             Some((place, bytecode.unwrap_or(code ^ registers[REG_RIP] << 32)))
         })
+    }
+
+    /// The innermost function of the program's own, for a thread in a system call. The loop is further up the stack by
+    /// then, and has left the address of its frame somewhere on it.
+    pub(crate) fn own_caller(&mut self, memory: Memory, stack: u64) -> Option<String> {
+        let words = (0..STACK_WORDS).map_while(|index| memory.get::<u64>(stack + 8 * index).ok());
+        let mut frames = words.filter(|word| *word > LONGEST_CODE && word.is_multiple_of(8));
+        frames.find_map(|frame| LINKS.into_iter().find_map(|links| self.own_from(memory, frame, links)))
+    }
+
+    fn own_from(
+        &mut self,
+        memory: Memory,
+        mut address: u64,
+        (code, caller): (usize, usize),
+    ) -> Option<String> {
+        for _ in 0..MOST_FRAMES {
+            let frame: [u64; BYTECODE_WORD + 1] = memory.get(address).ok()?;
+            let place = self.of_code(memory, frame[code] & !7)?;
+            if place.owner == Owner::Program && !place.name.starts_with('?') {
+                return Some(place.name.clone());
+            }
+            address = frame[caller];
+        }
+        None
     }
 
     fn of_code(&mut self, memory: Memory, address: u64) -> Option<Rc<Place>> {

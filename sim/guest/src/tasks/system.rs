@@ -159,6 +159,10 @@ impl System {
         self.last_id.get()
     }
 
+    pub(crate) fn last_id(&self) -> u64 {
+        self.last_id.get()
+    }
+
     pub(crate) fn next_pid(&self) -> Result<i32> {
         let tasks = self.threads.borrow().len().max(self.processes.borrow().len());
         fail_if(tasks >= self.hardware.most_tasks, libc::EAGAIN)?;
@@ -211,6 +215,7 @@ impl System {
         const TICKS_BETWEEN_CHECKS: u64 = 8;
         self.ticks.update(|ticks| ticks + 1);
         self.meter.cpu.update(|cpu| cpu + TICK);
+        crate::work::note_tick(self);
         if !self.ticks.get().is_multiple_of(TICKS_BETWEEN_CHECKS) {
             return Ok(());
         }

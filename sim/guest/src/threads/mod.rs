@@ -4,15 +4,18 @@
 //! |---|---|
 //! | `waits`, `sockets` | the system call in which a thread waits, in words |
 //! | `native` | its frames of machine code |
+//! | `places` | the innermost function of its program's own |
 //! | `runtimes` | Go, the JVM and CPython, and how each is made to print its own stacks |
 //!
 //! [`look`] only reads. [`ask`] ends programs, so it is for a run whose future nobody needs.
 
 mod native;
+mod places;
 mod runtimes;
 mod sockets;
 mod waits;
 
+pub(crate) use places::Places;
 pub use runtimes::{Dump, Runtime, ask};
 
 use crate::tasks::System;
@@ -94,7 +97,7 @@ impl Wait {
     }
 }
 
-fn system_of(world: &World, machine: MachineId) -> Option<Rc<System>> {
+pub(crate) fn system_of(world: &World, machine: MachineId) -> Option<Rc<System>> {
     System::find(machine, world.deaths(machine))
 }
 

@@ -4,6 +4,7 @@ use super::system_of;
 use crate::abi::SignalInfo;
 use crate::files::Output;
 use crate::memory::{Functions, Region, Space};
+use crate::stalls::Python;
 use crate::tasks::{Disposition, Process, Thread};
 use kernel::World;
 use kernel::machine::MachineId;
@@ -88,6 +89,14 @@ fn address_of(space: &Space, symbol: &str) -> Option<u64> {
         let function = functions.all.iter().find(|it| functions.symbol(it) == symbol)?;
         let within = function.bytes.start.checked_sub(region.offset).filter(|it| *it < region.len())?;
         Some(region.range.start + within)
+    })
+}
+
+pub(super) fn python_of(space: &Space) -> Option<Python> {
+    programs(space).into_iter().find_map(|(region, functions)| {
+        let function = functions.all.iter().find(|it| functions.symbol(it) == PYTHON_DUMPS)?;
+        let within = function.bytes.start.checked_sub(region.offset).filter(|it| *it < region.len())?;
+        Python::new(&functions, (region.range.start + within).wrapping_sub(function.address))
     })
 }
 

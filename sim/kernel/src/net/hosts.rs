@@ -58,6 +58,35 @@ impl World {
         all.flat_map(|known| known.aliases.iter().map(|alias| (alias.clone(), known.ip))).collect()
     }
 
+    /// Gives a machine on which nothing runs an address that none has had. The machines in `strict` find nobody at
+    /// the old one. The others still reach it there, as through a port that its platform publishes.
+    #[doc(hidden)]
+    pub fn readdress(&self, machine: MachineId, strict: &[MachineId]) {
+        let machines = &mut self.state().machines;
+        let IpAddr::V4(old) = machines[machine.index()].ip else { return };
+        let is_free = |ip: &IpAddr| {
+            machines.iter().all(|it| it.ip != *ip && it.former.iter().all(|(former, _)| former != ip))
+        };
+        let [a, b, c, _] = old.octets();
+        let Some(new) = (1..255).rev().map(|last| IpAddr::from([a, b, c, last])).find(is_free) else {
+            return;
+        };
+        machines[machine.index()].former.push((old.into(), strict.to_vec()));
+        machines[machine.index()].ip = new;
+    }
+
+    /// How often machines have got other addresses.
+    #[doc(hidden)]
+    pub fn readdressings(&self) -> u64 {
+        self.state().machines.iter().map(|known| known.former.len() as u64).sum()
+    }
+
+    /// The address at which `here` finds whoever has or had `ip`.
+    pub(super) fn forwarded(&self, here: MachineId, ip: IpAddr) -> IpAddr {
+        let forwards = |(former, strict): &(IpAddr, Vec<MachineId>)| *former == ip && !strict.contains(&here);
+        self.state().machines.iter().find(|it| it.former.iter().any(forwards)).map_or(ip, |it| it.ip)
+    }
+
     /// The first address of `host:port`, where a host is an IP or the name of a machine.
     ///
     /// # Errors
@@ -126,6 +155,7 @@ impl World {
             Some(own).filter(|own| Family::of(*own) == family && !own.is_unspecified() && !is_group(*own));
         let to =
             if to.is_unspecified() { own.filter(IpAddr::is_ipv4).unwrap_or(loopback(family)) } else { to };
+        let to = self.forwarded(here, to);
         let machine = self.owner_of(here, to);
         let from = match own {
             Some(own) if own.is_loopback() && machine != Some(here) => return fail(libc::EINVAL),

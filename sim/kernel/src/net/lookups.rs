@@ -1,5 +1,5 @@
-//! Name lookups that fail. A stock program finds names in its `/etc/hosts`, and asks the name server on its own loopback
-//! only for those that are not there. Nobody listens there, which resolvers report as a temporary failure.
+//! Name lookups that fail. A stock program finds names in its `/etc/hosts`, or asks the name server on its own loopback.
+//! That then is not there, which resolvers report as a temporary failure.
 
 use crate::acts::What;
 use crate::injection::Injection;

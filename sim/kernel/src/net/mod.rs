@@ -40,6 +40,7 @@ mod listing;
 mod lookups;
 mod mailbox;
 mod middlebox;
+mod name_server;
 mod noting;
 mod opening;
 mod ports;

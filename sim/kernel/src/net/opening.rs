@@ -40,7 +40,7 @@ impl World {
     /// more often than not.
     pub async fn open_stream(&self, address: &Address) -> io::Result<Descriptor> {
         let socket = self.socket(family_of(address), Kind::Stream)?;
-        let ip = canonical(address.ip()).ip();
+        let ip = self.forwarded(socket.endpoint().machine, canonical(address.ip()).ip());
         if !is_group(ip) && self.owner_of(socket.endpoint().machine, ip).is_none() {
             return Err(no_host(ip));
         }

@@ -203,6 +203,10 @@ impl World {
         {
             return receiver.put(&datagram);
         }
+        if let Some(answer) = self.answer_a_query(way.1, &datagram) {
+            self.send_datagram((way.1, way.0), answer);
+            return;
+        }
         let now = self.clock().now_instant();
         let back = {
             let State { net, bites, machines, .. } = &mut *self.state();

@@ -96,8 +96,10 @@ mod tests {
                 ("node" | "bridge" | "name" | "step" | "other" | "at", _) => self.text().into(),
                 ("after", Kind::FlowTrial) => json!([self.text()]),
                 ("nodes" | "left" | "from", _) => (0..=self.below(3)).map(|_| self.text()).collect(),
-                ("right" | "to" | "stalled_in", _) => (0..self.below(3)).map(|_| self.text()).collect(),
-                ("applied" | "keeps_journal" | "thorough", _) => (self.below(2) == 0).into(),
+                ("right" | "to" | "stalled_in" | "busy", _) => {
+                    (0..self.below(3)).map(|_| self.text()).collect()
+                }
+                ("applied" | "keeps_journal" | "thorough" | "kills", _) => (self.below(2) == 0).into(),
                 ("shape", _) => "two_mode".into(),
                 ("folder", _) => "copied".into(),
                 ("what", _) => "terms".into(),

@@ -38,6 +38,8 @@ pub enum Property {
     Operated,
     /// It may take effect without naming a machine.
     NeedsNoMachine,
+    /// It measures the system over time. A shorter or weaker plan would spoil that.
+    Measures,
 }
 
 /// How a program is stopped, the mildest first.
@@ -130,6 +132,10 @@ fn row(kind: Kind) -> &'static [Property] {
         FullUpgrade => &[Like(Upgrade), Operated, ChangesVersion, Stops(Orderly), Restarts(Meanwhile)],
         Operation => &[Operated, NeedsNoMachine, Restarts(Meanwhile)],
         FlowTrial => &[NeedsNoMachine, Restarts(Meanwhile)],
+        OpenLoad | Repetition => &[NeedsNoMachine, Measures],
+        Surge => &[NeedsNoMachine],
+        OomKill => &[LeftOutWith(Crash), Stops(Kill), Restarts(Meanwhile)],
+        NewAddress => &[LeftOutWith(Terminate), Stops(Orderly), Restarts(Meanwhile)],
     }
 }
 

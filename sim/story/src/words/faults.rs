@@ -62,6 +62,11 @@ const SENTENCES: &[(Kind, &str)] = &[
     (Kind::Downgrade, "is stopped, to start in its first version"),
     (Kind::Operation, "an operator carries out \"{name}\", which takes {lasts}"),
     (Kind::FlowTrial, "the step {step} is put on trial"),
+    (Kind::OpenLoad, "from now on, requests arrive whether or not they are answered"),
+    (Kind::Surge, "further requests arrive for {lasts}, at {percent} % of the usual rate"),
+    (Kind::Repetition, "a copy of the run repeats the same thing, and counts what the programs keep"),
+    (Kind::OomKill, "its largest process is killed, as for lack of memory"),
+    (Kind::NewAddress, "is asked to end, and comes back at another address"),
 ];
 
 /// `quote` gives what may be shown of a line of output.

@@ -11,6 +11,7 @@
 //! | `jobs`, `starts` | what runs once before the workload; what goes with each start of a program |
 //! | `operator`, `roster` | upgrades and operations; the members and their versions |
 //! | `clients`, `own_client`, `suite` | a workload, until the system has recovered |
+//! | `pool`, `traffic` | the clients of an open load, and whether that is carried |
 //! | `aftermath` | a program that has met a disk error, until it is restarted |
 //! | `final_reads`, `progress` | reading every machine, for as long as one is catching up |
 //! | `review`, `invariants`, `queries` | from a history to findings; the user's own checks |
@@ -42,6 +43,7 @@ mod outages;
 mod own_client;
 pub(crate) mod patience;
 mod phases;
+mod pool;
 mod probes;
 mod progress;
 mod queries;
@@ -51,6 +53,7 @@ mod roster;
 mod starts;
 mod stretches;
 mod suite;
+pub(crate) mod traffic;
 mod warnings;
 
 use crate::system::System;
@@ -58,15 +61,14 @@ use crate::system::System;
 pub(crate) use aftermath::Signs;
 pub(crate) use aside::FaultRecord;
 pub(crate) use conclusion::Conclusion;
-pub(crate) use findings::Control;
-#[cfg(feature = "sim")]
-pub(crate) use findings::Found;
+pub(crate) use findings::{Control, Found};
 pub(crate) use host::{ClientCall, ClientEnd, Errand, Host, Output, Purpose, TestCommands};
 pub(crate) use leeway::Leeway;
 pub(crate) use machines::{Next, ProgramEnd};
 pub(crate) use notes::{Halt, Notes, Phase};
 pub(crate) use own_client::GRACE;
 use parking_lot::MutexGuard;
+pub(crate) use pool::Pool;
 pub(crate) use quotes::{last_lines, tail};
 #[cfg(feature = "sim")]
 pub(crate) use {ends::ProcessEnd, expiry::NO_LOSS, findings::Origin};

@@ -5,6 +5,9 @@ use seedstorm_plan::model::Property;
 use seedstorm_plan::{Group, Kind};
 use std::collections::BTreeSet;
 
+/// The JVM keeps an address for 30 s, whatever its TTL.
+const CACHED_NAMES_NS: u64 = 35_000_000_000;
+
 /// A fault as it has happened.
 #[derive(Clone)]
 pub(crate) struct Spell {
@@ -20,6 +23,8 @@ impl Spell {
         let to_ns = match self.kind {
             kind if Group::Damage.has(kind) || Group::Endless.has(kind) => u64::MAX,
             kind if Group::FailedCalls.has(kind) => self.to_ns.max(healed_ns),
+            Kind::OpenLoad | Kind::Surge => self.to_ns.max(healed_ns),
+            Kind::NewAddress => self.to_ns.saturating_add(CACHED_NAMES_NS),
             _ => self.to_ns,
         };
         Spell { to_ns, ..self }

@@ -1,98 +1,94 @@
-//! The built-in clients: as many as the rate needs.
+//! The built-in clients, and whether the system carries their load after the faults as it did before.
 
 use super::history::{Done, History};
-use crate::driver::patience::until;
+use crate::driver::traffic::{OVERLOAD, Traffic};
+use crate::driver::{Driver, Halt, Host, Pool, Spell};
 use crate::system::Load;
 use parking_lot::Mutex;
-use seedstorm_workloads::spec::Kind;
-use seedstorm_workloads::{Client, Run};
-use std::collections::VecDeque;
+use seedstorm_plan::{Group, model::Property};
+use seedstorm_workloads::Run;
 use std::sync::{Arc, OnceLock};
-use std::time::{Duration, Instant};
 
-/// Above the numbers of the file's clients, and of those that make the final reads.
-const FIRST_SPARE: u32 = 201;
-/// How long a spare client keeps its connection unused. A stall makes hundreds of them, and a server that limits its
-/// connections would turn everybody else away.
-const KEPT_OPEN: Duration = Duration::from_secs(1);
+const SECOND_NS: u64 = 1_000_000_000;
+/// Of the periods that are compared.
+const PERIOD_NS: u64 = 3 * SECOND_NS;
+/// A backlog gets three times as long as the faults have lasted, and at least this.
+const SHORTEST_TAIL_NS: u64 = 8 * SECOND_NS;
 
-/// The file's clients take turns, so that all machines are asked. Spare ones are made while all of those are busy.
-pub(super) struct Pool {
+pub(super) struct BuiltIn {
     /// It is made when the jobs have ended, from this seed.
     pub(super) run: OnceLock<Run>,
     pub(super) seed: u64,
+    pub(super) pool: Pool,
     history: Arc<History>,
-    regulars: u32,
-    /// A client that holds a lock or a lease must act again.
-    all_take_turns: bool,
-    idle: Mutex<Idle>,
+    traffic: Mutex<Traffic>,
+    /// Those of its flow.
+    steps: usize,
 }
 
-#[derive(Default)]
-struct Idle {
-    in_turn: VecDeque<(u32, Client)>,
-    /// With the time since which each has been idle, the longest first.
-    spare: VecDeque<(Instant, (u32, Client))>,
-    /// Spare ones that have hung up.
-    retired: Vec<(u32, Client)>,
-    made: u32,
-}
-
-impl Idle {
-    fn retire_spares(&mut self, after: Duration) {
-        let count = self.spare.partition_point(|(since, _)| since.elapsed() >= after);
-        for (_, (process, mut client)) in self.spare.drain(..count) {
-            client.hang_up();
-            self.retired.push((process, client));
-        }
-    }
-}
-
-impl Pool {
+impl BuiltIn {
     pub(super) fn new(seed: u64, history: Arc<History>, load: &Load, regulars: u8) -> Self {
-        Pool {
-            run: OnceLock::new(),
-            seed,
-            history,
-            regulars: regulars.max(load.workload.fewest_clients()).into(),
-            all_take_turns: matches!(load.workload.kind, Kind::Mutex | Kind::Lease),
-            idle: Mutex::default(),
-        }
-    }
-
-    fn take(&self, run: &Run) -> (u32, Client) {
-        let idle = &mut *self.idle.lock();
-        idle.retire_spares(KEPT_OPEN);
-        let Idle { in_turn, spare, retired, made } = idle;
-        let any_spare = || spare.pop_back().map(|(_, client)| client).or_else(|| retired.pop());
-        let known = (*made >= self.regulars).then(|| in_turn.pop_front().or_else(any_spare));
-        known.flatten().unwrap_or_else(|| {
-            let process = made.checked_sub(self.regulars).map_or(*made + 1, |spares| FIRST_SPARE + spares);
-            *made += 1;
-            (process, Client::new(run, process))
-        })
+        let (pool, steps) = (Pool::new(load, regulars.into()), load.workload.flow().len());
+        BuiltIn { run: OnceLock::new(), seed, pool, history, traffic: Mutex::default(), steps }
     }
 
     /// One operation.
     pub(super) async fn act(&self) -> Option<Done> {
-        let (process, mut client) = self.take(self.run.get()?);
-        client.act().await;
-        let acted = self.history.last_of(process).map(|done| Done { ending: client.ending(), ..done });
-        let idle = &mut *self.idle.lock();
-        match process < FIRST_SPARE || self.all_take_turns {
-            true => idle.in_turn.push_back((process, client)),
-            false => idle.spare.push_back((Instant::now(), (process, client))),
+        let run = self.run.get()?;
+        self.traffic.lock().offer(self.history.now_ns(), self.pool.busy());
+        let (process, mut client) = self.pool.take(run);
+        // A step to which its flow has given no value is not sent.
+        for _ in 0..self.steps.max(1) {
+            client.act().await;
+            if let Some(sent) = client.take_sent() {
+                self.traffic.lock().end(self.history.now_ns(), sent);
+                break;
+            }
         }
+        let acted = self.history.last_of(process).map(|done| Done { ending: client.ending(), ..done });
+        self.pool.put_back(process, client);
         acted
     }
 
-    /// Afterwards no client has a connection, which leaves room for those of the final reads.
-    pub(super) async fn wait_until_idle(&self) {
-        let is_idle =
-            |idle: &Idle| idle.in_turn.len() + idle.spare.len() + idle.retired.len() == idle.made as usize;
-        until(|| is_idle(&self.idle.lock())).await;
-        let idle = &mut *self.idle.lock();
-        idle.retire_spares(Duration::ZERO);
-        idle.in_turn.iter_mut().for_each(|(_, client)| client.hang_up());
+    /// When the load has ended. Nothing can be run again without its faults here, so what is doubtful is a warning.
+    pub(super) fn check_the_traffic(&self, host: &impl Host, load: &Load) -> Result<(), Halt> {
+        let (spells, end_ns, driver) = (host.spells(), host.now_ns(), Driver::new(host));
+        let outlasts = |it: &Spell| Group::FailedCalls.has(it.kind) || it.kind.has(Property::Operated);
+        let from_ns = spells.iter().map(|it| it.from_ns).min().filter(|_| !spells.iter().any(outlasts));
+        let Some((from_ns, to_ns)) = from_ns.zip(spells.iter().map(|it| it.to_ns).max()) else {
+            return Ok(());
+        };
+        // Operations that were open at the end of the load have ended since.
+        let traffic = self.traffic.lock();
+        let end_ns = traffic.last_offer_ns().min(end_ns);
+        let until = |ns: u64| traffic.during(ns.saturating_sub(PERIOD_NS)..ns);
+        let (before, last, tail_ns) = (until(from_ns), until(end_ns), end_ns.saturating_sub(to_ns));
+        let is_comparable = before.is_carried() && last.all.of * 10 <= before.all.of * 11;
+        if !is_comparable || tail_ns < PERIOD_NS {
+            return Ok(());
+        }
+        host.notes().count(OVERLOAD, last.all.of, tail_ns);
+        let Some(shortfall) = last.shortfall(&before) else { return Ok(()) };
+        let earlier = until(end_ns - PERIOD_NS);
+        let is_draining =
+            last.all.percent() > earlier.all.percent() + 10 || last.open * 10 < earlier.open * 9;
+        let was_restarted = spells.iter().any(|it| it.kind.stop().is_some());
+        let may_be_starting = was_restarted && traffic.during(to_ns..end_ns).all.served == 0;
+        let has_had_its_time = tail_ns >= SHORTEST_TAIL_NS.max(3 * (to_ns - from_ns)) && !may_be_starting
+            || u128::from(tail_ns) >= host.system().faults.recovery.as_nanos();
+        let is_stuck = last.has_a_backlog(&before) && !is_draining && has_had_its_time;
+        let why = if is_stuck {
+            "the backlog is not draining"
+        } else {
+            "a longer load may show whether that lasts"
+        };
+        let (at_ns, rate) = (end_ns - host.origin_ns(), before.all.of * SECOND_NS / PERIOD_NS);
+        let found = shortfall.finding(at_ns, rate, tail_ns / SECOND_NS, why).about(host.system(), load);
+        drop(traffic);
+        if is_stuck {
+            return driver.unless_known(driver.violation(found));
+        }
+        driver.warn(found);
+        Ok(())
     }
 }

@@ -1,6 +1,6 @@
 //! Real processes as the driver's host. Their faults last for as long as the load engine runs.
 
-use super::clients::Pool;
+use super::clients::BuiltIn;
 use super::cluster::{CLIENTS, Cluster};
 use super::faults::LEADER;
 use super::history::most_operations;
@@ -39,7 +39,7 @@ pub(super) enum Event {
 }
 
 pub(super) enum Clients {
-    BuiltIn(Arc<Pool>),
+    BuiltIn(Arc<BuiltIn>),
     /// For each of the user's own, where the ids of its operations go. Only the load's are wanted.
     Own(Vec<Sender<u64>>),
 }
@@ -211,10 +211,10 @@ impl Host for RealHost<'_> {
     }
 
     fn new_run(&self, load: &Load, workload: Arc<Workload>) -> Option<Run> {
-        let Clients::BuiltIn(pool) = &self.clients[load.index] else { return None };
+        let Clients::BuiltIn(clients) = &self.clients[load.index] else { return None };
         let history = self.cluster.histories[load.index].clone();
-        let run = self.system().new_run(load, workload, pool.seed, history)?;
-        Some(pool.run.get_or_init(|| run).clone())
+        let run = self.system().new_run(load, workload, clients.seed, history)?;
+        Some(clients.run.get_or_init(|| run).clone())
     }
 
     fn clients(&self, load: &Load) -> u32 {
@@ -224,7 +224,7 @@ impl Host for RealHost<'_> {
     /// Under faults, the load engine paces those of the first workload, and the others keep their `rate`. Before and
     /// after, they act only until the system has served.
     async fn run_clients(&self, load: &Load, run: &Run) {
-        let Clients::BuiltIn(pool) = &self.clients[load.index] else { return };
+        let Clients::BuiltIn(clients) = &self.clients[load.index] else { return };
         let count = self.clients(load).max(load.workload.fewest_clients().into());
         let phase = || self.notes().phase;
         let act = async |_| {
@@ -238,14 +238,14 @@ impl Host for RealHost<'_> {
                     || is_paced
                     || phase() != Phase::Faults && (run.complaint().is_some() || run.is_learning());
                 let is_served =
-                    is_wanted && pool.act().await.is_some_and(|done| done.ending == Ending::Served);
+                    is_wanted && clients.act().await.is_some_and(|done| done.ending == Ending::Served);
                 let pause = if is_served { PAUSE } else { PAUSE * 10 };
                 let turn = Duration::from_secs(count.into()) / load.workload.rate;
                 sleep(if is_paced { turn.saturating_sub(began.elapsed()) } else { pause }).await;
             }
         };
         join_all((0..count).map(act)).await;
-        pool.wait_until_idle().await;
+        clients.pool.wait_until_idle().await;
     }
 
     async fn call_client(&self, call: ClientCall<'_>, stop: impl Future<Output = ()>) -> Option<ClientEnd> {
@@ -275,6 +275,9 @@ impl Host for RealHost<'_> {
             self.not_injected.set(Some(reason.clone()));
             Halt::Inconclusive(reason)
         })?;
+        if let Clients::BuiltIn(clients) = &self.clients[0] {
+            clients.check_the_traffic(self, &self.system().loads[0])?;
+        }
         self.cluster.restart_the_excused().await.map_err(|error| Halt::Inconclusive(error.to_string()))
     }
 

@@ -64,6 +64,8 @@ impl Means {
             A::BitRot { .. } | A::LatentSectorError { .. } | A::MisdirectedWrite { .. } => None,
             A::ClockDrift { .. } | A::ClockStrobe { .. } => None,
             A::TimePasses { .. } | A::TimePassesUntil { .. } | A::FlowTrial { .. } => None,
+            A::OpenLoad { .. } | A::Surge { .. } | A::Repetition { .. } => None,
+            A::OomKill { .. } | A::NewAddress { .. } => None,
             A::SlowCpu { .. } | A::Preemption { .. } | A::ThreadPause { .. } => None,
             A::Impostor { .. } | A::Liar { .. } | A::Hostile { .. } | A::Rollback { .. } => None,
         }

@@ -1,6 +1,6 @@
 //! The workload as the load engine sees it. Operations run on the system's own runtime, which is inside its network.
 
-use super::clients::Pool;
+use super::clients::BuiltIn;
 use super::history::{Done, History, READING_TRANSACTION};
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
@@ -21,7 +21,7 @@ const SILENCE: &str = "(no answer)";
 #[derive(Clone)]
 pub(super) enum Source {
     /// Each arrival is an operation, which may take `timeout`.
-    BuiltIn { pool: Arc<Pool>, runtime: Handle, timeout: Duration },
+    BuiltIn { clients: Arc<BuiltIn>, runtime: Handle, timeout: Duration },
     /// Each arrival waits for the next operation of a client that no other arrival is waiting for.
     Own { history: Arc<History>, completions: Arc<Mutex<Vec<Receiver<u64>>>>, timeout: Duration },
 }
@@ -76,9 +76,9 @@ impl Source {
 
     async fn next(&self) -> Option<Done> {
         match self {
-            Source::BuiltIn { pool, runtime, .. } => {
-                let pool = pool.clone();
-                runtime.spawn(async move { pool.act().await }).await.ok()?
+            Source::BuiltIn { clients, runtime, .. } => {
+                let clients = clients.clone();
+                runtime.spawn(async move { clients.act().await }).await.ok()?
             }
             Source::Own { history, completions, timeout } => {
                 let mut client = completions.lock().pop()?;

@@ -2,7 +2,7 @@
 //! clients; this one stays in the host's, where `--metrics` and `--otlp` are expected.
 
 use super::RealLoad;
-use super::clients::Pool;
+use super::clients::BuiltIn;
 use super::cluster::Cluster;
 use super::error::RealError;
 use super::history::{History, stored_writes};
@@ -83,9 +83,9 @@ fn clients(
 ) -> (Clients, Source) {
     let (history, count) = (cluster.histories[load.index].clone(), real.clients[load.index]);
     if load.client.is_none() {
-        let pool = Arc::new(Pool::new(options.seed, history, load, count));
+        let clients = Arc::new(BuiltIn::new(options.seed, history, load, count));
         let (runtime, timeout) = (runtime.handle().clone(), load.workload.timeout());
-        return (Clients::BuiltIn(pool.clone()), Source::BuiltIn { pool, runtime, timeout });
+        return (Clients::BuiltIn(clients.clone()), Source::BuiltIn { clients, runtime, timeout });
     }
     let (senders, completions) =
         (0..count).filter(|_| load.index == 0).map(|_| tokio::sync::mpsc::channel(BACKLOG)).unzip();

@@ -1,12 +1,14 @@
 //! What a technique draws from, and the choices that all of them make in the same way.
 
-use super::hand::{Hand, magnitude};
+use super::draft::{Beginning, Company, Draft};
+use super::hand::{Hand, in_turn, magnitude};
 use super::survey::Survey;
 use super::target::{FULL_LOAD_MS, Target};
 use crate::techniques::Class;
+use reports::marks::Age;
 use rt::sim::rng::Rng;
 use seedstorm::Strategy;
-use seedstorm::plan::model::{Deed, Property};
+use seedstorm::plan::model::{Deed, Property, Step};
 use seedstorm::plan::{Cue, Kind, When};
 
 /// The load goes on for so long after the last fault is due.
@@ -56,6 +58,36 @@ pub(super) struct Draw<'a> {
 impl Draw<'_> {
     pub(super) fn allows(&self, kind: Kind) -> bool {
         self.target.system.faults.mix.allows(self.class, kind)
+    }
+
+    /// Whether the file promises to survive a kind of the groups, or says nothing about those.
+    pub(super) fn is_survived(&self, kind: Kind) -> bool {
+        let mix = &self.target.system.faults.mix;
+        !mix.without.contains(&kind) && (mix.groups.is_empty() || mix.survives(kind))
+    }
+
+    /// The machines to which no workload talks. Those that were seen to answer others come first.
+    pub(super) fn dependencies(&self) -> Vec<String> {
+        let system = &self.target.system;
+        let serves = |name: &String| {
+            system.loads.iter().flat_map(|it| &it.targets).any(|it| system.machines[*it].name == *name)
+        };
+        let mut all = Vec::from_iter(self.target.own.iter().filter(|name| !serves(name)).cloned());
+        let replies = || self.survey.sites.iter().filter(|site| site.call.deed == Deed::Reply);
+        all.sort_by_key(|name| !replies().any(|site| site.machines.contains(name)));
+        all
+    }
+
+    /// Each of these has one turn in a round. With the number of that round.
+    pub(super) fn in_rounds<T: Clone>(&self, all: &[T]) -> Option<(T, usize)> {
+        let (place, round) = in_turn(&Vec::from_iter(0..all.len()), self.turn)?;
+        Some((all[place].clone(), round as usize))
+    }
+
+    /// Faults that need a grown system, and no others beside them.
+    pub(super) fn undisturbed(&self, steps: impl IntoIterator<Item = Step>) -> Option<Draft> {
+        let (faults, beginning) = (&self.target.system.faults, Some(Beginning::Shared(Age::GrownUp)));
+        (!faults.at_start).then(|| Draft { beginning, company: Company::None, ..Draft::of(steps) })
     }
 
     /// The next of those that the file allows.

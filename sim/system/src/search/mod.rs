@@ -97,7 +97,8 @@ impl Search {
             if let Some(load) = draft.on_trial {
                 return (target.plan_of_a_trial(calm, (load, draft), survey), origin);
             }
-            if draft.steps.iter().all(|step| step.when.as_ref().is_none_or(|when| when.site().is_none())) {
+            let aims = |step: &Step| step.when.as_ref().is_some_and(|when| when.site().is_some());
+            if !draft.steps.iter().any(|step| aims(step) || step.kind().has(Property::Measures)) {
                 for (index, (trigger, _)) in target.system.faults.triggers.iter().enumerate() {
                     calm.knobs.insert(Plan::trigger_knob(index), rng.between(1, trigger.among.unwrap_or(5)));
                 }

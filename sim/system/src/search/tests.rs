@@ -115,14 +115,20 @@ proptest! {
 }
 
 #[test]
-fn each_technique_comes_within_31_seeds_and_meets_each_age_and_companion_within_400() {
+fn each_technique_comes_within_35_seeds_and_meets_each_age_and_companion_within_400() {
     for first in FIRST_SEEDS {
         let seeds = drawn(STACK, first..first + 400);
-        for row in seeds.windows(31) {
-            assert_eq!(BTreeSet::from_iter(row.iter().map(|it| &it.origin.technique)).len(), 14);
+        for row in seeds.windows(35) {
+            assert_eq!(BTreeSet::from_iter(row.iter().map(|it| &it.origin.technique)).len(), 17);
         }
+        // Those of services measure a grown system, which nothing else may disturb.
+        let usual = || {
+            seeds
+                .iter()
+                .filter(|it| Technique::named("services").iter().all(|own| own.name != it.origin.technique))
+        };
         let but =
-            |names: [&'static str; 2]| seeds.iter().filter(move |it| !names.contains(&&*it.origin.technique));
+            |names: [&'static str; 2]| usual().filter(move |it| !names.contains(&&*it.origin.technique));
         let ages = but(["survey", "first_start_sites"]);
         let pairs = Vec::from_iter(
             ages.map(|it| (&*it.origin.technique, (age_of(&it.plan), it.plan.past().is_some()))),
@@ -199,7 +205,7 @@ fn each_call_site_has_a_fault_before_any_has_two_and_those_of_the_application_co
 #[test]
 fn the_first_pass_comes_again_in_a_campaign_that_begins_anywhere() {
     for first in FIRST_SEEDS {
-        let seeds = drawn(STACK, first..first + 31);
+        let seeds = drawn(STACK, first..first + 35);
         let steps =
             seeds.into_iter().filter(|it| it.origin.technique == "serving_sites").flat_map(|it| it.steps);
         let stops = steps.filter(|step| step.kind().stop().is_some());

@@ -155,6 +155,11 @@ impl Search {
         };
         let mut all = Vec::from_iter(self.techniques().filter(|it| it.class == Class::Flows).flat_map(turns));
         all.sort_by_key(|(it, turn)| turn * 1000 / it.weights[0]);
+        // An application also gets its first storms, leaks and deploys before the usual faults.
+        let of_services = self.techniques().filter(|it| it.class == Class::Services && !all.is_empty());
+        let mut later = Vec::from_iter(of_services.flat_map(turns));
+        later.sort_by_key(|(_, turn)| *turn);
+        all.extend(later);
         all
     }
 

@@ -60,7 +60,7 @@ impl Context {
         pace: Arc<Pace>,
     ) -> JoinHandle<()> {
         let stream = self.system.clients_before(load, &self.knobs) + number;
-        let repeat = self.clone().repeat(client, stream, load.workload.clients, pace);
+        let repeat = self.clone().repeat(client, stream, load.index, pace);
         match self.system.loads.len() {
             1 if self.system.flows().next().is_none() => self.stage.client(repeat),
             _ => self.stage.world().spawn_on(self.client_machine(load, number), repeat).into(),
@@ -68,12 +68,14 @@ impl Context {
     }
 
     /// Shrinking takes clients away, and leaves the pace of the others as it is with all `clients`.
-    async fn repeat(self, mut client: Client, number: u32, clients: u8, pace: Arc<Pace>) {
+    async fn repeat(self, mut client: Client, number: u32, load: usize, pace: Arc<Pace>) {
+        let clients = self.system.loads[load].workload.clients;
         let (mut seed, mut rng, mut began) = (self.stage.seed(), self.stage.rng(number), Instant::now());
         loop {
             let pause = (Duration::from_secs(clients.into()) / pace.rate.load(Relaxed)).max(client.backoff());
             sleep_until(began + rng.duration(Duration::ZERO, 2 * pause)).await;
             self.rest_in_a_lull().await;
+            self.wait_while_hushed(Some(load)).await;
             began = Instant::now();
             if self.phase() == Phase::Final {
                 return;

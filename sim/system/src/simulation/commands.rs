@@ -149,7 +149,10 @@ impl Context {
 
     pub(super) fn installed(&self, machine: &Machine, process: &Process, words: &[String]) -> Command {
         let places = &self.launcher.places;
-        let command = self.surrounded(process, words);
+        let command = match self.readdressed(machine, process, words) {
+            Some(process) => self.surrounded(&process, &process.words),
+            None => self.surrounded(process, words),
+        };
         let command = machine.limits.apply(command).stop_signal(machine.stop_signal);
         let files =
             machine.files.iter().flat_map(|(path, text)| places.of_file(path).map(move |path| (path, text)));

@@ -1,7 +1,9 @@
 //! What the parts of one simulated run share, and how its conclusion becomes a verdict.
 
 use super::SystemScenario;
+use super::arrivals::Hush;
 use super::operator::Order;
+use super::storms::Watched;
 use super::wiretap::{self, Wiretap};
 use crate::search::{Subject, Survey};
 
@@ -18,6 +20,7 @@ use rt::task::{AbortHandle, JoinHandle};
 use seedstorm::plan::Values;
 use seedstorm::scenario::results::finding;
 use seedstorm::{DiskModel, Recorder, Stage, Verdict};
+use seedstorm_workloads::Run;
 use seedstorm_workloads::journal::{Call, Entry};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,6 +38,7 @@ pub(super) struct Context {
     pub(super) checks: Recorder<String, ()>,
     pub(super) shared: Arc<Shared>,
     pub(super) control: Option<Control>,
+    pub(super) is_patient: bool,
     pub(super) listener: Option<Listener>,
 }
 
@@ -49,6 +53,9 @@ pub(super) struct Shared {
     pub(super) leeway: Mutex<Leeway>,
     /// From the nemesis, until somebody follows them.
     pub(super) orders: Mutex<Option<UnboundedReceiver<Order>>>,
+    pub(super) hush: Mutex<Hush>,
+    /// That of [`System::unchecked_load`], while its clients run.
+    pub(super) run: Mutex<Option<Run>>,
     pub(super) wiretap: Arc<Mutex<Wiretap>>,
     /// By machine, how often its program was started.
     pub(super) program_starts: Mutex<BTreeMap<usize, u64>>,
@@ -92,6 +99,7 @@ pub(super) struct Tally {
     pub(super) trial: Option<String>,
     pub(super) masks: BTreeSet<String>,
     pub(super) failed_at: Option<String>,
+    pub(super) watched: Option<Watched>,
     /// No seed can work with this file.
     pub(super) has_a_mistake: bool,
 }
@@ -107,7 +115,7 @@ impl Drop for Abort {
 
 impl Context {
     pub(super) fn new(stage: Stage, scenario: SystemScenario, knobs: Values, shared: Arc<Shared>) -> Self {
-        let SystemScenario { system, launcher, control, listener, .. } = scenario;
+        let SystemScenario { system, launcher, control, is_patient, listener, .. } = scenario;
         let operations: Arc<[Recorder<Call, Value>]> =
             system.loads.iter().map(|_| stage.recorder()).collect();
         let checks = stage.recorder();
@@ -122,6 +130,7 @@ impl Context {
             checks,
             shared,
             control,
+            is_patient,
             listener,
         }
     }
@@ -155,10 +164,11 @@ impl Context {
             self.notes().remarks.extend(self.stage.nemesis().calls_hit());
         }
 
-        let sites = self.sites(scenario);
+        let (sites, histories) = (self.sites(scenario), self.histories());
+        self.note_the_rates(&histories);
+        self.warn_of_dropped_requests(&histories);
         let tally = &mut *self.shared.tally.lock();
-        tally.sites = sites;
-        tally.histories = self.histories();
+        (tally.sites, tally.histories) = (sites, histories);
         let record = &self.notes().record;
         let findings = Vec::from_iter(record.violations().map(|it| finding(&it.violation)));
         record

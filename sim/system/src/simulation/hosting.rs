@@ -176,6 +176,10 @@ impl Host for Context {
     }
 
     async fn run_clients(&self, load: &Load, run: &Run) {
+        let _shared = self.share(load, run);
+        if load.is_open() {
+            return self.run_open_clients(load, run).await;
+        }
         let pace = Arc::new(Pace { rate: load.workload.rate.into(), ..Pace::default() });
         let start = |number| self.start_client(load, Client::new(run, number), number, pace.clone());
         let find_a_rate = async {
@@ -218,6 +222,7 @@ impl Host for Context {
 
     async fn rest(&self) {
         self.rest_in_a_lull().await;
+        self.wait_while_hushed(None).await;
     }
 
     fn leeway(&self) -> Leeway {

@@ -98,8 +98,11 @@ impl Context {
                     has_crashed: matches!(exit, Exit::Crashed(_)),
                     has_company: child.has_company(),
                     // After a disk error, the stage restarts it without asking.
-                    excuse: (!matches!(exit, Exit::Crashed(_)) && context.may_refuse_its_clock(index))
-                        .then_some(Excuse::WrongClock),
+                    excuse: match exit {
+                        Exit::Crashed(_) => None,
+                        _ if context.has_lost_a_process(index) => Some(Excuse::Killed),
+                        _ => context.may_refuse_its_clock(index).then_some(Excuse::WrongClock),
+                    },
                     summary: exit.summary(),
                     ending: child.epitaph(exit),
                 };

@@ -11,6 +11,7 @@
 //! | `restarts` | what follows a disk error when the faults have ended |
 //! | `entry_scripts` | the first start of an image, which is a set-up |
 //! | `clients`, `rate`, `history` | the machines of the workloads, their pace, and their records |
+//! | `arrivals`, `storms`, `growth`, `deploys` | open loops; overload, leaks, and stops with requests under way |
 //! | `flows`, `wiretap` | the trials of a flow, and the statements that they aim at |
 //! | `dry_run` | each request once, for the author of a file |
 //! | `hangs` | the threads of a system that does not answer |
@@ -19,15 +20,18 @@
 //! | `inventory`, `alone` | what an export says of a system; a failed start, without the simulation |
 
 mod alone;
+mod arrivals;
 mod assertions;
 pub mod branch;
 mod clients;
 mod commands;
 mod context;
+mod deploys;
 mod dry_run;
 mod entry_scripts;
 mod faults;
 mod flows;
+mod growth;
 mod hangs;
 mod history;
 mod hosting;
@@ -40,6 +44,7 @@ mod outcome;
 mod rate;
 mod restarts;
 mod sifting;
+mod storms;
 mod surroundings;
 mod survey;
 mod test_commands;
@@ -73,6 +78,8 @@ pub struct SystemScenario {
     knobs: Vec<Knob>,
     /// See [`crate::driver::Host::control`].
     control: Option<crate::driver::Control>,
+    /// It waits for the end of a storm for as long as it may.
+    is_patient: bool,
     /// Of a dry run.
     listener: Option<context::Listener>,
 }
@@ -106,7 +113,7 @@ impl SystemScenario {
             .chain(idle)
             .chain(triggers)
             .chain(past)
-            .chain([restarts::KNOB, LULL_CALLS])
+            .chain([restarts::KNOB, LULL_CALLS, storms::ANSWER_US])
             .chain(system.flows().next().map(|_| ON_TRIAL))
             .collect();
         let (input, system) = (system.input(&system.calm(0), Vec::new()), Arc::new(system));
@@ -117,6 +124,7 @@ impl SystemScenario {
             system,
             knobs,
             control: None,
+            is_patient: false,
             listener: None,
         }
     }

@@ -1,4 +1,4 @@
-//! The way from the nemesis, which says when an upgrade or an operation is due, to the driver, which carries it out.
+//! The way from the nemesis, which says when an upgrade, an operation or a load is due, to whoever carries it out.
 
 use super::context::Context;
 use crate::driver::{Driver, Phase};
@@ -34,14 +34,19 @@ impl Context {
     /// Never returns.
     pub(super) async fn follow_orders(&self) {
         let follow = async |Order { action, pause, answer }| {
-            // Only a run that is for a trial can hold one.
-            if matches!(action, Action::FlowTrial { .. }) {
-                return;
-            }
             let machines = Vec::from_iter(
                 Action::machines(&action).into_iter().flat_map(|name| self.system.named(name)),
             );
-            let _ = answer.send(Driver::new(self).operate(&action, &machines, pause).await);
+            let _ = answer.send(match action {
+                // Only a run that is for a trial can hold one.
+                Action::FlowTrial { .. } => return,
+                Action::OpenLoad { percent, busy_percent, .. } => {
+                    self.keep_the_load_on(percent, (&machines, busy_percent), pause).await
+                }
+                Action::Surge { percent } => self.surge(percent, pause).await,
+                Action::Repetition { kills, .. } => self.repeat_and_count((&machines, pause, kills)).await,
+                _ => Driver::new(self).operate(&action, &machines, pause).await,
+            });
         };
         let orders = self.shared.orders.lock().take();
         if let Some(orders) = orders {

@@ -3,6 +3,7 @@
 use super::context::{Context, Shared, Tally};
 use super::hangs::Hang;
 use super::rate::RATE;
+use super::storms::Watched;
 use super::{CLIENT_COUNT, SystemScenario, history};
 use crate::driver::{Control, Leeway, Notes};
 use parking_lot::Mutex;
@@ -15,6 +16,13 @@ use seedstorm::plan::{Kind, Past};
 use seedstorm::scenario::results::{age_of, laws};
 use seedstorm::scenario::{Coverage, Keep, Outcome, Trial};
 use std::time::Duration;
+
+/// What a run leaves for its controls.
+pub(super) struct Aftermath {
+    notes: Notes,
+    leeway: Leeway,
+    pub(super) watched: Option<Watched>,
+}
 
 /// A run that was halted may have kept the lock.
 fn salvage<T: Default>(kept: &Mutex<T>) -> T {
@@ -41,7 +49,8 @@ impl SystemScenario {
     /// If the driver suspects the file, the same seed runs without its faults too. That finding counts only if this works.
     pub(super) fn run_with_control(&self, trial: Trial) -> Outcome {
         let (wall_limit, is_wanted) = (trial.keep().wall_limit, trial.control());
-        let (mut outcome, Notes { suspects, served_until_ns, healed_ns, .. }, leeway) = self.simulate(trial);
+        let (mut outcome, Aftermath { notes, leeway, watched }) = self.simulate(trial);
+        let Notes { suspects, served_until_ns, healed_ns, .. } = notes;
         // A run that fails anyway does not show by its verdict what an earlier control has said.
         let has_others = outcome.result.violations.len() > suspects.len();
         if let Some((_, control)) = suspects.first().filter(|_| is_wanted() || has_others)
@@ -63,6 +72,9 @@ impl SystemScenario {
             outcome.result.law = laws(&outcome.result).into_iter().next().unwrap_or_default();
             return outcome;
         }
+        if let Some(watched) = &watched {
+            self.confirm_a_storm(&mut outcome, watched, Keep { wall_limit, ..Keep::default() }, &is_wanted);
+        }
         self.excuse_what_has_expired(
             &mut outcome,
             [leeway.outage, Duration::from_nanos(served_until_ns.unwrap_or(healed_ns))],
@@ -83,8 +95,8 @@ impl SystemScenario {
         let (scenario, mut broken) =
             (SystemScenario { control: Some(control.clone()), ..self.clone() }, None);
         let run = |trial| {
-            let (outcome, notes, _) = scenario.simulate(trial);
-            broken = notes.broken_invariant;
+            let (outcome, aftermath) = scenario.simulate(trial);
+            broken = aftermath.notes.broken_invariant;
             Ok(outcome)
         };
         let outcome = Trial::new(calm, Keep { wall_limit, ..Keep::default() }).in_attempts(run).ok()?;
@@ -94,7 +106,7 @@ impl SystemScenario {
         }
     }
 
-    pub(super) fn simulate(&self, trial: Trial) -> (Outcome, Notes, Leeway) {
+    pub(super) fn simulate(&self, trial: Trial) -> (Outcome, Aftermath) {
         let (knobs, coverage, keep) = (trial.plan().knobs.clone(), trial.coverage(), trial.keep());
         let kept = trial.shared::<Shared>();
         let (scenario, shared) = (self.clone(), kept.clone());
@@ -136,6 +148,7 @@ impl SystemScenario {
         }
         let record = completed(std::mem::take(&mut notes.record), outcome.result.record());
         self.note_trials(&mut tally, &mut outcome.plan, &coverage);
+        let watched = tally.watched.take();
         tally.add_to(&mut outcome.result, &coverage);
         age_of(&outcome.plan).into_iter().for_each(|age| outcome.result.set_age(age));
         for entry in &self.system.known {
@@ -154,9 +167,9 @@ impl SystemScenario {
         outcome.remarks.extend(std::mem::take(&mut notes.remarks));
         let leeway = salvage(&kept.leeway);
         if !outcome.result.violations.is_empty() {
-            self.advice(&notes, leeway).for_each(|it| coverage.note(it));
+            self.advice(&outcome.plan, &notes, leeway).for_each(|it| coverage.note(it));
         }
-        (outcome, notes, leeway)
+        (outcome, Aftermath { notes, leeway, watched })
     }
 
     /// A trial's case names the aim at which it has failed, and a survey announces the trials to come.
@@ -177,12 +190,16 @@ impl SystemScenario {
     }
 
     /// For a run that has failed under what its system may never have promised to bear.
-    fn advice(&self, notes: &Notes, leeway: Leeway) -> impl Iterator<Item = &'static str> {
+    fn advice(&self, plan: &Plan, notes: &Notes, leeway: Leeway) -> impl Iterator<Item = &'static str> {
         let overlap =
             "Operations overlapped in a run that failed. If yours never do, give them `overlap = false`.";
         let long = "A run that failed had a long fault, or clocks that went far back. `longest` in [faults] limits both.";
         let is_long = !leeway.outage.is_zero() || leeway.clock_lag > self.system.faults.recovery;
-        notes.roster.have_overlapped.then_some(overlap).into_iter().chain(is_long.then_some(long))
+        let moved = "A machine got a new address in a run that failed. If yours never do, set `without = [\"new_address\"]`.";
+        let has_moved = plan.faults.iter().any(|fault| fault.kind.kind() == Kind::NewAddress);
+        [(notes.roster.have_overlapped, overlap), (is_long, long), (has_moved, moved)]
+            .into_iter()
+            .filter_map(|(applies, advice)| applies.then_some(advice))
     }
 }
 

@@ -1,9 +1,9 @@
 //! A client: it runs one operation at a time, and records each.
 
 use super::session::Session;
-use super::{RequestFailed, Run};
+use super::{RequestFailed, Run, Sent};
 use crate::journal::Call;
-use crate::protocol::Failure;
+use crate::protocol::{Failure, Sign};
 use crate::reply::{brief, numbers, truth};
 use crate::spec::{Kind, Protocol};
 use check::history::Outcome;
@@ -26,6 +26,7 @@ pub struct Client {
     pub(super) turns: usize,
     setup_steps_done: usize,
     ending: Ending,
+    pub(super) sent: Option<Sent>,
 }
 
 /// An operation as a matter of service. The history says only whether it may have had an effect.
@@ -61,6 +62,7 @@ impl Client {
             turns: 0,
             setup_steps_done: 0,
             ending: Ending::Served,
+            sent: None,
         }
     }
 
@@ -169,6 +171,9 @@ impl Client {
             Err(Failure::Missing(_) | Failure::Refused(_)) => Ending::Refused,
             Err(Failure::Unknown(_)) => Ending::Unanswered,
         };
+        let is_shed = result.as_ref().is_err_and(|it| it.reason().sign == Some(Sign::Http(429)));
+        self.sent =
+            Some(Sent { request: title.clone(), is_served: self.ending == Ending::Served || is_shed });
         let outcome = match &result {
             Ok(answer) => Outcome::Ok(answer.clone()),
             Err(Failure::Unknown(reason)) if !["read", "watch"].contains(&function) => {

@@ -67,7 +67,15 @@ impl Client {
 
     /// The least that shows whether its machine serves.
     pub(super) async fn ask_for_service(mut self) -> Result<(), RequestFailed> {
-        let answer = match self.run.workload.kind {
+        match self.look().await {
+            Ok(_) | Err(Failure::Declined(_)) => Ok(()),
+            Err(failure) => Err(RequestFailed(failure)),
+        }
+    }
+
+    /// It reads, if the workload has a way to.
+    pub(super) async fn look(&mut self) -> Answer {
+        match self.run.workload.kind {
             _ if !self.run.workload.listed.is_empty() => self.send_any_request().await,
             Kind::Set | Kind::Counter | Kind::Bank | Kind::Availability | Kind::Flows | Kind::Driver => {
                 self.read(None).await
@@ -81,10 +89,6 @@ impl Client {
                 Ok(_) => self.use_lock(1).await,
                 refusal => refusal,
             },
-        };
-        match answer {
-            Ok(_) | Err(Failure::Declined(_)) => Ok(()),
-            Err(failure) => Err(RequestFailed(failure)),
         }
     }
 

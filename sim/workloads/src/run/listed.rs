@@ -160,7 +160,7 @@ impl Client {
         answer
     }
 
-    async fn send_listed(&mut self, index: usize) -> Result<Value, Failure> {
+    pub(super) async fn send_listed(&mut self, index: usize) -> Result<Value, Failure> {
         let (workload, machine) = (self.run.workload.clone(), self.session.target().name.clone());
         let (request, round) = (&workload.listed[index], self.run.shared.lock().round);
         let value = self.run.next_value();

@@ -9,6 +9,7 @@
 //! | `listed` | which of the `requests` of an availability workload work |
 //! | `earlier_rows` | what a set had before its clients came |
 //! | `health` | which requests hang, or get errors |
+//! | `extra` | load beside that of a run's own clients |
 //! | `visits` | the requests and flows of a load scenario |
 //! | `members` | which machines belong to the system now |
 //! | `generators`, `transactions` | what a client of each kind does next |
@@ -16,6 +17,7 @@
 mod client;
 mod cookies;
 mod earlier_rows;
+mod extra;
 mod generators;
 mod health;
 mod listed;
@@ -31,6 +33,7 @@ use crate::journal::Journal;
 use crate::spec::Kind;
 use crate::{Target, Workload};
 pub use client::{Client, Ending};
+pub use extra::{Sent, Wish};
 pub use members::Members;
 use parking_lot::Mutex;
 use seedstorm_load::{ScriptRun, SiteCookies};

@@ -57,6 +57,8 @@ pub struct WorkloadSpec {
     pub machines: Option<List<String>>,
     /// Operations a second at most, of all clients together; 50 by default.
     pub rate: Option<u32>,
+    /// With "open", operations begin at `rate` whether or not earlier ones are answered, on as many clients as that takes.
+    pub arrivals: Option<Arrivals>,
     /// How long a request may take; 2s by default.
     pub timeout: Option<Time>,
     /// How many registers, lists or accounts are in use at a time; 5 by default.
@@ -123,6 +125,17 @@ pub struct WorkloadSpec {
     /// Files and directories for the `command`, by their paths on its machine.
     #[serde(default)]
     pub mounts: BTreeMap<String, String>,
+}
+
+/// When the built-in clients of a simulation act.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum Arrivals {
+    /// Each waits for its answer, so the load falls when the system is slow.
+    Closed,
+    /// By a schedule.
+    Open,
 }
 
 /// A generator with its checker.

@@ -49,6 +49,8 @@ fn hit(action: &Action) -> String {
         A::FlowTrial { step, how, other, .. } => {
             format!("of {step} with {}", how.words(other.as_deref())).replace(char::is_control, " ")
         }
+        A::OpenLoad { percent, .. } | A::Surge { percent } => format!("at {percent} % of the usual rate"),
+        A::Repetition { nodes, .. } if nodes.is_empty() => "of requests".to_owned(),
         A::Operation { name, node } if node == NOBODY => format!("{name:?}"),
         A::Operation { name, node } => format!("{name:?} on {node}"),
         A::Preemption { node, stalled_in, .. } if !stalled_in.is_empty() => {

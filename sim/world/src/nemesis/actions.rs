@@ -41,6 +41,8 @@ impl Nemesis {
             A::Terminate { .. } => self.terminate(all(), pause).await,
             A::RollingRestart { down_ms, .. } => self.roll(&all(), millis(down_ms), pause).await,
             A::RollingTerminate { down_ms, .. } => self.roll_politely(&all(), millis(down_ms), pause).await,
+            A::OomKill { .. } => self.kill_the_largest(one(), pause).await,
+            A::NewAddress { .. } => self.readdress(one(), pause).await,
             A::Pause { .. } => self.pause(one(), pause).await,
             A::ThreadPause { .. } => self.pause_thread(one(), pause).await,
             A::Wipe { .. } => self.wipe(one(), pause).await,
@@ -69,9 +71,9 @@ impl Nemesis {
             A::Impostor { .. } | A::Liar { .. } | A::Hostile { .. } => self.bring_in(action, pause).await,
             A::Rollback { .. } => self.roll_back(one(), pause).await,
             A::Upgrade { .. } | A::FullUpgrade { .. } => self.operate(action, pause).await,
-            A::Downgrade { .. } | A::Operation { .. } | A::FlowTrial { .. } => {
-                self.operate(action, pause).await
-            }
+            A::Downgrade { .. } | A::Operation { .. } => self.operate(action, pause).await,
+            A::FlowTrial { .. } | A::Repetition { .. } => self.operate(action, pause).await,
+            A::OpenLoad { .. } | A::Surge { .. } => self.operate(action, pause).await,
         }
     }
 }

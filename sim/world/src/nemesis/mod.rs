@@ -6,6 +6,7 @@ mod aim;
 mod calls;
 mod clients;
 mod clock;
+mod deploys;
 mod disk;
 mod external;
 mod hooks;

@@ -4,6 +4,7 @@ use super::steps::{self, Candidate};
 use super::{Shrink, Shrunk};
 use crate::campaign::in_parallel_while;
 use crate::plan::Plan;
+use crate::plan::model::Property;
 use reports::causes::stands_for;
 use rt::time::Instant;
 use std::collections::BTreeSet;
@@ -149,6 +150,9 @@ impl<'a, F: Fn(&Plan) -> Vec<String> + Sync> Search<'a, F> {
             return;
         }
         self.leave_out_faults();
+        if self.plan.faults.iter().any(|fault| fault.kind.kind().has(Property::Measures)) {
+            return;
+        }
         // While the faults are long, a half that has the race is likely to fail again.
         self.take(steps::narrower);
         self.take(steps::with_a_shorter_past);

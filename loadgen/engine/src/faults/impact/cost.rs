@@ -36,7 +36,8 @@ pub(super) struct Cost {
     /// Of the requests while it lasted; and of those among them that the next fault cannot have spoiled.
     all: Toll,
     own: Toll,
-    pub(super) partitions: BTreeMap<u64, Partition>,
+    /// `None` has the reads.
+    pub(super) partitions: BTreeMap<Option<u64>, Partition>,
     /// By due time.
     pub(super) slots: Vec<Slot>,
 }
@@ -115,8 +116,7 @@ impl Cost {
             self.slots[slot].requests += 1;
             self.slots[slot].good += u32::from(answer.ok && answer.latency() <= soon);
         }
-        let Some(partition) = answer.partition else { return };
-        let partition = self.partitions.entry(partition).or_insert(Partition {
+        let partition = self.partitions.entry(answer.partition).or_insert(Partition {
             last_success: self.from,
             longest_silence: Duration::ZERO,
             is_failing: false,
@@ -148,7 +148,10 @@ impl Cost {
             Some(next) if !partition.is_down(next, usual.soon) => partition.silence(next),
             _ => partition.silence(partition.first_success_after_next.map_or(until, |at| at.min(until))),
         };
-        let asked = self.partitions.values().filter(|partition| partition.was_asked);
+        let has_writes = self.partitions.keys().any(Option::is_some);
+        let partitions =
+            || self.partitions.iter().filter(|(key, _)| key.is_some() == has_writes).map(|it| it.1);
+        let asked = partitions().filter(|partition| partition.was_asked);
         let firsts: Option<Vec<Instant>> = asked.map(|partition| partition.first_success).collect();
         let first =
             firsts.into_iter().flatten().max().filter(|end| self.until.is_none_or(|until| *end <= until));
@@ -164,7 +167,7 @@ impl Cost {
             nodes: self.nodes.clone(),
             from_seconds: seconds(self.from, begin),
             to_seconds: seconds(to, begin),
-            silence_seconds: self.partitions.values().map(silence).max().unwrap_or_default().as_secs_f64(),
+            silence_seconds: partitions().map(silence).max().unwrap_or_default().as_secs_f64(),
             next_success_seconds: next_success,
             new_leader: None,
             failed: toll.failed,

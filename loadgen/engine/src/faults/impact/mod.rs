@@ -1,7 +1,7 @@
 //! What each fault cost, added up as the answers come in, so that none has to be kept. Pure.
 //!
 //! The writes of each partition are looked at apart, since a fault often hits only one; what is told is that of
-//! the partition that waited longest.
+//! the partition that waited longest. A load without writes has its reads looked at in their place.
 
 use hdrhistogram::Histogram;
 use reports::model::{LoadFault, Timeline};

@@ -30,6 +30,7 @@ mod recovery;
 mod redirects;
 mod search;
 mod secrets;
+mod services;
 mod setups;
 mod several;
 mod shell;

@@ -2,10 +2,12 @@
 
 mod calendar;
 mod clock_steps;
+mod deploys;
 mod disk;
 mod durability;
 mod edge_values;
 mod first_start_sites;
+mod growth;
 mod interruptions;
 mod mixture;
 mod one_call;
@@ -13,6 +15,7 @@ mod one_operation;
 mod operation_sites;
 mod outages;
 mod overlaps;
+mod overload;
 mod preemption;
 mod races;
 mod recovery_sites;
