@@ -66,13 +66,14 @@ impl Draw<'_> {
         !mix.without.contains(&kind) && (mix.groups.is_empty() || mix.survives(kind))
     }
 
-    /// The machines to which no workload talks. Those that were seen to answer others come first.
+    /// The machines to which no workload talks. Those that were seen to answer others come first, and the last of the file
+    /// among them, which is more likely the user's own program than a stock database.
     pub(super) fn dependencies(&self) -> Vec<String> {
         let system = &self.target.system;
         let serves = |name: &String| {
             system.loads.iter().flat_map(|it| &it.targets).any(|it| system.machines[*it].name == *name)
         };
-        let mut all = Vec::from_iter(self.target.own.iter().filter(|name| !serves(name)).cloned());
+        let mut all = Vec::from_iter(self.target.own.iter().rev().filter(|name| !serves(name)).cloned());
         let replies = || self.survey.sites.iter().filter(|site| site.call.deed == Deed::Reply);
         all.sort_by_key(|name| !replies().any(|site| site.machines.contains(name)));
         all

@@ -115,6 +115,7 @@ impl Campaign<'_> {
         // Later than that, it could not be resumed.
         let allowance =
             allowance.filter(|it| *it + self.options.lasts.unwrap_or_default() / LAST_PART < left);
+        let allowance = allowance.filter(|_| !super::stragglers::is_meant_to_last(&drawn.plan));
         let deadline = SystemTime::now().checked_add(allowance.unwrap_or(left));
         let mut answer = attempt::run(self.options, &mut self.crew.take(job), task, is_new, deadline)?;
         let took = began.elapsed();

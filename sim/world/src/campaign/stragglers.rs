@@ -3,6 +3,7 @@
 use super::surveys::Drawn;
 use crate::Plan;
 use crate::nemesis::FULL_LOAD_MS;
+use crate::plan::model::Property;
 use reports::record::{Signature, Warning};
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -52,7 +53,7 @@ impl Stragglers {
     pub(super) fn cut_off(&mut self, plan: &Plan, took: Duration, lasts: Duration) {
         self.cut_off.insert(plan.seed);
         let usual = self.first.map(|first| first.max(self.spent / self.ended));
-        if usual.is_some_and(|usual| took > (usual * TIMES_THE_FIRST).max(lasts / EATEN_PART)) {
+        if !is_meant_to_last(plan) && usual.is_some_and(|usual| took > (usual * TIMES_THE_FIRST).max(lasts / EATEN_PART)) {
             self.note_unfinished(plan);
         }
     }
@@ -88,6 +89,11 @@ impl Stragglers {
         );
         Some(Warning { signature: Signature::of("slow-seed"), text })
     }
+}
+
+/// It follows a storm or a leak, and is slowest when it has found one.
+pub(super) fn is_meant_to_last(plan: &Plan) -> bool {
+    plan.faults.iter().any(|fault| fault.kind.kind().has(Property::Measures))
 }
 
 fn listed<'a>(seeds: impl Iterator<Item = &'a u64>) -> Option<String> {

@@ -144,7 +144,9 @@ impl Watch<'_> {
             self.pass_a_second().await;
         }
         let before = self.until(self.faults_ns[0], BASELINE_NS);
-        if !before.is_carried() || self.faults_ns[0] < self.began_ns + BASELINE_NS {
+        let [early, late] = [SECOND_NS, 0].map(|ago| self.until(self.faults_ns[0].saturating_sub(ago), SECOND_NS));
+        let is_piling_up = late.open * 2 > early.open * 3 + 4;
+        if !before.is_carried() || is_piling_up || self.faults_ns[0] < self.began_ns + BASELINE_NS {
             let clause =
                 "an open load was not carried for 2 s before the faults, so it was not checked after them";
             context.omit(context.system.about(self.load(), clause));
