@@ -5,7 +5,6 @@
 //! refusal, is free, and so is a request that is dropped.
 
 use crate::files::Socket;
-use crate::sites::EPHEMERAL_PORTS;
 use crate::tasks::{System, Thread};
 use kernel::World;
 use kernel::machine::MachineId;
@@ -124,14 +123,10 @@ fn kind_of(answer: &[u8]) -> &[u8] {
     if answer.starts_with(b"HTTP/1.") { answer.get(9..12) } else { answer.get(..1) }.unwrap_or_default()
 }
 
-fn serves(socket: &Socket) -> bool {
-    (1..EPHEMERAL_PORTS).contains(&socket.inner.local_address().ip().port())
-}
-
 impl Socket {
     /// It was accepted, and its peer has not closed it.
     pub(crate) fn serves_a_peer(&self) -> bool {
-        serves(self)
+        self.is_sought.get()
             && self.inner.listed().is_some_and(|it| it.state == kernel::net::SocketState::Established)
     }
 }
@@ -146,7 +141,7 @@ pub(crate) fn note_tick(system: &System) {
 pub(crate) fn note_closed(socket: &Socket) {
     let Some(read_ns) = socket.heard_ns.get().filter(|_| !kernel::afterlife::is_dead()) else { return };
     let dropped = |world: &World| {
-        (world.is_asked_to_end() && socket.is_stream() && serves(socket)).then_some(())?;
+        (world.is_asked_to_end() && socket.is_stream() && socket.is_sought.get()).then_some(())?;
         Some(Dropped { machine: world.current_machine().ok()?, read_ns, closed_ns: world.now_ns() })
     };
     if let Some(dropped) = kernel::with_current(|world| dropped(world)).flatten() {
@@ -183,7 +178,7 @@ impl Thread {
             return;
         }
         let Some(peer) = to.cloned().or_else(|| socket.inner.peer_address().ok()) else { return };
-        if !serves(socket) {
+        if !socket.is_sought.get() {
             return self.count_call(&peer);
         }
         let answer = |server: &mut Server| server.answer(&self.system, self.tid(), kind_of(bytes));

@@ -344,7 +344,7 @@ fn a_backlog_that_outlasts_a_fault_fails_and_quick_refusals_only_warn() {
         sandbox.write("worn.py", WORN);
         sandbox.write(
             "seedstorm.toml",
-            format!("[[machine]]\n{machine}\n[workload]\n{workload}\nread = '/'\ntimeout = '9s'"),
+            format!("[[machine]]\n{machine}\n[workload]\n{workload}\nread = '/'\ntimeout = '9s'\n[faults]\nrecovery = '12s'"),
         );
         let flags = [
             "--rps",

@@ -157,7 +157,11 @@ impl Thread {
         let socket = socket_of(description)?;
         let given = match self.read_address_for(socket, address, len)? {
             Address::Path(given) if socket.is_unix() => given,
-            other => return Ok(socket.inner.bind(&other)?),
+            other => {
+                socket.inner.bind(&other)?;
+                socket.is_sought.set(!socket.is_unix() && other.ip().port() != 0);
+                return Ok(());
+            }
         };
         let found = self.find(AT_FDCWD, given.as_os_str().as_bytes(), false)?;
         fail_if(found.exists(), EADDRINUSE)?;
@@ -183,6 +187,7 @@ impl Thread {
             self.when_ready(&description, READABLE, 0, || Ok(listener.inner.accept()?)).await?;
         let socket = self.adopt(inner, listener.has_records);
         socket.inherit(listener);
+        socket.is_sought.set(!socket.is_unix());
         self.put_address(address, len, encode(&peer))?;
         self.process.open(socket, open_flags(flags))
     }

@@ -54,6 +54,8 @@ pub(crate) struct Socket {
     pub(crate) unanswered_ns: Cell<Option<u64>>,
     /// When it first received something, unless it has sent something since.
     pub(crate) heard_ns: Cell<Option<u64>>,
+    /// It is a server's: accepted, or bound to a port of its own choice.
+    pub(crate) is_sought: Cell<bool>,
 }
 
 impl Socket {
@@ -67,7 +69,7 @@ impl Socket {
         inner.hand_to_program();
         let mut account = in_transit.open(inner.number());
         (account.uid, account.has_records, account.wants_credentials) = (uid, has_records, Some(false));
-        let (options, sent_bytes, received_bytes, unanswered_ns, heard_ns) = Default::default();
+        let (options, sent_bytes, received_bytes, unanswered_ns, heard_ns, is_sought) = Default::default();
         let (in_transit, caller) = (in_transit.clone(), Box::new(caller));
         Socket {
             inner,
@@ -79,6 +81,7 @@ impl Socket {
             received_bytes,
             unanswered_ns,
             heard_ns,
+            is_sought,
         }
     }
 

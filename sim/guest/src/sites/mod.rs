@@ -22,7 +22,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 /// Further out, stacks differ by who has called the same code.
 const FRAMES: usize = 12;
 /// From here on, Linux hands out ports to those who dial.
-pub(crate) const EPHEMERAL_PORTS: u16 = 32768;
+const EPHEMERAL_PORTS: u16 = 32768;
 
 #[derive(Default)]
 struct State {

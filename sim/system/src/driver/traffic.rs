@@ -72,6 +72,16 @@ impl Traffic {
         self.slots.iter().rfind(|(_, slot)| slot.offered > 0).map_or(0, |(number, _)| number * SLOT_NS)
     }
 
+    /// From the first to the last second that had half as many arrivals again as the last ones.
+    #[cfg(feature = "real")]
+    pub(crate) fn surge(&self) -> Option<(u64, u64)> {
+        let second = |from_ns: u64| self.during(from_ns..from_ns + 4 * SLOT_NS).all.of;
+        let usual = second(self.last_offer_ns().checked_sub(4 * SLOT_NS)?);
+        let mut high = self.slots.keys().map(|it| it * SLOT_NS).filter(|ns| second(*ns) * 2 > usual * 3 + 4);
+        let from_ns = high.next()?;
+        Some((from_ns, high.next_back().unwrap_or(from_ns) + SLOT_NS))
+    }
+
     /// Kinds of requests.
     #[cfg(feature = "sim")]
     pub(crate) fn has_several(&self) -> bool {

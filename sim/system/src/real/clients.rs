@@ -51,16 +51,20 @@ impl BuiltIn {
     }
 
     /// When the load has ended. Nothing can be run again without its faults here, so what is doubtful is a warning.
-    pub(super) fn check_the_traffic(&self, host: &impl Host, load: &Load) -> Result<(), Halt> {
-        let (spells, end_ns, driver) = (host.spells(), host.now_ns(), Driver::new(host));
+    pub(super) fn check_the_traffic(
+        &self,
+        host: &impl Host,
+        load: &Load,
+        has_a_schedule: bool,
+    ) -> Result<(), Halt> {
+        let (spells, driver, traffic) = (host.spells(), Driver::new(host), self.traffic.lock());
         let outlasts = |it: &Spell| Group::FailedCalls.has(it.kind) || it.kind.has(Property::Operated);
-        let from_ns = spells.iter().map(|it| it.from_ns).min().filter(|_| !spells.iter().any(outlasts));
-        let Some((from_ns, to_ns)) = from_ns.zip(spells.iter().map(|it| it.to_ns).max()) else {
-            return Ok(());
-        };
+        let triggers =
+            spells.iter().map(|it| (it.from_ns, it.to_ns)).chain(traffic.surge().filter(|_| has_a_schedule));
+        let all = triggers.reduce(|one, other| (one.0.min(other.0), one.1.max(other.1)));
+        let Some((from_ns, to_ns)) = all.filter(|_| !spells.iter().any(outlasts)) else { return Ok(()) };
         // Operations that were open at the end of the load have ended since.
-        let traffic = self.traffic.lock();
-        let end_ns = traffic.last_offer_ns().min(end_ns);
+        let end_ns = traffic.last_offer_ns();
         let until = |ns: u64| traffic.during(ns.saturating_sub(PERIOD_NS)..ns);
         let (before, last, tail_ns) = (until(from_ns), until(end_ns), end_ns.saturating_sub(to_ns));
         let is_comparable = before.is_carried() && last.all.of * 10 <= before.all.of * 11;
@@ -72,8 +76,7 @@ impl BuiltIn {
         let earlier = until(end_ns - PERIOD_NS);
         let is_draining =
             last.all.percent() > earlier.all.percent() + 10 || last.open * 10 < earlier.open * 9;
-        let was_restarted = spells.iter().any(|it| it.kind.stop().is_some());
-        let may_be_starting = was_restarted && traffic.during(to_ns..end_ns).all.served == 0;
+        let may_be_starting = spells.iter().any(|it| it.kind.stop().is_some());
         let has_had_its_time = tail_ns >= SHORTEST_TAIL_NS.max(3 * (to_ns - from_ns)) && !may_be_starting
             || u128::from(tail_ns) >= host.system().faults.recovery.as_nanos();
         let is_stuck = last.has_a_backlog(&before) && !is_draining && has_had_its_time;

@@ -50,6 +50,7 @@ pub(super) struct RealHost<'a> {
     pub(super) clients: Vec<Clients>,
     pub(super) client_counts: &'a [u8],
     pub(super) faults: &'a [Step],
+    pub(super) has_a_schedule: bool,
     pub(super) cancel: &'a CancelToken,
     pub(super) events: mpsc::Sender<Event>,
     pub(super) has_load_begun: Cell<bool>,
@@ -276,7 +277,7 @@ impl Host for RealHost<'_> {
             Halt::Inconclusive(reason)
         })?;
         if let Clients::BuiltIn(clients) = &self.clients[0] {
-            clients.check_the_traffic(self, &self.system().loads[0])?;
+            clients.check_the_traffic(self, &self.system().loads[0], self.has_a_schedule)?;
         }
         self.cluster.restart_the_excused().await.map_err(|error| Halt::Inconclusive(error.to_string()))
     }

@@ -53,7 +53,9 @@ impl Stragglers {
     pub(super) fn cut_off(&mut self, plan: &Plan, took: Duration, lasts: Duration) {
         self.cut_off.insert(plan.seed);
         let usual = self.first.map(|first| first.max(self.spent / self.ended));
-        if !is_meant_to_last(plan) && usual.is_some_and(|usual| took > (usual * TIMES_THE_FIRST).max(lasts / EATEN_PART)) {
+        if !is_meant_to_last(plan)
+            && usual.is_some_and(|usual| took > (usual * TIMES_THE_FIRST).max(lasts / EATEN_PART))
+        {
             self.note_unfinished(plan);
         }
     }

@@ -2,6 +2,7 @@
 
 import collections
 import contextlib
+import itertools
 import os
 import select
 import signal
@@ -16,11 +17,12 @@ HABITS = os.environ.get("HABIT", "").split()
 kept = []
 addresses = []
 busy = set()
+numbers = itertools.count()
 
 
 def back():
     line = socket.socket(type=socket.SOCK_DGRAM)
-    line.bind((sys.argv[2], 9000))
+    line.bind((sys.argv[2], 50051))
     callers = collections.deque(maxlen=None if "queues" in HABITS else 2)
     while True:
         with contextlib.suppress(OSError):
@@ -35,11 +37,15 @@ def ask():
         addresses[:] = [socket.gethostbyname("back")]
     with socket.socket(type=socket.SOCK_DGRAM) as line, contextlib.suppress(OSError):
         line.settimeout(0.25)
-        line.sendto(b"job", (addresses[0], 9000))
+        line.sendto(b"job", (addresses[0], 50051))
         return bool(line.recv(16))
     if "keeps_failures" in HABITS:
         kept.append(bytearray(b"x") * 100_000)
     return False
+
+
+def ask_again():
+    return any(ask() for _ in range(4))
 
 
 def render():
@@ -56,7 +62,7 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
         busy.add(self)
         try:
-            works = render() if self.path == "/page" else any(ask() for _ in range(4))
+            works = {"/page": render, "/flaky": lambda: next(numbers) % 2}.get(self.path, ask_again)()
         except OSError:
             works = False
         self.wfile.write(b"HTTP/1.1 %d X\r\nContent-Length: 0\r\n\r\n" % (200 if works else 503))

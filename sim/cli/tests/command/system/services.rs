@@ -108,6 +108,16 @@ fn a_leak_that_reaches_its_limit_fails_with_its_request_and_its_place() {
 }
 
 #[test]
+fn a_leak_fails_however_quick_it_is_and_beside_a_request_that_often_fails() {
+    for limit in [60, 250] {
+        let sandbox =
+            service("descriptors", "'GET /flaky', 'GET /page'", &format!("max_open_files = {limit}"));
+        let record = sandbox.record_of("back", &format!("[{REPETITION}]"), 1);
+        assert_eq!(record.findings[0].signature.error.as_deref(), Some("descriptors"));
+    }
+}
+
+#[test]
 fn other_leaks_warn_and_a_pool_does_not() {
     let found =
         |habits, faults| warnings(&service(habits, "'GET /', 'GET /page'", "").record_of("back", faults, 0));

@@ -2,7 +2,7 @@
 
 use super::{Draft, Draw, TAIL_MS};
 use crate::launcher::text::moved;
-use crate::system::{Machine, System};
+use crate::system::{Machine, Probe, Question, System};
 use seedstorm::plan::model::{Action, Step};
 use seedstorm::plan::{Cue, Kind, When};
 
@@ -30,11 +30,22 @@ pub(super) fn draw(draw: &mut Draw<'_>) -> Option<Draft> {
 fn is_known_by_name(system: &System, machine: &Machine) -> bool {
     let address = [(machine.host.to_string(), String::new())];
     let has_it = |text: &&String| moved(text, &address) != **text;
-    let own = machine.process.words.iter().chain(machine.texts_of_its_readiness()).filter(has_it).count();
+    let (mut own, mut fixed) = (machine.process.words.clone(), Vec::new());
+    for Probe { question, contains } in machine.ready.iter().chain(&machine.leads) {
+        fixed.push(contains);
+        match question {
+            Question::Command(words) => own.extend_from_slice(words),
+            Question::Tcp { send: text, .. } | Question::Http { path: text, .. } | Question::Log(text) => {
+                fixed.push(text)
+            }
+            Question::SetupComplete => {}
+        }
+    }
+    let own = own.iter().filter(has_it).count();
     let others = || system.versions().filter(|it| it.name != machine.name);
     let clients = system.loads.iter().filter_map(|load| load.client.as_ref());
     let variables = others().map(|it| &it.process).chain(clients).flat_map(|it| it.env.values());
-    let mut texts = variables.chain(system.versions().flat_map(|it| it.files.values()));
+    let mut texts = variables.chain(system.versions().flat_map(|it| it.files.values())).chain(fixed);
     let is_alone = others().all(|it| it.group != machine.group);
     is_alone
         && !texts.any(|it| has_it(&it))

@@ -1,4 +1,4 @@
-//! Counts at quiet moments. Each comes after twice as many repetitions as the last, so a leak grows by twice as much, and a
+//! Counts at quiet moments. Each comes after about twice as many repetitions as the last. A leak keeps its pace, and a
 //! pool or a cache does not. Pure.
 
 use seedstorm::guest::census::{Resource, Stock};
@@ -19,12 +19,12 @@ pub(super) struct Trail {
 }
 
 impl Trail {
-    pub(super) fn new(first: Census, is_wanted: impl Fn(&Key) -> bool) -> Self {
-        Trail { leads: first.keys().copied().filter(is_wanted).collect(), counts: vec![(0, first)] }
+    pub(super) fn new(at: u64, first: Census, is_wanted: impl Fn(&Key) -> bool) -> Self {
+        Trail { leads: first.keys().copied().filter(is_wanted).collect(), counts: vec![(at, first)] }
     }
 
     pub(super) fn repetitions(&self) -> u64 {
-        self.counts[self.counts.len() - 1].0
+        self.counts[self.windows()].0 - self.counts[0].0
     }
 
     pub(super) fn windows(&self) -> usize {
@@ -52,10 +52,14 @@ impl Trail {
     }
 
     /// After a window that was cut short, all leads stay.
-    pub(super) fn add(&mut self, repetitions: u64, census: Census, is_whole: bool) {
-        self.counts.push((self.repetitions() + repetitions, census));
+    pub(super) fn add(&mut self, at: u64, census: Census, is_whole: bool) {
+        self.counts.push((at, census));
         let goes_on = |key: &Key| match is_whole {
-            true => self.windows() < 2 || self.step(*key, 0)[0] * 3 >= self.growth(*key).max(1),
+            true => {
+                let [growth, times] = self.step(*key, 0);
+                self.windows() < 2
+                    || growth > 0 && growth * self.repetitions() * 5 >= self.growth(*key) * times * 3
+            }
             false => self.growth(*key) > 0,
         };
         self.leads = self.leads.iter().copied().filter(goes_on).collect();
@@ -63,9 +67,12 @@ impl Trail {
 
     /// `fewest` things are more than a pool is expected to hold.
     pub(super) fn is_evident(&self, key: Key, fewest: u64) -> bool {
-        let ([last, _], [earlier, _]) = (self.step(key, 0), self.step(key, 1));
+        let ([last, last_times], [earlier, earlier_times]) = (self.step(key, 0), self.step(key, 1));
         let least = if key.0 == Resource::Memory { LEAST_BYTES.max(self.first(key) / 2) } else { fewest };
-        self.windows() >= 4 && self.growth(key) >= least && earlier > 0 && last * 10 >= earlier * 13
+        self.windows() >= 4
+            && self.growth(key) >= least
+            && earlier > 0
+            && last * earlier_times * 3 >= earlier * last_times * 2
     }
 }
 
@@ -76,9 +83,10 @@ mod tests {
     /// Whether it is still a lead after 6,300 repetitions, and whether it is evident then.
     fn followed(resource: Resource, amount: impl Fn(u64) -> u64) -> [bool; 2] {
         let census = |at| Census::from([((resource, 0), Stock { amount: amount(at), room: None })]);
-        let mut trail = Trail::new(census(0), |_| true);
+        let mut trail = Trail::new(0, census(0), |_| true);
         for window in (0..6).map(|power| 100 << power) {
-            trail.add(window, census(trail.repetitions() + window), true);
+            let at = trail.repetitions() + window;
+            trail.add(at, census(at), true);
         }
         [!trail.leads.is_empty(), trail.is_evident((resource, 0), 300)]
     }

@@ -84,9 +84,12 @@ impl Gauges {
     }
 
     /// A queue gets shorter, or one of these machines answers more than it is asked.
-    pub(super) fn is_draining(&self, dependencies: &[usize]) -> bool {
-        let (earlier, later) = self.trend().split_at(self.trend().len() / 2);
-        let [earlier, later] = [earlier, later].map(|it| it.iter().map(|it| it.queue).min().unwrap_or(0));
+    pub(super) fn is_draining(&self, dependencies: &[usize], after_s: u64) -> bool {
+        // A slow fall shows only over a long time. The first half of that may still be of the faults.
+        let late = &self.0[self.0.len().saturating_sub(TREND_S.max(after_s as usize / 2))..];
+        let least =
+            |part: Option<&[Reading]>| part.into_iter().flatten().map(|it| it.queue).min().unwrap_or(0);
+        let [earlier, later] = [late.chunks(TREND_S / 2).next(), late.rchunks(TREND_S / 2).next()].map(least);
         let catches_up = |[calls, answers]: [u64; 2]| answers * 20 > calls * 21 + 100;
         later + 5 + earlier / 50 < earlier || dependencies.iter().any(|it| catches_up(self.balance(*it)))
     }

@@ -144,7 +144,8 @@ impl Watch<'_> {
             self.pass_a_second().await;
         }
         let before = self.until(self.faults_ns[0], BASELINE_NS);
-        let [early, late] = [SECOND_NS, 0].map(|ago| self.until(self.faults_ns[0].saturating_sub(ago), SECOND_NS));
+        let [early, late] =
+            [SECOND_NS, 0].map(|ago| self.until(self.faults_ns[0].saturating_sub(ago), SECOND_NS));
         let is_piling_up = late.open * 2 > early.open * 3 + 4;
         if !before.is_carried() || is_piling_up || self.faults_ns[0] < self.began_ns + BASELINE_NS {
             let clause =
@@ -193,7 +194,7 @@ impl Watch<'_> {
                 continue;
             };
             let (has_a_backlog, is_draining) =
-                (last.has_a_backlog(before), self.gauges.is_draining(&dependencies));
+                (last.has_a_backlog(before), self.gauges.is_draining(&dependencies, after_s));
             let amplifier = self.gauges.amplifier(self.faults_ns[0]);
             let is_flooded =
                 |it: &Amplifier| dependencies.contains(&it.hop[1]) && self.gauges.falls_behind(it.hop[1]);
