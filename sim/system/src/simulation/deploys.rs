@@ -46,7 +46,8 @@ impl Context {
                 let name = world.host(*machine).0;
                 let mut in_force =
                     spells.iter().filter(|it| it.from_ns <= *closed_ns && it.to_ns >= *read_ns);
-                let is_orderly = |it: &Spell| [Kind::Terminate, Kind::RollingTerminate].contains(&it.kind);
+                // A later request has raced with the closing of an idle connection, which no server can avoid.
+                let is_orderly = |it: &Spell| it.kind == Kind::Terminate && it.from_ns >= *read_ns;
                 let is_alone =
                     in_force.next().is_some_and(|it| is_orderly(it) && it.machines == [name.clone()])
                         && in_force.next().is_none();

@@ -39,6 +39,8 @@ impl Context {
             let signature = &mut found.signature;
             (signature.machine, signature.error) =
                 (Some(self.system.machines[machine].group.clone()), Some(what));
+            // Without its file and line, which change with every edit.
+            let function = function.and_then(|place| Some(place.split(" (").next()?.to_owned()));
             (signature.request, signature.function) = (request, function);
             match is_at_its_limit {
                 true => driver.unless_known(driver.violation(found)).unwrap_or_else(|halt| self.halt(halt)),
