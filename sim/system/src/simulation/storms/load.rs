@@ -168,11 +168,11 @@ impl Watch<'_> {
         };
         self.faults_ns[1] = end_ns;
         let earlier = self.effort(busy);
-        watched.is_carried_at_the_end = self.wait_for_recovery(&before).await;
+        watched.is_carried_at_the_end = self.wait_for_recovery(&before, watched.price_ns.is_some()).await;
         Watched { effort: self.effort(busy).since(earlier), ..watched }
     }
 
-    async fn wait_for_recovery(&mut self, before: &Period) -> bool {
+    async fn wait_for_recovery(&mut self, before: &Period, has_a_price: bool) -> bool {
         let (context, driver, system) = (self.context, Driver::new(self.context), &*self.context.system);
         let is_behind = |index: &usize| system.loads.iter().all(|load| !load.targets.contains(index));
         let dependencies = Vec::from_iter((0..system.machines.len()).filter(is_behind));
@@ -184,7 +184,7 @@ impl Watch<'_> {
                 ((now_ns - self.faults_ns[1]) / SECOND_NS, self.until(now_ns, PERIOD_S * SECOND_NS));
             context.notes().count(OVERLOAD, rate, SECOND_NS);
             let Some(shortfall) = last.shortfall(before) else {
-                if after_s > patience_s {
+                if after_s > patience_s && !has_a_price {
                     let text = format!("under {rate} requests a second, a backlog took {after_s} s to drain");
                     driver.warn(driver.found("slow-recovery", text).about(system, self.load()));
                 }
@@ -209,8 +209,11 @@ impl Watch<'_> {
                 return false;
             }
             if after_s >= if has_a_backlog { MOST_PATIENCE_S.max(patience_s) } else { patience_s } {
-                let why = if has_a_backlog { "the backlog drains slowly" } else { "the others fail at once" };
-                driver.warn(finding(why).about(system, self.load()));
+                match last.open <= before.open + 1 {
+                    true => driver.warn(finding("the others fail at once").about(system, self.load())),
+                    false if has_a_price => context.omit("a backlog drained slowly at assumed costs".into()),
+                    false => driver.warn(finding("the backlog drains slowly").about(system, self.load())),
+                }
                 return false;
             }
         }
