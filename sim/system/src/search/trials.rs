@@ -43,6 +43,9 @@ pub(crate) struct Subject {
     pub(crate) partners: Vec<String>,
     /// The earlier steps that write.
     pub(crate) after: Vec<String>,
+    /// A session may be lost in a fault, but has to work at once.
+    #[serde(default)]
+    pub(crate) is_login: bool,
     pub(crate) has_body: bool,
     /// In system calls.
     pub(crate) cost: u64,
@@ -87,6 +90,7 @@ impl<'a> Draw<'a> {
                 .flat_map(|(place, it)| wishes(it).into_iter().map(move |wish| (wish, place))),
         );
         all.retain(|((_, how, _), _)| self.target.system.faults.allows_trial(*how));
+        all.retain(|((_, how, _), place)| !subjects[*place].is_login || *how == TrialKind::Lag);
         // A step that is far dearer than most is the last of its round.
         let mut costs = Vec::from_iter(subjects.iter().map(|it| it.cost));
         costs.sort_unstable();

@@ -189,7 +189,12 @@ impl User<'_> {
             let route = (&step.method, without_numbers(&step.path), all.written(&all.parts[*number]));
             *counts.entry(route).and_modify(|count| *count += 1).or_insert(1) <= MOST_OF_A_ROUTE
         };
-        all.with_role(Role::Write).filter(is_rare).take(MOST_SUBJECTS).collect()
+        let mut tried = Vec::from_iter(all.with_role(Role::Write).filter(is_rare).take(MOST_SUBJECTS));
+        tried.extend(
+            all.with_role(Role::Login).take(usize::from(!self.replica_links(&all.stores).is_empty())),
+        );
+        tried.sort_unstable();
+        tried
     }
 
     /// The same for the search, each with the later steps that touch its data, the likeliest first.
@@ -217,6 +222,7 @@ impl User<'_> {
                     .take_while(|it| *it < number)
                     .map(|it| self.name(it))
                     .collect(),
+                is_login: part.role == Role::Login,
                 has_body: part.has_body,
                 cost: part.cost,
                 calls: part.own.iter().any(|it| !it.is_on_disk()),

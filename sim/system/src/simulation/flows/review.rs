@@ -107,6 +107,9 @@ impl User<'_> {
                 Role::Read if !rehearsal.written(part).is_empty() => {
                     "writes, but counts as a read for its method"
                 }
+                Role::Login if !self.replica_links(&rehearsal.stores).is_empty() => {
+                    "logs in, and is tried only with lagging replicas"
+                }
                 Role::Login | Role::Logout => "logs in or out, and is not put on trial",
                 _ => return None,
             };
