@@ -29,7 +29,7 @@ const EARLIEST_S: u64 = 12;
 const LEAST_PATIENCE_S: u64 = 70;
 /// For a backlog that is draining.
 const MOST_PATIENCE_S: u64 = 300;
-/// A run may take so many times its limit of wall time.
+/// From each of its seconds on, a run may take so many times its limit of wall time.
 const WALL_TIMES: u32 = 5;
 
 /// What a run has seen under its open load.
@@ -84,7 +84,6 @@ impl Context {
     ) -> bool {
         let stream = self.stream(percent, MOST_OPEN[0]).filter(|_| *self.shared.hush.lock() == Hush::Nobody);
         let Some(stream) = stream else { return false };
-        self.stage.world().allow_wall_time(WALL_TIMES);
         *self.shared.hush.lock() = Hush::Load(stream.load);
         work::count(true);
         let is_over = Arc::new(std::sync::OnceLock::new());
@@ -121,6 +120,8 @@ impl Watch<'_> {
     }
 
     async fn pass_a_second(&mut self) {
+        // A storm is dear, and a slow host must not cut its confirmation short.
+        self.context.stage.world().allow_wall_time(WALL_TIMES);
         sleep(Duration::from_secs(1)).await;
         self.gauges.0.push(self.context.read_the_gauges());
     }
