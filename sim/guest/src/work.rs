@@ -4,11 +4,8 @@
 //! answer of a kind that a machine has given while all was well keeps one of its cores busy. Any other answer, such as a
 //! refusal, is free, and so is a request that is dropped.
 
-use crate::files::Socket;
-use crate::tasks::{System, Thread};
 use kernel::World;
 use kernel::machine::MachineId;
-use kernel::net::Address;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -123,26 +120,39 @@ fn kind_of(answer: &[u8]) -> &[u8] {
     if answer.starts_with(b"HTTP/1.") { answer.get(9..12) } else { answer.get(..1) }.unwrap_or_default()
 }
 
-impl Socket {
-    /// It was accepted, and its peer has not closed it.
-    pub(crate) fn serves_a_peer(&self) -> bool {
-        self.is_sought.get()
-            && self.inner.listed().is_some_and(|it| it.state == kernel::net::SocketState::Established)
-    }
+pub(crate) fn is_counting() -> bool {
+    STATE.with_borrow(Option::is_some)
 }
 
-pub(crate) fn note_tick(system: &System) {
-    with_server(system.machine, |server| {
+pub(crate) fn note_tick(machine: MachineId, tid: i32) {
+    with_server(machine, |server| {
         server.effort.ticks += 1;
-        *server.ticks.entry(system.running.get()).or_default() += 1;
+        *server.ticks.entry(tid).or_default() += 1;
     });
 }
 
-pub(crate) fn note_closed(socket: &Socket) {
-    let Some(read_ns) = socket.heard_ns.get().filter(|_| !kernel::afterlife::is_dead()) else { return };
+pub(crate) fn note_call(machine: MachineId, to: IpAddr) {
+    STATE.with_borrow_mut(|state| {
+        state.iter_mut().for_each(|it| *it.calls.entry((machine, to)).or_default() += 1)
+    });
+}
+
+/// Gives how long the thread has to wait for a core and work on it.
+pub(crate) fn note_answer(
+    machine: MachineId,
+    cores: usize,
+    tid: i32,
+    now_ns: u64,
+    bytes: &[u8],
+) -> Option<u64> {
+    with_server(machine, |server| server.answer(cores, tid, now_ns, kind_of(bytes)))?
+}
+
+/// A connection is closed with a request that was read at this moment.
+pub(crate) fn note_unanswered(read_ns: u64) {
     let dropped = |world: &World| {
-        (world.is_asked_to_end() && socket.is_stream() && socket.is_sought.get()).then_some(())?;
-        Some(Dropped { machine: world.current_machine().ok()?, read_ns, closed_ns: world.now_ns() })
+        let machine = world.current_machine().ok().filter(|_| world.is_asked_to_end())?;
+        Some(Dropped { machine, read_ns, closed_ns: world.now_ns() })
     };
     if let Some(dropped) = kernel::with_current(|world| dropped(world)).flatten() {
         DROPPED.with_borrow_mut(|all| all.extend((all.len() < MOST_DROPPED).then_some(dropped)));
@@ -150,56 +160,20 @@ pub(crate) fn note_closed(socket: &Socket) {
 }
 
 impl Server {
-    /// Gives how long the thread has to wait for a core and work on it.
-    fn answer(&mut self, system: &System, tid: i32, kind: &[u8]) -> Option<u64> {
+    fn answer(&mut self, cores: usize, tid: i32, now_ns: u64, kind: &[u8]) -> Option<u64> {
         self.effort.answers += 1;
         self.effort.answering_ticks += self.ticks.remove(&tid).unwrap_or(0);
         let Some(price_ns) = self.price_ns else {
-            self.cores = system.hardware.cores as usize;
+            self.cores = cores;
             self.kinds.insert(kind.to_vec());
             self.threads.extend((self.threads.len() < self.cores).then_some(tid));
             return None;
         };
-        let now_ns = system.world.now_ns();
         let free_ns = self.free_ns.iter_mut().min().filter(|_| self.kinds.contains(kind))?;
         *free_ns = now_ns.max(*free_ns) + price_ns;
         let wait_ns = *free_ns - now_ns;
         let queue = wait_ns / price_ns.max(1) * self.cores as u64;
         self.effort.longest_queue = self.effort.longest_queue.max(queue);
         Some(wait_ns)
-    }
-}
-
-impl Thread {
-    /// Before it sends. On a stream, only the first bytes after those of the other side begin a call or an answer.
-    pub(crate) async fn work_for(&self, socket: &Socket, to: Option<&Address>, bytes: &[u8]) {
-        let begins = || !socket.is_unix() && (socket.heard_ns.get().is_some() || !socket.is_stream());
-        if STATE.with_borrow(Option::is_none) || !begins() || self.process.is_spared() {
-            return;
-        }
-        let Some(peer) = to.cloned().or_else(|| socket.inner.peer_address().ok()) else { return };
-        if !socket.is_sought.get() {
-            return self.count_call(&peer);
-        }
-        let answer = |server: &mut Server| server.answer(&self.system, self.tid(), kind_of(bytes));
-        if self.is_far(&peer)
-            && let Some(ns) = with_server(self.system.machine, answer).flatten()
-        {
-            self.system.clock.sleep(ns).await;
-        }
-    }
-
-    fn is_far(&self, address: &Address) -> bool {
-        let ip = address.ip().ip().to_canonical();
-        !ip.is_loopback() && !ip.is_unspecified() && ip != self.system.address
-    }
-
-    /// A new connection stands for the first call on it, so that one which is never accepted counts too.
-    pub(crate) fn count_call(&self, to: &Address) {
-        STATE.with_borrow_mut(|state| {
-            if let Some(state) = state.as_mut().filter(|_| self.is_far(to) && !self.process.is_spared()) {
-                *state.calls.entry((self.system.machine, to.ip().ip().to_canonical())).or_default() += 1;
-            }
-        });
     }
 }

@@ -14,6 +14,7 @@
 //! | `descriptors`, `io`, `polling`, `sigio` | what works on any descriptor |
 //! | `paths`, `changes`, `disk`, `locks` | the file tree |
 //! | `sockets`, `addresses`, `messages`, `control`, `options` | the network |
+//! | `answers` | calls to other machines, and answers that have a price |
 //! | `absent` | what is answered as missing |
 
 #[macro_use]
@@ -21,6 +22,7 @@ mod table;
 
 mod absent;
 mod addresses;
+mod answers;
 mod changes;
 mod control;
 mod descriptors;

@@ -11,6 +11,7 @@ use crate::tasks::{Process, System};
 use crate::threads::system_of;
 use kernel::World;
 use kernel::machine::MachineId;
+use kernel::net::SocketState;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::rc::Rc;
@@ -49,6 +50,11 @@ fn descriptions(process: &Process) -> Vec<Rc<Description>> {
     process.state().descriptors.iter().map(|(_, slot)| slot.description.clone()).collect()
 }
 
+/// It was accepted, and its peer has not closed it.
+fn serves_a_peer(socket: &Socket) -> bool {
+    socket.is_sought.get() && socket.inner.listed().is_some_and(|it| it.state == SocketState::Established)
+}
+
 fn resource_of(description: &Description) -> Resource {
     if description.downcast::<Socket>().is_some() { Resource::Connections } else { Resource::Descriptors }
 }
@@ -77,7 +83,7 @@ pub fn take(world: &World, machine: MachineId) -> BTreeMap<Resource, Stock> {
     for process in &processes {
         let all = descriptions(process);
         // A connection that it has accepted is its peer's to close first.
-        let own = all.iter().filter(|it| !it.downcast::<Socket>().is_some_and(Socket::serves_a_peer));
+        let own = all.iter().filter(|it| !it.downcast::<Socket>().is_some_and(serves_a_peer));
         own.for_each(|it| open[usize::from(resource_of(it) == Resource::Connections)] += 1);
         let left = process.descriptor_limit().saturating_sub(all.len() as u64);
         room = Some(room.map_or(left, |room| room.min(left)));

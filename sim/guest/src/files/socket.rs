@@ -231,7 +231,8 @@ impl Socket {
 
 impl Drop for Socket {
     fn drop(&mut self) {
-        crate::work::note_closed(self);
+        let is_served = self.is_sought.get() && !kernel::afterlife::is_dead() && self.is_stream();
+        self.heard_ns.get().filter(|_| is_served).into_iter().for_each(crate::work::note_unanswered);
         self.in_transit.close(self.inner.number());
     }
 }

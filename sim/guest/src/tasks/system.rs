@@ -215,7 +215,7 @@ impl System {
         const TICKS_BETWEEN_CHECKS: u64 = 8;
         self.ticks.update(|ticks| ticks + 1);
         self.meter.cpu.update(|cpu| cpu + TICK);
-        crate::work::note_tick(self);
+        crate::work::note_tick(self.machine, self.running.get());
         if !self.ticks.get().is_multiple_of(TICKS_BETWEEN_CHECKS) {
             return Ok(());
         }

@@ -117,13 +117,12 @@ pub(super) fn run(
     let ((events, heard), faults, cancel) = (mpsc::channel(), &real.faults[..], &options.cancel);
     let mut hooks = Conductor { cluster, has_faults: !faults.is_empty(), started: None, end_ns: 0 };
     let (client_counts, has_load_begun, not_injected) = (&real.clients[..], false.into(), None.into());
-    let has_a_schedule = options.schedule.is_some();
     let host = RealHost {
         cluster,
         clients,
         client_counts,
         faults,
-        has_a_schedule,
+        has_a_schedule: options.schedule.is_some(),
         cancel,
         events,
         has_load_begun,

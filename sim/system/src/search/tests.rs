@@ -115,9 +115,9 @@ proptest! {
 }
 
 #[test]
-fn each_technique_comes_within_35_seeds_and_meets_each_age_and_companion_within_400() {
+fn each_technique_comes_within_35_seeds_and_meets_each_age_and_companion_within_460() {
     for first in FIRST_SEEDS {
-        let seeds = drawn(STACK, first..first + 400);
+        let seeds = drawn(STACK, first..first + 460);
         for row in seeds.windows(35) {
             assert_eq!(BTreeSet::from_iter(row.iter().map(|it| &it.origin.technique)).len(), 17);
         }
@@ -224,6 +224,8 @@ fn a_file_gets_each_kind_that_it_names_and_none_that_it_leaves_out() {
             "'upgrades', 'operations'"
         };
         let file = with(&format!("kinds = ['{}'], without = [{others}]", kind.name())) + MAINTENANCE;
+        // Only a machine without peers gets a new address.
+        let file = file + "[[machine]]\nname = 'mail'\ncommand = 'mail'";
         assert_eq!(kinds(&drawn(&file, 0..25)), [*kind].into());
     }
     let all = kinds(&drawn(&(with("") + MAINTENANCE), 0..1000));

@@ -3,7 +3,6 @@
 use super::SystemScenario;
 use super::arrivals::Hush;
 use super::operator::Order;
-use super::storms::Watched;
 use super::wiretap::{self, Wiretap};
 use crate::search::{Subject, Survey};
 
@@ -17,6 +16,7 @@ use parking_lot::{Mutex, MutexGuard};
 use rt::sim::disk::Snapshot;
 use rt::sim::machine::MachineId;
 use rt::task::{AbortHandle, JoinHandle};
+use seedstorm::guest::work::Effort;
 use seedstorm::plan::Values;
 use seedstorm::scenario::results::finding;
 use seedstorm::{DiskModel, Recorder, Stage, Verdict};
@@ -102,6 +102,17 @@ pub(super) struct Tally {
     pub(super) watched: Option<Watched>,
     /// No seed can work with this file.
     pub(super) has_a_mistake: bool,
+}
+
+/// What a run has seen under its open load.
+#[derive(Clone, Default)]
+pub(super) struct Watched {
+    pub(super) rate: u64,
+    pub(super) lasted_ms: u64,
+    pub(super) is_carried_at_the_end: bool,
+    /// Of an answer of the busy machines, and what those have done after the faults.
+    pub(super) price_ns: Option<u64>,
+    pub(super) effort: Effort,
 }
 
 /// A task ends with whoever waits for it.

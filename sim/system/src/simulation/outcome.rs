@@ -1,9 +1,8 @@
 //! One simulated run, from its plan to what a campaign reports of it.
 
-use super::context::{Context, Shared, Tally};
+use super::context::{Context, Shared, Tally, Watched};
 use super::hangs::Hang;
 use super::rate::RATE;
-use super::storms::Watched;
 use super::{CLIENT_COUNT, SystemScenario, history};
 use crate::driver::{Control, Leeway, Notes};
 use parking_lot::Mutex;

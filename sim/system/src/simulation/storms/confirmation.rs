@@ -1,8 +1,8 @@
 //! A storm is a violation only if the same load is carried without the faults, and if it comes at other costs too.
 
-use super::Watched;
 use crate::driver::traffic::OVERLOAD;
 use crate::simulation::SystemScenario;
+use crate::simulation::context::Watched;
 use reports::record::{Excuse, Finding, Warning};
 use seedstorm::Plan;
 use seedstorm::plan::model::{Action, Step};

@@ -1,6 +1,7 @@
 //! Calls, answers and queues under an open load, second by second.
 
-use crate::driver::traffic::{Shortfall, Traffic};
+use super::load::BASELINE_NS;
+use crate::driver::traffic::{Share, Shortfall, Traffic};
 use crate::simulation::arrivals::SECOND_NS;
 use crate::simulation::context::Context;
 use reports::record::Second;
@@ -112,8 +113,9 @@ impl Gauges {
     pub(super) fn seconds(&self, traffic: &Traffic, shortfall: &Shortfall, hop: Option<Hop>) -> Vec<Second> {
         let second = |pair: &[Reading]| {
             let (period, end) = (traffic.during(pair[0].at_ns..pair[0].at_ns + SECOND_NS), &pair[1]);
-            let own = |name| period.by_request.get(name).copied().unwrap_or_default();
-            // A request is known by its name only when it has ended.
+            // A request is known by its name only when it has ended, so its arrivals are taken to be as before.
+            let of = shortfall.before.of * SECOND_NS / BASELINE_NS;
+            let own = |name| Share { served: period.by_request.get(name).map_or(0, |it| it.served), of };
             let share = shortfall.request.as_ref().filter(|_| traffic.has_several()).map_or(period.all, own);
             Second {
                 offered: share.of,

@@ -4,7 +4,7 @@ use super::gauges::{Amplifier, Gauges};
 use crate::driver::traffic::{OVERLOAD, Period, Shortfall};
 use crate::driver::{Driver, Found, Halt, Host};
 use crate::simulation::arrivals::{Hush, SECOND_NS, Stream};
-use crate::simulation::context::Context;
+use crate::simulation::context::{Context, Watched};
 use crate::system::Load;
 use futures::future::join;
 use reports::record::Curve;
@@ -20,7 +20,7 @@ const HIGHEST_RATE: u64 = 200;
 const MOST_OPEN: [usize; 2] = [300, 150];
 /// No answer costs more.
 const HIGHEST_PRICE_NS: u64 = 50_000_000;
-const BASELINE_NS: u64 = 2 * SECOND_NS;
+pub(super) const BASELINE_NS: u64 = 2 * SECOND_NS;
 /// The system has recovered if it carries the load for so long.
 const PERIOD_S: u64 = 3;
 /// From so long after the faults, a dependency that falls behind ends a run. Its confirmation waits for longer.
@@ -31,17 +31,6 @@ const LEAST_PATIENCE_S: u64 = 70;
 const MOST_PATIENCE_S: u64 = 300;
 /// From each of its seconds on, a run may take so many times its limit of wall time.
 const WALL_TIMES: u32 = 5;
-
-/// What a run has seen under its open load.
-#[derive(Clone, Default)]
-pub(in crate::simulation) struct Watched {
-    pub(super) rate: u64,
-    pub(super) lasted_ms: u64,
-    pub(super) is_carried_at_the_end: bool,
-    /// Of an answer of the busy machines, and what those have done after the faults.
-    pub(super) price_ns: Option<u64>,
-    pub(super) effort: Effort,
-}
 
 /// An open load under way.
 struct Watch<'a> {

@@ -11,4 +11,3 @@ mod gauges;
 mod load;
 
 pub(super) use confirmation::ANSWER_US;
-pub(super) use load::Watched;
