@@ -76,6 +76,7 @@ impl std::iter::Sum for Effort {
 #[derive(Clone, Copy, Debug)]
 pub struct Dropped {
     pub machine: MachineId,
+    pub peer: IpAddr,
     pub read_ns: u64,
     pub closed_ns: u64,
 }
@@ -149,10 +150,10 @@ pub(crate) fn note_answer(
 }
 
 /// A connection is closed with a request that was read at this moment.
-pub(crate) fn note_unanswered(read_ns: u64) {
+pub(crate) fn note_unanswered(read_ns: u64, peer: impl FnOnce() -> Option<IpAddr>) {
     let dropped = |world: &World| {
         let machine = world.current_machine().ok().filter(|_| world.is_asked_to_end())?;
-        Some(Dropped { machine, read_ns, closed_ns: world.now_ns() })
+        Some(Dropped { machine, peer: peer()?, read_ns, closed_ns: world.now_ns() })
     };
     if let Some(dropped) = kernel::with_current(|world| dropped(world)).flatten() {
         DROPPED.with_borrow_mut(|all| all.extend((all.len() < MOST_DROPPED).then_some(dropped)));

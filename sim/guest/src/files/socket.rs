@@ -232,7 +232,11 @@ impl Socket {
 impl Drop for Socket {
     fn drop(&mut self) {
         let is_served = self.is_sought.get() && !kernel::afterlife::is_dead() && self.is_stream();
-        self.heard_ns.get().filter(|_| is_served).into_iter().for_each(crate::work::note_unanswered);
+        if let Some(read_ns) = self.heard_ns.get().filter(|_| is_served) {
+            crate::work::note_unanswered(read_ns, || {
+                Some(self.inner.peer_address().ok()?.ip().ip().to_canonical())
+            });
+        }
         self.in_transit.close(self.inner.number());
     }
 }

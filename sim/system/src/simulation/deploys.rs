@@ -40,9 +40,12 @@ impl Context {
     pub(super) fn warn_of_dropped_requests(&self, histories: &[Vec<Entry>]) {
         let (all, world) = (work::dropped(), self.stage.world());
         let spells = if all.is_empty() || self.phase() < Phase::Faults { return } else { self.spells() };
+        // Members of a cluster send each other streams that are never answered.
+        let own = Vec::from_iter(self.stage.machines().into_values().map(|id| world.host(id).1));
+        let is_of_a_client = |it: &&Dropped| !own.contains(&it.peer);
         let loads = self.system.loads.iter().zip(histories);
         for (load, history) in loads.filter(|(load, _)| load.spec.protocol == Some(Protocol::Http)) {
-            for Dropped { machine, read_ns, closed_ns } in &all {
+            for Dropped { machine, read_ns, closed_ns, .. } in all.iter().filter(is_of_a_client) {
                 let name = world.host(*machine).0;
                 let mut in_force =
                     spells.iter().filter(|it| it.from_ns <= *closed_ns && it.to_ns >= *read_ns);
