@@ -3,7 +3,7 @@
 use crate::evidence::Witness;
 use reports::model::SeedResult;
 
-/// Adds to what a campaign has to show; see [`Trial::coverage`].
+/// Adds to what a campaign has to show; see [`super::Trial::coverage`].
 pub struct Coverage(pub(super) Witness);
 
 impl Coverage {
