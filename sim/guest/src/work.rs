@@ -155,7 +155,7 @@ pub(crate) fn note_unanswered(read_ns: u64, peer: impl FnOnce() -> Option<IpAddr
         let machine = world.current_machine().ok().filter(|_| world.is_asked_to_end())?;
         Some(Dropped { machine, peer: peer()?, read_ns, closed_ns: world.now_ns() })
     };
-    if let Some(dropped) = kernel::with_current(|world| dropped(world)).flatten() {
+    if let Some(dropped) = kernel::with_current(dropped).flatten() {
         DROPPED.with_borrow_mut(|all| all.extend((all.len() < MOST_DROPPED).then_some(dropped)));
     }
 }
