@@ -114,7 +114,8 @@ impl Period {
         let is_short = |before: Share, now: Share| now.percent() * 5 < before.percent() * 4;
         let working = before.by_request.iter().filter(|(_, it)| it.of >= FEWEST && it.percent() >= 90);
         let mut short = working.filter_map(|(request, before)| {
-            let now = self.by_request.get(request).filter(|now| is_short(*before, **now))?;
+            let now =
+                self.by_request.get(request).filter(|now| now.of >= FEWEST && is_short(*before, **now))?;
             Some(Shortfall { request: Some(request.clone()), before: *before, now: *now })
         });
         let whole = Shortfall { request: None, before: before.all, now: self.all };

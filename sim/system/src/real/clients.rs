@@ -69,6 +69,9 @@ impl BuiltIn {
         let (before, last, tail_ns) = (until(from_ns), until(end_ns), end_ns.saturating_sub(to_ns));
         let is_comparable = before.is_carried() && last.all.of * 10 <= before.all.of * 11;
         if !is_comparable || tail_ns < PERIOD_NS {
+            let clause = "`overload` was not checked: that needs a load which is carried for 3 s before the faults, and \
+                          goes on for 3 s after them at no higher rate";
+            host.notes().record.omissions.insert(clause.into());
             return Ok(());
         }
         host.notes().count(OVERLOAD, last.all.of, tail_ns);

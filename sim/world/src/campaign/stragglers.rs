@@ -53,16 +53,15 @@ impl Stragglers {
     pub(super) fn cut_off(&mut self, plan: &Plan, took: Duration, lasts: Duration) {
         self.cut_off.insert(plan.seed);
         let usual = self.first.map(|first| first.max(self.spent / self.ended));
-        if !is_meant_to_last(plan)
-            && usual.is_some_and(|usual| took > (usual * TIMES_THE_FIRST).max(lasts / EATEN_PART))
-        {
+        if usual.is_some_and(|usual| took > (usual * TIMES_THE_FIRST).max(lasts / EATEN_PART)) {
             self.note_unfinished(plan);
         }
     }
 
     fn note_unfinished(&mut self, plan: &Plan) {
         self.unfinished.insert(plan.seed);
-        self.suspects.extend(plan.faults.iter().all(|it| it.for_ms <= FULL_LOAD_MS).then_some(plan.seed));
+        let is_explained = is_meant_to_last(plan) || plan.faults.iter().any(|it| it.for_ms > FULL_LOAD_MS);
+        self.suspects.extend((!is_explained).then_some(plan.seed));
     }
 
     pub(super) fn resume(&mut self) -> Option<Drawn> {

@@ -48,7 +48,8 @@ impl Context {
             }
         }
         if is_broken {
-            self.omit("a search for leaks ended early, because requests began to fail".into());
+            let why = if has_trouble { "a program ended" } else { "requests began to fail" };
+            self.omit(format!("a search for leaks ended early, because {why}"));
         }
         // The usual checkers see it when it happens in the run itself. Other techniques have the outages.
         if has_trouble && outage.is_none() {

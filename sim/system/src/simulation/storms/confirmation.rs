@@ -8,6 +8,7 @@ use seedstorm::Plan;
 use seedstorm::plan::model::{Action, Step};
 use seedstorm::plan::{Kind, Knob};
 use seedstorm::scenario::{Keep, Outcome, Trial};
+use std::cell::Cell;
 
 /// It changes no run. A case holds it, so that every host comes to the same verdict.
 pub(in crate::simulation) const ANSWER_US: Knob = Knob {
@@ -63,8 +64,9 @@ impl SystemScenario {
         let percent = percent.filter(|it| *it <= DEAREST * 100 && effort.longest_queue <= LONGEST_QUEUE);
         let command = self.load_line(&outcome.plan, watched.rate, percent.unwrap_or(100).max(100));
         let has_others = !outcome.result.record().violations().all(is_a_storm);
-        let excuse =
-            (is_wanted() || has_others).then(|| self.excuse(&outcome.plan, watched, percent.is_some(), keep));
+        let was_cut = Cell::new(false);
+        let excuse = (is_wanted() || has_others)
+            .then(|| self.excuse(&outcome.plan, watched, percent.is_some(), keep, &was_cut));
         outcome.result.amend(|record| {
             let Some(storm) = record.findings.iter_mut().find(|it| is_a_storm(it)) else { return };
             storm.clues.curve.iter_mut().for_each(|curve| curve.command.clone_from(&command));
@@ -74,8 +76,13 @@ impl SystemScenario {
             record
                 .omissions
                 .insert(format!("a run ended at an overload that does not count, because {excuse}"));
-            if *excuse == Excuse::Unconfirmed {
-                let text = format!("if work were dearer, {}", storm.violation.evidence);
+            if *excuse == Excuse::Unconfirmed || was_cut.get() {
+                let doubt = if was_cut.get() {
+                    "a run that was to confirm this has not ended:"
+                } else {
+                    "if work were dearer,"
+                };
+                let text = format!("{doubt} {}", storm.violation.evidence);
                 record.warnings.push(Warning { signature: storm.signature.clone(), text });
             }
         });
@@ -85,7 +92,14 @@ impl SystemScenario {
         outcome.remarks.extend(command.map(|line| format!("to try the overload on real processes: {line}")));
     }
 
-    fn excuse(&self, plan: &Plan, watched: &Watched, is_near: bool, keep: Keep) -> Option<Excuse> {
+    fn excuse(
+        &self,
+        plan: &Plan,
+        watched: &Watched,
+        is_near: bool,
+        keep: Keep,
+        was_cut: &Cell<bool>,
+    ) -> Option<Excuse> {
         let run = |plan: Plan, is_patient| {
             let (scenario, mut seen) = (SystemScenario { is_patient, ..self.clone() }, None);
             let outcome = Trial::new(plan, keep).in_attempts(|trial| {
@@ -93,6 +107,7 @@ impl SystemScenario {
                 seen = aftermath.watched;
                 Ok(outcome)
             });
+            was_cut.set(was_cut.get() || seen.is_none());
             let has_a_storm = outcome.is_ok_and(|it| it.result.record().findings.iter().any(is_a_storm));
             (has_a_storm, seen.is_some_and(|it| it.is_carried_at_the_end))
         };

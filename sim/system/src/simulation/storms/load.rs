@@ -201,8 +201,10 @@ impl Watch<'_> {
             if after_s >= if has_a_backlog { MOST_PATIENCE_S.max(patience_s) } else { patience_s } {
                 match last.open <= before.open + 1 {
                     true => driver.warn(finding("the others fail at once").about(system, self.load())),
-                    false if has_a_price => context.omit("a backlog drained slowly at assumed costs".into()),
-                    false => driver.warn(finding("the backlog drains slowly").about(system, self.load())),
+                    false if has_a_price => context.omit(
+                        "a load was not carried again at assumed costs, which was not confirmed".into(),
+                    ),
+                    false => driver.warn(finding("no lasting backlog was shown").about(system, self.load())),
                 }
                 return false;
             }
