@@ -11,14 +11,27 @@ export PATH="$cache/tools/bin:$PATH"
 mkdir -p "$CARGO_TARGET_DIR"
 
 # Cargo goes by file times alone, so it would take what another checkout has built since for this one's: that
-# checkout's code, with its paths compiled in. Newer times keep the incremental cache, which `cargo clean` would not.
+# checkout's code, with its paths compiled in. That includes the C and the texts that are compiled in.
 last_checkout="$CARGO_TARGET_DIR/last-checkout"
 if [ ! -f "$last_checkout" ] || [ "$(cat "$last_checkout")" != "$PWD" ]; then
-    find . -name target -prune -o -name '*.rs' -exec touch -c {} +
+    find . \( -name target -o -name .git -o -path ./reports/out \) -prune -o -type f -exec touch -c {} +
     printf '%s\n' "$PWD" >"$last_checkout"
 fi
 
-durations=()
+# Steps run in processes of their own, so their lines of the summary are kept in a file.
+begin_steps() {
+    steps_directory="$(mktemp -d)"
+    lane=''
+    trap '[ -z "$lane" ] || kill -- "-$lane" 2>/dev/null || true; rm -rf "$steps_directory"' EXIT
+}
+
+# Sets `cpu` to the seconds of this shell and of all children that have ended.
+read_cpu() {
+    local stat fields
+    read -r stat <"/proc/$BASHPID/stat"
+    read -ra fields <<<"${stat##*) }"
+    cpu=$(((fields[11] + fields[12] + fields[13] + fields[14]) / 100))
+}
 
 # step NAME COMMAND…: runs a command, says how long it took, and ends everything if it fails.
 # Inside a function that is called here `set -e` is off: such a function returns its failures itself.
@@ -26,19 +39,39 @@ step() {
     local name=$1 began=$SECONDS status=0
     shift
     printf '\n=== %s\n' "$name"
-    "$@" || status=$?
+    (
+        "$@" || exit
+        read_cpu
+        printf '%6d s %6d s  %s\n' "$((SECONDS - began))" "$cpu" "$name" >>"$steps_directory/summary"
+        printf '=== done in %d s, with %d s of CPU: %s\n' "$((SECONDS - began))" "$cpu" "$name"
+    ) || status=$?
     if [ "$status" -ne 0 ]; then
         printf '\n=== FAILED with exit code %d after %d s: %s\n' "$status" "$((SECONDS - began))" "$name"
         exit "$status"
     fi
-    durations+=("$(printf '%6d s  %s' "$((SECONDS - began))" "$name")")
-    printf '=== done in %d s: %s\n' "$((SECONDS - began))" "$name"
+}
+
+# together FIRST SECOND: runs the steps of two functions at the same time. What the second prints comes afterwards.
+together() {
+    local status=0
+    # With job control it has a process group, which ends as a whole, and it does not ignore SIGINT.
+    set -m
+    "$2" </dev/null >"$steps_directory/lane" 2>&1 &
+    lane=$!
+    set +m
+    "$1"
+    wait "$lane" || status=$?
+    lane=''
+    cat "$steps_directory/lane"
+    [ "$status" -eq 0 ] || exit "$status"
 }
 
 summary() {
-    printf '\n=== All %d steps passed\n' "${#durations[@]}"
-    printf '%s\n' "${durations[@]}"
-    printf '%6d s  in all\n' "$SECONDS"
+    printf '\n=== All %d steps passed\n' "$(wc -l <"$steps_directory/summary")"
+    printf '%8s %8s\n' wall CPU
+    cat "$steps_directory/summary"
+    read_cpu
+    printf '%6d s %6d s  in all\n' "$SECONDS" "$cpu"
 }
 
 # Storm as the tests have built it: a release build of its own would take longer than all that is done with it.
@@ -49,12 +82,12 @@ storm() {
 # stock_programs [NAME…]: installs them, and sees that their seeds pass and repeat. With an example among the targets,
 # cargo chooses the features that the tests were built with, and compiles nothing again.
 stock_programs() {
-    .ci/programs "$@" && cargo build --features sim --bin programs --example tickets &&
+    .ci/programs "$@" && cargo build --workspace --features sim --bin programs --example tickets &&
         "$CARGO_TARGET_DIR/debug/programs" table "$@"
 }
 
-# Where nothing is simulated, the cluster's crates compile in a fraction of the time without optimisation.
+# Where nothing is simulated, these crates compile in a fraction of the time without optimisation.
 unoptimised=()
-for package in apps client columns platform replica seedstorm-rt; do
+for package in apps client columns conform platform replica seedstorm-{check,openapi,plan,rt}; do
     unoptimised+=(--config "profile.dev.package.$package.opt-level=0")
 done
