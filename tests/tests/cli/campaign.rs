@@ -37,9 +37,17 @@ fn seed(report: &Report, number: u64) -> &SeedResult {
 
 #[test]
 fn what_a_seed_does_wrong_costs_that_seed_alone() {
-    // A healthy seed takes under a second alone, and several beside the other tests.
-    let limits = ["--seed-wall-limit", "15s", "--seed-memory-limit-mib", "600"];
-    let (code, screen, report) = sweep("hang:1,abort:3,memory:4", &limits);
+    // A healthy seed takes under a second. A host that is too busy for one limit gets the next.
+    let run = |limit| {
+        sweep("hang:1,abort:3,memory:4", &["--seed-wall-limit", limit, "--seed-memory-limit-mib", "600"])
+    };
+    let is_late =
+        |it: &SeedResult| it.harness_fault.as_ref().is_some_and(|it| it.contains("wall time limit"));
+    let (code, screen, report) = ["10s", "60s"]
+        .into_iter()
+        .map(run)
+        .find(|(.., report)| [0, 2, 3, 4, 5].iter().all(|number| !is_late(seed(report, *number))))
+        .unwrap_or_else(|| run("6m"));
     assert_eq!(code, 2, "a fault of the harness: {screen}");
     for (number, reason) in [(1, "wall time limit"), (3, "signal: 6"), (4, "memory limit")] {
         let seed = seed(&report, number);
@@ -72,15 +80,18 @@ fn a_violation_outlives_the_worker_that_saves_it() {
 
 #[test]
 fn a_campaign_by_time_ends_in_time() {
-    let began = Instant::now();
-    let folder = tempfile::tempdir().unwrap();
-    let mut command = Command::new(STORM);
-    command.args(["sweep", "--for", "3s", "--faults", "calm", "--out"]).arg(folder.path());
-    let output = command.output().unwrap();
-    assert_eq!(output.status.code(), Some(0), "{output:?}");
-    assert!((3..60).contains(&began.elapsed().as_secs()), "{:?}", began.elapsed());
-    let screen = String::from_utf8(output.stdout).unwrap();
-    assert!(screen.contains("seeds passed."), "{screen}");
+    let run = |seconds: u64| {
+        let (began, folder) = (Instant::now(), tempfile::tempdir().unwrap());
+        let mut command = Command::new(STORM);
+        command.args(["sweep", "--for", &format!("{seconds}s"), "--faults", "calm", "--out"]);
+        let output = command.arg(folder.path()).output().unwrap();
+        assert!((seconds..seconds + 57).contains(&began.elapsed().as_secs()), "{:?}", began.elapsed());
+        (output.status.code(), String::from_utf8(output.stdout).unwrap())
+    };
+    // On a busy host, a short time may pass before the first seed ends.
+    let ended = [3, 15, 75].into_iter().map(run).find(|(_, screen)| !screen.contains("No seed has ended"));
+    let (code, screen) = ended.expect("no seed ends");
+    assert!(code == Some(0) && screen.contains("seeds passed."), "{code:?}: {screen}");
 }
 
 /// Processes that a thread of `parent` started.

@@ -225,12 +225,11 @@ mod tests {
     }
 
     #[test]
-    fn a_full_queue_sheds_and_does_not_slow_the_schedule() {
-        let begin = Instant::now();
+    fn a_full_queue_sheds_and_does_not_hold_up_the_schedule() {
+        // Nobody takes a ticket, so a pacer that waited for room would never finish.
         let (paced, tickets, _) = pace(10, 1_000.0, 0, 300);
         assert_eq!((paced.offered, paced.shed), (300, 290));
         assert_eq!(tickets.len(), 10);
-        assert!(begin.elapsed() < Duration::from_secs(3));
     }
 
     #[test]

@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::process::{Command, Stdio};
 use toml::{Table, Value};
 
-/// `.ci/manual` sets it to what it has provided, with spaces between: programs, and `time`.
+/// `.ci/manual` sets it to what it has provided, with spaces between: programs, and `time`. Then only the examples
+/// that need one of those run, for the others are part of every `cargo test`.
 const PROVIDED: &str = "SEEDSTORM_MANUAL_HAS";
 
 /// What an example gets of the variables that `.ci/manual` has set, besides `PATH`.
@@ -132,14 +133,17 @@ fn complaint(code: &Code, cause: &str) -> String {
 #[test]
 fn every_example_runs() {
     let (rules, all, provided) = (Rules::read(), all_code(), std::env::var(PROVIDED).unwrap_or_default());
-    let is_provided = |need: &String| provided.split(' ').any(|it| it == need);
+    let is_due = |rule: &Rule| match &rule.needs {
+        Some(need) => provided.split(' ').any(|it| it == need),
+        None => provided.is_empty(),
+    };
     let examples = all.iter().filter_map(|code| Some((code, rules.for_example(code)?)));
-    let mut examples =
-        Vec::from_iter(examples.filter(|(_, it)| it.not_run.is_none() && it.needs.iter().all(is_provided)));
+    let mut examples = Vec::from_iter(examples.filter(|(_, it)| it.not_run.is_none() && is_due(it)));
     let mut seen = BTreeSet::new();
     examples
         .retain(|(code, rule)| seen.insert((code.text.clone(), rule.before.clone(), rule.shares.clone())));
-    assert!(examples.len() > 15, "found only {examples:?}");
+    let least = if provided.is_empty() { 16 } else { 1 };
+    assert!(examples.len() >= least, "found only {examples:?}");
     let (new, mut shared) = (|| Project::new(&rules, &all), BTreeMap::new());
     let failed = examples.iter().filter_map(|(code, rule)| {
         let ran = match &rule.shares {

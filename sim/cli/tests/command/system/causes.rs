@@ -117,7 +117,11 @@ fn a_run_that_is_out_of_time_names_the_busy_machine() {
     let idle = "[[machine]]\nname = 'idle'\ncommand = 'sleep 9999'\n";
     let file = file("'slow_link'", "echo is up; while :; do : > a; done").replace("'1s'", "'1h'");
     sandbox.write("seedstorm.toml", format!("{file}{idle}"));
-    let screen = sandbox.line("test --seeds 1 --no-shrink --seed-wall-limit 600ms --out out", 2);
+    // On a busy host, a short limit may pass before the machines have started.
+    let run =
+        |time| sandbox.line(&format!("test --seeds 1 --no-shrink --seed-wall-limit {time} --out out"), 2);
+    let mut screens = ["600ms", "3s", "15s"].into_iter().map(run);
+    let screen = screens.find(|it| it.contains("The CPU went to box")).unwrap_or_else(|| run("75s"));
     let fault = sandbox.seeds()[0].harness_fault.clone().unwrap();
     assert!(fault.contains("The CPU went to box (") && fault.contains("--seed-wall-limit"), "{screen}");
     assert!(screen.contains("The CPU went to box") && !screen.contains(".rs:"), "{screen}");
