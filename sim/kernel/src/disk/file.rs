@@ -258,11 +258,22 @@ impl OpenFile {
     /// # Errors
     /// Those of `mmap(2)`: `EACCES` unless the file is open for reading, and for writing if the mapping `is_writable`.
     pub fn map(&self, is_writable: bool) -> io::Result<Mapping> {
-        let memory = self.with(|image, ino| {
+        let mapping = self.map_lazily(is_writable)?;
+        mapping.fill(0..u64::MAX);
+        Ok(Mapping { is_lazy: false, ..mapping })
+    }
+
+    /// The same, but the memory of a large file may [lack bytes](Mapping::is_lazy).
+    ///
+    /// # Errors
+    /// As [`OpenFile::map`].
+    #[doc(hidden)]
+    pub fn map_lazily(&self, is_writable: bool) -> io::Result<Mapping> {
+        self.with(|image, ino| {
             fail_if(!self.is_readable() || (is_writable && !self.is_writable()), libc::EACCES)?;
-            image.share(ino, is_writable)
-        })?;
-        Ok(Mapping { file: self.clone(), memory })
+            let memory = image.share(ino, is_writable)?;
+            Ok(Mapping { file: self.clone(), memory, is_lazy: image.is_lazy(ino) })
+        })
     }
 }
 
@@ -365,9 +376,27 @@ impl OpenFile {
 pub struct Mapping {
     file: OpenFile,
     memory: Arc<OwnedFd>,
+    is_lazy: bool,
 }
 
 impl Mapping {
+    /// [`Mapping::fill`] works in blocks of this size.
+    #[doc(hidden)]
+    pub const BLOCK_BYTES: u64 = super::store::BLOCK_BYTES as u64;
+
+    /// True if no byte of the memory may be touched before [`Mapping::fill`] was called for it.
+    #[doc(hidden)]
+    pub fn is_lazy(&self) -> bool {
+        self.is_lazy
+    }
+
+    /// Puts these bytes of the file into the memory. No run depends on when that is done, or how often.
+    #[doc(hidden)]
+    pub fn fill(&self, bytes: Range<u64>) {
+        let _nobodys = crate::profile::nobodys();
+        self.file.0.view.state.lock().fill(self.file.0.ino, &self.memory, pages_of(&bytes));
+    }
+
     /// Announces stores at the present simulated time: call it before the process that maps the memory runs on.
     /// Background writeback counts their age from here, and does not look for stores that were never announced.
     ///
@@ -382,7 +411,7 @@ impl Mapping {
     /// # Errors
     /// As [`OpenFile::map`].
     pub fn make_writable(&self) -> io::Result<()> {
-        self.file.map(true).map(drop)
+        self.file.map_lazily(true).map(drop)
     }
 
     /// The file that is mapped.

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `model` | the models of what survives a power loss |
 //! | `errno`, `caller`, `stat`, `counters` | errors, credentials, and what can be learnt about inodes and disks |
+//! | `store` | a file of the host that holds the blocks of prepared disks |
 //! | `pages`, `cache` | the bytes of a file, and the memory that another process can map |
 //! | `content` | one file: its durable image, its live one, the writes between them, its bad sectors |
 //! | `inode`, `journal`, `locks` | inodes, their changes that are not durable, advisory locks |
@@ -46,6 +47,7 @@ mod snapshot;
 mod snapshot_bytes;
 mod sparing;
 mod stat;
+mod store;
 mod view;
 mod volume;
 mod window;
@@ -66,6 +68,8 @@ pub use snapshot::{Snapshot, SnapshotEntry};
 pub use sparing::{Spared, Sparing};
 pub use stat::{Entry, FileKind, SetTime, Stat};
 use std::sync::Arc;
+#[doc(hidden)]
+pub use store::Store;
 use tokio::sync::Notify;
 pub(crate) use volume::FIRST_SHARED_INODE;
 
@@ -93,15 +97,17 @@ impl DiskState {
 pub(crate) struct NewDisks {
     seed: u64,
     model: DiskModel,
+    spill: Option<Store>,
 }
 
 impl NewDisks {
     pub(crate) fn new(seed: u64) -> Self {
-        NewDisks { seed, model: DiskModel::default() }
+        NewDisks { seed, model: DiskModel::default(), spill: None }
     }
 
     pub(crate) fn make(&self) -> DiskState {
-        let image = Mutex::new(Image::new(self.model, self.seed));
-        DiskState(Arc::new(Shared { image, mended: Notify::new() }))
+        let mut image = Image::new(self.model, self.seed);
+        image.spill_to(self.spill.clone());
+        DiskState(Arc::new(Shared { image: Mutex::new(image), mended: Notify::new() }))
     }
 }

@@ -2,6 +2,7 @@
 
 use super::content::Content;
 use super::inode::{Body, Directory, Ino, Inode, ROOT};
+use super::pages::Pages;
 use super::window::Window;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -25,12 +26,8 @@ pub enum SnapshotEntry {
     Fifo,
 }
 
-/// A file of a snapshot: written at once and synced, so it has no holes.
-pub(super) fn durable_file(bytes: &[u8]) -> Body {
-    let mut content = Box::<Content>::default();
-    content.write(0, bytes, 0);
-    content.sync();
-    Body::File(content)
+pub(super) fn durable_file(pages: Pages) -> Body {
+    Body::File(Box::new(Content::of(pages)))
 }
 
 impl Snapshot {

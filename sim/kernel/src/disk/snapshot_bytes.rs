@@ -1,15 +1,17 @@
-//! A snapshot as bytes, for another process of the same build. The format has no version and no checksum: whoever
-//! stores it answers for both.
+//! A snapshot as bytes, for another process of the same build. The format has no version, and only blocks have
+//! checksums: whoever stores it answers for the rest.
 
 use super::caller::Access;
 use super::image::FILE_BYTES;
 use super::inode::{Body, Directory, Ino, Inode, ROOT, Times};
-use super::pages::PAGE_BYTES;
+use super::pages::{PAGE_BYTES, Pages};
 use super::snapshot::{Snapshot, durable_file};
+use super::store::{Block, Store};
 use serde::{Deserialize, Serialize};
 use serde_bytes::Bytes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
+use std::io;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// All that `Image::copy` keeps of an inode.
@@ -33,6 +35,11 @@ enum StoredBody<'a> {
     Directory(BTreeMap<OsString, Ino>),
     Symlink(OsString),
     Fifo,
+    /// A file whose bytes lie in a store.
+    Blocks {
+        len: usize,
+        blocks: Vec<Block>,
+    },
 }
 
 /// From 1970. A file may be dated before that, which serde's form of a `SystemTime` refuses.
@@ -61,28 +68,43 @@ impl Snapshot {
     pub fn encode(&self) -> impl Iterator<Item = Vec<u8>> {
         self.0.iter().filter_map(|(ino, inode)| {
             let bytes = inode.content().map(|content| content.live().to_vec()).unwrap_or_default();
-            let body = match &inode.body {
-                Body::File(_) => StoredBody::File { len: bytes.len(), runs: runs(&bytes) },
-                Body::Directory(directory) => StoredBody::Directory(directory.durable.clone()),
-                Body::Symlink(target) => StoredBody::Symlink(target.clone()),
-                Body::Fifo => StoredBody::Fifo,
-                // A snapshot has none.
-                Body::Socket => return None,
-            };
-            let (Access { mode, uid, gid }, Times { accessed, modified, changed, created }) =
-                (inode.access, inode.times);
-            let times = [accessed, modified, changed, created].map(Time::of);
-            let stored = Stored { ino: *ino, access: [mode, uid, gid], times, body };
-            Some(postcard::to_stdvec(&stored).expect("plain data of known lengths"))
+            Stored::encode(*ino, inode, StoredBody::File { len: bytes.len(), runs: runs(&bytes) })
         })
     }
 
     /// From all pieces of [`Snapshot::encode`], joined. `None` if they are no tree of files.
-    pub fn decode(mut bytes: &[u8]) -> Option<Self> {
+    pub fn decode(bytes: &[u8]) -> Option<Self> {
+        Snapshot::read(bytes, None)
+    }
+
+    /// Hands the bytes of its files to `put`, in order and in blocks, and leaves out those that are all zeros. `put`
+    /// says where in a file it has stored each. Gives all the rest, for [`Snapshot::open`].
+    ///
+    /// # Errors
+    /// Those of `put`, or a store of its own is damaged.
+    #[doc(hidden)]
+    pub fn store(&self, mut put: impl FnMut(&[u8]) -> io::Result<u64>) -> io::Result<Vec<u8>> {
+        let (mut index, nothing) = (Vec::new(), Pages::default());
+        for (ino, inode) in &self.0 {
+            let pages = inode.content().map_or(&nothing, |content| content.live().pages());
+            let file = StoredBody::Blocks { len: pages.len(), blocks: pages.to_blocks(&mut put)? };
+            index.extend(Stored::encode(*ino, inode, file).unwrap_or_default());
+        }
+        Ok(index)
+    }
+
+    /// From what [`Snapshot::store`] has given and put. It reads no block. A run that meets a damaged one is
+    /// [abandoned](crate::World::abandon_run).
+    #[doc(hidden)]
+    pub fn open(index: &[u8], store: &Store) -> Option<Self> {
+        Snapshot::read(index, Some(store))
+    }
+
+    fn read(mut bytes: &[u8], store: Option<&Store>) -> Option<Self> {
         let mut inodes = BTreeMap::new();
         while !bytes.is_empty() {
             let (stored, rest) = postcard::take_from_bytes::<Stored<'_>>(bytes).ok()?;
-            inodes.insert(stored.ino, stored.restored()?);
+            inodes.insert(stored.ino, stored.restored(store)?);
             bytes = rest;
         }
         is_tree(&inodes).then_some(Snapshot(inodes))
@@ -90,15 +112,34 @@ impl Snapshot {
 }
 
 impl Stored<'_> {
-    fn restored(self) -> Option<Inode> {
+    /// `file` is its body if it is one.
+    fn encode(ino: Ino, inode: &Inode, file: StoredBody<'_>) -> Option<Vec<u8>> {
+        let body = match &inode.body {
+            Body::File(_) => file,
+            Body::Directory(directory) => StoredBody::Directory(directory.durable.clone()),
+            Body::Symlink(target) => StoredBody::Symlink(target.clone()),
+            Body::Fifo => StoredBody::Fifo,
+            // A snapshot has none.
+            Body::Socket => return None,
+        };
+        let (Access { mode, uid, gid }, Times { accessed, modified, changed, created }) =
+            (inode.access, inode.times);
+        let times = [accessed, modified, changed, created].map(Time::of);
+        let stored = Stored { ino, access: [mode, uid, gid], times, body };
+        Some(postcard::to_stdvec(&stored).expect("plain data of known lengths"))
+    }
+
+    fn restored(self, store: Option<&Store>) -> Option<Inode> {
         let body = match self.body {
             StoredBody::File { len, runs } => {
-                let mut bytes = (len as u64 <= FILE_BYTES).then(|| vec![0; len])?;
+                let mut pages = (len as u64 <= FILE_BYTES).then(Pages::default)?;
+                pages.set_len(len);
                 for (offset, run) in runs {
-                    bytes.get_mut(offset..)?.get_mut(..run.len())?.copy_from_slice(run);
+                    (offset.checked_add(run.len())? <= len).then(|| pages.write(offset, run))?;
                 }
-                durable_file(&bytes)
+                durable_file(pages)
             }
+            StoredBody::Blocks { len, blocks } => durable_file(Pages::on(store?, blocks, len)?),
             StoredBody::Directory(durable) => Body::Directory(Directory { durable, ..Directory::default() }),
             StoredBody::Symlink(target) => Body::Symlink(target),
             StoredBody::Fifo => Body::Fifo,
@@ -151,7 +192,9 @@ mod tests {
                         let at = below(rng, bytes.len());
                         bytes[at] = 7;
                     }
-                    durable_file(&bytes)
+                    let mut pages = Pages::default();
+                    pages.write(0, &bytes);
+                    durable_file(pages)
                 }
             };
             let mut time = || {

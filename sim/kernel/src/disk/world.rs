@@ -1,7 +1,7 @@
 //! Disks in a world: which one a task writes to, their faults, and what is done to them from outside.
 
 use super::view::View;
-use super::{Caller, Disk, DiskFault, DiskModel, Snapshot, Sparing};
+use super::{Caller, Disk, DiskFault, DiskModel, Snapshot, Sparing, Store};
 use crate::acts::What;
 use crate::injection::Injection;
 use crate::machine::MachineId;
@@ -17,6 +17,13 @@ impl World {
     #[doc(hidden)]
     pub fn set_sparing(&self, sparing: Option<Sparing>) {
         self.state.lock().sparing = sparing;
+    }
+
+    /// Has the disks and volumes that are added from now on keep most of their bytes in an empty file of the host.
+    /// Writes become durable when they go there, so this is only for a world without faults, which is never forked.
+    #[doc(hidden)]
+    pub fn spill_disks_to(&self, store: Store) {
+        self.state().new_disks.spill = Some(store);
     }
 
     /// The disk of the machine that the current task runs on.

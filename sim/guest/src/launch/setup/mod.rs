@@ -5,7 +5,7 @@
 //! |---|---|
 //! | `recipe` | the commands of a set-up, and how they run |
 //! | `key` | the name of its disk in the cache |
-//! | `entry` | that disk as bytes, unless it holds a secret |
+//! | `entry` | a head and some disks as a file, unless they hold a secret |
 //! | `cache` | a bounded directory of such entries |
 //! | `claim` | who makes an entry while others wait |
 
@@ -16,12 +16,16 @@ mod key;
 mod recipe;
 
 use super::{Command, SpawnError};
+use crate::fs::Answers;
 use crate::inputs;
 use cache::Cache;
+use entry::Entry;
 use kernel::World;
 use kernel::machine::MachineId;
 use parking_lot::Mutex;
 use recipe::{Prepared, Recipe};
+use seedstorm_template::secrets::Secrets;
+use std::ffi::OsString;
 use std::{panic, thread};
 
 impl Command {
@@ -57,11 +61,26 @@ fn apart(recipe: &Recipe) -> Result<Prepared, SpawnError> {
     })
 }
 
+impl Recipe {
+    fn secrets(&self) -> Secrets {
+        let mut secrets = Secrets::default();
+        self.steps.iter().flat_map(|step| &step.secrets).for_each(|secret| secrets.insert(secret));
+        secrets
+    }
+
+    /// `None` if the host would answer the set-up otherwise today.
+    fn found(&self, Entry { head, mut disks }: Entry) -> Option<Prepared> {
+        let (answers, host_files) = postcard::from_bytes::<(Answers, Vec<OsString>)>(&head).ok()?;
+        let disk = disks.pop().filter(|_| answers.still_hold(&self.unlisted()))?;
+        Some(Prepared { disk, host_files, answers })
+    }
+}
+
 fn find_or_make(recipe: &Recipe) -> Result<Prepared, SpawnError> {
     let Some((key, cache)) = key::of(recipe).and_then(|key| Some((key, Cache::open()?))) else {
         return recipe.run();
     };
-    let find = || entry::decode(&cache.load(key)?, recipe);
+    let find = || recipe.found(Entry::load(&cache, key)?);
     if let Some(found) = find() {
         return Ok(found);
     }
@@ -70,13 +89,12 @@ fn find_or_make(recipe: &Recipe) -> Result<Prepared, SpawnError> {
     if let Some(found) = find() {
         return Ok(found);
     }
-    let made = recipe.run()?;
+    let mut made = recipe.run()?;
     // A host that has changed during the set-up may have shown it a mixture.
-    if made.answers.still_hold(&recipe.unlisted()) {
-        match entry::encode(&made, recipe, cache.longest_entry()) {
-            Some(pieces) => cache.save(key, &pieces),
-            None => cache.refuse(key),
-        }
+    if made.answers.still_hold(&recipe.unlisted())
+        && let Ok(head) = postcard::to_stdvec(&(&made.answers, &made.host_files))
+    {
+        made.disk = Entry { head, disks: vec![made.disk] }.save(&cache, key, &recipe.secrets()).remove(0);
     }
     drop(claim);
     Ok(made)

@@ -1,9 +1,41 @@
 //! Damage to a file: sectors that rot or cannot be read, and writes that land elsewhere.
 
 use super::{Bad, Content, HOLE, Stray, UNSYNCED, covered, touched};
-use crate::disk::pages::{SECTOR_BYTES, Written};
+use crate::disk::pages::{Pages, SECTOR_BYTES, Written};
 use crate::injection::Injection;
 use crate::rng::Rng;
+use std::ops::Range;
+
+/// The number at this place of some runs of numbers.
+pub(in crate::disk) fn nth_of<T>(
+    runs: impl IntoIterator<Item = (T, Range<usize>)>,
+    mut place: usize,
+) -> Option<(T, usize)> {
+    runs.into_iter().find_map(|(owner, run)| {
+        let found = (place < run.len()).then(|| (owner, run.start + place));
+        place = place.saturating_sub(run.len());
+        found
+    })
+}
+
+/// The old sectors of a file that hold more than zeros, the newest first. They are counted, and not listed.
+pub(in crate::disk) struct Used<'a> {
+    pages: &'a Pages,
+    /// Some sectors, their age, and how many of them are used.
+    parts: Vec<(Range<usize>, u32, usize)>,
+}
+
+impl Used<'_> {
+    pub(in crate::disk) fn count(&self) -> usize {
+        self.parts.iter().map(|(.., count)| count).sum()
+    }
+
+    pub(in crate::disk) fn get(&self, place: usize) -> Option<usize> {
+        let (sectors, place) =
+            nth_of(self.parts.iter().map(|(sectors, _, count)| (sectors, 0..*count)), place)?;
+        self.pages.used(sectors.clone()).get(place).copied()
+    }
+}
 
 impl Content {
     /// A write that lands elsewhere, which shows later.
@@ -24,25 +56,27 @@ impl Content {
         self.strays.retain(|stray| stray.injection != injection);
     }
 
-    /// Sectors whose content became durable before the last sync.
-    pub(in crate::disk) fn old_sectors(&self) -> impl Iterator<Item = usize> {
-        (0..self.ages.len()).filter(move |sector| self.is_old(self.ages[*sector]))
+    fn old_runs(&self) -> impl Iterator<Item = (Range<usize>, u32)> {
+        self.ages.runs(0..self.ages.len()).filter(|(_, age)| self.is_old(*age))
     }
 
-    /// Those of them that hold more than zeros, the newest first.
-    pub(in crate::disk) fn used_sectors(&self) -> Vec<usize> {
-        let mut bytes = [0; SECTOR_BYTES];
-        let mut is_used = |sector: &usize| {
-            let start = sector * SECTOR_BYTES;
-            let bytes = &mut bytes[..self.durable.len().saturating_sub(start).min(SECTOR_BYTES)];
-            !bytes.is_empty() && {
-                self.durable.read(start, bytes);
-                bytes.iter().any(|byte| *byte != 0)
+    /// The runs of sectors whose content became durable before the last sync. None touches the next.
+    pub(in crate::disk) fn old_sectors(&self) -> Vec<Range<usize>> {
+        let mut runs: Vec<Range<usize>> = Vec::new();
+        for (run, _) in self.old_runs() {
+            match runs.last_mut() {
+                Some(last) if last.end == run.start => last.end = run.end,
+                _ => runs.push(run),
             }
-        };
-        let mut used: Vec<usize> = self.old_sectors().filter(&mut is_used).collect();
-        used.sort_by_key(|sector| std::cmp::Reverse(self.ages[*sector]));
-        used
+        }
+        runs
+    }
+
+    pub(in crate::disk) fn used_sectors(&self) -> Used<'_> {
+        let counted = |(run, age)| self.durable.count_used(run).map(move |(part, count)| (part, age, count));
+        let mut parts = Vec::from_iter(self.old_runs().flat_map(counted));
+        parts.sort_by_key(|(_, age, _)| std::cmp::Reverse(*age));
+        Used { pages: &self.durable, parts }
     }
 
     /// True for what became durable before the last sync.
@@ -77,14 +111,14 @@ impl Content {
     /// What is bad about reading `len` bytes at `offset`.
     pub(in crate::disk) fn bad(&self, offset: usize, len: usize) -> impl Iterator<Item = (Injection, Bad)> {
         let bad = self.bad.range(touched(offset, len));
-        bad.filter(|(sector, _)| self.ages.get(**sector) != Some(&UNSYNCED)).map(|(_, bad)| *bad)
+        bad.filter(|(sector, _)| self.ages.get(**sector) != UNSYNCED).map(|(_, bad)| *bad)
     }
 
     /// The unreadable sector that a write of `len` bytes at `offset` would have to be merged with.
     pub(in crate::disk) fn unmergeable(&self, offset: usize, len: usize) -> Option<Injection> {
         let wholly = covered(offset, len);
         let bad = self.bad.range(touched(offset, len)).filter(|(sector, _)| !wholly.contains(sector));
-        bad.filter(|(sector, _)| self.ages.get(**sector) != Some(&UNSYNCED))
+        bad.filter(|(sector, _)| self.ages.get(**sector) != UNSYNCED)
             .find_map(|(_, (injection, bad))| (*bad == Bad::Unreadable).then_some(*injection))
     }
 
@@ -94,7 +128,7 @@ impl Content {
         for mut stray in std::mem::take(&mut self.strays) {
             let mut home = touched(stray.offset, stray.bytes.len());
             // The sync was of other pages.
-            if stray.synced.is_none() && home.any(|sector| self.ages.get(sector) == Some(&UNSYNCED)) {
+            if stray.synced.is_none() && home.any(|sector| self.ages.get(sector) == UNSYNCED) {
                 self.strays.push(stray);
                 continue;
             }
@@ -113,23 +147,20 @@ impl Content {
     fn show(&mut self, mut stray: Stray, synced: u32) -> bool {
         let home = touched(stray.offset, stray.bytes.len());
         let mut changed = false;
-        for sector in
-            home.clone().filter(|sector| self.ages.get(*sector) == Some(&synced)).collect::<Vec<_>>()
-        {
+        for sector in home.clone().filter(|sector| self.ages.get(*sector) == synced).collect::<Vec<_>>() {
             let start = (sector * SECTOR_BYTES).max(stray.offset);
             let end = ((sector + 1) * SECTOR_BYTES).min(stray.offset + stray.bytes.len());
             let part = start - stray.offset..end - stray.offset;
             changed |= stray.before[part.clone()] != stray.bytes[part.clone()];
             self.spoil(sector, start, &stray.before[part], stray.injection);
         }
-        let sectors = home.len();
-        let old: Vec<usize> = self.old_sectors().filter(|sector| !home.contains(sector)).collect();
-        let runs: Vec<usize> = old
-            .windows(sectors.max(1))
-            .filter(|run| run[run.len() - 1] - run[0] + 1 == sectors)
-            .map(|run| run[0])
-            .collect();
-        if let Some(&start) = stray.rng.pick(&runs) {
+        let elsewhere = self
+            .old_sectors()
+            .into_iter()
+            .flat_map(|run| [run.start..run.end.min(home.start), run.start.max(home.end)..run.end]);
+        let starts = Vec::from_iter(elsewhere.map(|run| run.start..(run.end + 1).saturating_sub(home.len())));
+        let place = stray.rng.below(starts.iter().map(|run| run.len() as u64).sum()) as usize;
+        if let Some(((), start)) = nth_of(starts.into_iter().map(|run| ((), run)), place) {
             for (sector, bytes) in (start..).zip(stray.bytes.chunks(SECTOR_BYTES)) {
                 self.spoil(sector, sector * SECTOR_BYTES, bytes, stray.injection);
             }

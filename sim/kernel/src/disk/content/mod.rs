@@ -2,34 +2,32 @@
 //!
 //! | module | what it holds |
 //! |---|---|
+//! | `ages` | which sync vouches for each sector |
 //! | `loss` | what a power loss or a failed sync leaves of the changes |
 //! | `unsaved` | what a failed sync has left in the cache |
 //! | `range` | a sync of a part of the file |
 //! | `damage` | rot, unreadable sectors, misdirected writes |
 
+mod ages;
 mod damage;
 mod loss;
 mod range;
 mod unsaved;
 
+pub(super) use damage::{Used, nth_of};
 pub(super) use range::{WHOLE, pages_of};
 
 use super::cache::Cache;
 use super::pages::{Pages, SECTOR_BYTES, Written};
+use super::store::Store;
 use crate::injection::Injection;
 use crate::rng::Rng;
+use ages::{Ages, HOLE, RESERVED, UNSYNCED};
 use std::collections::BTreeMap;
 use std::io;
 use std::ops::Range;
 use std::os::fd::OwnedFd;
 use std::sync::Arc;
-
-/// The age of a sector that holds nothing.
-const HOLE: u32 = 0;
-/// The age of a sector that takes space and was never written.
-const RESERVED: u32 = u32::MAX - 1;
-/// The age of a sector with a write that is not durable.
-const UNSYNCED: u32 = u32::MAX;
 
 /// How a sector is bad.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,8 +49,8 @@ pub(super) struct Content {
     allocates: bool,
     /// When background writeback takes what is pending.
     pub(super) writeback_ns: Option<u64>,
-    /// The number of the sync that vouches for each sector of the live image.
-    ages: Vec<u32>,
+    /// Of the live image.
+    ages: Ages,
     /// Syncs that had something to vouch for. Writeback is none: the program does not know of it.
     syncs: u32,
     has_changed_since_sync: bool,
@@ -88,11 +86,6 @@ struct Stray {
     rng: Rng,
 }
 
-/// How many bytes of space sectors of these ages take.
-fn space(ages: &[u32]) -> usize {
-    ages.iter().filter(|age| **age != HOLE).count() * SECTOR_BYTES
-}
-
 /// The sectors that bytes lie in.
 fn touched(offset: usize, len: usize) -> Range<usize> {
     if len == 0 { 0..0 } else { offset / SECTOR_BYTES..(offset + len).div_ceil(SECTOR_BYTES) }
@@ -106,6 +99,13 @@ fn covered(offset: usize, len: usize) -> Range<usize> {
 
 /// What programs do.
 impl Content {
+    /// As if it had been written at once and synced, so it has no holes.
+    pub(super) fn of(durable: Pages) -> Self {
+        let mut ages = Ages::default();
+        ages.resize(durable.len().div_ceil(SECTOR_BYTES), 1);
+        Content { live: Cache::of(durable.clone()), durable, ages, syncs: 1, ..Content::default() }
+    }
+
     pub(super) fn live(&self) -> &Cache {
         &self.live
     }
@@ -116,18 +116,17 @@ impl Content {
 
     /// How many bytes of space it takes.
     pub(super) fn space(&self) -> usize {
-        space(&self.ages)
+        self.ages.taken() * SECTOR_BYTES
     }
 
     /// How many of `len` bytes at `offset` can be written when `free` bytes are left, and what they take.
     pub(super) fn fits(&self, offset: usize, len: usize, free: u64) -> (usize, usize) {
         let mut taken = 0;
-        for sector in touched(offset, len) {
-            if self.ages.get(sector).copied().unwrap_or(HOLE) == HOLE {
-                if (taken + SECTOR_BYTES) as u64 > free {
-                    return ((sector * SECTOR_BYTES).saturating_sub(offset), taken);
-                }
-                taken += SECTOR_BYTES;
+        for (holes, _) in self.ages.runs(touched(offset, len)).filter(|(_, age)| *age == HOLE) {
+            let room = usize::try_from(free - taken as u64).unwrap_or(usize::MAX) / SECTOR_BYTES;
+            taken += holes.len().min(room) * SECTOR_BYTES;
+            if room < holes.len() {
+                return (((holes.start + room) * SECTOR_BYTES).saturating_sub(offset), taken);
             }
         }
         (len, taken)
@@ -146,10 +145,12 @@ impl Content {
     }
 
     fn queue(&mut self, written: Written, position: u64, grows: bool) {
-        let mut allocates = grows;
-        for age in self.ages_of(touched(written.offset(), written.len())) {
-            allocates |= matches!(std::mem::replace(age, UNSYNCED), HOLE | RESERVED);
-        }
+        let (mut allocates, sectors) = (grows, touched(written.offset(), written.len()));
+        self.ages.reach(sectors.end);
+        self.ages.change(sectors, |age| {
+            allocates |= matches!(age, HOLE | RESERVED);
+            UNSYNCED
+        });
         self.allocates |= allocates;
         self.has_changed_since_sync = true;
         self.pending.push(Pending { position, allocates, change: Change::Write(written) });
@@ -157,15 +158,15 @@ impl Content {
 
     /// Gives how many bytes of space are free with that.
     pub(super) fn set_len(&mut self, len: usize, position: u64) -> usize {
-        let (sectors, mut freed) = (len.div_ceil(SECTOR_BYTES), 0);
+        let (sectors, before) = (len.div_ceil(SECTOR_BYTES), self.space());
         // A file that grows keeps what is reserved behind its end.
         if len <= self.live.len() {
-            freed = self.ages.get(sectors..).map_or(0, space);
-            self.ages.truncate(sectors);
+            self.ages.resize(sectors.min(self.ages.len()), HOLE);
         }
+        let freed = before - self.space();
         if len != self.live.len() {
             let is_cut = len < self.live.len();
-            self.ages_of(0..sectors);
+            self.ages.reach(sectors);
             self.live.set_len(len);
             if is_cut {
                 self.cut_unsaved(len, position);
@@ -178,34 +179,32 @@ impl Content {
 
     /// Takes the space for bytes that are written later.
     pub(super) fn reserve(&mut self, offset: usize, len: usize) {
-        let holes = self.ages_of(touched(offset, len)).iter_mut().filter(|age| **age == HOLE);
-        holes.for_each(|age| *age = RESERVED);
+        self.ages.reach(touched(offset, len).end);
+        self.ages.change(touched(offset, len), |age| if age == HOLE { RESERVED } else { age });
     }
 
     /// Makes bytes read as zeros. Gives how many bytes of space are free with that.
     pub(super) fn punch(&mut self, offset: usize, len: usize, position: u64) -> usize {
         let before = self.space();
-        let holes: Vec<usize> = touched(offset, len).filter(|at| self.ages.get(*at) == Some(&HOLE)).collect();
+        let holes = self.ages.runs(touched(offset, len)).filter(|(_, age)| *age == HOLE);
+        let holes = Vec::from_iter(holes.map(|(sectors, _)| sectors));
         let within = self.live.len().saturating_sub(offset).min(len);
         if within > 0 {
             self.write(offset, &vec![0; within], position);
         }
-        for sector in covered(offset, len).chain(holes) {
-            self.ages.get_mut(sector).into_iter().for_each(|age| *age = HOLE);
+        for sectors in holes.into_iter().chain([covered(offset, len)]) {
+            self.ages.change(sectors, |_| HOLE);
         }
         before.saturating_sub(self.space())
-    }
-
-    fn ages_of(&mut self, sectors: Range<usize>) -> &mut [u32] {
-        if self.ages.len() < sectors.end {
-            self.ages.resize(sectors.end, HOLE);
-        }
-        &mut self.ages[sectors]
     }
 
     /// The memory that holds the live image from now on.
     pub(super) fn share(&mut self, is_writable: bool) -> io::Result<Arc<OwnedFd>> {
         self.live.share(is_writable)
+    }
+
+    pub(super) fn fill(&mut self, memory: &Arc<OwnedFd>, bytes: Range<usize>) {
+        self.live.fill(memory, bytes);
     }
 
     pub(super) fn unshare(&mut self) {
@@ -267,6 +266,18 @@ impl Content {
         }
     }
 
+    /// Makes what was written durable, and moves it out of memory. What a failed sync has left is saved with it.
+    pub(super) fn spill(&mut self, store: &Store) -> io::Result<()> {
+        // Both images are to be the same, and a base can change only while one holds it.
+        self.durable = Pages::default();
+        let spilled = self.live.spill(store);
+        self.durable = self.live.pages().clone();
+        if !std::mem::take(&mut self.pending).is_empty() {
+            self.settle(0..self.ages.len(), self.syncs + 1);
+        }
+        spilled
+    }
+
     /// Nothing is pending any more.
     fn clean(&mut self) {
         self.allocates = false;
@@ -283,12 +294,7 @@ impl Content {
 
     /// Sectors of the live image with a write that is no longer unsynced.
     fn settle(&mut self, sectors: Range<usize>, now: u32) {
-        let end = sectors.end.min(self.ages.len());
-        for age in self.ages.get_mut(sectors.start..end).into_iter().flatten() {
-            if *age == UNSYNCED {
-                *age = now;
-            }
-        }
+        self.ages.change(sectors, |age| if age == UNSYNCED { now } else { age });
     }
 
     fn heal(&mut self, sectors: Range<usize>) {

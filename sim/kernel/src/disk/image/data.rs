@@ -17,8 +17,8 @@ use std::time::Duration;
 
 /// Room on a disk that nothing limits.
 const CAPACITY_BYTES: u64 = 1 << 40;
-/// The largest file: a simulated disk is kept in memory.
-pub(in crate::disk) const FILE_BYTES: u64 = 1 << 32;
+/// The largest file. The list of its blocks is kept in memory.
+pub(in crate::disk) const FILE_BYTES: u64 = 1 << 36;
 
 /// Where `len` bytes from `offset` on begin, if a file can hold them.
 fn place(offset: u64, len: u64) -> io::Result<usize> {
@@ -80,6 +80,7 @@ impl Image {
             Some(stray) if fits == bytes.len() => content.misdirect(offset, bytes, position, stray),
             _ => content.write(offset, &bytes[..fits], position),
         })?;
+        self.spill_in_time(fits);
         Ok(start..start + fits as u64)
     }
 
@@ -198,6 +199,14 @@ impl Image {
     pub(in crate::disk) fn share(&mut self, ino: Ino, is_writable: bool) -> io::Result<Arc<OwnedFd>> {
         self.expect_writeback(ino);
         self.content(ino).map_err(|_| error(libc::ENODEV))?.share(is_writable)
+    }
+
+    pub(in crate::disk) fn is_lazy(&mut self, ino: Ino) -> bool {
+        self.content(ino).is_ok_and(|content| content.live().is_lazy())
+    }
+
+    pub(in crate::disk) fn fill(&mut self, ino: Ino, memory: &Arc<OwnedFd>, bytes: Range<usize>) {
+        self.content(ino).into_iter().for_each(|content| content.fill(memory, bytes.clone()));
     }
 
     /// Takes the stores to a file's mappings for writes that happen now.

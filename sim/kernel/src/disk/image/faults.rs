@@ -2,13 +2,14 @@
 
 use super::Image;
 use crate::disk::caller::Caller;
+use crate::disk::content::{Content, Used, nth_of};
 use crate::disk::errno::error;
 use crate::disk::fault::{DiskFault, Operation};
 use crate::disk::inode::Ino;
 use crate::disk::window::Window;
 use crate::injection::{Bites, Injection};
 use crate::rng::Rng;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,10 +19,11 @@ const AIMED: f64 = 0.75;
 
 /// Most of a disk is padding, or was superseded long ago. So any file is as likely as any other, whatever its size, and
 /// within it each doubling of age is as likely as the one before.
-fn aim(files: &[(Ino, Vec<usize>)], rng: &mut Rng) -> Option<(Ino, usize)> {
+fn aim(files: &[(Ino, Used<'_>)], rng: &mut Rng) -> Option<(Ino, usize)> {
     let (ino, newest_first) = rng.pick(files).filter(|_| rng.chance(AIMED))?;
-    let among = 2 << rng.between(0, u64::from(newest_first.len().ilog2()));
-    Some((*ino, *rng.pick(&newest_first[..newest_first.len().min(among)])?))
+    let count = newest_first.count() as u64;
+    let among = 2 << rng.between(0, u64::from(count.ilog2()));
+    Some((*ino, newest_first.get(rng.below(count.min(among)) as usize)?))
 }
 
 impl Image {
@@ -52,16 +54,21 @@ impl Image {
         }
         let named = self.inodes.iter().filter(|(_, inode)| inode.links > 0);
         let files = named.filter_map(|(ino, inode)| Some((*ino, inode.content()?)));
-        let mut old: Vec<(Ino, usize)> = files
-            .clone()
-            .flat_map(|(ino, content)| content.old_sectors().map(move |sector| (ino, sector)))
-            .collect();
+        let runs =
+            |(ino, content): (Ino, &Content)| content.old_sectors().into_iter().map(move |run| (ino, run));
+        let old = Vec::from_iter(files.clone().flat_map(runs));
+        let mut left: u64 = old.iter().map(|(_, run)| run.len() as u64).sum();
         let used = files.map(|(ino, content)| (ino, content.used_sectors()));
-        let used: Vec<(Ino, Vec<usize>)> = used.filter(|(_, sectors)| !sectors.is_empty()).collect();
-        let mut drawn: BTreeSet<_> =
-            (0..count.min(old.len() as u64)).filter_map(|_| aim(&used, rng)).collect();
-        while (drawn.len() as u64) < count && !old.is_empty() {
-            drawn.insert(old.swap_remove(usize::try_from(rng.below(old.len() as u64)).unwrap_or(0)));
+        let used = Vec::from_iter(used.filter(|(_, sectors)| sectors.count() > 0));
+        let mut drawn: BTreeSet<_> = (0..count.min(left)).filter_map(|_| aim(&used, rng)).collect();
+        // The last one takes the place of each that is drawn. A list of all would be as long as the disk is large.
+        let mut moved = BTreeMap::new();
+        while (drawn.len() as u64) < count && left > 0 {
+            let place = rng.below(left);
+            left -= 1;
+            let last = moved.remove(&left).unwrap_or(left);
+            let taken = if place == left { last } else { moved.insert(place, last).unwrap_or(place) };
+            drawn.extend(nth_of(old.iter().cloned(), taken as usize));
         }
         drawn
     }

@@ -10,6 +10,7 @@
 //! | `durability` | syncs, commits and writeback |
 //! | `recovery` | what a power loss leaves; back-ups |
 //! | `sparing` | a power loss that spares some files |
+//! | `spill` | a disk that is filled with more than fits in memory |
 //! | `faults` | errors and damage |
 //! | `noting` | what is noted of all that, where events are kept |
 //!
@@ -26,6 +27,7 @@ mod recovery;
 mod rename;
 mod resolve;
 mod sparing;
+mod spill;
 
 pub(super) use data::FILE_BYTES;
 
@@ -96,6 +98,7 @@ pub(crate) struct Image {
     scribe: Option<(Scribe, MachineId)>,
     /// Of a volume: where the machine of that scribe has it.
     window: Option<Arc<Window>>,
+    spill: Option<spill::Spill>,
 }
 
 /// Inodes.
@@ -128,6 +131,7 @@ impl Image {
             frozen: None,
             scribe: None,
             window: None,
+            spill: None,
         }
     }
 

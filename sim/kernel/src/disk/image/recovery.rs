@@ -71,7 +71,7 @@ impl Image {
     pub(in crate::disk) fn copy(&self) -> Snapshot {
         let copies = self.inodes.iter().filter(|(_, inode)| inode.links > 0).filter_map(|(ino, inode)| {
             let body = match &inode.body {
-                Body::File(content) => durable_file(&content.live().to_vec()),
+                Body::File(content) => durable_file(content.live().to_pages()),
                 Body::Directory(directory) => {
                     Body::Directory(Directory { durable: directory.entries.clone(), ..Directory::default() })
                 }
@@ -96,6 +96,7 @@ impl Image {
             counters: self.counters,
             faults: std::mem::take(&mut self.faults),
             scribe: self.scribe.take(),
+            spill: self.spill.take(),
             ..Image::new(self.model, self.seed)
         };
         for (ino, mut inode) in inodes {
@@ -118,8 +119,7 @@ impl Image {
                     names.extend(directory.entries.iter().map(|(name, child)| (path.join(name), *child)));
                 }
                 Some(Body::File(content)) if wanted(&path) => {
-                    let bytes = content.live().to_vec();
-                    files.insert(path, (bytes.len() as u64, xxhash_rust::xxh3::xxh3_64(&bytes)));
+                    files.insert(path, (content.live().len() as u64, content.live().hash()));
                 }
                 _ => {}
             }

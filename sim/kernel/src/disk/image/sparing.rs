@@ -58,7 +58,7 @@ impl Image {
             self.next_ino += 1;
         }
         let body = match &old.body {
-            Body::File(content) => durable_file(&content.live().to_vec()),
+            Body::File(content) => durable_file(content.live().to_pages()),
             Body::Directory(_) => Body::Directory(Directory::default()),
             other => other.clone(),
         };

@@ -161,7 +161,7 @@ fn allocated_space_can_be_written_on_a_full_disk() {
             assert_eq!((file.size_bytes()?, free()?), (2 * SECTOR, 0));
             assert_eq!(file.write(&[1; 5 * SECTOR as usize])?, 4 * SECTOR as usize);
             assert_eq!(errno(file.write(b"x")), Some(ENOSPC));
-            assert_eq!(errno(file.set_len(1 << 33)), Some(EFBIG));
+            assert_eq!(errno(file.set_len(1 << 37)), Some(EFBIG));
             Ok(file)
         })
         .await;

@@ -1,13 +1,22 @@
-//! The bytes of a file, in pages: one that is full of zeros takes no memory.
+//! The bytes of a file: a base that lies in a file of the host, and over it the pages that have changed. A page that is
+//! full of zeros takes no memory.
 //!
-//! Stores begin with files that are mostly empty, and a crash point keeps a copy of the whole disk. A page that is
-//! written as a whole is copied once: what is live, what waits for a sync and what is durable share it.
+//! Stores begin with files that are mostly empty or large, and a crash point keeps a copy of the whole disk. A page
+//! that is written as a whole is copied once: what is live, what waits for a sync and what is durable share it.
+//!
+//! | module | what it holds |
+//! |---|---|
+//! | `base` | the blocks below the pages, and how pages become blocks |
 
+mod base;
+
+pub(super) use super::store::SECTOR_BYTES;
+use base::Base;
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
 use std::ops::Range;
 use std::sync::Arc;
 
-/// Writes tear, and sectors go bad, at this size.
-pub(super) const SECTOR_BYTES: usize = 512;
 pub(super) const PAGE_BYTES: usize = 4096;
 static ZEROS: [u8; PAGE_BYTES] = [0; PAGE_BYTES];
 
@@ -17,8 +26,11 @@ type Page = Option<Arc<[u8]>>;
 #[derive(Clone, Default)]
 pub(super) struct Pages {
     len: usize,
-    /// Whatever a page holds behind the end of the file is zeros.
-    pages: Vec<Page>,
+    base: Option<Arc<Base>>,
+    /// What the base holds from here on was cut off.
+    base_len: usize,
+    /// By their numbers. Whatever a page holds behind the end of the file is zeros.
+    changed: BTreeMap<usize, Page>,
 }
 
 /// The bytes of one write, cut where the file's pages begin.
@@ -80,26 +92,38 @@ impl Pages {
 
     /// Cuts off what is behind `len`, or adds zeros up to there.
     pub(super) fn set_len(&mut self, len: usize) {
-        self.pages.resize(len.div_ceil(PAGE_BYTES), None);
-        if len < self.len
-            && let Some(Some(last)) = self.pages.get_mut(len / PAGE_BYTES)
-        {
-            Arc::make_mut(last)[len % PAGE_BYTES..].fill(0);
+        if len < self.len {
+            self.changed.split_off(&len.div_ceil(PAGE_BYTES));
+            if let Some(Some(last)) = self.changed.get_mut(&(len / PAGE_BYTES)) {
+                Arc::make_mut(last)[len % PAGE_BYTES..].fill(0);
+            }
+            self.base_len = self.base_len.min(len);
         }
         self.len = len;
     }
 
     /// Makes the file longer if that is needed.
     pub(super) fn write(&mut self, offset: usize, bytes: &[u8]) {
-        if !bytes.is_empty() && self.len < offset + bytes.len() {
-            self.set_len(offset + bytes.len());
+        if !bytes.is_empty() {
+            self.len = self.len.max(offset + bytes.len());
         }
-        for (page, place, part) in parts(offset, bytes.len()) {
-            let (page, bytes) = (&mut self.pages[page], &bytes[part]);
-            if page.is_some() || bytes != &ZEROS[..bytes.len()] {
-                let page = page.get_or_insert_with(|| Arc::<[u8]>::from(ZEROS.as_slice()));
-                Arc::make_mut(page)[place].copy_from_slice(bytes);
+        for (number, place, part) in parts(offset, bytes.len()) {
+            if let Some(Some(page)) = self.changed.get_mut(&number) {
+                Arc::make_mut(page)[place].copy_from_slice(&bytes[part]);
+                continue;
             }
+            let mut page = ZEROS;
+            self.read(number * PAGE_BYTES, &mut page);
+            page[place].copy_from_slice(&bytes[part]);
+            self.set_page(number, (page != ZEROS).then(|| page.as_slice().into()));
+        }
+    }
+
+    fn set_page(&mut self, number: usize, page: Page) {
+        if page.is_some() || number * PAGE_BYTES < self.base_len {
+            self.changed.insert(number, page);
+        } else {
+            self.changed.remove(&number);
         }
     }
 
@@ -110,20 +134,29 @@ impl Pages {
         let begin = offset + head.len();
         let end = begin + whole.len() * PAGE_BYTES;
         if !whole.is_empty() {
-            self.set_len(self.len.max(end));
-            self.pages[begin / PAGE_BYTES..end / PAGE_BYTES].clone_from_slice(whole);
+            self.len = self.len.max(end);
+            (begin / PAGE_BYTES..).zip(whole).for_each(|(number, page)| self.set_page(number, page.clone()));
         }
         self.write(end, tail);
     }
 
-    /// Behind the end there are zeros.
+    /// Behind the end there are zeros. If the base cannot be read, the run ends without a verdict.
     pub(super) fn read(&self, offset: usize, out: &mut [u8]) {
-        for (page, place, part) in parts(offset, out.len()) {
-            match self.pages.get(page) {
+        if let Err(error) = self.try_read(offset, out) {
+            let reason = format!("a prepared disk cannot be read: {error}");
+            crate::with_current(|world| world.abandon_run(reason.clone())).expect(&reason);
+        }
+    }
+
+    fn try_read(&self, offset: usize, out: &mut [u8]) -> io::Result<()> {
+        for (number, place, part) in parts(offset, out.len()) {
+            match self.changed.get(&number) {
                 Some(Some(page)) => out[part].copy_from_slice(&page[place]),
-                _ => out[part].fill(0),
+                Some(None) => out[part].fill(0),
+                None => self.read_base(offset + part.start, &mut out[part])?,
             }
         }
+        Ok(())
     }
 
     /// Where `other` has not the bytes that these have. Bytes that agree by chance do not split a range.
@@ -135,26 +168,30 @@ impl Pages {
             _ => ranges.push(range),
         };
         let common = self.len.min(other.len);
-        for (page, place, part) in parts(0, common) {
-            let [own, others] =
-                [self, other].map(|pages| &pages.pages[page].as_deref().unwrap_or(&ZEROS)[place.clone()]);
-            if !std::ptr::eq(own, others) && own != others {
-                let differing = part.zip(own.iter().zip(others)).filter(|(_, (own, others))| own != others);
-                differing.for_each(|(at, _)| add(at..at + 1));
+        let has_one_base = self.base.as_ref().map(Arc::as_ptr) == other.base.as_ref().map(Arc::as_ptr);
+        let alike = if has_one_base { self.base_len.min(other.base_len) } else { 0 };
+        let unlike = self.base_len.max(other.base_len);
+        let below = parts(alike, unlike - alike).map(|(number, ..)| number);
+        let suspects =
+            BTreeSet::from_iter(self.changed.keys().chain(other.changed.keys()).copied().chain(below));
+        for number in suspects.range(..common.div_ceil(PAGE_BYTES)) {
+            if let [Some(Some(own)), Some(Some(others))] = [self, other].map(|it| it.changed.get(number))
+                && Arc::ptr_eq(own, others)
+            {
+                continue;
+            }
+            let (start, mut own, mut others) = (number * PAGE_BYTES, ZEROS, ZEROS);
+            self.read(start, &mut own);
+            other.read(start, &mut others);
+            if own != others {
+                let pairs = (start..common).zip(own.iter().zip(&others));
+                pairs.filter(|(_, (own, others))| own != others).for_each(|(at, _)| add(at..at + 1));
             }
         }
         if common < self.len {
             add(common..self.len);
         }
         ranges
-    }
-
-    /// The pages that take memory, each with its offset.
-    pub(super) fn filled(&self) -> impl Iterator<Item = (usize, &[u8])> {
-        let pages = (0..).step_by(PAGE_BYTES).zip(&self.pages);
-        pages.filter_map(|(offset, page)| {
-            Some((offset, &page.as_deref()?[..PAGE_BYTES.min(self.len - offset)]))
-        })
     }
 
     #[cfg(test)]
@@ -168,6 +205,7 @@ impl Pages {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::disk::store::{BLOCK_BYTES, Store, uses};
     use crate::rng::{Purpose, Rng};
 
     #[test]
@@ -197,16 +235,23 @@ mod tests {
         let mut pages = Pages::default();
         pages.share(&Written::new(100, &[0; 3 * PAGE_BYTES]));
         assert_eq!(pages.len(), 100 + 3 * PAGE_BYTES);
-        assert!(pages.pages.iter().all(Option::is_none));
+        assert!(pages.changed.is_empty());
     }
 
     #[test]
     fn they_hold_what_a_vector_would() {
         let mut rng = Rng::new(1, Purpose::Disk);
         let mut below = |most: usize| usize::try_from(rng.below(most as u64)).unwrap();
-        let (mut pages, mut bytes) = (Pages::default(), Vec::new());
-        for round in 1..=255 {
-            let (offset, len) = (below(4 * PAGE_BYTES), 1 + below(2 * PAGE_BYTES));
+        let (mut pages, mut bytes, store) = (Pages::default(), Vec::new(), Store::in_memory());
+        let mut earlier = (pages.clone(), bytes.clone());
+        for round in (1..=255).cycle().take(2000) {
+            let scale = [PAGE_BYTES, BLOCK_BYTES][below(2)];
+            let (offset, len) = (below(4 * scale), 1 + below(2 * scale));
+            match below(12) {
+                0..4 => assert!(pages.spill(&store).is_ok() && pages.changed.is_empty()),
+                4 => earlier = (pages.clone(), bytes.clone()),
+                _ => {}
+            }
             if below(3) == 0 {
                 pages.set_len(offset);
                 bytes.resize(offset, 0);
@@ -223,6 +268,15 @@ mod tests {
                 bytes[offset..offset + len].fill(byte);
             }
             assert!(pages.to_vec() == bytes, "round {round}");
+            assert!(earlier.0.to_vec() == earlier.1, "round {round}");
+            let mut mended = earlier.1.clone();
+            mended.resize(bytes.len(), 0);
+            for range in pages.differences(&earlier.0) {
+                mended[range.clone()].copy_from_slice(&bytes[range]);
+            }
+            assert!(mended == bytes, "round {round}");
+            let counted: usize = pages.count_used(0..bytes.len().div_ceil(SECTOR_BYTES)).map(|it| it.1).sum();
+            assert_eq!(counted, uses(&bytes).filter(|it| *it).count(), "round {round}");
             let mut some = vec![round; len];
             pages.read(offset, &mut some);
             let there = bytes.get(offset..).unwrap_or_default();
