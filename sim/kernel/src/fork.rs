@@ -81,8 +81,10 @@ impl Frozen<'_> {
     #[doc(hidden)]
     pub fn detour(self) -> io::Result<Detour> {
         let pulse = self.world.pulse.clone();
-        let limit = pulse.wall_limit.lock().saturating_mul(pulse.allowance().times);
-        let detour = crate::host::fork::detour(limit);
+        // Nobody counts the CPU time of the copy.
+        let slowness =
+            if *pulse.wall_limit.lock() == crate::stopwatch::FITTED { crate::stopwatch::SLOWEST } else { 1 };
+        let detour = crate::host::fork::detour(pulse.allowed().saturating_mul(slowness));
         if let Ok(Detour::Copy(_)) = detour {
             pulse.is_detour.store(true, Relaxed);
             crate::stops::forget_all();

@@ -52,6 +52,8 @@ mod simulation;
 pub mod sites;
 pub mod status;
 pub mod stops;
+#[doc(hidden)]
+pub mod stopwatch;
 pub mod stuck;
 pub mod task;
 mod tasks;

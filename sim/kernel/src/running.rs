@@ -1,12 +1,13 @@
 //! A simulation under way, and how it ends. Leaves out how it is built: that is [`super::Simulation`].
 
 use super::SimulationError;
+use super::stopwatch::Stopwatch;
 use super::stuck::Diagnosis;
 use super::watchdog::{Pulse, TICK, Watchdog};
 use parking_lot::Mutex;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, MutexGuard};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// Looks of the watchdog in which a simulation that is out of time may end by itself.
 const GRACE_TICKS: u32 = 10;
@@ -20,7 +21,7 @@ pub struct Running<T> {
     result: Arc<Outcome<T>>,
     pulse: Arc<Pulse>,
     limit: Duration,
-    began: Instant,
+    stopwatch: Stopwatch,
 }
 
 impl<T> std::panic::UnwindSafe for Running<T> {}
@@ -37,10 +38,9 @@ pub struct Failure {
 }
 
 impl<T> Running<T> {
-    #[allow(clippy::disallowed_methods, reason = "the limit is one of wall time")]
     pub(super) fn new(result: Arc<Outcome<T>>, pulse: Arc<Pulse>, limit: Duration) -> Self {
         *pulse.wall_limit.lock() = limit;
-        Running { result, pulse, limit, began: Instant::now() }
+        Running { result, pulse, limit, stopwatch: Stopwatch::start(limit) }
     }
 
     /// Waits for its end.
@@ -55,19 +55,21 @@ impl<T> Running<T> {
     ///
     /// # Errors
     /// [`Failure`] if anything inside panics, or it does not end.
-    pub fn wait_diagnosed(self) -> Result<T, Failure> {
+    pub fn wait_diagnosed(mut self) -> Result<T, Failure> {
         let failure =
             |error, diagnosis: Option<Diagnosis>| Failure { error, diagnosis: diagnosis.map(Box::new) };
         let (mut watchdog, mut is_over) = (Watchdog::default(), self.pulse.end.hold());
         self.pulse.is_watched.store(true, Ordering::Relaxed);
-        let (mut allowance, mut began, mut passed) = (self.pulse.allowance(), self.began, None);
+        let (mut allowance, mut used, mut passed) = (self.pulse.allowance(), Duration::ZERO, None);
         while passed.is_none() && !*is_over {
-            let left = self.limit.saturating_mul(allowance.times).saturating_sub(began.elapsed());
-            is_over = self.pulse.end.wait(is_over, TICK.min(left));
+            is_over = self.pulse.end.wait(is_over, TICK.min(self.pulse.allowed().saturating_sub(used)));
+            let lap = self.stopwatch.lap();
+            self.pulse.used_ns.fetch_add(lap.as_nanos() as u64, Ordering::Relaxed);
+            used += lap;
             if allowance != self.pulse.allowance() {
-                (allowance, began) = (self.pulse.allowance(), began + began.elapsed());
+                (allowance, used) = (self.pulse.allowance(), Duration::ZERO);
             }
-            let is_late = began.elapsed() >= self.limit.saturating_mul(allowance.times);
+            let is_late = used >= self.pulse.allowed();
             passed = watchdog.look(&self.pulse).or(is_late.then_some(self.limit)).filter(|_| !*is_over);
         }
         // What the destructors of killed processes do afterwards changes nothing.

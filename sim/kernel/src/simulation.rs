@@ -3,6 +3,7 @@
 use crate::host::{dispatch, interrupt};
 use crate::panics::{self, Panic};
 use crate::running::{Outcome, Running};
+use crate::stopwatch::FITTED;
 use crate::stuck::{Cause, Diagnosis};
 use crate::tasks::{Birth, Task};
 use crate::timer::Sleep;
@@ -23,7 +24,7 @@ pub enum SimulationError {
     #[error("{}{}", if .0.is_abandoned() { "" } else { "panic inside the simulation: " }, .0)]
     Panicked(Panic),
     /// It did not end in time, or one turn of a task did not: see [`crate::stuck`].
-    #[error("wall time limit: the simulation did not end within {0:?}")]
+    #[error("wall time limit: the simulation did not end within {}", worded(*.0))]
     Hung(Duration),
     /// Simulated time went on, and it did not end.
     #[error("simulated time limit: the simulation did not end within {0:?}")]
@@ -31,6 +32,10 @@ pub enum SimulationError {
     /// The operating system gave no thread.
     #[error("no thread for the simulation: {0}")]
     NoThread(String),
+}
+
+fn worded(limit: Duration) -> String {
+    if limit == FITTED { "the CPU time that it gets by default".into() } else { format!("{limit:?}") }
 }
 
 /// Runs simulations.

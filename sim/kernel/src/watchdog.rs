@@ -2,6 +2,7 @@
 
 use crate::host::interrupt::Thread;
 use crate::host::stack::{Frame, Stack};
+use crate::stopwatch::FITTED;
 use crate::stuck::{Cause, Diagnosis};
 use crate::trace::Here;
 use crate::{World, panics};
@@ -56,6 +57,8 @@ pub(crate) struct Pulse {
     pub(crate) is_watched: AtomicBool,
     pub(crate) wall_limit: Mutex<Duration>,
     allowance: Mutex<Option<Allowance>>,
+    pub(crate) used_ns: AtomicU64,
+    pub(crate) granted_ns: AtomicU64,
     /// Where it leaves its result, for whoever adopts a copy.
     pub(crate) result: OnceLock<Arc<dyn Any + Send + Sync>>,
     /// It runs in a forked process.
@@ -67,7 +70,7 @@ pub(crate) struct Pulse {
 /// How many times its limit of wall time a run may take, counted from a moment of simulated time.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Allowance {
-    pub(crate) times: u32,
+    times: u32,
     from_ns: u64,
     detours: u32,
 }
@@ -95,6 +98,13 @@ impl End {
 impl Pulse {
     pub(crate) fn allowance(&self) -> Allowance {
         self.allowance.lock().unwrap_or(Allowance { times: 1, from_ns: 0, detours: 0 })
+    }
+
+    /// All the time that its present allowance gives it.
+    pub(crate) fn allowed(&self) -> Duration {
+        let limit = *self.wall_limit.lock();
+        let granted_ns = if limit == FITTED { self.granted_ns.load(Relaxed) } else { 0 };
+        limit.saturating_mul(self.allowance().times).saturating_add(Duration::from_nanos(granted_ns))
     }
 
     /// A detour has a limit of its own, so the original's time begins anew.

@@ -71,7 +71,7 @@ impl Work {
         let mut style =
             ProgressStyle::with_template(&template).unwrap_or_else(|_| ProgressStyle::default_bar());
         style = style.with_key("boot", |state: &indicatif::ProgressState, text: &mut dyn std::fmt::Write| {
-            let _ = text.write_str(&if state.pos() == 0 { boot() } else { String::new() });
+            let _ = doing(state.pos()).iter().try_for_each(|words| write!(text, "; {words}"));
         });
         if let End::Time(lasts) = self.end {
             let left = move |state: &indicatif::ProgressState, text: &mut dyn std::fmt::Write| {
@@ -93,19 +93,18 @@ impl Work {
             loop {
                 std::thread::sleep(interval);
                 let Some(bar) = bar.upgrade().filter(|bar| !bar.is_finished()) else { return };
-                say(self.line(bar.position(), bar.elapsed(), &bar.message()));
+                say(self.line(bar.position(), bar.elapsed(), &bar.message(), doing(bar.position())));
             }
         });
     }
 
-    fn line(&self, done: u64, elapsed: Duration, message: &str) -> String {
+    fn line(&self, done: u64, elapsed: Duration, message: &str, doing: Option<String>) -> String {
         let all = if let End::Count(all) = self.end { format!(" of {all}") } else { String::new() };
         let mut parts = vec![format!("{done}{all} {} done in {}", self.pieces, rounded(elapsed))];
-        match message {
-            "" if done == 0 => parts.push(format!("the system is starting{}", boot())),
-            "" => {}
-            message => parts.push(message.into()),
-        }
+        parts.extend((!message.is_empty()).then(|| message.to_owned()));
+        parts.extend(
+            doing.or_else(|| (done == 0 && message.is_empty()).then(|| "the system is starting".into())),
+        );
         match self.end {
             End::Count(all) if done > 0 => {
                 let left = elapsed.as_secs_f64() * all.saturating_sub(done) as f64 / done as f64;
@@ -120,9 +119,9 @@ impl Work {
     }
 }
 
-/// What a boot waits for, to follow other words.
-fn boot() -> String {
-    status::latest().map(|words| format!(": {words}")).unwrap_or_default()
+/// What the work waits for, where its count does not show that.
+fn doing(done: u64) -> Option<String> {
+    status::unconfirmed().or_else(|| status::latest().filter(|_| done == 0))
 }
 
 /// `45s`, `3m 20s` or `2h 5m`.
@@ -144,7 +143,8 @@ mod tests {
 
     #[test]
     fn a_line_says_how_far_it_is_and_what_is_left() {
-        let line = |end, done, seconds, message| seeds(end).line(done, Duration::from_secs(seconds), message);
+        let line =
+            |end, done, seconds, message| seeds(end).line(done, Duration::from_secs(seconds), message, None);
         let minute = End::Time(Duration::from_secs(60));
         assert_eq!(
             line(End::Count(100), 0, 15, ""),
@@ -157,6 +157,15 @@ mod tests {
         assert_eq!(line(minute, 7, 15, "1 failed"), "progress: 7 seeds done in 15s; 1 failed; 45s left");
         assert_eq!(line(minute, 7, 7500, ""), "progress: 7 seeds done in 2h 5m; the last runs are ending");
         assert!(line(End::Count(u64::MAX), 1, 15, "").ends_with("m left"));
+        assert_eq!(
+            seeds(End::Unknown).line(
+                0,
+                Duration::from_secs(15),
+                "testing a.toml",
+                Some("starting db".into())
+            ),
+            "progress: 0 seeds done in 15s; testing a.toml; starting db"
+        );
     }
 
     #[test]

@@ -72,7 +72,7 @@ fn where_the_time_went(mut usage: Vec<Usage>) -> Option<String> {
     };
     Some(format!(
         "The CPU went to {shares}. {} {what}.\nOr lower the workload's `rate` or `clients`, shorten `duration` in \
-         [faults], or raise `--seed-wall-limit`.\n",
+         [faults], or pass a longer `--seed-wall-limit`.\n",
         busiest.machine
     ))
 }

@@ -147,7 +147,7 @@ pub struct MemoryUse {
     pub own_peak_bytes: u64,
     /// The campaign's own process, at the end.
     pub own_last_bytes: u64,
-    /// A worker process, at most; 0 where seeds ran on threads.
+    /// A worker process with its programs and snapshots, at most; 0 where seeds ran on threads.
     pub worker_peak_bytes: u64,
     /// A worker process after its last seed.
     pub worker_last_bytes: u64,

@@ -234,6 +234,7 @@ impl System {
         const TICKS_BETWEEN_CHECKS: u64 = 8;
         self.ticks.update(|ticks| ticks + 1);
         self.meter.cpu.update(|cpu| cpu + TICK);
+        kernel::stopwatch::count_program_time(TICK);
         crate::work::note_tick(self.machine, self.running.get());
         let is_due = self.has_little_memory() || self.ticks.get().is_multiple_of(TICKS_BETWEEN_CHECKS);
         if is_due { self.check_memory() } else { Ok(()) }

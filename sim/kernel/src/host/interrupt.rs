@@ -48,10 +48,7 @@ impl Thread {
 
     /// How long it has computed.
     pub(crate) fn cpu_time(self) -> Option<Duration> {
-        let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
-        // SAFETY: `time` is valid to write. The system call, since a simulation replaces the function.
-        let status = unsafe { libc::syscall(libc::SYS_clock_gettime, self.cpu_clock, &raw mut time) };
-        (status == 0).then(|| Duration::new(time.tv_sec.unsigned_abs(), time.tv_nsec as u32))
+        read_clock(self.cpu_clock)
     }
 
     /// Shows its stack to `decide` while it stands still. If that gives a function, the thread calls it, and halts for
@@ -93,6 +90,18 @@ fn waits_until(milliseconds: u32, is_over: impl Fn() -> bool) -> bool {
         unsafe { libc::usleep(1000) };
     }
     false
+}
+
+/// How long all threads of this process have computed.
+pub(crate) fn process_cpu_time() -> Option<Duration> {
+    read_clock(libc::CLOCK_PROCESS_CPUTIME_ID)
+}
+
+fn read_clock(clock: libc::clockid_t) -> Option<Duration> {
+    let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
+    // SAFETY: `time` is valid to write. The system call, since a simulation replaces the function.
+    let status = unsafe { libc::syscall(libc::SYS_clock_gettime, clock, &raw mut time) };
+    (status == 0).then(|| Duration::new(time.tv_sec.unsigned_abs(), time.tv_nsec as u32))
 }
 
 fn install_handler() {

@@ -57,6 +57,10 @@ pub(crate) mod interrupt {
             false
         }
     }
+
+    pub(crate) fn process_cpu_time() -> Option<std::time::Duration> {
+        None
+    }
 }
 
 pub(crate) mod unwind {

@@ -23,7 +23,7 @@ pub(super) struct Coverage {
     #[arg(long, default_value_t = 0)]
     first_seed: u64,
     #[command(flatten)]
-    wall: WallLimit,
+    wall: WallLimit<false>,
     #[command(flatten)]
     which: Which<false>,
     /// A TOML file that lists code which cannot run in a simulation, with the reasons.
@@ -48,7 +48,12 @@ impl Coverage {
         let options =
             SweepOptions { seeds, first_seed, cancel, ..SweepOptions::new(self.which.select(program)?) };
         prepare(&self.out)?;
-        let report = measure(&options, &self.wall.seed_wall_limit.to_string(), &self.packages, &excuses)?;
+        let report = measure(
+            &options,
+            &humantime::format_duration(self.wall.limit()).to_string(),
+            &self.packages,
+            &excuses,
+        )?;
         println!("{} under {} seeds of {}", report.packages.join(", "), report.seeds, report.scenario);
         for (name, figure) in report.figures() {
             println!("  {name}: {figure}");

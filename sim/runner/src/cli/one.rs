@@ -23,7 +23,7 @@ pub struct RunSeed<const FILE: bool> {
     #[arg(long, value_name = "FILE", conflicts_with_all = ["seed", "scenario", "faults", "strategy"])]
     plan: Option<PathBuf>,
     #[command(flatten)]
-    wall: WallLimit,
+    wall: WallLimit<FILE>,
     #[command(flatten)]
     which: Which<FILE>,
 }
@@ -133,7 +133,7 @@ impl<const FILE: bool> RunSeed<FILE> {
     /// # Errors
     /// As [`RunSeed::plan`].
     pub fn run(&self, program: &Program, timeline: bool) -> anyhow::Result<Outcome> {
-        let keep = Keep { wall_limit: Some(*self.wall.seed_wall_limit), timeline, ..Keep::default() };
+        let keep = Keep { wall_limit: Some(self.wall.limit()), timeline, ..Keep::default() };
         Ok(self.picked(program)?.run(keep)?)
     }
 }

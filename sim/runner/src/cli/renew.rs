@@ -32,7 +32,7 @@ pub struct RenewCase {
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1024))]
     jobs: Option<u16>,
     #[command(flatten)]
-    wall: WallLimit,
+    wall: WallLimit<true>,
     /// The file for the new case, which may be the old one [default: renewed.toml beside it].
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
@@ -58,7 +58,7 @@ impl RenewCase {
             seeds: self.seeds,
             lasts: Some(self.lasts),
             jobs: self.jobs.map_or(usual.jobs, usize::from),
-            workers: Workers::here(Limits { wall: *self.wall.seed_wall_limit, ..Limits::default() }),
+            workers: Workers::here(Limits { wall: self.wall.limit(), ..Limits::default() }),
             ..usual
         };
         let checker = self.checker.or(crate::cases::read(&self.case)?.checker);

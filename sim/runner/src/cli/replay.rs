@@ -49,7 +49,7 @@ pub struct Replay<const FILE: bool> {
     #[arg(long, hide = FILE)]
     profile: Option<String>,
     #[command(flatten)]
-    wall: WallLimit,
+    wall: WallLimit<FILE>,
     /// Saves plan, history, events, timeline, and the output and core files of programs in this directory.
     #[arg(long, value_name = "DIR")]
     save: Option<PathBuf>,
@@ -89,7 +89,7 @@ impl<const FILE: bool> Replay<FILE> {
         if !picked.record.has_run() {
             warn(program, &picked.record);
         }
-        let keep = Keep { wall_limit: Some(*self.wall.seed_wall_limit), ..Keep::default() };
+        let keep = Keep { wall_limit: Some(self.wall.limit()), ..Keep::default() };
         let strace = self.trace.install(&|| Ok(picked.run(keep)?.names))?;
         // A core file holds all that its program has had in memory.
         let cores = self.save.clone().filter(|_| program.payloads);
@@ -112,7 +112,7 @@ impl<const FILE: bool> Replay<FILE> {
             None => Vec::new(),
         };
         differences.iter().for_each(|line| eprintln!("{line}"));
-        let workers = Workers::here(Limits { wall: *self.wall.seed_wall_limit, ..Limits::default() });
+        let workers = Workers::here(Limits { wall: self.wall.limit(), ..Limits::default() });
         let options = SweepOptions {
             workers,
             artifacts: self.save.clone(),

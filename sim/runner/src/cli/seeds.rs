@@ -6,11 +6,19 @@ use seedstorm::scenario::{Choice, Program, Selection, UnknownScenario};
 use seedstorm::{FaultProfile, Strategy};
 use std::path::Path;
 use std::str::FromStr;
+use std::time::Duration;
 
 pub(super) const SCENARIO: &str = "scenario";
 const FAULTS: &str = "The faults to draw from: calm, swarm, disk, network, clock, upgrade, long, impostor, liar, \
                       hostile, rollback or ruin [default: the scenario's own]";
 const FAULTS_OF_A_FILE: &str = "A profile in place of the file's kinds: calm, network, clock, disk or swarm";
+const MINUTE: Duration = Duration::from_secs(60);
+const WALL: &str = "The wall time after which a seed is given up [default: 1m]";
+const WALL_OF_A_FILE: &str =
+    "The wall time after which a seed is given up [default: a CPU time that fits the boot]";
+const MEMORY: &str = "The memory, in MiB, that a seed's process may hold before it is killed [default: 1024]";
+const MEMORY_OF_A_FILE: &str =
+    "The memory, in MiB, that a seed's process may hold before it is killed [default: half of the host's]";
 
 #[derive(Args)]
 pub(super) struct Seeds<const FILE: bool> {
@@ -24,20 +32,25 @@ pub(super) struct Seeds<const FILE: bool> {
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1024))]
     jobs: Option<u16>,
     #[command(flatten)]
-    wall: WallLimit,
-    /// The memory, in MiB, that a seed's process may hold before it is killed.
-    #[arg(long, value_name = "MIB", default_value_t = Limits::default().memory_bytes / MIB)]
-    #[arg(value_parser = clap::value_parser!(u64).range(32..=1 << 30))]
-    seed_memory_limit_mib: u64,
+    wall: WallLimit<FILE>,
+    #[arg(help = if FILE { MEMORY_OF_A_FILE } else { MEMORY })]
+    #[arg(long, value_name = "MIB", value_parser = clap::value_parser!(u64).range(32..=1 << 30))]
+    seed_memory_limit_mib: Option<u64>,
     #[command(flatten)]
     pub(super) which: Which<FILE>,
 }
 
 #[derive(Args)]
-pub(super) struct WallLimit {
-    /// The wall time after which a seed is given up.
-    #[arg(long, value_name = "TIME", default_value_t = Limits::default().wall.into())]
-    pub(super) seed_wall_limit: humantime::Duration,
+pub(super) struct WallLimit<const FILE: bool> {
+    #[arg(help = if FILE { WALL_OF_A_FILE } else { WALL })]
+    #[arg(long, value_name = "TIME")]
+    seed_wall_limit: Option<humantime::Duration>,
+}
+
+impl<const FILE: bool> WallLimit<FILE> {
+    pub(super) fn limit(&self) -> Duration {
+        self.seed_wall_limit.map_or(if FILE { Limits::default().wall } else { MINUTE }, Duration::from)
+    }
 }
 
 // Which scenario, and which faults. A doc comment would become the help of the commands.
@@ -71,8 +84,8 @@ impl<const FILE: bool> Seeds<FILE> {
     }
 
     pub(super) fn options_of(&self, scenario: Selection, out: Option<&Path>) -> SweepOptions {
-        let limits =
-            Limits { wall: *self.wall.seed_wall_limit, memory_bytes: self.seed_memory_limit_mib * MIB };
+        let memory_bytes = self.seed_memory_limit_mib.map_or(Limits::default().memory_bytes, |mib| mib * MIB);
+        let limits = Limits { wall: self.wall.limit(), memory_bytes };
         let usual = SweepOptions::new(scenario);
         SweepOptions {
             first_seed: self.first_seed,

@@ -150,7 +150,8 @@ fn with_system_file(
     let mut replay = Command::new(std::env::current_exe()?);
     replay.args(["replay", "--file"]).arg(directory.join(file.file_name().unwrap_or_default()));
     if let Workers::Processes { limits, .. } = &options.workers {
-        replay.arg(format!("--seed-wall-limit={}ms", limits.wall.as_millis()));
+        // To the nanosecond, which tells the default from a chosen minute.
+        replay.arg(format!("--seed-wall-limit={}", humantime::format_duration(limits.wall)));
     }
     Ok(Some(replay))
 }

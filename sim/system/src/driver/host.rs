@@ -148,6 +148,14 @@ pub(crate) trait Host: FaultRecord {
     /// Runs the user's own client until it ends or `stop` does. `None` if it cannot be started.
     async fn call_client(&self, call: ClientCall<'_>, stop: impl Future<Output = ()>) -> Option<ClientEnd>;
 
+    /// The system calls that the programs on a client's machine have made so far, if the host counts them.
+    fn client_calls(&self, _load: &Load, _number: u32) -> u64 {
+        0
+    }
+
+    /// Until the faults have ended, what this client sends takes so long to arrive.
+    fn delay_client(&self, _load: &Load, _number: u32, _delay: Duration) {}
+
     /// The name under which the output of the user's first client is heard.
     fn first_client(&self, load: &Load) -> String;
 
@@ -199,6 +207,9 @@ pub(crate) trait Host: FaultRecord {
 
     /// For the timeline.
     fn note(&self, _text: String) {}
+
+    /// What the run waits for from now on, for the progress of a campaign.
+    fn show(&self, _words: impl FnOnce() -> String) {}
 
     /// For somebody who waits for the run.
     fn tell(&self, text: String) {

@@ -23,7 +23,11 @@ impl<H: Host> Driver<'_, H> {
         let (name, mut backoff) = (&job.name, None);
         loop {
             self.wait_for_its_turn(job).await?;
+            self.notes().starts.running_jobs.insert(index);
+            self.tell_status();
             let output = self.host.run_job(index, limit).await;
+            self.notes().starts.running_jobs.remove(&index);
+            self.tell_status();
             output.iter().for_each(|output| self.notes().outputs.overhear(self.system, &output.stdout));
             let ending = match output {
                 Some(Output { code: Some(0), stdout, .. }) => return self.finish_job(index, &stdout),

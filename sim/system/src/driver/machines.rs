@@ -49,6 +49,7 @@ impl<H: Host> Driver<'_, H> {
             self.wait_for_all(&machines[index].after).await?;
             self.host.start(index);
             self.notes().starts.begun.insert(index);
+            self.tell_status();
             Ok(())
         };
         let looks_up = |index: usize| {
@@ -200,13 +201,6 @@ impl<H: Host> Driver<'_, H> {
         until(|| self.notes().outputs.can_fill(machine.texts_of_its_readiness())).await;
         let (name, backoff, was_up) = (&machine.name, Backoff::new(self.recovery()), self.notes().was_up);
         loop {
-            #[cfg(feature = "sim")]
-            if !was_up {
-                let seconds = self.host.now_ns() as f64 / 1e9;
-                seedstorm::campaign::status::tell(|| {
-                    format!("{name} is not ready after {seconds:.1} simulated seconds")
-                });
-            }
             let is_finished = self.notes().finished.contains(&index);
             let answer = match &machine.ready {
                 _ if self.is_down(index) || self.is_out(index) => return None,
@@ -234,8 +228,7 @@ impl<H: Host> Driver<'_, H> {
                     let deaths = self.host.deaths(index);
                     self.notes().banners.note_ready(index, deaths);
                     self.notes().roster.were_ready.insert(index);
-                    #[cfg(feature = "sim")]
-                    seedstorm::campaign::status::clear();
+                    self.tell_status();
                     return None;
                 }
                 Err(_) if self.is_down(index) => return None,

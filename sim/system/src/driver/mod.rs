@@ -17,7 +17,7 @@
 //! | `review`, `invariants`, `queries` | from a history to findings; the user's own checks |
 //! | `bounds`, `stretches`, `outages` | bounds on outages and latency: the times that count, and what is measured |
 //! | `aside`, `log`, `banners` | known findings, and going on after one; what a program has printed, and why it has ended |
-//! | `patience`, `quotes` | waiting, and trying again; output in messages |
+//! | `patience`, `quotes`, `status` | waiting, and trying again; output in messages; what a run waits for |
 
 #[cfg(feature = "sim")]
 mod aftermath;
@@ -51,6 +51,7 @@ mod quotes;
 mod review;
 mod roster;
 mod starts;
+mod status;
 mod stretches;
 mod suite;
 pub(crate) mod traffic;

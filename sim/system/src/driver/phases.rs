@@ -20,6 +20,7 @@ impl<'a, H: Host> Driver<'a, H> {
             ended = self.go_through_the_phases(&mut clients) => ended,
             never = self.attend_starts() => match never {},
         };
+        self.host.show(String::new);
         // What a phase has met after a halt is its consequence.
         let last = ended.err().filter(|_| !is_halted()).and_then(|halt| self.unless_excused(halt));
         self.conclude(last, &clients)
@@ -40,6 +41,7 @@ impl<'a, H: Host> Driver<'a, H> {
         self.bring_up(at_start).await?;
         self.notes().was_up = true;
         self.notes().phase = Phase::WarmUp;
+        self.tell_status();
         match self.host.errand() {
             Errand::Faults => {}
             Errand::Trial(index) => return self.put_on_trial(&self.system.loads[index]).await,
@@ -144,12 +146,14 @@ impl<'a, H: Host> Driver<'a, H> {
 
     pub(crate) async fn inject_faults(&self) -> Result<(), Halt> {
         self.notes().phase = Phase::Faults;
+        self.tell_status();
         rt::select! {
             injected = self.host.inject_faults() => injected?,
             () = self.follow_the_leader() => {}
         }
         self.notes().phase = Phase::Recovery;
         self.notes().healed_ns = self.host.now_ns();
+        self.tell_status();
         if self.system.machines[0].leads.is_some() {
             let is_known = self.notes().leaders.latest().is_some();
             self.host.require("the `leader` probe named no machine in any seed".into(), is_known);

@@ -23,6 +23,7 @@ struct Start {
 pub(crate) struct Starts {
     /// Machines that the host has been told to start.
     pub(super) begun: BTreeSet<usize>,
+    pub(super) running_jobs: BTreeSet<usize>,
     pub(super) ended_jobs: BTreeSet<usize>,
     /// By machine: its latest start, the latest at which its `after_start` has succeeded, and how that has failed since.
     latest: BTreeMap<usize, Start>,

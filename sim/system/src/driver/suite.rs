@@ -2,6 +2,9 @@
 //!
 //! It was not written for faults, so it may fail afterwards through what its own broken runs have left behind. Such a
 //! failure is therefore only a suspicion, and its control breaks the command off on a system that no fault hits.
+//!
+//! Computing takes no simulated time, so a heavy command would run hundreds of times in a seed. It is paced by its system
+//! calls, which the seed decides: it begins less often, and its requests travel longer, so that faults still meet it at work.
 
 use super::clients::Clients;
 use super::findings::{Control, Found};
@@ -17,12 +20,21 @@ use std::time::Duration;
 /// At so many moments, spread over its length, a control breaks the command off.
 const CUTS: u32 = 12;
 const ADVICE: &str = "Let it clean up when it begins, or make its names from $SEEDSTORM_FIRST_VALUE";
+/// The system calls that a client may make in a simulated second. A test runner makes ten thousand or more to start.
+const CALLS_IN_A_SECOND: u32 = 5_000;
+/// A command that would begin more often than this is light, and is left alone.
+const SHORTEST_PERIOD: Duration = Duration::from_millis(500);
+/// The usual time of a round trip, and the most that pacing makes of it: few clients have a shorter timeout.
+const ROUND_TRIPS: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(50));
+const PACED: &str = "the command is heavy, so it was paced";
 
 /// How the runs of the command have gone.
 #[derive(Default)]
 pub(super) struct Record {
     /// How long the last success before the faults took.
     length: Duration,
+    /// The system calls of that run.
+    calls: u64,
     /// When the last success began, and the last failure, with its ending.
     success_ns: Option<u64>,
     failure: Option<(u64, String)>,
@@ -35,11 +47,34 @@ impl<H: Host> Clients<'_, H> {
         look(&mut self.driver.notes().of(self.load).suite)
     }
 
+    /// From the beginning of one run of a heavy command to that of the next. Two of them fit into the faults.
+    fn period(&self) -> Option<Duration> {
+        let period = Duration::from_secs(self.with_record(|it| it.calls)) / CALLS_IN_A_SECOND;
+        let period = period.min(self.driver.system.faults.duration / 2);
+        Some(period).filter(|it| *it >= SHORTEST_PERIOD && self.driver.phase() >= Phase::Faults)
+    }
+
+    /// Spreads the runs of a client over their period, at its first one among the faults.
+    fn spread(&self, number: u32) {
+        let (driver, length) = (self.driver, self.with_record(|it| it.length).max(ROUND_TRIPS.0));
+        let Some(period) = self.period().filter(|period| *period > length + PAUSES.0) else { return };
+        let delay = ROUND_TRIPS.0.mul_f64(period.div_duration_f64(length)).min(ROUND_TRIPS.1);
+        // A slow client holds its locks for longer, which must not break the bound of another workload.
+        if driver.system.loads.iter().all(|it| it.workload.max_outage.or(it.workload.max_latency).is_none()) {
+            driver.host.delay_client(self.load, number, delay);
+        }
+        driver.notes().record.omissions.insert(driver.system.about(self.load, PACED));
+    }
+
     /// Until the final phase.
     pub(super) async fn run_suite(&self, process: &Process, number: u32) {
-        let (driver, mut pause) = (self.driver, PAUSES.0);
+        let (driver, mut pause, mut has_met_faults) = (self.driver, PAUSES.0, false);
         while driver.phase() != Phase::Final {
             let (began, began_ns, phase) = (Instant::now(), driver.host.now_ns(), driver.phase());
+            if phase == Phase::Faults && !std::mem::replace(&mut has_met_faults, true) {
+                self.spread(number);
+            }
+            let calls_before = driver.host.client_calls(self.load, number);
             let cut = self.with_record(|it| (it.cuts > 0).then(|| it.length * it.cuts / (CUTS + 1)));
             let was_stopped = Cell::new(false);
             let stop = async {
@@ -54,18 +89,22 @@ impl<H: Host> Clients<'_, H> {
             };
             let is_success = ended.is_success && !was_stopped.get();
             let how = if was_stopped.get() { "it took too long and was stopped: " } else { "" };
+            let calls = driver.host.client_calls(self.load, number) - calls_before;
             self.with_record(|record| match (cut, is_success) {
                 (Some(_), _) => record.cuts = record.cuts.saturating_sub(1),
                 (None, true) => {
                     record.success_ns = record.success_ns.max(Some(began_ns));
-                    record.length = if phase == Phase::WarmUp { began.elapsed() } else { record.length };
+                    if phase == Phase::WarmUp {
+                        (record.length, record.calls) = (began.elapsed(), calls);
+                    }
                 }
                 (None, false) => record.failure = Some((began_ns, format!("{how}{}", ended.ending))),
             });
             // Every try of a suite is dear.
             let longest = if driver.phase() == Phase::Recovery { driver.recovery() / 4 } else { PAUSES.1 };
             pause = if is_success || cut.is_some() { PAUSES.0 } else { longest.min(pause * 2) };
-            let _ = timeout(pause, until(|| driver.phase() == Phase::Final)).await;
+            let rest = self.period().unwrap_or_default().saturating_sub(began.elapsed());
+            let _ = timeout(pause.max(rest), until(|| driver.phase() == Phase::Final)).await;
             driver.host.rest().await;
         }
         driver.notes().of(self.load).live_clients -= 1;

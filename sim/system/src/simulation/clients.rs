@@ -4,12 +4,14 @@ use super::CLIENT_COUNT;
 use super::context::Context;
 use super::history::History;
 use super::rate::Pace;
+use crate::driver::patience::until;
 use crate::driver::{ClientCall, ClientEnd, GRACE, Halt, Phase};
 use crate::system::{Load, System};
 use futures::channel::oneshot;
 use futures::future::OptionFuture;
 use parking_lot::Mutex;
 use rt::sim::machine::MachineId;
+use rt::sim::net::{Latency, Link};
 use rt::sim::rng::{Purpose, Rng};
 use rt::task::JoinHandle;
 use rt::time::{Instant, sleep, sleep_until, timeout};
@@ -102,6 +104,17 @@ impl Context {
                 None => drop(self.stage.client(async {})),
             }
         }
+    }
+
+    /// Until the faults have ended. A fault that slows the same links later takes precedence.
+    pub(super) fn slow_down(&self, client: MachineId, delay: Duration) {
+        let links = Vec::from_iter(self.stage.machines().into_values().map(|machine| (client, machine)));
+        let link = Link { latency: Some(Latency::Fixed(delay)), ..Link::default() };
+        let (injection, context) = (self.stage.world().degrade(&links, link), self.clone());
+        rt::task::spawn(async move {
+            until(|| context.phase() != Phase::Faults).await;
+            context.stage.world().mend(injection);
+        });
     }
 
     pub(super) async fn call_own_client(

@@ -216,6 +216,19 @@ impl Host for Context {
         self.call_own_client(call, stop).await
     }
 
+    fn client_calls(&self, load: &Load, number: u32) -> u64 {
+        let name = self.client_name(load, number);
+        guest::inspect::usage().iter().find(|it| it.machine == name).map_or(0, |it| it.calls)
+    }
+
+    fn delay_client(&self, load: &Load, number: u32, delay: Duration) {
+        self.slow_down(self.client_machine(load, number), delay);
+    }
+
+    fn show(&self, words: impl FnOnce() -> String) {
+        seedstorm::campaign::status::tell(words);
+    }
+
     fn first_client(&self, load: &Load) -> String {
         self.client_name(load, 1)
     }

@@ -8,6 +8,7 @@ use crate::Run;
 use crate::stage::BOOT_TIMES;
 use crate::stuck;
 use reports::model::{SeedResult, SeedVerdict};
+use rt::sim::stopwatch::FITTED;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant, SystemTime};
 
@@ -45,6 +46,7 @@ pub(super) fn run(
     match place(options, slot, Order { deadline, ..Order::of(Task { artifacts: None, ..task.clone() }) }) {
         Ok(found) if found.is_overdue || found.result.verdict == SeedVerdict::Held => Some(found),
         Ok(found) => {
+            let _shown = super::status::Confirming::of(&found.result);
             // A flow has many causes. Their second runs share a boot, which is another than that of their first.
             let from_start = !task.plan.is_a_trial() && is_new(&found.result);
             run_again(options, slot, task, found, from_start)
@@ -197,12 +199,17 @@ pub(super) fn place(
     let (limits, branches) = (slot.limits(), options.scenario.scenario.branches());
     // A fork watches its own time, so the worker is killed only when that has failed too.
     let (wall, most) = match branches {
+        true if limits.wall == FITTED => (FITTED, FOR_EVER),
         true => (limits.wall, limits.wall.saturating_mul(3 * BOOT_TIMES).saturating_add(LAST_WORDS)),
         false => (limits.wall - LAST_WORDS.min(limits.wall / 10), limits.wall),
     };
     let wall_limit = Some(wall.min(order.wall_limit.unwrap_or(FOR_EVER)));
     let room = branches.then_some(Room { memory_bytes: limits.memory_bytes, jobs: options.jobs });
     let answer: Answer = slot.run_within(&Order { wall_limit, room, ..order }, most)?;
+    if !answer.is_overdue && !answer.result.harness_fault.as_deref().is_some_and(super::memory::was_too_much)
+    {
+        slot.note_need();
+    }
     if answer.has_hung {
         slot.retire();
     }

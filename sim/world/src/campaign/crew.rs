@@ -1,6 +1,7 @@
 //! The workers of a campaign. They stay from its seeds to its last search, and so do their snapshots.
 
 use super::attempt::{answer_to, place};
+use super::memory::{MIB, free_bytes};
 use super::order::{Answer, Order};
 use super::task::slot;
 use super::{SweepOptions, Task, WorkerSlot, Workers};
@@ -8,21 +9,58 @@ use crate::Plan;
 use crate::explain::Continued;
 use parking_lot::{Mutex, MutexGuard};
 use reports::model::{MemoryUse, SeedResult};
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant, SystemTime};
+
+/// What a worker with stock programs is taken to hold until a run has shown it.
+const GUESSED_BYTES: u64 = 4 << 30;
 
 /// A slot for each job. Clones share them.
 #[derive(Clone)]
 pub(super) struct Crew {
     slots: Arc<[Mutex<Option<WorkerSlot>>]>,
+    /// The memory that was free at its start, if its workers may be too many for that.
+    free_bytes: Option<u64>,
+    /// What a worker holds; 0 until that is known.
+    need_bytes: Arc<AtomicU64>,
     /// No search goes on beyond this.
     deadline: Option<SystemTime>,
 }
 
 impl Crew {
     pub(super) fn new(options: &SweepOptions) -> Self {
-        Crew { slots: (0..options.jobs.max(1)).map(|_| Mutex::new(slot(options))).collect(), deadline: None }
+        let need_bytes = Arc::<AtomicU64>::default();
+        let of_the_crew = |mut slot: WorkerSlot| {
+            slot.need_bytes = need_bytes.clone();
+            slot
+        };
+        let slots = (0..options.jobs.max(1)).map(|_| Mutex::new(slot(options).map(of_the_crew))).collect();
+        let is_heavy =
+            options.scenario.scenario.branches() && matches!(options.workers, Workers::Processes { .. });
+        Crew { slots, free_bytes: is_heavy.then(free_bytes), need_bytes, deadline: None }
+    }
+
+    /// How many of its jobs fit into three quarters of the memory. The rest is for a run that needs more than any before.
+    pub(super) fn fitting(&self) -> usize {
+        let need =
+            Some(self.need_bytes.load(Ordering::Relaxed)).filter(|it| *it > 0).unwrap_or(GUESSED_BYTES);
+        let all = self.slots.len();
+        self.free_bytes.map_or(all, |free| (free / 4 * 3 / need).clamp(1, all as u64) as usize)
+    }
+
+    /// For the report, if not all of them fit.
+    pub(super) fn note_on_memory(&self) -> Option<String> {
+        let (need, free) = (self.need_bytes.load(Ordering::Relaxed), self.free_bytes?);
+        let (fitting, all) = (self.fitting(), self.slots.len());
+        (need > 0 && fitting < all).then(|| {
+            format!(
+                "The memory had room for {fitting} of {all} jobs: a worker held up to {} MiB with its programs and \
+                 snapshots, and {} MiB were free.",
+                need / MIB,
+                free / MIB
+            )
+        })
     }
 
     /// The same with so much time from now on.
@@ -34,10 +72,14 @@ impl Crew {
         self.deadline.map_or(Duration::MAX, |it| it.duration_since(SystemTime::now()).unwrap_or_default())
     }
 
-    /// That of this job if it is free, or else another.
+    /// That of this job if it is free, or else another. Those that do not fit the memory lose their workers.
     pub(super) fn take(&self, job: usize) -> MutexGuard<'_, Option<WorkerSlot>> {
-        let mut in_turn = self.slots.iter().cycle().skip(job).take(self.slots.len());
-        in_turn.find_map(Mutex::try_lock).unwrap_or_else(|| self.slots[job % self.slots.len()].lock())
+        let (slots, others) = self.slots.split_at(self.fitting());
+        for mut other in others.iter().filter_map(Mutex::try_lock) {
+            other.iter_mut().for_each(WorkerSlot::dismiss);
+        }
+        let mut in_turn = slots.iter().cycle().skip(job).take(slots.len());
+        in_turn.find_map(Mutex::try_lock).unwrap_or_else(|| slots[job % slots.len()].lock())
     }
 
     pub(super) fn add_to(&self, memory: &mut MemoryUse) {

@@ -4,7 +4,11 @@ use super::in_parallel_while;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::ops::Range;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::time::Duration;
+
+/// Between two looks of a job that waits for room.
+const LOOK: Duration = Duration::from_millis(20);
 
 /// Hands out each number once. Neighbours that have the same `family` belong together.
 pub(super) struct Dealer<F> {
@@ -45,9 +49,39 @@ impl<F: Fn(u64) -> u64 + Sync> Dealer<F> {
         work: impl Fn(usize, u64) -> Option<T> + Sync,
         done: impl FnMut(T),
     ) {
+        self.deal_among(|| usize::MAX, goes_on, work, done);
+    }
+
+    /// The same, where only the first jobs have room, as many as `fitting` says. The others wait before they take a
+    /// number, so that none of them seems slow.
+    pub(super) fn deal_among<T: Send>(
+        &self,
+        fitting: impl Fn() -> usize + Sync,
+        goes_on: impl Fn() -> bool + Sync,
+        work: impl Fn(usize, u64) -> Option<T> + Sync,
+        done: impl FnMut(T),
+    ) {
         let (jobs, next_job) = (self.state.lock().hands.len(), AtomicUsize::new(0));
-        let work = |job: &mut usize, _| work(*job, goes_on().then(|| self.next(*job))??);
+        let has_ended = AtomicBool::new(false);
+        let work = |job: &mut usize, _| {
+            while *job >= fitting() {
+                (!has_ended.load(Ordering::Relaxed)).then(|| std::thread::sleep(LOOK))?;
+            }
+            let ending = Ending(&has_ended);
+            let result = work(*job, goes_on().then(|| self.next(*job))??)?;
+            std::mem::forget(ending);
+            Some(result)
+        };
         in_parallel_while(jobs, 0..u64::MAX, || next_job.fetch_add(1, Ordering::Relaxed), work, done);
+    }
+}
+
+/// Tells the jobs that wait that one has ended, even by a panic.
+struct Ending<'a>(&'a AtomicBool);
+
+impl Drop for Ending<'_> {
+    fn drop(&mut self) {
+        self.0.store(true, Ordering::Relaxed);
     }
 }
 

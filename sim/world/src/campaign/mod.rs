@@ -17,7 +17,8 @@
 //! | [`failure_files`] | what a failing seed leaves behind |
 //! | [`record`], [`host_files`], [`system_file`] | the run that a case has recorded, and all that it depends on |
 //! | `task`, `order`, `attempt`, `unrepeated` | one run: what is asked, what a worker answers, and when that can be reported |
-//! | [`status`] | what a slow boot waits for |
+//! | [`status`] | what a slow seed is doing |
+//! | `memory` | what workers hold, and how many of them fit the host |
 //! | `pool`, `worker`, `snapshots` | the process that it runs in, and the forks that spare it a beginning |
 //!
 //! Seeds run in worker processes, so that one that hangs, dies or eats memory costs no other.
@@ -83,6 +84,9 @@ pub use worker::{serve, serve_tasks};
 const ANSWER: &str = "seedstorm-answer ";
 
 /// What one seed may use. Simulated time is limited by the simulation itself.
+///
+/// The default is about a minute and a gibibyte. For a scenario that [branches](crate::Scenario::branches), as a system
+/// file does, these two values stand for limits that fit its boot and the host's memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
     /// Wall time.
@@ -93,6 +97,6 @@ pub struct Limits {
 
 impl Default for Limits {
     fn default() -> Self {
-        Limits { wall: Duration::from_secs(60), memory_bytes: 1 << 30 }
+        Limits { wall: rt::sim::stopwatch::FITTED, memory_bytes: memory::FITTED_BYTES }
     }
 }

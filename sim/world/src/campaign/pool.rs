@@ -1,6 +1,8 @@
 //! A slot for a worker process: started when it is needed, watched while it works, replaced when it dies.
 
-use super::memory::{resident_bytes, too_much};
+use super::memory::{
+    Census, FITTED_BYTES, host_bytes, resident_bytes, too_much, too_much_for_the_host, was_too_much,
+};
 use super::{ANSWER, Limits, status};
 use parking_lot::Mutex;
 use reports::model::MemoryUse;
@@ -10,7 +12,7 @@ use serde::de::DeserializeOwned;
 use std::collections::VecDeque;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::process::{Child, ChildStdin, Command, Stdio};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::sync::{Arc, mpsc};
 use std::time::{Duration, Instant};
@@ -34,6 +36,7 @@ struct Worker {
     answers: Receiver<String>,
     last_words: Arc<Mutex<VecDeque<String>>>,
     served: u32,
+    census: Census,
 }
 
 /// How a worker is started. Its standard streams are the slot's.
@@ -45,7 +48,13 @@ pub struct WorkerSlot {
     limits: Limits,
     cancel: Arc<AtomicBool>,
     worker: Option<Worker>,
-    /// Most memory that a worker of this slot held.
+    /// The host's memory, if the limit is fitted to that.
+    host_bytes: Option<u64>,
+    /// The most that a worker has held for a task that did not exceed its limit. The slots of a crew share it.
+    pub(super) need_bytes: Arc<AtomicU64>,
+    /// The most that was held for the last task.
+    task_bytes: u64,
+    /// Most memory that a worker of this slot held, with its programs and its snapshots.
     pub peak_bytes: u64,
     /// Memory of the last worker after its last seed.
     pub last_bytes: u64,
@@ -60,8 +69,38 @@ impl WorkerSlot {
         limits: Limits,
         cancel: Arc<AtomicBool>,
     ) -> Self {
+        let (worker, host_bytes, need_bytes, task_bytes, peak_bytes, last_bytes, deaths) = Default::default();
         let start = Arc::new(start);
-        WorkerSlot { start, limits, cancel, worker: None, peak_bytes: 0, last_bytes: 0, deaths: 0 }
+        WorkerSlot {
+            start,
+            limits,
+            cancel,
+            worker,
+            host_bytes,
+            need_bytes,
+            task_bytes,
+            peak_bytes,
+            last_bytes,
+            deaths,
+        }
+    }
+
+    /// Unless a limit of memory was chosen, a run's own process may have half of the host's.
+    pub(super) fn fitted_to_the_host(mut self) -> Self {
+        if self.limits.memory_bytes == FITTED_BYTES {
+            self.limits.memory_bytes = FITTED_BYTES.max(*self.host_bytes.insert(host_bytes()) / 2);
+        }
+        self
+    }
+
+    /// Later tasks are likely to need as much as the last one.
+    pub(super) fn note_need(&self) {
+        self.need_bytes.fetch_max(self.task_bytes, Ordering::Relaxed);
+    }
+
+    /// Ends the worker to make room for others.
+    pub(super) fn dismiss(&mut self) {
+        self.worker = None;
     }
 
     /// Changes the wall time that the next tasks may take.
@@ -102,21 +141,35 @@ impl WorkerSlot {
             Some(worker) => worker,
             None => Worker::start((self.start)()).map_err(|e| Some(format!("no worker process: {e}")))?,
         };
+        self.task_bytes = 0;
         match self.watch(&mut worker, task, wall) {
             Ok(result) => {
                 worker.served += 1;
-                self.last_bytes = resident_bytes(worker.child.id());
-                self.peak_bytes = self.peak_bytes.max(self.last_bytes);
+                let (own_bytes, all_bytes) = self.weigh(&mut worker);
+                self.last_bytes = all_bytes;
                 // A worker keeps what a large seed took, and that must not count against the next one.
-                let is_small = self.last_bytes <= self.limits.memory_bytes / 2;
+                let is_small = own_bytes <= self.limits.memory_bytes / 2;
                 self.worker = (is_small && worker.served < SEEDS_PER_WORKER).then_some(worker);
                 Ok(result)
+            }
+            // The snapshots of earlier tasks may have taken its room.
+            Err(Some(reason)) if self.host_bytes.is_some() && worker.served > 0 && was_too_much(&reason) => {
+                drop(worker);
+                self.run_within(task, wall)
             }
             Err(reason) => {
                 self.deaths += u64::from(reason.is_some());
                 Err(reason)
             }
         }
+    }
+
+    /// What the worker's own process holds, and what it holds with its programs and its snapshots.
+    fn weigh(&mut self, worker: &mut Worker) -> (u64, u64) {
+        let own = resident_bytes(worker.child.id());
+        let all = own.max(worker.census.of(worker.child.id()));
+        (self.task_bytes, self.peak_bytes) = (self.task_bytes.max(all), self.peak_bytes.max(all));
+        (own, all)
     }
 
     fn watch<A: DeserializeOwned>(
@@ -137,12 +190,13 @@ impl WorkerSlot {
                 Err(RecvTimeoutError::Disconnected) => return Err(Some(worker.death("died"))),
                 Err(RecvTimeoutError::Timeout) => {}
             }
-            let memory = resident_bytes(worker.child.id());
-            self.peak_bytes = self.peak_bytes.max(memory);
-            if let Some(reason) = too_much(memory, self.limits.memory_bytes) {
+            let (own, all) = self.weigh(worker);
+            let beyond_the_host = || too_much_for_the_host(all, self.host_bytes?);
+            if let Some(reason) = too_much(own, self.limits.memory_bytes).or_else(beyond_the_host) {
                 return Err(Some(reason));
             }
             if began.elapsed() > wall {
+                let wall = Duration::new(wall.as_secs(), wall.subsec_micros() * 1000);
                 return Err(Some(Obstacle::Killed.frozen(&format!("it did not end within {wall:?}"))));
             }
             if self.cancel.load(Ordering::Relaxed) {
@@ -179,7 +233,7 @@ impl Worker {
         let last_words: Arc<Mutex<VecDeque<String>>> = Arc::default();
         let heard = last_words.clone();
         std::thread::spawn(move || listen(errors, &heard));
-        Ok(Worker { child, input: Some(input), answers, last_words, served: 0 })
+        Ok(Worker { child, input: Some(input), answers, last_words, served: 0, census: Census::default() })
     }
 
     fn send(&mut self, task: &impl Serialize) -> io::Result<()> {

@@ -75,7 +75,7 @@ impl Campaign<'_> {
         for until in last_part.into_iter().chain([Duration::ZERO]) {
             let has_time = || self.left_for_seeds() > until && !self.is_over(patience);
             loop {
-                dealer.deal(|| has_time() && !has_news(), work, &mut take);
+                dealer.deal_among(|| self.crew.fitting(), || has_time() && !has_news(), work, &mut take);
                 if !has_time() || !has_news() {
                     break;
                 }

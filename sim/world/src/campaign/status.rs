@@ -1,47 +1,61 @@
-//! What a boot waits for, told from a worker to the process that shows the progress. No run depends on it.
+//! What a seed is doing, told from a worker to the process that shows the progress. No run depends on it.
 
 use parking_lot::Mutex;
-use std::cell::Cell;
+use reports::model::SeedResult;
 use std::io::{self, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
 
 /// Begins such a line on a worker's standard error.
 const PREFIX: &str = "seedstorm-status ";
-const INTERVAL: Duration = Duration::from_secs(1);
 
 static IS_WORKER: AtomicBool = AtomicBool::new(false);
 static LATEST: Mutex<String> = Mutex::new(String::new());
+static CONFIRMING: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
-thread_local! {
-    static LAST_TOLD: Cell<Option<Instant>> = const { Cell::new(None) };
-}
-
-/// Within a run: says what it waits for. That is passed on once in a second of wall time.
+/// Within a run: says what it waits for from now on.
 pub fn tell(words: impl FnOnce() -> String) {
-    let is_due = || LAST_TOLD.get().is_none_or(|told| told.elapsed() >= INTERVAL);
-    if IS_WORKER.load(Ordering::Relaxed) && rt::sim::outside(is_due) {
-        let words = words();
-        rt::sim::outside(|| send(&words, Some(Instant::now())));
+    if IS_WORKER.load(Ordering::Relaxed) {
+        let line = format!("{PREFIX}{}\n", words());
+        // If nobody listens, nobody misses it.
+        let _ = rt::sim::outside(|| io::stderr().write_all(line.as_bytes()));
     }
 }
 
 /// Within a run: takes that back.
 pub fn clear() {
-    if LAST_TOLD.get().is_some() {
-        rt::sim::outside(|| send("", None));
-    }
-}
-
-fn send(words: &str, told: Option<Instant>) {
-    LAST_TOLD.set(told);
-    // If nobody listens, nobody misses it.
-    let _ = io::stderr().write_all(format!("{PREFIX}{words}\n").as_bytes());
+    tell(String::new);
 }
 
 /// What a worker of this process has said last; `None` if it has taken that back.
 pub fn latest() -> Option<String> {
     Some(LATEST.lock().clone()).filter(|words| !words.is_empty())
+}
+
+/// The earliest finding that waits for its second run, which may take as long as a boot.
+#[doc(hidden)]
+pub fn unconfirmed() -> Option<String> {
+    CONFIRMING.lock().first().cloned()
+}
+
+/// Makes a finding [`unconfirmed`] for as long as it lives.
+pub(super) struct Confirming(String);
+
+impl Confirming {
+    pub(super) fn of(result: &SeedResult) -> Option<Self> {
+        let words = format!(
+            "seed {} violated {}, and runs again to confirm that",
+            result.seed,
+            result.violations.first()?.judge
+        );
+        CONFIRMING.lock().push(words.clone());
+        Some(Confirming(words))
+    }
+}
+
+impl Drop for Confirming {
+    fn drop(&mut self) {
+        CONFIRMING.lock().retain(|words| *words != self.0);
+    }
 }
 
 pub(super) fn become_worker() {

@@ -14,6 +14,7 @@ use crate::{Plan, PlanError};
 use reports::model::{BuildInfo, SeedResult, SeedVerdict};
 use reports::recording::What;
 use reports::story::{Account, Story};
+use rt::sim::stopwatch::FITTED;
 use seedstorm_story::Telling;
 use seedstorm_story::damage::Damage;
 use seedstorm_story::facts::Facts;
@@ -132,7 +133,12 @@ impl Told {
             return Told::alone(outcome, program);
         }
         let runner = Runner::new(options);
-        let twin = Twin::search(&runner, &outcome.plan, options.seed_wall_limit());
+        let lasts = match options.seed_wall_limit() {
+            // It has to boot the system once more, and then to leave out one fault after the other.
+            FITTED => FITTED.max(Duration::from_secs_f64(3.0 * outcome.result.wall_seconds)),
+            chosen => chosen,
+        };
+        let twin = Twin::search(&runner, &outcome.plan, lasts);
         Told::with_blame(outcome, &runner, &twin.beside)
     }
 

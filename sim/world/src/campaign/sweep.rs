@@ -1,9 +1,9 @@
 //! Many seeds: a number of them, or as many as fit into a time.
 
 use super::attempt::run_next;
+use super::crew::Crew;
 use super::order::Answer;
-use super::task::slot;
-use super::{Campaign, Limits, Task, WorkerSlot, Workers, in_parallel_while, resident_bytes};
+use super::{Campaign, Limits, Task, Workers, in_parallel_while, resident_bytes};
 use crate::evidence::Evidence;
 use crate::plan::Past;
 use crate::scenario::{Selection, location};
@@ -16,7 +16,7 @@ use reports::shards::{KEPT_SEEDS, Shard};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 
 /// A report names so many of the call sites that no fault has hit.
@@ -178,6 +178,7 @@ impl Campaign<'_> {
             None => self.run_seeds(patience, most, take),
         }
         self.crew.add_to(&mut memory);
+        self.crew.note_on_memory().iter().for_each(|note| report.expected.add_note(note));
         if let avoided @ 1.. = self.avoided.load(Ordering::Relaxed) {
             let count =
                 if avoided == 1 { "One seed was".to_owned() } else { format!("{avoided} seeds were") };
@@ -220,15 +221,19 @@ pub fn run_all_counting(
     done: impl Fn(),
 ) -> BTreeMap<usize, SeedResult> {
     let options = SweepOptions { lasts: None, ..options.clone() };
-    let run = |slot: &mut Option<WorkerSlot>, number: u64| {
+    let (crew, jobs) = (Crew::new(&options), AtomicUsize::new(0));
+    let run = |job: &mut usize, number: u64| {
         let index = usize::try_from(number).unwrap_or(usize::MAX);
-        Some((index, run_next(&options, Instant::now(), slot, || tasks[index].clone())?.result))
+        Some((
+            index,
+            run_next(&options, Instant::now(), &mut crew.take(*job), || tasks[index].clone())?.result,
+        ))
     };
     let mut results = BTreeMap::new();
     in_parallel_while(
         options.jobs,
         0..tasks.len() as u64,
-        || slot(&options),
+        || jobs.fetch_add(1, Ordering::Relaxed),
         run,
         |(index, result)| {
             results.insert(index, result);

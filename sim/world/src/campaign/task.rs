@@ -128,5 +128,6 @@ pub(super) fn slot_with(options: &SweepOptions, variables: &'static [(&str, &str
         command.envs(variables.iter().copied());
         command
     };
-    Some(WorkerSlot::new(start, limits, options.cancel.clone()))
+    let slot = WorkerSlot::new(start, limits, options.cancel.clone());
+    Some(if options.scenario.scenario.branches() { slot.fitted_to_the_host() } else { slot })
 }

@@ -10,6 +10,9 @@ use std::time::Duration;
 pub(crate) const BOOT_TIMES: u32 = 5;
 /// Faults are expected to start a system again this often.
 const RESTARTS: f64 = 12.0;
+/// What the default limit adds for a boot, and for faults beside the time of their restarts.
+const MORE_FOR_A_BOOT: Duration = Duration::from_secs(15 * 60);
+const MORE_FOR_FAULTS: Duration = Duration::from_secs(60);
 
 /// Tells which part of its limit of wall time a run has used.
 pub(crate) type TimeUsed = Arc<dyn Fn() -> f64 + Send + Sync>;
@@ -24,6 +27,7 @@ impl Stage {
     pub(crate) fn with_script(self, script: Script, time_used: TimeUsed) -> Self {
         if script.read_ms() == 0 {
             self.world.allow_wall_time(BOOT_TIMES);
+            self.world.grant_time(MORE_FOR_A_BOOT);
         }
         self.state().scripted = Some(Scripted { script: script.clone(), time_used });
         let stage = self.clone();
@@ -62,6 +66,9 @@ impl Stage {
         crate::visits::note_load(&self.world);
         let boots = (rt::sim::outside(&*time_used) * RESTARTS).round() as u32;
         let times = if is_booting { BOOT_TIMES } else { boots.saturating_add(1).min(BOOT_TIMES) };
+        if !is_booting {
+            self.world.grant_time(MORE_FOR_FAULTS + self.world.time_used().mul_f64(RESTARTS));
+        }
         let read = move || {
             stage.offer_a_stop(&script, STRETCH_MS);
             let mut stretch = script.read();

@@ -53,9 +53,9 @@ pub(crate) struct Export {
     /// Copies your files and the disk as they are, with .env files, private keys, credentials and tokens.
     #[arg(long)]
     with_secrets: bool,
-    /// The wall time after which a run is given up.
-    #[arg(long, value_name = "TIME", default_value_t = Limits::default().wall.into())]
-    seed_wall_limit: humantime::Duration,
+    /// The wall time after which a run is given up [default: a CPU time that fits the boot].
+    #[arg(long, value_name = "TIME")]
+    seed_wall_limit: Option<humantime::Duration>,
     #[command(flatten)]
     payloads: Payloads,
 }
@@ -75,7 +75,7 @@ impl Export {
         let sources = system.system_files().map(PathBuf::as_path).chain(self.run.case());
         let place = Place::claim(out, sources)?;
 
-        let wall = *self.seed_wall_limit;
+        let wall = self.seed_wall_limit.map_or(Limits::default().wall, Into::into);
         let trial = Trial::new(plan, Keep { events: true, wall_limit: Some(wall), ..Keep::default() });
         let inputs = trial.inputs();
         let outcome = scenario.run_trial(trial.replayed_by(REPLAY.to_owned()))?;
@@ -146,7 +146,8 @@ impl Export {
     /// Replays the export as its receiver will. Gives what that says unless it is the same run.
     fn try_replay(&self, out: &Path) -> anyhow::Result<Option<String>> {
         let mut replay = Command::new(env::current_exe()?);
-        replay.args(["replay", failure_files::CASE, "--seed-wall-limit", &self.seed_wall_limit.to_string()]);
+        replay.args(["replay", failure_files::CASE]);
+        replay.args(self.seed_wall_limit.map(|limit| format!("--seed-wall-limit={limit}")));
         let report = tempfile::NamedTempFile::new().context("cannot make a temporary file")?;
         replay.args(["--nearby", "0", "--json"]).arg(report.path());
         let said =

@@ -20,6 +20,7 @@ mod kept;
 mod known;
 mod leaders;
 mod life_cycle;
+mod limits;
 mod machine_faults;
 mod operations;
 mod own_client;

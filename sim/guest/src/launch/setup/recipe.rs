@@ -16,6 +16,8 @@ use std::sync::Arc;
 /// Worlds begin on a seeded day of the year that follows. Set-ups run before all of them, so that their certificates
 /// are valid and their files are not from the future.
 const SETUP_TIME_MS: i64 = (NEWEST_FILE_S.cast_signed() + 23 * 3600) * 1000;
+/// The CPU time of a set-up, which is that of a boot.
+const SETUP_MINUTES: u32 = 20;
 
 #[derive(Clone, PartialEq)]
 pub(super) struct Recipe {
@@ -58,10 +60,15 @@ impl Recipe {
     pub(super) fn run(&self) -> Result<Prepared, SpawnError> {
         let ran = crate::spins::Attempt::default().repeat(|attempt| {
             let recipe = self.clone();
-            Simulation::run(0, Options::default(), move |world| {
-                attempt.begin();
-                recipe.run_in(world)
-            })
+            Simulation::run(
+                0,
+                Options { wall_limit: kernel::stopwatch::FITTED, ..Options::default() },
+                move |world| {
+                    world.allow_wall_time(SETUP_MINUTES);
+                    attempt.begin();
+                    recipe.run_in(world)
+                },
+            )
         });
         ran.map_err(|error| SpawnError::Setup(error.to_string()))?
     }

@@ -18,7 +18,7 @@ mod channel;
 mod fork;
 mod store;
 
-use super::memory::{resident_bytes, too_much};
+use super::memory::{host_bytes, resident_bytes, too_much};
 use super::order::{Answer, Order, Room};
 use crate::scenario::Selection;
 use crate::script::{Course, Position};
@@ -27,7 +27,7 @@ use reports::record::Obstacle;
 use rt::sim::fork::{Side, adopt_orphans, copy_process, end_all_copies, reap};
 use rustix::process::{Pid, Signal, kill_process_group};
 use std::time::{Duration, Instant, SystemTime};
-use std::{env, fs, io};
+use std::{env, io};
 use store::{Id, Store};
 
 /// `off` has every run begin at the start.
@@ -57,7 +57,7 @@ impl Snapshots {
             guest::keep_to_one_core();
             scenario.scenario.prepare_to_branch();
             // Half of the machine is left for the runs themselves.
-            self.store.budget_bytes = machine_bytes() / 2 / room.jobs.max(1) as u64;
+            self.store.budget_bytes = host_bytes() / 2 / room.jobs.max(1) as u64;
         }
         let mut obstacle = env::var_os(SWITCH).filter(|it| it == "off").map(|_| format!("{SWITCH} is off"));
         let mut answer = None;
@@ -164,14 +164,4 @@ fn watch(mut channel: Channel, pid: Pid, order: &Order, obstacle: &mut Option<St
         }
         reap();
     }
-}
-
-/// The memory of this machine, or of its container.
-fn machine_bytes() -> u64 {
-    let number = |text: &str| text.split_whitespace().find_map(|word| word.parse::<u64>().ok());
-    let read = |path: &str| number(&fs::read_to_string(path).ok()?);
-    let limits = ["/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"].map(read);
-    // Its first line is the total, in KiB.
-    let total = read("/proc/meminfo").map(|kib| kib << 10);
-    limits.into_iter().chain([total]).flatten().min().unwrap_or(4 << 30)
 }
