@@ -9,6 +9,7 @@
 
 use super::claim::Claim;
 use super::key::Key;
+use kernel::disk::Store;
 use rustix::fs::{Timespec, Timestamps, UTIME_NOW, futimens, statvfs};
 use rustix::process::{geteuid, getpid};
 use std::env;
@@ -30,6 +31,14 @@ pub(super) struct Cache {
     most_bytes: u64,
     /// For the entries that are [large](Cache::is_large).
     most_large_bytes: u64,
+}
+
+/// A file without a name, for the bytes of disks that are being made. `/tmp` comes second, since it may be memory.
+pub(super) fn scratch() -> Option<Store> {
+    let mut places = Cache::open().map(|cache| cache.directory).into_iter().chain([env::temp_dir()]);
+    let open =
+        |place| File::options().read(true).write(true).mode(0o600).custom_flags(libc::O_TMPFILE).open(place);
+    places.find_map(|place| open(place).ok()).map(|file| Store::new(file, None))
 }
 
 impl Cache {

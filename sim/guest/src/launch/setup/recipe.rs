@@ -1,5 +1,6 @@
 //! The commands of a set-up, and the world of its own in which they run.
 
+use super::cache::scratch;
 use crate::fs::{Answers, NEWEST_FILE_S};
 use crate::inputs;
 use crate::isolation::Isolation;
@@ -75,6 +76,7 @@ impl Recipe {
 
     async fn run_in(self, world: Arc<World>) -> Result<Prepared, SpawnError> {
         Answers::record(self.unlisted());
+        kernel::outside(scratch).into_iter().for_each(|store| world.spill_disks_to(store));
         let machine = world.add_machine(&self.machine.0, self.machine.1, std::future::pending::<()>);
         world.disturb_clock(machine, ClockFault::Jump { ms: SETUP_TIME_MS - world.wall_ms().cast_signed() });
         for step in self.steps {
