@@ -24,6 +24,7 @@
 //! | [`masking`] | the run's secrets, for what was recorded of it; all may use it too |
 //! | `sites` | the call sites that faults aim at |
 //! | [`spins`] | loops that count while they wait, for which a run begins again; all may use it too |
+//! | `starts` | whether the starts of programs are kept and reused; all may use it too |
 //! | [`threads`] | what the threads of a program wait for, and their stacks |
 //! | `census`, `work` | what programs hold, and where they have made it; their calls and answers, and what those cost |
 //! | `calls` | the system calls, and the loop that answers them |
@@ -83,6 +84,8 @@ pub mod sites;
 pub mod spins;
 #[cfg(supported)]
 mod stalls;
+#[doc(hidden)]
+pub mod starts;
 #[doc(hidden)]
 pub mod tap;
 #[cfg(supported)]

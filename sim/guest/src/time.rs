@@ -174,8 +174,13 @@ impl Timer {
         Timer { state: Rc::new(state), task }
     }
 
+    /// `None` for one that goes by CPU time.
+    pub(crate) fn clock(&self) -> Option<ClockId> {
+        if let Source::Machine(id) = self.state.source { Some(id) } else { None }
+    }
+
     pub(crate) fn is_on_wall_clock(&self) -> bool {
-        matches!(self.state.source, Source::Machine(ClockId::Wall))
+        self.clock() == Some(ClockId::Wall)
     }
 
     /// Its interval and the time left, in the order of an `itimerspec`.

@@ -12,6 +12,8 @@ mod knobs;
 #[doc(hidden)]
 pub mod model;
 mod past;
+#[doc(hidden)]
+pub mod shortcuts;
 mod table;
 mod trial;
 mod when;

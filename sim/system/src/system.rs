@@ -209,6 +209,8 @@ pub(crate) struct Faults {
     pub(crate) longest: Duration,
     pub(crate) recovery: Duration,
     pub(crate) at_start: bool,
+    pub(crate) reuses_starts: bool,
+    pub(crate) keeps_disks: bool,
     pub(crate) file_system: FileSystem,
     pub(crate) triggers: Vec<(TriggerSpec, Vec<usize>)>,
 }

@@ -27,6 +27,7 @@
 //! | [`scenario`] | the [`Scenario`] trait: what campaigns and the runner need to know about a system |
 //! | `script` | a plan as far as a run has read it, so that a fork of the run can go on with another |
 //! | [`timeline`] | what the timeline of a run shows, and what a scenario adds to it |
+//! | `shortcuts` | the run that decides, where one that was spared work does not hold |
 //! | [`campaign`] | many runs of a scenario in worker processes: sweeps, shrinking, explanations, failure files |
 //! | [`mutants`] | known bugs, put back: what is found, and how soon |
 //! | [`testing`] | scenarios as tests of `cargo test`, see [`macro@test`] |
@@ -53,6 +54,7 @@ pub mod record;
 pub mod run;
 pub mod scenario;
 mod script;
+mod shortcuts;
 pub mod shrink;
 pub mod stackless;
 pub mod stage;

@@ -131,5 +131,6 @@ impl Thread {
         self.process.state().controls = Controls { is_dumpable: true, ..controls };
         self.process.state().credentials.start_program(!controls.gains_no_privileges);
         self.process.release_parent();
+        self.expect_a_start();
     }
 }

@@ -50,7 +50,10 @@ impl Thread {
 
     fn fill_random(&self, buffer: u64, len: u64) -> Result<usize> {
         let mut bytes = vec![0; len.min(MOST_BYTES) as usize];
-        self.system.world.fill_random(&mut bytes);
+        match self.process.recording.borrow_mut().as_mut().and_then(|it| it.rng.as_mut()) {
+            Some(rng) => bytes.fill_with(|| rng.bits() as u8),
+            None => self.system.world.fill_random(&mut bytes),
+        }
         self.memory().write(buffer, &bytes).map(|()| bytes.len())
     }
 

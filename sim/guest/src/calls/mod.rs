@@ -5,6 +5,7 @@
 //! | `table`, `strace` | how a call is declared, and how it is shown |
 //! | `run`, `local` | the life of a thread: run, trap, answer; calls that the stub answers |
 //! | `ruts` | a thread that repeats the same calls in vain |
+//! | `starts` | the start of a program: kept, and reused |
 //! | `stalls` | a thread at a breakpoint |
 //! | `stretch`, `parking` | the way to the next trap, with the compute limit; threads that wait in loops |
 //! | `processes`, `exec`, `identity`, `machine` | processes, programs, users, and what they learn of their machine |
@@ -51,10 +52,12 @@ mod sigio;
 mod signals;
 mod sockets;
 mod stalls;
+mod starts;
 mod strace;
 mod stretch;
 mod time;
 
+pub(crate) use starts::launch_pid;
 use std::sync::LazyLock;
 use table::Call;
 

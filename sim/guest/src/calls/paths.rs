@@ -3,6 +3,7 @@
 use crate::abi::{OrErrno, Record, Result, Status, Stop, Store, fail, fail_if};
 use crate::files::{Description, DeviceFile, Directory, DiskFile, File, Pipe, PipeEnd, ReadOnlyFile};
 use crate::fs::{Found, Node, Tree, is_generated, path_of, watches};
+use crate::tasks::start::Aspect;
 use crate::tasks::{Restart, Thread};
 use crate::trigger::Deed;
 use kernel::disk::Caller;
@@ -210,6 +211,9 @@ impl Thread {
         }
         let status = found.status()?;
         fail_if(flags & O_DIRECTORY != 0, ENOTDIR)?;
+        if found.is_on_disk() && status.kind() == S_IFREG {
+            self.note_look(found, Aspect::Contents)?;
+        }
         Ok(match found.node() {
             None if status.kind() == S_IFIFO && flags & O_PATH == 0 => {
                 let wanted = [R_OK, W_OK, R_OK | W_OK].get((flags & O_ACCMODE) as usize).copied();
@@ -303,6 +307,9 @@ impl Thread {
         let description = self.opened(fd)?;
         let directory = description.downcast::<Directory>().or_errno(ENOTDIR)?;
         if directory.position.get() == 0 || directory.entries.borrow().is_empty() {
+            if self.process.recording.borrow().is_some() {
+                self.note_look(&self.tree().find(&directory.path()?, true)?, Aspect::Names)?;
+            }
             directory.entries.replace(self.tree().list(&directory.path()?)?);
         }
         let (entries, mut bytes, mut position) =

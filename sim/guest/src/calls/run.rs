@@ -7,6 +7,7 @@ use crate::abi::{Fault, Result, SECOND_NS, SignalInfo, Stop};
 use crate::cpu::{self, Sources};
 use crate::host::{Clocks, TRAP_NS};
 use crate::memory::Space;
+use crate::tasks::start::Pace;
 use crate::tasks::{System, Thread};
 use crate::time::ClockId;
 use crate::{crash, debugger, inspect, trigger};
@@ -21,7 +22,7 @@ const TIME_SLICE: u32 = 64;
 const NOTED_STALL_NS: u64 = 1_000_000;
 /// Of the release of Linux that a machine claims to run.
 const NEWEST_CALL: Sysno = Sysno::set_mempolicy_home_node;
-const SYSCALL_BYTES: u64 = 2;
+pub(super) const SYSCALL_BYTES: u64 = 2;
 const AUDIT_ARCH_X86_64: u64 = 0xc000_003e;
 
 impl Sources for System {
@@ -56,17 +57,28 @@ impl Thread {
         loop {
             let mut traps_left = TIME_SLICE;
             while traps_left > 0 {
+                if self.process.pace.get() == Pace::New {
+                    Box::pin(self.begin_start()).await?;
+                }
                 self.enforce_cpu_limit();
+                // A handler would leave its mark in what is kept.
+                if self.has_signal() {
+                    self.drop_start();
+                }
                 self.deliver_signals().await?;
                 self.announce_stores();
                 self.set_breakpoints()?;
                 debugger::before_turn(self);
+                let is_swift = self.process.pace.get() != Pace::Usual;
                 match self.run(&mut traps_left)? {
                     Trap::Signal(signal) if signal.number == SIGSYS => self.system_call(signal).await?,
                     Trap::Signal(signal) => self.fault(signal)?,
                     Trap::Spin(spin) => self.park(&spin).await,
                     Trap::Stall(stall) => self.stall(stall).await,
                     Trap::Count(spin, site) => self.park_for_a_while(&spin, &site).await,
+                }
+                if is_swift {
+                    traps_left = TIME_SLICE;
                 }
             }
             yield_now().await;
@@ -79,9 +91,14 @@ impl Thread {
         *traps_left -= 1;
         space.host.promise(|promises| self.promise(promises, space.id, *traps_left));
         kernel::task::trap_counter();
+        let lent_ns = clocks.monotonic_ns;
+        clocks.monotonic_ns = self.process.own_time_ns(ClockId::Monotonic, lent_ns);
         let trap = self.pass_breakpoints(&space, &mut clocks);
-        self.system.clock.take_back(&clocks);
-        self.charge(clocks.spent_ns().saturating_add(TRAP_NS));
+        self.system.clock.take_back(&Clocks { monotonic_ns: lent_ns, ..clocks });
+        match self.process.pace.get() {
+            Pace::Usual => self.charge(clocks.spent_ns().saturating_add(TRAP_NS)),
+            _ => self.count_cpu(clocks.spent_ns().saturating_add(TRAP_NS)),
+        }
         *traps_left = traps_left.saturating_sub(clocks.calls as u32);
         self.catch_up(&space.host, space.id, clocks.calls)?;
         trap.inspect(|_| space.host.use_excerpts())
@@ -132,7 +149,7 @@ impl Thread {
     }
 
     pub(super) fn has_rivals(&self) -> bool {
-        self.system.threads.borrow().len() > 1
+        self.system.threads.borrow().len() > 1 && self.process.pace.get() == Pace::Usual
     }
 
     async fn maybe_preempt(&self, call: u64) {
@@ -160,9 +177,12 @@ impl Thread {
         let (number, arguments) = (u64::from(trap.value as u32), self.registers.borrow().arguments());
         self.system.meter.calls.update(|calls| calls + 1);
         self.system.check_memory_before(number, arguments)?;
+        self.is_trapped.set(true);
+        let prints = self.follow_start(number, arguments).await?;
         self.stall_again(number, arguments).await;
         self.maybe_preempt(number).await;
         if self.has_signal() {
+            self.is_trapped.set(false);
             return self.repeat_call().or(Ok(()));
         }
         self.count_if_it_sends(number, arguments[0] as i32);
@@ -171,6 +191,10 @@ impl Thread {
             Some(listen) => Box::pin(self.traced(number, arguments, &*listen)).await,
             None => self.answer(number, arguments).await,
         };
+        self.is_trapped.set(false);
+        if prints && outcome.is_ok() {
+            self.note_print(number, arguments);
+        }
         let result = match outcome {
             Ok(value) => Some(value),
             Err(Stop::Errno(errno)) => {

@@ -37,8 +37,10 @@ calls! { |thread|
         thread.set_timer(&*thread.interval_timer(which)?, Unit::Micros, 0, 0, not_null(old, EFAULT)?);
     setitimer(which: Int, new: Pointer, old: Pointer) =>
         thread.set_timer(&*thread.interval_timer(which)?, Unit::Micros, 0, new, old);
-    timer_create(clock: Int, event: Pointer, id: Pointer) =>
-        thread.create_timer(thread.timer_source(clock)?, event, id);
+    timer_create(clock: Int, event: Pointer, id: Pointer) => {
+        let event = thread.timer_source(clock).and_then(|_| thread.memory().get_optional(event))?;
+        thread.create_timer(clock, event, |number| thread.memory().put(id, number))
+    };
     timer_gettime(id: Int, old: Pointer) =>
         thread.set_timer(&*thread.timer(id)?, Unit::Nanos, 0, 0, not_null(old, EFAULT)?);
     timer_settime(id: Int, flags: Flags, new: Pointer, old: Pointer) =>
@@ -64,15 +66,24 @@ fn not_null(address: u64, errno: i32) -> Result {
     fail_if(address == 0, errno).map(|()| address)
 }
 
-/// Gives the old setting.
-fn arm(timer: &Timer, unit: Unit, flags: i32, [interval, value]: [[u64; 2]; 2]) -> Result<[u64; 2]> {
-    Ok(timer.set_ns([unit.decode(interval)?, unit.decode(value)?], flags & TIMER_ABSTIME != 0))
-}
-
 /// A thread that does nothing but yield oversleeps more and more, up to this.
 const LONGEST_YIELD_NS: u64 = 1_000_000;
 
 impl Thread {
+    /// Gives the old setting.
+    fn arm(
+        &self,
+        timer: &Timer,
+        unit: Unit,
+        flags: i32,
+        [interval, value]: [[u64; 2]; 2],
+    ) -> Result<[u64; 2]> {
+        let (is_absolute, value_ns) = (flags & TIMER_ABSTIME != 0, unit.decode(value)?);
+        let clock = timer.clock().filter(|_| is_absolute);
+        let value_ns = clock.map_or(value_ns, |clock| self.process.machines_time_ns(clock, value_ns));
+        Ok(timer.set_ns([unit.decode(interval)?, value_ns], is_absolute))
+    }
+
     /// The end of the span at an address; `None` for a null pointer.
     pub(super) fn timeout(&self, address: u64, unit: Unit) -> Result<Option<Deadline>> {
         self.memory()
@@ -85,7 +96,7 @@ impl Thread {
     pub(super) fn deadline(&self, address: u64, clock: ClockId) -> Result<Option<Deadline>> {
         self.memory()
             .get_optional(address)?
-            .map(|time| Ok(Deadline(clock, Unit::Nanos.decode(time)?)))
+            .map(|time| Ok(Deadline(clock, self.process.machines_time_ns(clock, Unit::Nanos.decode(time)?))))
             .transpose()
     }
 
@@ -114,7 +125,7 @@ impl Thread {
 
     fn read_clock(&self, clock: i32) -> Result {
         Ok(match self.source(clock)? {
-            Source::Machine(id) => self.system.clock.now_ns(id),
+            Source::Machine(id) => self.process.own_time_ns(id, self.system.clock.now_ns(id)),
             Source::Cpu(cpu) => cpu.get(),
         })
     }
@@ -197,10 +208,15 @@ impl Thread {
             .or_errno(EINVAL)
     }
 
-    fn create_timer(&self, source: Source, event: u64, place: u64) -> Result<()> {
+    /// It is made only if `tell` can pass its id on.
+    pub(super) fn create_timer(
+        &self,
+        clock: i32,
+        event: Option<[i32; 5]>,
+        tell: impl FnOnce(i32) -> Result<()>,
+    ) -> Result<()> {
         let id = self.process.timers.borrow().last_key_value().map_or(0, |(last, _)| last + 1).max(0);
-        let [low, high, number, how, tid] =
-            self.memory().get_optional(event)?.unwrap_or([id, 0, SIGALRM, SIGEV_SIGNAL, 0]);
+        let [low, high, number, how, tid] = event.unwrap_or([id, 0, SIGALRM, SIGEV_SIGNAL, 0]);
         let is_own = || self.system.thread(tid).is_ok_and(|thread| thread.process.pid == self.process.pid);
         let number = match how {
             SIGEV_NONE => 0,
@@ -210,16 +226,18 @@ impl Thread {
         };
         let signal =
             SignalInfo { number, code: SI_TIMER, source: id as u64, value: bytemuck::cast([low, high]) };
-        self.memory().put(place, id)?;
-        let timer = self.signalling_timer(source, signal, (how == SIGEV_THREAD_ID).then_some(tid));
+        tell(id)?;
+        let timer =
+            self.signalling_timer(self.timer_source(clock)?, signal, (how == SIGEV_THREAD_ID).then_some(tid));
         self.process.timers.borrow_mut().insert(id, timer);
+        self.process.recording.borrow_mut().iter_mut().for_each(|it| it.past.timers.push((clock, event)));
         Ok(())
     }
 
     /// Either address may be null.
     fn set_timer(&self, timer: &Timer, unit: Unit, flags: i32, new: u64, old: u64) -> Result<()> {
         let before = match self.memory().get_optional::<[[u64; 2]; 2]>(new)? {
-            Some(setting) => arm(timer, unit, flags, setting)?,
+            Some(setting) => self.arm(timer, unit, flags, setting)?,
             None => timer.get_ns(),
         };
         self.memory().put_optional(old, before.map(|ns| unit.encode(ns)))
@@ -230,7 +248,7 @@ impl Thread {
         let description = self.process.file(fd)?;
         let file = description.downcast::<TimerFd>().or_errno(EINVAL)?;
         file.forget_expirations();
-        arm(&file.timer, Unit::Nanos, flags, setting).map(drop)
+        self.arm(&file.timer, Unit::Nanos, flags, setting).map(drop)
     }
 
     fn set_timerfd(&self, fd: i32, flags: i32, new: u64, old: u64) -> Result<()> {

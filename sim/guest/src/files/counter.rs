@@ -23,6 +23,11 @@ impl EventFd {
         EventFd { count: Cell::new(count), is_semaphore, ..EventFd::default() }
     }
 
+    /// Another one with the same count.
+    pub(crate) fn copy(&self) -> Self {
+        EventFd::new(self.count.get(), self.is_semaphore)
+    }
+
     fn add(&self, more: u64) {
         self.count.update(|count| count.saturating_add(more));
         self.readers.wake();

@@ -82,6 +82,9 @@ impl Entry {
     }
 }
 
+/// A descriptor, the id of its description, and its events and its data.
+pub(crate) type Registration = (i32, u64, (i32, u64));
+
 #[derive(Default)]
 pub(crate) struct Epoll {
     entries: RefCell<BTreeMap<Key, Entry>>,
@@ -94,6 +97,13 @@ impl Epoll {
         let entries = self.entries.borrow();
         let live = entries.values().filter(|entry| !entry.is_removed);
         live.filter_map(|entry| Some((entry.description.upgrade()?, entry.events?, entry.data))).collect()
+    }
+
+    /// The same by descriptors. `None` if an entry has had its one shot.
+    pub(crate) fn registrations(&self) -> Option<Vec<Registration>> {
+        let entries = self.entries.borrow();
+        let live = entries.iter().filter(|(_, it)| !it.is_removed && it.description.strong_count() > 0);
+        live.map(|(&(fd, id), entry)| Some((fd, id, (entry.events?, entry.data)))).collect()
     }
 
     pub(crate) fn control(

@@ -22,14 +22,14 @@ mod transit;
 
 pub(crate) use counter::{EventFd, TimerFd};
 pub(crate) use devices::{DeviceFile, HostInput, IdleInput, Output};
-pub(crate) use epoll::Epoll;
+pub(crate) use epoll::{Epoll, Registration};
 pub(crate) use exclusive::Contests;
 pub(crate) use inotify::Inotify;
 pub(crate) use netlink::{Interface, Netlink, Subject, has_row};
 pub(crate) use pipe::{Pipe, PipeEnd};
 pub(crate) use socket::{Message, Socket};
 pub(crate) use stored::{Directory, DiskFile, ReadOnlyFile};
-pub(crate) use table::Descriptors;
+pub(crate) use table::{Descriptors, Slot};
 pub(crate) use transit::{Enclosures, Identity, InTransit, Listed};
 
 use crate::abi::{Mount, Result, Status, fail};

@@ -56,6 +56,14 @@ impl Pipe {
         end
     }
 
+    /// Another one without a name, with the same bytes in it and no end open.
+    pub(crate) fn copy(&self) -> Rc<Self> {
+        let copy = Pipe::with(self.status, None);
+        copy.capacity.set(self.capacity.get());
+        copy.bytes.borrow_mut().clone_from(&self.bytes.borrow());
+        copy
+    }
+
     pub(crate) fn is_named(&self) -> bool {
         self.inode.is_some()
     }

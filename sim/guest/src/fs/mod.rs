@@ -10,6 +10,7 @@
 //! | `table`, `mounts` | which file system is where; volumes |
 //! | `tree` | both layers as one: from a path to a file |
 //! | `changes`, `copy_up`, `copies` | changes, which all go to the disk; what is copied there first, also while open |
+//! | `sight` | whether what a program has seen has changed |
 //! | `watches` | who hears of changes |
 //! | `locks` | locks on what is not on the disk, and deadlocks |
 
@@ -23,6 +24,7 @@ mod mounts;
 mod node;
 mod on_host;
 mod questions;
+mod sight;
 mod table;
 mod tree;
 pub(crate) mod watches;
@@ -37,4 +39,5 @@ pub(crate) use node::{Content, Device, Generated, Node};
 pub(crate) use on_host::resolve;
 pub(crate) use questions::{Answers, Question};
 pub use seedstorm_rootfs::ImageError;
+pub(crate) use sight::hash_of;
 pub(crate) use tree::{Found, Tree, path_of};

@@ -1,6 +1,7 @@
 //! What lies in the read-only layer.
 
 use super::on_host;
+use super::tree::Found;
 use crate::abi::{PAGE, Result, SECOND_NS, Status};
 use crate::host::Blob;
 use crate::inspect::OUTPUT_DIRECTORY;
@@ -52,6 +53,8 @@ pub(crate) trait Generated {
     fn names_in(&self, directory: &Path) -> Vec<OsString>;
     /// Of a directory whose links programs count.
     fn links(&self, directory: &Path) -> Option<u32>;
+    /// Whoever asks has come to this place on the way along a path.
+    fn pass(&self, place: &Found) -> Result<()>;
 }
 
 impl Content {

@@ -237,6 +237,7 @@ impl Tree<'_> {
                 b".." => here = parents.pop().unwrap_or(here),
                 _ => {
                     let child = self.child(&here, &name)?;
+                    self.generated.pass(&child)?;
                     let Some(target) = child.target().filter(|_| follows || has_slash || !ahead.is_empty())
                     else {
                         parents.push(std::mem::replace(&mut here, child));

@@ -13,8 +13,10 @@ mod status;
 
 pub(crate) use machine::RELEASE;
 
-use crate::fs::{Generated, Node};
+use crate::abi::Result;
+use crate::fs::{Found, Generated, Node};
 use crate::tasks::Thread;
+use crate::tasks::start::Aspect;
 use std::ffi::OsString;
 use std::path::Path;
 
@@ -49,6 +51,10 @@ impl Generated for Thread {
     fn links(&self, directory: &Path) -> Option<u32> {
         let [pid, "task"] = in_process(directory.to_str()?)?[..] else { return None };
         Some(2 + self.system.process(pid.parse().ok()?).ok()?.threads().len() as u32)
+    }
+
+    fn pass(&self, place: &Found) -> Result<()> {
+        self.note_look(place, Aspect::Entry)
     }
 
     fn names_in(&self, directory: &Path) -> Vec<OsString> {

@@ -37,9 +37,10 @@ impl Drop for Live {
     }
 }
 
-/// The processes of this thread's simulation.
+/// The processes of this thread's simulation that may run.
 pub(super) fn all() -> Vec<Rc<HostProcess>> {
-    LIVE.with_borrow(|live| live.processes.values().filter_map(Weak::upgrade).collect())
+    let may_run = |it: &Rc<HostProcess>| it.keeper.get().is_none();
+    LIVE.with_borrow(|live| live.processes.values().filter_map(Weak::upgrade).filter(may_run).collect())
 }
 
 /// Errors mean that it is gone already.
@@ -55,6 +56,8 @@ pub(crate) struct HostProcess {
     pid: Cell<Pid>,
     /// False for one that a branch has inherited, and for its forks: they are children of the branch's original.
     is_child: Cell<bool>,
+    /// The harness that has [set it aside](HostProcess::set_aside).
+    keeper: Cell<Option<Pid>>,
     mailbox: RefCell<Mailbox>,
     /// The errands that wait for its next turn, each with the file that has to stay open until then.
     errands: RefCell<Vec<Option<Arc<File>>>>,
@@ -82,14 +85,26 @@ impl HostProcess {
     pub(crate) fn fork(&self) -> Result<Rc<Self>> {
         let (mailbox, shared) = self.mailbox.borrow_mut().for_child()?;
         let pid = self.fork_with(&shared)?;
-        HostProcess::adopt(pid, self.is_child.get(), mailbox, self.pristine.clone()).map(HostProcess::listed)
+        HostProcess::adopt(pid, self.is_child.get() && !self.is_borrowed(), mailbox, self.pristine.clone())
+            .map(HostProcess::listed)
+    }
+
+    /// It will only be forked from now on. So the branches of this harness need no copies of it: one of them runs at a
+    /// time, and borrows it.
+    pub(crate) fn set_aside(&self) {
+        self.keeper.set(Some(rustix::process::getpid()));
+    }
+
+    fn is_borrowed(&self) -> bool {
+        self.keeper.get().is_some_and(|keeper| keeper != rustix::process::getpid())
     }
 
     /// In a forked harness: leaves the real process to the original, and stands for a copy of it from now on.
     pub(super) fn become_copy(&self) -> Result<()> {
         let (mailbox, shared) = self.mailbox.borrow_mut().for_branch()?;
-        self.pid.set(self.fork_with(&shared)?);
+        // A fork may take long on a busy host, and this harness cannot ask Linux about a child of its original.
         self.is_child.set(false);
+        self.pid.set(self.fork_with(&shared)?);
         self.mailbox.replace(mailbox);
         self.await_turn(&mut self.mailbox.borrow_mut())
     }
@@ -102,8 +117,8 @@ impl HostProcess {
 
     fn adopt(pid: Pid, is_child: bool, mailbox: Mailbox, pristine: Vec<u8>) -> Result<Self> {
         let (pid, is_child, mailbox) = (pid.into(), is_child.into(), mailbox.into());
-        let (errands, supervisor) = Default::default();
-        let process = HostProcess { pid, is_child, mailbox, errands, pristine, supervisor };
+        let (keeper, errands, supervisor) = Default::default();
+        let process = HostProcess { pid, is_child, keeper, mailbox, errands, pristine, supervisor };
         process.await_turn(&mut process.mailbox.borrow_mut())?;
         Ok(process)
     }
@@ -115,7 +130,9 @@ impl HostProcess {
     }
 
     fn end(&self) {
-        if self.is_child.get() {
+        if self.is_borrowed() {
+            return;
+        } else if self.is_child.get() {
             return kill(self.pid.get());
         }
         // Its parent takes a kill for the end of the whole branch. If it cannot be told, it ends with that.
@@ -143,7 +160,7 @@ impl HostProcess {
     fn await_turn(&self, mailbox: &mut Mailbox) -> Result<()> {
         while !mailbox.receive() {
             // The parent of any other ends the branch when that dies.
-            if !self.is_child.get() {
+            if !self.is_child.get() || self.is_borrowed() {
                 continue;
             }
             // It stays a zombie until it is dropped, so that its number cannot pass to another process.

@@ -38,6 +38,7 @@ pub struct Command {
     pub(super) container: Option<Container>,
     pub(super) isolation: Isolation,
     pub(super) is_main: bool,
+    pub(super) only_starts: bool,
     pub(super) setup: Vec<Command>,
     pub(super) hardware: Hardware,
 }
@@ -83,6 +84,7 @@ impl Command {
             container: None,
             isolation: Isolation::default(),
             is_main: false,
+            only_starts: false,
             setup: Vec::new(),
             hardware: Hardware {
                 cores: 2,
@@ -154,6 +156,13 @@ impl Command {
     #[doc(hidden)]
     pub fn main(self) -> Self {
         Command { is_main: true, ..self }
+    }
+
+    /// It is killed before it touches anything outside itself. A later run of the same command can then
+    /// [reuse its start](crate::starts).
+    #[doc(hidden)]
+    pub fn only_its_start(self) -> Self {
+        Command { only_starts: true, ..self.quiet().spared() }
     }
 
     /// The machine has got its files at and below this path at this time, in seconds since 1970.

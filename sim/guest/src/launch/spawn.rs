@@ -3,10 +3,13 @@
 use super::streams::Streams;
 use super::{Child, Command, Output};
 use crate::abi::{Fault, Mount, Stop};
+use crate::calls::launch_pid;
 use crate::exit::Exit;
 use crate::fs::{Base, Content, Image, ImageError, Node, Question, Root, Tree, resolve};
 use crate::isolation::{Contents, Volume};
 use crate::memory::Space;
+use crate::starts::{self, Mode};
+use crate::tasks::start::Launch;
 use crate::tasks::{Inherited, Process, System, Thread};
 use kernel::acts::What;
 use libc::AT_FDCWD;
@@ -102,12 +105,13 @@ impl Command {
 
     fn launch(&self, streams: Streams) -> Result<Child, SpawnError> {
         let (system, refused) = (self.system()?, || explain(SpawnError::Machine));
-        let pid =
-            if self.is_main { system.begin_container() } else { system.next_pid() }.map_err(refused())?;
+        let key = if starts::mode() == Mode::Off { 0 } else { self.key_of_its_start() };
+        let pid = self.choose_pid(&system, key).map_err(refused())?;
         let space = Space::new(system.next_id(), system.hardware.patches_code).map_err(refused())?;
         let mut inherited = Inherited::first(&system, pid, self.owner);
         inherited.credentials.groups.extend(self.container.iter().flat_map(|it| &it.groups));
         (inherited.is_quiet, inherited.is_spared) = (self.is_quiet, self.is_spared);
+        inherited.launch = Launch { key, pid, only_starts: self.only_starts };
         let process = Process::new(&system, pid, None, inherited);
         let thread = Thread::new(&process, pid, Rc::new(space), Default::default());
         let loaded = streams.open(&thread, self).map_err(refused()).and_then(|()| self.load(&thread));
@@ -115,6 +119,20 @@ impl Command {
         self.note_start(&system, &streams);
         thread.start();
         Ok(Child::new(&process, streams, self))
+    }
+
+    /// A program knows its number, so a start can be reused only under the same one. Containers repeat theirs anyway.
+    fn choose_pid(&self, system: &System, key: u64) -> Result<i32, Stop> {
+        let usual = if self.is_main { system.begin_container() } else { system.next_pid() }?;
+        let is_free = |pid: &i32| system.process(*pid).is_err() && system.thread(*pid).is_err();
+        let Some(pid) = launch_pid(system.machine, key).filter(|pid| *pid != usual && is_free(pid)) else {
+            return Ok(usual);
+        };
+        starts::note_reuse();
+        if self.is_main {
+            system.last_pid.set(pid);
+        }
+        Ok(pid)
     }
 
     fn note_start(&self, system: &System, streams: &Streams) {

@@ -13,7 +13,7 @@ use object::elf::Sym64;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 pub(crate) struct Function {
     /// As it was linked.
@@ -35,6 +35,7 @@ pub(crate) struct Functions {
     symbols: Vec<(u64, usize)>,
     /// C strings.
     names: Vec<u8>,
+    rust_crate: OnceLock<Option<String>>,
 }
 
 impl Functions {
@@ -110,6 +111,26 @@ impl Functions {
         function.name.map_or("", |start| self.text(start))
     }
 
+    /// Whether the name that begins at `start` is this one. Far cheaper than to look for its end.
+    fn is_named(&self, start: usize, symbol: &str) -> bool {
+        let rest = self.names.get(start..).and_then(|rest| rest.strip_prefix(symbol.as_bytes()));
+        rest.is_some_and(|rest| rest.first() == Some(&0))
+    }
+
+    pub(crate) fn named(&self, symbol: &str) -> Option<&Function> {
+        self.all.iter().find(|it| it.name.is_some_and(|start| self.is_named(start, symbol)))
+    }
+
+    /// The crate that has the `main` of a Rust program.
+    pub(crate) fn rust_crate(&self) -> Option<&str> {
+        let of_main = |it: &Function| {
+            let symbol = Some(self.symbol(it)).filter(|symbol| symbol.contains("4main"))?;
+            let name = format!("{:#}", rustc_demangle::try_demangle(symbol).ok()?);
+            name.strip_suffix("::main").filter(|path| !path.contains(':')).map(str::to_owned)
+        };
+        self.rust_crate.get_or_init(|| self.all.iter().filter(|it| !it.is_go).find_map(of_main)).as_deref()
+    }
+
     /// For people. `file` is the name of its file.
     pub(crate) fn name(&self, function: &Function, file: &str) -> String {
         let name = match self.symbol(function) {
@@ -121,7 +142,7 @@ impl Functions {
 
     /// Where a symbol was linked to lie.
     pub(crate) fn address_of(&self, symbol: &str) -> Option<u64> {
-        self.symbols.iter().find(|(_, name)| self.text(*name) == symbol).map(|(address, _)| *address)
+        self.symbols.iter().find(|(_, name)| self.is_named(*name, symbol)).map(|(address, _)| *address)
     }
 }
 

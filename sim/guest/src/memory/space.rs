@@ -57,7 +57,8 @@ impl Space {
     }
 
     pub(crate) fn fork(&self, id: u64) -> Result<Self> {
-        let (host, mut regions) = (self.host.fork()?, self.regions().clone());
+        let child = self.copy(id)?;
+        let (host, mut regions) = (&child.host, child.regions.borrow_mut());
         for region in self.regions().iter() {
             let pages = [region.range.start, region.len()];
             if region.marks.stays_behind {
@@ -73,9 +74,17 @@ impl Space {
             }
         }
         host.flush()?;
-        let (heap, locks_new) = (self.heap.clone(), Cell::new(false));
-        let breakpoints = self.breakpoints.clone();
-        Ok(Space { id, host, regions: RefCell::new(regions), breakpoints, heap, locks_new, ..*self })
+        drop(regions);
+        child.locks_new.set(false);
+        Ok(child)
+    }
+
+    /// The same memory in another real process, whatever the program has said about forks.
+    pub(crate) fn copy(&self, id: u64) -> Result<Self> {
+        let (host, regions, breakpoints) =
+            (self.host.fork()?, self.regions.clone(), self.breakpoints.clone());
+        let (heap, locks_new) = (self.heap.clone(), self.locks_new.clone());
+        Ok(Space { id, host, regions, breakpoints, heap, locks_new, ..*self })
     }
 
     pub(crate) fn regions(&self) -> Ref<'_, Regions> {

@@ -36,27 +36,21 @@ fn begins_with_any(text: &str, prefixes: &[&str]) -> bool {
     prefixes.iter().any(|prefix| text.starts_with(prefix))
 }
 
-fn crate_of_main(symbol: &str) -> Option<[String; 2]> {
-    let name =
-        format!("{:#}", rustc_demangle::try_demangle(symbol.contains("4main").then_some(symbol)?).ok()?);
-    let name = name.strip_suffix("::main").filter(|path| !path.contains(':'))?;
-    Some([format!("{}{name}", name.len()), format!("${name}..")])
-}
-
 impl<'a> Owners<'a> {
     pub(crate) fn may_stall_in(file: &Path) -> bool {
         !begins_with_any(&file.file_name().unwrap_or_default().to_string_lossy(), &LEFT_ALONE)
     }
 
     pub(crate) fn new(functions: &'a Functions, file: &Path) -> Self {
-        let (path, mut symbols) =
-            (file.to_string_lossy(), functions.all.iter().map(|it| functions.symbol(it)));
+        let path = file.to_string_lossy();
         Owners {
             functions,
             is_of_the_system: path.contains(".so")
                 && (begins_with_any(&path, &["/usr/", "/lib"]) || path.contains("/lib/python")),
-            is_python: symbols.clone().any(|symbol| symbol == EVALUATION_LOOP),
-            rust_crate: symbols.find_map(crate_of_main),
+            is_python: functions.named(EVALUATION_LOOP).is_some(),
+            rust_crate: functions
+                .rust_crate()
+                .map(|name| [format!("{}{name}", name.len()), format!("${name}..")]),
         }
     }
 

@@ -22,7 +22,7 @@ const KEEPS_CAPABILITIES: u64 = 1 << 4;
 const NO_AMBIENT_RAISE: u64 = 1 << 6;
 const LOCKS: u64 = 0xaa;
 
-#[derive(Clone)]
+#[derive(Clone, Hash)]
 pub(crate) struct Credentials {
     /// Real, effective and saved.
     pub(crate) uids: [u32; 3],

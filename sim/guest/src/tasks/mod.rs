@@ -10,6 +10,7 @@
 //! | `signals` | sending and taking signals |
 //! | `futex` | who waits on which word |
 //! | `rut` | the latest calls of a thread, if they were in vain |
+//! | `start` | what is noted of a start, so that it can be reused |
 //! | `schedule` | where the seed preempts and stalls threads |
 
 mod container;
@@ -21,6 +22,7 @@ mod rut;
 mod schedule;
 mod settings;
 mod signals;
+pub(crate) mod start;
 mod system;
 mod thread;
 
@@ -33,4 +35,4 @@ pub(crate) use settings::{Controls, Priorities};
 pub(crate) use signals::{Action, Disposition, SignalFd, UNBLOCKABLE};
 pub(crate) use system::{Hardware, Segment, System};
 pub use system::{has_met_a_disk_error, repeat_process_ids};
-pub(crate) use thread::{Restart, Thread};
+pub(crate) use thread::{Restart, SignalState, Thread};

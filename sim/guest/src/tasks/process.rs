@@ -1,6 +1,7 @@
 //! A process: what its threads share, and how it ends.
 
 use super::signals::{Action, Pending};
+use super::start::{Launch, Pace, Recording};
 use super::{Controls, Credentials, System, Thread};
 use crate::abi::{OrErrno, Result, SignalInfo, signal_name};
 use crate::exit::Exit;
@@ -49,6 +50,10 @@ pub(crate) struct Inherited {
     pub(crate) is_quiet: bool,
     /// See [`crate::Command::spared`].
     pub(crate) is_spared: bool,
+    pub(crate) launch: Launch,
+    /// How far its monotonic clock is ahead of the machine's, as in a time namespace. A reused start goes on from the
+    /// time that it has seen last.
+    pub(crate) clock_shift_ns: i64,
 }
 
 impl Inherited {
@@ -73,6 +78,8 @@ impl Inherited {
             controls: Controls::default(),
             is_quiet: false,
             is_spared: false,
+            launch: Launch::default(),
+            clock_shift_ns: 0,
         }
     }
 }
@@ -122,6 +129,9 @@ pub(crate) struct Process {
     pub(crate) last_title: Cell<Option<Arc<OnceLock<String>>>>,
     /// Tells a debugger of it.
     pub(crate) at_end: Cell<Option<Observer>>,
+    /// Until its start has ended, in a run that keeps those.
+    pub(crate) recording: RefCell<Option<Box<Recording>>>,
+    pub(crate) pace: Cell<Pace>,
 }
 
 impl Process {
@@ -158,6 +168,8 @@ impl Process {
             on_exit: Cell::new(None),
             last_title: Cell::new(None),
             at_end: Cell::new(None),
+            recording: RefCell::default(),
+            pace: Cell::default(),
         });
         system.processes.borrow_mut().insert(pid, process.clone());
         process
@@ -165,6 +177,20 @@ impl Process {
 
     pub(crate) fn state(&self) -> RefMut<'_, Inherited> {
         self.state.borrow_mut()
+    }
+
+    /// A time of one of the machine's clocks, as this process reads it.
+    pub(crate) fn own_time_ns(&self, clock: ClockId, ns: u64) -> u64 {
+        ns.saturating_add_signed(self.shift_ns(clock))
+    }
+
+    /// The other way. A time of 0 disarms a timer, so that stays as it is and no other becomes it.
+    pub(crate) fn machines_time_ns(&self, clock: ClockId, ns: u64) -> u64 {
+        if ns == 0 { 0 } else { ns.saturating_add_signed(-self.shift_ns(clock)).max(1) }
+    }
+
+    fn shift_ns(&self, clock: ClockId) -> i64 {
+        if clock == ClockId::Monotonic { self.state().clock_shift_ns } else { 0 }
     }
 
     /// The first one first.

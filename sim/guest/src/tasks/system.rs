@@ -95,7 +95,7 @@ pub(crate) struct System {
     pub(crate) meter: Rc<Meter>,
     /// CPU time of its guests on the host. No seed decides it.
     ticks: Cell<u64>,
-    pub(super) last_pid: Cell<i32>,
+    pub(crate) last_pid: Cell<i32>,
     last_id: Cell<u64>,
 }
 

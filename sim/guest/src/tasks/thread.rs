@@ -68,6 +68,8 @@ pub(crate) struct Thread {
     pub(crate) label: Arc<Mutex<Label>>,
     /// The system call that it is in, and since when.
     pub(crate) call: Cell<Option<(Sysno, u64)>>,
+    /// Its registers are those of a system call that has no answer yet.
+    pub(crate) is_trapped: Cell<bool>,
     pub(crate) clear_tid_at: Cell<u64>,
     pub(crate) robust_list: Cell<u64>,
     pub(crate) cpu_ns: Rc<CpuClock>,
@@ -94,6 +96,7 @@ impl Thread {
             pending: Pending::default(),
             label: Arc::default(),
             call: Cell::new(None),
+            is_trapped: Cell::new(false),
             clear_tid_at: Cell::new(0),
             robust_list: Cell::new(0),
             cpu_ns: Rc::default(),

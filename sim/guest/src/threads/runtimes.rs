@@ -86,7 +86,7 @@ fn programs(space: &Space) -> Vec<(Region, Arc<Functions>)> {
 
 fn address_of(space: &Space, symbol: &str) -> Option<u64> {
     programs(space).into_iter().find_map(|(region, functions)| {
-        let function = functions.all.iter().find(|it| functions.symbol(it) == symbol)?;
+        let function = functions.named(symbol)?;
         let within = function.bytes.start.checked_sub(region.offset).filter(|it| *it < region.len())?;
         Some(region.range.start + within)
     })
@@ -94,7 +94,7 @@ fn address_of(space: &Space, symbol: &str) -> Option<u64> {
 
 pub(super) fn python_of(space: &Space) -> Option<Python> {
     programs(space).into_iter().find_map(|(region, functions)| {
-        let function = functions.all.iter().find(|it| functions.symbol(it) == PYTHON_DUMPS)?;
+        let function = functions.named(PYTHON_DUMPS)?;
         let within = function.bytes.start.checked_sub(region.offset).filter(|it| *it < region.len())?;
         Python::new(&functions, (region.range.start + within).wrapping_sub(function.address))
     })

@@ -8,7 +8,8 @@ use reports::model::{OperationCounts, SeedResult};
 use reports::story::Story;
 use reports::verdict::{HalfVerdict, of_run};
 use seedstorm::campaign::record::Record;
-use seedstorm::scenario::{Keep, Outcome, Program, Selection};
+use seedstorm::plan::shortcuts::{KEPT_DISKS, REUSE_STARTS};
+use seedstorm::scenario::{Keep, Outcome, Program, Selection, Trial};
 use seedstorm::{Plan, PlanError};
 use seedstorm_console::{eprintln, print, println, read_text};
 use std::path::{Path, PathBuf};
@@ -70,7 +71,16 @@ impl Picked {
         seed: Option<u64>,
         which: &Which<FILE>,
     ) -> anyhow::Result<Self> {
-        Picked::quietly(program, case, seed, which).inspect(|picked| warn(program, &picked.record))
+        let mut picked = Picked::quietly(program, case, seed, which)?;
+        warn(program, &picked.record);
+        // Only a run tells with which of its shortcuts a campaign reports a seed.
+        if case.is_none() && [REUSE_STARTS, KEPT_DISKS].iter().any(|knob| picked.plan.has(knob)) {
+            let keep = Keep::default();
+            let knobs =
+                picked.scenario.run_to_a_verdict(picked.plan.clone(), |it| Trial::new(it, keep))?.plan.knobs;
+            picked.plan.knobs.retain(|name, _| knobs.contains_key(name));
+        }
+        Ok(picked)
     }
 
     pub(super) fn quietly<const FILE: bool>(

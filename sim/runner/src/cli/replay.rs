@@ -18,11 +18,12 @@ use seedstorm::campaign::kept::NEARBY;
 use seedstorm::campaign::record::{Comparison, Record};
 use seedstorm::campaign::story::{Told, story_of};
 use seedstorm::campaign::{self, Limits, SweepOptions, Workers, failure_files};
-use seedstorm::scenario::{Keep, Outcome, Program, Trial};
+use seedstorm::scenario::{Inputs, Keep, Outcome, Program, Trial};
 use seedstorm_console::{CancelToken, check_writable, eprintln, println};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::SystemTime;
 
 /// Whoever has waited this long for a run is told that another one follows.
@@ -85,7 +86,7 @@ impl<const FILE: bool> Replay<FILE> {
         let began = SystemTime::now();
         self.json.as_deref().map(check_writable).transpose()?;
         self.warn_about_another_build(&program.build_info());
-        let picked = Picked::quietly(program, self.case.as_deref(), self.seed, &self.which)?;
+        let mut picked = Picked::quietly(program, self.case.as_deref(), self.seed, &self.which)?;
         if !picked.record.has_run() {
             warn(program, &picked.record);
         }
@@ -95,13 +96,12 @@ impl<const FILE: bool> Replay<FILE> {
         let cores = self.save.clone().filter(|_| program.payloads);
         // Only a run that is expected to fail pays for the events of a story.
         let events = self.save.is_some() || picked.record.violated().is_some() && !self.trace.is_asked_for();
-        let trial = Trial::new(picked.plan.clone(), Keep { events, ..keep });
-        let trial = trial.replayed_by(picked.replay.clone()).each_beginning_with(move || {
+        let begin = move || {
             strace();
             cores.clone().into_iter().for_each(seedstorm::guest::inspect::keep_cores);
-        });
-        let inputs = trial.inputs();
-        let mut outcome = picked.scenario.run_trial(trial)?;
+        };
+        let (mut outcome, inputs) = self.run_picked(&mut picked, Keep { events, ..keep }, begin)?;
+        let inputs = || inputs.clone();
         let record = self.save.as_ref().map(|_| Record::of_run(program, &outcome, &inputs()));
         let comparison = picked.record.compare(program, &outcome, &inputs());
         let differences = match &comparison {
@@ -141,6 +141,34 @@ impl<const FILE: bool> Replay<FILE> {
         Ok(errors
             .inspect(|error| eprintln!("error: {error:#}"))
             .fold(verdict.exit_code(), |code, _| worst(code, 2)))
+    }
+
+    /// A case is run as it is, and a seed as a campaign would. `picked` then has the plan that has decided.
+    fn run_picked(
+        &self,
+        picked: &mut Picked,
+        keep: Keep,
+        begin: impl Fn() + Send + Sync + 'static,
+    ) -> anyhow::Result<(Outcome, Inputs)> {
+        let (Picked { scenario, plan, replay, .. }, begin, mut inputs) = (picked, Arc::new(begin), None);
+        let mut trial_of = |plan| {
+            if inputs.is_some() && self.trace.is_asked_for() {
+                eprintln!(
+                    "That run has not passed, and has taken shortcuts. Here is the one without them, which counts."
+                );
+            }
+            let begin = begin.clone();
+            let trial =
+                Trial::new(plan, keep).replayed_by(replay.clone()).each_beginning_with(move || begin());
+            inputs = Some(trial.inputs());
+            trial
+        };
+        let outcome = match self.case {
+            Some(_) => scenario.run_trial(trial_of(plan.clone())),
+            None => scenario.run_to_a_verdict(plan.clone(), trial_of),
+        }?;
+        plan.knobs.retain(|name, _| self.case.is_some() || outcome.plan.knobs.contains_key(name));
+        Ok((outcome, inputs.map(|inputs| inputs()).unwrap_or_default()))
     }
 
     /// `None` unless the case has passed, and that needs evidence.

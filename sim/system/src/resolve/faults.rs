@@ -53,6 +53,8 @@ impl Scope<'_> {
             has_duration: spec.duration.is_some(),
             recovery: spec.recovery.map_or(Duration::from_secs(60), |time| time.0),
             at_start: spec.at_start,
+            reuses_starts: spec.reuse_starts.unwrap_or(true),
+            keeps_disks: spec.keep_disks.unwrap_or(true),
             file_system: spec.file_system,
             triggers: each("trigger", &spec.trigger, trigger)?,
         })

@@ -76,6 +76,9 @@ pub(super) struct Batch<'a> {
     pub(super) aims: Vec<Aim<'a>>,
     /// No companion may keep a site from being reached in the first pass.
     pub(super) company: Company,
+    /// These sites have had no fault yet, and are worth a short trial. A database by itself is not: its checks cost
+    /// more than its requests.
+    pub(super) is_short: bool,
 }
 
 impl<'a> Draw<'a> {
@@ -143,7 +146,10 @@ impl<'a> Draw<'a> {
         self.breadth = breadth;
         let aims =
             chosen.into_iter().filter_map(|(site, fault)| Some((site, self.step_at(site, fault)?))).collect();
-        Some(Batch { pass, aims, company: if later.is_some() { Company::Any } else { Company::Afterwards } })
+        let (company, all) = (later.map_or(Company::Afterwards, |_| Company::Any), &self.survey.sites);
+        let is_short =
+            pass == Pass::Likeliest && self.turn < breadth && all.iter().any(|it| it.calls_a_service(all));
+        Some(Batch { pass, aims, company, is_short })
     }
 
     /// On one of the site's machines.

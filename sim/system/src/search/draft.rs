@@ -32,6 +32,8 @@ pub(super) struct Draft {
     pub(super) breadth: u64,
     /// The index of the workload whose flow it puts on trial.
     pub(super) on_trial: Option<usize>,
+    /// In a short trial: the calm after which no more of its faults are waited for.
+    pub(super) settled_ms: Option<u64>,
 }
 
 impl Draft {
@@ -42,6 +44,11 @@ impl Draft {
 
     pub(super) fn lasting(self, span_ms: u64) -> Self {
         Draft { span_ms: self.span_ms.max(span_ms), ..self }
+    }
+
+    /// As a short trial. A companion would only keep it from ending.
+    pub(super) fn until_settled(self, calm_ms: u64) -> Self {
+        Draft { settled_ms: Some(calm_ms), company: Company::None, ..self }
     }
 
     /// With the faults of `other`, whose time begins at `at_ms`.

@@ -9,7 +9,7 @@
 //! | `target`, `clues`, `triggers` | what the file says |
 //! | `survey`, `aims` | what a run has shown, and which call site gets which fault next |
 //! | `trials` | which step of a flow gets which trial next |
-//! | `pasts` | what comes before the faults |
+//! | `pasts`, `shortcuts` | what comes before the faults; which work a seed is spared |
 
 mod aims;
 mod clues;
@@ -18,6 +18,7 @@ mod draw;
 mod hand;
 mod pasts;
 mod schedule;
+mod shortcuts;
 mod survey;
 mod target;
 mod techniques;
@@ -67,7 +68,12 @@ struct Occasion<'a> {
 
 impl Search {
     /// `calm` is the plan of the seed without faults and without a past.
-    pub(crate) fn plan(&self, mut calm: Plan, choice: Choice, survey: &Survey) -> (Plan, Option<Origin>) {
+    pub(crate) fn plan(&self, calm: Plan, choice: Choice, survey: &Survey) -> (Plan, Option<Origin>) {
+        let (plan, origin) = self.plan_in_full(calm, choice, survey);
+        (if choice.faults.is_none() { self.target.with_shortcuts(plan, survey) } else { plan }, origin)
+    }
+
+    fn plan_in_full(&self, mut calm: Plan, choice: Choice, survey: &Survey) -> (Plan, Option<Origin>) {
         let (target, seed) = (&self.target, calm.seed);
         let mut rng = Rng::named(seed, Purpose::Plan, "search");
         let (mut draft, mut origin) = (Draft::default(), None);

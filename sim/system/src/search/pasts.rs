@@ -11,6 +11,7 @@ use reports::marks::Age;
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::draw::DrawInput;
 use seedstorm::plan::model::Property;
+use seedstorm::plan::shortcuts::SETTLED_MS;
 use seedstorm::plan::{Group, Kind, Knob, Past};
 use seedstorm::scenario::Choice;
 use seedstorm::{Fault, Plan};
@@ -58,6 +59,7 @@ impl Target {
         // A machine may still be starting after its earlier faults, and need not survive hours in the middle of that.
         let passes_time = draft.steps.iter().any(|step| step.kind().has(Property::PassesTime));
         let mut plan = Plan { duration_ms: draft.span_ms, ..calm }.with_steps(draft.steps);
+        plan.knobs.extend(draft.settled_ms.map(|ms| (SETTLED_MS.name.into(), ms.min(SETTLED_MS.high))));
         spell_out(&self.system, &mut plan);
         // A trigger that has stayed a knob waits from the first moment.
         let is_alone = self.system.faults.at_start || plan.knobs.contains_key(&Plan::trigger_knob(0));

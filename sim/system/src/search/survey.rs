@@ -35,6 +35,9 @@ pub(crate) struct Survey {
     pub(crate) timeouts_ms: Vec<u64>,
     #[serde(default)]
     pub(crate) subjects: Vec<super::Subject>,
+    /// The names of the knobs of its plan. The other seeds take only the shortcuts that it has taken.
+    #[serde(default)]
+    pub(crate) knobs: Vec<String>,
 }
 
 /// A call site of a group of machines.

@@ -76,6 +76,20 @@ impl Context {
         if purpose == Purpose::Look { command.spared() } else { command }
     }
 
+    /// `words` on one of the system's machines or else on the observer, with that machine.
+    pub(super) fn placed(
+        &self,
+        purpose: Purpose,
+        machine: Option<usize>,
+        words: &[String],
+    ) -> (MachineId, Command) {
+        let plain = Process { directory: self.system.directory.clone(), ..Process::default() };
+        match machine {
+            Some(index) => (self.machine(index), self.command_on(purpose, index, words)),
+            None => (self.observer(), self.command(&plain, words)),
+        }
+    }
+
     /// What the machine runs when it starts now.
     pub(super) fn next_start(&self, index: usize) -> Option<Command> {
         if self.shared.held_down.lock().contains(&index) {

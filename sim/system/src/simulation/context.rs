@@ -100,6 +100,8 @@ pub(super) struct Tally {
     pub(super) masks: BTreeSet<String>,
     pub(super) failed_at: Option<String>,
     pub(super) watched: Option<Watched>,
+    /// For the report, a sentence about each that the run has taken.
+    pub(super) shortcuts: Vec<String>,
     /// No seed can work with this file.
     pub(super) has_a_mistake: bool,
 }
@@ -168,6 +170,7 @@ impl Context {
         self.watch_ends();
 
         self.require_a_recovery(Driver::new(&self).run().await.has_failed_closed);
+        self.note_reused_starts();
         self.require_triggers();
         self.require_operations();
         // Asking for the nemesis any earlier would appoint the stage's own.

@@ -8,7 +8,7 @@ use crate::driver::{
     TestCommands, last_lines,
 };
 use crate::search::ON_TRIAL;
-use crate::system::{Load, Process, System};
+use crate::system::{Load, System};
 use check::history::Outcome;
 use futures::future::{OptionFuture, join_all};
 use parking_lot::MutexGuard;
@@ -50,6 +50,10 @@ impl Host for Context {
 
     fn start(&self, machine: usize) {
         self.start_machine(machine);
+    }
+
+    async fn prepare_invariants(&self) {
+        self.start_the_invariants_once().await;
     }
 
     fn note_first_ready(&self, machine: usize) {
@@ -108,11 +112,7 @@ impl Host for Context {
         words: &[String],
         limit: Duration,
     ) -> Option<Output> {
-        let plain = Process { directory: self.system.directory.clone(), ..Process::default() };
-        let (place, command) = match machine {
-            Some(index) => (self.machine(index), self.command_on(purpose, index, words)),
-            None => (self.observer(), self.command(&plain, words)),
-        };
+        let (place, command) = self.placed(purpose, machine, words);
         Some(self.output(&self.run_check(name, place, command, limit).await?))
     }
 

@@ -9,6 +9,7 @@
 //! | `outcome`, `hosting` | one run, as a campaign and as the driver ask for it |
 //! | `machines`, `faults`, `operator` | the system itself, and what is done to it |
 //! | `restarts` | what follows a disk error when the faults have ended |
+//! | `shortcuts` | reused starts |
 //! | `isolation` | volumes, process 1 and networks |
 //! | `entry_scripts` | the first start of an image, which is a set-up |
 //! | `clients`, `rate`, `history` | the machines of the workloads, their pace, and their records |
@@ -45,6 +46,7 @@ mod operator;
 mod outcome;
 mod rate;
 mod restarts;
+mod shortcuts;
 mod sifting;
 mod storms;
 mod surroundings;
@@ -60,6 +62,7 @@ pub use alone::FailedStart;
 use reports::record::{Origin, SearchRecord};
 use seedstorm::draw::DrawInput;
 use seedstorm::guided::Source;
+use seedstorm::plan::shortcuts::{KEEP_STARTS, KEPT_DISKS, REUSE_STARTS, SETTLED_MS};
 use seedstorm::plan::{CLIENTS, Knob, Past, WorldKnobs};
 use seedstorm::scenario::{Choice, Outcome, Scenario, Trial};
 use seedstorm::stage::CRASH_POINT;
@@ -115,7 +118,15 @@ impl SystemScenario {
             .chain(idle)
             .chain(triggers)
             .chain(past)
-            .chain([restarts::KNOB, LULL_CALLS, storms::ANSWER_US])
+            .chain([
+                restarts::KNOB,
+                LULL_CALLS,
+                storms::ANSWER_US,
+                KEEP_STARTS,
+                REUSE_STARTS,
+                KEPT_DISKS,
+                SETTLED_MS,
+            ])
             .chain(system.flows().next().map(|_| ON_TRIAL))
             .collect();
         let (input, system) = (system.input(&system.calm(0), Vec::new()), Arc::new(system));

@@ -11,6 +11,7 @@ use reports::model::SeedResult;
 use reports::record::{Excuse, Finding, NoResult, Obstacle, RunRecord, Signature};
 use seedstorm::Plan;
 use seedstorm::plan::model::Action;
+use seedstorm::plan::shortcuts::{KEEP_STARTS, KEPT_DISKS};
 use seedstorm::plan::{Kind, Past};
 use seedstorm::scenario::results::{age_of, laws};
 use seedstorm::scenario::{Coverage, Keep, Outcome, Trial};
@@ -88,7 +89,10 @@ impl SystemScenario {
     fn run_control(&self, control: &Control, plan: &Plan, wall_limit: Option<Duration>) -> Option<NoResult> {
         let mut calm = Plan { faults: Vec::new(), ..plan.clone() };
         calm.knobs.retain(|knob, _| {
-            knob.starts_with(CLIENT_COUNT) || knob.starts_with(RATE) || Past::KNOBS.contains(&knob.as_str())
+            let of_its_boot = Past::KNOBS.into_iter().chain([KEEP_STARTS.name, KEPT_DISKS.name]);
+            knob.starts_with(CLIENT_COUNT)
+                || knob.starts_with(RATE)
+                || of_its_boot.into_iter().any(|it| it == knob)
         });
         calm.knobs.extend(self.system.date_of_its_recording());
         let (scenario, mut broken) =
@@ -147,6 +151,7 @@ impl SystemScenario {
         }
         let record = completed(std::mem::take(&mut notes.record), outcome.result.record());
         self.note_trials(&mut tally, &mut outcome.plan, &coverage);
+        tally.shortcuts.iter().for_each(|note| coverage.note(note));
         let watched = tally.watched.take();
         tally.add_to(&mut outcome.result, &coverage);
         age_of(&outcome.plan).into_iter().for_each(|age| outcome.result.set_age(age));

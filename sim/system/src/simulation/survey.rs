@@ -104,7 +104,9 @@ impl Context {
         }
         let start_calls = self.shared.tally.lock().start_calls;
         let subjects = self.shared.tally.lock().subjects.clone();
+        let knobs = || Vec::from_iter(plan.knobs.keys().cloned());
         let survey = |stages| Survey {
+            knobs: knobs(),
             sites: self.sifted(all.into_values().collect()),
             return_ms: self.return_ms(&plan, &stages),
             fault: self.surveyed_fault(&plan),
@@ -112,7 +114,7 @@ impl Context {
             subjects: subjects.clone(),
             timeouts_ms: timeouts_ms(|id| machines.contains_key(id)),
         };
-        let of_flows = || Survey { subjects: subjects.clone(), ..Survey::default() };
+        let of_flows = || Survey { subjects: subjects.clone(), knobs: knobs(), ..Survey::default() };
         (hit, stages.map(survey).or_else(|| (is_survey && !subjects.is_empty()).then(of_flows)))
     }
 

@@ -24,6 +24,10 @@ pub(crate) struct FaultsSpec {
     pub(crate) leader: Option<ProbeSpec>,
     /// Injects the faults while the machines first start, and runs the workload afterwards.
     pub(crate) at_start: bool,
+    /// Whether most seeds spare a program that starts again the work of its first start; true by default.
+    pub(crate) reuse_starts: Option<bool>,
+    /// Whether most seeds boot from the disks that jobs and entry scripts have once left; true by default.
+    pub(crate) keep_disks: Option<bool>,
     pub(crate) file_system: FileSystem,
     /// Faults at a moment that a program's own doing marks.
     pub(crate) trigger: Vec<TriggerSpec>,

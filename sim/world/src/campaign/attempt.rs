@@ -5,6 +5,8 @@ use super::task::{FOR_EVER, slot};
 use super::unrepeated::{changed_between, note};
 use super::{SweepOptions, Task, WorkerSlot, failure_files};
 use crate::Run;
+use crate::plan::shortcuts::REUSE_STARTS;
+use crate::shortcuts::reconcile;
 use crate::stage::BOOT_TIMES;
 use crate::stuck;
 use reports::model::{SeedResult, SeedVerdict};
@@ -43,16 +45,49 @@ pub(super) fn run(
     is_new: IsNew<'_>,
     deadline: Option<SystemTime>,
 ) -> Option<Answer> {
-    match place(options, slot, Order { deadline, ..Order::of(Task { artifacts: None, ..task.clone() }) }) {
+    match place_to_a_verdict(options, slot, Task { artifacts: None, ..task.clone() }, deadline) {
         Ok(found) if found.is_overdue || found.result.verdict == SeedVerdict::Held => Some(found),
         Ok(found) => {
             let _shown = super::status::Confirming::of(&found.result);
             // A flow has many causes. Their second runs share a boot, which is another than that of their first.
             let from_start = !task.plan.is_a_trial() && is_new(&found.result);
-            run_again(options, slot, task, found, from_start)
+            let in_its_place = found.in_its_place.clone();
+            let task =
+                Task { plan: in_its_place.clone().unwrap_or_else(|| task.plan.clone()), ..task.clone() };
+            Some(Answer { in_its_place, ..run_again(options, slot, &task, found, from_start)? })
         }
         Err(reason) => Some(with_plan(options, task, task.harness_fault(reason?)).into()),
     }
+}
+
+/// Runs a task, and again without its [shortcuts](crate::shortcuts) if its verdict could rest on those. The `deadline` is
+/// for the first run.
+pub(super) fn place_to_a_verdict(
+    options: &SweepOptions,
+    slot: &mut Option<WorkerSlot>,
+    task: Task,
+    deadline: Option<SystemTime>,
+) -> Result<Answer, Option<String>> {
+    let first = place(options, slot, Order { deadline, ..Order::of(task.clone()) })?;
+    let plain = options.scenario.plan_without_shortcuts(&task.plan, &first.result, first.has_reused_starts);
+    let Some(plain) = plain.filter(|_| !first.is_overdue) else {
+        // It has had no effect, and a case is to have fresh starts when the system has changed.
+        let is_idle = first.result.verdict == SeedVerdict::Violated && task.plan.has(&REUSE_STARTS);
+        let strip = |plan: &crate::Plan| if is_idle { plan.without(&[REUSE_STARTS]) } else { plan.clone() };
+        return Ok(Answer {
+            in_its_place: is_idle.then(|| strip(&task.plan)),
+            plan: first.plan.as_ref().map(strip),
+            ..first
+        });
+    };
+    let mut again = place(options, slot, Order::of(Task { plan: plain.clone(), ..task.clone() }))?;
+    let note = reconcile(
+        [&task.plan, &plain],
+        (&first.result, first.evidence),
+        (&again.result, &mut again.evidence),
+    );
+    again.evidence.notes.extend(note);
+    Ok(Answer { in_its_place: Some(plain), ..again })
 }
 
 /// Sees that a failure of stock programs repeats, and has any failure leave its files. One run does both.

@@ -111,6 +111,11 @@ pub(crate) struct Answer {
     /// Its failure counts only with a [control](Trial::control).
     #[serde(default)]
     pub(super) needs_control: bool,
+    #[serde(default)]
+    pub(super) has_reused_starts: bool,
+    /// The plan that has given this result, if that has fewer shortcuts than the one of its task.
+    #[serde(skip)]
+    pub(super) in_its_place: Option<Plan>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) visited: Vec<Visited>,
 }
@@ -187,6 +192,7 @@ impl Order {
             .extend(witness.ending().host_files.iter().filter_map(|it| Some(it.to_str()?.to_owned())));
         let visited = std::mem::take(&mut witness.ending().visited);
         let needs_control = witness.ending().needs_control;
+        let has_reused_starts = witness.ending().has_reused_starts;
         let (result, struck_ns) = (outcome.result, witness.ending().struck_ns);
         Answer {
             result,
@@ -197,6 +203,7 @@ impl Order {
             record,
             struck_ns,
             needs_control,
+            has_reused_starts,
             visited,
             ..Answer::default()
         }

@@ -151,6 +151,6 @@ impl Campaign<'_> {
             self.surveys.note(plan.seed, &mut answer);
         }
         answer.evidence.add(of_the_survey);
-        Some(Fate::Ran((plan, answer).into()))
+        Some(Fate::Ran((answer.in_its_place.take().unwrap_or(plan), answer).into()))
     }
 }

@@ -3,8 +3,8 @@
 //! A survey is a seed like any other, and mostly one that has just run. Where it has not, as in a shard, it is run for its
 //! findings alone. So no seed's plan depends on which others a campaign has.
 
-use super::attempt::place;
-use super::order::{Answer, Order};
+use super::attempt::place_to_a_verdict;
+use super::order::Answer;
 use super::{SweepOptions, Task, WorkerSlot};
 use crate::Plan;
 use crate::evidence::Evidence;
@@ -63,8 +63,8 @@ impl Surveys {
         let findings = match known {
             Some(findings) => findings,
             None => {
-                let order = Order::of(Task::bare(options, options.scenario.plan(survey)));
-                let found = match place(options, worker, Order { deadline, ..order }) {
+                let task = Task::bare(options, options.scenario.plan(survey));
+                let found = match place_to_a_verdict(options, worker, task, deadline) {
                     Ok(answer) if answer.is_overdue => return None,
                     Ok(answer) => {
                         // Any other survey is among the seeds of the campaign, and reports these itself.

@@ -104,6 +104,10 @@ pub(super) struct Ambush {
 }
 
 impl Ambush {
+    pub(super) fn is_waiting(&self) -> bool {
+        self.watch.left() > 0
+    }
+
     /// Waits for the moment while there is time. Gives the rest of the fault, if it has begun.
     pub(super) async fn end(self, load_ends: Option<Instant>) -> Option<JoinHandle<()>> {
         let struck = time::timeout_at(load_ends.unwrap_or(self.until), self.struck).await;

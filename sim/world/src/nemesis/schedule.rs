@@ -100,7 +100,15 @@ impl Nemesis {
         let task = rt::task::spawn(async move {
             let (mut under_way, mut ambushes) = (UnderWay::default(), Vec::new());
             loop {
-                let Stretch { faults, until_ms, duration_ms } = read();
+                let Stretch { faults, until_ms, duration_ms, settling_ms } = read();
+                let has_settled = |(from_ms, calm_ms): (u64, u64)| {
+                    let calm = nemesis.calm().map(|calm| calm.min(at(from_ms).elapsed()));
+                    let is_long = |calm| calm >= Duration::from_millis(calm_ms);
+                    calm.is_some_and(|calm| is_long(calm) || !ambushes.iter().any(Ambush::is_waiting))
+                };
+                if under_way.0.is_empty() && settling_ms.is_some_and(has_settled) {
+                    return under_way.end(ambushes, start, Some(Instant::now())).await;
+                }
                 let (timed, load_ends) =
                     (nemesis.take_up(&faults, start_ns, &mut ambushes), Some(at(duration_ms)));
                 nemesis.inject_in_order(timed, &mut under_way, start, load_ends).await;
@@ -111,6 +119,13 @@ impl Nemesis {
             }
         });
         let _ = task.await;
+    }
+
+    /// The time since the last fault has ended. `None` while one is under way.
+    fn calm(&self) -> Option<Duration> {
+        let state = self.state();
+        let ended_ns = state.fault_log.spans.last().map_or(0, |span| span.to_ns);
+        state.under_way.is_empty().then(|| Duration::from_nanos(self.world.now_ns() - ended_ns))
     }
 
     /// Has those lie in wait that wait for a stock program, and gives the others in their order.

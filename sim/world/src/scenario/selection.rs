@@ -67,10 +67,9 @@ impl Selection {
         let Some(survey) = self.scenario.survey_for(seed, self.choice) else {
             return Ok(self.draw(seed, None));
         };
-        let trial = Trial::new(self.plan(survey), Keep::default());
-        let witness = trial.witness();
-        self.run_trial(trial)?;
-        Ok(self.draw(seed, Some(&witness.take().survey.unwrap_or_default())))
+        let (_, evidence) =
+            self.run_with_evidence(self.plan(survey), |plan| Trial::new(plan, Keep::default()))?;
+        Ok(self.draw(seed, Some(&evidence.survey.unwrap_or_default())))
     }
 
     pub(crate) fn draw(&self, seed: u64, findings: Option<&str>) -> (Plan, Option<Origin>) {

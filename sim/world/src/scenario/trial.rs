@@ -10,6 +10,7 @@ use crate::evidence::{ALL_OPERATIONS, Witness};
 use crate::explain::Continued;
 use crate::observe::{Observed, Unfinished, await_end, start};
 use crate::plan::SPIN;
+use crate::plan::shortcuts::{KEEP_STARTS, REUSE_STARTS};
 use crate::script::Course;
 use crate::stage::{FaultSource, Stage};
 use crate::timeline::{self, Lanes};
@@ -406,6 +407,12 @@ impl Trial {
         let running = start(seed, options, witness.clone(), remains.clone(), async move |stage| {
             plan.start_date_ms().into_iter().for_each(|ms| stage.world().set_date_ms(ms));
             stage.world().set_sparing(script.sparing());
+            if plan.has(&KEEP_STARTS) {
+                guest::starts::keep();
+            }
+            if plan.past().is_none() {
+                guest::starts::take_over(plan.has(&REUSE_STARTS));
+            }
             if !tests_rust {
                 stage.world().pass_time_for_stock_programs_only();
             }

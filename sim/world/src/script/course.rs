@@ -1,6 +1,7 @@
 //! Until where two runs are the same run, told from their plans alone.
 
 use super::AFTER_DISK_ERROR;
+use crate::plan::shortcuts::{REUSE_STARTS, SETTLED_MS};
 use crate::plan::{Fault, Past, Plan};
 use rt::sim::disk::Sparing;
 use rt::sim::rng::Reseed;
@@ -78,7 +79,11 @@ impl Course {
     /// All that a run knows from its start.
     fn beginning(&self) -> impl PartialEq {
         let Course { plan, reseed, keeps_events, .. } = self;
-        let is_read_later = |name: &str| Past::KNOBS.contains(&name) || name == AFTER_DISK_ERROR;
+        let is_read_later = |name: &str| {
+            Past::KNOBS.contains(&name)
+                || [AFTER_DISK_ERROR, SETTLED_MS.name].contains(&name)
+                || name == REUSE_STARTS.name && plan.past().is_some()
+        };
         let knobs = Vec::from_iter(plan.knobs.iter().filter(|(name, _)| !is_read_later(name)));
         let uncounted = |fault: &Fault| fault.when().map(|when| fault.clone().aimed(&when.nth(1)));
         let waiting = Vec::from_iter(self.for_the_whole_run().map(uncounted));
@@ -94,7 +99,8 @@ fn timed(plan: &Plan) -> Vec<&Fault> {
 }
 
 fn first_difference_ms(plans: [&Plan; 2]) -> u64 {
-    let own_future = plans.map(|plan| Some((plan.past()?.branch_ms, plan.seed, plan.world)));
+    let own_future =
+        plans.map(|plan| Some((plan.past()?.branch_ms, plan.seed, plan.world, plan.has(&REUSE_STARTS))));
     let end_ms =
         unless_equal(plans.map(|plan| Some((plan.duration_ms, plan.knobs.get(AFTER_DISK_ERROR)))), |it| it.0);
     let [one, other] = plans.map(timed);
@@ -106,6 +112,7 @@ fn first_difference_ms(plans: [&Plan; 2]) -> u64 {
     let others = [
         unless_equal(own_future, |(branch_ms, ..)| *branch_ms),
         unless_equal(plans.map(|plan| plan.past()?.written_back_ms), |ms| *ms),
+        unless_equal(plans.map(Plan::settling_ms), |(from_ms, _)| *from_ms),
     ];
     faults
         .chain(others)
@@ -147,6 +154,13 @@ mod tests {
         let mut patient = whole.clone();
         patient.plan.knobs.insert(AFTER_DISK_ERROR.into(), 1);
         assert_eq!(ms(&whole, &patient), Some(900));
+        let short = |times| {
+            let mut course = course(1, times);
+            course.plan.knobs.insert(SETTLED_MS.name.into(), 50);
+            course
+        };
+        assert_eq!(ms(&whole, &short(&[100, 300, 500])), Some(500));
+        assert_eq!(ms(&short(&[100]), &short(&[100, 500])), Some(100));
         assert_eq!(ms(&whole, &course(2, &[500, 100, 300])), None);
         assert_eq!(ms(&whole, &Course { keeps_events: true, ..whole.clone() }), None);
 
@@ -154,6 +168,14 @@ mod tests {
         assert_eq!(ms(&grown, &after(course(2, &[100]), Past::grown(0, 5000))), Some(5000));
         assert_eq!(ms(&grown, &after(course(1, &[]), Past::grown(0, 9000))), Some(2500));
         assert_eq!(ms(&grown, &after(whole.clone(), Past::young(0))), Some(0));
+        let reusing = |mut course: Course| {
+            course.plan.knobs.insert(REUSE_STARTS.name.into(), 1);
+            course
+        };
+        assert_eq!(
+            (ms(&grown, &reusing(grown.clone())), ms(&whole, &reusing(whole.clone()))),
+            (Some(5000), None)
+        );
         assert_eq!(ms(&grown, &after(whole, Past::grown(25, 5000))), None);
     }
 

@@ -58,6 +58,8 @@ pub(crate) struct Stretch {
     pub(crate) until_ms: u64,
     /// Only for a fault that waits for a coverage point, unless it lies within this stretch.
     pub(crate) duration_ms: u64,
+    /// In a short trial whose faults have all been read: the time of the last, and the calm that ends the load.
+    pub(crate) settling_ms: Option<(u64, u64)>,
 }
 
 impl Script {
@@ -121,7 +123,12 @@ impl Script {
         let within = *read_ms..*read_ms + STRETCH_MS;
         *read_ms = within.end;
         let faults = plan.faults.iter().filter(|it| within.contains(&it.at_ms) && !it.is_for_the_whole_run());
-        Stretch { faults: faults.cloned().collect(), until_ms: within.end, duration_ms: plan.duration_ms }
+        Stretch {
+            faults: faults.cloned().collect(),
+            until_ms: within.end,
+            duration_ms: plan.duration_ms,
+            settling_ms: plan.settling_ms().filter(|(from_ms, _)| *from_ms < within.start),
+        }
     }
 
     /// Stands still if a stop would be missed on the way to `next`. Gives the course of a fork.

@@ -25,6 +25,7 @@ impl Stage {
             let copied = if let Detour::Copy(_) = detour { guests.copy_into_fork() } else { Ok(()) };
             io::Result::Ok((detour, copied))
         };
+        let begin = guest::starts::announce_a_detour();
         match outside(fork) {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => Ok(None),
             Err(error) => Err(error),
@@ -33,6 +34,7 @@ impl Stage {
             }
             Ok((Detour::Copy(mut original), copied)) => {
                 self.script().leave();
+                begin();
                 let result = match copied {
                     Ok(()) => Ok(play.await),
                     Err(error) => Err(error.to_string()),

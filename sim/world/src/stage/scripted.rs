@@ -1,6 +1,7 @@
 //! A run that may be forked: the moments at which it can be, and faults that it reads from its plan as it goes.
 
 use super::Stage;
+use crate::plan::shortcuts::REUSE_STARTS;
 use crate::plan::{Fault, Plan};
 use crate::script::{BEAT, Position, STRETCH_MS, Script, Stretch};
 use std::sync::Arc;
@@ -99,6 +100,7 @@ impl Stage {
         if is_now(past.map_or(0, |past| past.branch_ms)) {
             self.world.allow_wall_time(wall_times);
             past.inspect(|_| self.world.hand_over_to(plan.seed, &plan.world.options()));
+            guest::starts::take_over(plan.has(&REUSE_STARTS));
         }
     }
 

@@ -40,6 +40,19 @@ pub(super) fn of(recipe: &Recipe) -> Option<Key> {
     Some(Key(hash.digest128()))
 }
 
+impl Command {
+    /// Equal for commands that give a program the same machine. What becomes of its streams is left out.
+    pub(in crate::launch) fn key_of_its_start(&self) -> u64 {
+        let (mut hash, (is_quiet, is_spared, input, secrets)) = (Xxh3::new(), Default::default());
+        add_step(
+            &Command { is_quiet, is_spared, input, secrets, ..self.clone() },
+            &BTreeSet::new(),
+            &mut hash,
+        );
+        hash.digest()
+    }
+}
+
 /// It names every field, so that a new one cannot be forgotten. Paths go in as bytes: their own hash skips slashes.
 fn add_step(step: &Command, unlisted_by_all: &BTreeSet<PathBuf>, hash: &mut Xxh3) {
     let Command {
@@ -63,6 +76,7 @@ fn add_step(step: &Command, unlisted_by_all: &BTreeSet<PathBuf>, hash: &mut Xxh3
         container,
         isolation,
         is_main,
+        only_starts: _,
         setup: _,
         hardware,
     } = step;

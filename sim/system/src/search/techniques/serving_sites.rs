@@ -27,7 +27,7 @@ pub(super) fn of_passes(draw: &mut Draw<'_>, passes: &[Pass]) -> Option<Draft> {
     let passage_ms = rare.iter().map(|site| site.wait_ms() + draw.survey.return_ms).min().unwrap_or(0);
     let passages = (draw.target.limit_ms() / passage_ms.max(1)).max(1) as usize;
     let lists = [(rare, draw.affordable(6).min(passages)), (busy, draw.affordable(12))];
-    let Batch { pass, mut aims, company } = draw.batch(passes, &lists)?;
+    let Batch { pass, mut aims, company, is_short } = draw.batch(passes, &lists)?;
     if pass == Pass::SingleErrors {
         return Some(
             aims.into_iter()
@@ -37,15 +37,19 @@ pub(super) fn of_passes(draw: &mut Draw<'_>, passes: &[Pass]) -> Option<Draft> {
     if let Some((_, last)) = aims.last_mut().filter(|_| pass == Pass::Pauses) {
         last.for_ms = draw.length_ms(last.kind());
     }
+    let longest_wait_ms = aims.iter().map(|(site, _)| site.wait_ms()).max().unwrap_or(0);
     let (mut busy, rare): (Vec<_>, Vec<_>) = aims.into_iter().partition(|(site, _)| site.is_busy());
-    let (mut draft, mut next_ms) = (waiting(&rare), draw.early_ms() / 2);
+    let (mut draft, mut next_ms, mut spared_ms) = (waiting(&rare), draw.early_ms() / 2, 0);
     // A caller has its faults while its database goes on.
     let groups = Vec::from_iter(busy.iter().map(|(site, _)| &site.group));
     busy.sort_by_key(|(site, _)| groups.iter().position(|it| **it == site.group));
     let mut group = groups.first().copied();
     for (site, step) in busy {
         next_ms += if group.replace(&site.group) == group { 0 } else { 3 * TAIL_MS };
-        let gap_ms = step.for_ms.min(draw.target.lull_ms()) + draw.survey.return_ms + draw.magnitude(40, 320);
+        // In a short trial each waits behind the one before, and meets the first request that gets so far.
+        let work_ms = draw.survey.return_ms + draw.magnitude(40, 320);
+        let gap_ms = step.for_ms.min(draw.target.lull_ms()) + if is_short { 0 } else { work_ms };
+        spared_ms += if is_short { work_ms } else { 0 };
         draft = draft.beside(next_ms, Draft::of([at_visit(step, draw.magnitude(1, 3))]));
         next_ms += gap_ms;
     }
@@ -55,7 +59,13 @@ pub(super) fn of_passes(draw: &mut Draw<'_>, passes: &[Pass]) -> Option<Draft> {
 
     let is_young = draw.rng.pick(&rare).is_some_and(|(site, _)| site.dwindles()) && draw.rng.chance(0.7);
     let beginning = is_young.then_some(Beginning::Shared(Age::FirstStart));
-    Some(Draft { span_ms: draft.span_ms + wait_ms.unwrap_or(0) + TAIL_MS, beginning, company, ..draft })
+    let span_ms = draft.span_ms + spared_ms + wait_ms.unwrap_or(0) + TAIL_MS;
+    let draft = Draft { span_ms, beginning, company, ..draft };
+    Some(if is_short {
+        draft.until_settled(draw.survey.return_ms + longest_wait_ms + TAIL_MS)
+    } else {
+        draft
+    })
 }
 
 /// What an error path has broken on the disk shows only at the next start, and later work may cover it up.
