@@ -134,7 +134,15 @@ impl Thread {
             |file: &Description| file.downcast::<DeviceFile>().is_some_and(|it| it.device == Device::Zero);
         let takes_stores = file.as_ref().is_none_or(|file| file.is_writable());
         let (backing, offset) = match file.filter(|file| !is_zeros(file)) {
-            Some(description) => (Some(Rc::new(description.file.backing()?)), offset),
+            Some(description) => {
+                // The harness reads code from the file behind it, and a private mapping cannot be made anew.
+                let lazy =
+                    description.downcast::<DiskFile>().filter(|_| is_shared && protection & PROT_EXEC == 0);
+                (
+                    Some(Rc::new(lazy.map_or_else(|| description.file.backing(), DiskFile::lazy_backing)?)),
+                    offset,
+                )
+            }
             None => {
                 // Linux's heuristic overcommit refuses only what can never fit.
                 let is_counted = protection & PROT_WRITE != 0 && flags & MAP_NORESERVE == 0;

@@ -5,7 +5,7 @@ use crate::abi::{Mount, OrErrno, Result, Status, Stop, fail};
 use crate::fs::{Content, LaterCopy, watches};
 use crate::host::Blob;
 use crate::memory::Backing;
-use kernel::disk::OpenFile;
+use kernel::disk::{Mapping, OpenFile};
 use std::cell::{Cell, OnceCell, RefCell};
 use std::ffi::OsString;
 use std::io::{self, SeekFrom};
@@ -34,6 +34,18 @@ impl DiskFile {
         let count = read(&mut bytes)?;
         bytes.truncate(count);
         Ok(bytes)
+    }
+
+    /// For a shared mapping. Its blob may lack bytes that the program has not touched.
+    pub(crate) fn lazy_backing(&self) -> Result<Backing> {
+        self.backing_of(self.file.map_lazily(false)?)
+    }
+
+    fn backing_of(&self, mapping: Mapping) -> Result<Backing> {
+        let stat = self.file.stat()?;
+        let memory = mapping.as_fd().try_clone_to_owned().map_err(Stop::host("duplicate a descriptor"))?;
+        let (name, blob) = (self.opened_as.clone(), Some(Blob::whole(memory.into(), stat.size)));
+        Ok(Backing { name, blob, ino: stat.ino, on_disk: Some(mapping), is_memory: true })
     }
 }
 
@@ -71,10 +83,7 @@ impl File for DiskFile {
     }
 
     fn backing(&self) -> Result<Backing> {
-        let (mapping, stat) = (self.file.map(false)?, self.file.stat()?);
-        let memory = mapping.as_fd().try_clone_to_owned().map_err(Stop::host("duplicate a descriptor"))?;
-        let (name, blob) = (self.opened_as.clone(), Some(Blob::whole(memory.into(), stat.size)));
-        Ok(Backing { name, blob, ino: stat.ino, on_disk: Some(mapping), is_memory: true })
+        self.backing_of(self.file.map(false)?)
     }
 
     fn on_disk(&self) -> Option<&OpenFile> {

@@ -1,6 +1,7 @@
 //! Copies from and to the memory of a guest. A bad address is the guest's `EFAULT`.
 
 use super::desk::{forget_excerpts, read_excerpt};
+use super::process;
 use crate::abi::{PAGE, Record, Result, Stop, fail, fail_if};
 use bytemuck::Pod;
 use std::io;
@@ -21,16 +22,26 @@ fn outcome(copied: isize, wanted: usize) -> Result<()> {
 }
 
 impl Memory {
+    /// Copies once more if the addresses lie in a lazy mapping.
+    fn copy(self, address: u64, len: usize, copy: impl Fn() -> isize) -> Result<()> {
+        let first = outcome(copy(), len);
+        if matches!(first, Err(Stop::Errno(libc::EFAULT)))
+            && let Some(process) = process::find(self.0)
+            && process.open(address..address.saturating_add(len as u64))?
+        {
+            return process.flush().and_then(|()| outcome(copy(), len));
+        }
+        first
+    }
+
     pub(crate) fn read_into(self, address: u64, bytes: &mut [u8]) -> Result<()> {
         if bytes.is_empty() || read_excerpt(self.0, address, bytes) {
             return Ok(());
         }
         let (own, guests) = (vector(bytes.as_mut_ptr() as u64, bytes.len()), vector(address, bytes.len()));
         // SAFETY: in this process the kernel writes only to `bytes`.
-        outcome(
-            unsafe { libc::process_vm_readv(self.0, &raw const own, 1, &raw const guests, 1, 0) },
-            bytes.len(),
-        )
+        let copy = || unsafe { libc::process_vm_readv(self.0, &raw const own, 1, &raw const guests, 1, 0) };
+        self.copy(address, bytes.len(), copy)
     }
 
     pub(crate) fn write(self, address: u64, bytes: &[u8]) -> Result<()> {
@@ -40,10 +51,8 @@ impl Memory {
         forget_excerpts();
         let (own, guests) = (vector(bytes.as_ptr() as u64, bytes.len()), vector(address, bytes.len()));
         // SAFETY: in this process the kernel reads only `bytes`.
-        outcome(
-            unsafe { libc::process_vm_writev(self.0, &raw const own, 1, &raw const guests, 1, 0) },
-            bytes.len(),
-        )
+        let copy = || unsafe { libc::process_vm_writev(self.0, &raw const own, 1, &raw const guests, 1, 0) };
+        self.copy(address, bytes.len(), copy)
     }
 
     /// The caller bounds `count`.

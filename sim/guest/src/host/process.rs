@@ -7,10 +7,11 @@ use super::mailbox::{Clocks, Errand, ErrandKind, MOST_ERRANDS, Mailbox, Request}
 use super::{Blob, Memory, affinity, handover};
 use crate::abi::{Fault, PAGE, Registers, Result, SignalInfo, Stop, fail};
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions};
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
+use std::ops::Range;
 use std::os::fd::AsRawFd;
 use std::os::unix::net::UnixDatagram;
 use std::process::Command;
@@ -43,6 +44,12 @@ pub(super) fn all() -> Vec<Rc<HostProcess>> {
     LIVE.with_borrow(|live| live.processes.values().filter_map(Weak::upgrade).filter(may_run).collect())
 }
 
+/// The one that has this number. A thread that ends has none any more.
+pub(super) fn find(pid: libc::pid_t) -> Option<Rc<HostProcess>> {
+    let is_it = |process: &Rc<HostProcess>| process.pid.get().as_raw_pid() == pid;
+    LIVE.try_with(|live| live.borrow().processes.values().filter_map(Weak::upgrade).find(is_it)).ok()?
+}
+
 /// Errors mean that it is gone already.
 fn kill(pid: Pid) {
     let _ = rustix::process::kill_process(pid, Signal::KILL);
@@ -51,6 +58,9 @@ fn kill(pid: Pid) {
 
 /// Runs a thread in place of [`HostProcess::run`], for a debugger.
 pub(crate) type Supervisor = fn(&HostProcess, &mut Registers, &mut Clocks) -> Result<SignalInfo>;
+
+/// Gives the guest's rights to the blocks of lazy mappings at these addresses. False if there are none.
+type Opener = Box<dyn Fn(&HostProcess, Range<u64>) -> Result<bool>>;
 
 pub(crate) struct HostProcess {
     pid: Cell<Pid>,
@@ -64,6 +74,7 @@ pub(crate) struct HostProcess {
     /// The extended registers with which a program, or a signal handler, begins.
     pristine: Vec<u8>,
     pub(crate) supervisor: Cell<Option<Supervisor>>,
+    pub(crate) opener: OnceCell<Opener>,
 }
 
 impl HostProcess {
@@ -117,8 +128,8 @@ impl HostProcess {
 
     fn adopt(pid: Pid, is_child: bool, mailbox: Mailbox, pristine: Vec<u8>) -> Result<Self> {
         let (pid, is_child, mailbox) = (pid.into(), is_child.into(), mailbox.into());
-        let (keeper, errands, supervisor) = Default::default();
-        let process = HostProcess { pid, is_child, keeper, mailbox, errands, pristine, supervisor };
+        let (keeper, errands, supervisor, opener) = Default::default();
+        let process = HostProcess { pid, is_child, keeper, mailbox, errands, pristine, supervisor, opener };
         process.await_turn(&mut process.mailbox.borrow_mut())?;
         Ok(process)
     }
@@ -310,6 +321,25 @@ impl HostProcess {
         registers: &mut Registers,
         clocks: &mut Clocks,
     ) -> Result<SignalInfo> {
+        const SEGV_ACCERR: i32 = 2;
+        let mut opened = None;
+        loop {
+            let signal = self.run_to_a_signal(registers, clocks)?;
+            // A second fault at one address is the guest's own.
+            let is_new = (signal.number, signal.code) == (libc::SIGSEGV, SEGV_ACCERR)
+                && opened.replace(signal.source) != Some(signal.source);
+            if !(is_new && self.open(signal.source..signal.source.saturating_add(1))?) {
+                return Ok(signal);
+            }
+        }
+    }
+
+    /// As its [`Opener`] does, before a thread runs on.
+    pub(crate) fn open(&self, addresses: Range<u64>) -> Result<bool> {
+        self.opener.get().map_or(Ok(false), |opener| opener(self, addresses))
+    }
+
+    fn run_to_a_signal(&self, registers: &mut Registers, clocks: &mut Clocks) -> Result<SignalInfo> {
         self.mailbox.borrow_mut().load(registers)?;
         self.mailbox.borrow_mut().letter().clocks = *clocks;
         self.take_turns(Request::Run).map_err(of_host("map memory"))?;

@@ -34,7 +34,11 @@ impl Space {
             MADV_DONTNEED | MADV_DONTNEED_LOCKED | MADV_FREE => {
                 self.host.change(SYS_madvise, &[address, len, MADV_DONTNEED as u64])
             }
-            MADV_REMOVE => self.host.call(SYS_madvise, &[address, len, advice as u64]).map(drop),
+            MADV_REMOVE => {
+                // A block that came later would bring its bytes back.
+                self.host.open(address..address + len)?;
+                self.host.call(SYS_madvise, &[address, len, advice as u64]).map(drop)
+            }
             MADV_WIPEONFORK | MADV_KEEPONFORK => mark(&|marks| marks.is_wiped = advice == MADV_WIPEONFORK),
             MADV_DONTFORK | MADV_DOFORK => mark(&|marks| marks.stays_behind = advice == MADV_DONTFORK),
             // The rest is about speed and core files.

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `regions` | what is mapped where |
 //! | `space` | the calls that change that |
+//! | `lazy` | mappings of large files, whose blocks come when they are touched |
 //! | `advice` | advice, locks, and regions that grow |
 //! | `elf` | the headers of programs and libraries |
 //! | `functions`, `go` | their functions |
@@ -15,6 +16,7 @@ mod breakpoints;
 mod elf;
 mod functions;
 mod go;
+mod lazy;
 mod loader;
 mod regions;
 mod space;

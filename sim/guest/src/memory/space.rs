@@ -2,6 +2,7 @@
 
 use super::breakpoints::Breakpoints;
 use super::elf::patch_sites;
+use super::lazy::{Watched, open_on_demand};
 use super::regions::{Backing, Region, Regions};
 use crate::abi::{OrErrno, PAGE, Result, fail, fail_if, page_ceil, page_floor};
 use crate::cpu::TRAP_OPCODE;
@@ -21,7 +22,7 @@ pub(crate) struct Space {
     /// Unique on its machine, and no inode's number.
     pub(crate) id: u64,
     pub(crate) host: Rc<HostProcess>,
-    pub(super) regions: RefCell<Regions>,
+    pub(super) regions: Watched,
     pub(super) breakpoints: RefCell<Breakpoints>,
     /// `MCL_FUTURE`.
     pub(crate) locks_new: Cell<bool>,
@@ -45,10 +46,11 @@ fn allow_stores(backing: &Backing) -> Result<()> {
 
 impl Space {
     pub(crate) fn new(id: u64, patches_code: bool) -> Result<Self> {
+        let host = HostProcess::start()?;
         Ok(Space {
             id,
-            host: HostProcess::start()?,
-            regions: RefCell::default(),
+            regions: open_on_demand(&host, Regions::default()),
+            host,
             breakpoints: RefCell::default(),
             locks_new: Cell::new(false),
             heap: Cell::default(),
@@ -81,9 +83,9 @@ impl Space {
 
     /// The same memory in another real process, whatever the program has said about forks.
     pub(crate) fn copy(&self, id: u64) -> Result<Self> {
-        let (host, regions, breakpoints) =
-            (self.host.fork()?, self.regions.clone(), self.breakpoints.clone());
+        let (host, breakpoints) = (self.host.fork()?, self.breakpoints.clone());
         let (heap, locks_new) = (self.heap.clone(), self.locks_new.clone());
+        let regions = open_on_demand(&host, self.regions().clone());
         Ok(Space { id, host, regions, breakpoints, heap, locks_new, ..*self })
     }
 
@@ -145,6 +147,7 @@ impl Space {
         if at_first != protection {
             self.host.change(SYS_mprotect, &[start, len, protection as u64])?;
         }
+        region.close(&self.host)?;
         self.regions.borrow_mut().insert(region);
         Ok(start)
     }
@@ -174,8 +177,8 @@ impl Space {
             regions.within(range.clone()).filter(|region| region.is_shared && protection & PROT_WRITE != 0);
         opened.filter_map(|region| region.backing.as_deref()).try_for_each(allow_stores)?;
         self.host.change(SYS_mprotect, &[range.start, range.end - range.start, protection as u64])?;
-        regions.change(range, |region| region.protection = protection);
-        Ok(())
+        regions.change(range.clone(), |region| region.protection = protection);
+        regions.within(range).try_for_each(|region| region.close(&self.host))
     }
 
     /// `MREMAP_DONTUNMAP` is refused, as by Linux before 5.7.
@@ -205,11 +208,19 @@ impl Space {
         let flags = if new.start == address { 0 } else { MREMAP_MAYMOVE | MREMAP_FIXED };
         self.lift(old.clone())?;
         self.note_change(new.clone(), region.protection);
-        let moved = self.host.call(SYS_mremap, &[address, len, new_len, flags as u64, new.start])?;
+        let moved = Region { range: new.clone(), offset: region.offset_of(address), ..region.clone() };
+        if region.lazy_mapping().is_some() {
+            // The host has it in pieces, which it would not move together.
+            fail_if(old.end > region.range.end, EFAULT)?;
+            (len > 0).then(|| self.host.change(SYS_munmap, &[address, len])).transpose()?;
+            moved.close(&self.host)?;
+        } else {
+            self.host.call(SYS_mremap, &[address, len, new_len, flags as u64, new.start])?;
+        }
         let mut regions = self.regions.borrow_mut();
         regions.remove(old);
-        regions.insert(Region { range: new, offset: region.offset_of(address), ..region });
-        Ok(moved)
+        regions.insert(moved);
+        Ok(new.start)
     }
 
     /// Writes to memory that may just have been mapped.
