@@ -114,7 +114,7 @@ pub use fs::ImageError;
 pub use host::{FrozenGuests, keep_to_one_core};
 pub use inputs::{fingerprint, fingerprint_of_bytes, fingerprint_where, host_files, host_lookups, note_read};
 #[cfg(supported)]
-pub use launch::{Child, Command, Output, SpawnError, load_image};
+pub use launch::{Child, Command, Output, Preparation, Prepared, SpawnError, load_image};
 pub use preemption::{Preempting, Preemption};
 #[cfg(supported)]
 pub use tasks::{has_met_a_disk_error, repeat_process_ids};

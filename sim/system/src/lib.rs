@@ -7,6 +7,7 @@
 //! | `system`, `operations`, `resolve`, `placeholders`, `kinds`, `limits` | the same, validated and filled in |
 //! | `container`, `isolation` | programs that run as their image has it; what else makes a machine a container |
 //! | `outputs`, `quoting` | the values that jobs hand on, and how they stand in a script |
+//! | `preparation` | the machines and jobs whose disks can be kept between commands |
 //! | `known` | findings that are set aside, and the entries that reports offer |
 //! | `redaction` | the secrets that an export keeps back |
 //! | [`draft`] | a first file, for `seedstorm init` |
@@ -35,6 +36,8 @@ mod limits;
 mod operations;
 mod outputs;
 mod placeholders;
+#[cfg(feature = "sim")]
+mod preparation;
 mod quoting;
 #[cfg(all(feature = "real", target_os = "linux"))]
 pub mod real;

@@ -104,7 +104,7 @@ impl Process {
 }
 
 /// What a machine or a job waits for before it first starts.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Wait {
     Ready(usize),
     Port(usize, u16),
@@ -152,14 +152,14 @@ impl Machine {
     }
 }
 
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 pub(crate) struct Probe {
     pub(crate) question: Question,
     /// Empty if any answer will do.
     pub(crate) contains: String,
 }
 
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 pub(crate) enum Question {
     Tcp { port: u16, send: String },
     Http { port: u16, path: String },
@@ -234,11 +234,12 @@ impl System {
 
     /// The knob that has runs begin when a flow was recorded, so that the dates in its requests make sense.
     pub(crate) fn date_of_its_recording(&self) -> Option<(String, u64)> {
+        Some((START_DATE.to_owned(), date_in_digits(self.recorded_at_ms()?)?))
+    }
+
+    pub(crate) fn recorded_at_ms(&self) -> Option<u64> {
         let recorded_ms = self.flows().find_map(|load| load.workload.script()?.recorded_at_ms())?;
-        Some((
-            START_DATE.to_owned(),
-            date_in_digits(recorded_ms).filter(|it| (2000..2200).contains(&(it / 100u64.pow(5))))?,
-        ))
+        (2000..2200).contains(&(date_in_digits(recorded_ms)? / 100u64.pow(5))).then_some(recorded_ms)
     }
 
     /// A text about a workload, which says whose it is if there are several.

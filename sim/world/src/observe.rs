@@ -238,7 +238,7 @@ impl<T> Observed<T> {
 fn testify(witness: &Witness, faults: &FaultLog, sites: &[SiteCount]) {
     witness.ending().host_files = guest::host_files();
     witness.ending().host_lookups = guest::host_lookups();
-    witness.ending().has_reused_starts = guest::starts::were_reused();
+    witness.ending().shortcuts.starts = guest::starts::were_reused();
     witness.ending().stalled = guest::Preemption::stalled_functions();
     let mut evidence = witness.evidence();
     evidence.has_programs = !witness.ending().host_files.is_empty();

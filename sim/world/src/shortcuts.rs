@@ -7,6 +7,24 @@ use crate::evidence::Evidence;
 use crate::plan::shortcuts::{KEPT_DISKS, REUSE_STARTS};
 use crate::scenario::{Outcome, Selection, Trial};
 use reports::model::{SeedResult, SeedVerdict};
+use serde::{Deserialize, Serialize};
+
+/// Those that a run has really taken. Without the knob of any other, it would have been the same run.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Taken {
+    pub(crate) starts: bool,
+    pub(crate) disks: bool,
+}
+
+impl Taken {
+    /// The plan for the case of a failure. When the system has changed, that is to have fresh starts too.
+    pub(crate) fn without_the_others(self, plan: &Plan, result: &SeedResult) -> Plan {
+        let idle = [(REUSE_STARTS, self.starts), (KEPT_DISKS, self.disks)]
+            .into_iter()
+            .filter(|(_, is_taken)| !is_taken);
+        plan.without(&Vec::from_iter(idle.map(|it| it.0).filter(|_| result.verdict == SeedVerdict::Violated)))
+    }
+}
 
 impl Selection {
     /// The plan whose run decides in place of one with this result. `None` if the result stands.
@@ -17,13 +35,13 @@ impl Selection {
         &self,
         plan: &Plan,
         result: &SeedResult,
-        has_reused: bool,
+        taken: Taken,
     ) -> Option<Plan> {
-        let is_unproven = plan.has(&KEPT_DISKS) && self.scenario.survey_for(plan.seed, self.choice).is_none();
+        let is_unproven = taken.disks && self.scenario.survey_for(plan.seed, self.choice).is_none();
         match result.verdict {
             SeedVerdict::Held => None,
             _ if is_unproven => Some(plan.without(&[KEPT_DISKS, REUSE_STARTS])),
-            _ => has_reused.then(|| plan.without(&[REUSE_STARTS])),
+            _ => taken.starts.then(|| plan.without(&[REUSE_STARTS])),
         }
     }
 
@@ -48,15 +66,13 @@ impl Selection {
         let mut run = |plan: Plan| {
             let trial = trial_of(plan);
             let witness = trial.witness();
-            let outcome = self.run_trial(trial)?;
-            let has_reused = witness.ending().has_reused_starts;
-            Ok((outcome, witness.take(), has_reused))
+            let mut outcome = self.run_trial(trial)?;
+            let taken = witness.ending().shortcuts;
+            outcome.plan = taken.without_the_others(&outcome.plan, &outcome.result);
+            Ok((outcome, witness.take(), taken))
         };
-        let (mut first, earlier, has_reused) = run(plan.clone())?;
-        let Some(plain) = self.plan_without_shortcuts(&plan, &first.result, has_reused) else {
-            if first.result.verdict == SeedVerdict::Violated {
-                first.plan = first.plan.without(&[REUSE_STARTS]);
-            }
+        let (first, earlier, taken) = run(plan.clone())?;
+        let Some(plain) = self.plan_without_shortcuts(&plan, &first.result, taken) else {
             return Ok((first, earlier));
         };
         let (mut outcome, mut evidence, _) = run(plain.clone())?;

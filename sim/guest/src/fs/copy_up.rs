@@ -138,17 +138,20 @@ fn copy_file(
     heir: Option<[u32; 2]>,
     path: &Path,
 ) -> Result<OpenFile> {
-    let (draft, bytes) = (path.with_file_name(".seedstorm-copy"), content.read(0, content.len())?);
+    const PART_BYTES: u64 = 16 << 20;
+    let draft = path.with_file_name(".seedstorm-copy");
     let file = disk.open_at(At::root(&draft), O_WRONLY | O_CREAT | O_TRUNC, 0o600)?;
     let modified = SetTime::To(UNIX_EPOCH + Duration::from_nanos(status.times_ns[1]));
-    let finish = || -> io::Result<OpenFile> {
+    let finish = || -> Result<OpenFile> {
         let reader = disk.reopen(&file, O_RDONLY)?;
-        file.write_at(0, &bytes)?;
+        for at in (0..content.len().max(1)).step_by(PART_BYTES as usize) {
+            file.write_at(at, &content.read(at, PART_BYTES.min(content.len() - at))?)?;
+        }
         heir.map_or(Ok(()), |[uid, gid]| file.chown(Some(uid), Some(gid)))?;
         file.chmod(status.mode & 0o7777)?;
         file.set_times(modified, modified)?;
         file.sync_all()?;
-        disk.rename(&draft, path).map(|()| reader)
+        Ok(disk.rename(&draft, path).map(|()| reader)?)
     };
-    Ok(finish().inspect_err(|_| drop(disk.remove(&draft)))?)
+    finish().inspect_err(|_| drop(disk.remove(&draft)))
 }

@@ -3,6 +3,7 @@
 
 use super::node::Node;
 use super::on_host;
+use crate::host::Identity;
 use crate::inputs::{fingerprint, fingerprint_of_bytes, names};
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
@@ -11,13 +12,16 @@ use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+/// A larger file, such as a dump, would be read in every boot. It counts as changed once its inode has.
+const MOST_HASHED_BYTES: u64 = 256 << 20;
+
 thread_local! {
     /// Only a set-up pays for a record.
     static RECORDING: RefCell<Option<(Answers, BTreeSet<PathBuf>)>> = const { RefCell::new(None) };
 }
 
 /// Paths are `OsString`s, since serde refuses a `Path` that is not UTF-8.
-#[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) enum Question {
     /// Where the harness itself looks for programs.
     SearchPath,
@@ -69,7 +73,10 @@ impl Question {
                 let listed = |all: BTreeSet<OsString>| Vec::from_iter(all.into_iter().filter(is_listed));
                 format!("{:?}", names(on_host.as_ref()).ok().map(listed))
             }
-            Question::Bytes(path) => format!("{:?}", fingerprint(path.as_ref()).map_err(|it| it.kind())),
+            Question::Bytes(path) => match std::fs::metadata(path) {
+                Ok(file) if file.len() > MOST_HASHED_BYTES => format!("{:?}", Identity::of(&file, 0)),
+                _ => format!("{:?}", fingerprint(path.as_ref()).map_err(|it| it.kind())),
+            },
         };
         fingerprint_of_bytes(words.as_bytes())
     }
@@ -84,6 +91,11 @@ impl Answers {
     /// Ends it.
     pub(crate) fn recorded() -> Answers {
         RECORDING.take().map(|(answers, _)| answers).unwrap_or_default()
+    }
+
+    /// Adds them to the record of this thread's simulation, if it has one.
+    pub(crate) fn note_again(&self) {
+        RECORDING.with_borrow_mut(|it| it.iter_mut().for_each(|(all, _)| all.0.extend(self.0.clone())));
     }
 
     /// Asks everything again. Contents come last, since they take longest.

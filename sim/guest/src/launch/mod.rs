@@ -16,4 +16,5 @@ mod streams;
 
 pub use child::{Child, Output};
 pub use command::Command;
+pub use setup::{Preparation, Prepared};
 pub use spawn::{SpawnError, load_image};

@@ -27,18 +27,22 @@ impl World {
     #[doc(hidden)]
     pub fn mount_volume(&self, name: &str, top: &Path, place: &Path) -> io::Result<Disk> {
         let Disk(own) = self.disk()?;
-        let state = {
-            let State { volumes, new_disks, .. } = &mut *self.state();
-            let first_ino = FIRST_SHARED_INODE + ((volumes.len() as u64) << 32);
-            let make = || {
-                let volume = new_disks.make();
-                volume.lock().number_from(first_ino);
-                volume
-            };
-            volumes.entry(name.to_owned()).or_insert_with(make).clone()
-        };
+        let state = self.state().volume(name);
         let window = Arc::new(Window { top: top.into(), place: place.into() });
         Ok(self.add_mount(own, Mounted { state, window, is_volume: true }))
+    }
+
+    /// All volumes, with their names.
+    #[doc(hidden)]
+    pub fn snapshot_volumes(&self) -> Vec<(String, Snapshot)> {
+        self.state().volumes.iter().map(|(name, it)| (name.clone(), it.lock().copy())).collect()
+    }
+
+    /// Makes a volume with these files, all of them durable.
+    #[doc(hidden)]
+    pub fn restore_volume(&self, name: &str, snapshot: &Snapshot) {
+        let volume = self.state().volume(name);
+        volume.lock().restore(snapshot.clone());
     }
 
     /// Says that a machine has this tmpfs, or its own disk, at `place`. Unix sockets that are bound there lie on it.
@@ -137,6 +141,17 @@ impl Mounted {
 }
 
 impl State {
+    fn volume(&mut self, name: &str) -> DiskState {
+        let State { volumes, new_disks, .. } = self;
+        let first_ino = FIRST_SHARED_INODE + ((volumes.len() as u64) << 32);
+        let make = || {
+            let volume = new_disks.make();
+            volume.lock().number_from(first_ino);
+            volume
+        };
+        volumes.entry(name.to_owned()).or_insert_with(make).clone()
+    }
+
     pub(crate) fn volumes_of(&self, machine: MachineId) -> impl Iterator<Item = &Mounted> {
         self.machines[machine.index()].mounts.values().filter(|it| it.is_volume)
     }

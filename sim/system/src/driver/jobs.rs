@@ -18,11 +18,15 @@ impl<H: Host> Driver<'_, H> {
         try_join_all((0..self.system.jobs.len()).map(|index| self.run_job(index))).await.map(drop)
     }
 
-    async fn run_job(&self, index: usize) -> Result<(), Halt> {
+    pub(super) async fn run_job(&self, index: usize) -> Result<(), Halt> {
         let (job, limit) = (&self.system.jobs[index], self.recovery());
         let (name, mut backoff) = (&job.name, None);
         loop {
             self.wait_for_its_turn(job).await?;
+            // Whoever waits for it still counts on what it has waited for.
+            if self.notes().starts.spared_jobs.contains(&index) {
+                return self.finish_job(index, "");
+            }
             self.notes().starts.running_jobs.insert(index);
             self.tell_status();
             let output = self.host.run_job(index, limit).await;

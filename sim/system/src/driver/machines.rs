@@ -43,15 +43,16 @@ pub(crate) enum Next {
 }
 
 impl<H: Host> Driver<'_, H> {
+    pub(super) async fn start_in_its_turn(&self, index: usize) -> Result<(), Halt> {
+        self.wait_for_all(&self.system.machines[index].after).await?;
+        self.host.start(index);
+        self.notes().starts.begun.insert(index);
+        self.tell_status();
+        Ok(())
+    }
+
     pub(super) async fn start_machines(&self) -> Result<(), Halt> {
-        let machines = &self.system.machines;
-        let start = async |index: usize| -> Result<(), Halt> {
-            self.wait_for_all(&machines[index].after).await?;
-            self.host.start(index);
-            self.notes().starts.begun.insert(index);
-            self.tell_status();
-            Ok(())
-        };
+        let (machines, start) = (&self.system.machines, |index| self.start_in_its_turn(index));
         let looks_up = |index: usize| {
             machines[index].after.iter().all(|it| matches!(it, Wait::Ready(it) if *it < index))
         };

@@ -26,6 +26,21 @@ impl<'a, H: Host> Driver<'a, H> {
         self.conclude(last, &clients)
     }
 
+    /// In place of a run: only until these machines are ready, and these jobs have ended.
+    #[cfg(feature = "sim")]
+    pub(crate) async fn bring_up_only(&self, part: &crate::preparation::Part) -> Result<(), Halt> {
+        let machines = try_join_all(part.machines.iter().map(async |index| {
+            self.start_in_its_turn(*index).await?;
+            self.wait_until_ready(*index).await
+        }));
+        let jobs = try_join_all(part.jobs.iter().map(|index| self.run_job(*index)));
+        rt::select! {
+            () = until(|| !self.notes().halts.is_empty()) => Err(self.notes().halts.remove(0)),
+            ended = try_join(machines, jobs) => ended.map(drop),
+            never = self.attend_starts() => match never {},
+        }
+    }
+
     async fn bring_up(&self, has_faults: bool) -> Result<(), Halt> {
         self.host.prepare_disks().await?;
         let start = async {

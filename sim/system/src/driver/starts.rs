@@ -25,6 +25,8 @@ pub(crate) struct Starts {
     pub(super) begun: BTreeSet<usize>,
     pub(super) running_jobs: BTreeSet<usize>,
     pub(super) ended_jobs: BTreeSet<usize>,
+    /// Jobs whose work is on the disks already.
+    pub(crate) spared_jobs: BTreeSet<usize>,
     /// By machine: its latest start, the latest at which its `after_start` has succeeded, and how that has failed since.
     latest: BTreeMap<usize, Start>,
     completed: BTreeMap<usize, Start>,

@@ -5,8 +5,8 @@ use super::target::Target;
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::Plan;
 use seedstorm::plan::model::Action;
-use seedstorm::plan::shortcuts::{KEEP_STARTS, REUSE_STARTS};
-use seedstorm::plan::{Family, Knob, TrialKind};
+use seedstorm::plan::shortcuts::{KEEP_STARTS, KEPT_DISKS, REUSE_STARTS};
+use seedstorm::plan::{Family, Knob, Past, TrialKind};
 
 /// One seed in so many has fresh starts, whatever its faults.
 const FRESH_ONE_IN: u64 = 6;
@@ -22,6 +22,18 @@ impl Target {
             knobs.extend(
                 Some(REUSE_STARTS).filter(|it| is_proven(it) && (is_survey || !needs_fresh_starts(&plan))),
             );
+        }
+        // Only a survey can prove that the system works from them.
+        if let Some(part) =
+            self.system.part_to_prepare().filter(|_| self.surveys() > 0 && is_proven(&KEPT_DISKS))
+        {
+            // What an entry script leaves unsynced is made durable in any case.
+            let has_a_youth =
+                part.machines.iter().map(|it| &self.system.machines[*it]).any(|it| !it.has_entry_script());
+            let is_young = |past: Past| past.written_back_ms.is_none() && !plan.is_a_trial();
+            let fits =
+                plan.past().is_some_and(|past| !(survey.has_kept_disks && has_a_youth && is_young(past)));
+            knobs.extend(fits.then_some(KEPT_DISKS));
         }
         plan.knobs.extend(knobs.iter().map(|knob| (knob.name.to_owned(), 1)));
         plan

@@ -38,6 +38,9 @@ pub(crate) struct Survey {
     /// The names of the knobs of its plan. The other seeds take only the shortcuts that it has taken.
     #[serde(default)]
     pub(crate) knobs: Vec<String>,
+    /// False if they have turned out not to be worth it. Their knob then does nothing.
+    #[serde(default)]
+    pub(crate) has_kept_disks: bool,
 }
 
 /// A call site of a group of machines.

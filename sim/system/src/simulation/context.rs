@@ -2,6 +2,7 @@
 
 use super::SystemScenario;
 use super::arrivals::Hush;
+use super::kept_disks::KeptDisks;
 use super::operator::Order;
 use super::wiretap::{self, Wiretap};
 use crate::search::{Subject, Survey};
@@ -24,7 +25,7 @@ use seedstorm_workloads::Run;
 use seedstorm_workloads::journal::{Call, Entry};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 #[derive(Clone)]
 pub(super) struct Context {
@@ -59,6 +60,7 @@ pub(super) struct Shared {
     pub(super) wiretap: Arc<Mutex<Wiretap>>,
     /// By machine, how often its program was started.
     pub(super) program_starts: Mutex<BTreeMap<usize, u64>>,
+    pub(super) kept_disks: OnceLock<KeptDisks>,
     /// Machines that are switched on, and whose programs do not start.
     pub(super) held_down: Mutex<BTreeSet<usize>>,
     /// By the index of a machine, its latest start; `None` unless somebody wants them.
@@ -152,9 +154,6 @@ impl Context {
         // Their advice is for Rust. Both are required here in other words.
         self.stage.allow_no_faults();
         self.stage.allow_no_success();
-        if self.system.faults.file_system == FileSystem::Posix {
-            self.stage.set_disk_model(DiskModel::Posix);
-        }
         self.system.files.iter().for_each(|file| seedstorm::guest::note_read(file));
         if self.system.flows().next().is_some() {
             wiretap::install(self.stage.world(), &self.system, &self.shared.wiretap);
@@ -163,11 +162,8 @@ impl Context {
             seedstorm::guest::sites::record();
             seedstorm::guest::timeouts::record();
         }
-        let shared = self.shared.clone();
-        self.stage.on_failed_start(move |reason| shared.notes.lock().halt(Halt::Inconclusive(reason)));
-        self.read_logs();
-        self.read_assertions();
-        self.watch_ends();
+        self.listen();
+        self.take_up_kept_disks(scenario).unwrap_or_else(|halt| self.halt(halt));
 
         self.require_a_recovery(Driver::new(&self).run().await.has_failed_closed);
         self.note_reused_starts();
@@ -189,6 +185,18 @@ impl Context {
             .no_result
             .iter()
             .fold(findings.into(), |all: Verdict, it| all.and(Verdict::Undecided(vec![it.reason.clone()])))
+    }
+
+    /// Before any machine is placed.
+    pub(super) fn listen(&self) {
+        if self.system.faults.file_system == FileSystem::Posix {
+            self.stage.set_disk_model(DiskModel::Posix);
+        }
+        let shared = self.shared.clone();
+        self.stage.on_failed_start(move |reason| shared.notes.lock().halt(Halt::Inconclusive(reason)));
+        self.read_logs();
+        self.read_assertions();
+        self.watch_ends();
     }
 
     /// A damaged machine may refuse to serve, but then nothing is read back: such seeds alone show nothing.

@@ -118,6 +118,8 @@ impl Context {
                 }
             },
         );
+        let kept = self.shared.kept_disks.get().and_then(|kept| kept.disks.get(&index));
+        kept.into_iter().for_each(|disk| self.stage.world().restore_disk(id, disk));
         self.connect(machine, id);
         if self.stage.machines().len() == self.system.machines.len() {
             self.appoint_nemesis();

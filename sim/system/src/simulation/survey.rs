@@ -10,6 +10,7 @@ use crate::system::Machine;
 use check::history::Outcome;
 use rt::sim::machine::MachineId;
 use seedstorm::guest::{sites, timeouts};
+use seedstorm::plan::model::CallSite;
 use seedstorm::{Fault, Plan};
 use std::collections::BTreeMap;
 
@@ -26,6 +27,20 @@ struct Stages {
 }
 
 impl Site {
+    fn unvisited(call: CallSite, machine: &Machine) -> Self {
+        Site {
+            call,
+            group: machine.group.clone(),
+            machines: Vec::new(),
+            at_first_start: None,
+            visits: 0,
+            late_visits: 0,
+            last_ms: 0,
+            after_fault_ms: None,
+            is_stray: false,
+        }
+    }
+
     fn add(&mut self, machine: &str, visits_ms: &[u64], stages: &Stages) {
         let calm =
             Vec::from_iter(visits_ms.iter().filter(|ms| (stages.load_ms..stages.fault_ms).contains(ms)));
@@ -72,18 +87,7 @@ impl Context {
         let (mut hit, mut all, mut earlier) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
         for sites::Site { machine, call, visits_ms, was_hit, .. } in sites::recorded() {
             let Some(machine) = machines.get(&machine) else { continue };
-            let (group, machines) = (machine.group.clone(), Vec::new());
-            let site = Site {
-                call,
-                group,
-                machines,
-                at_first_start: None,
-                visits: 0,
-                late_visits: 0,
-                last_ms: 0,
-                after_fault_ms: None,
-                is_stray: false,
-            };
+            let site = Site::unvisited(call, machine);
             hit.extend(was_hit.then(|| site.key()));
             let Some(stages) = &stages else { continue };
             let (site, earlier) =
@@ -99,14 +103,17 @@ impl Context {
             }
             *earlier += 1;
         }
+        self.mark_the_true_first_starts(&mut all, |it| names.contains(&it.name) && !is_spared(&it.group));
         for (_, machine) in machines.iter().filter(|(id, _)| is_survey && sites::were_thinned(**id)) {
             self.omit_sites(&machine.group, Spared::TooMany);
         }
         let start_calls = self.shared.tally.lock().start_calls;
         let subjects = self.shared.tally.lock().subjects.clone();
+        let has_kept_disks = self.shared.kept_disks.get().is_some();
         let knobs = || Vec::from_iter(plan.knobs.keys().cloned());
         let survey = |stages| Survey {
             knobs: knobs(),
+            has_kept_disks,
             sites: self.sifted(all.into_values().collect()),
             return_ms: self.return_ms(&plan, &stages),
             fault: self.surveyed_fault(&plan),
@@ -114,8 +121,30 @@ impl Context {
             subjects: subjects.clone(),
             timeouts_ms: timeouts_ms(|id| machines.contains_key(id)),
         };
-        let of_flows = || Survey { subjects: subjects.clone(), knobs: knobs(), ..Survey::default() };
+        let of_flows =
+            || Survey { subjects: subjects.clone(), knobs: knobs(), has_kept_disks, ..Survey::default() };
         (hit, stages.map(survey).or_else(|| (is_survey && !subjects.is_empty()).then(of_flows)))
+    }
+
+    /// A boot from kept disks is no first start. The seeds that aim at one begin with empty disks.
+    fn mark_the_true_first_starts(
+        &self,
+        all: &mut BTreeMap<String, Site>,
+        may_be_hit: impl Fn(&Machine) -> bool,
+    ) {
+        let Some(kept) = self.shared.kept_disks.get() else { return };
+        let is_kept =
+            |site: &&mut Site| kept.disks.keys().any(|it| self.system.machines[*it].group == site.group);
+        all.values_mut().filter(is_kept).for_each(|site| site.at_first_start = None);
+        let sites = kept.first_start_sites.iter().map(|(index, call)| (&self.system.machines[*index], call));
+        for (earlier, (machine, call)) in sites.filter(|(machine, _)| may_be_hit(machine)).enumerate() {
+            let site = Site::unvisited(call.clone(), machine);
+            let site = all.entry(site.key()).or_insert(site);
+            site.at_first_start.get_or_insert(earlier);
+            if site.visits == 0 && !site.machines.contains(&machine.name) {
+                site.machines.push(machine.name.clone());
+            }
+        }
     }
 
     fn surveyed_fault(&self, plan: &Plan) -> Option<Fault> {

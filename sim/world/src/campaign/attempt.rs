@@ -5,7 +5,6 @@ use super::task::{FOR_EVER, slot};
 use super::unrepeated::{changed_between, note};
 use super::{SweepOptions, Task, WorkerSlot, failure_files};
 use crate::Run;
-use crate::plan::shortcuts::REUSE_STARTS;
 use crate::shortcuts::reconcile;
 use crate::stage::BOOT_TIMES;
 use crate::stuck;
@@ -68,26 +67,22 @@ pub(super) fn place_to_a_verdict(
     task: Task,
     deadline: Option<SystemTime>,
 ) -> Result<Answer, Option<String>> {
-    let first = place(options, slot, Order { deadline, ..Order::of(task.clone()) })?;
-    let plain = options.scenario.plan_without_shortcuts(&task.plan, &first.result, first.has_reused_starts);
-    let Some(plain) = plain.filter(|_| !first.is_overdue) else {
-        // It has had no effect, and a case is to have fresh starts when the system has changed.
-        let is_idle = first.result.verdict == SeedVerdict::Violated && task.plan.has(&REUSE_STARTS);
-        let strip = |plan: &crate::Plan| if is_idle { plan.without(&[REUSE_STARTS]) } else { plan.clone() };
-        return Ok(Answer {
-            in_its_place: is_idle.then(|| strip(&task.plan)),
-            plan: first.plan.as_ref().map(strip),
-            ..first
-        });
-    };
-    let mut again = place(options, slot, Order::of(Task { plan: plain.clone(), ..task.clone() }))?;
-    let note = reconcile(
-        [&task.plan, &plain],
-        (&first.result, first.evidence),
-        (&again.result, &mut again.evidence),
-    );
-    again.evidence.notes.extend(note);
-    Ok(Answer { in_its_place: Some(plain), ..again })
+    let mut found = place(options, slot, Order { deadline, ..Order::of(task.clone()) })?;
+    let plain = options.scenario.plan_without_shortcuts(&task.plan, &found.result, found.shortcuts);
+    let plain = plain.filter(|_| !found.is_overdue);
+    if let Some(plain) = &plain {
+        let again = place(options, slot, Order::of(Task { plan: plain.clone(), ..task.clone() }))?;
+        let first = std::mem::replace(&mut found, again);
+        let note = reconcile(
+            [&task.plan, plain],
+            (&first.result, first.evidence),
+            (&found.result, &mut found.evidence),
+        );
+        found.evidence.notes.extend(note);
+    }
+    let tidy = |plan: &crate::Plan| found.shortcuts.without_the_others(plan, &found.result);
+    let in_its_place = Some(tidy(plain.as_ref().unwrap_or(&task.plan))).filter(|it| *it != task.plan);
+    Ok(Answer { in_its_place, plan: found.plan.as_ref().map(tidy), ..found })
 }
 
 /// Sees that a failure of stock programs repeats, and has any failure leave its files. One run does both.

@@ -112,7 +112,7 @@ pub(crate) struct Answer {
     #[serde(default)]
     pub(super) needs_control: bool,
     #[serde(default)]
-    pub(super) has_reused_starts: bool,
+    pub(super) shortcuts: crate::shortcuts::Taken,
     /// The plan that has given this result, if that has fewer shortcuts than the one of its task.
     #[serde(skip)]
     pub(super) in_its_place: Option<Plan>,
@@ -192,7 +192,7 @@ impl Order {
             .extend(witness.ending().host_files.iter().filter_map(|it| Some(it.to_str()?.to_owned())));
         let visited = std::mem::take(&mut witness.ending().visited);
         let needs_control = witness.ending().needs_control;
-        let has_reused_starts = witness.ending().has_reused_starts;
+        let shortcuts = witness.ending().shortcuts;
         let (result, struck_ns) = (outcome.result, witness.ending().struck_ns);
         Answer {
             result,
@@ -203,7 +203,7 @@ impl Order {
             record,
             struck_ns,
             needs_control,
-            has_reused_starts,
+            shortcuts,
             visited,
             ..Answer::default()
         }

@@ -184,8 +184,7 @@ pub(crate) struct Ending {
     pub(crate) struck_ns: Option<u64>,
     /// Its scenario has asked for a control.
     pub(crate) needs_control: bool,
-    /// See [`guest::starts::were_reused`].
-    pub(crate) has_reused_starts: bool,
+    pub(crate) shortcuts: crate::shortcuts::Taken,
 }
 
 impl Witness {

@@ -80,6 +80,12 @@ impl Stage {
         self.nemesis().carry_out_as_read(read).await;
     }
 
+    /// Says that the run rests on [`KEPT_DISKS`](crate::plan::shortcuts::KEPT_DISKS).
+    #[doc(hidden)]
+    pub fn note_kept_disks(&self) {
+        self.witness.ending().shortcuts.disks = true;
+    }
+
     pub(super) fn script(&self) -> Script {
         self.scripted().script
     }

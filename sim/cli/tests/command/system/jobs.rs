@@ -9,7 +9,7 @@ const SERVER: &str =
 const SET: &str = "[workload]\nkind = 'set'\nprotocol = 'http'\nport = 80\nrate = 10\nmachines = 'store'\n\
     add = 'PUT /items/${value}'\nread = 'GET /items'\n";
 /// Sends the method, the host and the path that follow it, and exits with 0 after a 2xx.
-const CALL: &str = "import socket, sys\nmethod, host, path = sys.argv[1:]\n\
+pub(super) const CALL: &str = "import socket, sys\nmethod, host, path = sys.argv[1:]\n\
     link = socket.create_connection((host, 80), 1)\n\
     link.send(f'{method} {path} HTTP/1.1\\r\\nhost: a\\r\\ncontent-length: 0\\r\\n\\r\\n'.encode())\n\
     sys.exit(link.recv(99)[9:10] != b'2')\n";
@@ -37,7 +37,7 @@ impl Sandbox {
         self.line("replay case.toml --save saved", code) + &self.everything_in("saved")
     }
 
-    fn everything_in(&self, directory: &str) -> String {
+    pub(super) fn everything_in(&self, directory: &str) -> String {
         let text = |entry: std::fs::DirEntry| match entry.path().is_dir() {
             true => self.everything_in(entry.path().to_str().unwrap()),
             false => String::from_utf8_lossy(&std::fs::read(entry.path()).unwrap()).into_owned(),

@@ -4,6 +4,7 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `recipe` | the commands of a set-up, and how they run |
+//! | `preparation` | the same for the machines and jobs of a system together |
 //! | `key` | the name of its disk in the cache |
 //! | `entry` | a head and some disks as a file, unless they hold a secret |
 //! | `cache` | a bounded directory of such entries |
@@ -13,19 +14,20 @@ mod cache;
 mod claim;
 mod entry;
 mod key;
+mod preparation;
 mod recipe;
 
 use super::{Command, SpawnError};
 use crate::fs::Answers;
-use crate::inputs;
 use cache::Cache;
 use entry::Entry;
 use kernel::World;
 use kernel::machine::MachineId;
 use parking_lot::Mutex;
-use recipe::{Prepared, Recipe};
+pub use preparation::Preparation;
+pub use recipe::Prepared;
+use recipe::Recipe;
 use seedstorm_template::secrets::Secrets;
-use std::ffi::OsString;
 use std::{panic, thread};
 
 impl Command {
@@ -39,22 +41,23 @@ impl Command {
         let mut all = PREPARED.lock();
         let index = all.iter().position(|(known, _)| *known == recipe).unwrap_or(all.len());
         if index == all.len() {
-            let prepared = apart(&recipe)?;
+            let prepared = apart(&recipe, || recipe.run())?;
             all.push((recipe, prepared));
         }
-        let (_, Prepared { disk, host_files, .. }) = &all[index];
-        host_files.iter().for_each(|path| inputs::note_read(path.as_ref()));
-        world.restore_disk(machine, disk);
+        all[index].1.take_up().iter().for_each(|disk| world.restore_disk(machine, disk));
         Ok(())
     }
 }
 
 /// On a thread of its own, nothing that the cache does can draw from the run's randomness. And the watchdog, which
 /// halts the run's thread for good at the wall limit, leaves no claim behind that is never given up.
-fn apart(recipe: &Recipe) -> Result<Prepared, SpawnError> {
+fn apart(
+    recipe: &Recipe,
+    make: impl FnOnce() -> Result<Prepared, SpawnError> + Send,
+) -> Result<Prepared, SpawnError> {
     thread::scope(|scope| {
         let thread =
-            thread::Builder::new().name("set-up".into()).spawn_scoped(scope, || find_or_make(recipe));
+            thread::Builder::new().name("set-up".into()).spawn_scoped(scope, || find_or_make(recipe, make));
         let thread =
             thread.map_err(|error| SpawnError::Setup(format!("there is no thread for it: {error}")))?;
         thread.join().unwrap_or_else(|panic| panic::resume_unwind(panic))
@@ -69,16 +72,18 @@ impl Recipe {
     }
 
     /// `None` if the host would answer the set-up otherwise today.
-    fn found(&self, Entry { head, mut disks }: Entry) -> Option<Prepared> {
-        let (answers, host_files) = postcard::from_bytes::<(Answers, Vec<OsString>)>(&head).ok()?;
-        let disk = disks.pop().filter(|_| answers.still_hold(&self.unlisted()))?;
-        Some(Prepared { disk, host_files, answers })
+    fn found(&self, Entry { head, disks }: Entry) -> Option<Prepared> {
+        let (answers, host_files, notes) = postcard::from_bytes::<(Answers, _, _)>(&head).ok()?;
+        answers.still_hold(&self.unlisted()).then_some(Prepared { disks, notes, host_files, answers })
     }
 }
 
-fn find_or_make(recipe: &Recipe) -> Result<Prepared, SpawnError> {
+fn find_or_make(
+    recipe: &Recipe,
+    make: impl FnOnce() -> Result<Prepared, SpawnError>,
+) -> Result<Prepared, SpawnError> {
     let Some((key, cache)) = key::of(recipe).and_then(|key| Some((key, Cache::open()?))) else {
-        return recipe.run();
+        return make();
     };
     let find = || recipe.found(Entry::load(&cache, key)?);
     if let Some(found) = find() {
@@ -89,12 +94,12 @@ fn find_or_make(recipe: &Recipe) -> Result<Prepared, SpawnError> {
     if let Some(found) = find() {
         return Ok(found);
     }
-    let mut made = recipe.run()?;
+    let mut made = make()?;
     // A host that has changed during the set-up may have shown it a mixture.
     if made.answers.still_hold(&recipe.unlisted())
-        && let Ok(head) = postcard::to_stdvec(&(&made.answers, &made.host_files))
+        && let Ok(head) = postcard::to_stdvec(&(&made.answers, &made.host_files, &made.notes))
     {
-        made.disk = Entry { head, disks: vec![made.disk] }.save(&cache, key, &recipe.secrets()).remove(0);
+        made.disks = Entry { head, disks: made.disks }.save(&cache, key, &recipe.secrets());
     }
     drop(claim);
     Ok(made)

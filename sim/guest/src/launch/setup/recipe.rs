@@ -26,11 +26,29 @@ pub(super) struct Recipe {
     pub(super) steps: Vec<Command>,
 }
 
-pub(super) struct Prepared {
-    pub(super) disk: Snapshot,
-    /// What the set-up has read, which the record of a case names.
+/// What a set-up or a [`super::Preparation`] has left.
+#[doc(hidden)]
+pub struct Prepared {
+    pub(super) disks: Vec<Snapshot>,
+    /// Of whoever has made them.
+    pub notes: Vec<u8>,
+    /// What was read for them, which the record of a case names.
     pub(super) host_files: Vec<OsString>,
     pub(super) answers: Answers,
+}
+
+impl Prepared {
+    pub(super) fn of_this_simulation(notes: Vec<u8>, disks: Vec<Snapshot>) -> Self {
+        let host_files = inputs::host_files().into_iter().map(PathBuf::into_os_string).collect();
+        Prepared { disks, notes, host_files, answers: Answers::recorded() }
+    }
+
+    /// Gives the disks to this thread's simulation, which then depends on all that they do.
+    pub fn take_up(&self) -> &[Snapshot] {
+        self.host_files.iter().for_each(|path| inputs::note_read(path.as_ref()));
+        self.answers.note_again();
+        &self.disks
+    }
 }
 
 impl Recipe {
@@ -90,7 +108,6 @@ impl Recipe {
                 .await
                 .map_err(|stopped| SpawnError::Setup(stopped.to_string()))??;
         }
-        let host_files = inputs::host_files().into_iter().map(PathBuf::into_os_string).collect();
-        Ok(Prepared { disk: world.snapshot_disk(machine), host_files, answers: Answers::recorded() })
+        Ok(Prepared::of_this_simulation(Vec::new(), vec![world.snapshot_disk(machine)]))
     }
 }

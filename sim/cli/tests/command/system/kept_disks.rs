@@ -1,0 +1,120 @@
+//! What jobs have left on the disks is kept between commands, and no verdict rests on that.
+
+use super::jobs::CALL;
+use crate::{Outcome, Sandbox};
+use std::os::unix::fs::MetadataExt;
+
+const KEPT: &str = "booted from disks that were kept after the first start of store and the job fill";
+
+/// Its job makes enough system calls to be worth keeping.
+fn file(flags: &str, rate: u32) -> String {
+    format!(
+        r#"
+[[machine]]
+name = "store"
+command = ["${{seedstorm}}", "example-server", "--listen", "${{host}}:80", "--data", "${{data}}"{flags}]
+ready = {{ tcp = 80 }}
+
+[[job]]
+name = "fill"
+after = ["store"]
+command = "dd if=/dev/zero of=/dev/null bs=1 count=16000 && /usr/bin/python3 -S call.py PUT store /items/$(cat item)"
+
+[workload]
+kind = "availability"
+protocol = "http"
+port = 80
+rate = {rate}
+read = "GET /items"
+
+[[invariant]]
+name = "filled"
+command = "/usr/bin/python3 -S has.py $(cat item)"
+"#
+    )
+}
+
+const HAS: &str = "import socket, sys\nlink = socket.create_connection(('store', 80), 1)\n\
+    link.send(b'GET /items HTTP/1.1\\r\\nhost: a\\r\\nconnection: close\\r\\n\\r\\n')\n\
+    sys.exit(sys.argv[1].encode() not in link.makefile('rb').read())\n";
+
+struct Project(Sandbox);
+
+impl Project {
+    fn new() -> Self {
+        let sandbox = Sandbox::new();
+        for (name, text) in [("call.py", CALL), ("has.py", HAS), ("item", "7777771")] {
+            sandbox.write(&format!("app/{name}"), text);
+        }
+        Project(sandbox)
+    }
+
+    /// The screen, with its lines joined.
+    #[track_caller]
+    fn test(&self, file: &str, seeds: &str, code: i32) -> String {
+        self.0.write("app/seedstorm.toml", file);
+        let mut command =
+            self.0.command(&["test", "--seeds", seeds, "--jobs", "1", "--no-shrink", "--out", "../out"]);
+        command.current_dir(self.0.path("app")).env("SEEDSTORM_CACHE", self.0.path("cache"));
+        Vec::from_iter(Outcome::of(&mut command).exits_with(code).split_whitespace()).join(" ")
+    }
+
+    /// When each entry of the cache was made.
+    fn entries(&self) -> Vec<(u64, std::time::SystemTime)> {
+        let files = std::fs::read_dir(self.0.path("cache/setups")).into_iter().flatten();
+        let of_file = |it: std::fs::Metadata| (it.ino(), it.created().unwrap_or(std::time::UNIX_EPOCH));
+        files.map(|file| of_file(file.unwrap().metadata().unwrap())).collect()
+    }
+
+    fn hashes(&self) -> Vec<String> {
+        self.0.seeds().into_iter().map(|seed| seed.event_hash).collect()
+    }
+}
+
+#[test]
+fn an_edit_of_the_workload_finds_the_disks_and_an_edit_of_the_job_s_input_does_not() {
+    let project = Project::new();
+    assert!(project.test(&file("", 5), "3", 0).contains(KEPT));
+    let (made, hashes) = (project.entries(), project.hashes());
+    assert_eq!(made.len(), 1);
+    project.test(&file("", 5), "3", 0);
+    assert_eq!(project.hashes(), hashes);
+    assert!(project.test(&file("", 10), "1", 0).contains(KEPT));
+    assert_eq!(project.entries(), made);
+    project.0.write("app/item", "7777772");
+    assert!(project.test(&file("", 5), "1", 0).contains(KEPT));
+    assert_ne!(project.entries(), made);
+}
+
+#[test]
+fn a_file_can_do_without_them() {
+    let project = Project::new();
+    assert!(!project.test(&format!("faults.keep_disks = false\n{}", file("", 5)), "1", 0).contains("kept"));
+    assert!(project.entries().is_empty());
+}
+
+#[test]
+fn a_lost_write_is_still_found() {
+    let project = Project::new();
+    let set = "kind = 'set'\nadd = 'PUT /items/${value}'";
+    let forgetful = file(", '--no-sync'", 20).replace("kind = \"availability\"", set);
+    assert!(project.test(&forgetful, "1", 1).contains("lost-write"));
+}
+
+#[test]
+fn a_job_whose_work_lives_in_memory_runs_in_every_boot() {
+    let project = Project::new();
+    let cache = "import socket\nserver, seen = socket.create_server(('', 80)), b''\nprint('is up', flush=True)\n\
+        while True:\n with server.accept()[0] as link:\n  request = link.recv(999)\n  \
+        seen += request * request.startswith(b'PUT')\n  \
+        link.send(b'HTTP/1.1 200 OK\\r\\nconnection: close\\r\\ncontent-length: %d\\r\\n\\r\\n%s' % (len(seen), seen))\n";
+    project.0.write("app/cache.py", cache);
+    let own = "[[machine]]\nname = 'store'\ncommand = 'python3 -S cache.py'\nready.log = 'is up'\n[[job]]";
+    let file = format!(
+        "faults.kinds = ['sites']\nfaults.without = ['stops']\n{own}{}",
+        file("", 5).split_once("[[job]]").unwrap().1
+    );
+    let screen = project.test(&file, "3", 0);
+    assert!(screen.contains("`keep_disks = false`") && screen.contains("It passed without them"), "{screen}");
+    assert!(!screen.contains(KEPT), "{screen}");
+}
