@@ -22,12 +22,14 @@ pub const SETTLED_MS: Knob = Knob {
 };
 
 impl Plan {
-    /// For a short trial: the time of the load from which it may end, and the calm that ends it.
+    /// For a short trial: the time of the load from which it may end, and the calm that ends it. A plan that has lost
+    /// its aimed faults is none, since it would have no load at all.
     #[doc(hidden)]
     pub fn settling_ms(&self) -> Option<(u64, u64)> {
-        let timed = self.faults.iter().filter(|fault| !fault.is_for_the_whole_run());
-        let branch_ms = self.past().map_or(0, |past| past.branch_ms);
-        Some((timed.map(|fault| fault.at_ms).fold(branch_ms, u64::max), *self.knobs.get(SETTLED_MS.name)?))
+        let timed = || self.faults.iter().filter(|fault| !fault.is_for_the_whole_run());
+        let last_ms =
+            timed().map(|fault| fault.at_ms).max().filter(|_| timed().any(|it| it.when().is_some()));
+        last_ms.zip(self.knobs.get(SETTLED_MS.name).copied())
     }
 
     /// Whether it has this knob.

@@ -3,6 +3,7 @@
 use crate::outputs::Outputs;
 use crate::spec::OnExit;
 use crate::system::{Machine, System, Wait};
+use seedstorm_plan::Kind;
 use std::collections::BTreeSet;
 
 /// By their indexes.
@@ -25,7 +26,11 @@ impl System {
     /// `None` if no job and no entry script would be spared. A cluster that is founded with other words than it is
     /// restarted with may need an operator once all its machines have stopped.
     pub(crate) fn part_to_prepare(&self) -> Option<Part> {
-        if !self.faults.keeps_disks
+        // The kept disks are what an orderly stop has left, so the file has to expect its system to survive one.
+        let mix = &self.faults.mix;
+        let may_stop = !mix.without.contains(&Kind::Terminate)
+            && (mix.groups.is_empty() || mix.survives(Kind::Terminate));
+        if !(self.faults.keeps_disks && may_stop)
             || self.faults.at_start
             || self.machines.iter().any(|it| it.first_start.is_some())
         {

@@ -1,5 +1,5 @@
-//! No verdict rests on a [shortcut](crate::plan::shortcuts) alone: a run that has taken one, and does not hold, is made
-//! again without it.
+//! A run that has reused a start, or a survey on kept disks, is made again without that
+//! [shortcut](crate::plan::shortcuts) if it does not hold.
 
 use crate::Plan;
 use crate::PlanError;
@@ -93,7 +93,7 @@ pub(crate) fn reconcile(
 ) -> Option<String> {
     if result.verdict != SeedVerdict::Held {
         // The system is at fault, so the seeds that are drawn from this survey may go on taking shortcuts.
-        if first.verdict == SeedVerdict::Violated && earlier.survey.is_some() {
+        if first.verdict == SeedVerdict::Violated && first.law == result.law && earlier.survey.is_some() {
             evidence.survey = earlier.survey;
         }
         return None;

@@ -38,7 +38,7 @@ pub struct Command {
     pub(super) container: Option<Container>,
     pub(super) isolation: Isolation,
     pub(super) is_main: bool,
-    pub(super) only_starts: bool,
+    pub(super) is_afresh: bool,
     pub(super) setup: Vec<Command>,
     pub(super) hardware: Hardware,
 }
@@ -84,7 +84,7 @@ impl Command {
             container: None,
             isolation: Isolation::default(),
             is_main: false,
-            only_starts: false,
+            is_afresh: false,
             setup: Vec::new(),
             hardware: Hardware {
                 cores: 2,
@@ -158,11 +158,10 @@ impl Command {
         Command { is_main: true, ..self }
     }
 
-    /// It is killed before it touches anything outside itself. A later run of the same command can then
-    /// [reuse its start](crate::starts).
+    /// Its [start](crate::starts) is neither kept nor reused.
     #[doc(hidden)]
-    pub fn only_its_start(self) -> Self {
-        Command { only_starts: true, ..self.quiet().spared() }
+    pub fn afresh(self) -> Self {
+        Command { is_afresh: true, ..self }
     }
 
     /// The machine has got its files at and below this path at this time, in seconds since 1970.

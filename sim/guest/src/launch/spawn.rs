@@ -111,7 +111,7 @@ impl Command {
         let mut inherited = Inherited::first(&system, pid, self.owner);
         inherited.credentials.groups.extend(self.container.iter().flat_map(|it| &it.groups));
         (inherited.is_quiet, inherited.is_spared) = (self.is_quiet, self.is_spared);
-        inherited.launch = Launch { key, pid, only_starts: self.only_starts };
+        inherited.launch = Launch { key, pid, is_afresh: self.is_afresh };
         let process = Process::new(&system, pid, None, inherited);
         let thread = Thread::new(&process, pid, Rc::new(space), Default::default());
         let loaded = streams.open(&thread, self).map_err(refused()).and_then(|()| self.load(&thread));

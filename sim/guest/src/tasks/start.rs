@@ -68,6 +68,6 @@ pub(crate) struct Launch {
     /// Stands for all that the machine has from the command, its read-only layer above all.
     pub(crate) key: u64,
     pub(crate) pid: i32,
-    /// It is killed at the end of its start.
-    pub(crate) only_starts: bool,
+    /// Its starts, and those of its children, are neither kept nor reused.
+    pub(crate) is_afresh: bool,
 }

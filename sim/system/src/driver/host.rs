@@ -56,9 +56,6 @@ pub(crate) trait Host: FaultRecord {
         Ok(())
     }
 
-    /// Once the system is up, for a host that can make their later runs cheaper.
-    async fn prepare_invariants(&self) {}
-
     /// The first start. They come in any order.
     fn start(&self, machine: usize);
 

@@ -57,7 +57,6 @@ impl<'a, H: Host> Driver<'a, H> {
         self.notes().was_up = true;
         self.notes().phase = Phase::WarmUp;
         self.tell_status();
-        self.host.prepare_invariants().await;
         match self.host.errand() {
             Errand::Faults => {}
             Errand::Trial(index) => return self.put_on_trial(&self.system.loads[index]).await,

@@ -26,6 +26,8 @@ const CALLS_IN_A_SECOND: u32 = 5_000;
 const SHORTEST_PERIOD: Duration = Duration::from_millis(500);
 /// The usual time of a round trip, and the most that pacing makes of it: few clients have a shorter timeout.
 const ROUND_TRIPS: (Duration, Duration) = (Duration::from_millis(2), Duration::from_millis(50));
+/// A period is at most so many times as long as a good run, or else most faults would find the command at rest.
+const RUNS_IN_A_PERIOD: u32 = 3;
 const PACED: &str = "the command is heavy, so it was paced";
 
 /// How the runs of the command have gone.
@@ -69,6 +71,7 @@ impl<H: Host> Clients<'_, H> {
     /// Until the final phase.
     pub(super) async fn run_suite(&self, process: &Process, number: u32) {
         let (driver, mut pause, mut has_met_faults) = (self.driver, PAUSES.0, false);
+        let mut at_work = SHORTEST_PERIOD / 2;
         while driver.phase() != Phase::Final {
             let (began, began_ns, phase) = (Instant::now(), driver.host.now_ns(), driver.phase());
             if phase == Phase::Faults && !std::mem::replace(&mut has_met_faults, true) {
@@ -103,7 +106,9 @@ impl<H: Host> Clients<'_, H> {
             // Every try of a suite is dear.
             let longest = if driver.phase() == Phase::Recovery { driver.recovery() / 4 } else { PAUSES.1 };
             pause = if is_success || cut.is_some() { PAUSES.0 } else { longest.min(pause * 2) };
-            let rest = self.period().unwrap_or_default().saturating_sub(began.elapsed());
+            at_work = at_work.max(if is_success && has_met_faults { began.elapsed() } else { at_work });
+            let period = self.period().unwrap_or_default().min(RUNS_IN_A_PERIOD * at_work);
+            let rest = period.saturating_sub(began.elapsed());
             let _ = timeout(pause.max(rest), until(|| driver.phase() == Phase::Final)).await;
             driver.host.rest().await;
         }

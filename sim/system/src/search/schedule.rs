@@ -149,6 +149,33 @@ impl Search {
             .unwrap_or_else(|| (technique, own + (number - given.len() as u64)))
     }
 
+    /// Until each call site has had a short trial, every second seed is one, and the other techniques have the rest.
+    /// `None` for a system without such trials.
+    pub(super) fn short_trials_first(&self, occasion: Occasion<'_>) -> Option<(&'static Technique, u64)> {
+        let trials_of = |it: &'static Technique| {
+            let first = self.draft(occasion, it, 0, None).filter(|(draft, _)| draft.settled_ms.is_some());
+            (0..first.map_or(0, |(draft, _)| draft.breadth)).map(move |turn| (it, turn))
+        };
+        let mut trials =
+            Vec::from_iter(self.techniques().filter(|it| it.class == Class::Sites).flat_map(trials_of));
+        trials.sort_by_key(|(_, turn)| *turn);
+        let had = |technique: &Technique| trials.iter().filter(|(it, _)| *it == technique).count();
+        let number = (occasion.seed - occasion.seed / self.target.family()).checked_sub(1)? as usize;
+        // The turns of the schedule that go by meanwhile, up to the last one of another technique.
+        let usual = || self.schedule.iter().copied().cycle().enumerate();
+        let others = usual().take(self.schedule.len() * trials.len()).filter(|(_, it)| had(it) == 0);
+        let others = Vec::from_iter(others.map(|(place, _)| place).take(trials.len()));
+        let (last, later) = (*others.last()?, number.checked_sub(2 * others.len()));
+        let place = match later {
+            None if number.is_multiple_of(2) => return Some(trials[number / 2]),
+            None => others[number / 2],
+            Some(later) => last + 1 + later,
+        };
+        let (technique, turn) = in_turn(&self.schedule, place as u64)?;
+        let unused = usual().take(last).filter(|(_, it)| *it == technique && had(it) > 0).count();
+        Some((technique, turn - unused as u64 + had(technique) as u64))
+    }
+
     pub(crate) fn repertoire(&self) -> SearchRecord {
         let mut record = SearchRecord::default();
         if self.target.surveys() > 0 {

@@ -5,11 +5,13 @@ use super::target::Target;
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::Plan;
 use seedstorm::plan::model::Action;
-use seedstorm::plan::shortcuts::{KEEP_STARTS, KEPT_DISKS, REUSE_STARTS};
-use seedstorm::plan::{Family, Knob, Past, TrialKind};
+use seedstorm::plan::shortcuts::{KEEP_STARTS, KEPT_DISKS, REUSE_STARTS, SETTLED_MS};
+use seedstorm::plan::{Family, Kind, Knob, Past, TrialKind};
 
-/// One seed in so many has fresh starts, whatever its faults.
+/// One seed in so many has fresh starts, whatever its faults. A short trial is little else than restarts.
 const FRESH_ONE_IN: u64 = 6;
+/// A reused start reads no file, and asks for no free space.
+const MET_BY_A_START: [Kind; 4] = [Kind::ReadError, Kind::LatentSectorError, Kind::DiskFull, Kind::DisksFull];
 
 impl Target {
     pub(super) fn with_shortcuts(&self, mut plan: Plan, survey: &Survey) -> Plan {
@@ -44,8 +46,9 @@ impl Target {
 fn needs_fresh_starts(plan: &Plan) -> bool {
     let minds = |action: &Action| match action {
         Action::FlowTrial { how: TrialKind::PowerLoss, .. } => true,
-        _ => action.kind().family() == Family::Clock,
+        _ => action.kind().family() == Family::Clock || MET_BY_A_START.contains(&action.kind()),
     };
     plan.steps().iter().any(|step| minds(&step.action))
-        || Rng::named(plan.seed, Purpose::Plan, "fresh starts").below(FRESH_ONE_IN) == 0
+        || !plan.has(&SETTLED_MS)
+            && Rng::named(plan.seed, Purpose::Plan, "fresh starts").below(FRESH_ONE_IN) == 0
 }

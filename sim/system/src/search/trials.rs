@@ -172,6 +172,10 @@ impl Search {
         let (first, surveys, seed) = (self.first_turns(occasion), self.target.surveys(), occasion.seed);
         // A file that names its `kinds` gives each of them its share from the start.
         let first = if self.target.system.faults.is_plain { first } else { Vec::new() };
+        let has_room = first.is_empty() && surveys == 1 && self.target.system.faults.is_plain;
+        if let Some(turn) = has_room.then(|| self.short_trials_first(occasion)).flatten() {
+            return Some(turn);
+        }
         let number = seed.saturating_sub(surveys);
         let one_in = ONE_IN + occasion.survey.start_calls / CALLS_OF_A_START;
         let trials = (number - number / one_in).min(first.len() as u64);

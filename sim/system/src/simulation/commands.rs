@@ -17,11 +17,10 @@ impl Context {
         self.system.limits.apply(self.surrounded(process, words))
     }
 
-    /// That of a workload.
+    /// That of a workload. Each of its runs has other variables, so a start that was kept would only take memory.
     pub(super) fn client_command(&self, load: &Load, process: &Process) -> Command {
-        load.mounts
-            .iter()
-            .fold(self.command(process, &process.words), |command, (place, path)| command.mount(path, place))
+        let command = self.command(process, &process.words).afresh();
+        load.mounts.iter().fold(command, |command, (place, path)| command.mount(path, place))
     }
 
     /// `words` in the surroundings of `process`. It looks at no file of the host: a simulation refuses that.

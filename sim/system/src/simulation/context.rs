@@ -27,6 +27,9 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 
+const REUSED: &str = "Where a program started again, most seeds reused the work of its first start. Failures were \
+                      confirmed with fresh starts. To have only those, set `reuse_starts = false` in [faults].";
+
 #[derive(Clone)]
 pub(super) struct Context {
     pub(super) stage: Stage,
@@ -166,7 +169,8 @@ impl Context {
         self.take_up_kept_disks(scenario).unwrap_or_else(|halt| self.halt(halt));
 
         self.require_a_recovery(Driver::new(&self).run().await.has_failed_closed);
-        self.note_reused_starts();
+        let has_reused = seedstorm::guest::starts::were_reused();
+        self.shared.tally.lock().shortcuts.extend(has_reused.then(|| REUSED.to_owned()));
         self.require_triggers();
         self.require_operations();
         // Asking for the nemesis any earlier would appoint the stage's own.

@@ -52,10 +52,6 @@ impl Host for Context {
         self.start_machine(machine);
     }
 
-    async fn prepare_invariants(&self) {
-        self.start_the_invariants_once().await;
-    }
-
     fn note_first_ready(&self, machine: usize) {
         let name = &self.system.machines[machine].name;
         self.shared.tally.lock().ready_ns.entry(name.clone()).or_insert(self.now_ns());
@@ -113,6 +109,9 @@ impl Host for Context {
         limit: Duration,
     ) -> Option<Output> {
         let (place, command) = self.placed(purpose, machine, words);
+        // A reused start has read the clock long ago, and nothing confirms an invariant that holds.
+        let is_watching = self.phase() == Phase::Faults && self.errand() == Errand::Faults;
+        let command = if purpose == Purpose::Look && !is_watching { command.afresh() } else { command };
         Some(self.output(&self.run_check(name, place, command, limit).await?))
     }
 

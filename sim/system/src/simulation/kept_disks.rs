@@ -86,7 +86,7 @@ impl Context {
         let work = Vec::from_iter([first_starts].into_iter().chain(jobs)).join(" and ");
         self.stage.timeline().note(format!("the disks are as {work} and an orderly stop have left them"));
         self.shared.tally.lock().shortcuts.push(format!(
-            "Most seeds booted from disks that were kept after {work}, so without what those leave in memory. To \
+            "Seeds that share a boot began from disks that were kept after {work} and an orderly stop. To \
              repeat that work in every boot, set `keep_disks = false` in [faults]."
         ));
     }

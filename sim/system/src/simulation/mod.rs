@@ -9,7 +9,7 @@
 //! | `outcome`, `hosting` | one run, as a campaign and as the driver ask for it |
 //! | `machines`, `faults`, `operator` | the system itself, and what is done to it |
 //! | `restarts` | what follows a disk error when the faults have ended |
-//! | `shortcuts`, `kept_disks` | reused starts; disks on which jobs and entry scripts have done their work |
+//! | `kept_disks` | disks on which jobs and entry scripts have done their work |
 //! | `isolation` | volumes, process 1 and networks |
 //! | `entry_scripts` | the first start of an image, which is a set-up |
 //! | `clients`, `rate`, `history` | the machines of the workloads, their pace, and their records |
@@ -47,7 +47,6 @@ mod operator;
 mod outcome;
 mod rate;
 mod restarts;
-mod shortcuts;
 mod sifting;
 mod storms;
 mod surroundings;

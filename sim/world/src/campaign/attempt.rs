@@ -5,6 +5,7 @@ use super::task::{FOR_EVER, slot};
 use super::unrepeated::{changed_between, note};
 use super::{SweepOptions, Task, WorkerSlot, failure_files};
 use crate::Run;
+use crate::plan::shortcuts::REUSE_STARTS;
 use crate::shortcuts::reconcile;
 use crate::stage::BOOT_TIMES;
 use crate::stuck;
@@ -67,7 +68,15 @@ pub(super) fn place_to_a_verdict(
     task: Task,
     deadline: Option<SystemTime>,
 ) -> Result<Answer, Option<String>> {
-    let mut found = place(options, slot, Order { deadline, ..Order::of(task.clone()) })?;
+    let mut found = match place(options, slot, Order { deadline, ..Order::of(task.clone()) }) {
+        // A worker that has died cannot tell whether it has reused a start.
+        Err(Some(_)) if task.plan.has(&REUSE_STARTS) => {
+            let plan = task.plan.without(&[REUSE_STARTS]);
+            let found = place_to_a_verdict(options, slot, Task { plan: plan.clone(), ..task }, deadline)?;
+            return Ok(Answer { in_its_place: found.in_its_place.clone().or(Some(plan)), ..found });
+        }
+        found => found?,
+    };
     let plain = options.scenario.plan_without_shortcuts(&task.plan, &found.result, found.shortcuts);
     let plain = plain.filter(|_| !found.is_overdue);
     if let Some(plain) = &plain {

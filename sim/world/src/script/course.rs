@@ -123,7 +123,7 @@ fn first_difference_ms(plans: [&Plan; 2]) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::{FaultKind, WorldKnobs};
+    use crate::plan::{Cue, FaultKind, When, WorldKnobs};
 
     fn course(seed: u64, times: &[u64]) -> Course {
         let pause =
@@ -157,9 +157,11 @@ mod tests {
         let short = |times| {
             let mut course = course(1, times);
             course.plan.knobs.insert(SETTLED_MS.name.into(), 50);
+            course.plan.faults[0] = course.plan.faults[0].clone().aimed(&When::new(Cue::Message));
             course
         };
-        assert_eq!(ms(&whole, &short(&[100, 300, 500])), Some(500));
+        let long = Course { plan: short(&[100, 500]).plan.without(&[SETTLED_MS]), ..whole.clone() };
+        assert_eq!(ms(&long, &short(&[100, 500])), Some(500));
         assert_eq!(ms(&short(&[100]), &short(&[100, 500])), Some(100));
         assert_eq!(ms(&whole, &course(2, &[500, 100, 300])), None);
         assert_eq!(ms(&whole, &Course { keeps_events: true, ..whole.clone() }), None);

@@ -4,7 +4,7 @@ use super::jobs::CALL;
 use crate::{Outcome, Sandbox};
 use std::os::unix::fs::MetadataExt;
 
-const KEPT: &str = "booted from disks that were kept after the first start of store and the job fill";
+const KEPT: &str = "began from disks that were kept after the first start of store and the job fill";
 
 /// Its job makes enough system calls to be worth keeping.
 fn file(flags: &str, rate: u32) -> String {
@@ -102,19 +102,17 @@ fn a_lost_write_is_still_found() {
 }
 
 #[test]
-fn a_job_whose_work_lives_in_memory_runs_in_every_boot() {
+fn a_file_that_expects_no_restart_gets_none() {
     let project = Project::new();
-    let cache = "import socket\nserver, seen = socket.create_server(('', 80)), b''\nprint('is up', flush=True)\n\
-        while True:\n with server.accept()[0] as link:\n  request = link.recv(999)\n  \
-        seen += request * request.startswith(b'PUT')\n  \
-        link.send(b'HTTP/1.1 200 OK\\r\\nconnection: close\\r\\ncontent-length: %d\\r\\n\\r\\n%s' % (len(seen), seen))\n";
-    project.0.write("app/cache.py", cache);
-    let own = "[[machine]]\nname = 'store'\ncommand = 'python3 -S cache.py'\nready.log = 'is up'\n[[job]]";
-    let file = format!(
-        "faults.kinds = ['sites']\nfaults.without = ['stops']\n{own}{}",
-        file("", 5).split_once("[[job]]").unwrap().1
-    );
-    let screen = project.test(&file, "3", 0);
+    assert!(!project.test(&format!("faults.without = ['process']\n{}", file("", 5)), "1", 0).contains(KEPT));
+}
+
+#[test]
+fn a_survey_that_fails_only_on_kept_disks_is_no_finding() {
+    let project = Project::new();
+    let fussy = "[[machine]]\nname = 'fussy'\nready.log = 'is up'\n\
+        command = '[ ! -e /data/left ] || exit 3; trap \"touch /data/left; exit\" TERM; echo is up; sleep 999 & wait'\n";
+    let screen = project.test(&(file("", 5) + fussy), "1", 0);
     assert!(screen.contains("`keep_disks = false`") && screen.contains("It passed without them"), "{screen}");
     assert!(!screen.contains(KEPT), "{screen}");
 }

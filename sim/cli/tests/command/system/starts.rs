@@ -68,6 +68,18 @@ fn a_bug_that_a_reused_start_hides_is_found_and_its_case_has_fresh_starts() {
 }
 
 #[test]
+fn the_last_check_of_an_invariant_starts_afresh() {
+    let sandbox = sandbox();
+    let audit = "import os, sys, time\nnow = time.time()\nfor _ in range(600): os.stat('/')\n\
+                 open('/tmp/audit', 'w').close()\nif time.time() - now > 0.5: print('is stale')";
+    sandbox.write("audit.py", audit);
+    let invariants = "[[invariant]]\nname = 'audit'\nwhen = 'always'\n\
+                      command = 'python3 -S audit.py | grep -q stale && exit 75 || exit 0'\n";
+    let file = file("plain", ", recovery = '3s'") + invariants;
+    assert!(!sandbox.test(&file, 3, 0).contains("did not pass with"));
+}
+
+#[test]
 fn a_seed_with_reused_starts_is_the_same_run_as_a_fork_and_from_the_start() {
     let sandbox = sandbox();
     sandbox.assert_says(&file("plain", ""), 5, 0, &["most seeds reused the work of its first start"]);

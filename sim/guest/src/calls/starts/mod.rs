@@ -15,7 +15,6 @@ mod looks;
 mod shelf;
 
 use crate::abi::{Result, SECOND_NS, Stop};
-use crate::exit::Exit;
 use crate::fs::hash_of;
 use crate::starts::{self, Mode};
 use crate::tasks::Thread;
@@ -46,7 +45,8 @@ impl Thread {
     /// After an `execve`.
     pub(super) fn expect_a_start(&self) {
         self.process.recording.take();
-        self.process.pace.set(if starts::mode() == Mode::Off { Pace::Usual } else { Pace::New });
+        let is_followed = starts::mode() != Mode::Off && !self.process.state().launch.is_afresh;
+        self.process.pace.set(if is_followed { Pace::New } else { Pace::Usual });
     }
 
     /// Before the first instruction of a program.
@@ -150,10 +150,6 @@ impl Thread {
             Some(Conduct::Multiplies) => self.slow_down(),
             Some(Conduct::Public) => self.end_start()?,
             Some(Conduct::Final) => self.drop_start(),
-        }
-        if self.process.recording.borrow().is_none() && self.process.state().launch.only_starts {
-            self.process.exit(Exit::Killed(libc::SIGKILL));
-            return Err(Stop::NoReturn);
         }
         if self.process.pace.get() == Pace::Owing {
             self.process.pace.set(Pace::Usual);

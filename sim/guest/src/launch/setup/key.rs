@@ -76,7 +76,7 @@ fn add_step(step: &Command, unlisted_by_all: &BTreeSet<PathBuf>, hash: &mut Xxh3
         container,
         isolation,
         is_main,
-        only_starts: _,
+        is_afresh: _,
         setup: _,
         hardware,
     } = step;

@@ -5,7 +5,9 @@ use super::{Command, SpawnError, apart};
 use crate::fs::Answers;
 use kernel::World;
 use kernel::disk::Snapshot;
+use parking_lot::Mutex;
 use std::net::Ipv4Addr;
+use std::sync::Arc;
 
 /// All inputs of such disks that are known before they are made.
 #[derive(Clone)]
@@ -28,8 +30,15 @@ impl Preparation {
     pub fn find_or_make(
         &self,
         make: impl FnOnce() -> Result<Prepared, SpawnError> + Send,
-    ) -> Result<Prepared, SpawnError> {
-        kernel::outside(|| apart(&self.0, make))
+    ) -> Result<Arc<Prepared>, SpawnError> {
+        // For those that the cache does not keep. It has a lock of its own, since set-ups run within `make`.
+        static LAST: Mutex<Option<(Recipe, Arc<Prepared>)>> = Mutex::new(None);
+        let mut last = LAST.lock();
+        if let Some((_, known)) = last.as_ref().filter(|(recipe, _)| *recipe == self.0) {
+            return Ok(known.clone());
+        }
+        let prepared = Arc::new(kernel::outside(|| apart(&self.0, make))?);
+        Ok(last.insert((self.0.clone(), prepared)).1.clone())
     }
 
     /// First thing in that simulation. It must have no faults.

@@ -23,8 +23,9 @@ pub(super) fn draw(draw: &mut Draw<'_>) -> Option<Draft> {
     let clients = Vec::from_iter(clients.skip(system.tests.is_some().into()).cloned());
     let (has_inner_calls, has_clients) = (has_inner_calls(draw), !clients.is_empty());
     let all = [
-        (LostReply, has_inner_calls || has_clients),
+        // Only this technique has them, while a stop or a cut loses replies too.
         (ErrorReply, has_inner_calls && !target.external.is_empty()),
+        (LostReply, has_inner_calls || has_clients),
         (HeldRequest, has_inner_calls || has_clients),
         (HungConnection, has_inner_calls),
         (FailedLookup, has_inner_calls && !system.faults.at_start),

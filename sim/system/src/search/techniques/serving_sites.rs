@@ -11,6 +11,8 @@ const PASSES: [Pass; 7] = {
     use Pass::*;
     [Errors, FailedSyncs, SingleErrors, OtherStops, Pauses, OrderlyStops, Likeliest]
 };
+/// A short trial leaves rarer sites to the later passes, unless its restarts bring them about.
+const SHORT_WAIT_MS: u64 = 1500;
 
 pub(super) fn draw(draw: &mut Draw<'_>) -> Option<Draft> {
     let draft = of_passes(draw, &PASSES)?;
@@ -37,7 +39,7 @@ pub(super) fn of_passes(draw: &mut Draw<'_>, passes: &[Pass]) -> Option<Draft> {
     if let Some((_, last)) = aims.last_mut().filter(|_| pass == Pass::Pauses) {
         last.for_ms = draw.length_ms(last.kind());
     }
-    let longest_wait_ms = aims.iter().map(|(site, _)| site.wait_ms()).max().unwrap_or(0);
+    let longest_wait_ms = aims.iter().map(|(site, _)| site.wait_ms()).max().unwrap_or(0).min(SHORT_WAIT_MS);
     let (mut busy, rare): (Vec<_>, Vec<_>) = aims.into_iter().partition(|(site, _)| site.is_busy());
     let (mut draft, mut next_ms, mut spared_ms) = (waiting(&rare), draw.early_ms() / 2, 0);
     // A caller has its faults while its database goes on.
