@@ -13,6 +13,9 @@ pub const REUSE_STARTS: Knob = switch("reuse_starts", "A program goes on from a 
 /// The run knows it from its start.
 pub const KEPT_DISKS: Knob =
     switch("kept_disks", "Machines boot from the disks that jobs and entry scripts have left");
+/// For the seed whose boot the others share. Without it, that gets the random bytes of its boot a second time.
+pub const NEW_RANDOMNESS: Knob =
+    switch("new_randomness", "What is drawn after the boot differs from what that has drawn");
 /// It makes a *short trial*. A run reads it when its own seed takes over.
 pub const SETTLED_MS: Knob = Knob {
     name: "settled_ms",

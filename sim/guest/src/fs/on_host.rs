@@ -5,7 +5,7 @@ use super::questions::Question;
 use crate::abi::{Fault, Result, Stop};
 use crate::host::{Blob, Identity};
 use crate::inputs::{names, note_found, note_read};
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -16,6 +16,7 @@ use std::rc::Rc;
 use std::sync::{Arc, Weak};
 
 thread_local! {
+    static IS_LISTING: Cell<bool> = const { Cell::new(false) };
     static SEEN: RefCell<BTreeMap<OsString, Option<Node>>> = const { RefCell::new(BTreeMap::new()) };
     static GLANCED: RefCell<BTreeMap<OsString, Rc<BTreeSet<OsString>>>> = const { RefCell::new(BTreeMap::new()) };
     /// So that fifty machines share one descriptor for their C library.
@@ -35,12 +36,20 @@ pub(super) fn inspect(path: &Path) -> Option<Node> {
     }
 }
 
+/// A list shows of each file only its kind. So an edit of the system file does not undo the work of a script beside it.
+pub(super) fn for_a_list<T>(look: impl FnOnce() -> T) -> T {
+    let before = IS_LISTING.replace(true);
+    let found = look();
+    IS_LISTING.set(before);
+    found
+}
+
 /// The same as it was at the first look.
 pub(super) fn look_up(path: &Path) -> Option<Node> {
-    let look = || {
-        Question::note(|| Question::Entry(path.into()));
-        inspect(path).inspect(|_| note_found(path))
-    };
+    Question::note(
+        || if IS_LISTING.get() { Question::Kind(path.into()) } else { Question::Entry(path.into()) },
+    );
+    let look = || inspect(path).inspect(|_| note_found(path));
     SEEN.with_borrow_mut(|seen| seen.entry(path.into()).or_insert_with(look).clone())
 }
 

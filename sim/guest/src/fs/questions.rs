@@ -31,6 +31,8 @@ pub(crate) enum Question {
     IsUnlisted(OsString),
     /// What is at a path, if anything: its kind, length, mode and time, or its target.
     Entry(OsString),
+    /// Only its kind.
+    Kind(OsString),
     /// The names in a directory, without those that are unlisted where a machine has it.
     Names { on_host: OsString, on_machine: Option<OsString> },
     /// What is in a file.
@@ -66,6 +68,10 @@ impl Question {
                 Some(_) => "directory".to_owned(),
                 None => "nothing".to_owned(),
             },
+            Question::Kind(path) => format!(
+                "{:?}",
+                std::fs::symlink_metadata(path).ok().map(|it| (it.is_file(), it.is_dir(), it.is_symlink()))
+            ),
             Question::Names { on_host, on_machine } => {
                 let is_listed = |name: &OsString| {
                     on_machine.as_ref().is_none_or(|place| !unlisted.contains(&Path::new(place).join(name)))

@@ -277,7 +277,9 @@ impl Tree<'_> {
         let parent = Status { mode: S_IFDIR, ..self.find(&path.join(".."), true)?.status()? };
         let mut entries = vec![(".".into(), directory.status()?), ("..".into(), parent)];
         let entry = |child: Found| Some((child.path.file_name()?.into(), child.status().ok()?));
-        entries.extend(self.children(&directory)?.into_iter().filter_map(entry));
-        Ok(entries)
+        super::on_host::for_a_list(|| {
+            entries.extend(self.children(&directory)?.into_iter().filter_map(entry));
+            Ok(entries)
+        })
     }
 }

@@ -37,6 +37,7 @@ use rt::sim::rng::{Purpose, Rng};
 use seedstorm::draw::{DrawInput, draw_together};
 use seedstorm::plan::Group;
 use seedstorm::plan::model::{Property, Step};
+use seedstorm::plan::shortcuts::NEW_RANDOMNESS;
 use seedstorm::scenario::Choice;
 use seedstorm::{Plan, Strategy};
 pub(crate) use survey::{Site, Survey};
@@ -69,7 +70,10 @@ struct Occasion<'a> {
 impl Search {
     /// `calm` is the plan of the seed without faults and without a past.
     pub(crate) fn plan(&self, calm: Plan, choice: Choice, survey: &Survey) -> (Plan, Option<Origin>) {
-        let (plan, origin) = self.plan_in_full(calm, choice, survey);
+        let (mut plan, origin) = self.plan_in_full(calm, choice, survey);
+        if plan.past().is_some_and(|past| past.boot_seed == plan.seed) {
+            plan.knobs.insert(NEW_RANDOMNESS.name.into(), 1);
+        }
         (if choice.faults.is_none() { self.target.with_shortcuts(plan, survey) } else { plan }, origin)
     }
 

@@ -62,7 +62,7 @@ pub use alone::FailedStart;
 use reports::record::{Origin, SearchRecord};
 use seedstorm::draw::DrawInput;
 use seedstorm::guided::Source;
-use seedstorm::plan::shortcuts::{KEEP_STARTS, KEPT_DISKS, REUSE_STARTS, SETTLED_MS};
+use seedstorm::plan::shortcuts::{KEEP_STARTS, KEPT_DISKS, NEW_RANDOMNESS, REUSE_STARTS, SETTLED_MS};
 use seedstorm::plan::{CLIENTS, Knob, Past, WorldKnobs};
 use seedstorm::scenario::{Choice, Outcome, Scenario, Trial};
 use seedstorm::stage::CRASH_POINT;
@@ -126,6 +126,7 @@ impl SystemScenario {
                 REUSE_STARTS,
                 KEPT_DISKS,
                 SETTLED_MS,
+                NEW_RANDOMNESS,
             ])
             .chain(system.flows().next().map(|_| ON_TRIAL))
             .collect();

@@ -11,7 +11,7 @@ use reports::model::SeedResult;
 use reports::record::{Excuse, Finding, NoResult, Obstacle, RunRecord, Signature};
 use seedstorm::Plan;
 use seedstorm::plan::model::Action;
-use seedstorm::plan::shortcuts::{KEEP_STARTS, KEPT_DISKS};
+use seedstorm::plan::shortcuts::{KEEP_STARTS, KEPT_DISKS, NEW_RANDOMNESS};
 use seedstorm::plan::{Kind, Past};
 use seedstorm::scenario::results::{age_of, laws};
 use seedstorm::scenario::{Coverage, Keep, Outcome, Trial};
@@ -89,7 +89,8 @@ impl SystemScenario {
     fn run_control(&self, control: &Control, plan: &Plan, wall_limit: Option<Duration>) -> Option<NoResult> {
         let mut calm = Plan { faults: Vec::new(), ..plan.clone() };
         calm.knobs.retain(|knob, _| {
-            let of_its_boot = Past::KNOBS.into_iter().chain([KEEP_STARTS.name, KEPT_DISKS.name]);
+            let of_its_boot =
+                Past::KNOBS.into_iter().chain([KEEP_STARTS.name, KEPT_DISKS.name, NEW_RANDOMNESS.name]);
             knob.starts_with(CLIENT_COUNT)
                 || knob.starts_with(RATE)
                 || of_its_boot.into_iter().any(|it| it == knob)

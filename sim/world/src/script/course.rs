@@ -1,7 +1,7 @@
 //! Until where two runs are the same run, told from their plans alone.
 
 use super::AFTER_DISK_ERROR;
-use crate::plan::shortcuts::{REUSE_STARTS, SETTLED_MS};
+use crate::plan::shortcuts::{NEW_RANDOMNESS, REUSE_STARTS, SETTLED_MS};
 use crate::plan::{Fault, Past, Plan};
 use rt::sim::disk::Sparing;
 use rt::sim::rng::Reseed;
@@ -82,7 +82,7 @@ impl Course {
         let is_read_later = |name: &str| {
             Past::KNOBS.contains(&name)
                 || [AFTER_DISK_ERROR, SETTLED_MS.name].contains(&name)
-                || name == REUSE_STARTS.name && plan.past().is_some()
+                || [REUSE_STARTS.name, NEW_RANDOMNESS.name].contains(&name) && plan.past().is_some()
         };
         let knobs = Vec::from_iter(plan.knobs.iter().filter(|(name, _)| !is_read_later(name)));
         let uncounted = |fault: &Fault| fault.when().map(|when| fault.clone().aimed(&when.nth(1)));
@@ -99,8 +99,14 @@ fn timed(plan: &Plan) -> Vec<&Fault> {
 }
 
 fn first_difference_ms(plans: [&Plan; 2]) -> u64 {
-    let own_future =
-        plans.map(|plan| Some((plan.past()?.branch_ms, plan.seed, plan.world, plan.has(&REUSE_STARTS))));
+    let own_future = plans.map(|plan| {
+        Some((
+            plan.past()?.branch_ms,
+            plan.seed,
+            plan.world,
+            [REUSE_STARTS, NEW_RANDOMNESS].map(|it| plan.has(&it)),
+        ))
+    });
     let end_ms =
         unless_equal(plans.map(|plan| Some((plan.duration_ms, plan.knobs.get(AFTER_DISK_ERROR)))), |it| it.0);
     let [one, other] = plans.map(timed);

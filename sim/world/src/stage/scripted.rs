@@ -1,7 +1,7 @@
 //! A run that may be forked: the moments at which it can be, and faults that it reads from its plan as it goes.
 
 use super::Stage;
-use crate::plan::shortcuts::REUSE_STARTS;
+use crate::plan::shortcuts::{NEW_RANDOMNESS, REUSE_STARTS};
 use crate::plan::{Fault, Plan};
 use crate::script::{BEAT, Position, STRETCH_MS, Script, Stretch};
 use std::sync::Arc;
@@ -14,6 +14,9 @@ const RESTARTS: f64 = 12.0;
 /// What the default limit adds for a boot, and for faults beside the time of their restarts.
 const MORE_FOR_A_BOOT: Duration = Duration::from_secs(15 * 60);
 const MORE_FOR_FAULTS: Duration = Duration::from_secs(60);
+
+/// Far more than a boot draws.
+const SKIPPED_BYTES: usize = (1 << 20) + 4;
 
 /// Tells which part of its limit of wall time a run has used.
 pub(crate) type TimeUsed = Arc<dyn Fn() -> f64 + Send + Sync>;
@@ -106,6 +109,9 @@ impl Stage {
         if is_now(past.map_or(0, |past| past.branch_ms)) {
             self.world.allow_wall_time(wall_times);
             past.inspect(|_| self.world.hand_over_to(plan.seed, &plan.world.options()));
+            if plan.has(&NEW_RANDOMNESS) {
+                self.world.fill_random(&mut vec![0; SKIPPED_BYTES]);
+            }
             guest::starts::take_over(plan.has(&REUSE_STARTS));
         }
     }

@@ -30,7 +30,7 @@ fn replay(mode: &str, knobs: &str, (duration_ms, faults): (u64, &str)) -> (Strin
         let (key, rest) = line.split_once("life with the key ")?.1.split_once(" and the setting ")?;
         Some((key.to_owned(), rest.split_once('.')?.0.to_owned()))
     };
-    (screen, sandbox.read("saved/logs/box.log").lines().filter_map(life).collect())
+    (screen, sandbox.read("saved/output.log").lines().filter_map(life).collect())
 }
 
 #[test]
