@@ -143,7 +143,7 @@ fn a_trigger_is_an_aimed_fault_in_the_plan_and_its_knob_means_the_same() {
         "{plan}"
     );
     sandbox.write("new.toml", &plan);
-    sandbox.write("old.toml", format!("{head}[knobs]\ntrigger_1 = 1"));
+    sandbox.write("old.toml", head.replace("[knobs]\n", "[knobs]\ntrigger_1 = 1\n"));
     let hash = |case: &str| {
         let said = sandbox.line(&format!("replay {case}"), 1);
         said.split_once("hash ").unwrap().1[..16].to_owned()

@@ -95,7 +95,7 @@ fn a_short_trial_ends_when_its_faults_have_struck_or_none_comes_any_more() {
     let lasts = |knobs, faults: String| {
         let (screen, lives) = replay("plain", knobs, (100_000, &faults));
         let seconds: f64 =
-            screen.split_once(" s simulated").unwrap().0.rsplit(' ').next().unwrap().parse().unwrap();
+            screen.split_once(" simulated seconds").unwrap().0.rsplit(' ').next().unwrap().parse().unwrap();
         (seconds as u64 / 10 * 10, lives.len())
     };
     assert_eq!(lasts("settled_ms = 20000", aimed("log = 'It is up'")), (0, 3));
