@@ -135,6 +135,8 @@ where
         let world = Arc::new(World::new(seed, options, pulse.clone(), intercepts));
         *pulse.world.lock() = Arc::downgrade(&world);
         CURRENT.set(Some(world.clone()));
+        crate::disk::ABANDON_RUN
+            .get_or_init(|| |reason| crate::with_current(|it| it.abandon_run(reason.into())));
         let turner = madsim::task::spawn(wheel::keep_turning(world.clock.clone()));
         let network = madsim::task::spawn(crate::net::keep_working());
         let output = supervise(&world, async { main(world.clone()).await }).await;

@@ -3,18 +3,10 @@
 
 use crate::Plan;
 use crate::PlanError;
-use crate::evidence::Evidence;
+use crate::evidence::{Evidence, Taken};
 use crate::plan::shortcuts::{KEPT_DISKS, REUSE_STARTS};
 use crate::scenario::{Outcome, Selection, Trial};
 use reports::model::{SeedResult, SeedVerdict};
-use serde::{Deserialize, Serialize};
-
-/// Those that a run has really taken. Without the knob of any other, it would have been the same run.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Taken {
-    pub(crate) starts: bool,
-    pub(crate) disks: bool,
-}
 
 impl Taken {
     /// The plan for the case of a failure. When the system has changed, that is to have fresh starts too.

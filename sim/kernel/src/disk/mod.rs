@@ -69,6 +69,7 @@ pub use sparing::{Spared, Sparing};
 pub use stat::{Entry, FileKind, SetTime, Stat};
 use std::sync::Arc;
 #[doc(hidden)]
+pub(crate) use store::ABANDON_RUN;
 pub use store::Store;
 use tokio::sync::Notify;
 pub(crate) use volume::FIRST_SHARED_INODE;

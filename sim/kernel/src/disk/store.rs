@@ -8,13 +8,17 @@ use std::fs::File;
 use std::io;
 use std::os::fd::AsFd;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, OnceLock};
 use xxhash_rust::xxh3::xxh3_64;
 
 /// Writes tear, and sectors go bad, at this size.
 pub(super) const SECTOR_BYTES: usize = 512;
 pub(super) const BLOCK_BYTES: usize = 64 << 10;
+
+/// Ends the current run without a verdict, if there is one. A simulation sets it, since the bytes of a disk lie below
+/// the world and must not know it.
+pub(crate) static ABANDON_RUN: OnceLock<fn(&str) -> Option<()>> = OnceLock::new();
 
 /// Makes a system call of the kernel's own, which the code of a machine would be refused.
 pub(super) fn on_host<T>(call: impl FnOnce() -> T) -> T {

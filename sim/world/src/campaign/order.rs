@@ -112,7 +112,7 @@ pub(crate) struct Answer {
     #[serde(default)]
     pub(super) needs_control: bool,
     #[serde(default)]
-    pub(super) shortcuts: crate::shortcuts::Taken,
+    pub(super) shortcuts: crate::evidence::Taken,
     /// The plan that has given this result, if that has fewer shortcuts than the one of its task.
     #[serde(skip)]
     pub(super) in_its_place: Option<Plan>,

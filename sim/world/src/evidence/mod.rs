@@ -13,6 +13,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
+/// The shortcuts that a run has really taken. Without the knob of any other, it would have been the same run.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Taken {
+    pub(crate) starts: bool,
+    pub(crate) disks: bool,
+}
+
 /// What one run, or many, were meant to exercise and did.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Evidence {
@@ -184,7 +191,7 @@ pub(crate) struct Ending {
     pub(crate) struck_ns: Option<u64>,
     /// Its scenario has asked for a control.
     pub(crate) needs_control: bool,
-    pub(crate) shortcuts: crate::shortcuts::Taken,
+    pub(crate) shortcuts: Taken,
 }
 
 impl Witness {

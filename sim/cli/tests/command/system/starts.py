@@ -1,6 +1,10 @@
 """A program with a long start, at whose end it has a random key and the text of a file. Then it does what MODE says."""
 
-import json, os, sqlite3, sys, threading, time, uuid
+import os
+import sys
+import threading
+import time
+import uuid
 
 KEY = uuid.uuid4().hex
 SETTING = open("/data/setting").read() if os.path.exists("/data/setting") else "none"

@@ -18,7 +18,7 @@ pub(super) struct Base {
 
 impl Pages {
     /// `None` if the blocks are not those of a file of this length.
-    pub(in crate::disk) fn on(store: &Store, blocks: Vec<Block>, len: usize) -> Option<Pages> {
+    pub(crate) fn on(store: &Store, blocks: Vec<Block>, len: usize) -> Option<Pages> {
         let fits = blocks.len() == len.div_ceil(BLOCK_BYTES)
             && blocks.iter().all(|it| it.len as usize <= BLOCK_BYTES);
         let base = Some(Arc::new(Base { store: store.clone(), blocks }));
@@ -44,7 +44,7 @@ impl Pages {
     }
 
     /// True if a block is known to hold only zeros.
-    pub(in crate::disk) fn is_blank(&self, number: usize) -> bool {
+    pub(crate) fn is_blank(&self, number: usize) -> bool {
         self.unchanged(number).is_some_and(|block| block.len == 0)
     }
 
@@ -58,15 +58,12 @@ impl Pages {
     }
 
     /// Hands all bytes to `put`, as [`Block::of`] does.
-    pub(in crate::disk) fn to_blocks(
-        &self,
-        mut put: impl FnMut(&[u8]) -> io::Result<u64>,
-    ) -> io::Result<Vec<Block>> {
+    pub(crate) fn to_blocks(&self, mut put: impl FnMut(&[u8]) -> io::Result<u64>) -> io::Result<Vec<Block>> {
         (0..self.len.div_ceil(BLOCK_BYTES)).map(|number| self.to_block(number, &mut put)).collect()
     }
 
     /// Moves the changed pages out of memory. They stay there if that fails.
-    pub(in crate::disk) fn spill(&mut self, store: &Store) -> io::Result<()> {
+    pub(crate) fn spill(&mut self, store: &Store) -> io::Result<()> {
         if self.changed.is_empty() {
             return Ok(());
         }
@@ -93,17 +90,14 @@ impl Pages {
     }
 
     /// Those of some sectors that hold more than zeros.
-    pub(in crate::disk) fn used(&self, sectors: Range<usize>) -> Vec<usize> {
+    pub(crate) fn used(&self, sectors: Range<usize>) -> Vec<usize> {
         let mut bytes = vec![0; sectors.len() * SECTOR_BYTES];
         self.read(sectors.start * SECTOR_BYTES, &mut bytes);
         sectors.zip(uses(&bytes)).filter_map(|(sector, is_used)| is_used.then_some(sector)).collect()
     }
 
     /// The sectors, cut where blocks begin, and how many of each part are used. It reads no whole, unchanged block.
-    pub(in crate::disk) fn count_used(
-        &self,
-        sectors: Range<usize>,
-    ) -> impl Iterator<Item = (Range<usize>, usize)> {
+    pub(crate) fn count_used(&self, sectors: Range<usize>) -> impl Iterator<Item = (Range<usize>, usize)> {
         (sectors.start / BLOCK_SECTORS..sectors.end.div_ceil(BLOCK_SECTORS)).map(move |number| {
             let first = number * BLOCK_SECTORS;
             let part = sectors.start.max(first)..sectors.end.min(first + BLOCK_SECTORS);

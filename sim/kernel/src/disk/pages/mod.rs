@@ -10,6 +10,7 @@
 
 mod base;
 
+use super::store::ABANDON_RUN;
 pub(super) use super::store::SECTOR_BYTES;
 use base::Base;
 use std::collections::{BTreeMap, BTreeSet};
@@ -144,7 +145,7 @@ impl Pages {
     pub(super) fn read(&self, offset: usize, out: &mut [u8]) {
         if let Err(error) = self.try_read(offset, out) {
             let reason = format!("a prepared disk cannot be read: {error}");
-            crate::with_current(|world| world.abandon_run(reason.clone())).expect(&reason);
+            ABANDON_RUN.get().and_then(|abandon| abandon(&reason)).expect(&reason);
         }
     }
 
