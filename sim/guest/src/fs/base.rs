@@ -61,9 +61,13 @@ pub(super) fn is_kernels(path: &Path) -> bool {
 }
 
 /// For canonical paths, which can be compared as bytes.
+fn is_below(path: &Path, top: &Path) -> bool {
+    let [path, top] = [path, top].map(|it| it.as_os_str().as_encoded_bytes());
+    top == b"/" || matches!(path.strip_prefix(top), Some([] | [b'/', ..]))
+}
+
 fn is_in(path: &Path, directories: &[&str]) -> bool {
-    let path = path.as_os_str().as_encoded_bytes();
-    directories.iter().any(|top| matches!(path.strip_prefix(top.as_bytes()), Some([] | [b'/', ..])))
+    directories.iter().any(|top| is_below(path, Path::new(top)))
 }
 
 impl Base {
@@ -94,15 +98,15 @@ impl Base {
         for path in [path, &real] {
             let bin = path.ancestors().take(2).find(|it| it.ends_with("bin") || it.ends_with("sbin"));
             let shared = bin.and_then(Path::parent).into_iter().chain([path]).find(is_hidden);
-            self.shares.extend(shared.map(|shared| (shared.into(), shared.components().collect())));
+            self.shares.extend(shared.map(|it| (it.components().collect(), it.components().collect())));
         }
     }
 
     fn on_host(&self, path: &Path) -> Option<PathBuf> {
         let below = |top: &Path, host: &Path| Some(host.iter().chain(path.strip_prefix(top).ok()?).collect());
         let volume = self.table.volume_of(path);
-        let mut shares =
-            self.shares.iter().rev().filter(|(top, _)| volume.is_none_or(|it| top.starts_with(&it.place)));
+        let mut shares = (self.shares.iter().rev())
+            .filter(|(top, _)| is_below(path, top) && volume.is_none_or(|it| top.starts_with(&it.place)));
         let real = shares.find_map(|(top, host)| below(top, host)).or_else(|| match &self.root {
             _ if volume.is_some_and(|it| !matches!(it.below, Below::Root)) => None,
             Root::Host => {
