@@ -94,10 +94,6 @@ impl<'a> Draw<'a> {
         sites
     }
 
-    pub(super) fn has_short_trials(&self) -> bool {
-        self.survey.sites.iter().any(|it| it.calls_a_service(&self.survey.sites))
-    }
-
     /// So many stops, or fewer for a system whose starts are dear.
     pub(super) fn affordable(&self, stops: usize) -> usize {
         stops.min((CALLS_OF_RESTARTS / self.survey.start_calls.max(1)).max(3) as usize)
@@ -105,28 +101,14 @@ impl<'a> Draw<'a> {
 
     /// The next sites of each list, as many as it says for stops. The last of `passes` is also the first pass.
     pub(super) fn batch(&mut self, passes: &[Pass], lists: &[(Vec<&'a Site>, usize)]) -> Option<Batch<'a>> {
-        self.batch_after(1, passes, lists)
-    }
-
-    /// The very first batch is smaller by the factor `slow_start`.
-    pub(super) fn batch_after(
-        &mut self,
-        slow_start: usize,
-        passes: &[Pass],
-        lists: &[(Vec<&'a Site>, usize)],
-    ) -> Option<Batch<'a>> {
-        let spared = |most: usize| most - most.div_ceil(slow_start);
         let faults = |pass: Pass, site: &Site| {
             Vec::from_iter(pass.faults(site.call.deed).iter().filter(|it| self.allows(it.1)))
         };
         let fitting = |pass, sites: &[&'a Site]| {
             Vec::from_iter(sites.iter().copied().filter(|it| !faults(pass, it).is_empty()))
         };
-        let seeds = |pass| {
-            let counts = lists.iter().map(|(sites, most)| (fitting(pass, sites).len(), *most));
-            let counts = counts.filter(|(count, _)| *count > 0);
-            counts.map(|(count, most)| (count + spared(most)).div_ceil(most) as u64).max()
-        };
+        let seeds =
+            |pass| lists.iter().map(|(sites, most)| fitting(pass, sites).len().div_ceil(*most) as u64).max();
         let passes = Vec::from_iter(passes.iter().copied().filter(|pass| seeds(*pass) > Some(0)));
         let breadth = seeds(*passes.last()?)?;
         // Each repetition of the first pass gives a site its next fault.
@@ -151,11 +133,9 @@ impl<'a> Draw<'a> {
                 Pass::FailedSyncs | Pass::SingleErrors => 3,
                 _ => later.map_or(1, |_| 2),
             };
-            let (most, count) = (most.div_ceil(part), sites.len());
-            let (most, spared) = later.map_or((most, spared(most)), |_| (most.min(3 * count), 0));
+            let (most, count) = (most.div_ceil(part).min(3 * sites.len()), sites.len());
             let first = (turn % (1 << 32)) as usize * most;
-            let numbers = (first..first + most).filter_map(|number| number.checked_sub(spared));
-            for number in numbers.filter(|number| later.is_some() || *number < count) {
+            for number in (first..first + most).filter(|number| later.is_some() || *number < count) {
                 let (site, depth) = (
                     sites[number % count],
                     later.map_or(repetition, |_| (number / count + number % count) as u64),
@@ -166,8 +146,9 @@ impl<'a> Draw<'a> {
         self.breadth = breadth;
         let aims =
             chosen.into_iter().filter_map(|(site, fault)| Some((site, self.step_at(site, fault)?))).collect();
-        let company = later.map_or(Company::Afterwards, |_| Company::Any);
-        let is_short = pass == Pass::Likeliest && self.turn < breadth && self.has_short_trials();
+        let (company, all) = (later.map_or(Company::Afterwards, |_| Company::Any), &self.survey.sites);
+        let is_short =
+            pass == Pass::Likeliest && self.turn < breadth && all.iter().any(|it| it.calls_a_service(all));
         Some(Batch { pass, aims, company, is_short })
     }
 

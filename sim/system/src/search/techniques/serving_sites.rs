@@ -13,8 +13,6 @@ const PASSES: [Pass; 7] = {
 };
 /// A short trial leaves rarer sites to the later passes, unless its restarts bring them about.
 const SHORT_WAIT_MS: u64 = 1500;
-/// The first short trial is smaller by this factor. A bug that many sites show is then confirmed with few fresh starts.
-const SLOW_START: usize = 3;
 
 pub(super) fn draw(draw: &mut Draw<'_>) -> Option<Draft> {
     let draft = of_passes(draw, &PASSES)?;
@@ -31,8 +29,7 @@ pub(super) fn of_passes(draw: &mut Draw<'_>, passes: &[Pass]) -> Option<Draft> {
     let passage_ms = rare.iter().map(|site| site.wait_ms() + draw.survey.return_ms).min().unwrap_or(0);
     let passages = (draw.target.limit_ms() / passage_ms.max(1)).max(1) as usize;
     let lists = [(rare, draw.affordable(6).min(passages)), (busy, draw.affordable(12))];
-    let slow_start = if passes == PASSES && draw.has_short_trials() { SLOW_START } else { 1 };
-    let Batch { pass, mut aims, company, is_short } = draw.batch_after(slow_start, passes, &lists)?;
+    let Batch { pass, mut aims, company, is_short } = draw.batch(passes, &lists)?;
     if pass == Pass::SingleErrors {
         return Some(
             aims.into_iter()
