@@ -185,7 +185,9 @@ fn cat_metrics_jsonl_works() {
     let data = tempfile::tempdir().unwrap();
     let lines = || {
         let text = std::fs::read_to_string(data.path().join("control/metrics.jsonl")).unwrap_or_default();
-        text.lines().map(|line| serde_json::from_str::<Value>(line).unwrap()).collect::<Vec<_>>()
+        // A read can meet an append that is under way, so a line counts only with its end.
+        let whole = text.split_inclusive('\n').filter(|line| line.ends_with('\n'));
+        whole.map(|line| serde_json::from_str::<Value>(line).unwrap()).collect::<Vec<_>>()
     };
     {
         let site = Site::start_in(data.path(), ListenerProfile::MetricStream);
