@@ -1,5 +1,5 @@
 # .github/workflows/simulation-nightly.yml in your repository: an hour of new seeds each night on four runners, with the
-# findings in code scanning. Replace OWNER with the account that hosts Seedstorm, and `main` with a release's tag.
+# findings in code scanning. Replace OWNER with the account that hosts Seedstorm, and `main` with a commit.
 name: simulation-nightly
 
 on:

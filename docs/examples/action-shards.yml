@@ -1,5 +1,5 @@
 # .github/workflows/simulation.yml in your repository: 2,000 seeds of seedstorm.toml on four runners, and one report.
-# Replace OWNER with the account that hosts Seedstorm. In place of `main`, the tag of a release saves building it.
+# Replace OWNER with the account that hosts Seedstorm. The Action builds it from source, and caches the build.
 # A shard that fails does not cancel the others, and it leaves a report, so the merge runs then too.
 on: pull_request
 jobs:

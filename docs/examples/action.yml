@@ -1,5 +1,5 @@
 # .github/workflows/simulation.yml in your repository: 500 seeds of seedstorm.toml for each pull request.
-# Replace OWNER with the account that hosts Seedstorm. In place of `main`, the tag of a release saves building it.
+# Replace OWNER with the account that hosts Seedstorm. The Action builds it from source, and caches the build.
 on: pull_request
 jobs:
   campaign:
