@@ -105,7 +105,15 @@ pub(super) fn recording(
         match exchange(entry, has_responses, selection, purpose) {
             Ok(mut exchange) => {
                 exchange.body = payload(request, &exchange.headers, place).map_err(broken)?;
-                if exchange.body.is_none() && number(&request["bodySize"]) > 0.0 {
+                let is_lacking = exchange.body.is_none() && body_length(request, &exchange.headers) > 0;
+                if is_lacking && purpose == Purpose::Replay {
+                    let method = exchange.method;
+                    recording.left_out.push(format!(
+                        "the {method} of entry {place}, whose body was not recorded; add its `postData`, or record \
+                         with the browser's own tools"
+                    ));
+                    continue;
+                } else if is_lacking {
                     exchange.comments.push("Its body was not recorded; add it with `body_file`.".to_owned());
                     *skipped.entry("bodies that were not recorded").or_default() += 1;
                 }
@@ -225,6 +233,11 @@ fn declared_base64(holder: &Value, value: &str) -> Result<Option<Vec<u8>>, &'sta
         .map_err(|_| "its `postData` is not valid Base64")
 }
 
+fn body_length(request: &Value, headers: &[(String, String)]) -> usize {
+    let length = header(headers, "content-length").and_then(|it| it.parse().ok());
+    length.unwrap_or(number(&request["bodySize"]) as usize)
+}
+
 /// `place` is the number of its entry, which names the file for a body whose bytes are lost.
 fn payload(
     request: &Value,
@@ -233,8 +246,7 @@ fn payload(
 ) -> Result<Option<Payload>, &'static str> {
     let (data, content_type) = (&request["postData"], header(headers, "content-type").unwrap_or(FORM));
     let (parameters, body) = (items(&data["params"]), text(&data["text"]));
-    let length = header(headers, "content-length").and_then(|it| it.parse().ok());
-    let length = length.unwrap_or(number(&request["bodySize"]) as usize);
+    let length = body_length(request, headers);
     // Some tools do not say that they have encoded a body, but its length does.
     let undeclared =
         || BASE64_MIME.decode(body.as_bytes()).ok().filter(|bytes| length > 0 && bytes.len() == length);

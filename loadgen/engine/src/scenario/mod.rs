@@ -7,6 +7,7 @@
 //! | `call`, `body` | one request |
 //! | `expected`, `extraction` | what counts as its success, and what is kept of its response |
 //! | `flow`, `condition`, `wait` | steps that one user sends in order, whether each is sent, and until when |
+//! | `page` | the words of a page that was not expected |
 //! | `verify` | a number of the service that writes make grow |
 //! | `order` | which extracted values are there when |
 //! | `source`, `builder`, `imported` | where a scenario comes from: a file, code, or a recording |
@@ -35,6 +36,7 @@ mod imported;
 mod mix;
 mod names;
 mod order;
+mod page;
 mod script;
 mod session;
 mod source;

@@ -3,6 +3,7 @@
 use super::Scenario;
 use super::call::Call;
 use super::flow::{Flow, Logins};
+use super::page::page_text;
 use super::verify::Counter;
 use super::visit::Visit;
 use crate::browsing::{Exchange, Jar, Message, Reader, Redirects, Refusal, Router, Witness};
@@ -336,6 +337,9 @@ impl Session {
         visit: &Visit<'_>,
     ) -> String {
         let body = answer.decoded().unwrap_or_default();
+        let is_page = answer.headers("content-type").any(|it| it.starts_with(b"text/html"));
+        let body =
+            if is_page { page_text(&String::from_utf8_lossy(&body)).into_bytes().into() } else { body };
         let body = String::from_utf8_lossy(&body[..body.len().min(SEARCHED_BYTES)]);
         let mut secrets = message.secrets();
         let values = visit.secrets().chain(jar.cookies().map(|(_, value)| value));

@@ -8,10 +8,12 @@
 //! | `origins` | values that an earlier response gave |
 //! | `pages` | patterns for those that stand anywhere in a page |
 //! | `users` | who sent each request of a replay |
+//! | `operation` | what a request does, where its path does not tell |
 //! | `multipart` | the parts of a recorded body |
 
 mod hosts;
 mod multipart;
+mod operation;
 mod origins;
 mod pages;
 mod sequence;
@@ -156,9 +158,12 @@ impl Recording {
         let mut texts: Vec<_> = steps.iter_mut().flat_map(Step::texts).collect();
         secrets.scrub(&mut texts);
         let variables = secrets.used_in(&texts);
-        for step in &mut steps {
+        for (step, exchange) in steps.iter_mut().zip(&exchanges) {
             let path = step.path.to_string().replace("${", "{");
             step.name = format!("{} {}", step.method, path.split('?').next().unwrap_or_default());
+            let mut words = operation::operation(exchange);
+            words.retain(|word| purpose == Purpose::Replay && !secrets.knows(word));
+            step.name.extend((!words.is_empty()).then(|| format!(" ({})", words.join(" "))));
         }
         let source = match secrets.has_variable(&target) {
             true => source.to_owned(),

@@ -4,14 +4,39 @@ use super::{Exchange, Recording, header};
 use crate::browsing::SiteCookies;
 use data_encoding::BASE64;
 use serde_json::Value;
+use std::collections::BTreeSet;
 
 /// Where logins answer with a bearer token.
 const TOKENS: [&str; 7] =
     ["/access_token", "/accessToken", "/access", "/token", "/jwt", "/data/access_token", "/data/token"];
 
-/// The jar of each user, as it was during the recording.
+/// A session is at least this long, and a cookie that a test makes up is seldom.
+const SESSION_MIN: usize = 16;
+
+/// A user as it was during the recording.
 #[derive(Default)]
-pub(super) struct Users(Vec<SiteCookies>);
+struct User {
+    jar: SiteCookies,
+    /// Every value that its cookies have had.
+    values: BTreeSet<String>,
+    /// The number of its latest request.
+    latest: usize,
+}
+
+#[derive(Default)]
+pub(super) struct Users {
+    all: Vec<User>,
+    requests: usize,
+}
+
+/// The server has not known the sender.
+fn is_turned_away(exchange: &Exchange) -> bool {
+    exchange.response.as_ref().is_some_and(|response| {
+        let location = header(&response.headers, "location").unwrap_or_default();
+        matches!(response.status, 401 | 403)
+            || ["login", "signin", "sign_in"].iter().any(|it| location.contains(it))
+    })
+}
 
 impl Users {
     /// The user whose jar has most of the request's cookies and no others, or else a new one. The request keeps only
@@ -21,13 +46,17 @@ impl Users {
         let cookies = headers.iter().flat_map(|(_, all)| all.split(';'));
         let sent: Vec<_> = cookies.filter_map(|cookie| cookie.trim().split_once('=')).collect();
         let path = exchange.url.path();
-        let fitting =
-            self.0.iter().enumerate().filter(|(_, jar)| jar.sent_to(path).all(|it| sent.contains(&it)));
-        let user =
-            fitting.max_by_key(|(_, jar)| jar.sent_to(path).count()).map_or(self.0.len(), |(user, _)| user);
-        self.0.resize_with(self.0.len().max(user + 1), SiteCookies::default);
-        let jar = &mut self.0[user];
-        let lacking = sent.iter().filter(|cookie| !jar.sent_to(path).any(|it| it == **cookie));
+        let count = |user: &usize| self.all[*user].jar.sent_to(path).count();
+        let fits = |user: &usize| self.all[*user].jar.sent_to(path).all(|it| sent.contains(&it));
+        let exact = (0..self.all.len()).filter(fits).max_by_key(count);
+        let is_open = exact.as_ref().is_none_or(|user| count(user) == 0) && !is_turned_away(exchange);
+        let renewed = is_open.then(|| self.with_a_renewed_session(&sent, path)).flatten();
+        let number = renewed.or(exact).unwrap_or(self.all.len());
+        self.all.resize_with(self.all.len().max(number + 1), User::default);
+        self.requests += 1;
+        let User { jar, values, latest } = &mut self.all[number];
+        *latest = self.requests;
+        let lacking = sent.iter().filter(|cookie| !jar.sent_to(path).any(|it| it.0 == cookie.0));
         exchange
             .headers
             .extend(lacking.map(|(name, value)| ("cookie".to_owned(), format!("{name}={value}"))));
@@ -36,7 +65,21 @@ impl Users {
             set.flat_map(|(_, all)| all.lines())
                 .for_each(|it| jar.set(it, path, header(&response.headers, "date")));
         }
-        user
+        values.extend(jar.all().map(|(_, value)| value.to_owned()));
+        number
+    }
+
+    /// Some servers sign a session anew in every response, also in those that are left out or were never recorded. So
+    /// a user may send a value that its jar has not seen, or one that it has had before.
+    fn with_a_renewed_session(&self, sent: &[(&str, &str)], path: &str) -> Option<usize> {
+        let is_like = |(name, own): (&str, &str)| {
+            sent.iter().any(|it| it.0 == name && (it.1 == own || it.1.len() >= SESSION_MIN))
+        };
+        let fits = |(_, user): &(usize, &User)| {
+            user.jar.sent_to(path).next().is_some() && user.jar.sent_to(path).all(is_like)
+        };
+        let known = |user: &User| sent.iter().filter(|it| user.values.contains(it.1)).count();
+        self.all.iter().enumerate().filter(fits).max_by_key(|(_, it)| (known(it), it.latest)).map(|it| it.0)
     }
 }
 

@@ -141,6 +141,52 @@ fn an_export_without_credentials_still_logs_in() {
 }
 
 #[test]
+fn a_session_that_is_signed_anew_stays_with_its_user() {
+    let text = har(&[
+        entry(0, "POST /login", "200\nset-cookie: sid=the-session-of-ann-1"),
+        entry(1, "POST /login", "200\nset-cookie: sid=the-session-of-bob-1"),
+        // No response has set this one.
+        entry(2, "GET /bob\ncookie: sid=the-session-of-bob-2", "200\nset-cookie: sid=the-session-of-bob-3"),
+        entry(3, "GET /ann\ncookie: sid=the-session-of-ann-1", "200\nset-cookie: sid=the-session-of-ann-2"),
+        // Its page has begun before the last response.
+        entry(4, "GET /bob\ncookie: sid=the-session-of-bob-1", "200"),
+        entry(5, "GET /stranger\ncookie: sid=the-session-of-nobody", "401"),
+    ]);
+    let answers = ["200\nset-cookie: sid=A", "200\nset-cookie: sid=B", "200", "200", "200", "401"];
+    let sent = replay(&read(&text, &[]).expect("a flow"), &answers);
+    let cookies = Vec::from_iter(sent[2..].iter().map(|it| it.header("cookie")));
+    assert_eq!(cookies, ["sid=B", "sid=A", "sid=B", "sid=the-session-of-nobody"]);
+}
+
+#[test]
+fn a_request_whose_body_was_not_recorded_is_left_out_by_name() {
+    let text = har(&[entry(0, "GET /", "200"), entry(1, "POST /files\ncontent-length: 362", "200")]);
+    let script = read(&text, &[]).expect("a flow");
+    assert_eq!(lines(&replay(&script, &[])), ["GET /"]);
+    assert!(script.omissions()[0].contains("the POST of entry 2, whose body was not recorded"));
+}
+
+#[test]
+fn a_step_is_named_after_its_operation_where_one_url_serves_many() {
+    let text = har(&[
+        entry(0, "POST /?controller=Task&action=save&id=7\n\ntitle=a", "200"),
+        entry(1, "POST /wiki\n\ndo=edit&method=cash&action=0123456789", "200"),
+        entry(2, "POST /graphql\n\n{\"query\": \"mutation AddItem($id: ID) { add }\"}", "200"),
+        entry(3, "POST /rpc\n\n{\"jsonrpc\": \"2.0\", \"method\": \"task.close\"}", "200"),
+        entry(4, "POST /payments\n\n{\"method\": \"cash\", \"query\": \"shoes\"}", "200"),
+    ]);
+    let names = Vec::from_iter(read(&text, &[]).expect("a flow").steps().map(|it| it.name));
+    let expected = [
+        "POST / (Task save)",
+        "POST /wiki (edit)",
+        "POST /graphql (AddItem)",
+        "POST /rpc (task.close)",
+        "POST /payments",
+    ];
+    assert_eq!(names, expected);
+}
+
+#[test]
 fn a_new_cookie_replaces_that_of_a_copied_command() {
     let text =
         "\u{feff}# A visit\r\ncurl http://a/login -u ann:pw\r\ncurl http://a/me -b 'sid=old; theme=dark'\r\n";
