@@ -2,7 +2,7 @@
 
 use anyhow::Context;
 use clap_complete::Shell;
-use std::io::{self, ErrorKind, Write};
+use seedstorm_console::print_result;
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -25,12 +25,7 @@ impl CompletionsCommand {
         let mut script = Vec::new();
         let name = program.get_name().to_owned();
         clap_complete::generate(self.shell, &mut program, name, &mut script);
-        // Not the print macros: the script is the whole result, so a full disk must be reported.
-        match io::stdout().write_all(&script).and_then(|()| io::stdout().flush()) {
-            Err(error) if error.kind() != ErrorKind::BrokenPipe => {
-                Err(error).context("cannot write the script")
-            }
-            _ => Ok(0),
-        }
+        print_result(&script).context("cannot write the script")?;
+        Ok(0)
     }
 }

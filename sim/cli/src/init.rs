@@ -1,5 +1,6 @@
 //! `seedstorm init`.
 
+use crate::answer::{Answer, Json};
 use anyhow::{Context, ensure};
 use seedstorm_console::{print, println};
 use seedstorm_system::draft::{Draft, Images, Options, SCHEMA_NAME};
@@ -47,8 +48,10 @@ pub(crate) struct InitCommand {
     #[arg(long)]
     force: bool,
     /// Only print the JSON Schema of seedstorm.toml
-    #[arg(long)]
+    #[arg(long, conflicts_with = "json")]
     schema: bool,
+    #[command(flatten)]
+    json: Json,
 }
 
 impl InitCommand {
@@ -57,6 +60,10 @@ impl InitCommand {
             print!("{}", schema());
             return Ok(0);
         }
+        self.json.of(|| self.write())
+    }
+
+    fn write(&self) -> anyhow::Result<Answer> {
         let options = self.options();
         let file = options.files.first().map_or(FILE_NAME.into(), |first| first.with_file_name(FILE_NAME));
         ensure!(
@@ -70,24 +77,25 @@ impl InitCommand {
             fs::write(path, text).with_context(|| format!("cannot write {}", path.display()))?;
         }
         draft.write_copies(directory).context("cannot write the copy of an OpenAPI document")?;
-        println!("wrote {} from {}, and {SCHEMA_NAME} for your editor", file.display(), draft.origin);
+        let summary =
+            format!("wrote {} from {}, and {SCHEMA_NAME} for your editor", file.display(), draft.origin);
+        println!("{summary}");
         let mistake = System::parse(&file, &draft.text).err().map(|error| error.to_string());
-        draft
-            .notes
-            .iter()
-            .chain(&mistake)
-            .for_each(|note| println!("note: {}", note.replace(char::is_control, " ")));
+        let mut notes =
+            Vec::from_iter(draft.notes.iter().chain(&mistake).map(|it| it.replace(char::is_control, " ")));
+        notes.iter().for_each(|note| println!("note: {note}"));
         let named = if file == Path::new(FILE_NAME) {
             String::new()
         } else {
             format!(" {}", shlex::try_quote(&file.to_string_lossy())?)
         };
         let first_step = draft.first_step.map(|command| format!("{command} && ")).unwrap_or_default();
-        println!("next: {first_step}seedstorm test{named}");
-        if let Some(step) = draft.next_step {
-            println!("to check more: {step}; see the end of the file");
-        }
-        Ok(0)
+        let next = format!("{first_step}seedstorm test{named}");
+        println!("next: {next}");
+        let more = draft.next_step.map(|step| format!("to check more: {step}; see the end of the file"));
+        notes.extend(more.inspect(|line| println!("{line}")));
+        let files = [&file, &file.with_file_name(SCHEMA_NAME)].map(|it| it.display().to_string()).into();
+        Ok(Answer { summary, notes, files, next: Some(next), ..Answer::default() })
     }
 
     fn options(&self) -> Options {

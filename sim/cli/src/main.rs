@@ -9,22 +9,26 @@
 //! | `scenario` | `seedstorm_load::cli` |
 //! | `check` | `seedstorm_runner::check` |
 //! | `merge` | [`merge`], which chooses between the runner and the load engine |
+//! | `docs` | [`docs`] |
 //! | `doctor` | [`doctor`] |
 //! | `completions` | [`completions`] |
 
 #![allow(clippy::disallowed_methods, reason = "runs outside the simulation")]
 
+mod answer;
 mod completions;
+mod docs;
 mod doctor;
 #[cfg(stock_programs)]
 mod example_server;
 mod exec;
+mod groups;
 mod init;
 mod load;
 mod merge;
 mod system;
 
-use clap::{CommandFactory, Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use completions::CompletionsCommand;
 use doctor::DoctorCommand;
 use exec::ExecCommand;
@@ -46,19 +50,17 @@ const PANICKED: &str = "harness fault: Seedstorm itself has panicked, which says
 
 const EXAMPLES: &str = "\
 Examples:
-  seedstorm init && seedstorm test                  your system under crashes, power losses and partitions
-  seedstorm doctor                                  what this host can and cannot do
-  seedstorm exec --seed 7 -- python3 race.py        any Linux program, the same run every time
+  seedstorm init && seedstorm test --for 10m        your Compose stack, with a recorded visit
+  seedstorm docs flows                              how to record that visit
+  seedstorm docs skill                              the same, for a coding agent
   seedstorm load http://127.0.0.1:8080/ --rps 500   500 requests/s against your service
-  seedstorm load --fault 'at 5s crash db-1'         the real programs of your system, under load
-  seedstorm check history.edn                       is this Jepsen history valid?
-  seedstorm merge shard-*/report.json --out merged  one report from all shards
-  seedstorm load --help                             a subcommand's options and examples
+  seedstorm exec --seed 7 -- python3 race.py        any Linux program, the same run every time
+  seedstorm test --help                             a command's options and examples
 
 Exit codes: 0 PASS; 1 FAIL, a violation was found; 2 wrong usage, an error, or no verdict;
 3 a load test missed its target.";
 
-/// Load tests and correctness checks for distributed systems
+/// Finds races, lost writes and half-done requests by deterministic simulation, and runs load tests
 #[derive(Parser)]
 #[command(name = "seedstorm", bin_name = "seedstorm", version, after_help = EXAMPLES)]
 struct Arguments {
@@ -83,7 +85,7 @@ enum Command {
     /// Put load and faults on a URL, or on the real programs of a seedstorm.toml
     #[command(after_help = load::examples())]
     Load(Box<load::Load>),
-    /// Preview a load scenario, or draft one from OpenAPI, curl or HAR
+    /// Preview a load scenario, or draft one from OpenAPI, curl, Postman or HAR
     #[command(after_help = seedstorm_load::scenario_examples!("seedstorm"))]
     Scenario(Box<ScenarioCommand>),
     /// Check a Jepsen history: registers, transactions, sets, queues and more
@@ -92,6 +94,9 @@ enum Command {
     /// Merge the shards of a campaign or a load test into one report
     #[command(after_help = merge::EXAMPLES)]
     Merge(MergeCommand),
+    /// Print the manual, or search it
+    #[command(after_help = docs::EXAMPLES)]
+    Docs(docs::DocsCommand),
     /// Show what this host can and cannot do, and how to fix it
     #[command(after_help = doctor::EXAMPLES)]
     Doctor(DoctorCommand),
@@ -114,6 +119,7 @@ fn run(command: Command) -> anyhow::Result<u8> {
         Command::Scenario(command) => command.run("seedstorm load"),
         Command::Check(command) => command.run(),
         Command::Merge(command) => merge::run(&command),
+        Command::Docs(command) => command.run(),
         Command::Doctor(command) => command.run(),
         Command::TryNamespaces => Ok(doctor::namespaces::try_them()),
         Command::Completions(command) => command.run(Arguments::command()),
@@ -125,7 +131,8 @@ fn main() -> ExitCode {
     if let Some(code) = seedstorm_system::real::serve_as_helper() {
         return code;
     }
-    let command = match Arguments::try_parse() {
+    let matches = groups::grouped(Arguments::command()).try_get_matches();
+    let command = match matches.and_then(|it| Arguments::from_arg_matches(&it)) {
         Ok(arguments) => arguments.command,
         Err(error) => return seedstorm_runner::usage::print(error),
     };

@@ -18,5 +18,6 @@ mod writable;
 
 pub use cancel::{CancelToken, before_forced_exit};
 pub use error::error_line;
+pub use print::{print_result, print_text, reserve_output};
 pub use text::{pasted_by_mistake, read_text};
 pub use writable::check_writable;

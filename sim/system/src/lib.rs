@@ -56,6 +56,6 @@ mod techniques;
 
 pub use file::{FILE_NAME, FileError};
 #[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
-pub use simulation::{FailedStart, SystemScenario, branch};
+pub use simulation::{FailedStart, Reproducer, SystemScenario, branch};
 pub use spec::schema;
 pub use system::{HostVariable, System};

@@ -54,6 +54,10 @@ impl Redaction {
         Redaction { all: known.clone(), distinctive: known, ..Redaction::default() }
     }
 
+    pub(crate) fn note(&mut self, secret: &str) {
+        self.all.insert(secret);
+    }
+
     /// Notes the secrets of a file.
     pub fn learn(&mut self, author: Author, path: &Path, bytes: &[u8]) {
         let is_foreign = path.iter().any(|part| PACKAGES.iter().any(|it| part == *it));

@@ -3,7 +3,7 @@
 use super::Jar;
 use crate::connection::{Address, Protocol};
 use reqwest::Url;
-use seedstorm_template::secrets::Secrets;
+use seedstorm_template::secrets::{Secrets, is_secret};
 use std::borrow::Cow;
 use std::io::Write;
 
@@ -64,6 +64,12 @@ impl<'a> Message<'a> {
     /// What its answer must not be quoted with.
     pub(crate) fn secrets(&self) -> Secrets {
         let headers = self.headers().chain([("cookie", self.cookies.as_str())]);
+        Secrets::of_request(&self.path, headers, self.body.as_deref().unwrap_or_default())
+    }
+
+    /// The same without the headers that only may be secret, for a request that has to stay usable.
+    pub(crate) fn credentials(&self) -> Secrets {
+        let headers = self.headers().filter(|(name, _)| is_secret(name));
         Secrets::of_request(&self.path, headers, self.body.as_deref().unwrap_or_default())
     }
 

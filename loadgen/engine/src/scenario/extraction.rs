@@ -6,8 +6,8 @@ use crate::connection::{Answer, Failure};
 use encoding_rs::{Encoding, UTF_8};
 use regex::Regex;
 use serde::Deserialize;
-use serde_json::Value;
 use serde_json::value::RawValue;
+use serde_json::{Value, json};
 use std::borrow::Cow;
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -40,7 +40,7 @@ impl Extraction {
         if let Some(text) = place.get_ref().as_str() {
             return pointer(text, place).map(Self::Pointer);
         }
-        if *place.get_ref() == serde_json::json!({ "status": true }) {
+        if *place.get_ref() == json!({ "status": true }) {
             return Ok(Self::Status);
         }
         let Written { header, cookie, pattern } =
@@ -54,6 +54,19 @@ impl Extraction {
             (None, Some(cookie), None) => Ok(Self::Cookie(cookie)),
             (None, None, Some(pattern)) => Ok(Self::Body(pattern)),
             _ => Err(Fault::at(place, FORMS)),
+        }
+    }
+
+    /// As a file would have it.
+    pub(super) fn written(&self) -> Value {
+        match self {
+            Self::Pointer(pointer) => pointer.as_str().into(),
+            Self::Cookie(name) => json!({ "cookie": name }),
+            Self::Header(name, pattern) => {
+                json!({ "header": name, "pattern": pattern.as_ref().map(Regex::as_str) })
+            }
+            Self::Body(pattern) => json!({ "pattern": pattern.as_str() }),
+            Self::Status => json!({ "status": true }),
         }
     }
 

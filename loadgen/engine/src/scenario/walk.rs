@@ -1,16 +1,19 @@
 //! A scenario one request at a time, for a caller that wants each reply and chooses the order itself.
 
-use super::Scenario;
 use super::call::Call;
 use super::script::{Script, Visitor};
 use super::visit::{Memory, Visit};
-use crate::browsing::{Exchange, Fetched, Jar, Message, Witness};
+use super::{Scenario, Session};
+use crate::browsing::{Exchange, Fetched, Jar, Message, Redirects, Witness};
 use crate::connection::{Answer, Failure, Network};
 use crate::measurement::Outcome;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
+
+/// What stands before and after the five digits of a value's number in a [`Blank`]. Digits need no escape anywhere.
+const MARK: [&str; 2] = ["73910", "01937"];
 
 /// The setup and the requests that stand alone. Each flow begins with their values and cookies.
 const COMMON: usize = 0;
@@ -61,6 +64,21 @@ pub struct Reply {
     pub body: Vec<u8>,
     /// Why it does not count as a success, with words for that which show no secret.
     pub failure: Option<(Failure, String)>,
+}
+
+/// A step for another program to send. It has no `Debug`: it may hold secrets.
+#[doc(hidden)]
+pub struct Blank {
+    /// As it goes over HTTP/1.1 without the jar's cookies. A mark stands for each extracted value.
+    pub request: Vec<u8>,
+    /// Its passwords and keys.
+    pub secrets: Vec<String>,
+    /// Whose cookies it has.
+    pub user: usize,
+    /// Whether it follows redirects.
+    pub follows_redirects: bool,
+    /// The number of each value that it extracts, and where that is, as a scenario file says it.
+    pub gives: Vec<(usize, serde_json::Value)>,
 }
 
 impl Scenario {
@@ -135,6 +153,18 @@ impl Walk {
         step.needs.iter().map(|name| self.value(step, *name)).collect()
     }
 
+    fn visit<'a>(&self, step: &Step, session: &'a Session) -> Visit<'a> {
+        let count = session.scenario.call(step.call).count;
+        let counter = if step.flow == COMMON { self.lap * count + step.repetition } else { self.lap };
+        let mut visit =
+            session.visit(counter, (self.lap << 40) | ((step.call as u64) << 20) | step.repetition);
+        self.drawn.get(&step.flow).into_iter().for_each(|memory| visit.recall(memory));
+        for name in 0..session.scenario.names.bindings.len() {
+            self.value(step, name).into_iter().for_each(|value| visit.set(name, value.clone()));
+        }
+        visit
+    }
+
     fn keep(&mut self, step: &Step, visit: &Visit<'_>, jar: Jar, found: Vec<(usize, String)>) {
         if step.flow == COMMON {
             // A new login is for all flows.
@@ -150,18 +180,26 @@ impl Walk {
 
 #[doc(hidden)]
 impl Visitor {
+    /// `None` if no request can be made of the step.
+    pub fn blank(&self, step: &Step, walk: &Walk) -> Option<Blank> {
+        let (call, mut visit) = (self.session.scenario.call(step.call), walk.visit(step, &self.session));
+        step.needs.iter().for_each(|name| visit.set(*name, format!("{}{name:05}{}", MARK[0], MARK[1])));
+        let message = self.session.message(call, &mut visit).ok()?;
+        Some(Blank {
+            request: message.bytes(&Jar::default()),
+            secrets: message.credentials().all().filter(|it| !it.contains(MARK[0])).cloned().collect(),
+            user: call.recorded_user.unwrap_or_default(),
+            follows_redirects: call.redirects != Redirects::Never,
+            gives: call.expected.extract.iter().map(|(name, place)| (*name, place.written())).collect(),
+        })
+    }
+
     /// Sends one step, perhaps with another `body`. `None` if it lacks a value, or its conditions do not hold.
     pub async fn take(&mut self, step: &Step, walk: &mut Walk, body: Option<String>) -> Option<Reply> {
         let Self { session, connections, network, .. } = self;
         let (scenario, call) = (&session.scenario, session.scenario.call(step.call));
         walk.values_for(step)?;
-        let counter = if step.flow == COMMON { walk.lap * call.count + step.repetition } else { walk.lap };
-        let mut visit =
-            session.visit(counter, (walk.lap << 40) | ((step.call as u64) << 20) | step.repetition);
-        walk.drawn.get(&step.flow).into_iter().for_each(|memory| visit.recall(memory));
-        for name in 0..scenario.names.bindings.len() {
-            walk.value(step, name).into_iter().for_each(|value| visit.set(name, value.clone()));
-        }
+        let mut visit = walk.visit(step, session);
         let flow = step.flow.checked_sub(1).map(|flow| &scenario.flows[flow]);
         flow.is_none_or(|flow| flow.is_sent(call, session, &mut visit)).then_some(())?;
         let mut message = match session.message(call, &mut visit) {
@@ -196,7 +234,14 @@ impl Visitor {
                 .map(|it| String::from_utf8_lossy(it).into())
                 .or(diverted_by.map(|_| message.path.clone()));
             call.expected.check(&answer, &jar, &mut visit.context).map_err(|refusal| {
-                (refusal.failure, format!("{refusal}: {}", session.quote((&message, &answer), &jar, &visit)))
+                let wanted = call
+                    .expected
+                    .statuses
+                    .first()
+                    .filter(|_| !call.expected.statuses.contains(&answer.status));
+                let wanted = wanted.map(|status| format!(", where {status} is expected")).unwrap_or_default();
+                let quoted = session.quote((&message, &answer), &jar, &visit);
+                (refusal.failure, format!("{refusal}{wanted}: {quoted}"))
             })
         });
         reply.failure = found.as_ref().err().cloned();

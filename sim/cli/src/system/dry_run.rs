@@ -1,7 +1,12 @@
 //! `test --dry-run`.
 
+use crate::answer::{Answer, Cause};
+use parking_lot::Mutex;
 use seedstorm_console::{eprintln, println};
 use seedstorm_system::SystemScenario;
+
+/// What the run has shown. Its listener is a plain function.
+static SHOWN: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
 /// Replies are the server's text, and must not move the cursor.
 fn show(text: &str) {
@@ -9,18 +14,41 @@ fn show(text: &str) {
 }
 
 /// Its exit codes are those of a campaign.
-pub(super) fn run(scenario: &SystemScenario) -> anyhow::Result<u8> {
+pub(super) fn run(scenario: &SystemScenario) -> anyhow::Result<Answer> {
     eprintln!("Starting the system, to send each request once.\n");
-    let record = scenario.dry_run(show)?;
+    let record = scenario.dry_run(|text| {
+        show(text);
+        SHOWN.lock().push(text.trim().to_owned());
+    })?;
     record.omissions.iter().for_each(|clause| show(&format!("note: {clause}")));
     record.warnings.iter().for_each(|warning| show(&format!("warning: {}", warning.text)));
-    let (code, end) = match (record.violations().next(), &record.no_result) {
+    let found = record.violations().next();
+    let (exit_code, summary) = match (found, &record.no_result) {
         (Some(found), _) => (1, format!("FAIL {}: {}", found.violation.judge, found.violation.evidence)),
         (_, Some(obstacle)) => (2, format!("The file is not ready: {}", obstacle.reason)),
         _ => {
             (0, "The workload works. Nothing has been tested yet: run `seedstorm test --for 10m`.".to_owned())
         }
     };
-    show(&format!("\n{end}"));
-    Ok(code)
+    show(&format!("\n{summary}"));
+    let cause = found.map(|it| Cause {
+        checker: Some(it.violation.judge.clone()),
+        title: it.signature.to_string(),
+        evidence: it.violation.evidence.clone(),
+        replay: "seedstorm test --dry-run".to_owned(),
+        ..Cause::default()
+    });
+    let is_request = |line: &String| ["ok ", "FAILED ", "skipped "].iter().any(|it| line.starts_with(it));
+    let (requests, sums): (_, Vec<_>) = std::mem::take(&mut *SHOWN.lock()).into_iter().partition(is_request);
+    let remarks = super::answers::remarks([record.clone()]);
+    Ok(Answer {
+        exit_code,
+        verdict: found.map(|_| "FAIL"),
+        summary,
+        causes: Vec::from_iter(cause),
+        requests,
+        notes: [sums, remarks.notes].concat(),
+        next: (exit_code == 0).then(|| "seedstorm test --for 10m".to_owned()),
+        ..remarks
+    })
 }

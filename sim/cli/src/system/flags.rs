@@ -1,11 +1,11 @@
 //! The runner's flags, with those that say which system file is meant.
 
+use crate::answer::Json;
 use clap::Args;
 use seedstorm_runner::cli::flags as shared;
 use std::path::PathBuf;
 
 pub(super) type Replay = OnCase<shared::Replay<true>>;
-pub(super) type Shrink = OnCase<shared::ShrinkCase>;
 pub(super) type Renew = OnCase<shared::RenewCase>;
 pub(super) type Explain = OnCase<shared::ExplainCase>;
 pub(super) type DebugRun = OnCase<shared::DebugRun<true>>;
@@ -32,6 +32,17 @@ pub(crate) struct Test {
     pub(super) dry_run: bool,
     #[arg(long, hide = true, conflicts_with = "named")]
     pub(super) file: Option<PathBuf>,
+    #[command(flatten)]
+    pub(super) json: Json,
+}
+
+#[derive(Args)]
+#[group(skip)]
+pub(crate) struct Shrink {
+    #[command(flatten)]
+    pub(super) flags: OnCase<shared::ShrinkCase>,
+    #[command(flatten)]
+    pub(super) json: Json,
 }
 
 #[derive(Args)]

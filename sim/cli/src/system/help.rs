@@ -16,7 +16,7 @@ Examples:
   seedstorm replay reports/out/failures/seed-17/smallest.toml
   seedstorm replay CASE --current-env                    with this shell's variables and programs
   seedstorm replay CASE --nearby 300                     more evidence that its bug is fixed
-  seedstorm replay CASE --json run.json                  with a report for scripts
+  seedstorm replay CASE --json                           with its result for scripts
   seedstorm replay --seed 17 --trace                     with what the programs print
   seedstorm replay --seed 17 --save DIR                  with timeline and history, even if it passes
   seedstorm replay CASE --strace --node db --from 3s     one machine's system calls

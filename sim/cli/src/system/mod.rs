@@ -1,6 +1,8 @@
 //! `seedstorm test`, and the runner's commands for what it finds, on a `seedstorm.toml`.
 
 #[cfg(stock_programs)]
+mod answers;
+#[cfg(stock_programs)]
 mod beside;
 mod commands;
 #[cfg(stock_programs)]

@@ -1,8 +1,9 @@
 //! Runs the runner's commands with a program whose one scenario is a file.
 
-use super::SystemCommand;
 use super::flags::{OnCase, OnFile};
 use super::locate::{recorded_in, system_file};
+use super::{SystemCommand, answers};
+use crate::answer::Json;
 use clap::Args;
 use seedstorm::Scenario;
 use seedstorm::campaign::record::Surroundings;
@@ -16,12 +17,23 @@ use std::sync::Arc;
 impl SystemCommand {
     pub(crate) fn run(self) -> anyhow::Result<u8> {
         match self {
-            Self::Test(test) => {
+            Self::Test(test) => test.json.of(|| {
                 let (program, scenario) = open(test.named.or(test.file).as_ref(), None, false, None)?;
-                if test.dry_run { super::dry_run::run(&scenario) } else { test.flags.run(&program) }
-            }
-            Self::Replay(it) => it.run(|replay, program, _| replay.run(program)),
-            Self::Shrink(it) => it.run(|shrink, program, _| shrink.run(program)),
+                if test.dry_run {
+                    return super::dry_run::run(&scenario);
+                }
+                let (exit_code, report, out) = test.flags.run_to_its_report(&program)?;
+                Ok(answers::of_campaign(exit_code, &report, &out))
+            }),
+            Self::Replay(it) => Json { json: it.flags.prints_json() }.of(|| {
+                it.run(|replay, program, _| {
+                    Ok(answers::of_replay(replay.run_to_its_result(program)?, replay.case()))
+                })
+            }),
+            Self::Shrink(it) => it.json.of(|| {
+                it.flags
+                    .run(|shrink, program, _| shrink.run_to_its_result(program).map(answers::of_shrinking))
+            }),
             Self::Renew(it) => it.run(|renew, program, _| renew.run(program)),
             Self::Explain(it) => it.run(|explain, program, _| explain.run(program)),
             Self::Debug(it) => it.run(|debug, program, _| debug.run(program)),
@@ -56,7 +68,10 @@ impl<T: Args> OnFile<T> {
 }
 
 impl<T: Args + NamesCase> OnCase<T> {
-    fn run(self, run: impl FnOnce(T, &Program, &SystemScenario) -> anyhow::Result<u8>) -> anyhow::Result<u8> {
+    fn run<R>(
+        self,
+        run: impl FnOnce(T, &Program, &SystemScenario) -> anyhow::Result<R>,
+    ) -> anyhow::Result<R> {
         let case = self.flags.case().map(Path::to_owned);
         let (program, scenario) = open(self.file.system.as_ref(), case.as_ref(), self.current_env, None)?;
         run(self.flags, &program, &scenario)

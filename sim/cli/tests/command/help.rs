@@ -2,26 +2,27 @@
 
 use crate::Sandbox;
 
-const SUBCOMMANDS: [&str; 21] = [
+const SUBCOMMANDS: [&str; 22] = [
     "init",
     "test",
     "replay",
-    "shrink",
-    "renew",
-    "explain",
-    "debug",
-    "shell",
-    "export",
-    "plan",
-    "crash-points",
-    "campaign",
-    "check-determinism",
-    "list",
-    "exec",
     "load",
-    "scenario",
-    "check",
+    "docs",
+    "shrink",
+    "explain",
+    "shell",
+    "debug",
+    "export",
+    "renew",
+    "campaign",
     "merge",
+    "crash-points",
+    "check-determinism",
+    "exec",
+    "check",
+    "scenario",
+    "plan",
+    "list",
     "doctor",
     "completions",
 ];
@@ -36,10 +37,9 @@ fn help(subcommand: Option<&str>) -> String {
 #[test]
 fn the_command_lists_its_subcommands() {
     let text = help(None);
-    let listed =
-        text.lines().skip_while(|line| *line != "Commands:").skip(1).take_while(|line| !line.is_empty());
-    let listed: Vec<&str> = listed.filter_map(|line| line.split_whitespace().next()).collect();
-    assert_eq!(listed, [&SUBCOMMANDS[..], &["help"]].concat(), "each subcommand needs a snapshot");
+    let listed = text.lines().take_while(|line| *line != "Options:");
+    let listed = Vec::from_iter(listed.filter_map(|line| line.strip_prefix("  ")?.split(' ').next()));
+    assert_eq!(listed, SUBCOMMANDS, "each subcommand needs a snapshot");
     insta::assert_snapshot!("seedstorm", text);
 }
 

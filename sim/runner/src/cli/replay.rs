@@ -13,7 +13,8 @@ use anyhow::Context;
 use clap::Args;
 use reports::model::{BuildInfo, SeedResult, SeedVerdict, SimulationReport};
 use reports::record::{CaseOutcome, KeptCase, NoResult, Obstacle};
-use reports::verdict::of_run;
+use reports::story::Story;
+use reports::verdict::{HalfVerdict, of_run};
 use seedstorm::campaign::kept::NEARBY;
 use seedstorm::campaign::record::{Comparison, Record};
 use seedstorm::campaign::story::{Told, story_of};
@@ -28,6 +29,25 @@ use std::time::SystemTime;
 
 /// Whoever has waited this long for a run is told that another one follows.
 const WORTH_A_WORD_S: f64 = 5.0;
+
+/// The help of `--json`, for a scenario in Rust and for a system file.
+const JSON: [&str; 2] = [
+    "Writes a report of the run as JSON to this file",
+    "Prints the result as JSON, and all text to standard error. With a file, writes the run's whole report there instead",
+];
+
+/// What a replay has shown.
+#[doc(hidden)]
+pub struct Replayed {
+    pub exit_code: u8,
+    pub verdict: HalfVerdict,
+    /// The run that has the verdict, with its story.
+    pub deciding: SeedResult,
+    pub kept: Option<KeptCase>,
+    /// `None` if no run is recorded.
+    pub is_recorded_run: Option<bool>,
+    pub differences: Vec<String>,
+}
 
 /// The flags of `replay`.
 #[derive(Args)]
@@ -54,9 +74,8 @@ pub struct Replay<const FILE: bool> {
     /// Saves plan, history, events, timeline, and the output and core files of programs in this directory.
     #[arg(long, value_name = "DIR")]
     save: Option<PathBuf>,
-    /// Writes a report of the run as JSON to this file.
-    #[arg(long, value_name = "FILE")]
-    json: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", num_args = usize::from(!FILE)..=1, help = JSON[usize::from(FILE)])]
+    json: Option<Option<PathBuf>>,
     /// Runs near the case that must pass too [default: 64 if it has failed, and passes with other inputs].
     #[arg(long, value_name = "RUNS", conflicts_with = "seed")]
     nearby: Option<u64>,
@@ -82,9 +101,21 @@ impl<const FILE: bool> Replay<FILE> {
     /// # Errors
     /// Wrong usage that only shows now, or a fault of the harness.
     pub fn run(&self, program: &Program) -> anyhow::Result<u8> {
+        Ok(self.run_to_its_result(program)?.exit_code)
+    }
+
+    /// Whether `--json` has no file.
+    #[doc(hidden)]
+    pub fn prints_json(&self) -> bool {
+        self.json == Some(None)
+    }
+
+    /// The same as [`Replay::run`], with all that it has shown.
+    #[doc(hidden)]
+    pub fn run_to_its_result(&self, program: &Program) -> anyhow::Result<Replayed> {
         let program = &self.payloads.applied_to(program);
         let began = SystemTime::now();
-        self.json.as_deref().map(check_writable).transpose()?;
+        self.json.iter().flatten().try_for_each(|file| check_writable(file))?;
         self.warn_about_another_build(&program.build_info());
         let mut picked = Picked::quietly(program, self.case.as_deref(), self.seed, &self.which)?;
         if !picked.record.has_run() {
@@ -119,28 +150,34 @@ impl<const FILE: bool> Replay<FILE> {
             ..SweepOptions::new(picked.scenario.clone())
         };
         let kept = self.retest(&options, &outcome.result)?;
-        let (deciding, remarks) = deciding_run(&outcome, kept.as_ref());
+        let (mut deciding, remarks) = deciding_run(&outcome, kept.as_ref());
         let verdict = of_run(&deciding, self.warnings.deny_warnings);
         print_run(&deciding, &remarks, verdict);
         deciding.story().iter().for_each(print_story);
         let is_recorded_run = comparison.map(|it| it == Comparison::Same);
-        let differences = || picked.record.differences(program, &outcome, &inputs());
+        let differences = match is_recorded_run {
+            Some(false) => picked.record.differences(program, &outcome, &inputs()),
+            _ => Vec::new(),
+        };
         let summary = || {
             json!({
                 "verdict": verdict.label(),
                 "exit_code": verdict.exit_code(),
                 "violated": BTreeSet::from_iter(deciding.violations.iter().map(|found| &found.judge)),
                 "is_recorded_run": is_recorded_run,
-                "differences": if is_recorded_run == Some(false) { differences() } else { Vec::new() },
+                "differences": differences,
             })
         };
-        let written = self.write_json(&options, began, (&outcome.result, kept), summary);
+        let written = self.write_json(&options, began, (&outcome.result, kept.clone()), summary);
         self.copy_out.run(&picked, keep, &outcome)?;
         let told = self.tell(options, outcome, events, record);
+        let told = told.map(|story| story.iter().for_each(|story| deciding.set_story(story)));
         let errors = [written, told].into_iter().filter_map(Result::err);
-        Ok(errors
+        let exit_code = errors
             .inspect(|error| eprintln!("error: {error:#}"))
-            .fold(verdict.exit_code(), |code, _| worst(code, 2)))
+            .fold(verdict.exit_code(), |code, _| worst(code, 2));
+        let differences = differences.into_iter().map(|it| it.text).collect();
+        Ok(Replayed { exit_code, verdict, deciding, kept, is_recorded_run, differences })
     }
 
     /// A case is run as it is, and a seed as a campaign would. `picked` then has the plan that has decided.
@@ -191,7 +228,7 @@ impl<const FILE: bool> Replay<FILE> {
         (own, kept): (&SeedResult, Option<KeptCase>),
         summary: impl Fn() -> Value,
     ) -> anyhow::Result<()> {
-        let Some(file) = &self.json else { return Ok(()) };
+        let Some(Some(file)) = &self.json else { return Ok(()) };
         let mut simulation = SimulationReport {
             scenario: options.scenario.name().into(),
             first_seed: own.seed,
@@ -219,7 +256,7 @@ impl<const FILE: bool> Replay<FILE> {
         outcome: Outcome,
         events: bool,
         record: Option<Record>,
-    ) -> anyhow::Result<()> {
+    ) -> anyhow::Result<Option<Story>> {
         let program = &options.scenario.program;
         let runs_again = outcome.result.verdict == SeedVerdict::Violated && (self.save.is_some() || !events);
         if runs_again && outcome.result.wall_seconds >= WORTH_A_WORD_S {
@@ -233,15 +270,16 @@ impl<const FILE: bool> Replay<FILE> {
                 _ => None,
             };
             story.iter().for_each(print_story);
-            return Ok(());
+            return Ok(story);
         };
         let told = Told::beside_its_twin(outcome, &options);
-        print_story(&told.account.story);
+        let story = told.account.story.clone();
+        print_story(&story);
         let with_record = |files| record.write_into(&directory.join(failure_files::CASE)).map(|()| files);
         let files = told.save(directory, program, &options.build).and_then(with_record);
         let files = files.with_context(|| format!("cannot save in {}", directory.display()))?;
         files.iter().for_each(|file| println!("saved {file}"));
-        Ok(())
+        Ok(Some(story))
     }
 
     fn warn_about_another_build(&self, build: &BuildInfo) {

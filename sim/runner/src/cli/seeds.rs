@@ -11,7 +11,8 @@ use std::time::Duration;
 pub(super) const SCENARIO: &str = "scenario";
 const FAULTS: &str = "The faults to draw from: calm, swarm, disk, network, clock, upgrade, long, impostor, liar, \
                       hostile, rollback or ruin [default: the scenario's own]";
-const FAULTS_OF_A_FILE: &str = "A profile in place of the file's kinds: calm, network, clock, disk or swarm";
+const FAULTS_OF_A_FILE: &str =
+    "A profile in place of the file's kinds: calm, network, clock, disk, upgrade, long or swarm";
 const MINUTE: Duration = Duration::from_secs(60);
 const WALL: &str = "The wall time after which a seed is given up [default: 1m]";
 const WALL_OF_A_FILE: &str =

@@ -36,6 +36,16 @@ pub struct ShrinkCase {
     payloads: Payloads,
 }
 
+/// What `shrink` has found.
+#[doc(hidden)]
+pub struct Minimized {
+    pub file: PathBuf,
+    /// Of that case, with its story and the command that replays it.
+    pub result: SeedResult,
+    /// How far it has come, and then any remarks.
+    pub sentences: Vec<String>,
+}
+
 /// The plan of a case file, and options that run its variations on all processors until Ctrl-C.
 pub(super) fn read_case(program: &Program, file: &Path) -> anyhow::Result<(Plan, SweepOptions)> {
     let (scenario, plan, record) = read_plan(program, file)?;
@@ -110,12 +120,18 @@ impl ShrinkCase {
     /// # Errors
     /// Wrong usage that only shows now, or a fault of the harness.
     pub fn run(self, program: &Program) -> anyhow::Result<u8> {
+        self.run_to_its_result(program).map(|_| 0)
+    }
+
+    /// The same, with what it has found.
+    #[doc(hidden)]
+    pub fn run_to_its_result(self, program: &Program) -> anyhow::Result<Minimized> {
         let program = &self.payloads.applied_to(program);
         let (plan, options) = read_case(program, &self.case)?;
         let (began, bar) = (Instant::now(), timed_bar("plans", self.lasts));
         let found = smaller(&options, &plan, self.lasts, LAST_RUNS, || bar.inc(1));
         bar.finish_and_clear();
-        let Smaller { shrunk: smallest, result, another, run_takes, .. } = found.with_context(|| {
+        let Smaller { shrunk: smallest, mut result, another, run_takes, .. } = found.with_context(|| {
             let why = set_aside(&options, &plan)
                 .unwrap_or_else(|| "does not fail, or not in time: there is nothing to shrink".into());
             format!("{} {why}", self.case.display())
@@ -132,19 +148,21 @@ impl ShrinkCase {
         let story = write_told_case([&file, &page], (&smallest, &result), &options, for_the_twin)
             .with_context(|| format!("cannot write {}", file.display()))?;
         let (left, before) = (smallest.plan.faults.len(), plan.faults.len());
-        println!("{}: {left} of {before} faults are left after {} runs", smallest.law, smallest.tries);
-        shortfall(&plan, &smallest, &options).iter().for_each(|sentence| println!("{sentence}"));
-        tell_of_another(another.as_ref(), &file, &result, &options)
-            .iter()
-            .for_each(|sentence| println!("{sentence}"));
+        let (law, tries) = (&smallest.law, smallest.tries);
+        let mut sentences = vec![format!("{law}: {left} of {before} faults are left after {tries} runs")];
+        sentences.extend(shortfall(&plan, &smallest, &options));
+        sentences.extend(tell_of_another(another.as_ref(), &file, &result, &options));
+        sentences.iter().for_each(|sentence| println!("{sentence}"));
         if let Some(story) = story {
             print_story(&story);
+            result.set_story(&story);
             match &story.page {
                 Some(page) => println!("page: {page}"),
                 None => eprintln!("warning: cannot write {}", page.display()),
             }
         }
-        println!("saved {}\nreplay: {}", file.display(), program.replay_case_line(&file, &options.build));
-        Ok(0)
+        result.replay = program.replay_case_line(&file, &options.build);
+        println!("saved {}\nreplay: {}", file.display(), result.replay);
+        Ok(Minimized { file, result, sentences })
     }
 }

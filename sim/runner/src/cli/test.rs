@@ -9,9 +9,10 @@ use super::warnings::Warnings;
 use crate::job::{JobOptions, simulate_until};
 use crate::report_files::{finish, prepare};
 use clap::Args;
-use reports::model::SeedVerdict;
+use reports::model::{Report, SeedVerdict};
 use reports::verdict::Verdict;
 use seedstorm::scenario::Program;
+use std::path::PathBuf;
 use std::time::Duration;
 
 /// The flags of `seedstorm test`.
@@ -43,6 +44,12 @@ impl<const FILE: bool> Test<FILE> {
     /// # Errors
     /// Wrong usage, or a directory that cannot be written.
     pub fn run(self, program: &Program) -> anyhow::Result<u8> {
+        Ok(self.run_to_its_report(program)?.0)
+    }
+
+    /// The same, with the report and its directory.
+    #[doc(hidden)]
+    pub fn run_to_its_report(self, program: &Program) -> anyhow::Result<(u8, Report, PathBuf)> {
         let JobOptions { mut sweep, shrink, out, baseline, score, cancel } = self.job.options(program)?;
         (sweep.lasts, sweep.cancel) = (self.lasts, cancel.clone().flag());
         if let Some(shard) = self.shard {
@@ -63,6 +70,6 @@ impl<const FILE: bool> Test<FILE> {
         let measured = measurement.map(|it| it.finish(&mut report, &out)).transpose();
         let is_written = finish(&report, &out, baseline.as_ref());
         measured?;
-        Ok(Verdict::of(&report).exit_code_after(!is_written))
+        Ok((Verdict::of(&report).exit_code_after(!is_written), report, out))
     }
 }

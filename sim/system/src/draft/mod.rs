@@ -51,7 +51,7 @@ pub const SCHEMA_NAME: &str = "seedstorm.schema.json";
 const MANIFEST: &str = "Cargo.toml";
 
 const FAULTS: &str = r#"
-# Without this table: crashes, power losses, pauses, slow disks and network faults, for 10 simulated seconds.
+# Without this table, Seedstorm chooses the faults; `seedstorm docs search` says how.
 # [faults]
 # kinds = ["crash", "power_loss", "network", "disk", "clock"]
 "#;

@@ -46,6 +46,9 @@ pub(crate) struct Subject {
     /// A session may be lost in a fault, but has to work at once.
     #[serde(default)]
     pub(crate) is_login: bool,
+    /// An earlier step has the same route.
+    #[serde(default)]
+    pub(crate) is_repeat: bool,
     pub(crate) has_body: bool,
     /// In system calls.
     pub(crate) cost: u64,
@@ -91,12 +94,13 @@ impl<'a> Draw<'a> {
         );
         all.retain(|((_, how, _), _)| self.target.system.faults.allows_trial(*how));
         all.retain(|((_, how, _), place)| !subjects[*place].is_login || *how == TrialKind::Lag);
-        // A step that is far dearer than most is the last of its round.
+        // A step that is far dearer than most is the last of its round, and one that repeats a route waits for a round.
         let mut costs = Vec::from_iter(subjects.iter().map(|it| it.cost));
         costs.sort_unstable();
         let is_dear = |place: usize| subjects[place].cost > DEAR * costs[costs.len() / 2];
         all.sort_by_key(|((round, ..), place)| {
-            (*round >= first_rounds, 2 * round + usize::from(is_dear(*place)))
+            let delay = usize::from(is_dear(*place)) + 3 * usize::from(subjects[*place].is_repeat);
+            (*round >= first_rounds, 2 * round + delay)
         });
         self.breadth = all.partition_point(|((round, ..), _)| *round < first_rounds) as u64;
         let ((_, how, other), place) =
@@ -183,7 +187,11 @@ impl Search {
             return Some(*turn);
         }
         // With several surveys, a seed has to keep the technique that its own is for.
-        let turn = self.turn(if surveys == 1 { seed - trials } else { seed })?;
+        let place = if surveys == 1 { seed - trials } else { seed };
+        // One storm can cost as much as all first trials, and has its own turn after them.
+        let may_wait = surveys == 1 && trials < first.len() as u64;
+        let mut turns = (place..).take(self.schedule.len()).map_while(|it| self.turn(it));
+        let turn = turns.find(|it| !may_wait || it.technique.class != Class::Services)?;
         let had = first.iter().filter(|(it, _)| *it == turn.technique).count() as u64;
         Some(if had > 0 { (turn.technique, had + turn.number) } else { self.breadth_first(occasion, turn) })
     }

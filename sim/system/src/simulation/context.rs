@@ -68,6 +68,8 @@ pub(super) struct Shared {
     pub(super) held_down: Mutex<BTreeSet<usize>>,
     /// By the index of a machine, its latest start; `None` unless somebody wants them.
     pub(super) starts: Mutex<Option<BTreeMap<usize, Start>>>,
+    /// The place for that of a failed trial, if somebody wants it.
+    pub(super) reproducer: Mutex<Option<Arc<Mutex<Option<super::Reproducer>>>>>,
 }
 
 /// A start of a machine's program.

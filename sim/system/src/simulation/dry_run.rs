@@ -20,7 +20,8 @@ pub(super) fn advice(status: Option<u16>) -> &'static str {
     match status {
         None => "Check the workload's `machines`, `port` and `tls`, and that the server listens on 0.0.0.0.",
         Some(401 | 403 | 419) => {
-            "The system starts empty: create the user in an earlier step or in a [[job]], and begin a recording before the login."
+            "The system starts empty: create the user in an earlier step or in a [[job]], and begin a recording before the login. \
+             If the login has worked, this step lacks a token or a right."
         }
         Some(404 | 410) => {
             "Check the path. The system starts empty, so whatever it names has to be made by an earlier step or by a [[job]]."
@@ -32,7 +33,8 @@ pub(super) fn advice(status: Option<u16>) -> &'static str {
             "Compare the method, the headers and the body with what the server expects. If this is a proper answer, name it in `status`."
         }
         Some(_) => {
-            "The reply is not what the step expects. If it is the login page, an earlier login has not worked."
+            "The reply is not what the step expects. A form that comes back says what it lacks, and a login page means \
+             that the session is lost."
         }
     }
 }

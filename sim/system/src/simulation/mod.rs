@@ -59,6 +59,7 @@ use crate::launcher::Launcher;
 use crate::search::{LULL_CALLS, ON_TRIAL, Search, spell_out};
 use crate::spec::OnExit;
 pub use alone::FailedStart;
+pub use flows::Reproducer;
 use reports::record::{Origin, SearchRecord};
 use seedstorm::draw::DrawInput;
 use seedstorm::guided::Source;

@@ -115,10 +115,10 @@ pub(super) fn remove(world: &World) {
     guest::tap::set(None);
 }
 
-/// Logs and compiled code are no data.
+/// Logs, compiled code and files without a name are no data.
 pub(super) fn is_data(path: &Path) -> bool {
     let path = path.to_string_lossy();
-    ![".log", "/log/", "/logs/", "__pycache__", "-shm"].iter().any(|part| path.contains(part))
+    ![".log", "/log/", "/logs/", "__pycache__", "-shm", " (deleted)"].iter().any(|part| path.contains(part))
 }
 
 /// A `SELECT` of the application's own function may write anything.

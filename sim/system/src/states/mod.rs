@@ -15,6 +15,7 @@ mod tests;
 pub(crate) use masks::{Change, Masks, Place};
 pub(crate) use rows::{count_rows, of_body, outline};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 pub(crate) use shapes::{has_date, has_digit, is_serial, without_numbers};
 use std::collections::BTreeMap;
 
@@ -45,6 +46,24 @@ pub(crate) struct State(BTreeMap<Source, BTreeMap<String, Vec<String>>>);
 impl State {
     pub(crate) fn add(&mut self, source: Source, table: &str, rows: impl IntoIterator<Item = String>) {
         self.0.entry(source).or_default().entry(table.to_owned()).or_default().extend(rows);
+    }
+
+    /// How many values in the replies to a read are spelled like `text`. A status is one of them.
+    pub(crate) fn count(&self, read: &str, text: &str) -> usize {
+        fn within(value: &Value, text: &str) -> usize {
+            match value {
+                Value::Array(items) => items.iter().map(|it| within(it, text)).sum(),
+                Value::Object(fields) => fields.values().map(|it| within(it, text)).sum(),
+                Value::String(own) => usize::from(own == text),
+                other => usize::from(serde_json::from_str::<Value>(text).is_ok_and(|it| it == *other)),
+            }
+        }
+        let replies = self.rows((Source::Read, read)).iter().filter_map(|it| serde_json::from_str(it).ok());
+        // A reply without a body has none to count.
+        let in_reply = |it: Value| {
+            within(&it["(status)"], text) + if it[""].is_null() { 0 } else { within(&it[""], text) }
+        };
+        replies.map(in_reply).sum()
     }
 
     fn tables(&self) -> impl Iterator<Item = (Source, &str)> {

@@ -53,6 +53,22 @@ fn has_time_of_day(text: &str) -> bool {
         .any(|it| matches!(it, [b'0'..=b'9', b':', b'0'..=b'5', b'0'..=b'9', b':' | b' ']))
 }
 
+/// As `12/31/2026 18:22` does on that day. On another day, the minute may be that of a booking.
+fn ends_with_the_present(text: &str, now_s: f64) -> bool {
+    let numbers =
+        Vec::from_iter(text.split(|it: char| !it.is_ascii_digit()).filter_map(|it| it.parse::<u32>().ok()));
+    let is_its_day = |days: i32| {
+        let time = UNIX_EPOCH + Duration::from_secs_f64((now_s + f64::from(days) * DAY_S).max(0.0));
+        let date = humantime::format_rfc3339_seconds(time).to_string();
+        [&date[..4], &date[8..10]]
+            .iter()
+            .all(|it| it.parse().is_ok_and(|it| numbers[..numbers.len() - 2].contains(&it)))
+    };
+    matches!(text.as_bytes(), [.., b'0'..=b'9', b':', b'0'..=b'5', b'0'..=b'9'])
+        && numbers.len() > 2
+        && (-1..=2).any(is_its_day)
+}
+
 /// A year of this century, with more around it.
 pub(crate) fn has_date(text: &str) -> bool {
     let numbers = Vec::from_iter(text.split(|it: char| !it.is_ascii_digit()).filter(|it| !it.is_empty()));
@@ -130,7 +146,7 @@ pub(super) fn steady(value: &str, now_s: f64, sent: &str) -> String {
         steady_time(seconds, now_s)
     } else if is_base64 {
         MASK.to_owned()
-    } else if has_time_of_day(text) {
+    } else if has_time_of_day(text) || ends_with_the_present(text, now_s) {
         let is_time = |word: &str| has_digit(word) && word.contains(':') || has_date(word);
         Vec::from_iter(text.split(' ').map(|word| if is_time(word) { MASK } else { word })).join(" ")
     } else if text.starts_with('/') || text.contains("://") || text.ends_with(" ago") {

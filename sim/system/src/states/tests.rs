@@ -36,6 +36,7 @@ fn times_new_ids_and_tokens_are_masked_unasked() {
             json!({ "text": "nR4e0CpLm0Qw1x8Z:t1vB2yQnR4e0CpLm0Q" }),
             json!({ "text": "Xk39dLq0PzA7mW2cRt5Ub1E" }),
         ),
+        (json!({ "text": "Edited 01/01/2022 00:21" }), json!({ "text": "Edited 01/01/2022 00:22" })),
         (json!({ "clock_offset_ms": 0 }), json!({ "clock_offset_ms": -1 })),
         (json!({ "tags": ["a", "b"] }), json!({ "tags": ["b", "a"] })),
     ] {
@@ -50,6 +51,7 @@ fn amounts_old_ids_zeros_and_what_was_sent_are_compared() {
     for (one, other) in [
         (json!({ "offset_ms": 5 }), json!({ "offset_ms": 0 })),
         (json!({ "total_ms": 5 }), json!({ "total_ms": 10 })),
+        (json!({ "slot": "03/17/2022 09:00" }), json!({ "slot": "03/17/2022 09:30" })),
         (json!({ "stock": 8 }), json!({ "stock": 13 })),
         (json!({ "id": 1 }), json!({ "id": 2 })),
         (json!({ "owner_id": null }), json!({ "owner_id": 2 })),

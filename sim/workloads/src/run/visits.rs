@@ -40,7 +40,8 @@ impl Session {
         }
     }
 
-    /// A flow may work only once, so whatever the server answers by itself is service.
+    /// A flow may work only once, so whatever the server answers by itself is service. That includes a rate limit: to log
+    /// in again and again is no user's habit, and may keep a client locked out for good.
     async fn take_step(&mut self, visitor: &mut Visitor, number: usize) -> Result<(), Failure> {
         let flow = &self.run.workload.flow;
         let reply = visitor.take(&flow[number], &mut self.walk, None).await;
@@ -54,7 +55,7 @@ impl Session {
         };
         let reason = Reason { text: in_keys(&text), sign: sign_of(failure), ..Reason::default() };
         Err(match reason.sign {
-            Some(Sign::WrongReply | Sign::Http(..400)) => Failure::declined(&reason.text),
+            Some(Sign::WrongReply | Sign::Http(..400 | 429)) => Failure::declined(&reason.text),
             _ => Failure::of(failure.reading(), reason),
         })
     }

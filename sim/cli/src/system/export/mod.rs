@@ -6,11 +6,13 @@
 //! | `files` | the user's files that a replay needs |
 //! | `secrets` | what is kept back of them, of the disk and of the logs |
 //! | `versions` | the programs, and what they say of themselves |
+//! | `real` | the reproducer of a failed trial, for real processes |
 //! | `readme` | the report |
 
 mod files;
 mod place;
 mod readme;
+mod real;
 mod secrets;
 mod versions;
 
@@ -30,7 +32,7 @@ use seedstorm_console::{eprintln, println, read_text};
 use seedstorm_runner::cli::flags::NamedRun;
 use seedstorm_runner::cli::{NamesCase, Payloads};
 use seedstorm_system::redaction::Author;
-use seedstorm_system::{FailedStart, SystemScenario};
+use seedstorm_system::{FailedStart, Reproducer, SystemScenario};
 use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -95,12 +97,14 @@ impl Export {
         let first = told.outcome.result.violations.first();
         let start = first.map(|it| system.failed_start(plan.clone(), it, files.system_directory()));
         let start = start.transpose()?.flatten();
+        let reproducer = first.filter(|_| program.payloads).map(|_| system.reproducer(plan.clone()));
+        let reproducer = reproducer.transpose()?.flatten();
         let programs = versions::of(system, plan, &inputs, &here)?;
 
         let mut secrets = if self.with_secrets {
             Secrets::default()
         } else {
-            find_secrets(system, &files, &inputs, &told, start.as_ref())?
+            find_secrets(system, &files, &inputs, &told, (start.as_ref(), reproducer.as_ref()))?
         };
 
         place.clear()?;
@@ -113,6 +117,7 @@ impl Export {
         if let Some(start) = start.as_ref().filter(|_| program.payloads) {
             save_start(out, start, &mut secrets).with_context(cannot_write)?;
         }
+        reproducer.iter().try_for_each(|it| real::save(out, it, &mut secrets)).with_context(cannot_write)?;
         let difference = self.try_replay(out)?;
         let (start, payloads) = (start.as_ref(), program.payloads);
         let readme = Readme {
@@ -123,6 +128,7 @@ impl Export {
             files,
             secrets,
             start,
+            reproducer: reproducer.as_ref(),
             payloads,
             difference,
             out,
@@ -165,10 +171,11 @@ fn find_secrets(
     files: &Files,
     inputs: &Inputs,
     told: &Told,
-    start: Option<&FailedStart>,
+    (start, reproducer): (Option<&FailedStart>, Option<&Reproducer>),
 ) -> anyhow::Result<Secrets> {
     let mut redaction = system.redaction(&told.outcome.plan)?;
     files.teach(&mut redaction, inputs, system).context("cannot look for secrets in your files")?;
+    reproducer.iter().for_each(|it| it.teach(&mut redaction));
     for (path, bytes) in start.into_iter().flat_map(files_of_disk) {
         redaction.learn(Author::Run, &path, &bytes);
     }

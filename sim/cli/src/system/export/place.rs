@@ -7,7 +7,8 @@ use std::io::ErrorKind::NotFound;
 use std::path::{Path, PathBuf};
 
 const MARK: &str = ".seedstorm-export";
-const WRITTEN: [&str; 9] = ["README.md", "run.sh", "disk", "files", CASE, EVENTS, HISTORY, OUTPUT, TIMELINE];
+const WRITTEN: [&str; 10] =
+    ["README.md", "run.sh", "disk", "files", super::real::DIRECTORY, CASE, EVENTS, HISTORY, OUTPUT, TIMELINE];
 
 pub(super) struct Place(PathBuf);
 

@@ -12,14 +12,14 @@ use seedstorm::campaign::record::Surroundings;
 use seedstorm::campaign::story::Told;
 use seedstorm_console::read_text;
 use seedstorm_system::redaction::Author;
-use seedstorm_system::{FailedStart, SystemScenario};
+use seedstorm_system::{FailedStart, Reproducer, SystemScenario};
 use std::path::{Path, PathBuf};
 
 const MOST_LOG_LINES: usize = 30;
 const MOST_LISTED: usize = 40;
 const LONGEST_LINE: usize = 400;
 
-const CONTENTS: [(&str, &str); 8] = [
+const CONTENTS: [(&str, &str); 9] = [
     (TIMELINE, "the story and the timeline, for a browser"),
     (OUTPUT, "all that the programs have printed"),
     (HISTORY, "the operations of the clients"),
@@ -31,6 +31,7 @@ const CONTENTS: [(&str, &str); 8] = [
     ),
     ("disk", "the disk before the start that failed"),
     ("run.sh", "that start, without Seedstorm"),
+    (super::real::DIRECTORY, "the requests and the fault, and a script that repeats them on real processes"),
 ];
 
 pub(super) struct Readme<'a> {
@@ -41,6 +42,7 @@ pub(super) struct Readme<'a> {
     pub(super) files: Files,
     pub(super) secrets: Secrets,
     pub(super) start: Option<&'a FailedStart>,
+    pub(super) reproducer: Option<&'a Reproducer>,
     pub(super) payloads: bool,
     /// What a replay of the export has said, if it was another run.
     pub(super) difference: Option<String>,
@@ -78,6 +80,7 @@ impl Readme<'_> {
             self.violations(),
             account,
             self.start(),
+            self.reproducer(),
             self.logs(),
             self.versions(),
             self.settings(),
@@ -116,6 +119,23 @@ impl Readme<'_> {
              the program on a copy of them:\n\n    sh run.sh\n\nIt needs the program on `PATH`, or Docker for an image. \
              The machines' addresses are replaced by 127.0.0.N, and no other\nmachine runs. The program listens \
              wherever the command and its own defaults say, so read the script first.\nSeedstorm has not run it.\n\n"
+        )
+    }
+
+    fn reproducer(&self) -> String {
+        let Some(Reproducer { machine, .. }) = self.reproducer else { return String::new() };
+        let (flag, about) = machine.as_ref().map_or_else(Default::default, |machine| {
+            let about = format!(
+                " `PID` is the first process of `{machine}`. The script traces it to meet the same statement,\nwhich \
+                 usually needs root, and it kills that process if the fault is a kill."
+            );
+            (" --pid PID", about)
+        });
+        format!(
+            "## Without Seedstorm\n\nStart a test instance with empty data. This sends it the same requests with the \
+             same fault, and says whether the\nreads show the same damage:\n\n    python3 real/reproduce.py \
+             http://127.0.0.1:PORT{flag}\n\nIt needs Python 3.10.{about}\nWith `--calm`, it sends the requests without \
+             the fault, as a control. Seedstorm has not run it.\n\n"
         )
     }
 
@@ -224,6 +244,10 @@ impl Readme<'_> {
             lines
                 .push(format!("  `sh run.sh` there starts {} on its disk, without Seedstorm", start.machine));
         }
+        lines.extend(self.reproducer.map(|_| {
+            "  `python3 real/reproduce.py` there repeats the failure on real processes, without Seedstorm"
+                .to_owned()
+        }));
         let list = |files: &[PathBuf]| paths(files).join(", ");
         if !self.files.left_out.is_empty() {
             lines.push(format!(

@@ -91,7 +91,7 @@ impl Secrets {
     }
 
     /// Only the strings among its values: a password may be a number that is also a time, or a word that is also a key.
-    fn json(&self, text: &str) -> String {
+    pub(super) fn json(&self, text: &str) -> String {
         let (mut bytes, masked) = (text.as_bytes().to_vec(), self.text(Author::Run, text));
         let (mut opened, mut is_escaped) = (None, false);
         for (at, byte) in text.bytes().enumerate() {

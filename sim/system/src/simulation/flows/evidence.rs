@@ -4,12 +4,13 @@ use super::judge::{Alarm, Flaw};
 use super::scene::{Answer, Scene, Sight};
 use super::staging::Setting;
 use crate::driver::Found;
-use crate::simulation::wiretap::Heard;
+use crate::simulation::wiretap::{Heard, Peer};
 use crate::states::{Change, Source};
 use reports::story::{Line, Tone};
 use seedstorm::plan::TrialKind;
 use seedstorm_template::secrets::is_secret;
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 /// Of the reads, and of the stores.
 const MOST_CHANGES: usize = 5;
@@ -29,6 +30,27 @@ pub(super) fn checker(how: TrialKind) -> &'static str {
 fn clip(text: &str, width: usize) -> String {
     let text = text.replace(char::is_control, " ");
     if text.chars().count() > width { text.chars().take(width - 1).chain(['…']).collect() } else { text }
+}
+
+/// The last change of a file that no sync has followed.
+fn unsynced(log: &[Heard]) -> Option<String> {
+    let changes = Vec::from_iter(log.iter().filter_map(|it| match &it.to {
+        Peer::File(path) if it.sqlite_file().is_none() => Some((it.shape.split(' ').next()?, path.as_path())),
+        _ => None,
+    }));
+    changes.iter().enumerate().rev().find_map(|(place, (deed, path))| {
+        let is_synced =
+            |path: Option<&Path>| changes[place..].iter().any(|it| it.0 == "sync" && Some(it.1) == path);
+        match *deed {
+            "write" if !is_synced(Some(path)) => {
+                Some(format!("{} was written, and not synced.", path.display()))
+            }
+            "rename" if !is_synced(path.parent()) => {
+                Some(format!("A file was renamed to {}, and its directory was not synced.", path.display()))
+            }
+            _ => None,
+        }
+    })
 }
 
 /// The settings by which a store loses what it has committed.
@@ -79,6 +101,11 @@ impl Alarm {
             Flaw::Volatile => {
                 ("volatile-data", format!("is gone, as it is after an orderly restart: {tables}"))
             }
+            Flaw::UnsyncedCommit => (
+                "unsynced-commit",
+                "is undone, since SQLite does not sync the removal of its journal. `PRAGMA synchronous = EXTRA` keeps it"
+                    .into(),
+            ),
             Flaw::BestEffort => {
                 ("best-effort", format!("shows that a call to an external machine has failed: {tables}"))
             }
@@ -107,25 +134,12 @@ impl Setting<'_> {
         let tables = clip(&tables.join(", "), 2 * WIDTH);
         let (checker, gist) = alarm.words(how, &tables);
         let mut found = Found::new(checker, sight.at_ns, format!("after {cause}, `{name}` {gist}"));
-        (found.signature.request, found.signature.error) = match flaw {
-            // One setting of a store loses any step.
-            Flaw::Lost
-                if how == TrialKind::PowerLoss
-                    && sight.log.iter().any(|it| it.commits || it.sqlite_file().is_some()) =>
-            {
-                (None, Some("a power loss takes what a store has committed".into()))
-            }
-            Flaw::OnlyStored | Flaw::Gap | Flaw::RepairedByRetry | Flaw::RepairedInTime | Flaw::Volatile => {
-                (None, Some(tables))
-            }
-            Flaw::BestEffort | Flaw::BothAccepted | Flaw::ServerError(_) | Flaw::Stale(_) => {
-                (Some(name), None)
-            }
-            Flaw::Lasting if how != TrialKind::Race && !scene.retries.is_empty() => {
-                (Some(name), Some("it stays half done".into()))
-            }
-            _ => (Some(name), Some(how.words(other.as_deref()))),
-        };
+        (found.signature.request, found.signature.error) = self.cause_of(alarm, sight, tables);
+        if matches!(flaw, Flaw::OnlyStored | Flaw::RepairedByRetry | Flaw::RepairedInTime | Flaw::Gap) {
+            let rows = self.rows(&damage.changes);
+            let first = Vec::from_iter(rows.iter().take(2).map(|line| line.trim())).join("; ");
+            found.evidence += &format!(" ({first})");
+        }
         if flaw.fails() {
             let order = Vec::from_iter(damage.order.iter().map(|it| self.user.name(it.step))).join(", then ");
             let title = format!(
@@ -142,10 +156,50 @@ impl Setting<'_> {
             if *flaw == Flaw::Lost && how == TrialKind::PowerLoss {
                 found.evidence.extend(durability_advice(&sight.log).map(|it| format!("\n{it}")));
             }
+            if how == TrialKind::PowerLoss {
+                found.evidence.extend(unsynced(&sight.log).map(|it| format!("\n{}", self.user.hide(&it))));
+            }
             found.clues.lines =
                 self.story(at, scene, sight, format!("{checker}: `{}` {gist}", self.user.name(self.step)));
         }
         found.about(&self.user.context.system, self.user.load)
+    }
+
+    /// The request and the error of its signature. One defect fails many trials, and should be one cause.
+    fn cause_of(&self, alarm: &Alarm, sight: &Sight, tables: String) -> (Option<String>, Option<String>) {
+        let Alarm { scene, flaw, damage } = alarm;
+        let (how, route) = (scene.how.unwrap_or(TrialKind::Race), self.user.route(self.step));
+        let other = scene.requests.iter().map(|it| self.user.route(it.step)).find(|it| *it != route);
+        let stored = Vec::from_iter(damage.changes.iter().filter(|it| it.place.0 == Source::Store));
+        let is_an_update = !stored.is_empty() && stored.iter().all(|it| it.is_only_in(|_, _| true));
+        match flaw {
+            // One setting of a store loses any step.
+            Flaw::Lost
+                if how == TrialKind::PowerLoss
+                    && sight.log.iter().any(|it| it.commits || it.sqlite_file().is_some()) =>
+            {
+                (None, Some("a power loss takes what a store has committed".into()))
+            }
+            Flaw::UnsyncedCommit => (None, None),
+            Flaw::OnlyStored | Flaw::Gap | Flaw::RepairedByRetry | Flaw::RepairedInTime | Flaw::Volatile => {
+                (None, Some(tables))
+            }
+            Flaw::BestEffort | Flaw::BothAccepted | Flaw::ServerError(_) | Flaw::Stale(_) => {
+                (Some(route), None)
+            }
+            // Whoever reads and then writes a column loses its updates to every other writer.
+            Flaw::Lasting | Flaw::Lost if how == TrialKind::Race && is_an_update => {
+                let cells = stored
+                    .iter()
+                    .flat_map(|it| it.columns().into_iter().map(|own| format!("{} {own}", it.place.1)));
+                let cells = Vec::from_iter(BTreeSet::from_iter(cells)).join(", ");
+                (None, Some(format!("a race changes {}", clip(&cells, 2 * WIDTH))))
+            }
+            Flaw::Lasting if how != TrialKind::Race && !scene.retries.is_empty() => {
+                (Some(route), Some("it stays half done".into()))
+            }
+            _ => (Some(route), Some(how.words(other.as_deref()))),
+        }
     }
 
     fn rows(&self, changes: &[Change]) -> Vec<String> {
@@ -186,6 +240,7 @@ impl Setting<'_> {
                             ),
                             _ => clip(&text, WIDTH / 3),
                         });
+                        let column = if column.is_empty() { "its content" } else { column };
                         if got == wanted {
                             format!("    {column} differs")
                         } else {

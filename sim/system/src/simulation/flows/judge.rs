@@ -3,16 +3,31 @@
 
 use super::references::{Damage, Order, References, Stop, reference};
 use super::scene::{Depth, Scene, Sight, Variation};
-use crate::simulation::wiretap::Heard;
+use super::staging::Setting;
+use crate::simulation::wiretap::{Heard, Peer};
 use crate::states::{Change, Place, Source, has_date, is_serial};
 use seedstorm::plan::TrialKind;
 use std::collections::BTreeSet;
+use std::path::Path;
+
+const SESSIONS: [&str; 3] = ["session", "sessions", "django_session"];
 
 /// What is wrong with a scene.
 pub(super) struct Alarm {
     pub(super) scene: Scene,
     pub(super) flaw: Flaw,
     pub(super) damage: Damage,
+}
+
+impl Alarm {
+    /// A session is saved beside the data, whenever a request ends. Its messages and counters are not worth a warning.
+    pub(super) fn is_only_in_sessions(&self) -> bool {
+        let is_of_sessions = |it: &Change| {
+            let table = it.place.1.split_once(": ").and_then(|(_, rest)| rest.split(' ').next());
+            table.is_some_and(|it| SESSIONS.contains(&it))
+        };
+        self.flaw == Flaw::OnlyStored && self.damage.changes.iter().all(is_of_sessions)
+    }
 }
 
 #[derive(Clone, PartialEq, Eq)]
@@ -35,6 +50,8 @@ pub(super) enum Flaw {
     RepairedInTime,
     /// A call that the file does not call a promise has failed, and the application shows that.
     BestEffort,
+    /// A power loss has undone the last commit, as SQLite allows by default.
+    UnsyncedCommit,
     /// An orderly restart loses it too.
     Volatile,
     /// One after the other, the second would have been refused.
@@ -129,6 +146,12 @@ impl<'a> Judge<'a> {
             let is_odd = in_doubt.is_empty() && self.is_one_refused(&orders).await?;
             return Ok(is_odd.then_some(Alarm { scene: first, flaw: Flaw::BothAccepted, damage }));
         }
+        if scene.how == Some(TrialKind::PowerLoss)
+            && self.rests_on_an_unlink(&sight)
+            && !damage.changes.is_empty()
+        {
+            return Ok(Some(Alarm { scene: first, flaw: Flaw::UnsyncedCommit, damage }));
+        }
         let marks = |it: &Change| {
             (
                 damage.order.clone(),
@@ -148,6 +171,23 @@ impl<'a> Judge<'a> {
             self.hidden.extend(marks);
         }
         Ok(alarm)
+    }
+
+    /// Whether all that a step has left unsynced is the removal of SQLite's journal. That is how SQLite commits unless it
+    /// is told otherwise, so it says nothing about the application.
+    fn rests_on_an_unlink(&self, sight: &Sight) -> bool {
+        let Setting { rehearsal, step, .. } = self.references.setting;
+        let is_own = |it: &&Heard| !rehearsal.background.contains(&it.shape) || it.sqlite_file().is_some();
+        let changes = Vec::from_iter(
+            sight.log.iter().filter(is_own).filter(|it| it.is_on_disk() || !it.writes.is_empty()),
+        );
+        let last =
+            changes.last().filter(|it| it.shape.starts_with("change ") && it.shape.ends_with("-journal"));
+        let Some(database) = last.and_then(|it| it.sqlite_file()).map(Path::new) else { return false };
+        let is_of_it = |it: &&Heard| {
+            it.sqlite_file().is_some() || matches!(&it.to, Peer::File(path) if database.starts_with(path))
+        };
+        changes.iter().all(is_of_it) && !rehearsal.has_loose_ends(*step)
     }
 
     /// Whether each serial order of two requests refuses one. To delete something twice harms nobody.

@@ -8,6 +8,7 @@
 //! | `trial`, `edges` | the scenes of one `flow_trial` |
 //! | `scene`, `staging`, `references` | one of those, playing it, and its reference runs |
 //! | `judge`, `evidence` | whether it has done damage, and that in words |
+//! | `reproducer` | the same scene for real processes |
 
 mod edges;
 mod evidence;
@@ -16,9 +17,12 @@ mod origin;
 mod preparation;
 mod references;
 mod rehearsal;
+mod reproducer;
 mod review;
 mod scene;
 mod staging;
 mod stores;
 mod trial;
 mod user;
+
+pub use reproducer::Reproducer;

@@ -87,12 +87,15 @@ impl Context {
         } else {
             self.detour(aside()).await.map_err(mistake)?.flatten()
         };
-        // Where a program has ended, the run itself has to show that.
-        let rehearsal = match rehearsed {
+        // Where a program has ended or a step has failed, the run itself has to show that, with its logs.
+        let rehearsal = match rehearsed.filter(|it| user.review(it).is_ok()) {
             Some(rehearsal) => rehearsal,
-            None => user.rehearse(|step, reply| self.show_reply(&user.name(step), reply)).await,
+            None => {
+                let rehearsal = user.rehearse(|step, reply| self.show_reply(&user.name(step), reply)).await;
+                user.review(&rehearsal).map_err(mistake)?;
+                rehearsal
+            }
         };
-        user.review(&rehearsal).map_err(mistake)?;
         let subjects = user.subjects(&rehearsal);
         // A plan of `--faults` has neither knob, and its campaign has no trials.
         let is_searched = [ON_TRIAL, LULL_CALLS].iter().any(|knob| self.knobs.contains_key(knob.name));
@@ -144,6 +147,7 @@ impl User<'_> {
         mut order: impl FnMut() -> Option<Action>,
     ) -> Result<bool, Halt> {
         let (began, tried, mut walk) = (Instant::now(), self.tried(rehearsal), Walk::default());
+        let mut before = Vec::new();
         for (number, step) in self.steps().iter().enumerate() {
             if let Some(place) = tried.iter().position(|it| *it == number).filter(|_| order().is_none()) {
                 sleep_until(began + Duration::from_millis(place as u64 * STEP_MS + 50)).await;
@@ -159,10 +163,11 @@ impl User<'_> {
                         Some(trial_name(&step, how, other.as_deref())).filter(|_| !thorough);
                     for step in rival.and_then(|it| self.way_to(rehearsal, it, number)).unwrap_or_default() {
                         self.send(step, &mut walk).await;
+                        before.push(step);
                     }
                     sleep(2 * PAUSE).await;
                     self.context.stage.world().write_back_disks();
-                    let setting = Setting { user: self, rehearsal, stores, step: number, walk };
+                    let setting = Setting { user: self, rehearsal, stores, step: number, walk, before };
                     return Box::pin(setting.hold_a_trial(&Charge {
                         how,
                         other: rival,
@@ -175,6 +180,7 @@ impl User<'_> {
                     if rehearsal.parts[number].role == Role::Write && !after.contains(&name) => {}
                 _ => {
                     self.go_on(number, &mut walk).await;
+                    before.push(number);
                     self.pause_after(step).await;
                 }
             }

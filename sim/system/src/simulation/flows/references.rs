@@ -28,6 +28,8 @@ pub(super) type Order = Vec<Request>;
 pub(super) struct Damage {
     pub(super) order: Order,
     pub(super) changes: Vec<Change>,
+    /// The same for each order that was allowed.
+    pub(super) from_each: Vec<(Order, Vec<Change>)>,
 }
 
 pub(super) struct References<'a> {
@@ -145,14 +147,13 @@ impl<'a> References<'a> {
             let allowed = self.see(&reference(order, depth)).await?;
             let mut changes = self.masks(depth).await?.difference(state, &allowed.state);
             changes.retain(counts);
-            all.push(Damage { order: order.clone(), changes });
-            if all.last().is_some_and(|it| it.changes.is_empty()) {
+            all.push((order.clone(), changes));
+            if all.last().is_some_and(|it| it.1.is_empty()) {
                 break;
             }
         }
-        let size = |damage: &Damage| {
-            damage
-                .changes
+        let size = |(_, changes): &&(Order, Vec<Change>)| {
+            changes
                 .iter()
                 .map(|it| match it.columns().len() {
                     0 => 3,
@@ -160,7 +161,8 @@ impl<'a> References<'a> {
                 })
                 .sum::<usize>()
         };
-        Ok(all.into_iter().min_by_key(size).unwrap_or_default())
+        let (order, changes) = all.iter().min_by_key(size).cloned().unwrap_or_default();
+        Ok(Damage { order, changes, from_each: all })
     }
 
     /// The same, after learning from each order for as long as there is a difference.

@@ -22,6 +22,7 @@ pub(super) const MOST_SUBJECTS: usize = 200;
 pub(super) const MOST_OF_A_ROUTE: usize = 3;
 const LOGINS: [&str; 7] = ["login", "signin", "session", "token", "auth", "logon", "jwt"];
 const PASSWORDS: [&str; 5] = ["passw", "pwd", "\"pass\"", "pass=", "client_secret"];
+const FORM_TOKENS: [&str; 5] = ["csrf", "xsrf", "nonce", "sectok", "sesskey"];
 const LOGOUTS: [&str; 3] = ["logout", "signout", "logoff"];
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -71,6 +72,12 @@ fn calls() -> u64 {
 fn is_a_logout(path: &str) -> bool {
     let mut words = path.split(|it: char| !it.is_alphanumeric());
     words.any(|word| LOGOUTS.iter().any(|it| word.starts_with(it) || word.ends_with(it)))
+}
+
+/// A link is guarded against forgery only if it changes something. `path` is in small letters.
+fn has_a_form_token(path: &str) -> bool {
+    let mut names = path.split(['?', '&']).skip(1).filter_map(|it| it.split('=').next());
+    names.any(|name| FORM_TOKENS.iter().any(|it| name.contains(it)))
 }
 
 /// As GraphQL says that a request has failed.
@@ -152,6 +159,10 @@ impl User<'_> {
                 && all.written(part).is_empty()
                 && !part.has_password
                 && !part.own.iter().any(|it| it.is_opaque || it.is_on_disk() || self.is_external(it));
+            // SQLite does not tell the time of a session from other data, so beside a token any write counts.
+            let writes_at_all = part.own.iter().any(|it| !it.writes.is_empty() || it.is_on_disk());
+            let is_a_command = has(&["delete", "remove"]) && !all.written(part).is_empty()
+                || has_a_form_token(&path) && writes_at_all;
             all.parts[number].role = match () {
                 () if part.failure.is_some()
                     || part.status.is_none_or(|status| status >= 400 && !step.is_safe()) =>
@@ -167,11 +178,7 @@ impl User<'_> {
                 {
                     Role::Login
                 }
-                () if step.is_safe() && (!has(&["delete", "remove"]) || all.written(part).is_empty())
-                    || only_asks =>
-                {
-                    Role::Read
-                }
+                () if step.is_safe() && !is_a_command || only_asks => Role::Read,
                 () => Role::Write,
             };
         }
@@ -186,7 +193,9 @@ impl User<'_> {
         let mut counts = BTreeMap::new();
         let is_rare = |number: &usize| {
             let step = &self.steps()[*number];
-            let route = (&step.method, without_numbers(&step.path), all.written(&all.parts[*number]));
+            let operation = step.name.split(['(', ')']).nth(1);
+            let route =
+                (&step.method, without_numbers(&step.path), operation, all.written(&all.parts[*number]));
             *counts.entry(route).and_modify(|count| *count += 1).or_insert(1) <= MOST_OF_A_ROUTE
         };
         let mut tried = Vec::from_iter(all.with_role(Role::Write).filter(is_rare).take(MOST_SUBJECTS));
@@ -223,6 +232,7 @@ impl User<'_> {
                     .map(|it| self.name(it))
                     .collect(),
                 is_login: part.role == Role::Login,
+                is_repeat: self.route(number) != self.name(number),
                 has_body: part.has_body,
                 cost: part.cost,
                 calls: part.own.iter().any(|it| !it.is_on_disk()),

@@ -34,9 +34,10 @@ impl User<'_> {
         };
         if let Some((step, words, status)) = failed.iter().find(|it| is_needed(it.0)) {
             return Err(format!(
-                "the step `{}` fails: {words}\n{}\n`seedstorm test --dry-run` shows each reply. The simulated date is {:.10}.",
+                "the step `{}` fails: {words}\n{}\n{}The simulated date is {:.10}.",
                 self.name(*step),
                 advice(if rehearsal.parts[*step].is_logged_out { Some(401) } else { *status }),
+                if context.listener.is_none() { "`seedstorm test --dry-run` shows each reply. " } else { "" },
                 humantime::format_rfc3339(
                     UNIX_EPOCH + Duration::from_millis(context.stage.world().date_ms())
                 )

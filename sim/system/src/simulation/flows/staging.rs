@@ -36,6 +36,8 @@ pub(super) struct Setting<'a> {
     pub(super) stores: &'a Stores,
     pub(super) step: usize,
     pub(super) walk: Walk,
+    /// The steps that have led to it.
+    pub(super) before: Vec<usize>,
 }
 
 /// A request's answer, and what the user has after it.
@@ -298,15 +300,20 @@ impl Setting<'_> {
     }
 
     /// The earlier pages that a step has its tokens from.
-    fn forms_of(&self, step: usize) -> BTreeSet<usize> {
+    pub(super) fn forms_of(&self, step: usize) -> BTreeSet<usize> {
         let steps = self.user.steps();
         let giver = |name| (0..step).rfind(|it| steps[*it].gives.contains(name));
         steps[step].needs.iter().filter_map(giver).filter(|it| steps[*it].is_safe()).collect()
     }
 
-    async fn log_in(&self, walk: &mut Walk) {
+    /// The logins so far, each after its form.
+    pub(super) fn login(&self) -> Vec<usize> {
         let logins = self.rehearsal.with_role(Role::Login).filter(|it| *it < self.step);
-        for number in logins.flat_map(|login| self.forms_of(login).into_iter().chain([login])) {
+        logins.flat_map(|login| self.forms_of(login).into_iter().chain([login])).collect()
+    }
+
+    async fn log_in(&self, walk: &mut Walk) {
+        for number in self.login() {
             self.user.insist(number, walk, &Backoff::new(self.user.context.system.faults.recovery)).await;
         }
     }

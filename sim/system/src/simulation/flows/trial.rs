@@ -71,6 +71,10 @@ impl Setting<'_> {
                 let sight = self.play(&alarm.scene).await?;
                 let found = self.finding(&at, &alarm, &sight);
                 context.shared.tally.lock().failed_at = Some(at);
+                if let Some(wanted) = &*context.shared.reproducer.lock() {
+                    let finding = found.evidence.lines().next().unwrap_or_default();
+                    *wanted.lock() = self.reproducer(&alarm, &sight, &judge.references, finding);
+                }
                 return Err(driver.violation(found));
             }
             Err(Stop::Trouble(scene)) => {
@@ -125,7 +129,7 @@ impl Setting<'_> {
                 TrialKind::Lag => judge_a_lag(judge, scene).await?,
                 _ => judge.judge(&scene).await?,
             };
-            let Some(alarm) = alarm else { continue };
+            let Some(alarm) = alarm.filter(|it| !it.is_only_in_sessions()) else { continue };
             let (found, driver) = (
                 self.finding(&at, &alarm, &*judge.references.see(&alarm.scene).await?),
                 Driver::new(context),

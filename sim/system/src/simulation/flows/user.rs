@@ -56,6 +56,13 @@ impl User<'_> {
         self.hide(&self.steps()[step].name)
     }
 
+    /// Its name without the number that tells it from earlier steps of that name.
+    pub(super) fn route(&self, step: usize) -> String {
+        let name = self.name(step);
+        let numbered = name.rsplit_once(" #").filter(|(_, number)| number.parse::<u32>().is_ok());
+        numbered.map_or(&*name, |(route, _)| route).to_owned()
+    }
+
     pub(super) fn hide(&self, text: &str) -> String {
         self.context.notes().outputs.secrets(&self.context.system).hide(text)
     }

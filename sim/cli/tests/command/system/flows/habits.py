@@ -54,6 +54,8 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self):
         with connect() as db:
+            if "action=renew" in self.path:
+                change(db, "/renew")
             rows = db.execute("SELECT value FROM row WHERE id < 2").fetchall()
         self.answer(302 if self.path == "/private" else 200, [] if self.path.endswith("=other") else rows)
 

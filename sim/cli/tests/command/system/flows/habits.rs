@@ -61,6 +61,28 @@ fn a_lost_update_of_a_date_is_found_in_a_large_table_and_by_the_second_of_two_ma
 }
 
 #[test]
+fn a_link_with_a_token_against_forgery_is_put_on_trial() {
+    let steps = [("GET", "/?action=renew&csrf=1", 200), ("GET", "/rows", 200)];
+    visit(&steps).assert_says(
+        &file("races", ""),
+        2,
+        1,
+        &["`GET / (renew)` leaves what no serial order does"],
+    );
+}
+
+#[test]
+fn the_default_of_sqlite_is_one_warning_for_all_steps() {
+    let sandbox = visit(&[("POST", "/renew", 200), ("POST", "/invite", 200), ("GET", "/rows", 200)]);
+    sandbox.assert_says(
+        &file("durability", ""),
+        3,
+        0,
+        &["1 warning", "unsynced-commit", "synchronous = EXTRA"],
+    );
+}
+
+#[test]
 fn a_code_of_letters_that_is_drawn_in_memory_is_no_damage() {
     visit(&[("POST", "/invite", 200), ("GET", "/rows", 200)]).assert_says(
         &file("races", ""),

@@ -1,6 +1,8 @@
 //! `kind = "flows"`, on the shop of `tests/flows` with SQLite.
 
+mod agents;
 mod habits;
+mod real;
 
 use crate::Sandbox;
 

@@ -1,0 +1,113 @@
+//! The results of the runner's commands, as `--json` has them.
+
+use crate::answer::{Answer, Cause, KeptCase, Warning};
+use reports::causes::causes;
+use reports::model::{Report, SeedResult, SeedVerdict};
+use reports::record::{self, CaseOutcome, RunRecord};
+use reports::story::Story;
+use reports::verdict::Verdict;
+use reports::{bundle, terminal};
+use seedstorm_runner::cli::{Minimized, Replayed};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+pub(super) fn of_campaign(exit_code: u8, report: &Report, out: &Path) -> Answer {
+    let (verdict, simulation) = (Verdict::of(report), report.simulation.clone().unwrap_or_default());
+    let cause = |all: reports::causes::Cause<'_>| {
+        let own = of_run(all.shown, all.story());
+        let title = all.signature().map_or(own.title, |it| it.to_string());
+        Cause { title, seeds: all.seeds(), known_entry: all.entry(), ..own }
+    };
+    let record = simulation.record();
+    let telling = record.cases.iter().filter(|it| it.outcome <= CaseOutcome::Unproven);
+    let of_cases = telling.filter_map(|case| {
+        let run = case.result.as_ref().filter(|it| it.verdict != SeedVerdict::Held)?;
+        Some(Cause { case: Some(case.file.clone()), ..of_run(run, run.story()) })
+    });
+    let causes = Vec::from_iter(of_cases.chain(causes(&simulation).into_iter().map(cause)));
+    let of_all = RunRecord { warnings: record.warnings.clone(), ..RunRecord::default() };
+    let runs = simulation.seeds.iter().chain(record.cases.iter().filter_map(|it| it.result.as_ref()));
+    Answer {
+        exit_code,
+        verdict: Some(verdict.overall().label()),
+        summary: verdict.simulation.sentence,
+        kept_cases: record.cases.iter().map(kept_case).collect(),
+        files: [bundle::PAGE, bundle::DATA].map(|name| out.join(name).display().to_string()).into(),
+        next: causes.first().map(|it| it.replay.clone()),
+        causes,
+        ..remarks(runs.map(SeedResult::record).chain([of_all]))
+    }
+}
+
+pub(super) fn of_replay(replayed: Replayed, case: Option<&Path>) -> Answer {
+    let Replayed { exit_code, verdict, deciding, kept, is_recorded_run, differences } = replayed;
+    let cause = (deciding.verdict != SeedVerdict::Held).then(|| Cause {
+        case: case.map(|it| it.display().to_string()),
+        ..of_run(&deciding, deciding.story())
+    });
+    let mut answer = remarks([deciding.record()]);
+    answer.notes.extend(differences.iter().map(|it| format!("it differs from the recorded run: {it}")));
+    Answer {
+        exit_code,
+        verdict: Some(verdict.label()),
+        summary: match &kept {
+            Some(kept) => kept.text(),
+            None if deciding.is_set_aside() => "all of its findings are known".to_owned(),
+            None => format!("seed {} {}", deciding.seed, verdict.label()),
+        },
+        causes: Vec::from_iter(cause),
+        kept_cases: kept.iter().map(kept_case).collect(),
+        is_recorded_run,
+        ..answer
+    }
+}
+
+pub(super) fn of_shrinking(Minimized { file, result, mut sentences }: Minimized) -> Answer {
+    let file = file.display().to_string();
+    let cause =
+        Cause { case: Some(file.clone()), replay: result.replay.clone(), ..of_run(&result, result.story()) };
+    Answer {
+        summary: sentences.remove(0),
+        notes: sentences,
+        next: Some(result.replay),
+        causes: vec![cause],
+        files: vec![file],
+        ..Answer::default()
+    }
+}
+
+/// The warnings and omissions of runs, each once.
+pub(super) fn remarks(records: impl IntoIterator<Item = RunRecord>) -> Answer {
+    let (mut warnings, mut notes) = (BTreeMap::new(), BTreeSet::new());
+    for record in records {
+        record.warnings.into_iter().for_each(|it| _ = warnings.entry(it.signature).or_insert(it.text));
+        notes.extend(record.omissions);
+    }
+    Answer {
+        warnings: warnings.into_iter().map(|(it, text)| Warning { checker: it.checker, text }).collect(),
+        notes: notes.into_iter().collect(),
+        ..Answer::default()
+    }
+}
+
+fn of_run(run: &SeedResult, story: Option<Story>) -> Cause {
+    let (record, first) = (run.record(), run.violations.first());
+    let evidence = first.map(|it| it.evidence.clone()).or(run.harness_fault.clone()).unwrap_or_default();
+    let story = story.map(|it| terminal::story(&it, false)).unwrap_or_default();
+    let title = record.violations().next().map(|it| it.signature.to_string());
+    Cause {
+        checker: first.map(|it| it.judge.clone()),
+        title: title.unwrap_or_else(|| evidence.lines().next().unwrap_or_default().to_owned()),
+        evidence,
+        story: story.lines().map(|line| line.trim().to_owned()).filter(|line| !line.is_empty()).collect(),
+        seeds: vec![run.seed],
+        case: run.artifacts.iter().find(|it| it.ends_with(".toml")).cloned(),
+        replay: run.smallest.as_ref().map_or(&run.replay, |it| &it.replay).clone(),
+        known_entry: None,
+    }
+}
+
+fn kept_case(case: &record::KeptCase) -> KeptCase {
+    let outcome = serde_json::json!(case.outcome).as_str().unwrap_or_default().to_owned();
+    KeptCase { file: case.file.clone(), outcome, reason: case.reason.clone() }
+}

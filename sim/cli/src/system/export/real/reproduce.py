@@ -1,0 +1,182 @@
+"""Reproduces one finding of Seedstorm on real processes. It needs only Python 3.10.
+
+Start a test instance of the application with empty data. This script sends it the steps of a recorded visit, which
+write to it, and lets one statement go wrong. It may kill the process that you name, with all its descendants.
+
+  sudo python3 reproduce.py http://127.0.0.1:8080 --pid "$(docker inspect -f '{{.State.Pid}}' CONTAINER)"
+  python3 reproduce.py http://127.0.0.1:8080 --calm      the control, on another empty instance
+
+Exit codes: 0 the damage is not there; 1 it is reproduced; 2 this run cannot tell.
+"""
+
+import argparse
+import json
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor, wait
+from typing import NoReturn
+
+from tracer import Aim, Tracer
+from visit import HERE, PATIENCE_S, Json, Reply, Visitor
+
+# For work that the application does after its reply.
+PAUSE_S = 0.3
+SETTLING_S = 2.0
+RESTART_S = 300
+
+Sent = tuple[Reply, Visitor]
+
+
+def give_up(reason: str) -> NoReturn:
+    print(f"CANNOT TELL: {reason}")
+    sys.exit(2)
+
+
+def tell(visitor: Visitor, step: int, reply: Reply, note: str = "") -> None:
+    print(f"{visitor.name(step)}{note} => {reply.status or 'no reply'}", flush=True)
+
+
+class Trial:
+    def __init__(self, plan: Json, url: str) -> None:
+        self.plan, self.visitor = plan, Visitor(url, plan["steps"])
+
+    def prepare(self) -> None:
+        for step in self.plan["before"]:
+            about, reply = self.plan["steps"][str(step)], self.visitor.send(step) or Reply()
+            if about["writes"]:
+                tell(self.visitor, step, reply)
+                time.sleep(PAUSE_S)
+            if reply.status != about["status"] and (about["writes"] or about["gives"]) and about["status"]:
+                give_up(
+                    f"`{about['name']}` got {reply.status or 'no reply'}, and {about['status']} in the simulation. Is "
+                    f"the instance empty? If steps/{step}.http has asterisks, put the secret in. {reply.text[:300]!r}"
+                )
+
+    def submit(self, step: int, visitor: Visitor, note: str = "") -> Sent:
+        """It also loads the page that follows a redirect, as a browser does."""
+        reply = visitor.send(step) or Reply()
+        tell(visitor, step, reply, note)
+        if (page := self.plan["steps"][str(step)]["next_page"]) is not None and (reply.status or 0) // 100 == 3:
+            visitor.send(page)
+        return reply, visitor
+
+    def in_turn(self, steps: list[int]) -> list[Sent]:
+        return [self.submit(step, self.visitor.twin()) for step in steps]
+
+    def race(self, tracer: Tracer | None) -> list[Sent]:
+        """The first is held until the second has ended, or waits too. Without an aim they are sent together."""
+        with ThreadPoolExecutor() as pool:
+            first, second = self.plan["requests"]
+            held = pool.submit(self.submit, first, self.visitor.twin(), " (the first)")
+            while tracer and not held.done() and not tracer.has_struck.wait(0.01):
+                pass
+            rival = pool.submit(self.submit, second, self.visitor.twin(), " (the second)")
+            wait([rival], SETTLING_S)
+            if tracer:
+                tracer.may_go_on.set()
+            return [held.result(), rival.result()]
+
+    def with_the_fault(self, tracer: Tracer | None) -> list[Sent]:
+        if tracer:
+            tracer.is_armed.set()
+        sent = self.race(tracer) if self.plan["how"] == "race" else self.in_turn(self.plan["requests"])
+        if tracer:
+            if not tracer.has_struck.wait(SETTLING_S):
+                machine = self.plan["aim"]["machine"]
+                give_up(f"that process has not come to `{tracer.aim.shape}`. Is it that of {machine}?")
+            tracer.is_done.set()
+            print(f"The fault ({self.plan['how']}) came at: {tracer.caught}")
+        if self.plan["how"] == "crash":
+            print("The application is killed. Start it again, with its data.", flush=True)
+        for (_, visitor), step in zip(sent, self.plan["requests"], strict=True):
+            self.come_back(visitor, step)
+        return sent
+
+    def come_back(self, visitor: Visitor, step: int) -> None:
+        """Waits until the application serves, and takes away the messages that a page shows only once."""
+        began, page = time.monotonic(), self.plan["steps"][str(step)]["next_page"]
+        time.sleep(2 * SETTLING_S if self.plan["how"] == "outage" else 0)
+        while self.plan["how"] != "race" and visitor.twin().exchange(0, "GET", "/", {}, b"").status in (None, 502, 503):
+            if time.monotonic() - began > RESTART_S:
+                give_up("the application has not come back")
+            time.sleep(PAUSE_S)
+        if page is not None:
+            visitor.send(page)
+
+    def retry(self, step: int) -> Sent:
+        """As a user would, who logs in again and reloads the form if the first retry fails."""
+        about, visitor = self.plan["steps"][str(step)], self.visitor.twin()
+        sent = self.submit(step, visitor.twin(), " (again)")
+        if sent[0].status != about["status"]:
+            for earlier in self.plan["login"] * (sent[0].status in (302, 303, 401, 403, 419)) + about["forms"]:
+                visitor.send(earlier)
+            sent = self.submit(step, visitor, " (once more)")
+        return sent
+
+    def read(self, step: int, visitors: list[Visitor]) -> list[Reply]:
+        """Once for each distinct request, since each of two racing requests may have got an id."""
+        distinct = {request[1]: visitor for visitor in visitors if (request := visitor.request(step))}
+        replies = []
+        for visitor in distinct.values():
+            reply = visitor.twin().send(step) or Reply()
+            if reply.status in (302, 303, 401, 403, 419) and self.plan["how"] == "crash":
+                for earlier in self.plan["login"]:
+                    visitor.send(earlier)
+                reply = visitor.twin().send(step) or Reply()
+            replies.append(reply)
+        return replies
+
+    def shows_the_damage(self, visitors: list[Visitor]) -> bool:
+        is_the_same = True
+        for read in self.plan["reads"]:
+            replies, file = self.read(read["step"], visitors), HERE / f"reply-{read['step']}.txt"
+            file.write_text("\n".join(reply.text for reply in replies))
+            print(f"\n{self.visitor.name(read['step'])}, saved as {file.name}")
+            values = [value for reply in replies for value in reply.values()]
+            for sign in read["signs"]:
+                count = values.count(sign["text"])
+                simulated = f"{sign['damaged']} in the finding, {sign['usual']} usually"
+                print(f"  {sign['text'][:60]!r}: {count} here, {simulated}")
+                is_the_same &= count == sign["damaged"]
+        return is_the_same
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("url", help="where the application listens, such as http://127.0.0.1:8080")
+    parser.add_argument("--pid", type=int, help="the first process of the machine that the fault hits")
+    parser.add_argument("--calm", action="store_true", help="send the same requests in turn, without the fault")
+    arguments = parser.parse_args()
+    if not arguments.url.startswith(("http://", "https://")):
+        parser.error("the URL has to begin with http:// or https://")
+    plan, tracer = json.loads((HERE / "plan.json").read_text()), None
+    print(f"The finding: {plan['finding']}\n")
+    if (aim := plan["aim"]) and not arguments.calm:
+        if (arguments.pid or 0) < 2:
+            parser.error(f"--pid has to name the first process of {aim['machine']}")
+        tracer = Tracer(arguments.pid, Aim(plan["how"], aim["shape"], aim["nth"], aim["port"]))
+        tracer.start()
+        if not tracer.is_attached.wait(PATIENCE_S) or tracer.error:
+            give_up(f"cannot trace process {arguments.pid}: {tracer.error}. That usually needs root")
+    trial = Trial(plan, arguments.url)
+    trial.prepare()
+    sent = trial.in_turn(plan["usual"]) if arguments.calm else trial.with_the_fault(tracer)
+    statuses = [reply.status for reply, _ in sent]
+    for place in [] if arguments.calm else plan["retries"]:
+        sent[place] = trial.retry(plan["requests"][place])
+    time.sleep(SETTLING_S)
+    is_damaged = trial.shows_the_damage([visitor for _, visitor in sent] or [trial.visitor])
+    print()
+    if not plan["is_decisive"]:
+        give_up("no single value tells the damage from a correct result. Compare the saved replies with the finding")
+    # A request that is refused here may rightly have no effect.
+    pairs = zip(statuses, plan["acknowledged"], strict=False)
+    refused = [own for own, simulated in pairs if simulated not in (None, own)]
+    if is_damaged and refused and not arguments.calm:
+        give_up(f"a request got {refused[0] or 'no reply'} here, and was acknowledged in the simulation")
+    print("REPRODUCED: the reads show the damage." if is_damaged else "NOT REPRODUCED: the reads do not show it.")
+    return int(is_damaged)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
