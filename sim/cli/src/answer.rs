@@ -25,7 +25,7 @@ pub(crate) struct Answer {
     pub(crate) kept_cases: Vec<KeptCase>,
     /// Of a dry run, a line for each request. It begins with `ok`, `FAILED` or `skipped`.
     pub(crate) requests: Vec<String>,
-    /// What was guessed, left out or not checked.
+    /// What was guessed, left out or not checked, and how much of a flow was tried.
     pub(crate) notes: Vec<String>,
     /// The main files that were written.
     pub(crate) files: Vec<String>,
@@ -60,6 +60,8 @@ pub(crate) struct Warning {
     /// Such as `hidden-damage`.
     pub(crate) checker: String,
     pub(crate) text: String,
+    /// In a campaign, the command that runs its first seed again.
+    pub(crate) replay: Option<String>,
 }
 
 #[derive(Serialize, JsonSchema)]

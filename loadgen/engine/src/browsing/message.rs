@@ -10,6 +10,9 @@ use std::io::Write;
 /// Headers that say nothing of who asks, and so may follow a redirect to another server.
 const IMPERSONAL: [&str; 5] = ["accept", "accept-encoding", "accept-language", "content-type", "user-agent"];
 
+/// A value this long, in a header of the application's own, may be a key.
+const KEY_MIN: usize = 16;
+
 /// One request.
 #[derive(Clone)]
 pub(crate) struct Message<'a> {
@@ -69,7 +72,10 @@ impl<'a> Message<'a> {
 
     /// The same without the headers that only may be secret, for a request that has to stay usable.
     pub(crate) fn credentials(&self) -> Secrets {
-        let headers = self.headers().filter(|(name, _)| is_secret(name));
+        let is_a_key = |value: &str| value.len() >= KEY_MIN && !value.contains(' ');
+        let headers = self
+            .headers()
+            .filter(|(name, value)| is_secret(name) || name.starts_with("x-") && is_a_key(value));
         Secrets::of_request(&self.path, headers, self.body.as_deref().unwrap_or_default())
     }
 

@@ -123,6 +123,11 @@ pub(super) fn recording(
             Err(reason) => *skipped.entry(reason).or_default() += 1,
         }
     }
+    // An export without credentials has none of these headers. So this client has ignored its cookies.
+    let has = |name, headers: &[(String, String)]| header(headers, name).is_some();
+    let mut all = recording.exchanges.iter();
+    recording.shows_cookies |= all.clone().any(|it| has("authorization", &it.headers))
+        && all.any(|it| it.response.as_ref().is_some_and(|it| has("set-cookie", &it.headers)));
     recording.left_out.extend(skipped.into_iter().map(|(reason, count)| format!("{reason} ({count})")));
     Ok(recording)
 }

@@ -3,15 +3,31 @@
 use crate::answer::{Answer, Cause, KeptCase, Warning};
 use reports::causes::causes;
 use reports::model::{Report, SeedResult, SeedVerdict};
-use reports::record::{self, CaseOutcome, RunRecord};
+use reports::record::{self, CaseOutcome, RunRecord, Signature};
 use reports::story::Story;
 use reports::verdict::Verdict;
 use reports::{bundle, terminal};
 use seedstorm_runner::cli::{Minimized, Replayed};
-use std::collections::{BTreeMap, BTreeSet};
+use serde::Deserialize;
+use serde_json::Value;
 use std::path::Path;
 
-pub(super) fn of_campaign(exit_code: u8, report: &Report, out: &Path) -> Answer {
+/// What `report.json` says of all runs together.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Remarks {
+    notes: Vec<String>,
+    warnings: Vec<Seen>,
+}
+
+#[derive(Deserialize)]
+struct Seen {
+    signature: Signature,
+    text: String,
+    replay: Option<String>,
+}
+
+pub(super) fn of_campaign(exit_code: u8, report: &Report, out: &Path) -> anyhow::Result<Answer> {
     let (verdict, simulation) = (Verdict::of(report), report.simulation.clone().unwrap_or_default());
     let cause = |all: reports::causes::Cause<'_>| {
         let own = of_run(all.shown, all.story());
@@ -25,9 +41,10 @@ pub(super) fn of_campaign(exit_code: u8, report: &Report, out: &Path) -> Answer 
         Some(Cause { case: Some(case.file.clone()), ..of_run(run, run.story()) })
     });
     let causes = Vec::from_iter(of_cases.chain(causes(&simulation).into_iter().map(cause)));
-    let of_all = RunRecord { warnings: record.warnings.clone(), ..RunRecord::default() };
-    let runs = simulation.seeds.iter().chain(record.cases.iter().filter_map(|it| it.result.as_ref()));
-    Answer {
+    let mut written: Value = serde_json::from_slice(&reports::json::to_bytes(report)?)?;
+    let Remarks { notes, warnings } = serde_json::from_value(written["simulation"].take())?;
+    let warning = |Seen { signature, text, replay }| Warning { checker: signature.checker, text, replay };
+    Ok(Answer {
         exit_code,
         verdict: Some(verdict.overall().label()),
         summary: verdict.simulation.sentence,
@@ -35,8 +52,10 @@ pub(super) fn of_campaign(exit_code: u8, report: &Report, out: &Path) -> Answer 
         files: [bundle::PAGE, bundle::DATA].map(|name| out.join(name).display().to_string()).into(),
         next: causes.first().map(|it| it.replay.clone()),
         causes,
-        ..remarks(runs.map(SeedResult::record).chain([of_all]))
-    }
+        notes,
+        warnings: warnings.into_iter().map(warning).collect(),
+        ..Answer::default()
+    })
 }
 
 pub(super) fn of_replay(replayed: Replayed, case: Option<&Path>) -> Answer {
@@ -45,7 +64,7 @@ pub(super) fn of_replay(replayed: Replayed, case: Option<&Path>) -> Answer {
         case: case.map(|it| it.display().to_string()),
         ..of_run(&deciding, deciding.story())
     });
-    let mut answer = remarks([deciding.record()]);
+    let mut answer = remarks(deciding.record());
     answer.notes.extend(differences.iter().map(|it| format!("it differs from the recorded run: {it}")));
     Answer {
         exit_code,
@@ -76,16 +95,13 @@ pub(super) fn of_shrinking(Minimized { file, result, mut sentences }: Minimized)
     }
 }
 
-/// The warnings and omissions of runs, each once.
-pub(super) fn remarks(records: impl IntoIterator<Item = RunRecord>) -> Answer {
-    let (mut warnings, mut notes) = (BTreeMap::new(), BTreeSet::new());
-    for record in records {
-        record.warnings.into_iter().for_each(|it| _ = warnings.entry(it.signature).or_insert(it.text));
-        notes.extend(record.omissions);
-    }
+/// The warnings and omissions of one run.
+pub(super) fn remarks(record: RunRecord) -> Answer {
+    let warning =
+        |it: record::Warning| Warning { checker: it.signature.checker, text: it.text, replay: None };
     Answer {
-        warnings: warnings.into_iter().map(|(it, text)| Warning { checker: it.checker, text }).collect(),
-        notes: notes.into_iter().collect(),
+        warnings: record.warnings.into_iter().map(warning).collect(),
+        notes: record.omissions.into_iter().collect(),
         ..Answer::default()
     }
 }

@@ -40,7 +40,7 @@ pub(super) fn run(scenario: &SystemScenario) -> anyhow::Result<Answer> {
     });
     let is_request = |line: &String| ["ok ", "FAILED ", "skipped "].iter().any(|it| line.starts_with(it));
     let (requests, sums): (_, Vec<_>) = std::mem::take(&mut *SHOWN.lock()).into_iter().partition(is_request);
-    let remarks = super::answers::remarks([record.clone()]);
+    let remarks = super::answers::remarks(record.clone());
     Ok(Answer {
         exit_code,
         verdict: found.map(|_| "FAIL"),

@@ -23,7 +23,7 @@ impl SystemCommand {
                     return super::dry_run::run(&scenario);
                 }
                 let (exit_code, report, out) = test.flags.run_to_its_report(&program)?;
-                Ok(answers::of_campaign(exit_code, &report, &out))
+                answers::of_campaign(exit_code, &report, &out)
             }),
             Self::Replay(it) => Json { json: it.flags.prints_json() }.of(|| {
                 it.run(|replay, program, _| {

@@ -20,7 +20,7 @@ fn bash_completes_a_subcommand() {
     let complete = r#"source "$0"; COMP_WORDS=(seedstorm do) COMP_CWORD=1
                       _seedstorm seedstorm do seedstorm; echo "${COMPREPLY[*]}""#;
     let outcome = Outcome::of(Command::new("bash").args(["-c", complete]).arg(sandbox.path("script")));
-    assert_eq!(outcome.exits_with(0), "doctor\n");
+    assert_eq!(outcome.exits_with(0), "docs doctor\n");
 }
 
 #[test]

@@ -4,7 +4,7 @@ use anyhow::Context;
 use clap::Args;
 use seedstorm::guest::inspect::{self, Line};
 use seedstorm::rt::sim::whereabouts;
-use seedstorm_console::println;
+use seedstorm_console::{print, println};
 use std::fmt;
 use std::io::IsTerminal;
 use std::sync::{Arc, OnceLock};
@@ -87,12 +87,26 @@ pub(super) fn machine_number(name: &str, names: &[String]) -> anyhow::Result<usi
     Ok(index.with_context(|| format!("unknown machine {name:?}; expected one of {}", names.join(", ")))? + 1)
 }
 
+/// Goes where the print macros do, which is standard error with `--json`. Each write is a whole line.
+struct Printed;
+
+impl std::io::Write for Printed {
+    fn write(&mut self, line: &[u8]) -> std::io::Result<usize> {
+        print!("{}", String::from_utf8_lossy(line));
+        Ok(line.len())
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        Ok(())
+    }
+}
+
 fn print_logs(is_wanted: impl Fn() -> bool + Send + Sync + 'static) -> anyhow::Result<()> {
     let wanted = dynamic_filter_fn(move |_, _| is_wanted());
     let level =
         EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new("debug,madsim=warn,hyper=warn"));
     let lines = tracing_subscriber::fmt::layer().with_timer(SimulatedTime);
-    let lines = lines.with_writer(std::io::stdout).with_ansi(std::io::stdout().is_terminal());
+    let lines = lines.with_writer(|| Printed).with_ansi(std::io::stdout().is_terminal());
     // Before any run: a scenario may set a subscriber of its own, and the first one stays.
     tracing_subscriber::registry().with(lines.with_filter(wanted)).with(level).try_init()?;
     Ok(())

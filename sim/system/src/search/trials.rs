@@ -46,9 +46,9 @@ pub(crate) struct Subject {
     /// A session may be lost in a fault, but has to work at once.
     #[serde(default)]
     pub(crate) is_login: bool,
-    /// An earlier step has the same route.
+    /// It repeats an earlier step, changes no data that can be seen, or is a `GET`, which may only fill a cache.
     #[serde(default)]
-    pub(crate) is_repeat: bool,
+    pub(crate) can_wait: bool,
     pub(crate) has_body: bool,
     /// In system calls.
     pub(crate) cost: u64,
@@ -94,12 +94,12 @@ impl<'a> Draw<'a> {
         );
         all.retain(|((_, how, _), _)| self.target.system.faults.allows_trial(*how));
         all.retain(|((_, how, _), place)| !subjects[*place].is_login || *how == TrialKind::Lag);
-        // A step that is far dearer than most is the last of its round, and one that repeats a route waits for a round.
+        // A step that is far dearer than most is the last of its round, and one that can wait comes a round later.
         let mut costs = Vec::from_iter(subjects.iter().map(|it| it.cost));
         costs.sort_unstable();
         let is_dear = |place: usize| subjects[place].cost > DEAR * costs[costs.len() / 2];
         all.sort_by_key(|((round, ..), place)| {
-            let delay = usize::from(is_dear(*place)) + 3 * usize::from(subjects[*place].is_repeat);
+            let delay = usize::from(is_dear(*place)) + 3 * usize::from(subjects[*place].can_wait);
             (*round >= first_rounds, 2 * round + delay)
         });
         self.breadth = all.partition_point(|((round, ..), _)| *round < first_rounds) as u64;

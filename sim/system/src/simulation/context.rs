@@ -69,7 +69,7 @@ pub(super) struct Shared {
     /// By the index of a machine, its latest start; `None` unless somebody wants them.
     pub(super) starts: Mutex<Option<BTreeMap<usize, Start>>>,
     /// The place for that of a failed trial, if somebody wants it.
-    pub(super) reproducer: Mutex<Option<Arc<Mutex<Option<super::Reproducer>>>>>,
+    pub(super) reproducer: Mutex<Option<Arc<Mutex<Option<super::reproducer::Reproducer>>>>>,
 }
 
 /// A start of a machine's program.

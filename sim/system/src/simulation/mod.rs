@@ -19,7 +19,7 @@
 //! | `hangs` | the threads of a system that does not answer |
 //! | `assertions`, `test_commands` | the checks of `[antithesis]` |
 //! | [`branch`] | commands on the machines of a run, from one of its moments on |
-//! | `inventory`, `alone` | what an export says of a system; a failed start, without the simulation |
+//! | `inventory`, `alone`, `reproducer` | what an export says of a system; a failed start or trial, without the simulation |
 
 mod alone;
 mod arrivals;
@@ -46,6 +46,7 @@ mod machines;
 mod operator;
 mod outcome;
 mod rate;
+mod reproducer;
 mod restarts;
 mod sifting;
 mod storms;
@@ -59,8 +60,8 @@ use crate::launcher::Launcher;
 use crate::search::{LULL_CALLS, ON_TRIAL, Search, spell_out};
 use crate::spec::OnExit;
 pub use alone::FailedStart;
-pub use flows::Reproducer;
 use reports::record::{Origin, SearchRecord};
+pub use reproducer::Reproducer;
 use seedstorm::draw::DrawInput;
 use seedstorm::guided::Source;
 use seedstorm::plan::shortcuts::{KEEP_STARTS, KEPT_DISKS, NEW_RANDOMNESS, REUSE_STARTS, SETTLED_MS};

@@ -48,6 +48,10 @@ impl State {
         self.0.entry(source).or_default().entry(table.to_owned()).or_default().extend(rows);
     }
 
+    pub(crate) fn has_read(&self, read: &str) -> bool {
+        !self.rows((Source::Read, read)).is_empty()
+    }
+
     /// How many values in the replies to a read are spelled like `text`. A status is one of them.
     pub(crate) fn count(&self, read: &str, text: &str) -> usize {
         fn within(value: &Value, text: &str) -> usize {

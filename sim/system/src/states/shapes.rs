@@ -55,18 +55,21 @@ fn has_time_of_day(text: &str) -> bool {
 
 /// As `12/31/2026 18:22` does on that day. On another day, the minute may be that of a booking.
 fn ends_with_the_present(text: &str, now_s: f64) -> bool {
-    let numbers =
-        Vec::from_iter(text.split(|it: char| !it.is_ascii_digit()).filter_map(|it| it.parse::<u32>().ok()));
+    let numbers = |text: &str| {
+        Vec::from_iter(text.split(|it: char| !it.is_ascii_digit()).filter_map(|it| it.parse::<u32>().ok()))
+    };
+    let (own, [.., b'0'..=b'9', b':', b'0'..=b'5', b'0'..=b'9']) = (numbers(text), text.as_bytes()) else {
+        return false;
+    };
     let is_its_day = |days: i32| {
         let time = UNIX_EPOCH + Duration::from_secs_f64((now_s + f64::from(days) * DAY_S).max(0.0));
-        let date = humantime::format_rfc3339_seconds(time).to_string();
-        [&date[..4], &date[8..10]]
-            .iter()
-            .all(|it| it.parse().is_ok_and(|it| numbers[..numbers.len() - 2].contains(&it)))
+        let [year, month, day, ..] = numbers(&humantime::format_rfc3339_seconds(time).to_string())[..] else {
+            return false;
+        };
+        let before = &own[..own.len().saturating_sub(2)];
+        [[year, month, day], [month, day, year], [day, month, year]].iter().any(|date| before.ends_with(date))
     };
-    matches!(text.as_bytes(), [.., b'0'..=b'9', b':', b'0'..=b'5', b'0'..=b'9'])
-        && numbers.len() > 2
-        && (-1..=2).any(is_its_day)
+    (-1..=2).any(is_its_day)
 }
 
 /// A year of this century, with more around it.

@@ -18,7 +18,12 @@ impl Run {
             engine.link(settings.protocol, (target, settings.port), self.machines())?;
         // One name for all machines, as behind a balancer, or a cookie would hold only on the one that has set it.
         let name = engine.server_name.as_deref().unwrap_or("localhost");
-        address.host = workload.host_header.clone().unwrap_or_else(|| format!("{name}:{}", settings.port));
+        // An application knows the address at which it was recorded, with its published port, and may accept no other.
+        let recorded = workload.script().and_then(|it| it.recorded_origin()?.strip_prefix("http://"));
+        let is_local = |host: &&str| ["localhost:", "127.0.0.1:"].iter().any(|it| host.starts_with(it));
+        let recorded = recorded.filter(is_local).filter(|_| engine.server_name.is_none()).map(str::to_owned);
+        address.host =
+            workload.host_header.clone().or(recorded).unwrap_or_else(|| format!("{name}:{}", settings.port));
         Ok(Some(Visitor::new(script, (client, network), address, timeout)))
     }
 

@@ -190,7 +190,8 @@ pub enum Protocol {
 
 impl WorkloadSpec {
     /// For the `${env:NAME}` of its scenario.
-    pub(crate) fn variables(&self) -> BTreeMap<String, String> {
+    #[doc(hidden)]
+    pub fn variables(&self) -> BTreeMap<String, String> {
         self.env.iter().map(|(name, value)| (name.clone(), value.0.clone())).collect()
     }
 

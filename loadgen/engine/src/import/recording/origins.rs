@@ -21,6 +21,7 @@ const PLACES_MAX: usize = 64;
 /// After a noun, it stands for an item's number within its parent.
 const NUMBER: &str = "number";
 const LENGTH_MAX: usize = 8_192;
+const PAGES: [&str; 5] = [".html", ".php", ".aspx", ".jsp", ".cgi"];
 
 static TAG: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"<(?:input|meta)\s[^<>]*>").expect("a valid pattern"));
@@ -47,6 +48,8 @@ pub(super) struct Origins {
     sent: BTreeSet<String>,
     /// The ids in the paths of DELETE requests.
     deleted: BTreeSet<String>,
+    /// The names of the fields that a page has declared as passwords.
+    passwords: BTreeSet<String>,
     names: Names,
     /// Of a replay, where nobody adds a missing link by hand.
     pages: Option<Pages>,
@@ -62,6 +65,12 @@ fn is_drawn_id(segment: &str) -> bool {
     is_token(segment) || is_opaque(segment) && segment.contains(|it: char| it.is_ascii_digit())
 }
 
+fn password_fields(page: &str) -> impl Iterator<Item = String> {
+    let tags = TAG.find_iter(page).take(VALUES_MAX).map(|tag| tag.as_str());
+    let hidden = tags.filter(|tag| tag.replace(['"', '\''], "").contains("type=password"));
+    hidden.filter_map(|tag| Some(ATTRIBUTE.captures_iter(tag).find(|it| &it[1] == "name")?[3].to_owned()))
+}
+
 impl Origins {
     pub(super) fn new(purpose: Purpose) -> Self {
         Self { pages: (purpose == Purpose::Replay).then(Pages::default), ..Self::default() }
@@ -70,6 +79,10 @@ impl Origins {
     pub(super) fn omission(&self) -> Option<String> {
         let note = "some links from pages, which are too large to search; record a shorter visit";
         self.pages.as_ref().is_some_and(Pages::is_exhausted).then(|| note.to_owned())
+    }
+
+    pub(super) fn is_a_password(&self, field: &str) -> bool {
+        self.passwords.contains(field)
     }
 
     /// The placeholder for a value of the field `name`, if an earlier step's response gave it.
@@ -82,6 +95,11 @@ impl Origins {
             Some(self.known(name, bare, steps)?.then(&value[bare.len()..]))
         });
         let found = found.or_else(|| is_drawn.then(|| self.search(name, ["", value], steps))?);
+        let found = found.or_else(|| {
+            // A script has the backslash at the end of a token twice.
+            let bare = value.strip_suffix('\\').filter(|it| is_token(it))?;
+            Some(self.known(name, bare, steps).or_else(|| self.search(name, ["", bare], steps))?.then("\\"))
+        });
         let found = found.or_else(|| {
             // A form may choose a row that an earlier page has linked to.
             let kind = name.strip_suffix("_id").filter(|_| value.parse::<u64>().is_ok())?;
@@ -178,6 +196,7 @@ impl Origins {
             Ok(json) => found.json(&json, "", ["", ""]),
             Err(_) => found.html(&response.body),
         }
+        self.passwords.extend(password_fields(&response.body));
         found.headers(response);
         if matches!(&exchange.body, Some(super::Payload::Text(body)) if body.contains("\"number\"")) {
             found.all.retain(|(_, origin)| origin.key != NUMBER);
@@ -292,6 +311,7 @@ impl Found {
                 let path = value.split(['?', '#']).next().unwrap_or_default().trim_end_matches('/');
                 if let [id, collection, ..] = path.rsplit('/').collect::<Vec<_>>()[..]
                     // Most redirects lead to a page with a fixed name.
+                    && !PAGES.iter().any(|it| id.strip_suffix(it).is_some_and(|name| name.chars().all(char::is_alphabetic)))
                     && (response.status < 300 || id.contains(|it: char| it.is_ascii_digit() || it.is_ascii_uppercase()))
                 {
                     self.add(id, [collection, "id"], header(Some(r"([^/?#]+)/?(?:[?#]|$)".to_owned())));

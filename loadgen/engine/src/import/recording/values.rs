@@ -137,6 +137,7 @@ impl Values<'_> {
 
     /// What stands for the value of a field; `None` if it stays as it is.
     fn field(&mut self, name: &str, value: &str) -> Option<Text> {
+        let name = if self.origins.is_a_password(name) && !is_secret(name) { "password" } else { name };
         self.origins.find(name, value, self.earlier).or_else(|| {
             // A replay's secrets are masked in all output, where an ordinary `key` has to stay readable.
             let is_hidden =

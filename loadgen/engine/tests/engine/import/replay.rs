@@ -159,6 +159,46 @@ fn a_session_that_is_signed_anew_stays_with_its_user() {
 }
 
 #[test]
+fn a_password_is_known_by_its_field_in_the_page() {
+    let form = "content-type: application/x-www-form-urlencoded";
+    let text = har(&[
+        entry(0, "GET /", "200\n\n<input name='u'><input name=\"p\" type=\"password\">"),
+        entry(1, &format!("POST /\n{form}\n\nu=ann&p=s3cret"), "200"),
+    ]);
+    let script = read(&text, &[("PASSWORD", "other")]).expect("a flow");
+    assert_eq!(replay(&script, &[])[1].text(), "p=other&u=ann");
+    assert_eq!(script.secrets(), ["other", "s3cret"]);
+}
+
+#[test]
+fn a_client_with_tokens_that_has_ignored_its_cookies_does_so_again() {
+    let text = har(&[
+        entry(0, "POST /login", "200\nset-cookie: sid=old\n\n{\"token\": \"old-token-1\"}"),
+        entry(1, "GET /me\nauthorization: Bearer old-token-1", "302\nlocation: /Users/Display.html"),
+        entry(2, "GET /Users/Display.html", "200"),
+    ]);
+    let script = read(&text, &[]).expect("a flow");
+    let sent = replay(&script, &["200\nset-cookie: sid=new\n\n{\"token\": \"new\"}", "302"]);
+    assert_eq!(
+        [sent[1].header("authorization"), sent[1].header("cookie"), sent[2].header("cookie")],
+        ["Bearer new", "", ""]
+    );
+    assert_eq!(script.steps().last().expect("a step").name, "GET /Users/Display.html");
+}
+
+#[test]
+fn a_token_that_a_script_has_escaped_is_linked() {
+    let form = "content-type: application/x-www-form-urlencoded";
+    let text = har(&[
+        entry(0, "GET /", "200\n\n<script>set({\"csrfToken\":\"old0123456789abcdef+\\\\\"})</script>"),
+        entry(1, &format!("POST /api\n{form}\n\ntoken=old0123456789abcdef%2B%5C"), "200"),
+    ]);
+    let sent =
+        replay(&read(&text, &[]).expect("a flow"), &["200\n\n<script>set({\"csrfToken\":\"new+\\\\\"})"]);
+    assert_eq!(sent[1].text(), "token=new%2B%5C");
+}
+
+#[test]
 fn a_request_whose_body_was_not_recorded_is_left_out_by_name() {
     let text = har(&[entry(0, "GET /", "200"), entry(1, "POST /files\ncontent-length: 362", "200")]);
     let script = read(&text, &[]).expect("a flow");

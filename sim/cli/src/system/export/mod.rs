@@ -176,6 +176,9 @@ fn find_secrets(
     let mut redaction = system.redaction(&told.outcome.plan)?;
     files.teach(&mut redaction, inputs, system).context("cannot look for secrets in your files")?;
     reproducer.iter().for_each(|it| it.teach(&mut redaction));
+    for request in reproducer.iter().flat_map(|it| it.requests.values()) {
+        redaction.learn(Author::Run, real::DIRECTORY.as_ref(), request);
+    }
     for (path, bytes) in start.into_iter().flat_map(files_of_disk) {
         redaction.learn(Author::Run, &path, &bytes);
     }

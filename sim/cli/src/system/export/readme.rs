@@ -127,7 +127,7 @@ impl Readme<'_> {
         let (flag, about) = machine.as_ref().map_or_else(Default::default, |machine| {
             let about = format!(
                 " `PID` is the first process of `{machine}`. The script traces it to meet the same statement,\nwhich \
-                 usually needs root, and it kills that process if the fault is a kill."
+                 usually needs root, and it kills that process if the fault is a kill. Then start it again."
             );
             (" --pid PID", about)
         });

@@ -32,6 +32,17 @@ fn clip(text: &str, width: usize) -> String {
     if text.chars().count() > width { text.chars().take(width - 1).chain(['…']).collect() } else { text }
 }
 
+/// Each as `db: orders total`, also if the change is in a document that it holds. None if a whole row differs.
+fn updated_columns(change: &Change) -> Vec<String> {
+    let Some((machine, rest)) = change.place.1.split_once(": ") else { return Vec::new() };
+    let (table, paths) = match rest.split_once(' ') {
+        Some((table, list)) => (table, vec![list]),
+        None => (rest, change.columns().into_iter().map(String::as_str).collect()),
+    };
+    let column = |path: &str| format!("{machine}: {table} {}", path.split(['.', '[']).next().unwrap_or(path));
+    paths.into_iter().map(column).collect()
+}
+
 /// The last change of a file that no sync has followed.
 fn unsynced(log: &[Heard]) -> Option<String> {
     let changes = Vec::from_iter(log.iter().filter_map(|it| match &it.to {
@@ -170,8 +181,9 @@ impl Setting<'_> {
         let Alarm { scene, flaw, damage } = alarm;
         let (how, route) = (scene.how.unwrap_or(TrialKind::Race), self.user.route(self.step));
         let other = scene.requests.iter().map(|it| self.user.route(it.step)).find(|it| *it != route);
-        let stored = Vec::from_iter(damage.changes.iter().filter(|it| it.place.0 == Source::Store));
-        let is_an_update = !stored.is_empty() && stored.iter().all(|it| it.is_only_in(|_, _| true));
+        let stored = damage.changes.iter().filter(|it| it.place.0 == Source::Store);
+        let updated = Vec::from_iter(stored.map(updated_columns));
+        let is_an_update = !updated.is_empty() && updated.iter().all(|it| !it.is_empty());
         match flaw {
             // One setting of a store loses any step.
             Flaw::Lost
@@ -189,10 +201,7 @@ impl Setting<'_> {
             }
             // Whoever reads and then writes a column loses its updates to every other writer.
             Flaw::Lasting | Flaw::Lost if how == TrialKind::Race && is_an_update => {
-                let cells = stored
-                    .iter()
-                    .flat_map(|it| it.columns().into_iter().map(|own| format!("{} {own}", it.place.1)));
-                let cells = Vec::from_iter(BTreeSet::from_iter(cells)).join(", ");
+                let cells = Vec::from_iter(BTreeSet::from_iter(updated.concat())).join(", ");
                 (None, Some(format!("a race changes {}", clip(&cells, 2 * WIDTH))))
             }
             Flaw::Lasting if how != TrialKind::Race && !scene.retries.is_empty() => {

@@ -2,6 +2,7 @@
 //! do the stores differ, do the reads, does a retry repair it, and do a restart and a day?
 
 use super::references::{Damage, Order, References, Stop, reference};
+use super::rehearsal::SESSIONS;
 use super::scene::{Depth, Scene, Sight, Variation};
 use super::staging::Setting;
 use crate::simulation::wiretap::{Heard, Peer};
@@ -9,8 +10,6 @@ use crate::states::{Change, Place, Source, has_date, is_serial};
 use seedstorm::plan::TrialKind;
 use std::collections::BTreeSet;
 use std::path::Path;
-
-const SESSIONS: [&str; 3] = ["session", "sessions", "django_session"];
 
 /// What is wrong with a scene.
 pub(super) struct Alarm {
@@ -187,7 +186,10 @@ impl<'a> Judge<'a> {
         let is_of_it = |it: &&Heard| {
             it.sqlite_file().is_some() || matches!(&it.to, Peer::File(path) if database.starts_with(path))
         };
-        changes.iter().all(is_of_it) && !rehearsal.has_loose_ends(*step)
+        let last_of_it = changes.iter().rfind(|it| it.to == Peer::File(database.to_owned()));
+        last_of_it.is_some_and(|it| it.shape.starts_with("sync "))
+            && changes.iter().all(is_of_it)
+            && !rehearsal.has_loose_ends(*step)
     }
 
     /// Whether each serial order of two requests refuses one. To delete something twice harms nobody.
@@ -263,7 +265,9 @@ impl<'a> Judge<'a> {
                 return alarm(Flaw::Volatile, effect);
             }
         }
-        let was_stored = |it: &Change| is_stored(it) && first.changes.iter().any(|own| overlaps(own, it));
+        // A state between two orders differs from each in another table.
+        let differences = Vec::from_iter(first.from_each.iter().flat_map(|(_, changes)| changes));
+        let was_stored = |it: &Change| is_stored(it) && differences.iter().any(|own| overlaps(own, it));
         let stored = self.references.nearest(&sight.state, (&orders, Depth::Shown), &was_stored).await?;
         let is_unseen = shown.changes.is_empty();
         let is_best_effort = self.has_lost_only_a_call(&scene, &sight);

@@ -24,5 +24,3 @@ mod staging;
 mod stores;
 mod trial;
 mod user;
-
-pub use reproducer::Reproducer;

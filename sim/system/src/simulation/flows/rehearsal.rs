@@ -7,7 +7,7 @@ use crate::search::Subject;
 use crate::simulation::wiretap::{Heard, Peer};
 use crate::states::without_numbers;
 use rt::time::sleep;
-use seedstorm_workloads::flows::{Reply, Walk};
+use seedstorm_workloads::flows::{Failure, Reply, Step, Walk};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,8 +20,11 @@ const IDLING: Duration = Duration::from_secs(6);
 pub(super) const MOST_SUBJECTS: usize = 200;
 /// A suite sends the same request in many tests.
 pub(super) const MOST_OF_A_ROUTE: usize = 3;
+pub(super) const SESSIONS: [&str; 3] = ["session", "sessions", "django_session"];
 const LOGINS: [&str; 7] = ["login", "signin", "session", "token", "auth", "logon", "jwt"];
 const PASSWORDS: [&str; 5] = ["passw", "pwd", "\"pass\"", "pass=", "client_secret"];
+const VERBS: &str =
+    "approve cancel change close delete disable enable mark move remove renew toggle trash update";
 const FORM_TOKENS: [&str; 5] = ["csrf", "xsrf", "nonce", "sectok", "sesskey"];
 const LOGOUTS: [&str; 3] = ["logout", "signout", "logoff"];
 
@@ -74,10 +77,18 @@ fn is_a_logout(path: &str) -> bool {
     words.any(|word| LOGOUTS.iter().any(|it| word.starts_with(it) || word.ends_with(it)))
 }
 
-/// A link is guarded against forgery only if it changes something. `path` is in small letters.
-fn has_a_form_token(path: &str) -> bool {
-    let mut names = path.split(['?', '&']).skip(1).filter_map(|it| it.split('=').next());
-    names.any(|name| FORM_TOKENS.iter().any(|it| name.contains(it)))
+/// What the importer has added to the name of a step whose path does not tell what it does.
+fn operation_of(step: &Step) -> &str {
+    step.name.split(['(', ')']).nth(1).unwrap_or_default()
+}
+
+/// A link with a verb and a token against forgery. Some reads have such a token too. `path` is in small letters.
+fn is_a_guarded_command(path: &str) -> bool {
+    let has_a_verb =
+        path.split(|it: char| !it.is_alphanumeric()).any(|word| VERBS.split(' ').any(|it| it == word));
+    let mut fields = path.split(['?', '&']).skip(1).filter_map(|it| it.split_once('='));
+    has_a_verb
+        && fields.any(|(name, value)| !value.is_empty() && FORM_TOKENS.iter().any(|it| name.contains(it)))
 }
 
 /// As GraphQL says that a request has failed.
@@ -99,14 +110,16 @@ impl User<'_> {
         self.tap().listen();
         for (number, step) in self.steps().iter().enumerate() {
             let calls_before = calls();
-            let (reply, own) = (self.go_on(number, &mut walk).await, self.tap().listen());
-            tell(number, reply.as_ref());
-            self.pause_after(step).await;
+            let (mut reply, own) = (self.go_on(number, &mut walk).await, self.tap().listen());
             let (is_logged_out, has_only_errors) =
                 reply.as_ref().map_or((false, false), |it| (is_logged_out(it), has_only_errors(it)));
+            if let Some(reply) = reply.as_mut().filter(|_| has_only_errors) {
+                reply.failure.get_or_insert((Failure::Unexpected, "its reply has only `errors`".into()));
+            }
+            tell(number, reply.as_ref());
+            self.pause_after(step).await;
             let Reply { sent: [_, body], status, failure, .. } = reply.unwrap_or_default();
-            let failure =
-                failure.map(|it| it.1).or(has_only_errors.then(|| "its reply has only `errors`".into()));
+            let failure = failure.map(|it| it.1);
             let (has_password, has_body) =
                 (PASSWORDS.iter().any(|it| body.to_lowercase().contains(it)), !body.is_empty());
             all.parts.push(Part {
@@ -132,7 +145,7 @@ impl User<'_> {
         all
     }
 
-    pub(super) async fn pause_after(&self, step: &seedstorm_workloads::flows::Step) {
+    pub(super) async fn pause_after(&self, step: &Step) {
         sleep(if step.is_safe() { step.think.min(PAUSE / 10) } else { step.think.max(PAUSE) }).await;
     }
 
@@ -150,6 +163,7 @@ impl User<'_> {
         for (number, step) in self.steps().iter().enumerate() {
             let (part, path) = (&all.parts[number], step.path.to_lowercase().replace(['-', '_'], ""));
             let has = |words: &[&str]| words.iter().any(|word| path.contains(word));
+            let operation = operation_of(step).to_lowercase().replace(['-', '_'], "");
             let route = path.split('?').next().unwrap_or_default();
             let last = route.rsplit('/').find(|it| !it.is_empty()).unwrap_or_default();
             let asks = part.own.iter().any(|it| !it.reads.is_empty())
@@ -162,15 +176,15 @@ impl User<'_> {
             // SQLite does not tell the time of a session from other data, so beside a token any write counts.
             let writes_at_all = part.own.iter().any(|it| !it.writes.is_empty() || it.is_on_disk());
             let is_a_command = has(&["delete", "remove"]) && !all.written(part).is_empty()
-                || has_a_form_token(&path) && writes_at_all;
+                || is_a_guarded_command(&path) && writes_at_all;
             all.parts[number].role = match () {
                 () if part.failure.is_some()
                     || part.status.is_none_or(|status| status >= 400 && !step.is_safe()) =>
                 {
                     Role::None
                 }
-                () if is_a_logout(&path) => Role::Logout,
-
+                () if is_a_logout(&path) || is_a_logout(&operation) => Role::Logout,
+                () if !step.is_safe() && LOGINS[..2].iter().any(|it| operation.ends_with(it)) => Role::Login,
                 () if part.has_password
                     && has(&LOGINS)
                     && !has(&["register", "signup", "password", "authors"])
@@ -193,7 +207,7 @@ impl User<'_> {
         let mut counts = BTreeMap::new();
         let is_rare = |number: &usize| {
             let step = &self.steps()[*number];
-            let operation = step.name.split(['(', ')']).nth(1);
+            let operation = operation_of(step);
             let route =
                 (&step.method, without_numbers(&step.path), operation, all.written(&all.parts[*number]));
             *counts.entry(route).and_modify(|count| *count += 1).or_insert(1) <= MOST_OF_A_ROUTE
@@ -208,6 +222,11 @@ impl User<'_> {
 
     /// The same for the search, each with the later steps that touch its data, the likeliest first.
     pub(super) fn subjects(&self, all: &Rehearsal) -> Vec<Subject> {
+        let changes_data = |number: usize| {
+            let part = &all.parts[number];
+            part.own.iter().any(Heard::is_on_disk) && all.stores.is_empty()
+                || !all.data_written(part).is_empty()
+        };
         let subject = |number: usize| {
             let part = &all.parts[number];
             let can_be_sent = |other: &usize| self.way_to(all, *other, number).is_some();
@@ -232,7 +251,10 @@ impl User<'_> {
                     .map(|it| self.name(it))
                     .collect(),
                 is_login: part.role == Role::Login,
-                is_repeat: self.route(number) != self.name(number),
+                can_wait: match changes_data(number) {
+                    true => self.is_a_repeat(all, number) || self.steps()[number].is_safe(),
+                    false => all.with_role(Role::Write).any(changes_data),
+                },
                 has_body: part.has_body,
                 cost: part.cost,
                 calls: part.own.iter().any(|it| !it.is_on_disk()),
@@ -241,6 +263,12 @@ impl User<'_> {
             }
         };
         self.tried(all).into_iter().map(subject).collect()
+    }
+
+    /// Whether an earlier step of its route has written the same tables.
+    fn is_a_repeat(&self, all: &Rehearsal, step: usize) -> bool {
+        let own = |step: usize| (self.route(step), all.data_written(&all.parts[step]));
+        all.with_role(Role::Write).take_while(|it| *it < step).any(|it| own(it) == own(step))
     }
 
     /// The forms and logins from step `from` on that `step` has values from, in order. `None` if it needs a step that writes.
@@ -306,6 +334,13 @@ impl Rehearsal {
         let tables =
             self.writing(part).flat_map(|it| it.writes.iter().map(String::as_str).chain(it.sqlite_file()));
         tables.map(str::to_owned).collect()
+    }
+
+    /// The same without the tables of sessions.
+    fn data_written(&self, part: &Part) -> BTreeSet<String> {
+        let mut tables = self.written(part);
+        tables.retain(|it| !SESSIONS.contains(&it.as_str()));
+        tables
     }
 
     fn writing<'p>(&self, part: &'p Part) -> impl Iterator<Item = &'p Heard> {

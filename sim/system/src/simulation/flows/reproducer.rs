@@ -6,9 +6,9 @@ use super::references::{Order, References, reference};
 use super::rehearsal::Role;
 use super::scene::{Depth, Sight};
 use super::staging::Setting;
-use crate::redaction::Redaction;
 use crate::simulation::SystemScenario;
 use crate::simulation::context::Context;
+use crate::simulation::reproducer::Reproducer;
 use crate::simulation::wiretap::Peer;
 use crate::states::{Change, Source};
 use parking_lot::Mutex;
@@ -20,24 +20,10 @@ use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// Its texts still have their secrets.
-#[doc(hidden)]
-pub struct Reproducer {
-    /// For `plan.json`.
-    pub plan: Value,
-    /// By the number of its step.
-    pub requests: BTreeMap<usize, Vec<u8>>,
-    /// The machine that the fault hits, if it has an aim.
-    pub machine: Option<String>,
-    secrets: Vec<String>,
-}
-
-impl Reproducer {
-    /// From now on, the secrets of its requests are masked.
-    pub fn teach(&self, redaction: &mut Redaction) {
-        self.secrets.iter().for_each(|secret| redaction.note(secret));
-    }
-}
+/// Its number in a mark, beyond those of all extracted values.
+const FIRST_SECRET: usize = 99_000;
+/// A shorter value may stand in a request for another reason.
+const SHORTEST_STAND_IN: usize = 8;
 
 impl SystemScenario {
     /// Runs `plan` to learn it. `None` unless a trial fails whose fault real processes can be given.
@@ -60,8 +46,20 @@ impl SystemScenario {
 }
 
 impl Setting<'_> {
-    /// `sight` is that of the alarm's scene, and `finding` says what is wrong with it.
-    pub(super) fn reproducer(
+    /// If somebody wants one. `sight` is that of the alarm's scene.
+    pub(super) fn offer_a_reproducer(
+        &self,
+        alarm: &Alarm,
+        sight: &Sight,
+        all: &References<'_>,
+        evidence: &str,
+    ) {
+        if let Some(wanted) = &*self.user.context.shared.reproducer.lock() {
+            *wanted.lock() = self.reproducer(alarm, sight, all, evidence.lines().next().unwrap_or_default());
+        }
+    }
+
+    fn reproducer(
         &self,
         alarm: &Alarm,
         sight: &Sight,
@@ -100,14 +98,19 @@ impl Setting<'_> {
         let needed = self.before.iter().chain(&own).chain(reads.keys()).copied().chain(pages).collect();
         let blanks = self.blanks(&needed)?;
         let steps =
-            BTreeMap::from_iter(blanks.iter().map(|(step, it)| (step, self.about(*step, it, &needed))));
+            BTreeMap::from_iter(blanks.iter().map(|(step, it)| (*step, self.about(*step, it, &needed))));
         let caught = sight.caught.map(|place| &sight.log[place]);
         let machine = caught.map(|it| self.user.context.system.machines[it.from].name.clone());
         let aim = scene.aim.as_ref().zip(caught).map(|(aim, heard)| {
             let port = if let Peer::Server(_, port) = heard.to { Some(port) } else { None };
             json!({ "machine": machine, "shape": aim.shape, "nth": aim.nth, "port": port })
         });
+        let read = |(step, signs)| json!({ "step": step, "signs": signs, "is_sent": sight.state.has_read(&self.user.name(step)) });
+        let mut secrets = self.user.workload.script().map(|it| it.secrets()).unwrap_or_default();
+        secrets.extend(blanks.values().flat_map(|it| it.secrets.clone()));
+        let mut requests = blanks.into_iter().map(|(step, it)| (step, it.request)).collect();
         let plan = json!({
+            "values": self.mark_the_stand_ins(&mut requests),
             "finding": finding,
             "how": how,
             "aim": aim,
@@ -118,13 +121,29 @@ impl Setting<'_> {
             "acknowledged": Vec::from_iter(sight.answers.iter().map(|it| it.status.filter(|_| it.is_success))),
             "retries": scene.retries,
             "usual": steps_of(&damage.order),
-            "reads": Vec::from_iter(reads.into_iter().map(|(step, signs)| json!({ "step": step, "signs": signs }))),
+            "reads": Vec::from_iter(reads.into_iter().map(read)),
             "is_decisive": is_decisive,
         });
-        let mut secrets = self.user.workload.script().map(|it| it.secrets()).unwrap_or_default();
-        secrets.extend(blanks.values().flat_map(|it| it.secrets.clone()));
-        let requests = blanks.into_iter().map(|(step, it)| (step, it.request)).collect();
         Some(Reproducer { plan, requests, machine, secrets })
+    }
+
+    /// The real application has the secrets of the recording, and not their stand-ins. Gives those by their marks.
+    fn mark_the_stand_ins(&self, requests: &mut BTreeMap<usize, Vec<u8>>) -> BTreeMap<usize, String> {
+        let recorded = self.user.workload.script().into_iter().flat_map(|it| it.recorded_variables());
+        let given = self.user.load.spec.variables();
+        let pairs = recorded.filter_map(|(name, own)| {
+            Some((given.get(name).filter(|it| it.len() >= SHORTEST_STAND_IN)?, own))
+        });
+        let mut values = BTreeMap::new();
+        for (number, (stand_in, own)) in (FIRST_SECRET..).zip(pairs) {
+            for request in requests.values_mut() {
+                if let Ok(text) = str::from_utf8(request) {
+                    *request = text.replace(stand_in, &format!("73910{number}01937")).into_bytes();
+                }
+            }
+            values.insert(number, own.clone());
+        }
+        values
     }
 
     fn blanks(&self, steps: &BTreeSet<usize>) -> Option<BTreeMap<usize, Blank>> {

@@ -71,10 +71,7 @@ impl Setting<'_> {
                 let sight = self.play(&alarm.scene).await?;
                 let found = self.finding(&at, &alarm, &sight);
                 context.shared.tally.lock().failed_at = Some(at);
-                if let Some(wanted) = &*context.shared.reproducer.lock() {
-                    let finding = found.evidence.lines().next().unwrap_or_default();
-                    *wanted.lock() = self.reproducer(&alarm, &sight, &judge.references, finding);
-                }
+                self.offer_a_reproducer(&alarm, &sight, &judge.references, &found.evidence);
                 return Err(driver.violation(found));
             }
             Err(Stop::Trouble(scene)) => {

@@ -11,10 +11,22 @@ Exit codes: 0 the damage is not there; 1 it is reproduced; 2 this run cannot tel
 
 import argparse
 import json
+import os
 import sys
 import time
+import traceback
 from concurrent.futures import ThreadPoolExecutor, wait
 from typing import NoReturn
+
+
+def end_without_an_answer(kind: type[BaseException], error: BaseException, trace: object) -> None:
+    """Python's own exit code for an exception would say that the damage is reproduced."""
+    traceback.print_exception(kind, error, error.__traceback__)
+    sys.stdout.flush()
+    os._exit(2)
+
+
+sys.excepthook = end_without_an_answer
 
 from tracer import Aim, Tracer
 from visit import HERE, PATIENCE_S, Json, Reply, Visitor
@@ -38,7 +50,8 @@ def tell(visitor: Visitor, step: int, reply: Reply, note: str = "") -> None:
 
 class Trial:
     def __init__(self, plan: Json, url: str) -> None:
-        self.plan, self.visitor = plan, Visitor(url, plan["steps"])
+        values = {int(number): value for number, value in plan["values"].items()}
+        self.plan, self.visitor = plan, Visitor(url, plan["steps"], values)
 
     def prepare(self) -> None:
         for step in self.plan["before"]:
@@ -49,7 +62,7 @@ class Trial:
             if reply.status != about["status"] and (about["writes"] or about["gives"]) and about["status"]:
                 give_up(
                     f"`{about['name']}` got {reply.status or 'no reply'}, and {about['status']} in the simulation. Is "
-                    f"the instance empty? If steps/{step}.http has asterisks, put the secret in. {reply.text[:300]!r}"
+                    f"the instance empty? Do its secrets have asterisks in steps or in plan.json? {reply.text[:300]!r}"
                 )
 
     def submit(self, step: int, visitor: Visitor, note: str = "") -> Sent:
@@ -127,17 +140,27 @@ class Trial:
         return replies
 
     def shows_the_damage(self, visitors: list[Visitor]) -> bool:
-        is_the_same = True
+        is_the_same, votes = True, []
         for read in self.plan["reads"]:
             replies, file = self.read(read["step"], visitors), HERE / f"reply-{read['step']}.txt"
+            file.unlink(missing_ok=True)
             file.write_text("\n".join(reply.text for reply in replies))
             print(f"\n{self.visitor.name(read['step'])}, saved as {file.name}")
+            # A read that fails lacks every value, whatever is stored.
+            known = [str(self.plan["steps"][str(read["step"])]["status"]), *(sign["text"] for sign in read["signs"])]
+            if odd := [reply.status or "no reply" for reply in replies if str(reply.status) not in known]:
+                give_up(f"that read got {odd[0]}, and {known[0]} in the simulation")
+            if read["is_sent"] and not replies:
+                give_up("that read needs a value that no reply has given")
             values = [value for reply in replies for value in reply.values()]
             for sign in read["signs"]:
                 count = values.count(sign["text"])
                 simulated = f"{sign['damaged']} in the finding, {sign['usual']} usually"
                 print(f"  {sign['text'][:60]!r}: {count} here, {simulated}")
                 is_the_same &= count == sign["damaged"]
+                votes += [count == sign["damaged"]] if sign["damaged"] != sign["usual"] else []
+        if not is_the_same and 2 * sum(votes) > len(votes):
+            give_up("most values show the damage, but not all. The others may be dates: look at the saved replies")
         return is_the_same
 
 

@@ -45,13 +45,14 @@ fn a_cause_is_read_minimized_fixed_and_kept() {
     let cause = &found["causes"][0];
     assert_eq!([&found["verdict"], &cause["checker"]], ["FAIL", "atomicity"]);
     assert!(cause["story"].to_string().contains("is killed before"), "{found:#}");
+    assert!(found["notes"].to_string().contains("first trials"), "{found:#}");
     assert!(cause["known_entry"].as_str().unwrap().contains("[[known]]"));
 
     std::fs::create_dir(sandbox.path("cases")).unwrap();
     let smaller = sandbox
         .answer(&format!("shrink {} --for 1h --out cases/half.toml", cause["case"].as_str().unwrap()), 0);
     assert_eq!(smaller["causes"][0]["case"], "cases/half.toml");
-    let again = sandbox.answer("replay cases/half.toml", 1);
+    let again = sandbox.answer("replay cases/half.toml --trace", 1);
     assert_eq!(
         (&again["is_recorded_run"], &again["causes"][0]["title"]),
         (&Value::Bool(true), &cause["title"])

@@ -12,7 +12,10 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 
 def connect():
-    return closing(sqlite3.connect("/data/app.db", timeout=20, isolation_level=None))
+    db = sqlite3.connect("/data/app.db", timeout=20, isolation_level=None)
+    if "SYNCHRONOUS" in os.environ:
+        db.execute(f"PRAGMA synchronous = {os.environ['SYNCHRONOUS']}")
+    return closing(db)
 
 
 def change(db, path):
@@ -37,6 +40,11 @@ def change(db, path):
     elif path == "/publish":
         is_ready = db.execute("DELETE FROM row WHERE id = 0 AND value < ?", [time.time() - 6]).rowcount
         return 200 if is_ready else 409, {}
+    elif path == "/book":
+        # The bug: a claim that no read shows is committed before the booking.
+        if not db.execute("INSERT OR IGNORE INTO claim VALUES (1)").rowcount:
+            return 409, {}
+        db.execute("INSERT INTO row VALUES (0, 'booked')")
     elif path == "/graphql":
         return 200, {"data": None, "errors": [{"message": "not authenticated"}]}
     return 200, {}
@@ -61,11 +69,14 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_POST(self):
         self.rfile.read(int(self.headers.get("content-length", 0)))
+        if self.path == "/strict" and self.headers["host"] != "localhost:3000":
+            return self.answer(400, {})
         with connect() as db:
             self.answer(*((302, {}) if self.path in ("/login", "/private") else change(db, self.path)))
 
 
 with connect() as db:
+    db.execute("CREATE TABLE IF NOT EXISTS claim (seat INTEGER PRIMARY KEY)")
     db.executescript("CREATE TABLE IF NOT EXISTS row (id INTEGER PRIMARY KEY, value); BEGIN")
     rows = [[1 + number] for number in range(int(os.environ.get("ROWS", 1)))]
     db.executemany("INSERT OR IGNORE INTO row VALUES (?, '2027-03-01T09:00:00+00:00')", rows)

@@ -11,7 +11,7 @@ fn visit(steps: &[(&str, &str, u16)]) -> Sandbox {
     let entry = |(number, (method, path, status)): (usize, &(&str, &str, u16))| {
         json!({
             "startedDateTime": format!("2026-12-01T10:00:{number}0.000Z"),
-            "request": { "method": method, "url": format!("http://localhost{path}"), "headers": headers },
+            "request": { "method": method, "url": format!("http://localhost:3000{path}"), "headers": headers },
             "response": { "status": status, "headers": headers, "content": { "mimeType": "application/json" } },
         })
     };
@@ -80,6 +80,25 @@ fn the_default_of_sqlite_is_one_warning_for_all_steps() {
         0,
         &["1 warning", "unsynced-commit", "synchronous = EXTRA"],
     );
+}
+
+#[test]
+fn a_database_that_syncs_nothing_is_no_default() {
+    let sandbox = visit(&[("POST", "/renew", 200), ("GET", "/rows", 200)]);
+    sandbox.assert_says(&file("durability", "env.SYNCHRONOUS = 'OFF'"), 2, 1, &["lost-write"]);
+}
+
+#[test]
+fn a_hidden_row_that_blocks_the_retry_fails() {
+    let sandbox = visit(&[("POST", "/book", 200), ("GET", "/rows", 200)]);
+    sandbox.assert_says(&file("interruptions", ""), 2, 1, &["`POST /book` is half done"]);
+}
+
+#[test]
+fn the_application_is_called_by_its_recorded_address() {
+    let sandbox = visit(&[("POST", "/strict", 200), ("GET", "/rows", 200)]);
+    sandbox.write("seedstorm.toml", file("races", ""));
+    assert!(sandbox.line("test --dry-run", 0).contains("ok       POST /strict"));
 }
 
 #[test]

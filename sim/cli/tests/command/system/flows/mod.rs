@@ -34,9 +34,12 @@ fn a_race_is_shown_minimized_replayed_and_then_fixed() {
     sandbox.write("seedstorm.toml", with("race", "races"));
     let screen =
         sandbox.line("test --seeds 14 --jobs 1 --fail-fast --no-shrink --seed-wall-limit 1h --out out", 1);
-    for words in
-        ["serializability", "after a race with itself, `deliver`", "amount is 8, not 13", "[is held]"]
-    {
+    for words in [
+        "serializability: a race changes api: stock amount",
+        "after a race with itself, `deliver`",
+        "amount is 8, not 13",
+        "[is held]",
+    ] {
         assert!(screen.contains(words), "{words}: {screen}");
     }
     let failure = format!(

@@ -9,9 +9,9 @@ use std::{fs, io};
 pub(super) const DIRECTORY: &str = "real";
 
 const SCRIPTS: [(&str, &str); 3] = [
-    ("reproduce.py", include_str!("real/reproduce.py")),
-    ("tracer.py", include_str!("real/tracer.py")),
-    ("visit.py", include_str!("real/visit.py")),
+    ("reproduce.py", include_str!("reproduce.py")),
+    ("tracer.py", include_str!("tracer.py")),
+    ("visit.py", include_str!("visit.py")),
 ];
 
 pub(super) fn save(out: &Path, reproducer: &Reproducer, secrets: &mut Secrets) -> io::Result<()> {
