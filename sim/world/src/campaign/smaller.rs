@@ -2,6 +2,7 @@
 
 use super::crew::Runner;
 use super::order::Answer;
+use super::record::met_ns;
 use crate::Plan;
 use crate::scenario::results::laws;
 use crate::shrink::{Shrink, Shrunk};
@@ -48,6 +49,7 @@ pub(super) fn search(
     let patience = if scenario.branches() { Duration::MAX } else { lasts };
     let law = runs.laws(given, patience, false).into_iter().next()?;
     let run_takes = runner.elapsed();
+    let met_ns = runs.known.lock().get(&given.to_toml())?.as_ref().map(|it| met_ns(&it.result))?;
     let until = lasts - run_takes.saturating_mul(spare_runs).min(lasts / 2);
     let calm = without_faults(given);
     let needs_none = !lasts.is_zero() && runs.laws(&calm, patience, true).contains(&law);
@@ -60,7 +62,7 @@ pub(super) fn search(
             Vec::from_iter(runs.laws(plan, until, skips_controls).into_iter().filter(|other| *other == law))
         };
         let (mut shrunk, another) =
-            search.run_noting_another(if needs_none { &calm } else { given }, attempt)?;
+            search.run_noting_another(if needs_none { &calm } else { given }, &met_ns, attempt)?;
         scenario.tidy(&mut shrunk.plan, given);
         let result = runs.result_of(&shrunk.plan, given);
         shrunk.tries = runs.count.load(Ordering::Relaxed);

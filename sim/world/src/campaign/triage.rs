@@ -5,6 +5,7 @@
 use super::crew::Runner;
 use super::dossier::{Failure, findings};
 use super::in_parallel;
+use super::record::met_ns;
 use crate::plan::Past;
 use crate::scenario::results::age_of;
 use crate::shrink::Shrink;
@@ -52,7 +53,7 @@ pub(super) fn examine(
     let check = |plan: &Plan| options.scenario.scenario.check(plan);
     let (jobs, cancel) = (options.jobs, options.cancel.clone());
     let search = Shrink { jobs, lasts, tries: MOST_TRIES, check: &check, cancel, ..Shrink::default() };
-    let (plan, another) = search.essence(&failure.plan, attempt)?;
+    let (plan, another) = search.essence(&failure.plan, &met_ns(&failure.result), attempt)?;
     let (age, has_passed) = (age_of(&plan), AtomicBool::new(false));
     let fails = |plan: &Plan| {
         check(plan).ok().filter(|()| began.elapsed() < lasts)?;

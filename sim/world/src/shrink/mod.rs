@@ -124,24 +124,27 @@ impl Shrink<'_> {
     /// breaks, as [`crate::Verdict::laws`] does. `None` if `plan` breaks none. However the search ends, it gives the
     /// smallest plan so far.
     pub fn run(&self, plan: &Plan, attempt: impl Fn(&Plan) -> Vec<String> + Sync) -> Option<Shrunk> {
-        self.run_noting_another(plan, attempt).map(|(shrunk, _)| shrunk)
+        self.run_noting_another(plan, &[], attempt).map(|(shrunk, _)| shrunk)
     }
 
-    /// The same, with the first plan that has broken the law without the kind of fault that decides.
+    /// The same, with the first plan that has broken the law without the kind of fault that decides. `met_ns` says
+    /// when each fault of `plan` has struck, and may be empty.
     pub(crate) fn run_noting_another(
         &self,
         plan: &Plan,
+        met_ns: &[Option<u64>],
         attempt: impl Fn(&Plan) -> Vec<String> + Sync,
     ) -> Option<(Shrunk, Option<Plan>)> {
-        Search::new(self, plan.clone(), attempt).begin().map(Search::finish)
+        Search::new(self, plan.clone(), attempt).begin(met_ns).map(Search::finish)
     }
 
     /// Only leaves out faults, and the time after the last one. What is left has the same history for as long as it can.
     pub(crate) fn essence(
         &self,
         plan: &Plan,
+        met_ns: &[Option<u64>],
         attempt: impl Fn(&Plan) -> Vec<String> + Sync,
     ) -> Option<(Plan, Option<Plan>)> {
-        Search::new(self, plan.clone(), attempt).begin().map(Search::essence)
+        Search::new(self, plan.clone(), attempt).begin(met_ns).map(Search::essence)
     }
 }

@@ -3,8 +3,8 @@
 use super::steps::{self, Candidate};
 use super::{Shrink, Shrunk};
 use crate::campaign::in_parallel_while;
-use crate::plan::Plan;
 use crate::plan::model::Property;
+use crate::plan::{Fault, Plan};
 use reports::causes::stands_for;
 use rt::time::Instant;
 use std::collections::BTreeSet;
@@ -22,6 +22,8 @@ pub(super) struct Search<'a, F> {
     in_vain: BTreeSet<String>,
     /// The kind of the fault that decides.
     decider: Option<&'static str>,
+    /// That fault itself, until it was tried alone.
+    deciding: Option<Fault>,
     /// Plans that break it and do not need such a fault, and the first one of them that has none.
     of_other_causes: BTreeSet<String>,
     another: Option<Plan>,
@@ -29,21 +31,34 @@ pub(super) struct Search<'a, F> {
 
 impl<'a, F: Fn(&Plan) -> Vec<String> + Sync> Search<'a, F> {
     pub(super) fn new(shrink: &'a Shrink<'a>, plan: Plan, attempt: F) -> Self {
-        let (began, (law, in_vain, decider, of_other_causes, another)) = (Instant::now(), Default::default());
-        Search { shrink, attempt, began, plan, law, tries: 0, in_vain, decider, of_other_causes, another }
+        let (law, in_vain, decider, deciding, of_other_causes, another) = Default::default();
+        let began = Instant::now();
+        Search {
+            shrink,
+            attempt,
+            began,
+            plan,
+            law,
+            tries: 0,
+            in_vain,
+            decider,
+            deciding,
+            of_other_causes,
+            another,
+        }
     }
 
-    /// Runs the plan as it is; `None` if it breaks no law.
-    pub(super) fn begin(mut self) -> Option<Self> {
+    /// Runs the plan as it is; `None` if it breaks no law. `met_ns` says when its faults strike, if that is known.
+    pub(super) fn begin(mut self, met_ns: &[Option<u64>]) -> Option<Self> {
         self.law = (self.attempt)(&self.plan).into_iter().next()?;
         self.tries = 1;
-        self.decider = self.find_decider();
+        self.decider = self.find_decider(met_ns);
         Some(self)
     }
 
     /// Leaves out the last faults, all of them at first. That keeps the history until then, so the cause stays.
-    fn find_decider(&mut self) -> Option<&'static str> {
-        let (whole, places) = (self.plan.clone(), steps::in_time(&self.plan));
+    fn find_decider(&mut self, met_ns: &[Option<u64>]) -> Option<&'static str> {
+        let (whole, places) = (self.plan.clone(), steps::in_time(&self.plan, met_ns));
         let (mut fewest, mut enough, mut count) = (0, places.len(), 0);
         while fewest < enough {
             let plan = steps::only(&whole, &places[..count]);
@@ -53,7 +68,8 @@ impl<'a, F: Fn(&Plan) -> Vec<String> + Sync> Search<'a, F> {
             }
             count = fewest.midpoint(enough);
         }
-        places[..enough].last().map(|place| whole.faults[*place].kind.name())
+        self.deciding = places[..enough].last().map(|place| whole.faults[*place].clone());
+        self.deciding.as_ref().map(|fault| fault.kind.name())
     }
 
     /// Whether a plan breaks the law; `None` if the search is over.
@@ -118,7 +134,7 @@ impl<'a, F: Fn(&Plan) -> Vec<String> + Sync> Search<'a, F> {
         self.decider = match self.first_that_fails(&candidates) {
             Some(number) => {
                 self.another = Some(std::mem::replace(&mut self.plan, candidates.swap_remove(number).plan));
-                self.find_decider()
+                self.find_decider(&[])
             }
             None => Some(kind),
         };
@@ -152,6 +168,9 @@ impl<'a, F: Fn(&Plan) -> Vec<String> + Sync> Search<'a, F> {
         self.leave_out_faults();
         if self.plan.faults.iter().any(|fault| fault.kind.kind().has(Property::Measures)) {
             return;
+        }
+        if let Some(fault) = self.deciding.take() {
+            self.take(|plan| steps::alone_in_other_histories(plan, &fault));
         }
         // While the faults are long, a half that has the race is likely to fail again.
         self.take(steps::narrower);

@@ -62,10 +62,18 @@ pub(super) fn without(plan: &Plan, neighbours: usize) -> Vec<Candidate> {
     places.map(without).collect()
 }
 
-/// The places of its faults, in the order in which they begin.
-pub(super) fn in_time(plan: &Plan) -> Vec<usize> {
+/// The places of its faults, in the order in which they strike. An aimed one may do so long after its time, so that only
+/// a run can tell: `met_ns` has its times, if there was one.
+pub(super) fn in_time(plan: &Plan, met_ns: &[Option<u64>]) -> Vec<usize> {
+    let met = |place: usize| met_ns.get(place).copied().flatten();
+    let is_timed = |place: &usize| plan.faults[*place].when().is_none();
     let mut places = Vec::from_iter(0..plan.faults.len());
-    places.sort_by_key(|place| plan.faults[*place].at_ms);
+    places.sort_by_cached_key(|place| {
+        // The others keep their order, also those that have had no effect.
+        let at_ms = plan.faults[*place].at_ms;
+        let so_far = (0..plan.faults.len()).filter(|it| is_timed(it) && plan.faults[*it].at_ms <= at_ms);
+        (met(*place).filter(|_| !is_timed(place)).or(so_far.filter_map(met).max()), at_ms)
+    });
     places
 }
 
@@ -90,6 +98,15 @@ pub(super) fn without_in_other_histories(plan: &Plan) -> Vec<Candidate> {
         candidates.extend((0..OTHER_SEEDS).map(with));
     }
     candidates
+}
+
+/// With nothing but an aimed fault, in other histories. If it fails only now and then, no other fault can be left out
+/// by itself, since each has helped to draw the lucky numbers.
+pub(super) fn alone_in_other_histories(plan: &Plan, fault: &Fault) -> Vec<Candidate> {
+    let is_crowded = plan.faults.len() > 2 && plan.faults.contains(fault) && fault.when().is_some();
+    let seeds = 0..if is_crowded { OTHER_SEEDS * (plan.faults.len() as u64 - 1) } else { 0 };
+    let alone = |seed| Plan { seed, faults: vec![fault.clone()], ..plan.clone() };
+    seeds.map(|seed| Candidate { place: 0, plan: alone(seed) }).collect()
 }
 
 /// With less time before each fault, and after the last one.

@@ -132,6 +132,23 @@ fn a_fault_is_not_needed_because_the_seed_has_no_luck_without_it() {
 }
 
 #[test]
+fn an_aimed_fault_that_strikes_last_decides_and_is_tried_alone() {
+    use crate::plan::{Cue, When};
+    let aimed =
+        Fault::strike(FaultKind::Crash { nodes: vec!["a".into()] }, &When::new(Cue::Sync("*".into())));
+    let pause = |at_ms| Fault { at_ms, for_ms: 10, kind: FaultKind::Pause { node: "a".into() } };
+    let plan = Plan { faults: vec![aimed, pause(100), pause(200)], ..large() };
+    // The pauses have only brought luck, as few other seeds do.
+    let attempt = |it: &Plan| {
+        let is_lucky = it.seed == plan.seed && it.faults.len() == 3 || it.seed == 6;
+        broken("a", it.faults.iter().any(|fault| fault.when().is_some()) && is_lucky)
+    };
+    let (found, _) =
+        Shrink::default().run_noting_another(&plan, &[Some(9), Some(1), Some(2)], attempt).unwrap();
+    assert_eq!((found.plan.faults.len(), found.plan.seed), (1, 6));
+}
+
+#[test]
 fn machines_leave_with_their_faults() {
     let machines = |plan: &Plan| {
         let count = plan.knobs.get("machines").map_or(3, |count| *count as usize);

@@ -211,6 +211,11 @@ pub(super) fn has_met(result: &SeedResult, place: usize, fault: &Fault) -> bool 
     result.record().faults.get(place).map_or_else(is_counted, |planned| planned.met_ns.is_some())
 }
 
+/// When each fault of its plan has struck.
+pub(super) fn met_ns(result: &SeedResult) -> Vec<Option<u64>> {
+    result.record().faults.iter().map(|planned| planned.met_ns).collect()
+}
+
 fn verdict(result: &SeedResult) -> &'static str {
     match result.verdict {
         SeedVerdict::Held => "PASS",

@@ -8,7 +8,6 @@ use crate::Plan;
 use crate::plan::model::{Action, Call, CallSite, Deed, Property, Step};
 use crate::plan::{Cue, Kind, When};
 use crate::visits::Visited;
-use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 /// The load goes on for so long after a site is due, since another seed reaches it at another time.
@@ -178,15 +177,18 @@ fn crash_for(fault: &Step, site: &Visited) -> Option<Step> {
     (is_hit && interrupts(fault) && fault.kind() != Kind::Crash).then(|| Step { action, ..fault.clone() })
 }
 
-/// The places of the sites that do what a fault waits for, those with the most words in common first.
+/// The places of the sites that do what a fault waits for, the likeliest first. A file that is renamed stays at its depth
+/// and is used in the same way, however many words its new name has. A program's start has many rare sites.
 fn by_likeness(fault: &Step, sites: &[&Visited]) -> Vec<usize> {
     let Some(wanted) = wanted_call(fault) else { return Vec::new() };
+    let shape = |call: &CallSite| (call.follows_change, call.object.matches('/').count());
     let mut places = Vec::from_iter((0..sites.len()).filter(|it| sites[*it].call.deed == wanted.deed));
     places.sort_by_cached_key(|place| {
-        let call = &sites[*place].call;
+        let Visited { call, is_before_the_load, at_ms, .. } = sites[*place];
         let [own, other] = [&wanted, call].map(|it| words(&it.object));
-        let shared_percent = 100 * own.intersection(&other).count() / own.union(&other).count().max(1);
-        (!wanted.covers(call), call.port != wanted.port, Reverse(shared_percent), sites[*place].at_ms.len())
+        let differs = (!wanted.covers(call), call.port != wanted.port, shape(call) != shape(&wanted));
+        let (lost, new) = (own.difference(&other).count(), other.difference(&own).count());
+        (differs, lost, *is_before_the_load, new, at_ms.len())
     });
     places
 }
@@ -227,4 +229,25 @@ fn wanted_call(fault: &Step) -> Option<CallSite> {
         Cue::Log(text) => CallSite::new(Deed::Log, text),
         _ => CallSite { stack: None, ..when.site()? },
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_sync_of_a_renamed_file_is_not_taken_for_one_of_the_start() {
+        let fault = "kind = 'failed_sync'\nnode = 'a'\nat_ms = 0\nfor_ms = 9\nwhen.on = 'a'\n\
+            when.before_site = 'sync /data/log after a change'";
+        let plan = Plan::from_toml(&format!("scenario = 's'\nseed = 1\nduration_ms = 9\n[[fault]]\n{fault}"));
+        let sites = [("/data", true), ("/data/loaded", true), ("/data/items.db", false)];
+        let visited = sites.map(|(path, is_before_the_load)| Visited {
+            machine: "a".into(),
+            call: CallSite { follows_change: true, ..CallSite::new(Deed::Sync, path.into()) },
+            is_before_the_load,
+            at_ms: vec![5],
+        });
+        let aimed = Aims::new(&plan.unwrap(), &visited, false).plan.faults[0].when().and_then(|it| it.site());
+        assert_eq!(aimed.unwrap().object, "/data/items.db");
+    }
 }
