@@ -31,7 +31,8 @@ pub fn doubts() -> Vec<String> {
 
 /// Prints a line, and on a terminal a bar until it is dropped.
 pub(crate) fn announce(what: &str, bytes: u64) -> ProgressBar {
-    eprintln!("{what} ({})", HumanBytes(bytes));
+    // An engine need not tell the size.
+    eprintln!("{what}{}", if bytes > 0 { format!(" ({})", HumanBytes(bytes)) } else { String::new() });
     // A template that did not parse would still count.
     let style = ProgressStyle::with_template("[{bar:40}] {bytes}/{total_bytes}, {bytes_per_sec}, {eta} left")
         .unwrap_or_else(|_| ProgressStyle::default_bar());

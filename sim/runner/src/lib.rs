@@ -49,6 +49,9 @@ pub mod mutants;
 #[cfg(feature = "sim")]
 mod progress;
 #[cfg(feature = "sim")]
+#[doc(hidden)]
+pub use progress::Waiting;
+#[cfg(feature = "sim")]
 pub mod queue;
 pub mod report_files;
 mod stale;

@@ -41,6 +41,56 @@ pub(crate) fn timed_bar(what: &str, lasts: Duration) -> ProgressBar {
     Work { pieces: what.into(), end: End::Time(lasts) }.show()
 }
 
+/// Shows work that has nothing to count, such as one long run, until it is dropped.
+pub struct Waiting(ProgressBar);
+
+impl Waiting {
+    /// `doing` is a phrase such as `starting the system`.
+    pub fn new(doing: &'static str) -> Self {
+        let bar =
+            if std::io::stderr().is_terminal() { ProgressBar::new_spinner() } else { ProgressBar::hidden() };
+        bar.set_message(doing);
+        if bar.is_hidden() {
+            let line =
+                |bar: &ProgressBar| format!("progress: {}; {} so far", bar.message(), rounded(bar.elapsed()));
+            every(INTERVAL, &bar, move |bar| eprintln!("{}", line(bar)));
+        } else if let Ok(style) = ProgressStyle::with_template("{spinner} {msg}, {elapsed} so far") {
+            bar.set_style(style);
+            bar.enable_steady_tick(Duration::from_millis(250));
+        }
+        Waiting(bar)
+    }
+
+    /// The work has gone on to this.
+    pub fn now(&self, doing: &'static str) {
+        self.0.set_message(doing);
+    }
+
+    /// For what is printed in the meantime.
+    pub fn aside<T>(&self, print: impl FnOnce() -> T) -> T {
+        self.0.suspend(print)
+    }
+}
+
+impl Drop for Waiting {
+    fn drop(&mut self) {
+        self.0.finish_and_clear();
+    }
+}
+
+/// From a timer, because a seed may take minutes. It ends with the bar.
+fn every(interval: Duration, bar: &ProgressBar, tell: impl Fn(&ProgressBar) + Send + 'static) {
+    let bar = bar.downgrade();
+    // Without a thread there are no such lines, and the work goes on.
+    let _ = std::thread::Builder::new().name("progress".into()).spawn(move || {
+        loop {
+            std::thread::sleep(interval);
+            let Some(bar) = bar.upgrade().filter(|bar| !bar.is_finished()) else { return };
+            tell(&bar);
+        }
+    });
+}
+
 impl Work {
     fn show(self) -> ProgressBar {
         if std::io::stderr().is_terminal() {
@@ -85,16 +135,9 @@ impl Work {
         bar
     }
 
-    /// From a timer, because a seed may take minutes. It ends with the bar.
     fn log(self, bar: &ProgressBar, interval: Duration, say: impl Fn(String) + Send + 'static) {
-        let bar = bar.downgrade();
-        // Without a thread there are no such lines, and the work goes on.
-        let _ = std::thread::Builder::new().name("progress".into()).spawn(move || {
-            loop {
-                std::thread::sleep(interval);
-                let Some(bar) = bar.upgrade().filter(|bar| !bar.is_finished()) else { return };
-                say(self.line(bar.position(), bar.elapsed(), &bar.message(), doing(bar.position())));
-            }
+        every(interval, bar, move |bar| {
+            say(self.line(bar.position(), bar.elapsed(), &bar.message(), doing(bar.position())));
         });
     }
 

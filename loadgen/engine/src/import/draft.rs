@@ -73,6 +73,8 @@ pub(super) struct Step {
     pub(super) headers: BTreeMap<String, Text>,
     pub(super) basic_auth: Option<(Text, Text)>,
     pub(super) body: Option<Body>,
+    /// What stands for those names of its fields and parts that hold a token.
+    pub(super) linked_names: BTreeMap<String, Text>,
     pub(super) weight: Option<u64>,
     pub(super) statuses: Vec<u16>,
     pub(super) follows_redirects: Option<bool>,
@@ -153,17 +155,22 @@ impl Step {
                 quoted(password)
             ));
         }
+        let name_of =
+            |name: &str| self.linked_names.get(name).cloned().unwrap_or_else(|| name.into()).to_string();
         match &self.body {
             Some(Body::Text(text)) => lines.push(format!("body = {}", quoted(text))),
             Some(Body::Bytes(bytes)) => lines.push(format!("body_base64 = \"{}\"", BASE64.encode(bytes))),
             Some(Body::File(file)) => lines.push(format!("body_file = {}", quoted(file))),
             Some(Body::Form(fields)) => {
                 lines.extend(
-                    fields.iter().map(|(name, value)| format!("form.{} = {}", key(name), quoted(value))),
+                    fields
+                        .iter()
+                        .map(|(name, value)| format!("form.{} = {}", key(&name_of(name)), quoted(value))),
                 );
             }
             Some(Body::Multipart(parts)) => {
-                let parts: String = parts.iter().map(|part| format!("  {},\n", part.table())).collect();
+                let parts: String =
+                    parts.iter().map(|part| format!("  {},\n", part.table(&name_of(&part.name)))).collect();
                 lines.push(format!("multipart = [\n{parts}]"));
             }
             None => {}
@@ -182,9 +189,9 @@ impl Step {
 }
 
 impl Part {
-    fn table(&self) -> String {
+    fn table(&self, name: &String) -> String {
         inline_table(&[
-            ("name", Some(&self.name)),
+            ("name", Some(name)),
             ("value", self.value.as_ref().map(Text::to_string).as_ref()),
             ("file", self.file.as_ref()),
             ("base64", self.bytes.as_ref().map(|bytes| BASE64.encode(bytes)).as_ref()),

@@ -91,6 +91,7 @@ pub(super) fn recording(
 ) -> Result<Recording, ImportError> {
     let mut recording = Recording { purpose, ..Recording::default() };
     let mut skipped: BTreeMap<&str, usize> = BTreeMap::new();
+    let mut without_a_reply = Vec::new();
     // Converters and editors write requests only, with no response or with an empty one.
     let has_responses = entries.iter().any(|entry| number(&entry["response"]["status"]) > 0.0);
     for (place, entry) in in_order(entries) {
@@ -118,6 +119,7 @@ pub(super) fn recording(
                     *skipped.entry("bodies that were not recorded").or_default() += 1;
                 }
                 recording.shows_cookies |= has_responses && header(&exchange.headers, "cookie").is_some();
+                without_a_reply.extend(lacks_its_body(&entry["response"]).then_some(place));
                 recording.exchanges.push(exchange);
             }
             Err(reason) => *skipped.entry(reason).or_default() += 1,
@@ -129,7 +131,22 @@ pub(super) fn recording(
     recording.shows_cookies |= all.clone().any(|it| has("authorization", &it.headers))
         && all.any(|it| it.response.as_ref().is_some_and(|it| has("set-cookie", &it.headers)));
     recording.left_out.extend(skipped.into_iter().map(|(reason, count)| format!("{reason} ({count})")));
+    if let (Some(first), Purpose::Replay) = (without_a_reply.first(), purpose) {
+        recording.left_out.push(format!(
+            "the ids and tokens in replies whose bodies were not recorded ({}), from entry {first} on",
+            without_a_reply.len()
+        ));
+    }
     Ok(recording)
+}
+
+/// A browser drops the body of a reply when the page is left at once, and all of them if told to.
+fn lacks_its_body(response: &Value) -> bool {
+    let content = &response["content"];
+    (200.0..204.0).contains(&number(&response["status"]))
+        && ["json", "html"].iter().any(|it| text(&content["mimeType"]).contains(it))
+        && text(&content["text"]).is_empty()
+        && number(&content["size"]) != 0.0
 }
 
 fn text(value: &Value) -> &str {

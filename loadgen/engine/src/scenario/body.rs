@@ -4,7 +4,7 @@ use super::call::Setting;
 use super::file::{self, Entry, Fault};
 use crate::browsing::{Message, Multipart, PartHead, media_type, read_body};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use seedstorm_template::{Context, Place, Template};
+use seedstorm_template::{Context, Place, Template, escape};
 use std::borrow::Cow;
 use std::fs::File;
 use std::path::Path;
@@ -19,12 +19,21 @@ pub(super) enum Body {
     Text(Template),
     /// With the media type that its name suggests.
     File(Vec<u8>, &'static str),
-    Form(Vec<(String, Template)>),
-    Multipart(Vec<(PartHead, Contents)>),
+    /// Each name with its value.
+    Form(Vec<[Template; 2]>),
+    Multipart(Vec<Part>),
 }
 
 #[derive(Debug)]
-pub(super) enum Contents {
+pub(super) struct Part {
+    name: Template,
+    filename: Option<String>,
+    content_type: Option<String>,
+    contents: Contents,
+}
+
+#[derive(Debug)]
+enum Contents {
     Text(Template),
     File(Vec<u8>),
 }
@@ -45,7 +54,9 @@ impl Body {
                 Self::File(read(file, setting)?, media_type(file.get_ref().as_ref()))
             }
             (None, None, Some(fields), None) => {
-                let fields = fields.iter().map(|(name, value)| Ok((name.clone(), names.template(value)?)));
+                let fields = fields
+                    .iter()
+                    .map(|(name, value)| Ok([field_name(name, value, setting)?, names.template(value)?]));
                 Self::Form(fields.collect::<Result<_, Fault>>()?)
             }
             (None, None, None, Some(parts)) => {
@@ -62,13 +73,13 @@ impl Body {
         match self {
             Self::Text(text) => vec![text],
             Self::File(..) => Vec::new(),
-            Self::Form(fields) => fields.iter().map(|(_, value)| value).collect(),
+            Self::Form(fields) => fields.iter().flatten().collect(),
             Self::Multipart(parts) => {
-                let texts = parts.iter().filter_map(|(_, contents)| match contents {
+                let texts = parts.iter().filter_map(|part| match &part.contents {
                     Contents::Text(text) => Some(text),
                     Contents::File(_) => None,
                 });
-                texts.collect()
+                texts.chain(parts.iter().map(|part| &part.name)).collect()
             }
         }
     }
@@ -96,15 +107,16 @@ impl Body {
             }
             Self::File(bytes, media_type) => (bytes.into(), (*media_type).into()),
             Self::Form(fields) => {
-                let encoded = |text: &str| utf8_percent_encode(text, ENCODED).to_string();
-                let pairs = fields
-                    .iter()
-                    .map(|(name, value)| encoded(name) + "=" + &encoded(&written(value, Place::Plain)));
+                let mut encoded =
+                    |text| utf8_percent_encode(&written(text, Place::Plain), ENCODED).to_string();
+                let pairs = fields.iter().map(|[name, value]| encoded(name) + "=" + &encoded(value));
                 (pairs.collect::<Vec<_>>().join("&").into_bytes().into(), FORM.into())
             }
             Self::Multipart(parts) => {
                 let mut body = Multipart::default();
-                for (head, contents) in parts {
+                for Part { name, filename, content_type, contents } in parts {
+                    let name = written(name, Place::Plain);
+                    let head = &PartHead::new(&name, filename.as_deref(), content_type.as_deref());
                     match contents {
                         Contents::Text(text) => body.add(head, written(text, Place::Plain).as_bytes()),
                         Contents::File(bytes) => body.add(head, bytes),
@@ -131,7 +143,12 @@ fn place(content_type: Option<&str>) -> Place {
     }
 }
 
-fn part(part: &file::Part, setting: &Setting<'_>) -> Result<(PartHead, Contents), Fault> {
+/// A name that is no valid template is sent as it stands, as all names were by earlier releases.
+fn field_name(name: &str, place: &Spanned<String>, setting: &Setting<'_>) -> Result<Template, Fault> {
+    setting.names.parse(name, place).or_else(|_| setting.names.parse(&escape(name), place))
+}
+
+fn part(part: &file::Part, setting: &Setting<'_>) -> Result<Part, Fault> {
     let (contents, own_name) = match (&part.value, &part.file, &part.base64) {
         (None, None, Some(text)) => (Contents::File(decoded(text)?), None),
         (Some(value), None, None) => (Contents::Text(setting.names.template(value)?), None),
@@ -146,7 +163,12 @@ fn part(part: &file::Part, setting: &Setting<'_>) -> Result<(PartHead, Contents)
         }
     };
     let filename = part.filename.as_deref().or(own_name.and_then(|name| name.to_str()));
-    Ok((PartHead::new(part.name.get_ref(), filename, part.content_type.as_deref()), contents))
+    Ok(Part {
+        name: field_name(part.name.get_ref(), &part.name, setting)?,
+        filename: filename.map(str::to_owned),
+        content_type: part.content_type.clone(),
+        contents,
+    })
 }
 
 fn decoded(text: &Spanned<String>) -> Result<Vec<u8>, Fault> {

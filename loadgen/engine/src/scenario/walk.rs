@@ -179,11 +179,19 @@ impl Walk {
 }
 
 #[doc(hidden)]
+impl Blank {
+    /// What stands for the value of this number in a request.
+    pub fn mark(number: usize) -> String {
+        format!("{}{number:05}{}", MARK[0], MARK[1])
+    }
+}
+
+#[doc(hidden)]
 impl Visitor {
     /// `None` if no request can be made of the step.
     pub fn blank(&self, step: &Step, walk: &Walk) -> Option<Blank> {
         let (call, mut visit) = (self.session.scenario.call(step.call), walk.visit(step, &self.session));
-        step.needs.iter().for_each(|name| visit.set(*name, format!("{}{name:05}{}", MARK[0], MARK[1])));
+        step.needs.iter().for_each(|name| visit.set(*name, Blank::mark(*name)));
         let message = self.session.message(call, &mut visit).ok()?;
         Some(Blank {
             request: message.bytes(&Jar::default()),

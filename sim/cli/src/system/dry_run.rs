@@ -3,23 +3,38 @@
 use crate::answer::{Answer, Cause};
 use parking_lot::Mutex;
 use seedstorm_console::{eprintln, println};
+use seedstorm_runner::Waiting;
 use seedstorm_system::SystemScenario;
 
 /// What the run has shown. Its listener is a plain function.
 static SHOWN: Mutex<Vec<String>> = Mutex::new(Vec::new());
+/// Until it shows its first line.
+static BOOT: Mutex<Option<Waiting>> = Mutex::new(None);
 
 /// Replies are the server's text, and must not move the cursor.
 fn show(text: &str) {
+    BOOT.lock().take();
     println!("{}", text.replace(|letter: char| letter.is_control() && letter != '\n', " "));
 }
 
 /// Its exit codes are those of a campaign.
 pub(super) fn run(scenario: &SystemScenario) -> anyhow::Result<Answer> {
-    eprintln!("Starting the system, to send each request once.\n");
-    let record = scenario.dry_run(|text| {
-        show(text);
-        SHOWN.lock().push(text.trim().to_owned());
-    })?;
+    let boot = |words: &str| {
+        BOOT.lock().take();
+        eprintln!("{words}\n");
+        SHOWN.lock().clear();
+        *BOOT.lock() = Some(Waiting::new("the system is starting"));
+    };
+    boot("Starting the system, to send each request once.");
+    let record = scenario.dry_run(
+        |text| {
+            show(text);
+            SHOWN.lock().push(text.trim().to_owned());
+        },
+        || boot("\nThat has failed on the disks that were kept of the first start. Trying again with empty ones."),
+    );
+    BOOT.lock().take();
+    let record = record?;
     record.omissions.iter().for_each(|clause| show(&format!("note: {clause}")));
     record.warnings.iter().for_each(|warning| show(&format!("warning: {}", warning.text)));
     let found = record.violations().next();

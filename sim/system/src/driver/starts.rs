@@ -27,6 +27,8 @@ pub(crate) struct Starts {
     pub(super) ended_jobs: BTreeSet<usize>,
     /// Jobs whose work is on the disks already.
     pub(crate) spared_jobs: BTreeSet<usize>,
+    /// The machines have begun from kept disks, or those could not be made.
+    pub(crate) rest_on_kept_disks: bool,
     /// By machine: its latest start, the latest at which its `after_start` has succeeded, and how that has failed since.
     latest: BTreeMap<usize, Start>,
     completed: BTreeMap<usize, Start>,

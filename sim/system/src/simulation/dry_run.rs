@@ -7,6 +7,7 @@ use crate::system::Load;
 use check::history::Outcome;
 use reports::record::RunRecord;
 use seedstorm::PlanError;
+use seedstorm::plan::shortcuts::KEPT_DISKS;
 use seedstorm::scenario::{Keep, Trial};
 use seedstorm_workloads::flows::Reply;
 use seedstorm_workloads::{Client, Run};
@@ -40,16 +41,32 @@ pub(super) fn advice(status: Option<u16>) -> &'static str {
 }
 
 impl SystemScenario {
-    /// Runs without faults until each request was sent, and gives `show` a line for each.
+    /// Runs without faults until each request was sent, and gives `show` a line for each. It makes the disks that a
+    /// campaign would keep, so that neither that nor the next dry run has to. As there, no failure rests on them:
+    /// `begin_again` is called before a second run, from empty disks.
     ///
     /// # Errors
     /// As any run.
     #[doc(hidden)]
-    pub fn dry_run(&self, show: fn(&str)) -> Result<RunRecord, PlanError> {
+    pub fn dry_run(&self, show: fn(&str), begin_again: impl FnOnce()) -> Result<RunRecord, PlanError> {
         let scenario = SystemScenario { listener: Some(show), ..self.clone() };
-        let outcome = Trial::new(self.system.calm(0), Keep::default())
-            .in_attempts(|trial| Ok(scenario.simulate(trial).0))?;
-        Ok(outcome.result.record())
+        let run = |plan| {
+            let mut rests_on_kept_disks = false;
+            let outcome = Trial::new(plan, Keep::default()).in_attempts(|trial| {
+                let (outcome, aftermath) = scenario.simulate(trial);
+                rests_on_kept_disks = aftermath.notes.starts.rest_on_kept_disks;
+                Ok(outcome)
+            })?;
+            Ok::<_, PlanError>((outcome.result.record(), rests_on_kept_disks))
+        };
+        let mut plan = self.system.calm(0);
+        plan.knobs.extend(self.system.faults.has_surveys().then(|| (KEPT_DISKS.name.to_owned(), 1)));
+        let (record, rests_on_kept_disks) = run(plan)?;
+        if !rests_on_kept_disks || record.violations().next().is_none() && record.no_result.is_none() {
+            return Ok(record);
+        }
+        begin_again();
+        Ok(run(self.system.calm(0))?.0)
     }
 }
 

@@ -57,7 +57,7 @@ impl Context {
         let (world, preparation) = (self.stage.world(), self.preparation(&part));
         let prepared = preparation.find_or_make(|| scenario.prepare(&preparation, &part));
         let prepared = prepared.map_err(|error| {
-            self.stage.note_kept_disks();
+            self.note_kept_disks();
             Halt::Inconclusive(format!("the disks could not be prepared: {error}"))
         })?;
         let Notes { machines, volumes, first_start_sites } =
@@ -73,10 +73,15 @@ impl Context {
         if !self.knobs.contains_key(START_DATE) {
             world.set_date_ms(USUAL_DATE_MS + HOUR_MS + world.wall_ms() % (20 * HOUR_MS));
         }
-        self.stage.note_kept_disks();
+        self.note_kept_disks();
         self.tell_of_kept_disks(&part);
         self.notes().starts.spared_jobs = part.jobs;
         Ok(())
+    }
+
+    fn note_kept_disks(&self) {
+        self.stage.note_kept_disks();
+        self.notes().starts.rest_on_kept_disks = true;
     }
 
     fn tell_of_kept_disks(&self, part: &Part) {

@@ -19,7 +19,7 @@ use std::time::Duration;
 
 /// What a run leaves for its controls.
 pub(super) struct Aftermath {
-    notes: Notes,
+    pub(super) notes: Notes,
     leeway: Leeway,
     pub(super) watched: Option<Watched>,
 }

@@ -133,7 +133,8 @@ impl Masks {
         for table in BTreeSet::from_iter(states.iter().flat_map(|state| state.tables())) {
             let [one, other] = states.map(|state| state.rows(table));
             // A step that has failed has given no id, so a read that needs it could not be sent.
-            if one == other || table.0 == Source::Read && one.len() != other.len() {
+            let is_unsent = table.0 == Source::Read && one.len() != other.len();
+            if one == other || is_unsent || states.iter().any(|state| state.hides(table)) {
                 continue;
             }
             let rows = surplus([one, other]).map(|rows| {

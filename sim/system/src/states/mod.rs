@@ -15,9 +15,11 @@ mod tests;
 pub(crate) use masks::{Change, Masks, Place};
 pub(crate) use rows::{count_rows, of_body, outline};
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 pub(crate) use shapes::{has_date, has_digit, is_serial, without_numbers};
 use std::collections::BTreeMap;
+
+const UNREADABLE: &str = "(unreadable)";
 
 /// Where a table comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -46,6 +48,21 @@ pub(crate) struct State(BTreeMap<Source, BTreeMap<String, Vec<String>>>);
 impl State {
     pub(crate) fn add(&mut self, source: Source, table: &str, rows: impl IntoIterator<Item = String>) {
         self.0.entry(source).or_default().entry(table.to_owned()).or_default().extend(rows);
+    }
+
+    /// In place of the tables of a machine's store.
+    pub(crate) fn add_unreadable(&mut self, machine: &str, error: &str) {
+        self.add(Source::Store, &format!("{machine}: {UNREADABLE}"), [json!({ "error": error }).to_string()]);
+    }
+
+    /// Whether a table may be missing only because its store could not be read.
+    fn hides(&self, (source, table): (Source, &str)) -> bool {
+        let Some((machine, _)) = table.split_once(": ") else { return false };
+        source == Source::Store
+            && !table.ends_with(UNREADABLE)
+            && self.0.get(&source).is_some_and(|tables| {
+                !tables.contains_key(table) && tables.contains_key(&format!("{machine}: {UNREADABLE}"))
+            })
     }
 
     pub(crate) fn has_read(&self, read: &str) -> bool {

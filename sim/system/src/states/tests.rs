@@ -45,6 +45,17 @@ fn times_new_ids_and_tokens_are_masked_unasked() {
 }
 
 #[test]
+fn a_store_that_cannot_be_read_is_one_difference() {
+    let (mut whole, mut broken) = (State::default(), State::default());
+    for table in ["db: users", "db: orders", "cache: keys"] {
+        whole.add(Source::Store, table, [json!({ "name": "a" }).to_string()]);
+    }
+    broken.add_unreadable("db", "a table is marked as crashed");
+    let changes = Masks::new(&whole, NOW_MS).difference(&broken, &whole);
+    assert_eq!(Vec::from_iter(changes.iter().map(|it| &it.place.1)), ["cache: keys", "db: (unreadable)"]);
+}
+
+#[test]
 fn amounts_old_ids_zeros_and_what_was_sent_are_compared() {
     let mut masks = Masks::new(&table(&[json!({ "id": 1 })]), NOW_MS);
     masks.note_sent("2022-03-01T10:00:00Z 2022-03-02T10:00:00Z offset_ms=5");

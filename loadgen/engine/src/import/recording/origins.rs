@@ -65,6 +65,12 @@ fn is_drawn_id(segment: &str) -> bool {
     is_token(segment) || is_opaque(segment) && segment.contains(|it: char| it.is_ascii_digit())
 }
 
+/// As shops and airlines number their orders: `M0AGH`.
+fn is_a_booking_code(segment: &str) -> bool {
+    (5..16).contains(&segment.len())
+        && segment.bytes().all(|it| it.is_ascii_uppercase() || it.is_ascii_digit())
+}
+
 fn password_fields(page: &str) -> impl Iterator<Item = String> {
     let tags = TAG.find_iter(page).take(VALUES_MAX).map(|tag| tag.as_str());
     let hidden = tags.filter(|tag| tag.replace(['"', '\''], "").contains("type=password"));
@@ -114,6 +120,13 @@ impl Origins {
         found
     }
 
+    /// The same for a word in the name of a field. Most long words there are fixed, as `billingAddressLine2` is.
+    pub(super) fn find_in_a_name(&mut self, word: &str, steps: &mut [Step]) -> Option<Text> {
+        let numbers = word.split(|it: char| !it.is_ascii_digit()).filter(|it| !it.is_empty()).count();
+        let found = is_token(word).then(|| self.known("field", word, steps))?;
+        found.or_else(|| (numbers > 2).then(|| self.search("field", ["", word], steps))?)
+    }
+
     /// The same for a path segment, which is named after the one `before` it, as `orders_id`.
     pub(super) fn find_segment(&mut self, before: &str, value: &str, steps: &mut [Step]) -> Option<Text> {
         let name = format!("{before}_id");
@@ -129,7 +142,7 @@ impl Origins {
         {
             return Some(id.then(".").then(ending));
         }
-        let is_id = value.parse::<u64>().is_ok() || is_drawn_id(value);
+        let is_id = value.parse::<u64>().is_ok() || is_drawn_id(value) || is_a_booking_code(value);
         let is_named = before.contains(char::is_alphabetic) && !is_drawn_id(before);
         let found = self.known(&name, value, steps);
         let found = found.or_else(|| {

@@ -10,7 +10,8 @@ const THINK_MAX_MS: i64 = 10_000;
 
 pub(super) fn think_ms(before: &Exchange, after: &Exchange) -> Option<u64> {
     let gap = after.span_ms.as_ref()?.start.saturating_sub(before.span_ms.as_ref()?.end);
-    (gap >= THINK_MIN_MS).then(|| gap.min(THINK_MAX_MS).unsigned_abs() / 100 * 100)
+    let is_a_poll = before.method == "GET" && (&before.method, &before.url) == (&after.method, &after.url);
+    (gap >= THINK_MIN_MS || is_a_poll && gap > 0).then(|| gap.min(THINK_MAX_MS).unsigned_abs() / 100 * 100)
 }
 
 /// Where its response redirects to.

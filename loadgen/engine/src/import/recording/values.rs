@@ -33,6 +33,11 @@ static NAMED: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(pattern).expect("a valid pattern")
 });
 
+/// What may be a token within the name of a field.
+static WORD: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|[A-Za-z0-9]{16,}").expect("a valid pattern")
+});
+
 pub(super) fn decoded(text: &str) -> String {
     percent_decode_str(text).decode_utf8_lossy().into_owned()
 }
@@ -106,6 +111,12 @@ impl Values<'_> {
         }
         let content_type = header(&exchange.headers, "content-type").unwrap_or_default();
         step.body = exchange.body.as_ref().map(|payload| self.body(payload, content_type));
+        let names = match &step.body {
+            Some(Body::Multipart(parts)) => parts.iter().map(|part| &part.name).collect(),
+            Some(Body::Form(fields)) => fields.keys().collect(),
+            _ => Vec::new(),
+        };
+        step.linked_names = names.into_iter().filter_map(|it| Some((it.clone(), self.name(it)?))).collect();
         match &step.body {
             Some(Body::Multipart(parts)) => {
                 let files = parts.iter().filter_map(|part| part.file.as_ref());
@@ -133,6 +144,14 @@ impl Values<'_> {
             Text::from(name).then("=").then(text)
         };
         Text::join(all.split(';').filter_map(|it| it.trim().split_once('=')).map(cookie), "; ")
+    }
+
+    /// What stands for the name of a field, if an earlier response gave a token in it.
+    fn name(&mut self, name: &str) -> Option<Text> {
+        let (word, token) = WORD
+            .find_iter(name)
+            .find_map(|word| Some((word, self.origins.find_in_a_name(word.as_str(), self.earlier)?)))?;
+        Some(Text::from(&name[..word.start()]).then(token).then(&name[word.end()..]))
     }
 
     /// What stands for the value of a field; `None` if it stays as it is.
@@ -190,11 +209,11 @@ impl Values<'_> {
             let Some((name, raw)) = pair.split_once('=') else { return pair.into() };
             let value = form_decoded(raw);
             let text = self.nested(&form_decoded(name), &value);
-            if text == value.into() {
-                pair.into()
-            } else {
-                Text::from(name).then("=").then(text.in_component())
-            }
+            let text = if text == value.into() { raw.into() } else { text.in_component() };
+            self.name(&form_decoded(name))
+                .map_or_else(|| name.into(), |it| it.in_component())
+                .then("=")
+                .then(text)
         };
         Text::join(text.split('&').map(pair), "&")
     }

@@ -130,6 +130,43 @@ fn a_visit_to_html_pages_gets_the_new_ids_tokens_and_origin() {
 }
 
 #[test]
+fn tokens_in_the_names_of_fields_and_short_codes_in_paths_are_linked() {
+    let page = |wizard, guard, code| {
+        format!(
+            "200\n\n<input name='prefix' value='{wizard}'><input name='{guard}' value='1'>\
+             <input name='billingAddressLine2'><a href='/orders/{code}/'>"
+        )
+    };
+    let (wizard, guard) = ("y47etNpuTPBkzdiTboYPEy", "0f8fad5bd9cb469fa16570867728950e");
+    let (form, parts) = ("application/x-www-form-urlencoded", "multipart/form-data; boundary=b");
+    let part = format!("--b\r\nContent-Disposition: form-data; name=\"{wizard}-step\"\r\n\r\n2\r\n--b--\r\n");
+    let text = har(&[
+        entry(0, "GET /", &page(wizard, guard, "M0AGH")),
+        entry(
+            1,
+            &format!("POST /a\ncontent-type: {form}\n\n{wizard}-step=1&billingAddressLine2=x&${{uuid}}=y"),
+            "200",
+        ),
+        entry(2, &format!("POST /b\ncontent-type: {parts}\n\n{part}"), "200"),
+        entry(3, &format!("GET /orders/M0AGH/?{guard}=1"), "200"),
+    ]);
+    let sent = replay(&read(&text, &[]).expect("a flow"), &[page("wizard", "guard", "QWERT").leak()]);
+    assert_eq!(sent[1].text(), "%24%7Buuid%7D=y&wizard-step=1&billingAddressLine2=x");
+    assert!(sent[2].text().contains("name=\"wizard-step\""), "{}", sent[2].text());
+    assert_eq!(lines(&sent[3..]), ["GET /orders/QWERT/?guard=1"]);
+}
+
+#[test]
+fn a_reply_whose_body_was_not_recorded_is_named() {
+    let mut entries = [entry(0, "GET /", "200\n\n{}"), entry(1, "GET /job", "200")];
+    entries[1]["response"]["content"] = json!({"mimeType": "application/json", "size": -1});
+    assert_eq!(
+        read(&har(&entries), &[]).expect("a flow").omissions(),
+        ["Left out: the ids and tokens in replies whose bodies were not recorded (1), from entry 2 on."]
+    );
+}
+
+#[test]
 fn an_export_without_credentials_still_logs_in() {
     let text = har(&[
         entry(0, "POST /login\n\n{\"password\": \"s3cret\"}", "200\n\n{\"access_token\": \"old-token\"}"),

@@ -29,6 +29,7 @@ use seedstorm::campaign::{Limits, MIB, SweepOptions, Workers, failure_files};
 use seedstorm::rt::sim::disk::SnapshotEntry;
 use seedstorm::scenario::{Keep, Program, Trial};
 use seedstorm_console::{eprintln, println, read_text};
+use seedstorm_runner::Waiting;
 use seedstorm_runner::cli::flags::NamedRun;
 use seedstorm_runner::cli::{NamesCase, Payloads};
 use seedstorm_system::redaction::Author;
@@ -79,7 +80,7 @@ impl Export {
 
         let wall = self.seed_wall_limit.map_or(Limits::default().wall, Into::into);
         let trial = Trial::new(plan, Keep { events: true, wall_limit: Some(wall), ..Keep::default() });
-        let inputs = trial.inputs();
+        let (inputs, waiting) = (trial.inputs(), Waiting::new("running the case"));
         let outcome = scenario.run_trial(trial.replayed_by(REPLAY.to_owned()))?;
         let (inputs, result) = (inputs(), &outcome.result);
         if result.verdict == SeedVerdict::HarnessFault && !result.is_undecided() {
@@ -88,9 +89,11 @@ impl Export {
                 result.harness_fault.as_deref().unwrap_or_default()
             );
         }
+        waiting.now("running it without its faults");
         let workers = Workers::here(Limits { wall, ..Limits::default() });
         let told = Told::beside_its_twin(outcome, &SweepOptions { workers, ..SweepOptions::new(scenario) });
-        self.warn_of_another_run(program, &told, &inputs)?;
+        waiting.aside(|| self.warn_of_another_run(program, &told, &inputs))?;
+        waiting.now("making a reproducer");
 
         let (plan, here) = (&told.outcome.plan, system.surroundings());
         let files = Files::of(system, &inputs, &here, u64::from(self.files_limit_mib) * MIB);
@@ -118,7 +121,9 @@ impl Export {
             save_start(out, start, &mut secrets).with_context(cannot_write)?;
         }
         reproducer.iter().try_for_each(|it| real::save(out, it, &mut secrets)).with_context(cannot_write)?;
+        waiting.now("replaying the export");
         let difference = self.try_replay(out)?;
+        drop(waiting);
         let (start, payloads) = (start.as_ref(), program.payloads);
         let readme = Readme {
             system,

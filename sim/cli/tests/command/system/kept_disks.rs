@@ -38,6 +38,10 @@ const HAS: &str = "import socket, sys\nlink = socket.create_connection(('store',
     link.send(b'GET /items HTTP/1.1\\r\\nhost: a\\r\\nconnection: close\\r\\n\\r\\n')\n\
     sys.exit(sys.argv[1].encode() not in link.makefile('rb').read())\n";
 
+/// It works only from an empty disk.
+const FUSSY: &str = "[[machine]]\nname = 'fussy'\nready.log = 'is up'\n\
+    command = '[ ! -e /data/left ] || exit 3; trap \"touch /data/left; exit\" TERM; echo is up; sleep 999 & wait'\n";
+
 struct Project(Sandbox);
 
 impl Project {
@@ -52,11 +56,17 @@ impl Project {
     /// The screen, with its lines joined.
     #[track_caller]
     fn test(&self, file: &str, seeds: &str, code: i32) -> String {
+        self.run(file, &["test", "--seeds", seeds, "--jobs", "1", "--no-shrink", "--out", "../out"], code)
+    }
+
+    #[track_caller]
+    fn run(&self, file: &str, words: &[&str], code: i32) -> String {
         self.0.write("app/seedstorm.toml", file);
-        let mut command =
-            self.0.command(&["test", "--seeds", seeds, "--jobs", "1", "--no-shrink", "--out", "../out"]);
+        let mut command = self.0.command(words);
         command.current_dir(self.0.path("app")).env("SEEDSTORM_CACHE", self.0.path("cache"));
-        Vec::from_iter(Outcome::of(&mut command).exits_with(code).split_whitespace()).join(" ")
+        let outcome = Outcome::of(&mut command);
+        let screen = outcome.stderr.clone() + &outcome.exits_with(code);
+        Vec::from_iter(screen.split_whitespace()).join(" ")
     }
 
     /// When each entry of the cache was made.
@@ -110,9 +120,23 @@ fn a_file_that_expects_no_restart_gets_none() {
 #[test]
 fn a_survey_that_fails_only_on_kept_disks_is_no_finding() {
     let project = Project::new();
-    let fussy = "[[machine]]\nname = 'fussy'\nready.log = 'is up'\n\
-        command = '[ ! -e /data/left ] || exit 3; trap \"touch /data/left; exit\" TERM; echo is up; sleep 999 & wait'\n";
-    let screen = project.test(&(file("", 5) + fussy), "1", 0);
+    let screen = project.test(&(file("", 5) + FUSSY), "1", 0);
     assert!(screen.contains("`keep_disks = false`") && screen.contains("It passed without them"), "{screen}");
     assert!(!screen.contains(KEPT), "{screen}");
+}
+
+#[test]
+fn a_campaign_finds_the_disks_of_a_dry_run() {
+    let project = Project::new();
+    project.run(&file("", 5), &["test", "--dry-run"], 0);
+    let made = project.entries();
+    assert_eq!(made.len(), 1);
+    assert!(project.test(&file("", 5), "1", 0).contains(KEPT));
+    assert_eq!(project.entries(), made);
+}
+
+#[test]
+fn a_dry_run_that_fails_only_on_kept_disks_passes() {
+    let screen = Project::new().run(&(file("", 5) + FUSSY), &["test", "--dry-run"], 0);
+    assert!(screen.contains("Trying again with empty ones"), "{screen}");
 }

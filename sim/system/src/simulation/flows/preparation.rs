@@ -148,7 +148,7 @@ impl User<'_> {
     ) -> Result<bool, Halt> {
         let (began, tried, mut walk) = (Instant::now(), self.tried(rehearsal), Walk::default());
         let mut before = Vec::new();
-        for (number, step) in self.steps().iter().enumerate() {
+        for number in 0..self.steps().len() {
             if let Some(place) = tried.iter().position(|it| *it == number).filter(|_| order().is_none()) {
                 sleep_until(began + Duration::from_millis(place as u64 * STEP_MS + 50)).await;
             }
@@ -181,7 +181,7 @@ impl User<'_> {
                 _ => {
                     self.go_on(number, &mut walk).await;
                     before.push(number);
-                    self.pause_after(step).await;
+                    self.pause_after(number).await;
                 }
             }
         }

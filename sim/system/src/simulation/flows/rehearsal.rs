@@ -108,7 +108,7 @@ impl User<'_> {
     pub(super) async fn rehearse(&self, tell: impl Fn(usize, Option<&Reply>)) -> Rehearsal {
         let (mut walk, mut all) = (Walk::default(), Rehearsal::default());
         self.tap().listen();
-        for (number, step) in self.steps().iter().enumerate() {
+        for number in 0..self.steps().len() {
             let calls_before = calls();
             let (mut reply, own) = (self.go_on(number, &mut walk).await, self.tap().listen());
             let (is_logged_out, has_only_errors) =
@@ -117,7 +117,7 @@ impl User<'_> {
                 reply.failure.get_or_insert((Failure::Unexpected, "its reply has only `errors`".into()));
             }
             tell(number, reply.as_ref());
-            self.pause_after(step).await;
+            self.pause_after(number).await;
             let Reply { sent: [_, body], status, failure, .. } = reply.unwrap_or_default();
             let failure = failure.map(|it| it.1);
             let (has_password, has_body) =
@@ -145,8 +145,15 @@ impl User<'_> {
         all
     }
 
-    pub(super) async fn pause_after(&self, step: &Step) {
-        sleep(if step.is_safe() { step.think.min(PAUSE / 10) } else { step.think.max(PAUSE) }).await;
+    /// The time that a user has spent on reading is cut short, but not that between two polls.
+    pub(super) async fn pause_after(&self, number: usize) {
+        let (step, next) = (&self.steps()[number], self.steps().get(number + 1));
+        sleep(match step.is_safe() {
+            true if next.is_some_and(|it| it.is_safe() && it.path == step.path) => step.think,
+            true => step.think.min(PAUSE / 10),
+            false => step.think.max(PAUSE),
+        })
+        .await;
     }
 
     fn cast(&self, all: &mut Rehearsal) {
@@ -176,7 +183,8 @@ impl User<'_> {
             // SQLite does not tell the time of a session from other data, so beside a token any write counts.
             let writes_at_all = part.own.iter().any(|it| !it.writes.is_empty() || it.is_on_disk());
             let is_a_command = has(&["delete", "remove"]) && !all.written(part).is_empty()
-                || is_a_guarded_command(&path) && writes_at_all;
+                || is_a_guarded_command(&path) && writes_at_all
+                || matches!(part.status, Some(301..=303)) && !all.data_written(part).is_empty();
             all.parts[number].role = match () {
                 () if part.failure.is_some()
                     || part.status.is_none_or(|status| status >= 400 && !step.is_safe()) =>

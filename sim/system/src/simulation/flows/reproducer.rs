@@ -138,7 +138,7 @@ impl Setting<'_> {
         for (number, (stand_in, own)) in (FIRST_SECRET..).zip(pairs) {
             for request in requests.values_mut() {
                 if let Ok(text) = str::from_utf8(request) {
-                    *request = text.replace(stand_in, &format!("73910{number}01937")).into_bytes();
+                    *request = text.replace(stand_in, &Blank::mark(number)).into_bytes();
                 }
             }
             values.insert(number, own.clone());

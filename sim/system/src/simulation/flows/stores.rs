@@ -214,13 +214,12 @@ impl User<'_> {
             all.push((context.system.machines[file.0].name.clone(), self.read_sqlite(file).await));
         }
         for (machine, tables) in all {
-            let unreadable = |error| {
-                vec![Table { name: "(unreadable)".into(), rows: vec![json!({ "error": error }).to_string()] }]
-            };
-            tables
-                .unwrap_or_else(unreadable)
-                .into_iter()
-                .for_each(|it| state.add(Source::Store, &format!("{machine}: {}", it.name), it.rows));
+            match tables {
+                Ok(tables) => tables
+                    .into_iter()
+                    .for_each(|it| state.add(Source::Store, &format!("{machine}: {}", it.name), it.rows)),
+                Err(error) => state.add_unreadable(&machine, &error),
+            }
         }
         for machine in &stores.with_files {
             state.add(Source::Files, &context.system.machines[*machine].name, self.files_of(*machine));

@@ -10,13 +10,17 @@ use super::staging::Setting;
 use super::user::Request;
 use crate::driver::{Driver, Halt};
 use crate::simulation::wiretap::{Aim, Heard};
+use crate::states::Masks;
 use seedstorm::plan::TrialKind;
+use std::collections::BTreeSet;
 
 /// Of one request, in a first trial and in a thorough one.
 const MOST_AIMS: [usize; 2] = [12, 60];
 
 /// Each takes all unsynced writes of a file one time in two.
 const POWER_LOSSES: u64 = 4;
+
+const MOST_NAMED: usize = 5;
 
 /// The fields of the fault.
 pub(super) struct Charge {
@@ -28,6 +32,15 @@ pub(super) struct Charge {
 
 /// With the words that `at` has for it.
 type Named = (String, Scene);
+
+/// One page may have hundreds of lists that differ for one reason.
+fn a_few(places: BTreeSet<&str>) -> String {
+    let named = Vec::from_iter(places.iter().copied().take(MOST_NAMED)).join(", ");
+    match places.len().saturating_sub(MOST_NAMED) {
+        0 => named,
+        more => format!("{named} and {more} more"),
+    }
+}
 
 impl Setting<'_> {
     /// False if there was nothing to try.
@@ -50,8 +63,7 @@ impl Setting<'_> {
             .sights
             .keys()
             .filter(|it| it.how.is_some() && it.depth <= depth.max(Depth::Shown));
-        let tried =
-            std::collections::BTreeSet::from_iter(scenes.map(|it| (&it.requests, &it.aim, it.luck))).len();
+        let tried = BTreeSet::from_iter(scenes.map(|it| (&it.requests, &it.aim, it.luck))).len();
         context.notes().count(super::evidence::checker(charge.how), tried as u64, 0);
         self.report_the_masks(&judge);
         match found {
@@ -104,14 +116,15 @@ impl Setting<'_> {
 
     fn report_the_masks(&self, judge: &Judge<'_>) {
         let (user, context) = (self.user, self.user.context);
-        for masks in judge.references.masks.values() {
-            context.shared.tally.lock().masks.extend(masks.names());
-            for table in masks.unchecked() {
-                context.omit(format!(
-                    "`{}` is unchecked in {table}, on which its reference runs disagree",
-                    user.name(self.step)
-                ));
-            }
+        let masks = judge.references.masks.values();
+        context.shared.tally.lock().masks.extend(masks.clone().flat_map(Masks::names));
+        let unchecked = BTreeSet::from_iter(masks.flat_map(Masks::unchecked));
+        if !unchecked.is_empty() {
+            context.omit(format!(
+                "`{}` is unchecked in {}, on which its reference runs disagree",
+                user.name(self.step),
+                a_few(unchecked)
+            ));
         }
     }
 

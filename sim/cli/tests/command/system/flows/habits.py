@@ -38,7 +38,8 @@ def change(db, path):
     elif path == "/upload":
         db.execute("INSERT OR REPLACE INTO row VALUES (0, ?)", [time.time()])
     elif path == "/publish":
-        is_ready = db.execute("DELETE FROM row WHERE id = 0 AND value < ?", [time.time() - 6]).rowcount
+        latest = time.time() - int(os.environ.get("JOB_SECONDS", 6))
+        is_ready = db.execute("DELETE FROM row WHERE id = 0 AND value < ?", [latest]).rowcount
         return 200 if is_ready else 409, {}
     elif path == "/book":
         # The bug: a claim that no read shows is committed before the booking.
@@ -62,10 +63,11 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self):
         with connect() as db:
-            if "action=renew" in self.path:
+            if "action=renew" in self.path or self.path == "/take":
                 change(db, "/renew")
             rows = db.execute("SELECT value FROM row WHERE id < 2").fetchall()
-        self.answer(302 if self.path == "/private" else 200, [] if self.path.endswith("=other") else rows)
+        status = 302 if self.path in ("/private", "/take") else 200
+        self.answer(status, [] if self.path.endswith("=other") else rows)
 
     def do_POST(self):
         self.rfile.read(int(self.headers.get("content-length", 0)))

@@ -54,6 +54,20 @@ fn a_step_may_wait_for_a_job_as_its_user_did() {
 }
 
 #[test]
+fn a_poll_takes_as_long_as_it_did_in_the_recording() {
+    let (poll, publish) = (("GET", "/rows", 200), ("POST", "/publish", 200));
+    let sandbox = visit(&[("POST", "/upload", 200), poll, poll, poll, publish]);
+    sandbox.write("seedstorm.toml", file("races", "env.JOB_SECONDS = '25'"));
+    assert!(sandbox.line("test --dry-run", 0).contains("ok       POST /publish"));
+}
+
+#[test]
+fn a_link_that_writes_and_redirects_is_put_on_trial() {
+    let steps = [("GET", "/take", 302), ("GET", "/rows", 200)];
+    visit(&steps).assert_says(&file("races", ""), 2, 1, &["`GET /take` leaves what no serial order does"]);
+}
+
+#[test]
 fn a_lost_update_of_a_date_is_found_in_a_large_table_and_by_the_second_of_two_masked_reads() {
     let steps = [("POST", "/renew", 200), ("GET", "/rows?key=other", 200), ("GET", "/rows?key=own", 200)];
     let words = ["`POST /renew` leaves what no serial order does", "only its rows were counted"];
