@@ -120,7 +120,7 @@ impl Script {
                     needs: uses.iter().copied().filter(|name| scenario.names.is_extracted(*name)).collect(),
                     sender: scenario.call(call).sender() ^ flow as u64,
                     gives: expected.extracted().collect(),
-                    think: Script::THINK_MAX.min(*think.start()),
+                    think: *think.start(),
                     call,
                     flow,
                     repetition,

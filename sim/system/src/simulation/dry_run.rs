@@ -16,6 +16,9 @@ use std::collections::BTreeSet;
 /// A generator has drawn each of its requests by then.
 const DRAWS: usize = 40;
 
+const ONLY_ON_DISK: &str = "the system was restarted after its jobs, as it is in most seeds. If they leave data only in \
+    memory, set `keep_disks = false` in [faults]";
+
 /// What to change in a request that has got this status.
 pub(super) fn advice(status: Option<u16>) -> &'static str {
     match status {
@@ -61,8 +64,10 @@ impl SystemScenario {
         };
         let mut plan = self.system.calm(0);
         plan.knobs.extend(self.system.faults.has_surveys().then(|| (KEPT_DISKS.name.to_owned(), 1)));
-        let (record, rests_on_kept_disks) = run(plan)?;
+        let (mut record, rests_on_kept_disks) = run(plan)?;
         if !rests_on_kept_disks || record.violations().next().is_none() && record.no_result.is_none() {
+            let may_have_lost_data = rests_on_kept_disks && !record.warnings.is_empty();
+            record.omissions.extend(may_have_lost_data.then(|| ONLY_ON_DISK.to_owned()));
             return Ok(record);
         }
         begin_again();

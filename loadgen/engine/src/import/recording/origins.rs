@@ -65,10 +65,20 @@ fn is_drawn_id(segment: &str) -> bool {
     is_token(segment) || is_opaque(segment) && segment.contains(|it: char| it.is_ascii_digit())
 }
 
-/// As shops and airlines number their orders: `M0AGH`.
+/// As shops and airlines number their orders: `M0AGH`. Without a digit, it is more often a constant such as `EURUSD`.
 fn is_a_booking_code(segment: &str) -> bool {
     (5..16).contains(&segment.len())
         && segment.bytes().all(|it| it.is_ascii_uppercase() || it.is_ascii_digit())
+        && segment.contains(char::is_numeric)
+        && segment.contains(char::is_alphabetic)
+}
+
+/// `Display.html` or `ModifyAll.php`, but not `QWERTZUP.html`.
+fn is_a_fixed_page(segment: &str) -> bool {
+    let is_a_word = |name: &str| {
+        name.chars().all(char::is_alphabetic) && name.matches(char::is_uppercase).count() * 3 <= name.len()
+    };
+    PAGES.iter().any(|it| segment.strip_suffix(it).is_some_and(is_a_word))
 }
 
 fn password_fields(page: &str) -> impl Iterator<Item = String> {
@@ -114,7 +124,8 @@ impl Origins {
                 .find_map(|ending| self.search(name, [&format!("{kind}{ending}"), value], steps))
         });
         if found.is_none() {
-            self.sent.extend((is_opaque(value) || is_secret(name)).then(|| value.to_owned()));
+            let may_be_linked = is_opaque(value) || is_secret(name) || is_a_booking_code(value);
+            self.sent.extend(may_be_linked.then(|| value.to_owned()));
             self.pages.iter_mut().filter(|_| !is_secret(name)).for_each(|pages| pages.note_label(value));
         }
         found
@@ -324,8 +335,8 @@ impl Found {
                 let path = value.split(['?', '#']).next().unwrap_or_default().trim_end_matches('/');
                 if let [id, collection, ..] = path.rsplit('/').collect::<Vec<_>>()[..]
                     // Most redirects lead to a page with a fixed name.
-                    && !PAGES.iter().any(|it| id.strip_suffix(it).is_some_and(|name| name.chars().all(char::is_alphabetic)))
-                    && (response.status < 300 || id.contains(|it: char| it.is_ascii_digit() || it.is_ascii_uppercase()))
+                    && (response.status < 300
+                        || !is_a_fixed_page(id) && id.contains(|it: char| it.is_ascii_digit() || it.is_ascii_uppercase()))
                 {
                     self.add(id, [collection, "id"], header(Some(r"([^/?#]+)/?(?:[?#]|$)".to_owned())));
                 }

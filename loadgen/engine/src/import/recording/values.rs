@@ -15,6 +15,9 @@ use std::sync::LazyLock;
 /// How much of a key is looked at: it is looked at again for each item of its array.
 const KEY_MAX: usize = 256;
 
+/// A shorter `code` is that of a country, a product or a discount.
+const CODE_MIN: usize = 16;
+
 /// Words in a path segment after which a token grants access.
 const GRANTS: [&str; 6] = ["reset", "invit", "verif", "confirm", "activat", "token"];
 /// Words in the name of a field that repeats a password.
@@ -162,7 +165,8 @@ impl Values<'_> {
             let is_hidden =
                 if self.purpose == Purpose::Load { is_secret(name) } else { holds_secret(name, value) };
             // Of OAuth, or of a link in a mail.
-            let is_hidden = is_hidden || name == "code" && is_token(value);
+            let is_hidden = is_hidden
+                || name == "code" && value.len() >= CODE_MIN && !value.contains(char::is_whitespace);
             let is_repeated = self.secrets.knows(value) && REPETITIONS.iter().any(|word| name.contains(word));
             ((is_hidden || is_repeated) && !value.is_empty())
                 .then(|| self.secrets.hide(name, &format!("the value of {name}"), value))

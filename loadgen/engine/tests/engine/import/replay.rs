@@ -157,6 +157,21 @@ fn tokens_in_the_names_of_fields_and_short_codes_in_paths_are_linked() {
 }
 
 #[test]
+fn a_constant_in_a_path_stays_and_a_drawn_name_of_a_page_does_not() {
+    let text = har(&[
+        entry(0, "GET /", "200\n\n<a href='/pairs/EURUSD'><a href='/pairs/USDJPY'>"),
+        entry(1, "POST /pairs/EURUSD", "302\nlocation: /pastes/QWERTZUP.html"),
+        entry(2, "GET /pastes/QWERTZUP.html?code=a!b*c$d0123456789", "200"),
+    ]);
+    let script = read(&text, &[]).expect("a flow");
+    let answers =
+        ["200\n\n<a href='/pairs/USDJPY'><a href='/pairs/EURUSD'>", "302\nlocation: /pastes/ASDFGH.html"];
+    let sent = lines(&replay(&script, &answers));
+    assert!(sent[1] == "POST /pairs/EURUSD" && sent[2].starts_with("GET /pastes/ASDFGH.html?"), "{sent:?}");
+    assert_eq!(script.secrets(), ["a!b*c$d0123456789"]);
+}
+
+#[test]
 fn a_reply_whose_body_was_not_recorded_is_named() {
     let mut entries = [entry(0, "GET /", "200\n\n{}"), entry(1, "GET /job", "200")];
     entries[1]["response"]["content"] = json!({"mimeType": "application/json", "size": -1});

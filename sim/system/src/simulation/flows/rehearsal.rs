@@ -15,6 +15,8 @@ use std::time::Duration;
 
 /// After a step that may write, for the work that it leaves to the background.
 pub(super) const PAUSE: Duration = Duration::from_millis(1200);
+/// The most that is kept of a user's pause after such a step, and between two polls.
+const LONGEST_PAUSES: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(10)];
 /// What programs still say so long after the flow, and for as long again, they say all the time.
 const IDLING: Duration = Duration::from_secs(6);
 pub(super) const MOST_SUBJECTS: usize = 200;
@@ -22,6 +24,8 @@ pub(super) const MOST_SUBJECTS: usize = 200;
 pub(super) const MOST_OF_A_ROUTE: usize = 3;
 pub(super) const SESSIONS: [&str; 3] = ["session", "sessions", "django_session"];
 const LOGINS: [&str; 7] = ["login", "signin", "session", "token", "auth", "logon", "jwt"];
+/// Of a link by which a user comes back from a mail or from an identity provider, and is logged in.
+const RETURNS: [&str; 4] = ["callback", "code=", "magic", "ticket="];
 const PASSWORDS: [&str; 5] = ["passw", "pwd", "\"pass\"", "pass=", "client_secret"];
 const VERBS: &str =
     "approve cancel change close delete disable enable mark move remove renew toggle trash update";
@@ -43,6 +47,8 @@ pub(super) enum Role {
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct Part {
     pub(super) role: Role,
+    /// A write that is taken for one only because it redirects. It may still be what shows the damage of others.
+    reads_too: bool,
     pub(super) status: Option<u16>,
     pub(super) failure: Option<String>,
     pub(super) is_logged_out: bool,
@@ -124,6 +130,7 @@ impl User<'_> {
                 (PASSWORDS.iter().any(|it| body.to_lowercase().contains(it)), !body.is_empty());
             all.parts.push(Part {
                 role: Role::None,
+                reads_too: false,
                 cost: calls() - calls_before,
                 status,
                 failure,
@@ -149,9 +156,11 @@ impl User<'_> {
     pub(super) async fn pause_after(&self, number: usize) {
         let (step, next) = (&self.steps()[number], self.steps().get(number + 1));
         sleep(match step.is_safe() {
-            true if next.is_some_and(|it| it.is_safe() && it.path == step.path) => step.think,
+            true if next.is_some_and(|it| it.is_safe() && it.path == step.path) => {
+                step.think.min(LONGEST_PAUSES[1])
+            }
             true => step.think.min(PAUSE / 10),
-            false => step.think.max(PAUSE),
+            false => step.think.clamp(PAUSE, LONGEST_PAUSES[0]),
         })
         .await;
     }
@@ -183,8 +192,15 @@ impl User<'_> {
             // SQLite does not tell the time of a session from other data, so beside a token any write counts.
             let writes_at_all = part.own.iter().any(|it| !it.writes.is_empty() || it.is_on_disk());
             let is_a_command = has(&["delete", "remove"]) && !all.written(part).is_empty()
-                || is_a_guarded_command(&path) && writes_at_all
-                || matches!(part.status, Some(301..=303)) && !all.data_written(part).is_empty();
+                || is_a_guarded_command(&step.path.to_lowercase()) && writes_at_all;
+            let reads_too = step.is_safe()
+                && !is_a_command
+                && matches!(part.status, Some(301..=303))
+                && !all.data_written(part).is_empty()
+                && !has(&LOGINS)
+                && !has(&RETURNS);
+            let is_a_login = LOGINS[..2].iter().any(|it| operation.ends_with(it))
+                && !VERBS.split(' ').chain(["add", "create"]).any(|it| operation.starts_with(it));
             all.parts[number].role = match () {
                 () if part.failure.is_some()
                     || part.status.is_none_or(|status| status >= 400 && !step.is_safe()) =>
@@ -192,7 +208,7 @@ impl User<'_> {
                     Role::None
                 }
                 () if is_a_logout(&path) || is_a_logout(&operation) => Role::Logout,
-                () if !step.is_safe() && LOGINS[..2].iter().any(|it| operation.ends_with(it)) => Role::Login,
+                () if !step.is_safe() && is_a_login => Role::Login,
                 () if part.has_password
                     && has(&LOGINS)
                     && !has(&["register", "signup", "password", "authors"])
@@ -200,9 +216,10 @@ impl User<'_> {
                 {
                     Role::Login
                 }
-                () if step.is_safe() && !is_a_command || only_asks => Role::Read,
+                () if step.is_safe() && !is_a_command && !reads_too || only_asks => Role::Read,
                 () => Role::Write,
             };
+            all.parts[number].reads_too = reads_too && all.parts[number].role == Role::Write;
         }
     }
 
@@ -285,7 +302,8 @@ impl User<'_> {
         while let Some(next) = ahead.pop() {
             for name in &steps[next].needs {
                 let giver = (0..next).find(|it| steps[*it].gives.contains(name))?;
-                (giver < from || matches!(all.parts[giver].role, Role::Read | Role::Login)).then_some(())?;
+                let Part { role, reads_too, .. } = all.parts[giver];
+                (giver < from || reads_too || matches!(role, Role::Read | Role::Login)).then_some(())?;
                 ahead.extend((giver >= from && way.insert(giver)).then_some(giver));
             }
         }
@@ -315,6 +333,11 @@ impl User<'_> {
 impl Rehearsal {
     pub(super) fn with_role(&self, role: Role) -> impl Iterator<Item = usize> {
         (0..self.parts.len()).filter(move |number| self.parts[*number].role == role)
+    }
+
+    /// The steps that show the state.
+    pub(super) fn reads(&self) -> impl Iterator<Item = usize> {
+        (0..self.parts.len()).filter(|it| self.parts[*it].role == Role::Read || self.parts[*it].reads_too)
     }
 
     pub(super) fn heard(&self) -> impl Iterator<Item = &Heard> + Clone {

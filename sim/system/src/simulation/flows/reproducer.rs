@@ -177,7 +177,7 @@ impl Setting<'_> {
         let is_its = |step: &usize| {
             place.strip_prefix(&self.user.name(*step)).is_some_and(|it| it.is_empty() || it.starts_with(' '))
         };
-        let reads = self.rehearsal.with_role(Role::Read).filter(is_its).filter(|_| *source == Source::Read);
+        let reads = self.rehearsal.reads().filter(is_its).filter(|_| *source == Source::Read);
         reads.max_by_key(|it| self.user.name(*it).len())
     }
 

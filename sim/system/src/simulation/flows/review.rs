@@ -80,7 +80,7 @@ impl User<'_> {
                 ),
             );
         }
-        let [reads, writes] = [Role::Read, Role::Write].map(|role| rehearsal.with_role(role).count());
+        let (reads, writes) = (rehearsal.reads().count(), rehearsal.with_role(Role::Write).count());
         match (reads, writes) {
             (_, 0) => warn("no-flow", "no step of the flow writes, so only service is checked. Record a visit that changes something".into()),
             (0, _) => warn("no-flow", "no step of the flow reads, so damage can only be warned of. Add the requests that list what it writes".into()),

@@ -340,7 +340,9 @@ impl Setting<'_> {
 
     /// Each distinct read, the nearest first. One that needs a new id is sent for each request that has got one.
     async fn read(&self, scene: &Scene, mut walks: Vec<Walk>, sight: &mut Sight) {
-        let (user, mut reads) = (self.user, Vec::from_iter(self.rehearsal.with_role(Role::Read)));
+        let (user, mut reads) = (self.user, Vec::from_iter(self.rehearsal.reads()));
+        // To send the step on trial once more would be a retry.
+        reads.retain(|it| *it != self.step);
         for (request, walk) in scene.requests.iter().zip(&mut walks) {
             // It takes away the messages that a page shows only once.
             self.load_the_next_page(request.step, walk).await;

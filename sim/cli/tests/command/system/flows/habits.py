@@ -65,8 +65,12 @@ class Handler(BaseHTTPRequestHandler):
         with connect() as db:
             if "action=renew" in self.path or self.path == "/take":
                 change(db, "/renew")
+            elif self.path.startswith("/visit"):
+                db.execute("INSERT INTO claim VALUES (NULL)")
             rows = db.execute("SELECT value FROM row WHERE id < 2").fetchall()
-        status = 302 if self.path in ("/private", "/take") else 200
+        status = 302 if self.path.startswith(("/private", "/take", "/visit")) else 200
+        if self.path == "/visit" and rows[0][0] > "2027-04-15":
+            status = 410
         self.answer(status, [] if self.path.endswith("=other") else rows)
 
     def do_POST(self):

@@ -56,8 +56,8 @@ fn a_step_may_wait_for_a_job_as_its_user_did() {
 #[test]
 fn a_poll_takes_as_long_as_it_did_in_the_recording() {
     let (poll, publish) = (("GET", "/rows", 200), ("POST", "/publish", 200));
-    let sandbox = visit(&[("POST", "/upload", 200), poll, poll, poll, publish]);
-    sandbox.write("seedstorm.toml", file("races", "env.JOB_SECONDS = '25'"));
+    let sandbox = visit(&[("POST", "/upload", 200), poll, poll, poll, poll, publish]);
+    sandbox.write("seedstorm.toml", file("races", "env.JOB_SECONDS = '55'"));
     assert!(sandbox.line("test --dry-run", 0).contains("ok       POST /publish"));
 }
 
@@ -65,6 +65,18 @@ fn a_poll_takes_as_long_as_it_did_in_the_recording() {
 fn a_link_that_writes_and_redirects_is_put_on_trial() {
     let steps = [("GET", "/take", 302), ("GET", "/rows", 200)];
     visit(&steps).assert_says(&file("races", ""), 2, 1, &["`GET /take` leaves what no serial order does"]);
+}
+
+#[test]
+fn such_a_link_still_shows_the_damage_of_another_step() {
+    let steps = [("POST", "/renew", 200), ("GET", "/visit", 302)];
+    visit(&steps).assert_says(&file("races", ""), 2, 1, &["`POST /renew` leaves what no serial order does"]);
+}
+
+#[test]
+fn the_return_from_an_identity_provider_is_not_put_on_trial() {
+    let steps = [("GET", "/visit?code=1", 302), ("GET", "/rows", 200)];
+    visit(&steps).assert_says(&file("races", ""), 1, 0, &["no step of the flow writes"]);
 }
 
 #[test]
@@ -76,12 +88,12 @@ fn a_lost_update_of_a_date_is_found_in_a_large_table_and_by_the_second_of_two_ma
 
 #[test]
 fn a_link_with_a_token_against_forgery_is_put_on_trial() {
-    let steps = [("GET", "/?action=renew&csrf=1", 200), ("GET", "/rows", 200)];
+    let steps = [("GET", "/?action=renew_loan&csrf=1", 200), ("GET", "/rows", 200)];
     visit(&steps).assert_says(
         &file("races", ""),
         2,
         1,
-        &["`GET / (renew)` leaves what no serial order does"],
+        &["`GET / (renew_loan)` leaves what no serial order does"],
     );
 }
 
