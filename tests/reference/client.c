@@ -5,6 +5,8 @@
 
 #define TIMEOUT_MS 1500
 #define PAUSE_US 25000
+// After these it takes a turn a second. Under a fault that lasts minutes, a set would otherwise outgrow a reply.
+#define BRISK_TURNS 1000
 // A register's keys. Transactions move on to the next ones, up to the last key.
 #define KEYS 5
 #define LAST_KEY 40
@@ -147,7 +149,7 @@ int run_client(const char *workload, char *both) {
         return !(read_finally() && has_read_the_first);
     }
     srand(next_value + client);
-    for (machine = client % 2;; turns++) act(), usleep(PAUSE_US);
+    for (machine = client % 2;; turns++) act(), usleep(turns < BRISK_TURNS ? PAUSE_US : 40 * PAUSE_US);
 }
 
 int audit(const char *host) {

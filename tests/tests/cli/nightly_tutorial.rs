@@ -28,7 +28,7 @@ fn files(tutorial: &str) -> Vec<(&str, &str)> {
 }
 
 /// Where the tutorial finds a crate, and the published package.
-const PACKAGES: [(&str, &str); 12] = [
+const PACKAGES: [(&str, &str); 13] = [
     ("reports/render", "seedstorm-reports"),
     ("sim/check", "seedstorm-check"),
     ("sim/console", "seedstorm-console"),
@@ -39,6 +39,7 @@ const PACKAGES: [(&str, &str); 12] = [
     ("sim/rootfs", "seedstorm-rootfs"),
     ("sim/rt", "seedstorm-rt"),
     ("sim/runner", "seedstorm-runner"),
+    ("sim/story", "seedstorm-story"),
     ("sim/template", "seedstorm-template"),
     ("sim/world", "seedstorm"),
 ];
