@@ -73,10 +73,7 @@ impl Export {
     pub(super) fn run(self, program: &Program, system: &SystemScenario) -> anyhow::Result<u8> {
         let program = &self.payloads.applied_to(program);
         let (scenario, plan) = self.run.pick(program)?;
-        let beside = self.run.case().map(|case| case.with_file_name("export"));
-        let out = self.out.clone().or(beside).unwrap_or_else(|| format!("export-seed-{}", plan.seed).into());
-        let sources = system.system_files().map(PathBuf::as_path).chain(self.run.case());
-        let place = Place::claim(out, sources)?;
+        let place = self.place(system, plan.seed)?;
 
         let wall = self.seed_wall_limit.map_or(Limits::default().wall, Into::into);
         let trial = Trial::new(plan, Keep { events: true, wall_limit: Some(wall), ..Keep::default() });
@@ -141,6 +138,12 @@ impl Export {
         fs::write(out.join("README.md"), readme.text()).with_context(cannot_write)?;
         println!("{}", readme.summary());
         Ok(0)
+    }
+
+    fn place(&self, system: &SystemScenario, seed: u64) -> anyhow::Result<Place> {
+        let beside = self.run.case().map(|case| case.with_file_name("export"));
+        let out = self.out.clone().or(beside).unwrap_or_else(|| format!("export-seed-{seed}").into());
+        Place::claim(out, system.system_files().map(PathBuf::as_path).chain(self.run.case()))
     }
 
     fn warn_of_another_run(&self, program: &Program, told: &Told, inputs: &Inputs) -> anyhow::Result<()> {

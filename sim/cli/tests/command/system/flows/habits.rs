@@ -70,7 +70,7 @@ fn a_link_that_writes_and_redirects_is_put_on_trial() {
 #[test]
 fn such_a_link_still_shows_the_damage_of_another_step() {
     let steps = [("POST", "/renew", 200), ("GET", "/visit", 302)];
-    visit(&steps).assert_says(&file("races", ""), 2, 1, &["`POST /renew` leaves what no serial order does"]);
+    visit(&steps).assert_says(&file("races", ""), 2, 1, &["a race changes api: row value", "GET /visit"]);
 }
 
 #[test]
