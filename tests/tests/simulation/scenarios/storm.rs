@@ -64,6 +64,8 @@ mod nightly {
             assert!(bit >= 1, "{kind} fired {fired} times and bit {bit} times");
             assert!(bit <= fired, "{kind} fired {fired} times and bit {bit} times");
         }
+        // A tenth of the storm's seeds go to the profiles of these.
+        counts.retain(|kind, _| !["impostor", "liar", "rollback", "ruin"].contains(kind));
         assert_eq!(counts.len(), FaultProfile::Swarm.kinds().len());
     }
 
