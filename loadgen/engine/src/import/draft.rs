@@ -155,8 +155,13 @@ impl Step {
                 quoted(password)
             ));
         }
-        let name_of =
-            |name: &str| self.linked_names.get(name).cloned().unwrap_or_else(|| name.into()).to_string();
+        let has_links = !self.linked_names.is_empty();
+        lines.extend(has_links.then(|| "placeholders_in_names = true".to_owned()));
+        let name_of = |name: &str| match self.linked_names.get(name) {
+            Some(linked) => linked.to_string(),
+            None if has_links => Text::from(name).to_string(),
+            None => name.to_owned(),
+        };
         match &self.body {
             Some(Body::Text(text)) => lines.push(format!("body = {}", quoted(text))),
             Some(Body::Bytes(bytes)) => lines.push(format!("body_base64 = \"{}\"", BASE64.encode(bytes))),

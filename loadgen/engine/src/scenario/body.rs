@@ -41,6 +41,10 @@ enum Contents {
 impl Body {
     pub(super) fn new(entry: &Entry, setting: &Setting<'_>) -> Result<Option<Self>, Fault> {
         let names = setting.names;
+        let field_name = |name: &str, place: &Spanned<String>| match entry.placeholders_in_names {
+            true => names.parse(name, place),
+            false => names.parse(&escape(name), place),
+        };
         if let Some(text) = &entry.body_base64 {
             return match (&entry.body, &entry.body_file, &entry.form, &entry.multipart) {
                 (None, None, None, None) => Ok(Some(Self::File(decoded(text)?, "application/octet-stream"))),
@@ -54,13 +58,13 @@ impl Body {
                 Self::File(read(file, setting)?, media_type(file.get_ref().as_ref()))
             }
             (None, None, Some(fields), None) => {
-                let fields = fields
-                    .iter()
-                    .map(|(name, value)| Ok([field_name(name, value, setting)?, names.template(value)?]));
+                let fields =
+                    fields.iter().map(|(name, value)| Ok([field_name(name, value)?, names.template(value)?]));
                 Self::Form(fields.collect::<Result<_, Fault>>()?)
             }
             (None, None, None, Some(parts)) => {
-                Self::Multipart(parts.iter().map(|one| part(one, setting)).collect::<Result<_, _>>()?)
+                let named = |one: &file::Part| part(one, field_name(one.name.get_ref(), &one.name)?, setting);
+                Self::Multipart(parts.iter().map(named).collect::<Result<_, _>>()?)
             }
             _ => {
                 let reason = "a request has one of `body`, `body_file`, `form` and `multipart`";
@@ -143,12 +147,7 @@ fn place(content_type: Option<&str>) -> Place {
     }
 }
 
-/// A name that is no valid template is sent as it stands, as all names were by earlier releases.
-fn field_name(name: &str, place: &Spanned<String>, setting: &Setting<'_>) -> Result<Template, Fault> {
-    setting.names.parse(name, place).or_else(|_| setting.names.parse(&escape(name), place))
-}
-
-fn part(part: &file::Part, setting: &Setting<'_>) -> Result<Part, Fault> {
+fn part(part: &file::Part, name: Template, setting: &Setting<'_>) -> Result<Part, Fault> {
     let (contents, own_name) = match (&part.value, &part.file, &part.base64) {
         (None, None, Some(text)) => (Contents::File(decoded(text)?), None),
         (Some(value), None, None) => (Contents::Text(setting.names.template(value)?), None),
@@ -164,7 +163,7 @@ fn part(part: &file::Part, setting: &Setting<'_>) -> Result<Part, Fault> {
     };
     let filename = part.filename.as_deref().or(own_name.and_then(|name| name.to_str()));
     Ok(Part {
-        name: field_name(part.name.get_ref(), &part.name, setting)?,
+        name,
         filename: filename.map(str::to_owned),
         content_type: part.content_type.clone(),
         contents,

@@ -100,6 +100,9 @@ pub(super) struct Entry {
     pub(super) body_base64: Option<Spanned<String>>,
     pub(super) form: Option<Texts>,
     pub(super) multipart: Option<Vec<Part>>,
+    /// Without it, the names of fields and parts are sent as they stand.
+    #[serde(default)]
+    pub(super) placeholders_in_names: bool,
     pub(super) basic_auth: Option<BasicAuth>,
     pub(super) follow_redirects: Option<bool>,
     /// Of a flow's first steps: sent once for each user.

@@ -119,7 +119,11 @@ impl Names {
     fn add_variables(&mut self, value: &toml::Value, environment: Environment<'_>) {
         match value {
             toml::Value::Table(table) => {
-                table.values().for_each(|value| self.add_variables(value, environment))
+                table.values().for_each(|value| self.add_variables(value, environment));
+                if table.get("placeholders_in_names").and_then(toml::Value::as_bool) == Some(true) {
+                    let fields = table.get("form").and_then(toml::Value::as_table).into_iter().flatten();
+                    fields.for_each(|(name, _)| self.add_variables(&name.as_str().into(), environment));
+                }
             }
             toml::Value::Array(list) => list.iter().for_each(|value| self.add_variables(value, environment)),
             _ => {}

@@ -339,6 +339,22 @@ fn a_variable_may_have_a_default_and_both_escapes_are_read() {
 }
 
 #[test]
+fn the_name_of_a_field_has_placeholders_only_on_request() {
+    let file =
+        |on: bool, body: &str| format!("[[request]]\npath = '/'\nplaceholders_in_names = {on}\n{body}");
+    let sent = |on, body| String::from_utf8(session(&file(on, body), 1).request(7).1).expect("text");
+    let form = "form.'a${counter}${env:NOT_SET_ANYWHERE:-b}' = '1'";
+    assert!(sent(true, form).ends_with("\r\na7b=1"));
+    assert!(sent(false, form).contains("\r\na%24%7Bcounter%7D%24%7Benv"));
+    let parts = "multipart = [{ name = 'a${counter}', value = '1' }]";
+    assert!(sent(true, parts).contains("name=\"a7\""));
+    assert!(sent(false, parts).contains("name=\"a${counter}\""));
+    let mistyped = "form.'${countre}' = '1'";
+    assert!(parse(&file(true, mistyped)).is_err_and(|fault| fault.reason.contains("countre")));
+    assert!(sent(false, mistyped).ends_with("\r\n%24%7Bcountre%7D=1"));
+}
+
+#[test]
 fn an_error_page_is_quoted_without_the_secrets_of_the_query() {
     let session = session("[[request]]\npath = '/?q=shoes&key=typed&id=${env:NOT_SET_ANYWHERE:-a/b+1}'", 1);
     assert!(session.check(0, &answer(404, "no /?q=shoes&key=typed&id=a%2Fb%2B1")).is_err());
