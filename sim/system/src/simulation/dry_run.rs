@@ -18,6 +18,8 @@ const DRAWS: usize = 40;
 
 const ONLY_ON_DISK: &str = "the system was restarted after its jobs, as it is in most seeds. If they leave data only in \
     memory, set `keep_disks = false` in [faults]";
+const ONLY_FROM_EMPTY_DISKS: &str = "the workload works from empty disks, but fails if the system is restarted after its \
+    jobs. If they leave data only in memory, set `keep_disks = false` in [faults]";
 
 /// What to change in a request that has got this status.
 pub(super) fn advice(status: Option<u16>) -> &'static str {
@@ -62,16 +64,19 @@ impl SystemScenario {
             })?;
             Ok::<_, PlanError>((outcome.result.record(), rests_on_kept_disks))
         };
+        let works = |record: &RunRecord| record.violations().next().is_none() && record.no_result.is_none();
         let mut plan = self.system.calm(0);
         plan.knobs.extend(self.system.faults.has_surveys().then(|| (KEPT_DISKS.name.to_owned(), 1)));
         let (mut record, rests_on_kept_disks) = run(plan)?;
-        if !rests_on_kept_disks || record.violations().next().is_none() && record.no_result.is_none() {
+        if !rests_on_kept_disks || works(&record) {
             let may_have_lost_data = rests_on_kept_disks && !record.warnings.is_empty();
             record.omissions.extend(may_have_lost_data.then(|| ONLY_ON_DISK.to_owned()));
             return Ok(record);
         }
         begin_again();
-        Ok(run(self.system.calm(0))?.0)
+        let (mut record, _) = run(self.system.calm(0))?;
+        record.omissions.extend(works(&record).then(|| ONLY_FROM_EMPTY_DISKS.to_owned()));
+        Ok(record)
     }
 }
 

@@ -139,4 +139,5 @@ fn a_campaign_finds_the_disks_of_a_dry_run() {
 fn a_dry_run_that_fails_only_on_kept_disks_passes() {
     let screen = Project::new().run(&(file("", 5) + FUSSY), &["test", "--dry-run"], 0);
     assert!(screen.contains("Trying again with empty ones"), "{screen}");
+    assert!(screen.contains("note: the workload works from empty disks"), "{screen}");
 }
