@@ -4,6 +4,7 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `preparation`, `origin`, `rehearsal`, `review` | before the faults: where the steps come from, what each does, and what is wrong with them |
+//! | `naming` | what the name of a step says about it |
 //! | `user`, `stores` | sending steps, and reading what they have stored |
 //! | `trial`, `edges` | the scenes of one `flow_trial` |
 //! | `scene`, `staging`, `references` | one of those, playing it, and its reference runs |
@@ -13,6 +14,7 @@
 mod edges;
 mod evidence;
 mod judge;
+mod naming;
 mod origin;
 mod preparation;
 mod references;

@@ -1,5 +1,6 @@
 //! The whole flow once, without faults. It shows which steps work, which of them write, and where.
 
+use super::naming::{is_a_guarded_command, is_a_login, is_a_logout, is_a_return, is_about_logins, plain};
 use super::scene::is_logged_out;
 use super::stores::Whereabouts;
 use super::user::User;
@@ -7,6 +8,7 @@ use crate::search::Subject;
 use crate::simulation::wiretap::{Heard, Peer};
 use crate::states::without_numbers;
 use rt::time::sleep;
+use seedstorm_load::Script;
 use seedstorm_workloads::flows::{Failure, Reply, Step, Walk};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -15,22 +17,15 @@ use std::time::Duration;
 
 /// After a step that may write, for the work that it leaves to the background.
 pub(super) const PAUSE: Duration = Duration::from_millis(1200);
-/// The most that is kept of a user's pause after such a step, and between two polls.
-const LONGEST_PAUSES: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(10)];
+/// The most that is kept of a user's pause between two polls.
+const LONGEST_POLL: Duration = Duration::from_secs(10);
 /// What programs still say so long after the flow, and for as long again, they say all the time.
 const IDLING: Duration = Duration::from_secs(6);
 pub(super) const MOST_SUBJECTS: usize = 200;
 /// A suite sends the same request in many tests.
 pub(super) const MOST_OF_A_ROUTE: usize = 3;
 pub(super) const SESSIONS: [&str; 3] = ["session", "sessions", "django_session"];
-const LOGINS: [&str; 7] = ["login", "signin", "session", "token", "auth", "logon", "jwt"];
-/// Of a link by which a user comes back from a mail or from an identity provider, and is logged in.
-const RETURNS: [&str; 4] = ["callback", "code=", "magic", "ticket="];
 const PASSWORDS: [&str; 5] = ["passw", "pwd", "\"pass\"", "pass=", "client_secret"];
-const VERBS: &str =
-    "approve cancel change close delete disable enable mark move remove renew toggle trash update";
-const FORM_TOKENS: [&str; 5] = ["csrf", "xsrf", "nonce", "sectok", "sesskey"];
-const LOGOUTS: [&str; 3] = ["logout", "signout", "logoff"];
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Role {
@@ -77,24 +72,9 @@ fn calls() -> u64 {
     seedstorm::guest::inspect::usage().iter().map(|machine| machine.calls).sum()
 }
 
-/// `path` is in small letters, and has no dashes. So `/catalog-offers` has `logoff` in it.
-fn is_a_logout(path: &str) -> bool {
-    let mut words = path.split(|it: char| !it.is_alphanumeric());
-    words.any(|word| LOGOUTS.iter().any(|it| word.starts_with(it) || word.ends_with(it)))
-}
-
 /// What the importer has added to the name of a step whose path does not tell what it does.
 fn operation_of(step: &Step) -> &str {
     step.name.split(['(', ')']).nth(1).unwrap_or_default()
-}
-
-/// A link with a verb and a token against forgery. Some reads have such a token too. `path` is in small letters.
-fn is_a_guarded_command(path: &str) -> bool {
-    let has_a_verb =
-        path.split(|it: char| !it.is_alphanumeric()).any(|word| VERBS.split(' ').any(|it| it == word));
-    let mut fields = path.split(['?', '&']).skip(1).filter_map(|it| it.split_once('='));
-    has_a_verb
-        && fields.any(|(name, value)| !value.is_empty() && FORM_TOKENS.iter().any(|it| name.contains(it)))
 }
 
 /// As GraphQL says that a request has failed.
@@ -157,10 +137,10 @@ impl User<'_> {
         let (step, next) = (&self.steps()[number], self.steps().get(number + 1));
         sleep(match step.is_safe() {
             true if next.is_some_and(|it| it.is_safe() && it.path == step.path) => {
-                step.think.min(LONGEST_PAUSES[1])
+                step.think.min(LONGEST_POLL)
             }
             true => step.think.min(PAUSE / 10),
-            false => step.think.clamp(PAUSE, LONGEST_PAUSES[0]),
+            false => step.think.clamp(PAUSE, Script::THINK_MAX),
         })
         .await;
     }
@@ -177,9 +157,9 @@ impl User<'_> {
             |shape: &&String| safe.iter().filter(|it| it.contains(*shape)).count() * 2 > safe.len().max(2);
         all.usual = safe.iter().flatten().filter(is_usual).cloned().collect();
         for (number, step) in self.steps().iter().enumerate() {
-            let (part, path) = (&all.parts[number], step.path.to_lowercase().replace(['-', '_'], ""));
+            let (part, path) = (&all.parts[number], plain(&step.path));
             let has = |words: &[&str]| words.iter().any(|word| path.contains(word));
-            let operation = operation_of(step).to_lowercase().replace(['-', '_'], "");
+            let operation = operation_of(step);
             let route = path.split('?').next().unwrap_or_default();
             let last = route.rsplit('/').find(|it| !it.is_empty()).unwrap_or_default();
             let asks = part.own.iter().any(|it| !it.reads.is_empty())
@@ -192,26 +172,23 @@ impl User<'_> {
             // SQLite does not tell the time of a session from other data, so beside a token any write counts.
             let writes_at_all = part.own.iter().any(|it| !it.writes.is_empty() || it.is_on_disk());
             let is_a_command = has(&["delete", "remove"]) && !all.written(part).is_empty()
-                || is_a_guarded_command(&step.path.to_lowercase()) && writes_at_all;
+                || is_a_guarded_command(&step.path) && writes_at_all;
             let reads_too = step.is_safe()
                 && !is_a_command
                 && matches!(part.status, Some(301..=303))
                 && !all.data_written(part).is_empty()
-                && !has(&LOGINS)
-                && !has(&RETURNS);
-            let is_a_login = LOGINS[..2].iter().any(|it| operation.ends_with(it))
-                && !VERBS.split(' ').chain(["add", "create"]).any(|it| operation.starts_with(it));
+                && !is_a_return(&step.path);
             all.parts[number].role = match () {
                 () if part.failure.is_some()
                     || part.status.is_none_or(|status| status >= 400 && !step.is_safe()) =>
                 {
                     Role::None
                 }
-                () if is_a_logout(&path) || is_a_logout(&operation) => Role::Logout,
-                () if !step.is_safe() && is_a_login => Role::Login,
+                () if is_a_logout(&step.path) || is_a_logout(operation) => Role::Logout,
+                () if !step.is_safe() && is_a_login(operation) => Role::Login,
                 () if part.has_password
-                    && has(&LOGINS)
-                    && !has(&["register", "signup", "password", "authors"])
+                    && is_about_logins(&step.path)
+                    && !has(&["register", "signup", "password"])
                     && !["users", "accounts"].contains(&last) =>
                 {
                     Role::Login

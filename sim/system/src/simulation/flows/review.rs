@@ -84,6 +84,7 @@ impl User<'_> {
         match (reads, writes) {
             (_, 0) => warn("no-flow", "no step of the flow writes, so only service is checked. Record a visit that changes something".into()),
             (0, _) => warn("no-flow", "no step of the flow reads, so damage can only be warned of. Add the requests that list what it writes".into()),
+            (1, _) if rehearsal.with_role(Role::Read).next().is_none() => warn("no-flow", "the only step that reads also writes, so its own damage can only be warned of. Add the requests that list what it writes".into()),
             _ => {}
         }
         if self.tried(rehearsal).len() < writes {

@@ -63,7 +63,7 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self):
         with connect() as db:
-            if "action=renew" in self.path or self.path == "/take":
+            if "action=renew" in self.path or self.path.startswith("/take"):
                 change(db, "/renew")
             elif self.path.startswith("/visit"):
                 db.execute("INSERT INTO claim VALUES (NULL)")

@@ -63,8 +63,14 @@ fn a_poll_takes_as_long_as_it_did_in_the_recording() {
 
 #[test]
 fn a_link_that_writes_and_redirects_is_put_on_trial() {
-    let steps = [("GET", "/take", 302), ("GET", "/rows", 200)];
+    let steps = [("GET", "/take?zipcode=1&author=2", 302), ("GET", "/rows", 200)];
     visit(&steps).assert_says(&file("races", ""), 2, 1, &["`GET /take` leaves what no serial order does"]);
+}
+
+#[test]
+fn such_a_link_alone_is_no_flow() {
+    let words = ["no-flow", "the only step that reads also writes"];
+    visit(&[("GET", "/take", 302)]).assert_says(&file("races", ""), 2, 0, &words);
 }
 
 #[test]
