@@ -26,7 +26,7 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { name: nightly, parts: "", minutes: 240 }
+          - { name: nightly, parts: "", minutes: 360 }
           - { name: yardstick, parts: yardstick, minutes: 240 }
     name: ${{ matrix.name }}
     timeout-minutes: ${{ matrix.minutes }}
