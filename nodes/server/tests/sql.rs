@@ -97,8 +97,11 @@ impl Dev {
     }
 
     fn rows(&self, node: usize, text: &str) -> Value {
-        let (status, mut answer) = self.sql(node, text);
-        assert_eq!((status, &answer["is_partial"]), (200, &json!(false)), "{text}: {answer}");
+        let mut answer = complete(|| {
+            let (status, answer) = self.sql(node, text);
+            assert_eq!(status, 200, "{text}: {answer}");
+            answer
+        });
         answer["rows"].take()
     }
 
@@ -125,11 +128,11 @@ impl Dev {
     }
 
     fn average(&self) -> Value {
-        let request = Request::get("/analytics").header("Accept", "application/json");
-        let answer = self.send(1, request, "").unwrap();
-        let answer: Value = serde_json::from_slice(answer.body()).unwrap();
-        assert_eq!(answer["is_partial"], false);
-        answer["average"].clone()
+        let mut answer = complete(|| {
+            let request = Request::get("/analytics").header("Accept", "application/json");
+            serde_json::from_slice(self.send(1, request, "").unwrap().body()).unwrap()
+        });
+        answer["average"].take()
     }
 
     /// Process ids of the engines: they are the node's only children.
@@ -143,6 +146,19 @@ impl Dev {
             rest.split(' ').nth(1) == Some(&node)
         })
         .collect()
+    }
+}
+
+/// The first answer that claims to lack nothing. On a busy machine a partition may miss its deadline, and the answer
+/// rightly says that it is partial.
+fn complete(ask: impl Fn() -> Value) -> Value {
+    let began = Instant::now();
+    loop {
+        let answer = ask();
+        if answer["is_partial"] == false {
+            return answer;
+        }
+        assert!(answer["is_partial"] == true && began.elapsed() < PATIENCE, "{answer}");
     }
 }
 
