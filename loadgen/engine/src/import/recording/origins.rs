@@ -153,7 +153,11 @@ impl Origins {
         {
             return Some(id.then(".").then(ending));
         }
-        let is_id = value.parse::<u64>().is_ok() || is_drawn_id(value) || is_a_booking_code(value);
+        // What a page has shown before the first write is the fixed code of a product.
+        let first_write = steps.iter().position(|it| it.method != "GET").unwrap_or(steps.len());
+        let is_new = || self.pages.as_ref().is_some_and(|it| !it.has_before(first_write, value));
+        let is_id =
+            value.parse::<u64>().is_ok() || is_drawn_id(value) || is_a_booking_code(value) && is_new();
         let is_named = before.contains(char::is_alphabetic) && !is_drawn_id(before);
         let found = self.known(&name, value, steps);
         let found = found.or_else(|| {

@@ -66,6 +66,10 @@ impl Pages {
         self.searched > SEARCHED_MAX
     }
 
+    pub(super) fn has_before(&self, step: usize, value: &str) -> bool {
+        self.all.iter().take_while(|page| page.step < step).any(|page| page.text.contains(value))
+    }
+
     /// The first response with `value` right after `prefix`, and how to extract it. An empty prefix stands for any.
     pub(super) fn find(&mut self, prefix: &str, value: &str) -> Option<(usize, Extraction)> {
         let (wanted, class) = (format!("{prefix}{value}"), class(value, prefix.is_empty()));

@@ -165,8 +165,8 @@ impl Values<'_> {
             let is_hidden =
                 if self.purpose == Purpose::Load { is_secret(name) } else { holds_secret(name, value) };
             // Of OAuth, or of a link in a mail.
-            let is_hidden = is_hidden
-                || name == "code" && value.len() >= CODE_MIN && !value.contains(char::is_whitespace);
+            let is_a_program = value.contains(|it: char| it.is_whitespace() || "(){}<>;".contains(it));
+            let is_hidden = is_hidden || name == "code" && value.len() >= CODE_MIN && !is_a_program;
             let is_repeated = self.secrets.knows(value) && REPETITIONS.iter().any(|word| name.contains(word));
             ((is_hidden || is_repeated) && !value.is_empty())
                 .then(|| self.secrets.hide(name, &format!("the value of {name}"), value))

@@ -131,29 +131,34 @@ fn a_visit_to_html_pages_gets_the_new_ids_tokens_and_origin() {
 
 #[test]
 fn tokens_in_the_names_of_fields_and_short_codes_in_paths_are_linked() {
-    let page = |wizard, guard, code| {
+    let order = |code| format!("200\n\n<a href='/orders/{code}/'>");
+    let page = |wizard, guard, product| {
         format!(
             "200\n\n<input name='prefix' value='{wizard}'><input name='{guard}' value='1'>\
-             <input name='billingAddressLine2'><a href='/orders/{code}/'>"
+             <input name='billingAddressLine2'><a href='/products/{product}/'>"
         )
     };
     let (wizard, guard) = ("y47etNpuTPBkzdiTboYPEy", "0f8fad5bd9cb469fa16570867728950e");
     let (form, parts) = ("application/x-www-form-urlencoded", "multipart/form-data; boundary=b");
     let part = format!("--b\r\nContent-Disposition: form-data; name=\"{wizard}-step\"\r\n\r\n2\r\n--b--\r\n");
     let text = har(&[
-        entry(0, "GET /", &page(wizard, guard, "M0AGH")),
+        entry(0, "GET /", &page(wizard, guard, "SKU123")),
         entry(
             1,
             &format!("POST /a\ncontent-type: {form}\n\n{wizard}-step=1&billingAddressLine2=x&${{uuid}}=y"),
-            "200",
+            &order("M0AGH"),
         ),
         entry(2, &format!("POST /b\ncontent-type: {parts}\n\n{part}"), "200"),
         entry(3, &format!("GET /orders/M0AGH/?{guard}=1"), "200"),
+        entry(4, "GET /products/SKU123/", "200"),
     ]);
-    let sent = replay(&read(&text, &[]).expect("a flow"), &[page("wizard", "guard", "QWERT").leak()]);
+    let sent = replay(
+        &read(&text, &[]).expect("a flow"),
+        &[page("wizard", "guard", "NEW200").leak(), order("QWERT").leak()],
+    );
     assert_eq!(sent[1].text(), "%24%7Buuid%7D=y&wizard-step=1&billingAddressLine2=x");
     assert!(sent[2].text().contains("name=\"wizard-step\""), "{}", sent[2].text());
-    assert_eq!(lines(&sent[3..]), ["GET /orders/QWERT/?guard=1"]);
+    assert_eq!(lines(&sent[3..]), ["GET /orders/QWERT/?guard=1", "GET /products/SKU123/"]);
 }
 
 #[test]
@@ -162,6 +167,7 @@ fn a_constant_in_a_path_stays_and_a_drawn_name_of_a_page_does_not() {
         entry(0, "GET /", "200\n\n<a href='/pairs/EURUSD'><a href='/pairs/USDJPY'>"),
         entry(1, "POST /pairs/EURUSD", "302\nlocation: /pastes/QWERTZUP.html"),
         entry(2, "GET /pastes/QWERTZUP.html?code=a!b*c$d0123456789", "200"),
+        entry(3, "POST /run?code=console.log(12345)", "200"),
     ]);
     let script = read(&text, &[]).expect("a flow");
     let answers =
