@@ -49,6 +49,11 @@ pub(super) fn is_about_logins(path: &str) -> bool {
 
 /// A link by which a user comes back from a mail or from an identity provider, and is logged in.
 pub(super) fn is_a_return(path: &str) -> bool {
+    let is_a_guard = |field: &str| {
+        let name = field.split_once('=').unwrap_or_default().0.to_lowercase();
+        FORM_TOKENS.iter().any(|it| name.contains(it)) || ["_token", "authenticity_token"].contains(&&*name)
+    };
+    let path = &Vec::from_iter(path.split(['?', '&']).filter(|it| !is_a_guard(it))).join("&");
     is_about_logins(path)
         || ["callback", "magic"].iter().any(|it| plain(path).contains(it))
         || words(&path.to_lowercase()).any(|it| PROTOCOLS.contains(&it.trim_end_matches('2')))
@@ -85,7 +90,13 @@ mod tests {
         {
             assert!(is_a_return(link), "{link}");
         }
-        for other in ["/ship?zipcode=1", "/apply?coupon_code=A", "/follow?author=1", "/lessons/1/take"] {
+        for other in [
+            "/ship?zipcode=1",
+            "/apply?coupon_code=A",
+            "/follow?author=1",
+            "/lessons/1/take",
+            "/add?csrf_token=1&_token=2",
+        ] {
             assert!(!is_a_return(other), "{other}");
         }
     }

@@ -42,8 +42,10 @@ pub(super) enum Role {
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct Part {
     pub(super) role: Role,
-    /// A write that is taken for one only because it redirects. It may still be what shows the damage of others.
+    /// A write that is taken for one only by a guess. It may still be what shows the damage of others.
     reads_too: bool,
+    /// A GET that seems to be meant to write, whatever its role. It must not change what the other reads show.
+    pub(super) is_a_writing_link: bool,
     pub(super) status: Option<u16>,
     pub(super) failure: Option<String>,
     pub(super) is_logged_out: bool,
@@ -56,6 +58,12 @@ pub(super) struct Part {
     /// Until its reply, and in the pause after that.
     own: Vec<Heard>,
     late: Vec<Heard>,
+}
+
+impl Part {
+    fn redirects(&self) -> bool {
+        matches!(self.status, Some(301..=303))
+    }
 }
 
 #[derive(Default, Serialize, Deserialize)]
@@ -111,6 +119,7 @@ impl User<'_> {
             all.parts.push(Part {
                 role: Role::None,
                 reads_too: false,
+                is_a_writing_link: false,
                 cost: calls() - calls_before,
                 status,
                 failure,
@@ -134,15 +143,28 @@ impl User<'_> {
 
     /// The time that a user has spent on reading is cut short, but not that between two polls.
     pub(super) async fn pause_after(&self, number: usize) {
-        let (step, next) = (&self.steps()[number], self.steps().get(number + 1));
+        let step = &self.steps()[number];
+        let pause = self.pause_of_a_poll(number);
         sleep(match step.is_safe() {
-            true if next.is_some_and(|it| it.is_safe() && it.path == step.path) => {
-                step.think.min(LONGEST_POLL)
-            }
-            true => step.think.min(PAUSE / 10),
-            false => step.think.clamp(PAUSE, Script::THINK_MAX),
+            true => pause.unwrap_or(step.think.min(PAUSE / 10)),
+            false => pause.unwrap_or(step.think.min(Script::THINK_MAX)).max(PAUSE),
         })
         .await;
+    }
+
+    /// A poll is the same read again, or a route three times in a row, or two reads in turn.
+    pub(super) fn pause_of_a_poll(&self, number: usize) -> Option<Duration> {
+        let (step, next) = (&self.steps()[number], self.steps().get(number + 1)?);
+        let recurs = |distance: isize| {
+            let other = number.checked_add_signed(distance).and_then(|it| self.steps().get(it));
+            other.is_some_and(|it| {
+                it.method == step.method && it.path.split('?').next() == step.path.split('?').next()
+            })
+        };
+        let has_the_period = |it: isize| recurs(it) && (recurs(2 * it) || recurs(-it));
+        let is_a_poll = has_the_period(1)
+            || step.is_safe() && next.is_safe() && (next.path == step.path || has_the_period(2));
+        is_a_poll.then(|| step.think.min(LONGEST_POLL))
     }
 
     fn cast(&self, all: &mut Rehearsal) {
@@ -150,7 +172,7 @@ impl User<'_> {
             all.parts
                 .iter()
                 .zip(self.steps())
-                .filter(|it| it.1.is_safe())
+                .filter(|(part, step)| step.is_safe() && !part.redirects())
                 .map(|(part, _)| BTreeSet::from_iter(all.writing(part).map(|it| it.shape.clone()))),
         );
         let is_usual =
@@ -171,13 +193,12 @@ impl User<'_> {
                 && !part.own.iter().any(|it| it.is_opaque || it.is_on_disk() || self.is_external(it));
             // SQLite does not tell the time of a session from other data, so beside a token any write counts.
             let writes_at_all = part.own.iter().any(|it| !it.writes.is_empty() || it.is_on_disk());
-            let is_a_command = has(&["delete", "remove"]) && !all.written(part).is_empty()
-                || is_a_guarded_command(&step.path) && writes_at_all;
-            let reads_too = step.is_safe()
-                && !is_a_command
-                && matches!(part.status, Some(301..=303))
-                && !all.data_written(part).is_empty()
-                && !is_a_return(&step.path);
+            let changes_data = part.redirects() && !all.data_written(part).is_empty();
+            let is_a_deletion = has(&["delete", "remove"]) && !all.written(part).is_empty();
+            let is_guarded = is_a_guarded_command(&step.path) && writes_at_all;
+            let is_a_writing_link = step.is_safe() && (changes_data || is_a_deletion || is_guarded);
+            let is_a_command = is_a_deletion || is_guarded || changes_data && !is_a_return(&step.path);
+            let reads_too = is_a_writing_link && !is_a_deletion && !(is_guarded && part.redirects());
             all.parts[number].role = match () {
                 () if part.failure.is_some()
                     || part.status.is_none_or(|status| status >= 400 && !step.is_safe()) =>
@@ -193,9 +214,10 @@ impl User<'_> {
                 {
                     Role::Login
                 }
-                () if step.is_safe() && !is_a_command && !reads_too || only_asks => Role::Read,
+                () if step.is_safe() && !is_a_command || only_asks => Role::Read,
                 () => Role::Write,
             };
+            all.parts[number].is_a_writing_link = is_a_writing_link;
             all.parts[number].reads_too = reads_too && all.parts[number].role == Role::Write;
         }
     }

@@ -158,6 +158,7 @@ impl Setting<'_> {
             "name": self.user.name(step),
             "status": part.status.filter(|_| part.failure.is_none()),
             "writes": matches!(part.role, Role::Write | Role::Login),
+            "poll_pause_s": self.user.pause_of_a_poll(step).unwrap_or_default().as_secs_f64(),
             "user": blank.user,
             "follows_redirects": blank.follows_redirects,
             "gives": blank.gives,

@@ -106,6 +106,9 @@ impl User<'_> {
         rehearsal.parts.iter().zip(self.steps()).enumerate().filter_map(move |(number, (part, step))| {
             let why = match part.role {
                 Role::Read if !step.is_safe() => "changes nothing, and counts as a read",
+                Role::Read if part.is_a_writing_link => {
+                    "writes, but looks like a login, and is not put on trial"
+                }
                 Role::Read if !rehearsal.written(part).is_empty() => {
                     "writes, but counts as a read for its method"
                 }

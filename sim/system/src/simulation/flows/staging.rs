@@ -88,9 +88,9 @@ impl Setting<'_> {
         sight.state = user.stored(self.stores).await;
         if scene.depth > Depth::Stored {
             if scene.variation == Variation::Elsewhen {
-                self.read(scene, walks.clone(), &mut Sight::default()).await;
+                self.read(scene, walks.clone(), false, &mut Sight::default()).await;
             }
-            self.read(scene, walks, &mut sight).await;
+            self.read(scene, walks, true, &mut sight).await;
         }
         let now = user.context.shared.program_starts.lock();
         let looping =
@@ -339,7 +339,8 @@ impl Setting<'_> {
     }
 
     /// Each distinct read, the nearest first. One that needs a new id is sent for each request that has got one.
-    async fn read(&self, scene: &Scene, mut walks: Vec<Walk>, sight: &mut Sight) {
+    /// The links that write come after all others, if at all.
+    async fn read(&self, scene: &Scene, mut walks: Vec<Walk>, with_links: bool, sight: &mut Sight) {
         let (user, mut reads) = (self.user, Vec::from_iter(self.rehearsal.reads()));
         // To send the step on trial once more would be a retry.
         reads.retain(|it| *it != self.step);
@@ -357,7 +358,10 @@ impl Setting<'_> {
             Backoff::new(if is_shaken { user.context.system.faults.recovery } else { Duration::ZERO }),
             BTreeSet::new(),
         );
-        for known in walks.iter().rev() {
+        let rounds = [false].into_iter().chain(with_links.then_some(true));
+        for (of_links, known) in rounds.flat_map(|round| walks.iter().rev().map(move |it| (round, it))) {
+            let own =
+                reads.iter().copied().filter(|it| self.rehearsal.parts[*it].is_a_writing_link == of_links);
             let (mut walk, mut may_log_in) = (known.clone(), has_restarted);
             let is_new = |number: &usize| {
                 let step = &user.steps()[*number];
@@ -366,7 +370,7 @@ impl Setting<'_> {
                     asked.insert((&step.path, step.sender, may_differ.then_some(*number), values))
                 })
             };
-            for number in Vec::from_iter(reads.iter().copied().filter(is_new)).into_iter().take(MOST_READS) {
+            for number in Vec::from_iter(own.filter(is_new)).into_iter().take(MOST_READS) {
                 let mut reply = user.insist(number, &mut walk.clone(), &backoff).await;
                 if reply.as_ref().is_some_and(is_logged_out) && std::mem::take(&mut may_log_in) {
                     self.log_in(&mut walk).await;

@@ -59,6 +59,7 @@ class Trial:
             if about["writes"]:
                 tell(self.visitor, step, reply)
                 time.sleep(PAUSE_S)
+            time.sleep(about["poll_pause_s"])
             if reply.status != about["status"] and (about["writes"] or about["gives"]) and about["status"]:
                 give_up(
                     f"`{about['name']}` got {reply.status or 'no reply'}, and {about['status']} in the simulation. Is "

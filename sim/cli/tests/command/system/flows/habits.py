@@ -65,10 +65,16 @@ class Handler(BaseHTTPRequestHandler):
         with connect() as db:
             if "action=renew" in self.path or self.path.startswith("/take"):
                 change(db, "/renew")
-            elif self.path.startswith("/visit"):
+            elif self.path == "/extend":
+                db.execute("BEGIN IMMEDIATE")
+                change(db, "/renew")
+                db.commit()
+            elif self.path == "/reset":
+                db.execute("UPDATE row SET value = '2027-03-01T09:00:00+00:00' WHERE id = 1")
+            elif self.path.startswith(("/visit", "/change-log")):
                 db.execute("INSERT INTO claim VALUES (NULL)")
             rows = db.execute("SELECT value FROM row WHERE id < 2").fetchall()
-        status = 302 if self.path.startswith(("/private", "/take", "/visit")) else 200
+        status = 302 if self.path.startswith(("/private", "/take", "/visit", "/extend", "/reset")) else 200
         if self.path == "/visit" and rows[0][0] > "2027-04-15":
             status = 410
         self.answer(status, [] if self.path.endswith("=other") else rows)

@@ -10,7 +10,7 @@ fn visit(steps: &[(&str, &str, u16)]) -> Sandbox {
     let (sandbox, headers) = (Sandbox::new(), json!([]));
     let entry = |(number, (method, path, status)): (usize, &(&str, &str, u16))| {
         json!({
-            "startedDateTime": format!("2026-12-01T10:00:{number}0.000Z"),
+            "startedDateTime": format!("2026-12-01T10:0{}:{}0.000Z", number / 6, number % 6),
             "request": { "method": method, "url": format!("http://localhost:3000{path}"), "headers": headers },
             "response": { "status": status, "headers": headers, "content": { "mimeType": "application/json" } },
         })
@@ -55,16 +55,41 @@ fn a_step_may_wait_for_a_job_as_its_user_did() {
 
 #[test]
 fn a_poll_takes_as_long_as_it_did_in_the_recording() {
-    let (poll, publish) = (("GET", "/rows", 200), ("POST", "/publish", 200));
-    let sandbox = visit(&[("POST", "/upload", 200), poll, poll, poll, poll, publish]);
-    sandbox.write("seedstorm.toml", file("races", "env.JOB_SECONDS = '55'"));
-    assert!(sandbox.line("test --dry-run", 0).contains("ok       POST /publish"));
+    let get = |path| ("GET", path, 200);
+    let with_times = ["/rows?_=1", "/rows?_=2", "/rows?_=3", "/rows?_=4"].map(get).to_vec();
+    let in_turn = [get("/rows"), get("/job")].repeat(3);
+    for polls in [vec![get("/rows"); 4], with_times, in_turn, vec![("POST", "/job", 200); 4]] {
+        let sandbox =
+            visit(&[&[("POST", "/upload", 200)], &polls[..], &[("POST", "/publish", 200)]].concat());
+        sandbox.write("seedstorm.toml", file("races", "env.JOB_SECONDS = '55'"));
+        assert!(sandbox.line("test --dry-run", 0).contains("ok       POST /publish"), "{polls:?}");
+    }
 }
 
 #[test]
 fn a_link_that_writes_and_redirects_is_put_on_trial() {
     let steps = [("GET", "/take?zipcode=1&author=2", 302), ("GET", "/rows", 200)];
     visit(&steps).assert_says(&file("races", ""), 2, 1, &["`GET /take` leaves what no serial order does"]);
+}
+
+#[test]
+fn such_a_link_hides_no_damage_in_the_column_that_it_writes() {
+    let steps = [("POST", "/renew", 200), ("GET", "/extend", 302), ("GET", "/rows", 200)];
+    visit(&steps).assert_says(&file("races", ""), 4, 1, &["`POST /renew` leaves what no serial order does"]);
+    let steps = [("POST", "/renew", 200), ("GET", "/reset", 302), ("GET", "/rows", 200)];
+    visit(&steps).assert_says(&file("races", ""), 4, 1, &["`POST /renew` leaves what no serial order does"]);
+}
+
+#[test]
+fn such_links_are_tried_even_if_most_reads_are_of_their_kind() {
+    let steps = [("GET", "/take/a", 302), ("GET", "/take/b", 302), ("GET", "/rows", 200)];
+    visit(&steps).assert_says(&file("races", ""), 4, 1, &["leaves what no serial order does"]);
+}
+
+#[test]
+fn a_page_that_only_sounds_like_a_command_still_shows_damage() {
+    let steps = [("POST", "/renew", 200), ("GET", "/change-log?csrf=1", 200)];
+    visit(&steps).assert_says(&file("races", ""), 4, 1, &["`POST /renew` leaves what no serial order does"]);
 }
 
 #[test]
@@ -82,7 +107,12 @@ fn such_a_link_still_shows_the_damage_of_another_step() {
 #[test]
 fn the_return_from_an_identity_provider_is_not_put_on_trial() {
     let steps = [("GET", "/visit?code=1", 302), ("GET", "/rows", 200)];
-    visit(&steps).assert_says(&file("races", ""), 1, 0, &["no step of the flow writes"]);
+    visit(&steps).assert_says(
+        &file("races", ""),
+        1,
+        0,
+        &["no step of the flow writes", "looks like a login"],
+    );
 }
 
 #[test]
