@@ -71,7 +71,7 @@ jobs:
           name: dist
           path: dist
 
-      - name: Install with tar, pip and uvx, and run the README's example
+      - name: Install with tar, pip and uvx, and run the manual's first example
         run: .ci/install release dist
 
       - name: The Action, with this archive as its release
