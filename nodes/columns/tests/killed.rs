@@ -8,11 +8,14 @@ use columns::duck::Duck;
 use columns::points::{Batch, Kept, Series};
 use columns::sql::{Cell, Limits};
 use columns::{Engine, Filter, Partial, Row};
+use std::io::{self, BufRead, BufReader, Write};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
 const FOLDER: &str = "ENGINE_KILLED_FOLDER";
+/// What the writer says each time that its work is durable.
+const CHECKPOINT: &str = "checkpoint";
 const ROWS: usize = 200;
 
 fn rows(first: u64) -> Vec<Row> {
@@ -74,6 +77,7 @@ fn writer() {
         }
         if turn % 5 == 4 {
             duck.checkpoint().unwrap();
+            writeln!(io::stdout(), "{CHECKPOINT}").unwrap();
         }
     }
 }
@@ -86,10 +90,13 @@ fn whatever_is_left_is_a_prefix() {
         let mut writer = Command::new(std::env::current_exe().unwrap())
             .args(["--exact", "writer"])
             .env(FOLDER, folder.path())
-            .stdout(Stdio::null())
+            .stdout(Stdio::piped())
             .stderr(Stdio::null())
             .spawn()
             .unwrap();
+        // Every third writer gets somewhere first, however busy the machine is.
+        let mut said = BufReader::new(writer.stdout.take().unwrap()).lines();
+        assert!(round % 3 != 2 || said.any(|line| line.unwrap().ends_with(CHECKPOINT)));
         std::thread::sleep(Duration::from_millis(40 + round * 61 % 400));
         assert!(writer.try_wait().unwrap().is_none(), "the writer writes until it is killed");
         writer.kill().unwrap();
