@@ -25,6 +25,10 @@ fn free_address() -> String {
     TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string()
 }
 
+fn certificate(name: &str) -> String {
+    format!("{}/../../tests/certificates/{name}.pem", env!("CARGO_MANIFEST_DIR"))
+}
+
 /// A program that is killed when this is dropped.
 struct Process {
     program: PathBuf,
@@ -55,8 +59,21 @@ impl Process {
         let log = File::options().create(true).append(true).open(&self.log).unwrap();
         let mut command = Command::new(&self.program);
         command.args(&self.arguments).env_remove("SEEDSTORM_TOKEN").env("RUST_LOG", "info");
+        command.env("SSL_CERT_FILE", certificate("authority"));
         let command = command.stdin(Stdio::null()).stdout(log.try_clone().unwrap()).stderr(log);
         self.child = Some(command.spawn().unwrap());
+    }
+
+    fn said(&self) -> String {
+        fs::read_to_string(&self.log).unwrap_or_default()
+    }
+
+    fn wait_for(&self, words: &str) {
+        let began = Instant::now();
+        while !self.said().contains(words) {
+            assert!(began.elapsed() < PATIENCE, "no {words:?} in {}", self.said());
+            std::thread::sleep(Duration::from_millis(50));
+        }
     }
 }
 
@@ -131,14 +148,19 @@ struct Nats {
 
 impl Nats {
     fn start(folder: &Path) -> Self {
+        let nats = Nats::with(folder, &[]);
+        nats.wire();
+        nats
+    }
+
+    /// It may not be ready yet.
+    fn with(folder: &Path, flags: &[&str]) -> Self {
         let program = std::env::var("NATS_SERVER").unwrap_or_else(|_| "/usr/sbin/nats-server".into());
         let (address, data) = (free_address(), folder.join("nats").display().to_string());
         let port = address.rsplit(':').next().unwrap();
-        let arguments = ["-js", "-sd", &data, "-a", "127.0.0.1", "-p", port];
+        let arguments = [&["-js", "-sd", &data, "-a", "127.0.0.1", "-p", port], flags].concat();
         let process = Process::start(Path::new(&program), &arguments, folder.join("nats.log"));
-        let nats = Nats { address, process };
-        nats.wire();
-        nats
+        Nats { address, process }
     }
 
     /// A connection, as soon as there is one.
@@ -224,8 +246,7 @@ impl Cluster {
     }
 
     fn logs(&self) -> String {
-        let logs = self.nodes.iter().map(|node| fs::read_to_string(&node.log).unwrap_or_default());
-        logs.collect::<Vec<_>>().join("\n---\n")
+        self.nodes.iter().map(Process::said).collect::<Vec<_>>().join("\n---\n")
     }
 
     fn json(&self, path: &str) -> Value {
@@ -489,4 +510,29 @@ fn settings_that_make_no_sense_keep_a_node_from_starting() {
     let said = String::from_utf8_lossy(&ended.stderr).into_owned();
     assert_eq!(ended.status.code(), Some(2), "{said}");
     assert!(said.contains("nats://HOST:4222"), "{said}");
+}
+
+#[test]
+fn a_node_logs_in_over_tls_and_never_shows_its_password() {
+    let _alone = ALONE.lock();
+    let (folder, chain, key) = (tempfile::tempdir().unwrap(), certificate("node"), certificate("node-key"));
+    // With `-DV` the server logs what clients ask of it.
+    let flags =
+        ["--tls", "--tlscert", &chain, "--tlskey", &key, "--user", "me", "--pass", "sesame/@1", "-DV"];
+    let nats = Nats::with(folder.path(), &flags);
+    nats.process.wait_for("Server is ready");
+    let cluster = |name: &str, password: &str| {
+        let url = format!("tls://me:{password}@{}", nats.address);
+        let queue =
+            format!("[apps.metricstream.queue_out]\nurl = '{url}'\nstream = '{name}'\nsubject = '{name}'\n");
+        Cluster::start(folder.path(), name, &queue)
+    };
+    let (known, stranger) = (cluster("known", "sesame%2F@1"), cluster("stranger", "sesame2"));
+    nats.process.wait_for("STREAM.CREATE.known");
+    let began = Instant::now();
+    while !stranger.logs().contains("authorization violation") {
+        assert!(began.elapsed() < PATIENCE, "{}", stranger.logs());
+        std::thread::sleep(Duration::from_millis(50));
+    }
+    assert!(!(known.logs() + &stranger.logs()).contains("sesame"));
 }

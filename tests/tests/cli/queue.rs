@@ -1,6 +1,6 @@
 //! Campaigns over real NATS servers. Workers are killed, and so are the coordinator and one server of three.
 
-use super::{NODE, STORM};
+use super::STORM;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
@@ -314,34 +314,4 @@ fn passwords_and_tokens_are_sent_over_tls_and_never_shown() {
         assert!(stranger.log().contains("authorization violation"), "{}", stranger.log());
         assert!(!(known.log() + &stranger.log()).contains("sesame"));
     }
-}
-
-#[test]
-fn a_node_logs_in_over_tls_and_never_shows_its_password() {
-    let (folder, chain, key) = (tempfile::tempdir().unwrap(), certificate("node"), certificate("node-key"));
-    // With `-DV` the server logs what clients ask of it.
-    let asked =
-        ["--tls", "--tlscert", &chain, "--tlskey", &key, "--user", "me", "--pass", "sesame/@1", "-DV"];
-    let (server, url) = nats(folder.path(), &asked);
-    let node = |name: &str, password: &str| {
-        let (url, config) = (
-            url.replace("nats://", &format!("tls://me:{password}@")),
-            folder.path().join(format!("{name}.toml")),
-        );
-        let queue = format!(
-            "[apps.metricstream.queue_out]\nurl = \"{url}\"\nstream = \"{name}\"\nsubject = \"{name}\"\n"
-        );
-        fs::write(&config, queue).unwrap();
-        let (api, peers) = (ports::free_address(), format!("1={}", ports::free_address()));
-        let mut command = command(NODE);
-        command.args(["run", "--role", "all", "--id", "1", "--listen", &api, "--peers", &peers]);
-        command.arg("--config").arg(config).arg("--data").arg(folder.path().join(name));
-        command.env("SSL_CERT_FILE", certificate("authority")).env("RUST_LOG", "info");
-        Running::start(&mut command, folder.path().join(format!("{name}.log")))
-    };
-    let (known, stranger) = (node("known", "sesame%2F@1"), node("stranger", "sesame2"));
-    assert!(wait::holds_within(PATIENCE, || server.log().contains("STREAM.CREATE.known")), "{}", known.log());
-    let is_refused = wait::holds_within(PATIENCE, || stranger.log().contains("authorization violation"));
-    assert!(is_refused, "{}", stranger.log());
-    assert!(!(known.log() + &stranger.log()).contains("sesame"));
 }
