@@ -38,7 +38,6 @@ pub(crate) enum Origin {
     /// One bug often shows as several kinds of anomalies.
     History,
     /// Its name is that of one line of the program.
-    #[cfg_attr(not(feature = "sim"), expect(dead_code, reason = "only the simulation hears assertions"))]
     Assertion,
 }
 
