@@ -19,7 +19,7 @@ fn a_slow_start_is_an_outage_and_is_minimized() {
     let faults = format!("{{ kind = 'pause', node = 'web', at_ms = 100, for_ms = 100 }}, {CRASH}");
     let words = ["outage", "no `read` was served for 3.", "The last fault, `crash` of web, had ended at"];
     sandbox.assert_after(&file, &faults, 1, &words);
-    sandbox.line("shrink case.toml --out small.toml", 0);
+    sandbox.line("shrink case.toml --for 1h --out small.toml", 0);
     let case = sandbox.read("small.toml");
     assert!(case.contains("\"crash\"") && !case.contains("\"pause\""), "{case}");
 }

@@ -27,7 +27,7 @@ impl Sandbox {
     /// The smallest case of the last seed.
     fn shrunk(&self) -> String {
         let seed = self.seeds().last().unwrap().seed;
-        self.line(&format!("shrink out/failures/seed-{seed}/case.toml --out small.toml"), 0);
+        self.line(&format!("shrink out/failures/seed-{seed}/case.toml --for 1h --out small.toml"), 0);
         assert!(self.line("replay small.toml", 1).contains("the same run as recorded"));
         self.read("small.toml")
     }

@@ -47,7 +47,7 @@ fn a_window_is_found_while_serving_in_recovery_and_at_the_first_start() {
     for (flaw, kind, moment) in all {
         sandbox.assert_says(&file(flaw, "kinds = ['sites']"), 50, 1, &["the number is damaged"]);
         let seed = sandbox.seeds().last().unwrap().seed;
-        sandbox.line(&format!("shrink out/failures/seed-{seed}/case.toml --out small.toml"), 0);
+        sandbox.line(&format!("shrink out/failures/seed-{seed}/case.toml --for 1h --out small.toml"), 0);
         let case = sandbox.read("small.toml");
         assert!(case.contains(moment), "{flaw}: {case}");
         assert!(flaw != "recovery" || case.matches("[[fault]]").count() >= 2, "{case}");
