@@ -128,11 +128,11 @@ impl Dev {
     }
 
     fn average(&self) -> Value {
-        let mut answer = complete(|| {
-            let request = Request::get("/analytics").header("Accept", "application/json");
-            serde_json::from_slice(self.send(1, request, "").unwrap().body()).unwrap()
-        });
-        answer["average"].take()
+        let request = Request::get("/analytics").header("Accept", "application/json");
+        let answer = self.send(1, request, "").unwrap();
+        let answer: Value = serde_json::from_slice(answer.body()).unwrap();
+        assert_eq!(answer["is_partial"], false);
+        answer["average"].clone()
     }
 
     /// Process ids of the engines: they are the node's only children.
