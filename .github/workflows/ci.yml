@@ -254,7 +254,7 @@ jobs:
             RUSTFLAGS='' cargo install cargo-semver-checks --locked --root "$tools"
           fi
           released="$(git describe --tags --abbrev=0 2>/dev/null || true)"
-          baseline="${released:-6911aa84}"
+          baseline="${released:-5ffa3115}"
           listed="$(.ci/packages comparable "$baseline")"
           mapfile -t names <<<"$listed"
           status=0
