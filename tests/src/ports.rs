@@ -1,28 +1,13 @@
-//! Free addresses on loopback.
+//! Addresses on loopback for a server that starts later, for one that starts again, and for nobody.
 //!
-//! Port 0 will not do for a node that is killed and started again: the system could lend its port to an
-//! outgoing connection meanwhile. These lie below the range that Linux lends from.
+//! A server that lives as long as its test needs none of these: it binds port 0, and says what it got.
 
-use std::net::TcpListener;
-use std::sync::atomic::{AtomicU32, Ordering};
-
-const FIRST: u32 = 10_000;
-/// Linux lends ports from 32,768 on.
-const COUNT: u32 = 22_000;
-
-/// A `127.0.0.1:port` that was free a moment ago and that this process gives only once.
+/// A `127.0.0.1:port` that is reserved until this process ends. See [`loadgen::free_address`].
 ///
 /// # Panics
 /// If there is none.
 pub fn free_address() -> String {
-    static NEXT: AtomicU32 = AtomicU32::new(0);
-    for _ in 0..COUNT {
-        // Test programs that run at the same time begin at different places.
-        let turn = std::process::id().wrapping_mul(631).wrapping_add(NEXT.fetch_add(1, Ordering::Relaxed));
-        let address = format!("127.0.0.1:{}", FIRST + turn % COUNT);
-        if TcpListener::bind(&address).is_ok() {
-            return address;
-        }
-    }
-    panic!("no port from {FIRST} on is free");
+    // Each reservation is an open file, and a whole suite has hundreds.
+    let _limit = rt::process::file_handles();
+    loadgen::free_address().expect("a free port")
 }

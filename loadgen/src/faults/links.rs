@@ -4,6 +4,7 @@
 //! TCP, which repeats what was lost. Unlike packets, bytes that were held are gone if their sender dies.
 
 use parking_lot::Mutex;
+use seedstorm_load::free_address;
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
@@ -39,6 +40,17 @@ struct Link {
     accepting: Mutex<Option<JoinHandle<()>>>,
 }
 
+/// A listener that stops when it is dropped. Closing it is not enough: a process that another thread is starting has a
+/// copy of it until its `exec`, and that copy would go on listening.
+struct Listening(TcpListener);
+
+#[cfg(target_os = "linux")]
+impl Drop for Listening {
+    fn drop(&mut self) {
+        let _stopped = rustix::net::shutdown(&self.0, rustix::net::Shutdown::Read);
+    }
+}
+
 /// The links between all nodes. Needs a runtime around it, and ends with that.
 pub(super) struct Links {
     links: BTreeMap<Way, Link>,
@@ -46,16 +58,16 @@ pub(super) struct Links {
 }
 
 impl Links {
-    /// Links between nodes at `targets`. `address` gives a free address at each call.
-    pub(super) async fn new(
-        targets: &[String],
-        mut address: impl FnMut() -> io::Result<String>,
-    ) -> io::Result<Self> {
+    /// Links between nodes at `targets`.
+    pub(super) async fn new(targets: &[String]) -> io::Result<Self> {
         let ways = |from: usize| (0..targets.len()).filter(move |to| *to != from).map(move |to| (from, to));
         let mut all = Self { links: BTreeMap::new(), conditions: BTreeMap::new() };
         for way in (0..targets.len()).flat_map(ways) {
-            let link =
-                Link { address: address()?, target: targets[way.1].clone(), accepting: Mutex::default() };
+            let link = Link {
+                address: free_address()?,
+                target: targets[way.1].clone(),
+                accepting: Mutex::default(),
+            };
             all.links.insert(way, link);
             all.conditions.insert(way, watch::Sender::new(Condition::default()));
         }
@@ -103,7 +115,7 @@ impl Links {
             if to != node || link.accepting.lock().is_some() {
                 continue;
             }
-            let listener = TcpListener::bind(&link.address).await?;
+            let listener = Listening(TcpListener::bind(&link.address).await?);
             let (there, back) =
                 (self.conditions[&(from, to)].subscribe(), self.conditions[&(to, from)].subscribe());
             let accepting = tokio::spawn(accept(listener, link.target.clone(), there, back));
@@ -114,13 +126,13 @@ impl Links {
 }
 
 async fn accept(
-    listener: TcpListener,
+    listener: Listening,
     target: String,
     there: watch::Receiver<Condition>,
     back: watch::Receiver<Condition>,
 ) {
     loop {
-        let Ok((dialled, _)) = listener.accept().await else {
+        let Ok((dialled, _)) = listener.0.accept().await else {
             tokio::time::sleep(PAUSE).await;
             continue;
         };
@@ -208,16 +220,11 @@ mod tests {
     const SOON: Duration = Duration::from_secs(10);
     const HELD: Duration = Duration::from_millis(100);
 
-    /// An address that the system lends, for as long as a test takes.
-    fn lent() -> io::Result<String> {
-        Ok(std::net::TcpListener::bind("127.0.0.1:0")?.local_addr()?.to_string())
-    }
-
     /// Two nodes, of which the second listens, and both ends of a connection from the first to it.
     async fn connected() -> (Links, TcpStream, TcpStream) {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let target = listener.local_addr().expect("it is bound").to_string();
-        let links = Links::new(&["127.0.0.1:1".to_owned(), target], lent).await.expect("free ports");
+        let links = Links::new(&["127.0.0.1:1".to_owned(), target]).await.expect("free ports");
         let address = links.address((0, 1)).expect("a link").to_owned();
         let dialled = TcpStream::connect(address).await.expect("the link listens");
         let (reached, _) = listener.accept().await.expect("a connection");
@@ -283,5 +290,16 @@ mod tests {
         assert_eq!(error.kind(), io::ErrorKind::ConnectionRefused);
         links.accept(1).await.expect("the same address");
         TcpStream::connect(&address).await.expect("taken");
+    }
+
+    #[cfg(target_os = "linux")]
+    #[tokio::test]
+    async fn a_copy_of_a_listener_stops_with_it() {
+        let address = free_address().expect("a free port");
+        let listener = Listening(TcpListener::bind(&address).await.expect("it is reserved"));
+        let _copy = rustix::io::fcntl_dupfd_cloexec(&listener.0, 0).expect("a file handle");
+        drop(listener);
+        let error = TcpStream::connect(&address).await.expect_err("refused");
+        assert_eq!(error.kind(), io::ErrorKind::ConnectionRefused);
     }
 }

@@ -108,7 +108,7 @@ impl Nodes {
     pub(super) async fn start(settings: &NodeSettings) -> io::Result<Self> {
         let names = settings.names();
         let peers = names.iter().map(|_| free_address()).collect::<io::Result<Vec<_>>>()?;
-        let links = if settings.has_links { Some(Links::new(&peers, free_address).await?) } else { None };
+        let links = if settings.has_links { Some(Links::new(&peers).await?) } else { None };
         let shim = settings.has_shim.then(|| Shim::build(names.len())).transpose()?;
         let mut nodes = Vec::new();
         for (place, name) in names.into_iter().enumerate() {

@@ -7,7 +7,7 @@
 //! | `elections` | how long it took until there was a new leader: pure |
 //! | `notation` | faults on the command line |
 //! | `shim` | a preloaded library that makes disks and clocks misbehave |
-//! | `ports` | addresses that stay free for a process that was killed |
+//! | `ports` | addresses that are reserved for a process, also while it is dead |
 
 mod elections;
 mod impact;
