@@ -118,7 +118,7 @@ fn writes_that_nobody_can_read_do_not_hold() {
 
 #[test]
 fn nobody_there_fails_every_request_and_ends_in_time() {
-    let (_socket, target) = nobody();
+    let target = nobody();
     let begin = Cell::new(Instant::now());
     let report = until_valid(|| {
         begin.set(Instant::now());

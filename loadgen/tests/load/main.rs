@@ -16,7 +16,6 @@ mod stub;
 
 use reports::model::{LoadReport, Validity};
 use std::process::Command;
-use tokio::net::TcpSocket;
 
 const LOADGEN: &str = env!("CARGO_BIN_EXE_loadgen");
 
@@ -44,10 +43,7 @@ fn until_valid(run: impl Fn() -> LoadReport) -> LoadReport {
     report
 }
 
-/// A URL that refuses connections for as long as the socket lives. It is bound, so no other test gets its port.
-fn nobody() -> (TcpSocket, String) {
-    let socket = TcpSocket::new_v4().expect("a socket");
-    socket.bind(([127, 0, 0, 1], 0).into()).expect("a free port");
-    let url = format!("http://{}", socket.local_addr().expect("the socket is bound"));
-    (socket, url)
+/// A URL that refuses connections.
+fn nobody() -> String {
+    format!("http://{}", loadgen::free_address().expect("a free port"))
 }

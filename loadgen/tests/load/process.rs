@@ -21,7 +21,7 @@ fn load(target: &str, files: u32, arguments: &[&str]) -> Command {
 fn sigterm_ends_a_run_with_its_report() {
     let directory = tempfile::tempdir().expect("a temporary directory");
     let json = directory.path().join("load.json");
-    let (_socket, target) = nobody();
+    let target = nobody();
     let mut command = load(&target, 1_024, &["--rps", "20", "--duration", "60s", "--json"]);
     let mut program = command.arg(&json).spawn().expect("the program can be started");
     let mut said = BufReader::new(program.stderr.take().expect("it is a pipe"));
@@ -38,7 +38,7 @@ fn sigterm_ends_a_run_with_its_report() {
 
 #[test]
 fn users_that_the_system_does_not_allow_are_missed_aloud() {
-    let (_socket, target) = nobody();
+    let target = nobody();
     let mut command =
         load(&target, 300, &["--rps", "20", "--duration", "100ms", "--settle", "0s", "--users", "500"]);
     let output = command.output().expect("the program can be started");

@@ -4,13 +4,17 @@
 #![cfg(feature = "nats")]
 #![allow(clippy::disallowed_methods, reason = "it starts and kills real processes")]
 
+// Included by its path, because the rest of the load generator would be compiled for nothing.
+#[path = "../../../loadgen/engine/src/faults/ports.rs"]
+mod ports;
+
 use http::Request;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Read, Write};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -22,7 +26,7 @@ const SERIES: u64 = 8;
 static ALONE: Mutex<()> = Mutex::new(());
 
 fn free_address() -> String {
-    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string()
+    ports::free_address().unwrap()
 }
 
 fn certificate(name: &str) -> String {

@@ -41,7 +41,9 @@ async def main(directory: str, port: int) -> bool:
     raise RuntimeError("Redis did not answer at the end")
 
 
-with socket.create_server(("127.0.0.1", 0)) as probe:
-    free_port = probe.getsockname()[1]
+reserved = socket.socket()  # While it is bound, only a server that asks for its port gets it.
+reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+reserved.bind(("127.0.0.1", 0))
+free_port = reserved.getsockname()[1]
 with tempfile.TemporaryDirectory() as temporary:
     sys.exit(asyncio.run(main(temporary, free_port)))

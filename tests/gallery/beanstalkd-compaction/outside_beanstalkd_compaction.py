@@ -22,8 +22,10 @@ HOLD = ["strace", "-o", "/dev/null", "-e", "trace=unlink", "-e", "inject=unlink:
 
 @contextlib.contextmanager
 def server(directory: str, wrapper: list[str]) -> Iterator[socket.socket]:
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        port = listener.getsockname()[1]
+    reserved = socket.socket()  # While it is bound, only a server that asks for its port gets it.
+    reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    reserved.bind(("127.0.0.1", 0))
+    port = reserved.getsockname()[1]
     command = [*wrapper, SERVER, "-l", "127.0.0.1", "-p", str(port), "-b", directory, "-f", "0", "-s", "4096"]
     process = subprocess.Popen(command, start_new_session=True)
     try:

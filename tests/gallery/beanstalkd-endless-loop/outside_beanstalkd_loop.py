@@ -24,8 +24,10 @@ def ask(request: str) -> None:
             print(request.split()[0], "-> no answer in 2 s")
 
 
-with socket.create_server(("127.0.0.1", 0)) as listener:
-    port = listener.getsockname()[1]
+reserved = socket.socket()  # While it is bound, only a server that asks for its port gets it.
+reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+reserved.bind(("127.0.0.1", 0))
+port = reserved.getsockname()[1]
 
 with tempfile.TemporaryDirectory() as directory:
     # The server inherits that Python ignores SIGXFSZ, so it gets an error and no signal.

@@ -85,8 +85,10 @@ def running(*words: str, **options: Any) -> Iterator["subprocess.Popen[str]"]:
 
 
 def show(options: argparse.Namespace, directory: str, stack: contextlib.ExitStack) -> None:
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        port = free.getsockname()[1]
+    reserved = socket.socket()  # While it is bound, only a server that asks for its port gets it.
+    reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    reserved.bind(("127.0.0.1", 0))
+    port = reserved.getsockname()[1]
     quiet: dict[str, Any] = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL, "cwd": directory}
     subprocess.run([options.initdb, "-D", "db", "-U", "postgres", "--no-sync"], check=True, **quiet)
     settings = ["-D", "db", "-h", "127.0.0.1", "-p", str(port), "-k", ""]

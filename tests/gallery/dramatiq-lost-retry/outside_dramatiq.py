@@ -138,6 +138,8 @@ def show(defect: str, port: int) -> bool:
 with tempfile.TemporaryDirectory() as directory:
     os.chdir(directory)
     Path("actors.py").write_text(ACTORS)
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        free_port = probe.getsockname()[1]
+    reserved = socket.socket()  # While it is bound, only a server that asks for its port gets it.
+    reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    reserved.bind(("127.0.0.1", 0))
+    free_port = reserved.getsockname()[1]
     sys.exit(show(sys.argv[1], free_port))

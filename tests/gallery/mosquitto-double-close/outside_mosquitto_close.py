@@ -20,8 +20,10 @@ def packet(kind: int, body: bytes) -> bytes:
     return bytes([kind, len(body)]) + body
 
 
-with socket.create_server(("127.0.0.1", 0)) as listener:
-    port = listener.getsockname()[1]
+reserved = socket.socket()  # While it is bound, only a server that asks for its port gets it.
+reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+reserved.bind(("127.0.0.1", 0))
+port = reserved.getsockname()[1]
 
 with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as cleanup:
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=64k", "tmpfs", directory], check=True)

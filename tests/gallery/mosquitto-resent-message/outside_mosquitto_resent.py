@@ -48,8 +48,10 @@ def connect(name: bytes) -> socket.socket:
     return connection
 
 
-with socket.create_server(("127.0.0.1", 0)) as listener:
-    port = listener.getsockname()[1]
+reserved = socket.socket()  # While it is bound, only a server that asks for its port gets it.
+reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+reserved.bind(("127.0.0.1", 0))
+port = reserved.getsockname()[1]
 
 for storage in [f"global_plugin {PLUGIN}", "persistence true"]:
     with tempfile.TemporaryDirectory() as directory:

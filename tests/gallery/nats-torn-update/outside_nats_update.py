@@ -22,8 +22,12 @@ SERVER = sys.argv[1] if len(sys.argv) > 1 else "nats-server"
 
 
 def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return int(listener.getsockname()[1])
+    reserved = socket.socket()  # While it is bound, only a server that asks for its port gets it.
+    reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    reserved.bind(("127.0.0.1", 0))
+    port = int(reserved.getsockname()[1])
+    reserved.detach()  # It stays bound until the script ends.
+    return port
 
 
 PORT, HTTP_PORT = free_port(), free_port()

@@ -19,8 +19,12 @@ from oscar_guests import buy
 
 
 def free_port() -> str:
-    with socket.create_server(("127.0.0.1", 0)) as free:
-        return str(free.getsockname()[1])
+    reserved = socket.socket()  # While it is bound, only a server that asks for its port gets it.
+    reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    reserved.bind(("127.0.0.1", 0))
+    port = str(reserved.getsockname()[1])
+    reserved.detach()  # It stays bound until the script ends.
+    return port
 
 
 def start(*words: str) -> None:

@@ -68,8 +68,10 @@ def main(port: int) -> bool:
     return not holders and not waiting
 
 
-with socket.create_server(("127.0.0.1", 0)) as probe:
-    free_port = probe.getsockname()[1]
+reserved = socket.socket()  # While it is bound, only a server that asks for its port gets it.
+reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+reserved.bind(("127.0.0.1", 0))
+free_port = reserved.getsockname()[1]
 with tempfile.TemporaryDirectory() as directory:
     with running("redis-server", "--bind", "127.0.0.1", "--port", str(free_port), "--dir", directory):
         sys.exit(main(free_port))

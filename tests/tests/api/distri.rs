@@ -161,7 +161,7 @@ fn peers_find_each_other_and_talk_directly(addresses: &[String]) {
     });
     runtime().block_on(async {
         let ada = Peer::join(cloud.clone(), "ada", "127.0.0.1:0", echo.clone()).await.unwrap();
-        let bob = Peer::join(cloud.clone(), "bob", "127.0.0.1:0", echo.clone()).await.unwrap();
+        let bob = Peer::join(cloud.clone(), "bob", &ports::free_address(), echo.clone()).await.unwrap();
         let names: Vec<String> = ada.peers().await.unwrap().into_iter().map(|info| info.peer).collect();
         assert_eq!(names, ["ada", "bob"]);
         assert_eq!(ada.send("bob", b"hello".into(), "Echo").await.unwrap(), b"hello");

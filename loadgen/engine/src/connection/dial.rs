@@ -135,7 +135,8 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let port = listener.local_addr().expect("the socket is bound").port();
         let target = Target { host: "localhost".to_owned(), port, ..Target::default() };
-        let [closed, open] = [[127, 0, 0, 2], [127, 0, 0, 1]].map(IpAddr::from);
+        // Another test may get the same port on 127.0.0.2, but none listens on 127.0.0.4.
+        let [closed, open] = [[127, 0, 0, 4], [127, 0, 0, 1]].map(IpAddr::from);
         let resolver = &target.origin.0.resolver;
         let until = Instant::now() + FOUND_FOR;
         *resolver.0.lock().await = Some(Lookup { found: Ok(vec![closed, open]), until });

@@ -3,8 +3,11 @@
 //! A body is an `async fn(Place)`. It asks its [`Place`] for what differs between the arms, a folder, a
 //! second machine and the signal to end, and for nothing else.
 
+use parking_lot::Mutex;
 use rt::net::{TcpListener, UdpSocket};
+use rustix::process::{Signal, getpid, kill_process};
 use std::future::Future;
+use std::os::fd::{AsFd, OwnedFd};
 use std::path::PathBuf;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -36,25 +39,54 @@ pub struct Place {
     /// An empty folder.
     pub folder: PathBuf,
     bind: &'static str,
+    /// Sockets that keep other tests and programs off the body's ports. A simulation has no such others.
+    reservations: Option<Arc<Mutex<Vec<OwnedFd>>>>,
     start_elsewhere: Arc<dyn Fn(Task) + Send + Sync>,
     start_process: Arc<dyn Fn(Main) + Send + Sync>,
     interrupt: Arc<dyn Fn() + Send + Sync>,
 }
 
 impl Place {
-    /// A listener on a free port that the other machine reaches as well.
+    /// A listener on a free port that the other machine reaches as well. The port stays the body's when the listener
+    /// is closed.
     pub async fn listen(&self) -> TcpListener {
+        TcpListener::bind(&self.reserved_address()).await.expect("a free port")
+    }
+
+    /// The same without a reservation, for a body that asks what else keeps a port in use.
+    pub async fn listen_unreserved(&self) -> TcpListener {
         TcpListener::bind(self.bind).await.expect("a free port")
     }
 
     /// The same, with room for about `backlog` connections that wait.
     pub async fn listen_with_backlog(&self, backlog: u32) -> TcpListener {
-        TcpListener::bind_with_backlog(self.bind, backlog).await.expect("a free port")
+        TcpListener::bind_with_backlog(&self.reserved_address(), backlog).await.expect("a free port")
     }
 
     /// A socket for datagrams on a free port that the other machine reaches as well.
     pub async fn datagrams(&self) -> UdpSocket {
         UdpSocket::bind(self.bind).await.expect("a free port")
+    }
+
+    /// The same, on an address that nobody else takes when the socket is closed.
+    pub async fn datagrams_reserved(&self) -> UdpSocket {
+        let Some(reservations) = &self.reservations else { return self.datagrams().await };
+        // Sockets for datagrams cannot share an address. But while the port is bound on one loopback address, Linux
+        // lends it to nobody who binds that one or all, and so it stays free on another.
+        let reservation = std::net::UdpSocket::bind(self.bind).expect("a free port");
+        let address = format!("127.0.0.3:{}", reservation.local_addr().unwrap().port());
+        reservations.lock().push(reservation.into());
+        UdpSocket::bind(&address).await.expect("a reserved port")
+    }
+
+    /// Linux lends the port of a bound socket to nobody. With `SO_REUSEADDR`, a listener may still ask for it.
+    fn reserved_address(&self) -> String {
+        let Some(reservations) = &self.reservations else { return self.bind.to_owned() };
+        let reservation = tokio::net::TcpSocket::new_v4().unwrap();
+        reservation.bind(self.bind.parse().unwrap()).expect("a free port");
+        reservation.set_reuseaddr(true).unwrap();
+        reservations.lock().push(reservation.as_fd().try_clone_to_owned().unwrap());
+        reservation.local_addr().unwrap().to_string()
     }
 
     /// Runs `future` on another machine, which for real is this one, and waits for what it gives.
@@ -95,10 +127,9 @@ impl Place {
     }
 }
 
+/// This suite starts no program. Until its `exec`, a child would hold copies of the sockets that other bodies close.
 fn interrupt_this_process() {
-    let id = std::process::id().to_string();
-    let sent = std::process::Command::new("kill").args(["-INT", &id]).status();
-    assert!(sent.is_ok_and(|status| status.success()), "cannot send SIGINT");
+    kill_process(getpid(), Signal::INT).expect("a process may signal itself");
 }
 
 /// Runs `body` on tokio, with a folder of its own.
@@ -106,9 +137,11 @@ pub fn run_real<F: Future<Output = ()> + Send + 'static>(body: fn(Place) -> F) {
     let folder = tempfile::tempdir().unwrap();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
     let handle = runtime.handle().clone();
+    let reservations = Arc::new(Mutex::new(Vec::new()));
     let place = Place {
         folder: folder.path().to_owned(),
         bind: "127.0.0.1:0",
+        reservations: Some(reservations.clone()),
         start_elsewhere: Arc::new(move |task| drop(handle.spawn(task))),
         start_process: Arc::new(|main: Main| {
             std::thread::spawn(move || {
@@ -143,6 +176,7 @@ pub fn run_simulated<F: Future<Output = ()> + Send + 'static>(body: fn(Place) ->
             let place = Place {
                 folder: "/data".into(),
                 bind: "0.0.0.0:0",
+                reservations: None,
                 start_elsewhere: Arc::new(move |task| {
                     drop(other.upgrade().expect("the simulation runs").spawn_on(there, task));
                 }),

@@ -182,7 +182,7 @@ async fn a_socket_is_set_up_before_it_listens_or_connects(_: Place) {
 }
 
 async fn an_address_in_time_wait_needs_reuseaddr(place: Place) {
-    let listener = place.listen().await;
+    let listener = place.listen_unreserved().await;
     let address = listener.local_addr().unwrap();
     let mut dialed = TcpStream::connect(address).await.unwrap();
     drop(listener.accept().await.unwrap());

@@ -74,7 +74,7 @@ async fn a_datagram_has_a_largest_size(place: Place) {
 }
 
 async fn a_port_for_datagrams_is_bound_once(place: Place) {
-    let first = place.datagrams().await;
+    let first = place.datagrams_reserved().await;
     let address = first.local_addr().unwrap().to_string();
     let second = UdpSocket::bind(&address).await.expect_err("it is taken");
     assert_eq!(second.kind(), ErrorKind::AddrInUse);
@@ -84,7 +84,7 @@ async fn a_port_for_datagrams_is_bound_once(place: Place) {
 
 async fn nobody_there_is_no_error(place: Place) {
     let socket = place.datagrams().await;
-    let gone = place.datagrams().await.local_addr().unwrap().to_string();
+    let gone = place.datagrams_reserved().await.local_addr().unwrap().to_string();
     for _ in 0..3 {
         socket.send_to(b"anyone?", &gone).await.unwrap();
         sleep(Duration::from_millis(5)).await;

@@ -191,9 +191,10 @@ async fn what_happens_to_an_idle_connection_sends_the_next_request_to_a_fresh_on
 #[tokio::test]
 async fn nobody_there_is_told_from_no_answer() {
     let server = Server::start(First::Say(&[GOOD])).await;
-    let free = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
-    let port = free.local_addr().expect("the socket is bound").port();
-    drop(free);
+    // A socket that is bound and does not listen refuses connections, and keeps its port from others.
+    let reservation = tokio::net::TcpSocket::new_v4().expect("a socket");
+    reservation.bind(([127, 0, 0, 1], 0).into()).expect("a free port");
+    let port = reservation.local_addr().expect("the socket is bound").port();
     let mut connections = Connections::new(Duration::from_secs(5));
     let nobody = Target { number: 1, port, ..server.target.clone() };
     let answer = connections.ask(&nobody, REQUEST, Instant::now()).await;
