@@ -8,6 +8,7 @@
 mod circles;
 mod documents;
 mod parity;
+mod ports;
 mod source;
 
 use source::{Source, manifest_dependencies, root, rust_files};
