@@ -84,13 +84,35 @@ fn a_store_keeps_its_writes_through_faults_of_its_process_and_its_disk() {
     sandbox.run(&["check", "saved/history.jsonl", "--model", "set"]).exits_with(0);
 }
 
+/// A machine has a `/tmp` of its own, which hides the host's.
+#[test]
+fn the_binary_may_lie_in_the_temporary_directory() {
+    let (sandbox, elsewhere) = (Sandbox::new(), Sandbox::new());
+    let binary = elsewhere.path("my seedstorm");
+    // By another process: a child of another test would hold a file open that this one writes.
+    Outcome::of(Command::new("cp").arg(env!("CARGO_BIN_EXE_seedstorm")).arg(&binary)).exits_with(0);
+    let machine = r#"
+[[machine]]
+name = "store"
+env.SERVER = "${seedstorm}"
+command = 'exec "$SERVER" example-server --listen ${host}:8080 --data ${data}'
+ready = { tcp = 8080 }
+"#;
+    let (usual, mut load) = (sandbox.load(&[machine, SET].concat(), &[]), Command::new(binary));
+    load.args(usual.get_args()).current_dir(sandbox.path("")).env_clear().stdin(Stdio::null());
+    load.envs(usual.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    Outcome::of(&mut load).assert_load_ran();
+    let report = sandbox.report("load.json").load.unwrap();
+    assert!(report.consistency.as_ref().is_some_and(|it| it.held && it.acknowledged > 0), "{report:?}");
+}
+
 #[test]
 fn an_upgrade_and_operations_are_carried_out() {
     let sandbox = Sandbox::new();
     let machine = r#"
 [[machine]]
 name = "store"
-command = "echo version $V $(cat /data/note); exec ${seedstorm} example-server --listen ${host}:8080 --data ${data}"
+command = "echo version $V $(cat /data/note); exec '${seedstorm}' example-server --listen ${host}:8080 --data ${data}"
 env.V = 1
 files.note = "old"
 upgrade = { env.V = 2, files.note = "new" }

@@ -41,6 +41,8 @@ pub(crate) struct Places {
     pub(crate) env: Vec<(&'static str, OsString)>,
     /// For the record of a case, what each path of the host is called.
     pub(crate) names: Vec<(String, PathBuf)>,
+    /// The `seedstorm` binary on the host, if the file names it.
+    pub(crate) binary: Option<PathBuf>,
     /// The directory of the file, on the host and on a machine; `None` if it stays where it is.
     directory: Option<(PathBuf, PathBuf)>,
     /// The same for all that is replaced in texts.
@@ -147,7 +149,8 @@ impl Places {
         if mentions(system, "${seedstorm}") {
             self.share(&binary, &place, true);
             self.moves.push((text, place.display().to_string()));
-            self.names.push(("${seedstorm}".to_owned(), binary));
+            self.names.push(("${seedstorm}".to_owned(), binary.clone()));
+            self.binary = Some(binary);
         }
     }
 

@@ -278,7 +278,8 @@ fn layout(system: &System, launcher: &Launcher, name: &str, process: &Process) -
     // One such as `../app` is the host's. One such as `/var/lib/app` is the machine's own.
     let working = Some(process.directory.clone()).filter(|path| path.starts_with(&system.directory));
     let of_host = searched.filter(|path| path.is_absolute()).chain(named).chain(working);
-    let of_host = of_host.filter(|_| process.image.is_none());
+    // The file may hand the binary on in a variable or a script, so that no command names it.
+    let of_host = of_host.chain(launcher.places.binary.clone()).filter(|_| process.image.is_none());
     Layout {
         shown: of_host.chain([system.directory.clone()]).collect(),
         image: process.image.clone(),
