@@ -193,6 +193,13 @@ fn after<'a>(text: &'a str, before: &str) -> &'a str {
     text.split_once(before).and_then(|(_, rest)| rest.split_whitespace().next()).unwrap_or_default()
 }
 
+/// The file that is named after `before`: in the rest of the line, or quoted before a command.
+fn file_after(text: &str, before: &str) -> String {
+    let line = text.split_once(before).and_then(|(_, rest)| rest.lines().next()).unwrap_or_default();
+    let path = line.rsplit_once(" cargo test ").map_or(line, |(path, _)| path.trim_matches('\''));
+    std::fs::read_to_string(path).unwrap_or_else(|error| panic!("{before}{error}: {text}"))
+}
+
 /// A scenario that takes its whole process with it, after it has said what is no text, and one whose
 /// events depend on how many runs its process has seen.
 const MISBEHAVING: &str = r#"#[seedstorm::test(seeds = 5)]
@@ -225,7 +232,7 @@ fn a_newcomer_finds_the_bug_and_sees_it_again() {
     newcomer.write("src/lib.rs", &service.replace("    file.sync()\n", "    Ok(())\n"));
     let (held, checked) = newcomer.test(&["--test", "checked"], &[]);
     assert!(!held && checked.contains("linearizability: no order explains"), "{checked}");
-    let history = std::fs::read_to_string(after(&checked, "\nhistory: ")).unwrap();
+    let history = file_after(&checked, "\nhistory: ");
     assert_eq!(history.lines().filter(|line| line.starts_with('{')).count(), 120, "{history}");
     let (held, said) = newcomer.test(&["--test", "visits"], &[]);
     assert!(!held && said.contains(" came ") && said.contains("100 seeds failed"), "{said}");
@@ -235,13 +242,13 @@ fn a_newcomer_finds_the_bug_and_sees_it_again() {
         .test(&["-p", "counter", "--", "--exact", "no_visit_is_counted_twice"], &[("SEEDSTORM_SEED", seed)]);
     assert!(!held && again.contains(&format!("seed {seed} FAIL")), "{again}");
     assert_eq!(after(&again, "hash "), after(&said, "hash "), "{said}\n{again}");
-    let page = std::fs::read_to_string(after(&said, "\npage: ")).unwrap();
+    let page = file_after(&said, "\npage: ");
     assert!(page.contains(&format!("failures/seed-{seed}/timeline.html")), "{said}");
-    let faults = std::fs::read_to_string(after(&again, "SEEDSTORM_PLAN=")).unwrap();
+    let faults = file_after(&again, "SEEDSTORM_PLAN=");
     assert!(faults.contains("kind = \"power_loss"), "{faults}");
-    let enough = std::fs::read_to_string(after(&again, "minimized: SEEDSTORM_PLAN=")).unwrap();
+    let enough = file_after(&again, "minimized: SEEDSTORM_PLAN=");
     assert!(enough.contains("kind = \"power_loss") && enough.len() < faults.len(), "{enough}\n{again}");
-    let events = std::fs::read_to_string(after(&again, "\nevents: ")).unwrap();
+    let events = file_after(&again, "\nevents: ");
     assert!(again.contains(&format!(", {} events, ", events.lines().count())), "{again}");
 
     the_command_line_is_theirs(&newcomer, seed, after(&said, "hash "));

@@ -101,7 +101,7 @@ fn a_lost_write_fails_the_run() {
     let script =
         "#!/bin/sh\nfor word; do [ \"$last\" = --data ] && rm -rf \"$word\"; last=$word; done\nexec ";
     let forgetful = folder.path().join("forgetful");
-    fs::write(&forgetful, format!("{script}{NODE} \"$@\"\n")).unwrap();
+    fs::write(&forgetful, format!("{script}'{NODE}' \"$@\"\n")).unwrap();
     fs::set_permissions(&forgetful, fs::Permissions::from_mode(0o755)).unwrap();
     let node = forgetful.display().to_string();
     let all = "at 3s crash control,worker-1,worker-2,worker-3 for 500ms";

@@ -17,11 +17,12 @@ use std::time::SystemTime;
 const HERE: &str = concat!("spawned at ", file!());
 const SECOND: Duration = Duration::from_secs(1);
 
-/// The file that a failing test names after `label`.
+/// The file that a failing test names after `label`: in the rest of the line, or quoted before a command.
 fn file(message: &str, label: &str) -> String {
     let line = message.lines().find_map(|line| line.strip_prefix(label));
-    let path = line.and_then(|line| line.split(' ').next()).unwrap_or_else(|| panic!("{label}: {message}"));
-    read_to_string(path).unwrap()
+    let line = line.unwrap_or_else(|| panic!("{label}: {message}"));
+    read_to_string(line.rsplit_once(" cargo test ").map_or(line, |(path, _)| path.trim_matches('\'')))
+        .unwrap()
 }
 
 /// Its client waits for ever if the server was started twice.

@@ -22,7 +22,7 @@ fn a_machine_that_never_serves_again_after_damage_shows_nothing() {
 faults = { kinds = 'bit_rot', duration = '2s', recovery = '2s' }
 [[machine]]
 name = 'store'
-command = 'mkdir ${data}/once && exec ${seedstorm} example-server --listen ${host}:80 --data ${data}/once'
+command = 'mkdir ${data}/once && exec "${seedstorm}" example-server --listen ${host}:80 --data ${data}/once'
 ready = { tcp = 80 }
 "#;
     Sandbox::new().assert_says(&format!("{file}{SET}"), 4, 2, &["nothing was read back"]);

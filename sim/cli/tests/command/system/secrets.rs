@@ -15,7 +15,7 @@ name = "db"
 ready.log = "started"
 command = ["sh", "-c", '''
 echo "$0" "$@"; env; cat app.json app.yaml users.acl app.ini app.xml init.sql beside.conf; echo started
-exec ${seedstorm} example-server --listen ${host}:80 --data ${data}
+exec "${seedstorm}" example-server --listen ${host}:80 --data ${data}
 ''', "--requirepass", "planted-1", "redis-cli", "-a", "planted-2", "--config", "beside.conf"]
 
 [machine.env]
