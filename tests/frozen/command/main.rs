@@ -5,6 +5,7 @@
 
 mod cases;
 mod flags;
+mod of_5ffa3115;
 mod of_6911aa84;
 mod reports;
 mod systems;

@@ -13,8 +13,12 @@ const OWN: &str = "tests/manual/keys";
 /// The tests of images run the file in this one.
 const IMAGES: &str = "tests/manual/images";
 /// The frozen suite runs every system file in these.
-const FROZEN: [&str; 3] =
-    ["tests/frozen/files", "tests/frozen/files/6911aa84", "tests/frozen/files/workloads"];
+const FROZEN: [&str; 4] = [
+    "tests/frozen/files",
+    "tests/frozen/files/5ffa3115",
+    "tests/frozen/files/6911aa84",
+    "tests/frozen/files/workloads",
+];
 
 /// The name of a table's definition, and one of its keys.
 type Key = (String, String);
