@@ -25,7 +25,7 @@ RUN cargo build --release --locked -p server -p loadgen --features $DUCKDB_FEATU
     --bin node --bin distributed_analytics_system --bin worker
 
 FROM source AS build-storm
-RUN cargo build --release --locked -p storm --features sim,nats --bin storm
+RUN cargo build --release --locked -p storm --features sim --bin storm
 
 FROM $DEBIAN_IMAGE AS base
 # The same number in every build, for volumes keep their owner. It is written as a number below, so that an orchestrator

@@ -82,12 +82,12 @@ storm() {
 # stock_programs [NAME…]: installs them, and sees that their seeds pass and repeat. With an example among the targets,
 # cargo chooses the features that the tests were built with, and compiles nothing again.
 stock_programs() {
-    .ci/programs "$@" && cargo build --workspace --features sim --bin programs --example tickets &&
+    .ci/programs "$@" && cargo build --profile test --workspace --features sim --bin programs --example tickets &&
         "$CARGO_TARGET_DIR/debug/programs" table "$@"
 }
 
 # Where nothing is simulated, these crates compile in a fraction of the time without optimisation.
 unoptimised=()
-for package in apps client columns conform platform replica seedstorm-{check,openapi,plan,rt}; do
-    unoptimised+=(--config "profile.dev.package.$package.opt-level=0")
+for package in apps client platform replica seedstorm-rt; do
+    unoptimised+=(--config "profile.test.package.$package.opt-level=0")
 done

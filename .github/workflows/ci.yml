@@ -145,7 +145,7 @@ jobs:
         env:
           SECONDS_EACH: 60
         run: |
-          cargo build --locked -p fuzz --features sim
+          cargo build --profile test --locked -p fuzz --features sim
           target/debug/fuzz --list |
             xargs -P "$(nproc)" -n 1 target/debug/fuzz --seconds "$SECONDS_EACH" --from "$((GITHUB_RUN_NUMBER << 32))"
 

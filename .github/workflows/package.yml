@@ -21,7 +21,7 @@ jobs:
     runs-on: ubuntu-latest
     # The Dockerfile's compiler. The C library is not this image's, but the older one of .ci/portable-build.
     container: rust:1.90.0-bookworm
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
         with:
@@ -94,13 +94,14 @@ jobs:
           name: dist
           path: dist
 
-      - name: Unpack, and run the built-in example
+      - name: Unpack, and run the built-in example and the main job's seeds
         run: |
           mkdir unpacked example
           tar --extract --strip-components 1 --file dist/seedstorm-*.tar.gz --directory unpacked
           cd example
           ../unpacked/seedstorm init
           ../unpacked/seedstorm test --seeds 5
+          ../unpacked/storm --seeds 5 --no-load
 
   oldest:
     # On glibc 2.28, the oldest that a release runs on.

@@ -35,5 +35,5 @@ pub use run::{run, run_embedded, run_with_faults};
 pub use seedstorm_console::{CancelToken, check_writable, read_text};
 pub use seedstorm_load::{
     Bars, LoadError, Progress, Request, ScenarioBuilder, ScenarioSource, Silent, Slo, free_address, progress,
-    schedule, simulated_impacts, step,
+    reserve_address, schedule, simulated_impacts, step,
 };

@@ -1,7 +1,7 @@
 //! nginx on a loopback port, with a login that sets a cookie and a page that needs it.
 
 use crate::faults::Process;
-use crate::free_address;
+use crate::reserve_address;
 use anyhow::{Context, bail};
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
@@ -40,7 +40,7 @@ pub(super) struct Nginx {
 impl Nginx {
     /// Its files go into `folder`.
     pub(super) fn start(folder: &Path) -> anyhow::Result<Self> {
-        let address = free_address()?;
+        let address = reserve_address()?;
         std::fs::write(folder.join("nginx.conf"), CONFIGURATION.replace("ADDRESS", &address))?;
         let mut command = Command::new("nginx");
         command.args(["-e", "stderr", "-c", "nginx.conf", "-p"]).arg(folder);

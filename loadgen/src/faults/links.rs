@@ -4,7 +4,7 @@
 //! TCP, which repeats what was lost. Unlike packets, bytes that were held are gone if their sender dies.
 
 use parking_lot::Mutex;
-use seedstorm_load::free_address;
+use seedstorm_load::reserve_address;
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
@@ -64,7 +64,7 @@ impl Links {
         let mut all = Self { links: BTreeMap::new(), conditions: BTreeMap::new() };
         for way in (0..targets.len()).flat_map(ways) {
             let link = Link {
-                address: free_address()?,
+                address: reserve_address()?,
                 target: targets[way.1].clone(),
                 accepting: Mutex::default(),
             };
@@ -295,7 +295,7 @@ mod tests {
     #[cfg(target_os = "linux")]
     #[tokio::test]
     async fn a_copy_of_a_listener_stops_with_it() {
-        let address = free_address().expect("a free port");
+        let address = reserve_address().expect("a free port");
         let listener = Listening(TcpListener::bind(&address).await.expect("it is reserved"));
         let _copy = rustix::io::fcntl_dupfd_cloexec(&listener.0, 0).expect("a file handle");
         drop(listener);

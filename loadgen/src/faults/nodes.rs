@@ -6,7 +6,7 @@ use super::process::Process;
 use crate::os::Signal;
 use parking_lot::Mutex;
 use seedstorm_load::connection::{Answer, Connections, Target};
-use seedstorm_load::free_address;
+use seedstorm_load::reserve_address;
 use seedstorm_load::shim::{Control, Shim};
 use serde_json::Value;
 use std::io;
@@ -107,7 +107,7 @@ impl Nodes {
     /// Starts all nodes, and does not wait until they are ready.
     pub(super) async fn start(settings: &NodeSettings) -> io::Result<Self> {
         let names = settings.names();
-        let peers = names.iter().map(|_| free_address()).collect::<io::Result<Vec<_>>>()?;
+        let peers = names.iter().map(|_| reserve_address()).collect::<io::Result<Vec<_>>>()?;
         let links = if settings.has_links { Some(Links::new(&peers).await?) } else { None };
         let shim = settings.has_shim.then(|| Shim::build(names.len())).transpose()?;
         let mut nodes = Vec::new();
@@ -316,7 +316,7 @@ fn term(answer: &Answer, group: u64) -> Option<u64> {
 
 /// The API's port of the node at `place`, and its process, which is not started yet.
 fn prepare(settings: &NodeSettings, place: usize, name: &str, peers: &str) -> io::Result<(u16, Process)> {
-    let api = free_address()?;
+    let api = reserve_address()?;
     let port = api.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
     let port = port.ok_or_else(|| io::Error::from(io::ErrorKind::AddrNotAvailable))?;
     let role = if place == 0 { "control" } else { "worker" };

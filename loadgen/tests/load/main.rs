@@ -45,5 +45,5 @@ fn until_valid(run: impl Fn() -> LoadReport) -> LoadReport {
 
 /// A URL that refuses connections.
 fn nobody() -> String {
-    format!("http://{}", loadgen::free_address().expect("a free port"))
+    format!("http://{}", loadgen::reserve_address().expect("a free port"))
 }

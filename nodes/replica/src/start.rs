@@ -12,6 +12,7 @@ use rt::net::TcpListener;
 use rt::profile::{self, Section};
 use rt::task::{self, JoinError, JoinHandle, TaskGroup};
 use std::path::Path;
+use std::pin::Pin;
 use std::sync::Arc;
 use tokio::sync::{mpsc, oneshot};
 
@@ -72,6 +73,23 @@ pub async fn open_store(
 
 /// Like [`start`], on an open store that belongs to this node or to nobody, and on a listener.
 pub async fn start_on(
+    options: ReplicaOptions,
+    store: Store,
+    listener: Arc<TcpListener>,
+) -> Result<Replica, StartError> {
+    starting(options, store, listener).await
+}
+
+/// Boxed, so that the driver and the transport are compiled here, and not in every crate that awaits a start.
+fn starting(
+    options: ReplicaOptions,
+    store: Store,
+    listener: Arc<TcpListener>,
+) -> Pin<Box<dyn Future<Output = Result<Replica, StartError>> + Send>> {
+    Box::pin(start_tasks(options, store, listener))
+}
+
+async fn start_tasks(
     options: ReplicaOptions,
     store: Store,
     listener: Arc<TcpListener>,

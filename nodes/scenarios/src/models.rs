@@ -5,6 +5,7 @@ use crate::recovery::aftermath::PAUSE;
 use crate::scenario::workload::{Boxed, ClientContext, OperationSpan, OutcomeKind, Workload};
 use bytes::Bytes;
 use check::oracle::{Compared, judge_answers};
+use check::sort::SharedSort;
 use check::{RuinFacts, Violation, judge_ruin};
 use client::{ApiRequest, CallError, Client};
 use conform::KEY;
@@ -90,7 +91,7 @@ impl Models {
         for (client, outcome) in outcomes.iter() {
             calls.extend(outcome.calls.iter().map(|call| (*client, call)));
         }
-        calls.sort_by_key(|(_, call)| call.between_ns);
+        calls.shared_sort_by_key(|(_, call)| call.between_ns);
         calls.into_iter().map(|(client, call)| of(client, call)).collect()
     }
 }

@@ -6,6 +6,7 @@
 
 // Included by its path, because the rest of the load generator would be compiled for nothing.
 #[path = "../../../loadgen/engine/src/faults/ports.rs"]
+#[allow(dead_code, reason = "only `reserve_address` is needed")]
 mod ports;
 
 use http::Request;
@@ -25,8 +26,8 @@ const SERIES: u64 = 8;
 /// One test at a time: each starts many processes.
 static ALONE: Mutex<()> = Mutex::new(());
 
-fn free_address() -> String {
-    ports::free_address().unwrap()
+fn reserve_address() -> String {
+    ports::reserve_address().unwrap()
 }
 
 fn certificate(name: &str) -> String {
@@ -160,7 +161,7 @@ impl Nats {
     /// It may not be ready yet.
     fn with(folder: &Path, flags: &[&str]) -> Self {
         let program = std::env::var("NATS_SERVER").unwrap_or_else(|_| "/usr/sbin/nats-server".into());
-        let (address, data) = (free_address(), folder.join("nats").display().to_string());
+        let (address, data) = (reserve_address(), folder.join("nats").display().to_string());
         let port = address.rsplit(':').next().unwrap();
         let arguments = [&["-js", "-sd", &data, "-a", "127.0.0.1", "-p", port], flags].concat();
         let process = Process::start(Path::new(&program), &arguments, folder.join("nats.log"));
@@ -215,8 +216,8 @@ impl Cluster {
         fs::create_dir_all(&folder).unwrap();
         let config = folder.join("node.toml");
         fs::write(&config, settings).unwrap();
-        let peers: Vec<String> = (1..=3).map(|id| format!("{id}={}", free_address())).collect();
-        let hosts: Vec<String> = (0..3).map(|_| free_address()).collect();
+        let peers: Vec<String> = (1..=3).map(|id| format!("{id}={}", reserve_address())).collect();
+        let hosts: Vec<String> = (0..3).map(|_| reserve_address()).collect();
         let node = |(id, host): (usize, &String)| {
             let (data, number) = (folder.join(id.to_string()).display().to_string(), id.to_string());
             let arguments =

@@ -55,6 +55,8 @@ pub mod raft;
 pub mod reply;
 pub mod rollback;
 pub mod ruin;
+#[doc(hidden)]
+pub mod sort;
 pub mod tally;
 pub mod transactions;
 pub mod true_time;

@@ -8,6 +8,7 @@
 //! Does not check that a client gets what is its due, nor a limit over several nodes or lives: each
 //! counts for itself.
 
+use crate::sort::SharedSort;
 use crate::violation::{Findings, Judge, Violation, time};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BinaryHeap};
@@ -73,7 +74,7 @@ pub fn judge_limits(rate: &Rate, admissions: &[Admission]) -> Vec<Violation> {
 
 /// Where one more than the limit fits into a window: start and end of each such time, the earliest first.
 fn too_close(mut times: Vec<(u64, u64)>, rate: &Rate) -> Vec<(u64, u64)> {
-    times.sort_unstable_by(|one, other| other.cmp(one));
+    times.shared_sort_by(|one, other| other.cmp(one));
     // Of all that begin no earlier than the one looked at: the earliest ends, one more than the limit.
     let mut ends = BinaryHeap::new();
     let mut found = Vec::new();

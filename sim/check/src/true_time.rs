@@ -11,6 +11,7 @@
 //! Does not check times that clients give themselves, but for when they are forgotten; nor how far a clock
 //! was off: one that was touched counts as wrong.
 
+use crate::sort::SharedSort;
 use crate::violation::{Findings, Judge, Violation, time};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -70,7 +71,7 @@ impl TrueTime {
     /// The first moment at which the clocks of no majority were right.
     pub fn trusted_until_ns(&self) -> u64 {
         let mut begins: Vec<u64> = self.wrong.iter().map(|wrong| wrong.from_ns).collect();
-        begins.sort_unstable();
+        begins.shared_sort();
         let is_lost = |at: &u64| {
             let wrong = self.wrong.iter().filter(|wrong| wrong.from_ns <= *at && *at < wrong.to_ns);
             let machines: BTreeSet<&str> = wrong.map(|wrong| wrong.machine.as_str()).collect();

@@ -10,8 +10,9 @@ use crate::timer::Sleep;
 use crate::trace::Here;
 use crate::watchdog::Pulse;
 use crate::{CURRENT, FOR_EVER, Options, World, budget, bypass, turn, wheel};
+use std::cell::Cell;
 use std::future::{Future, poll_fn};
-use std::pin::pin;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::task::Poll;
@@ -76,28 +77,42 @@ impl Simulation {
         Fut: Future<Output = T>,
         T: Send + 'static,
     {
-        let limit = options.wall_limit;
         let (result, pulse) = (Arc::<Outcome<T>>::default(), Arc::<Pulse>::default());
         pulse.result.get_or_init(|| result.clone());
-        let (left, shown) = (result.clone(), pulse.clone());
-        let running = Running::new(result, pulse, limit);
-        let simulation = move || {
-            let last_word = LastWord(shown);
-            crate::profile::begin_run();
-            if let Err(panic) = panics::kept(|| simulate(seed, options, main, &last_word.0, &left)) {
-                left.lock().get_or_insert(Err(SimulationError::Panicked(panic)));
-            }
+        let running = Running::new(result.clone(), pulse.clone(), options.wall_limit);
+        // `main` is boxed, and its output goes round `simulate`, so that this is all that each caller compiles.
+        let simulation = move |pulse: &Arc<Pulse>| {
+            let output = &Cell::new(None);
+            let main: Main<'_> =
+                Box::new(move |world| Box::pin(async move { output.set(Some(main(world).await)) }));
+            simulate(seed, options, main, pulse, &|ending| {
+                let outcome = output.take().map(Ok);
+                let outcome = ending.err().map(Err).or(outcome);
+                result.lock().get_or_insert_with(|| outcome.expect("the supervisor has ended"));
+            });
         };
-        // A fresh thread: std's HashMap keys and hyper's date cache are seeded once a thread.
-        #[allow(clippy::disallowed_methods, reason = "the thread is the simulation, not part of it")]
-        std::thread::Builder::new()
-            .name(format!("seed-{seed}"))
-            // As much as a main thread has. An unoptimized build copies large futures on the stack.
-            .stack_size(8 << 20)
-            .spawn(simulation)
-            .map_err(|error| SimulationError::NoThread(error.to_string()))?;
+        start_thread(seed, pulse, Box::new(simulation))?;
         Ok(running)
     }
+}
+
+/// The supervisor of a world.
+type Main<'a> = Box<dyn FnOnce(Arc<World>) -> Pin<Box<dyn Future<Output = ()> + 'a>> + 'a>;
+/// Whether the supervisor came to its end.
+type Ending = Result<(), SimulationError>;
+/// What the thread of a simulation does.
+type Body = Box<dyn FnOnce(&Arc<Pulse>) + Send>;
+
+fn start_thread(seed: u64, pulse: Arc<Pulse>, body: Body) -> Result<(), SimulationError> {
+    // A fresh thread: std's HashMap keys and hyper's date cache are seeded once a thread.
+    #[allow(clippy::disallowed_methods, reason = "the thread is the simulation, not part of it")]
+    std::thread::Builder::new()
+        .name(format!("seed-{seed}"))
+        // As much as a main thread has. An unoptimized build copies large futures on the stack.
+        .stack_size(8 << 20)
+        .spawn(move || body(&LastWord(pulse).0))
+        .map(drop)
+        .map_err(|error| SimulationError::NoThread(error.to_string()))
 }
 
 /// Says that the thread of a simulation is done, however it ends.
@@ -118,11 +133,15 @@ impl Drop for LastWord {
     }
 }
 
-fn simulate<F, Fut, T>(seed: u64, options: Options, main: F, pulse: &Arc<Pulse>, result: &Outcome<T>)
-where
-    F: FnOnce(Arc<World>) -> Fut,
-    Fut: Future<Output = T>,
-{
+/// Calls `ended` as soon as it is known how the run ends, and again if something panics while it is taken apart.
+fn simulate(seed: u64, options: Options, main: Main<'_>, pulse: &Arc<Pulse>, ended: &dyn Fn(Ending)) {
+    crate::profile::begin_run();
+    if let Err(panic) = panics::kept(|| run_world(seed, options, main, pulse, ended)) {
+        ended(Err(SimulationError::Panicked(panic)));
+    }
+}
+
+fn run_world(seed: u64, options: Options, main: Main<'_>, pulse: &Arc<Pulse>, ended: &dyn Fn(Ending)) {
     let runtime = madsim::runtime::Runtime::with_seed_and_config(seed, madsim::Config::default());
     let guard = bypass::guard(seed);
     let intercepts = guard.is_some();
@@ -139,9 +158,9 @@ where
             .get_or_init(|| |reason| crate::with_current(|it| it.abandon_run(reason.into())));
         let turner = madsim::task::spawn(wheel::keep_turning(world.clock.clone()));
         let network = madsim::task::spawn(crate::net::keep_working());
-        let output = supervise(&world, async { main(world.clone()).await }).await;
+        let ending = supervise(&world, async { main(world.clone()).await }).await;
         dispatch::intercept(false);
-        *result.lock() = Some(output);
+        ended(ending);
         turner.abort();
         network.abort();
         world.end().await;
@@ -149,7 +168,7 @@ where
 }
 
 /// Runs `main` as task 0, and gives it up at the limit of simulated time, or when the run is stuck.
-async fn supervise<T>(world: &World, main: impl Future<Output = T>) -> Result<T, SimulationError> {
+async fn supervise(world: &World, main: impl Future<Output = ()>) -> Ending {
     let task = Task::new(Here::default(), Birth::Scenario, None);
     world.tasks.lock().add(task.clone());
     let mut main = pin!(main);

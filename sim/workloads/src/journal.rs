@@ -1,6 +1,7 @@
 //! Where operations are recorded, and the forms that a history takes from there.
 
 use check::history::{Operation, Outcome};
+use check::sort::SharedSort;
 use check::workload::{Checker, Invocation, Op};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -69,7 +70,7 @@ pub fn checkable(history: &[Entry]) -> Vec<Op> {
         Op { client, id, begin_ns, end_ns, call, outcome }
     };
     let mut operations: Vec<Op> = history.iter().map(convert).collect();
-    operations.sort_by_key(|op| op.begin_ns);
+    operations.shared_sort_by_key(|op| op.begin_ns);
     operations
 }
 
@@ -117,7 +118,7 @@ fn events(history: &[Entry]) -> Vec<Event<'_>> {
         events.extend(entry.end_ns.map(|end| (end.max(place), entry, Some(end))));
         last_of_process.insert(entry.client, (entry, entry.end_ns.unwrap_or(0).max(place)));
     }
-    events.sort_by_key(|(place, ..)| *place);
+    events.shared_sort_by_key(|(place, ..)| *place);
     events
 }
 

@@ -51,6 +51,8 @@ impl Query {
     }
 
     /// A login with all the defaults, to be filled in.
+    // Inlined, so that the deserializer of a whole workload is compiled in the caller, which is not optimised.
+    #[inline]
     pub fn usual_login() -> WorkloadSpec {
         serde_json::from_value(json!({ "kind": "availability", "protocol": "postgres" }))
             .unwrap_or_else(|error| unreachable!("these two keys make a workload: {error}"))

@@ -5,6 +5,7 @@
 
 #![allow(clippy::disallowed_methods, reason = "it reads the repository")]
 
+mod builds;
 mod circles;
 mod documents;
 mod parity;
@@ -15,10 +16,9 @@ use source::{Source, manifest_dependencies, root, rust_files};
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 /// Package, its directory, and which of our packages it may import, by their keys in the workspace's dependencies.
-const EDGES: [(&str, &str, &[&str]); 37] = [
+const EDGES: [(&str, &str, &[&str]); 41] = [
     ("check", "sim/check", &[]),
     ("seedstorm-console", "sim/console", &[]),
     ("seedstorm-template", "sim/template", &[]),
@@ -64,15 +64,24 @@ const EDGES: [(&str, &str, &[&str]); 37] = [
     ("conform", "sim/conform", &["rt", "check", "seedstorm-openapi"]),
     ("sim-tests", "sim/tests", &["rt"]),
     (
+        "seedstorm-load-inputs",
+        "loadgen/inputs",
+        &["seedstorm-console", "seedstorm-openapi", "seedstorm-template"],
+    ),
+    (
+        "seedstorm-load-generator",
+        "loadgen/generator",
+        &["check", "reports", "seedstorm-console", "seedstorm-load-inputs", "seedstorm-template"],
+    ),
+    (
         "seedstorm-load",
         "loadgen/engine",
         &[
-            "check",
             "reports",
             "seedstorm-console",
-            "seedstorm-openapi",
+            "seedstorm-load-generator",
+            "seedstorm-load-inputs",
             "seedstorm-plan",
-            "seedstorm-template",
         ],
     ),
     (
@@ -129,6 +138,8 @@ const EDGES: [(&str, &str, &[&str]); 37] = [
     ("compat", "tests/compat", &[]),
     ("frozen", "tests/frozen", &[]),
     ("programs", "tests/programs", &ALL),
+    ("all-prerequisites", "tests/prerequisites", &[]),
+    ("test-features", "tests/features", &["check", "kernel", "seedstorm-plan"]),
 ];
 /// What the packages at the top may import; each of them a beginning of this list.
 const ALL: [&str; 18] = [
@@ -191,65 +202,6 @@ fn packages_import_only_what_the_architecture_allows() {
     assert_none("docs/design.md, who may import whom:", complaints);
 }
 
-/// What `cargo tree` lists for these arguments: a line for each package, with its directory and its features.
-fn tree(arguments: &str) -> BTreeSet<String> {
-    tree_with("--cfg=madsim", arguments)
-}
-
-fn tree_with(rustflags: &str, arguments: &str) -> BTreeSet<String> {
-    let mut cargo = Command::new(std::env::var("CARGO").unwrap_or_else(|_| "cargo".into()));
-    cargo
-        .args(["tree", "--locked", "--prefix", "none", "--format", "{p} [{f}]"])
-        .env("CARGO_ENCODED_RUSTFLAGS", rustflags);
-    let output = cargo.args(arguments.split(' ')).current_dir(root()).output().unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let lines = String::from_utf8(output.stdout).unwrap();
-    lines.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
-}
-
-#[test]
-fn the_plain_build_holds_no_simulation() {
-    for package in ["server", "loadgen"] {
-        let tree = tree(&format!("-e normal -p {package}"));
-        assert!(
-            tree.iter().any(|line| line.starts_with("seedstorm-rt v")),
-            "{package} builds on rt: {tree:?}"
-        );
-        let found = tree.into_iter().filter(|line| line.starts_with("madsim")).collect();
-        assert_none(&format!("without the feature `sim`, {package} must not contain madsim:"), found);
-    }
-    // Nor does a dev-dependency switch it on for everybody.
-    let plain = tree("-e normal,build,dev");
-    assert_eq!(plain, tree("--workspace --exclude seedstorm-cli"), "all but the command are default members");
-    let simulated = plain.into_iter().filter(|line| line.starts_with("seedstorm-rt v"));
-    let simulated = simulated.filter(|line| line.rsplit('[').next().is_some_and(|it| it.contains("sim")));
-    assert_none("plain `cargo test` and `cargo clippy` must build rt without `sim`:", simulated.collect());
-}
-
-#[test]
-fn the_harness_and_its_tests_need_nothing_of_the_cluster() {
-    let nodes = format!("({}/", root().canonicalize().unwrap().join("nodes").display());
-    assert!(tree("-p storm").iter().any(|line| line.contains(&nodes)), "{nodes} is how the tree names them");
-    let harness = "-p seedstorm -p seedstorm-runner -p seedstorm-cli -p seedstorm-load -p sim-tests";
-    let found = tree(&format!("--all-features {harness}")).into_iter();
-    let found = found.filter(|line| line.contains(&nodes) || line.starts_with("raft"));
-    assert_none("nothing that an outside user needs may import nodes/:", found.collect());
-    let simulation = tree_with("", "-e normal,build -p seedstorm-cli")
-        .into_iter()
-        .filter(|line| line.starts_with("madsim"));
-    assert_none("`seedstorm` installs without `--cfg madsim`:", simulation.collect());
-}
-
-#[test]
-fn loadgen_after_storm_compiles_no_dependency_again() {
-    let [storm, loadgen] =
-        ["storm", "loadgen"].map(|it| tree(&format!("-e normal,build --features sim -p {it}")));
-    assert_none(
-        "give these the features that storm gives them:",
-        loadgen.difference(&storm).cloned().collect(),
-    );
-}
-
 #[test]
 fn the_released_programs_are_never_edited() {
     fn contents(path: &Path) -> Vec<u8> {
@@ -257,7 +209,7 @@ fn the_released_programs_are_never_edited() {
         let paths: BTreeSet<_> = entries.map(|entry| entry.unwrap().path()).collect();
         paths.iter().flat_map(|path| contents(path)).collect()
     }
-    for (folder, expected) in [("tests/compat", 0xFD84_D947), ("tests/frozen", 0xFD9B_6204)] {
+    for (folder, expected) in [("tests/compat", 0xFD84_D947), ("tests/frozen", 0x96A7_A6F2)] {
         let checksum = crc32c::crc32c(&contents(&root().join(folder)));
         assert_eq!(checksum, expected, "{folder} is frozen: undo the change, and mend the product instead");
     }

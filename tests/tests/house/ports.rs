@@ -46,7 +46,7 @@ fn no_port_is_released_and_then_used() {
     assert!(python.len() > 20, "found only {} scripts", python.len());
     let found = rust.iter().flat_map(released_in_rust).chain(python.iter().flat_map(released_in_python));
     assert_none(
-        "keep the listener, or reserve its port with a bound socket that never listens, as `free_address` does:",
+        "keep the listener, or reserve its port with a bound socket that never listens, as `reserve_address` does:",
         found.collect(),
     );
 }

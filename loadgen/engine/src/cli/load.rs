@@ -91,8 +91,10 @@ impl LoadCommand {
         }
         ensure!(self.more_targets.is_empty(), "--target: goose scenarios have one host");
         let host = self.target().context("no URL given; for example http://127.0.0.1:8080")?;
-        let (targets, workload) = (vec![host.to_owned()], Workload::Goose(GooseScenarios(scenarios)));
-        let options = Options { targets, workload, name: None, token: None, ..self.options()? };
+        let mut options = self.options()?;
+        options.targets = vec![host.to_owned()];
+        options.workload = Workload::Goose(GooseScenarios(scenarios));
+        (options.name, options.token) = (None, None);
         ensure!(
             options.credentials()?.is_none(),
             "goose scenarios send their own credentials; leave them out of the URL"
@@ -151,32 +153,30 @@ impl LoadCommand {
         self.reporting().run(&options.cancel, &[], |progress| crate::run_by_request(options, progress))
     }
 
-    fn paced(&self, options: Options) -> anyhow::Result<Options> {
+    fn paced(&self, mut options: Options) -> anyhow::Result<Options> {
         let pace = self.pace.clone();
         pace.goose_report.as_deref().map_or(Ok(()), check_writable)?;
         let lower = self.rps.as_ref().map(|rates| rates.lower.clone()).unwrap_or_default();
-        Ok(Options {
-            rps: self.rps.as_ref().map_or(options.rps, |rates| rates.target),
-            lower_rates: (self.highest || !lower.is_empty()).then_some(lower),
-            knee: self.highest,
-            knee_up_to_rps: self.highest.then_some(RPS_MAX),
-            concurrency: self.concurrency,
-            count: self.count,
-            allow_late: self.allow_late,
-            step_seconds: pace.step_seconds(self.highest),
-            settle_seconds: pace.settle,
-            schedule: pace.schedule,
-            seed: pace.seed,
-            request_timeout_seconds: pace.timeout,
-            users: pace.users,
-            abort_on_breach: pace.abort_on_breach,
-            shard: pace.shard,
-            start_at: pace.start_at,
-            goose_report: pace.goose_report,
-            slo: self.reporting.slo(),
-            cancel: CancelToken::on_ctrl_c(),
-            ..options
-        })
+        options.rps = self.rps.as_ref().map_or(options.rps, |rates| rates.target);
+        options.lower_rates = (self.highest || !lower.is_empty()).then_some(lower);
+        options.knee = self.highest;
+        options.knee_up_to_rps = self.highest.then_some(RPS_MAX);
+        options.concurrency = self.concurrency;
+        options.count = self.count;
+        options.allow_late = self.allow_late;
+        options.step_seconds = pace.step_seconds(self.highest);
+        options.settle_seconds = pace.settle;
+        options.schedule = pace.schedule;
+        options.seed = pace.seed;
+        options.request_timeout_seconds = pace.timeout;
+        options.users = pace.users;
+        options.abort_on_breach = pace.abort_on_breach;
+        options.shard = pace.shard;
+        options.start_at = pace.start_at;
+        options.goose_report = pace.goose_report;
+        options.slo = self.reporting.slo();
+        options.cancel = CancelToken::on_ctrl_c();
+        Ok(options)
     }
 }
 

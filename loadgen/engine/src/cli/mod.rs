@@ -10,7 +10,7 @@
 //! | `reporting` | from a run to its report and exit code |
 //! | `output` | where a report goes |
 //! | `repeat` | the same load several times, and against an earlier report |
-//! | `scenario` | `seedstorm scenario`: a preview, or a draft |
+//! | `scenario`, `openapi` | `seedstorm scenario`: a preview, or a draft |
 //! | `shards`, `shard_rows` | one report from those of several generators |
 //! | `simulated` | a simulated case beside its real run |
 //! | `trend` | many runs on one page |
@@ -18,6 +18,7 @@
 use reports::shards::Shard;
 
 mod load;
+mod openapi;
 mod output;
 mod pace;
 mod rates;

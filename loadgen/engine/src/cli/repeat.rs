@@ -1,11 +1,11 @@
 //! The same load several times, and an earlier report to compare it with.
 
 use super::output::read_by_request;
-use crate::run::consistency::{reasons, together};
 use crate::{CancelToken, LoadError};
 use anyhow::Context;
 use reports::comparison::{check, compare};
 use reports::model::{LoadFault, LoadReport, LoadResults, LoadSecond, StepBreakdown};
+use seedstorm_load_generator::internal::{reasons, together};
 use std::path::Path;
 
 /// Drives a load so many times, and joins the reports: the steps of each run follow those of the one before.

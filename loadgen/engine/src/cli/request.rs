@@ -2,15 +2,15 @@
 //!
 //! The arguments stay plain strings until here, because clap quotes a value that it refuses, and these hold secrets.
 
-use crate::browsing::{
-    Multipart, PartHead, basic_auth, read_body, shown_path, url_credentials, without_credentials,
-};
 use crate::connection::{ClientOptions, SCHEMES};
 use crate::{Options, ScenarioSource, SingleRequest, Workload};
 use anyhow::{Context, bail, ensure};
 use http::Method;
 use http::header::{self, HeaderMap, HeaderName, HeaderValue};
 use reqwest::Url;
+use seedstorm_load_generator::internal::{
+    Multipart, PartHead, basic_auth, read_body, shown_path, url_credentials, without_credentials,
+};
 use std::fmt;
 use std::fs::File;
 use std::path::Path;
@@ -112,28 +112,27 @@ impl RequestArguments {
     }
 
     /// `options` with this target and workload.
-    pub(super) fn add_to(&self, options: Options) -> anyhow::Result<Options> {
+    pub(super) fn add_to(&self, mut options: Options) -> anyhow::Result<Options> {
         let (url, path) =
             parse_url(self.url.as_deref().with_context(|| format!("no URL given; {EXAMPLE}"))?)?;
         // `Url::origin` knows no gRPC.
         let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
         let origin = format!("{}://{}{port}", url.scheme(), url.host_str().unwrap_or_default());
-        let mut options = Options {
-            headers: self.headers(&url)?,
-            http2: self.http2,
-            insecure: self.insecure,
-            client: self.client.clone(),
-            token: self.token.clone(),
-            follow_redirects: self.location,
-            ..options
-        };
+        options.headers = self.headers(&url)?;
+        options.http2 = self.http2;
+        options.insecure = self.insecure;
+        options.client = self.client.clone();
+        options.token = self.token.clone();
+        options.follow_redirects = self.location;
+
         if !self.scenarios.is_empty() {
             ensure!(
                 url.query().is_none(),
                 "with --scenario the URL is a base URL; move its query into the scenario"
             );
-            let workload = Workload::Scenarios(self.scenarios.clone());
-            return Ok(Options { targets: vec![origin + url.path()], workload, ..options });
+            options.workload = Workload::Scenarios(self.scenarios.clone());
+            options.targets = vec![origin + url.path()];
+            return Ok(options);
         }
         let body = self.body()?;
         if !self.form.is_empty() {
@@ -147,8 +146,9 @@ impl RequestArguments {
             None => Method::GET,
         };
         let name = Some(format!("{method} {origin}{}", shown_path(path)));
-        let workload = Workload::Request(SingleRequest { method, path: path.to_owned(), body });
-        Ok(Options { targets: vec![origin], name, workload, ..options })
+        options.workload = Workload::Request(SingleRequest { method, path: path.to_owned(), body });
+        (options.targets, options.name) = (vec![origin], name);
+        Ok(options)
     }
 
     /// Those of `--header`, and those that other flags and the URL stand for.

@@ -1,9 +1,10 @@
 //! `seedstorm scenario` and `loadgen scenario`: what a scenario would send, or the draft of one.
 
+use super::openapi::draft_openapi;
 use crate::ScenarioSource;
-use crate::import::{Draft, Selection, draft_openapi, from_curl, from_har, from_postman, read_input};
 use anyhow::Context;
 use seedstorm_console::{eprintln, print};
+use seedstorm_load_inputs::import::{Draft, Selection, from_curl, from_har, from_postman, read_input};
 use std::fmt;
 use std::path::{Path, PathBuf};
 

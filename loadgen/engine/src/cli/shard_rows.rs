@@ -1,6 +1,6 @@
 //! The rows of requests and limits of several generators, as one. Pure.
 
-use crate::measurement::latency::{add, from_text, latencies, summary};
+use crate::latency::{add, from_text, latencies, summary};
 use reports::model::{ByteCount, ErrorCount, LimitResult, RequestFigures, StepBreakdown, Transfer};
 use std::collections::BTreeMap;
 

@@ -3,8 +3,7 @@
 
 use super::output::{Output, read_by_request};
 use super::shard_rows::sum_errors;
-use crate::measurement::latency::{Latencies, add, from_text, latencies, summary};
-use crate::run::consistency::{reasons, together};
+use crate::latency::{Latencies, add, from_text, latencies, summary};
 use anyhow::Context;
 use reports::histograms::ExactLatencies;
 use reports::model::{
@@ -13,6 +12,7 @@ use reports::model::{
 };
 use reports::shards::Shard;
 use seedstorm_console::eprintln;
+use seedstorm_load_generator::internal::{reasons, together};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -209,7 +209,7 @@ fn consistency(parts: &[LoadReport]) -> Option<LoadConsistency> {
 mod tests {
     use super::*;
     use crate::cli::parse_shard;
-    use crate::measurement::latency::{record, to_text};
+    use crate::latency::{record, to_text};
     use std::time::Duration;
 
     /// The report of a shard that saw these latencies.

@@ -2,23 +2,16 @@
 //!
 //! | file | holds |
 //! |---|---|
-//! | `impact` | what each fault cost: pure |
-//! | `log` | where injectors and users tell what happens |
 //! | `elections` | how long it took until there was a new leader: pure |
 //! | `notation` | faults on the command line |
 //! | `shim` | a preloaded library that makes disks and clocks misbehave |
 //! | `ports` | addresses that are reserved for a process, also while it is dead |
 
 mod elections;
-mod impact;
-mod log;
 pub mod notation;
 mod ports;
 #[cfg(unix)]
 pub mod shim;
 
 pub use elections::time_elections;
-pub(crate) use impact::Answered;
-pub use impact::simulated_impacts;
-pub use log::{ActiveFault, FaultLog};
-pub use ports::free_address;
+pub use ports::{free_address, reserve_address};

@@ -20,21 +20,35 @@ const COUNT: u32 = 22_000;
 ///
 /// # Errors
 /// If there is none.
+pub fn reserve_address() -> io::Result<String> {
+    let reservation = bind_next_port()?;
+    let address = reservation.local_addr()?;
+    // Other systems would not let a server share the port.
+    if cfg!(target_os = "linux") {
+        // Before the bind, this option would have let two reservations share the port.
+        reservation.set_reuseaddr(true)?;
+        std::mem::forget(reservation);
+    }
+    Ok(address.to_string())
+}
+
+/// A `127.0.0.1:port` that was free a moment ago, and that this process gives only once. Another process may take it
+/// first, so prefer [`reserve_address`] for any server that sets `SO_REUSEADDR`.
+///
+/// # Errors
+/// If there is none.
 pub fn free_address() -> io::Result<String> {
+    Ok(bind_next_port()?.local_addr()?.to_string())
+}
+
+fn bind_next_port() -> io::Result<TcpSocket> {
     static NEXT: AtomicU32 = AtomicU32::new(0);
     for _ in 0..COUNT {
         // Programs that run at the same time begin at different places.
         let turn = std::process::id().wrapping_mul(631).wrapping_add(NEXT.fetch_add(1, Ordering::Relaxed));
-        let address = SocketAddr::from((Ipv4Addr::LOCALHOST, (FIRST + turn % COUNT) as u16));
-        let reservation = TcpSocket::new_v4()?;
-        if reservation.bind(address).is_ok() {
-            // Other systems would not let a server share the port.
-            if cfg!(target_os = "linux") {
-                // Before the bind, this option would have let two reservations share the port.
-                reservation.set_reuseaddr(true)?;
-                std::mem::forget(reservation);
-            }
-            return Ok(address.to_string());
+        let socket = TcpSocket::new_v4()?;
+        if socket.bind(SocketAddr::from((Ipv4Addr::LOCALHOST, (FIRST + turn % COUNT) as u16))).is_ok() {
+            return Ok(socket);
         }
     }
     Err(io::ErrorKind::AddrNotAvailable.into())
@@ -47,7 +61,7 @@ mod tests {
 
     #[test]
     fn an_address_is_kept_for_a_server_and_refuses_connections_until_then() {
-        let address: SocketAddr = free_address().expect("a free port").parse().expect("an address");
+        let address: SocketAddr = reserve_address().expect("a free port").parse().expect("an address");
         let rival = TcpSocket::new_v4().expect("a socket").bind(address);
         assert_eq!(rival.expect_err("it is reserved").kind(), io::ErrorKind::AddrInUse);
         let early = TcpStream::connect(address);

@@ -1,27 +1,22 @@
 //! The whole terminal for a run. It is drawn once a second, with the second's figures.
 
 use super::heat::Heat;
-use super::progress::{Interval, ms, pace, step_line};
-use super::screen;
+use super::screen::{self, Line};
 use crate::Progress;
-use crate::measurement::cpu::Meter;
+use crate::progress::{Interval, ms, pace, step_line};
+use console::Style;
 use parking_lot::Mutex;
-use ratatui::style::{Color, Modifier, Style};
-use ratatui::text::Line;
-use ratatui::widgets::Paragraph;
-use ratatui::{Frame, Terminal};
-use ratatui_crossterm::CrosstermBackend;
 use reports::model::{LoadSecond, LoadStep};
 use reports::terminal::DUE;
 use seedstorm_console::eprintln;
-use std::io::{self, Stdout};
+use seedstorm_load_generator::internal::Meter;
+use std::io;
 use std::time::Duration;
 
 /// Holds the terminal until it is dropped; then it prints what was said meanwhile.
 pub(super) struct Dashboard(Mutex<State>);
 
 struct State {
-    terminal: Terminal<CrosstermBackend<Stdout>>,
     meter: Meter,
     view: View,
 }
@@ -29,21 +24,10 @@ struct State {
 impl Dashboard {
     /// Takes the terminal.
     pub(super) fn open() -> io::Result<Self> {
-        let terminal = screen::take().and_then(|()| Terminal::new(CrosstermBackend::new(io::stdout())));
-        let terminal = terminal.inspect_err(|_| screen::give_back())?;
-        let mut state = State { terminal, meter: Meter::default(), view: View::default() };
-        state.draw();
+        screen::take().inspect_err(|_| screen::give_back())?;
+        let state = State { meter: Meter::default(), view: View::default() };
+        state.view.draw();
         Ok(Self(Mutex::new(state)))
-    }
-}
-
-impl State {
-    fn draw(&mut self) {
-        // After a panic the terminal belongs to its message.
-        if screen::is_taken() {
-            // What fails now is tried again in a second.
-            let _drawn = self.terminal.draw(|frame| self.view.draw(frame));
-        }
     }
 }
 
@@ -67,7 +51,7 @@ impl Progress for Dashboard {
         let mut state = self.0.lock();
         let processors = state.meter.look();
         state.view.hear(interval, processors);
-        state.draw();
+        state.view.draw();
     }
 
     fn step_done(&self, step: &LoadStep) {
@@ -120,8 +104,11 @@ impl View {
         self.heat.push(interval.intended);
     }
 
-    fn draw(&self, frame: &mut Frame<'_>) {
-        let area = frame.area();
+    fn draw(&self) {
+        screen::draw(|width, height| self.lines(width, height));
+    }
+
+    fn lines(&self, width: usize, height: usize) -> Vec<Line> {
         let row = |name: &str, [offered, sent, ok, failed]: [u64; 4]| {
             format!("{name:<12}{offered:>12}{sent:>12}{ok:>12}{failed:>12}")
         };
@@ -133,53 +120,47 @@ impl View {
                 format!("{step}, second {passed}{of}{}", if self.is_warm_up { ", warm-up" } else { "" })
             }
         };
-        let mut lines = vec![
-            Line::styled(DUE, Style::new().add_modifier(Modifier::DIM)),
-            Line::raw(progress),
-            Line::raw(format!("{:<12}{:>12}{:>12}{:>12}{:>12}", "", "offered", "sent", "done", "failed")),
-            Line::raw(row("last second", self.latest)),
-            Line::raw(row("total", self.total)),
-        ];
-        lines.extend(self.figures.iter().map(|line| Line::raw(line.as_str())));
-        lines.extend(self.heat.lines(usize::from(area.width)).map(Line::raw));
-        let room = usize::from(area.height).saturating_sub(lines.len());
+        let heading = format!("{:<12}{:>12}{:>12}{:>12}{:>12}", "", "offered", "sent", "done", "failed");
+        let table = [progress, heading, row("last second", self.latest), row("total", self.total)];
+        let plain = table.into_iter().chain(self.figures.clone()).chain(self.heat.lines(width));
+        let mut lines = vec![Line { text: DUE.to_owned(), style: Style::new().dim() }];
+        lines.extend(plain.map(|text| Line { text, style: Style::new() }));
+        let room = height.saturating_sub(lines.len());
         let said = self.said.iter().skip(self.said.len().saturating_sub(room));
-        lines.extend(said.map(|text| Line::styled(text.as_str(), Style::new().fg(colour(text)))));
-        frame.render_widget(Paragraph::new(lines), area);
+        lines.extend(said.map(|text| Line { text: text.clone(), style: style(text) }));
+        lines
     }
 }
 
 /// Bad news is red.
-fn colour(text: &str) -> Color {
-    if text.contains("INVALID") || text.contains("NOT sustained") { Color::Red } else { Color::Reset }
+fn style(text: &str) -> Style {
+    if text.contains("INVALID") || text.contains("NOT sustained") { Style::new().red() } else { Style::new() }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use hdrhistogram::Histogram;
-    use ratatui::backend::TestBackend;
 
-    const EXPECTED: &str = r#"
-"Latency counts from the moment a request was due.                               "
-"step 1 of 2, 200 requests/s, second 2 of 12, warm-up                            "
-"                 offered        sent        done      failed                    "
-"last second          200         199         198           1                    "
-"total                400         398         396           2                    "
-"p50 2.0 ms, p90 2.0 ms, p99 2.0 ms, p99.9 50.0 ms, max 50.0 ms                  "
-"in flight 3, waiting 0, pacer lag 0.1 ms; CPUs: target unknown, generator 0.25  "
-"    more |                                                                      "
-" 1000 ms |                                                                      "
-"  300 ms |                                                                      "
-"  100 ms |··                                                                    "
-"   30 ms |                                                                      "
-"   10 ms |                                                                      "
-"    3 ms |██                                                                    "
-"    1 ms |                                                                      "
-"  0.3 ms |                                                                      "
-"second                                                                          "
-"third                                                                           "
-"#;
+    const EXPECTED: &str = "
+Latency counts from the moment a request was due.
+step 1 of 2, 200 requests/s, second 2 of 12, warm-up
+                 offered        sent        done      failed
+last second          200         199         198           1
+total                400         398         396           2
+p50 2.0 ms, p90 2.0 ms, p99 2.0 ms, p99.9 50.0 ms, max 50.0 ms
+in flight 3, waiting 0, pacer lag 0.1 ms; CPUs: target unknown, generator 0.25
+    more |
+ 1000 ms |
+  300 ms |
+  100 ms |··
+   30 ms |
+   10 ms |
+    3 ms |██
+    1 ms |
+  0.3 ms |
+second
+third";
 
     #[test]
     fn a_run_on_a_terminal() {
@@ -189,16 +170,15 @@ mod tests {
         let second = LoadSecond { offered: 200, sent: 199, ok: 198, failed: 1, ..LoadSecond::default() };
         let second = LoadSecond { warm_up: true, ..second };
         let pacer_lag = Duration::from_micros(140);
-        let interval = Interval { in_flight: 3, pacer_lag, ..Interval::of(&second, &latencies) };
+        let interval = Interval { in_flight: 3, pacer_lag, ..crate::live::quiet_second(&second, &latencies) };
         let step = "step 1 of 2, 200 requests/s".to_owned();
         let said = ["first", "second", "third"].map(str::to_owned).to_vec();
         let mut view = View { step, seconds: (0, 12), said, ..View::default() };
         view.hear(&interval, (Some(0.25), None));
         view.hear(&interval, (Some(0.25), None));
         // One line too low for all that was said.
-        let mut terminal = Terminal::new(TestBackend::new(80, 18)).expect("a terminal in memory");
-        terminal.draw(|frame| view.draw(frame)).expect("it takes everything");
-        assert_eq!(terminal.backend().to_string(), EXPECTED.trim_start());
+        let lines = Vec::from_iter(view.lines(80, 18).iter().map(|line| line.text.trim_end().to_owned()));
+        assert_eq!(lines.join("\n"), EXPECTED.trim_start());
         view.hear(&Interval { node_cpus: Some(1.5), ..interval }, (Some(0.25), None));
         assert!(view.figures[1].contains("target 1.50,"), "{}", view.figures[1]);
     }

@@ -40,7 +40,7 @@ fn text(figures: &Figures) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::live::progress::Interval;
+    use crate::progress::Interval;
     use hdrhistogram::Histogram;
     use reports::model::LoadSecond;
     use std::io::{Read, Write};
@@ -55,7 +55,7 @@ mod tests {
         latencies.record(10_000_000).expect("it resizes");
         let second = LoadSecond { offered: 5, sent: 4, ok: 3, failed: 1, ..LoadSecond::default() };
         for in_flight in [7, 1] {
-            figures.lock().add(&Interval { in_flight, ..Interval::of(&second, &latencies) });
+            figures.lock().add(&Interval { in_flight, ..crate::live::quiet_second(&second, &latencies) });
         }
         let mut connection = TcpStream::connect(address).expect("it listens");
         let request = b"GET /metrics HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n";

@@ -1,7 +1,7 @@
 //! What the generator tells Prometheus and OpenTelemetry, by the same names and in the same ranges.
 
-use super::progress::Interval;
-use crate::measurement::latency::{Latencies, by_range};
+use crate::latency::{Latencies, by_range};
+use crate::progress::Interval;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, NoLabelSet};
 use prometheus_client::metrics::MetricType;

@@ -1,6 +1,6 @@
 //! Latencies over time: a column a second, a row for each range, the darker the more requests.
 
-use crate::measurement::latency::{Latencies, by_range};
+use crate::latency::{Latencies, by_range};
 use std::collections::VecDeque;
 
 /// Ends of the ranges. What took longer than the last is in a range of its own.
@@ -53,7 +53,7 @@ fn shade(second: &[u64], range: usize) -> char {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::measurement::latency::latencies;
+    use crate::latency::latencies;
 
     #[test]
     fn the_latest_seconds_are_shown_and_a_single_request_is_seen() {

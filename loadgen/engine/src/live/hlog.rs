@@ -3,7 +3,7 @@
 //! Its tools leave out what has a tag, unless they are told otherwise: seconds that are not measured have `warm-up`.
 //! They take values for nanoseconds, and the column of maxima for milliseconds.
 
-use super::progress::Interval;
+use crate::progress::Interval;
 use hdrhistogram::Histogram;
 use hdrhistogram::serialization::V2DeflateSerializer;
 use hdrhistogram::serialization::interval_log::{IntervalLogWriterBuilder, Tag};
@@ -80,7 +80,7 @@ mod tests {
         let mut log = IntervalLog::begin(Vec::<u8>::new()).expect("memory takes everything");
         for warm_up in [true, false] {
             let second = LoadSecond { warm_up, ..LoadSecond::default() };
-            log.write(&Interval::of(&second, &intended)).expect("memory takes everything");
+            log.write(&crate::live::quiet_second(&second, &intended)).expect("memory takes everything");
         }
         let entries: Vec<LogEntry<'_>> =
             IntervalLogIterator::new(&log.file).collect::<Result<_, _>>().expect("a log");

@@ -4,8 +4,7 @@
 //!
 //! | file | holds |
 //! |---|---|
-//! | `progress` | what a run says, and the listener that writes lines |
-//! | `dashboard`, `heat`, `screen` | the terminal, drawn once a second |
+//! | `dashboard`, `heat`, `screen`, `tty` | the terminal, drawn once a second |
 //! | `hlog` | the log of histograms |
 //! | `figures` | the metrics |
 //! | `exporter`, `otlp` | the same for Prometheus, and for OpenTelemetry |
@@ -16,17 +15,17 @@ mod figures;
 mod heat;
 mod hlog;
 mod otlp;
-pub mod progress;
 mod screen;
+mod tty;
 
-use crate::{Bars, Progress, Silent, os};
+use crate::progress::Interval;
+use crate::{Bars, Progress, Silent};
 use anyhow::Context;
 use dashboard::Dashboard;
 use figures::Figures;
 use hlog::IntervalLog;
 use otlp::Pusher;
 use parking_lot::Mutex;
-use progress::Interval;
 use reports::model::LoadStep;
 use reports::terminal::DUE;
 use reqwest::Url;
@@ -102,7 +101,7 @@ fn open_screen(is_plain: bool, quiet: bool) -> Box<dyn Progress> {
     let is_ci = std::env::var_os("CI").is_some();
     if !is_plain
         && !is_ci
-        && os::has_terminal()
+        && tty::has_terminal()
         && let Ok(dashboard) = Dashboard::open()
     {
         return Box::new(dashboard);
@@ -135,4 +134,13 @@ impl Progress for Live {
     fn note(&self, text: &str) {
         self.screen.note(text);
     }
+}
+
+/// A second after which nothing is under way.
+#[cfg(test)]
+fn quiet_second<'a>(
+    second: &'a reports::model::LoadSecond,
+    intended: &'a crate::latency::Latencies,
+) -> Interval<'a> {
+    Interval { second, intended, in_flight: 0, waiting: 0, pacer_lag: Duration::ZERO, node_cpus: None }
 }

@@ -8,7 +8,7 @@ use super::table::{Bar, Row, number};
 use bytes::Bytes;
 use client::distri::ClientOptions;
 use client::distri::trial::{self, Images};
-use loadgen::free_address;
+use loadgen::reserve_address;
 use seedstorm_console::println;
 use serde_json::Value;
 use std::fs;
@@ -52,11 +52,11 @@ pub(super) fn measure(place: &Place) -> anyhow::Result<Row> {
 /// A cloud of equal nodes, and their addresses of the byte protocol.
 fn start(place: &Place, nodes: usize) -> anyhow::Result<(Cluster, Vec<String>)> {
     let folder = place.fresh_folder("distri")?;
-    let peers = (1..=nodes).map(|id| Ok(format!("{id}={}", free_address()?)));
+    let peers = (1..=nodes).map(|id| Ok(format!("{id}={}", reserve_address()?)));
     let peers = peers.collect::<anyhow::Result<Vec<_>>>()?.join(",");
     let (mut members, mut addresses) = (Vec::new(), Vec::new());
     for id in 1..=nodes {
-        let (api, bytes) = (free_address()?, free_address()?);
+        let (api, bytes) = (reserve_address()?, reserve_address()?);
         let config = folder.join(format!("{id}.toml"));
         fs::write(&config, format!("[apps.distri]\nlisten = \"{bytes}\"\n"))?;
         let (config, data) =

@@ -5,7 +5,7 @@ use super::http::Http;
 use super::place::Place;
 use super::replicated::Rivalry;
 use bytes::Bytes;
-use loadgen::free_address;
+use loadgen::reserve_address;
 use serde_json::Value;
 use std::path::Path;
 
@@ -18,12 +18,12 @@ pub(super) fn rivalry(script: &'static str) -> Rivalry {
 /// Starts them in a directory of their own.
 pub(super) fn start(place: &Place, program: &Path) -> anyhow::Result<Cluster> {
     let folder = place.fresh_folder("etcd")?;
-    let peers = (1..=3).map(|_| free_address()).collect::<std::io::Result<Vec<_>>>()?;
+    let peers = (1..=3).map(|_| reserve_address()).collect::<std::io::Result<Vec<_>>>()?;
     let all: Vec<String> =
         peers.iter().enumerate().map(|(place, peer)| format!("n{place}=http://{peer}")).collect();
     let mut members = Vec::new();
     for (number, peer) in peers.iter().enumerate() {
-        let api = free_address()?;
+        let api = reserve_address()?;
         let (name, peer, client) = (format!("n{number}"), format!("http://{peer}"), format!("http://{api}"));
         let data = folder.join(&name).display().to_string();
         let arguments = [

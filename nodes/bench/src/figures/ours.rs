@@ -6,7 +6,7 @@ use super::http::Http;
 use super::place::Place;
 use anyhow::Context;
 use bytes::Bytes;
-use loadgen::free_address;
+use loadgen::reserve_address;
 use serde_json::Value;
 use std::path::Path;
 
@@ -27,12 +27,12 @@ pub(super) fn start_in(
     http: &Http,
 ) -> anyhow::Result<Cluster> {
     let nodes = 1..=workers + 1;
-    let peers = nodes.clone().map(|id| Ok(format!("{id}={}", free_address()?)));
+    let peers = nodes.clone().map(|id| Ok(format!("{id}={}", reserve_address()?)));
     let peers = peers.collect::<anyhow::Result<Vec<_>>>()?.join(",");
     let mut members = Vec::new();
     for id in nodes {
         let role = if id == 1 { "control" } else { "worker" };
-        let api = free_address()?;
+        let api = reserve_address()?;
         let data = folder.join(id.to_string()).display().to_string();
         let (id, partitions) = (id.to_string(), PARTITIONS.to_string());
         let start = ["--role", role, "--id", &id, "--listen", &api, "--data", &data];

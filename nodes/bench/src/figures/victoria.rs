@@ -4,7 +4,7 @@ use super::cluster::{Cluster, Kind, Member};
 use super::place::Place;
 use super::replicated::Rivalry;
 use bytes::Bytes;
-use loadgen::free_address;
+use loadgen::reserve_address;
 use std::path::Path;
 
 /// What it does of a figure's work: this script of wrk's.
@@ -15,7 +15,7 @@ pub(super) fn rivalry(script: &'static str) -> Rivalry {
 
 fn start(place: &Place, program: &Path) -> anyhow::Result<Cluster> {
     let folder = place.fresh_folder("victoria")?;
-    let api = free_address()?;
+    let api = reserve_address()?;
     let member = Member {
         program: program.to_owned(),
         arguments: vec![

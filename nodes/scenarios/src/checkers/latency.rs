@@ -2,6 +2,7 @@
 //!
 //! Leaves out requests between attacks, which would hide the others.
 
+use check::sort::SharedSort;
 use check::{Judge, Violation};
 use seedstorm::plan::WorldKnobs;
 use std::fmt;
@@ -32,7 +33,7 @@ pub struct Latency {
 impl Latency {
     /// `None` without any request.
     pub(crate) fn of(mut times: Vec<Duration>, world: &WorldKnobs) -> Option<Self> {
-        times.sort_unstable();
+        times.shared_sort();
         let requests = times.len();
         let p99 = times[(requests * 99).div_ceil(100).checked_sub(1)?];
         let reasons = [

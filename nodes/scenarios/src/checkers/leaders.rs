@@ -1,6 +1,7 @@
 //! When all machines of a run but one at most were well, and who led then, for the leader checker.
 
 use super::facts::Facts;
+use check::sort::SharedSort;
 use check::{LeadersFacts, Violation, judge_leaders};
 use rt::sim::sites::Kind;
 use seedstorm::nemesis::{FaultSpan, Reach};
@@ -103,7 +104,7 @@ fn leaders(facts: &Facts, time: &Time, moved: bool) -> LeadersFacts {
             led.push((ns(leadership.from_seconds), ns(leadership.to_seconds)));
         }
     }
-    found.led_ns.values_mut().for_each(|led| led.sort_unstable());
+    found.led_ns.values_mut().for_each(|led| led.shared_sort());
     found
 }
 
@@ -136,7 +137,7 @@ fn while_one_was_away(troubles: &[&FaultSpan], settle_ns: u64) -> Vec<Time> {
 fn while_all_were_well(troubles: &[&FaultSpan], settle_ns: u64, facts: &Facts) -> Vec<Time> {
     let mut troubled: Vec<(u64, u64)> =
         troubles.iter().map(|trouble| (trouble.from_ns, until(trouble, settle_ns))).collect();
-    troubled.sort_unstable();
+    troubled.shared_sort();
     let (mut times, mut since) = (Vec::new(), facts.course.load_from_ns);
     for (from_ns, to_ns) in troubled.into_iter().chain([(facts.course.load_to_ns, u64::MAX)]) {
         if since < from_ns {

@@ -1,6 +1,7 @@
 //! The longest time in which no read succeeded, and no write: in a whole run, and per kind of fault.
 
 use crate::scenario::workload::OperationSpan;
+use check::sort::SharedSort;
 use reports::extremes::Outage;
 use seedstorm::nemesis::FaultSpan;
 use seedstorm::phases::Course;
@@ -72,7 +73,7 @@ fn gaps<'a>(operations: impl Iterator<Item = &'a OperationSpan> + Clone, course:
     let mut ends: Vec<u64> =
         succeeded.filter_map(|operation| operation.end_ns).filter(|at_ns| load.contains(at_ns)).collect();
     ends.push(course.load_to_ns);
-    ends.sort_unstable();
+    ends.shared_sort();
     let begins = [course.load_from_ns].into_iter().chain(ends.iter().copied());
     begins.zip(ends.iter().copied()).filter(|(from_ns, to_ns)| to_ns > from_ns).collect()
 }

@@ -3,6 +3,7 @@
 use super::facts::Facts;
 use super::leaders::{BOUND_NS, Time, healthy_times};
 use crate::scenario::workload::OperationSpan;
+use check::sort::SharedSort;
 use check::{AvailabilityFacts, Violation, judge_availability};
 use rt::sim::sites::Kind;
 use seedstorm::observe::Observed;
@@ -45,7 +46,7 @@ fn promised(
     let writes = operations.iter().filter(|it| it.write && !it.inconclusive).filter(ended_within);
     let succeeded = writes.clone().filter(|write| write.ends_an_outage());
     let mut successes_ns: Vec<u64> = succeeded.filter_map(|write| write.end_ns).collect();
-    successes_ns.sort_unstable();
+    successes_ns.shared_sort();
     let Some(away) = &time.away else {
         let name = "writes while nothing was wrong".into();
         return Some(AvailabilityFacts { from_ns, to_ns, bound_ns: calm_ns, name, successes_ns });

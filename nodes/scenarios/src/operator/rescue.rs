@@ -3,6 +3,7 @@
 use super::Operator;
 use crate::recovery::aftermath::Aftermath;
 use crate::scenario::workload::{ClientContext, Workload};
+use check::sort::SharedSort;
 use seedstorm::Finding;
 use server::NodeOptions;
 use server::recover::Recovery;
@@ -45,7 +46,7 @@ impl Operator {
             }
             world.start(*machine);
         }
-        others.sort_by_key(|(name, _)| **name != survivor);
+        others.shared_sort_by_key(|(name, _)| **name != survivor);
         let Some((_, options)) = others.first().cloned() else { return Ok(()) };
         world
             .spawn_on(self.site.machines[&survivor], recover(options))

@@ -4,6 +4,7 @@
 //! A seed costs what its clients and heartbeats cost, so trying the same thing twenty times in it is nearly free.
 
 use super::{Chores, ClusterKnobs, machine_names};
+use check::sort::SharedSort;
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::plan::{Family, POINT};
 use seedstorm::{Fault, FaultKind, Plan};
@@ -168,7 +169,7 @@ pub(super) fn add(plan: &mut Plan, kinds: &[&str]) {
         kinds.contains(&it.kind.name()) && it.at_ms <= plan.duration_ms && !(is_risky && it.kind.damages())
     });
     plan.faults.extend(added);
-    plan.faults.sort_by_key(|fault| fault.at_ms);
+    plan.faults.shared_sort_by_key(|fault| fault.at_ms);
 }
 
 /// Three kinds of volleys in turn, from the start of the load to its end.

@@ -2,6 +2,7 @@
 
 use super::barrage::RECOVERING;
 use super::{ClusterKnobs, machine_names};
+use check::sort::SharedSort;
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::plan::{NEW_POINT, POINT};
 use seedstorm::{Fault, FaultKind, Plan};
@@ -157,7 +158,7 @@ pub(super) fn add(plan: &mut Plan, kinds: &[&str]) {
         aims.into_iter().filter_map(|(at_ms, aim)| seedstorm::draw::aimed(&mut rng, kinds, aim, at_ms));
     let is_safe = |fault: &Fault| !(fault.kind.damages() && chores.takes_risks());
     plan.faults.extend(aimed.filter(is_safe).collect::<Vec<_>>());
-    plan.faults.sort_by_key(|fault| fault.at_ms);
+    plan.faults.shared_sort_by_key(|fault| fault.at_ms);
 }
 
 /// Chores that leave the cluster as it is while faults last, so that they go with any plan.
@@ -182,7 +183,7 @@ pub(super) fn add_harmless(plan: &mut Plan, kinds: &[&str]) {
             plan.faults.extend(broken_backup(&mut rng, at_ms, cluster.workers, kinds));
         }
         plan.faults.retain(|fault| fault.at_ms <= plan.duration_ms);
-        plan.faults.sort_by_key(|fault| fault.at_ms);
+        plan.faults.shared_sort_by_key(|fault| fault.at_ms);
     }
 }
 

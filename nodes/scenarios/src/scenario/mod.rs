@@ -16,6 +16,7 @@ mod system;
 pub mod workload;
 
 pub use arrivals::Arrivals;
+use check::sort::SharedSort;
 pub use chores::Chores;
 pub(crate) use chores::{OPERATOR, SPARES};
 pub(crate) use deposed::CROWD;
@@ -202,11 +203,11 @@ pub(crate) fn faults_for(
         add_aimed(plan.seed, &input, &mut faults);
         faults.extend(deposed::leaders(plan, cluster.workers, cluster.partitions, &input.kinds));
         faults.extend(deposed::unheard(plan, &cluster, &input.kinds));
-        faults.sort_by_key(|fault| fault.at_ms);
+        faults.shared_sort_by_key(|fault| fault.at_ms);
     }
     if let Some(regions @ 2..) = cluster.regions {
         faults.extend(lost_regions(plan, cluster.workers, regions, &input.kinds));
-        faults.sort_by_key(|fault| fault.at_ms);
+        faults.shared_sort_by_key(|fault| fault.at_ms);
     }
     faults
 }

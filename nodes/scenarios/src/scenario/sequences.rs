@@ -2,6 +2,7 @@
 //! some seeds have such a sequence in place of drawn faults, and the knobs that it needs.
 
 use super::{ClusterKnobs, client_names, machine_names};
+use check::sort::SharedSort;
 use replica::format::TRUST;
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::plan::Shape;
@@ -65,7 +66,7 @@ pub(super) fn arrange(plan: &mut Plan, kinds: &[&str]) -> bool {
     let Some(sequence) = possible.into_iter().find(|it| rng.chance(it.chance * share)) else { return false };
     let mut scene = Scene { cluster, duration_ms: plan.duration_ms, buggify: plan.world.buggify };
     plan.faults = (sequence.faults)(&mut rng, &mut scene);
-    plan.faults.sort_by_key(|fault| fault.at_ms);
+    plan.faults.shared_sort_by_key(|fault| fault.at_ms);
     plan.knobs.extend(scene.cluster.values());
     (plan.duration_ms, plan.world.buggify) = (scene.duration_ms, scene.buggify);
     true

@@ -11,6 +11,7 @@
 
 use super::index::{Index, Read, Seen, Series, words};
 use crate::exact_sum::{ExactSum, exact_sum, same_sum};
+use crate::sort::SharedSort;
 use crate::violation::{Findings, Judge, Violation, time};
 use std::collections::BTreeMap;
 
@@ -59,7 +60,7 @@ fn bounds(series: &Series<'_>, findings: &mut Findings) {
 fn reads(series: &Series<'_>, findings: &mut Findings) {
     let writes = series.writes.values().filter_map(|write| write.effective);
     let mut called: Vec<u64> = writes.map(|operation| operation.begin_ns).collect();
-    called.sort_unstable();
+    called.shared_sort();
     let aggregates: Vec<_> =
         series.reads.iter().filter(|read| read.linearizable).filter_map(aggregate).collect();
     let sums = prefix_sums(&series.last.values, aggregates.iter().map(|(_, count, _)| *count));

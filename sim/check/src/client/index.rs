@@ -6,6 +6,7 @@
 
 use crate::final_state::{FinalState, SeriesFinal};
 use crate::history::{Answer, Call, Operation, Outcome};
+use crate::sort::SharedSort;
 use crate::violation::time;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -153,7 +154,7 @@ impl<'a> Series<'a> {
         let end = |write: &Write| write.acked.and_then(|operation| operation.end_ns);
         let mut acknowledged: Vec<_> =
             self.writes.values().filter_map(|write| Some((end(write)?, write))).collect();
-        acknowledged.sort_by_key(|(end_ns, write)| (*end_ns, write.first.id));
+        acknowledged.shared_sort_by_key(|(end_ns, write)| (*end_ns, write.first.id));
         acknowledged
     }
 }

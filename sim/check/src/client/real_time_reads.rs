@@ -14,6 +14,7 @@
 
 use super::index::{Index, Read, Seen, Series, Write, words};
 use crate::history::Operation;
+use crate::sort::SharedSort;
 use crate::violation::{Findings, Judge, Violation};
 use std::collections::BTreeSet;
 
@@ -30,7 +31,7 @@ pub(crate) fn judge(index: &Index<'_>) -> Vec<Violation> {
 /// Linearizable reads in the order in which they were called.
 fn by_call<'r, 'a>(series: &'r Series<'a>) -> Vec<&'r Read<'a>> {
     let mut reads: Vec<_> = series.reads.iter().filter(|read| read.linearizable).collect();
-    reads.sort_by_key(|read| read.operation.begin_ns);
+    reads.shared_sort_by_key(|read| read.operation.begin_ns);
     reads
 }
 
@@ -105,7 +106,7 @@ fn latest_of<'a>(series: &Series<'a>, values: &[f64]) -> Option<&'a Operation> {
 fn monotone(series: &Series<'_>, findings: &mut Findings) {
     let later = by_call(series);
     let mut earlier = later.clone();
-    earlier.sort_by_key(|read| read.end_ns());
+    earlier.shared_sort_by_key(|read| read.end_ns());
     let mut earlier = earlier.into_iter().peekable();
     let mut most: Option<&Read> = None;
     for read in later {

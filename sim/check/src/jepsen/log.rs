@@ -3,6 +3,7 @@
 use super::event::Event;
 use super::{LineError, syntax};
 use crate::history::Outcome;
+use crate::sort::SharedSort;
 use crate::workload::{Checker, Datum, Malformed, Op};
 use indexmap::IndexSet;
 use std::collections::BTreeMap;
@@ -192,8 +193,8 @@ impl Log {
             return Err(LineError { line, found: "no :time".into(), allowed: "expected nanoseconds".into() });
         }
         self.change_axis(Axis::Nanoseconds, |_, time| time.unwrap_or(0));
-        self.events.sort_unstable();
-        self.operations.sort_by_key(|op| op.begin_ns);
+        self.events.shared_sort();
+        self.operations.shared_sort_by_key(|op| op.begin_ns);
         Ok(self)
     }
 

@@ -3,6 +3,7 @@
 use super::Specification;
 use super::explain::Core;
 use super::timeline::{Item, Timeline};
+use crate::sort::SharedSort;
 use crate::violation::{exact_time, time};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -72,7 +73,7 @@ impl Evidence {
         let Timeline { specification, items, levels, .. } = timeline;
         let Core { after, places, is_minimal } = core;
         let mut core: Vec<&Item<'_, S>> = places.iter().map(|place| &items[*place]).collect();
-        core.sort_by_key(|item| (item.begin_ns, item.id));
+        core.shared_sort_by_key(|item| (item.begin_ns, item.id));
         let level = &levels[stuck];
         let before = stuck.checked_sub(1).map(|before| items[levels[before].item].end_ns);
         Evidence {

@@ -3,6 +3,7 @@
 
 use super::Specification;
 use crate::history::{Operation, Outcome};
+use crate::sort::SharedSort;
 
 /// A key-value store, as far as a history shows it.
 #[derive(Clone, Debug, Default)]
@@ -63,7 +64,7 @@ impl KeyValue {
             _ => None,
         });
         let mut seen: Vec<_> = seen.collect();
-        seen.sort_unstable();
+        seen.shared_sort();
         seen.dedup();
         KeyValue { seen }
     }

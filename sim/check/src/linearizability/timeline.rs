@@ -3,6 +3,7 @@
 use super::Specification;
 use super::unanswered::Unanswered;
 use crate::history::{Operation, Outcome};
+use crate::sort::SharedSort;
 
 /// Answered operations under way at one moment, at most: they are kept as bits.
 pub(super) const MAX_PENDING: u32 = u128::BITS;
@@ -116,9 +117,9 @@ fn levels<S: Specification>(
     mut answered: Vec<usize>,
     unanswered: &[usize],
 ) -> Option<Vec<Level>> {
-    answered.sort_by_key(|place| (items[*place].begin_ns, items[*place].id));
+    answered.shared_sort_by_key(|place| (items[*place].begin_ns, items[*place].id));
     let mut calls = answered.clone().into_iter().peekable();
-    answered.sort_by_key(|place| (items[*place].end_ns, items[*place].begin_ns, items[*place].id));
+    answered.shared_sort_by_key(|place| (items[*place].end_ns, items[*place].begin_ns, items[*place].id));
     let mut free = u128::MAX;
     let (mut observers, mut overwriters, mut called_unanswered) = (0, 0, 0);
     let mut pending: Vec<(u32, usize)> = Vec::new();

@@ -2,6 +2,7 @@
 
 use super::Specification;
 use super::timeline::Item;
+use crate::sort::SharedSort;
 use std::collections::BTreeMap;
 
 /// Which of them took effect, as bits by number.
@@ -44,7 +45,7 @@ impl Unanswered {
         items: &[Item<'_, S>],
         mut places: Vec<usize>,
     ) -> Self {
-        places.sort_by_key(|place| (items[*place].begin_ns, items[*place].id));
+        places.shared_sort_by_key(|place| (items[*place].begin_ns, items[*place].id));
         let mut last = BTreeMap::new();
         let twin = |(number, place): (usize, &usize)| {
             items[*place].leaves.as_ref().and_then(|state| last.insert(state, number))
@@ -72,7 +73,7 @@ impl Unanswered {
         if !self.changing(called).is_empty() {
             numbers.extend(self.changing(called).iter().chain(&self.enabling));
         }
-        numbers.sort_unstable();
+        numbers.shared_sort();
         numbers.dedup();
         let is_next = |number: usize| self.twins[number].is_none_or(|twin| used.has(twin));
         numbers.retain(|number| *number < called && !used.has(*number) && is_next(*number));

@@ -5,6 +5,7 @@
 
 use super::graph::{Dependencies, Edge, Kind};
 use super::level::{Class, Isolation, Order};
+use crate::sort::SharedSort;
 use petgraph::algo::{astar, kosaraju_scc};
 use petgraph::graph::{DiGraph, EdgeReference, NodeIndex};
 use petgraph::visit::{EdgeFiltered, EdgeRef};
@@ -142,7 +143,7 @@ fn search(graph: &Graph, class: Class, mut found: impl FnMut(Cycle)) {
     let back = EdgeFiltered::from_fn(graph, |edge: EdgeReference<'_, Edge>| may_return(edge.weight()));
     let mut firsts: Vec<_> = graph.edge_references().filter(|edge| edge.weight().kind == typical).collect();
     // Every cycle goes back in the history somewhere, and few edges do.
-    firsts.sort_by_key(|edge| graph[edge.source()] < graph[edge.target()]);
+    firsts.shared_sort_by_key(|edge| graph[edge.source()] < graph[edge.target()]);
     let mut followed = 0;
     for first in firsts {
         let count = |edge: EdgeReference<'_, Edge>| {

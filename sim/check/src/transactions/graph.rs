@@ -6,6 +6,7 @@
 use super::Transaction;
 use super::key::Key;
 use super::level::Order;
+use crate::sort::SharedSort;
 use petgraph::graph::{DiGraph, NodeIndex};
 use std::collections::BTreeMap;
 
@@ -51,7 +52,7 @@ impl Dependencies {
     pub(super) fn new(history: &[Transaction], took_effect: &[bool]) -> Self {
         let mut ends: Vec<(u64, u32)> =
             (0..).zip(history).filter_map(|(index, it)| Some((it.end()?, index))).collect();
-        ends.sort_unstable();
+        ends.shared_sort();
         let mut graph = Dependencies(DiGraph::new());
         for _ in history {
             graph.0.add_node(());
@@ -89,7 +90,7 @@ impl Dependencies {
 
     /// An edge from each reader to each writer but itself.
     pub(super) fn add_all(&mut self, readers: &[u32], mut writers: Vec<(u32, Edge)>) {
-        writers.sort_by_key(|(writer, edge)| (*writer, edge.order));
+        writers.shared_sort_by_key(|(writer, edge)| (*writer, edge.order));
         writers.dedup_by_key(|(writer, _)| *writer);
         let mut sources = readers.to_vec();
         sources.dedup();

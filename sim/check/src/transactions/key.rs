@@ -2,6 +2,7 @@
 
 use super::level::Class;
 use super::{Access, Ambiguous, Check, Object, Status, Transaction};
+use crate::sort::SharedSort;
 use std::collections::BTreeMap;
 
 #[derive(Default)]
@@ -68,7 +69,7 @@ pub(super) fn index(history: &[Transaction]) -> Result<Vec<Key<'_>>, Ambiguous> 
     let is_aborted = |write: &Write| writer(write).status == Status::Aborted;
     for Key { writes, .. } in &mut keys {
         // A client may try an aborted transaction again.
-        writes.sort_by_key(|write| (write.value, is_aborted(write)));
+        writes.shared_sort_by_key(|write| (write.value, is_aborted(write)));
         writes.dedup_by(|later, first| later.value == first.value && is_aborted(later));
         if let Some(pair) = writes.windows(2).find(|pair| pair[0].value == pair[1].value) {
             return Err(Ambiguous { transactions: [writer(&pair[0]).id, writer(&pair[1]).id] });

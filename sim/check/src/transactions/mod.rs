@@ -27,6 +27,7 @@ mod versions;
 mod words;
 
 use crate::anomaly::{Anomaly, MOST_EXAMPLES};
+use crate::sort::SharedSort;
 use graph::Dependencies;
 pub use level::Isolation;
 use level::{Class, Order};
@@ -188,6 +189,6 @@ pub fn check(object: Object, history: &[Transaction], names: &dyn Names) -> Resu
         check.check_atomic_reads(&keys);
         check.try_every_order(&keys);
     }
-    check.found.0.sort_by_key(|(class, order, _)| (*order, *class));
+    check.found.0.shared_sort_by_key(|(class, order, _)| (*order, *class));
     Ok(check.found)
 }

@@ -6,6 +6,7 @@ use super::graph::{Edge, Kind};
 use super::key::{Key, Write};
 use super::level::Order;
 use super::{Access, Check};
+use crate::sort::SharedSort;
 use std::collections::BTreeMap;
 
 /// A transaction's versions are compared with those of so many that ended last before it.
@@ -100,7 +101,7 @@ impl Check<'_> {
     fn later_by_time(&self, visits: &[Visit]) -> Vec<(Write, Write, Order)> {
         let left = |visit: &Visit| self.transaction(visit.transaction).end().zip(visit.wrote.or(visit.read));
         let mut ended: Vec<(u64, Write)> = visits.iter().filter_map(left).collect();
-        ended.sort_by_key(|(end, _)| *end);
+        ended.shared_sort_by_key(|(end, _)| *end);
         let (mut pairs, mut last_of_process) = (Vec::new(), BTreeMap::new());
         for visit in visits {
             let transaction = self.transaction(visit.transaction);
@@ -113,7 +114,7 @@ impl Check<'_> {
             }
             last_of_process.extend(left(visit).map(|(_, version)| (transaction.process, version)));
         }
-        pairs.sort_by_key(|(old, new, order)| (old.value, new.value, *order));
+        pairs.shared_sort_by_key(|(old, new, order)| (old.value, new.value, *order));
         pairs.dedup_by_key(|(old, new, _)| (old.value, new.value));
         pairs
     }

@@ -7,6 +7,7 @@ use super::graph::{Dependencies, Edge, Kind};
 use super::key::{Key, Write};
 use super::level::Class;
 use super::{Access, Check, Isolation, cycles};
+use crate::sort::SharedSort;
 use std::collections::{BTreeMap, BTreeSet};
 
 const MOST_TRANSACTIONS: usize = 64;
@@ -102,7 +103,7 @@ impl Check<'_> {
             }));
         }
         // The order of the commits is the likeliest, so it is tried first.
-        versions.sort_by_key(|it| {
+        versions.shared_sort_by_key(|it| {
             let writer = self.transaction(it.write.transaction);
             (it.key.number, writer.end().unwrap_or(writer.begin))
         });

@@ -3,6 +3,7 @@
 //! A linearizable one also keeps what an earlier read has seen of adds that were not acknowledged yet.
 
 use super::{Check, Consistency, Datum, Malformed, Op};
+use crate::sort::SharedSort;
 
 /// A sum that changes at moments.
 struct Bound(Vec<(u64, i128)>);
@@ -10,7 +11,7 @@ struct Bound(Vec<(u64, i128)>);
 impl Bound {
     fn new(changes: impl Iterator<Item = (u64, i128)>) -> Self {
         let mut sums: Vec<(u64, i128)> = changes.collect();
-        sums.sort_unstable();
+        sums.shared_sort();
         (1..sums.len()).for_each(|index| sums[index].1 += sums[index - 1].1);
         Bound(sums)
     }
@@ -90,7 +91,7 @@ impl Check<'_> {
         [certain, possible]: [&Bound; 2],
     ) {
         let mut ended: Vec<usize> = (0..reads.len()).collect();
-        ended.sort_by_key(|index| reads[*index].done());
+        ended.shared_sort_by_key(|index| reads[*index].done());
         let (mut ended, mut highest) = (ended.into_iter().peekable(), None);
         for (&read, &seen) in reads.iter().zip(counts) {
             while let Some(index) = ended.next_if(|index| reads[*index].done() < read.begin_ns) {

@@ -1,5 +1,6 @@
 //! The values in a history: what EDN and JSON have in common.
 
+use crate::sort::SharedSort;
 use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 use std::borrow::Cow;
 use std::fmt;
@@ -148,7 +149,7 @@ impl<'de> Visitor<'de> for AnyValue {
     fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<Datum, A::Error> {
         let mut pairs: Box<[_]> =
             std::iter::from_fn(|| entries.next_entry().transpose()).collect::<Result<_, _>>()?;
-        pairs.sort();
+        pairs.shared_sort();
         Ok(Datum::Map(pairs))
     }
 }

@@ -2,6 +2,7 @@
 //! release does, so that a release without an answer excuses nobody else.
 
 use super::{Check, Datum, Malformed, Op, by_value};
+use crate::sort::SharedSort;
 use std::collections::BTreeSet;
 
 impl Check<'_> {
@@ -19,7 +20,7 @@ impl Check<'_> {
     /// as late as it may; where it needs the opposite first, it takes the one that is due soonest.
     fn alternate(&mut self, history: &[&Op]) {
         let mut due: Vec<usize> = (0..history.len()).filter(|index| history[*index].is_ok()).collect();
-        due.sort_by_key(|index| history[*index].done());
+        due.shared_sort_by_key(|index| history[*index].done());
         let (mut calls, mut holder) = (history.iter().enumerate().peekable(), None);
         let mut pending = [BTreeSet::new(), BTreeSet::new()];
         for index in due {
@@ -56,7 +57,7 @@ impl Check<'_> {
         }
         let mut acquires: Vec<&Op> =
             history.iter().copied().filter(|op| op.is("acquire") && op.is_ok()).collect();
-        acquires.sort_by_key(|op| op.done());
+        acquires.shared_sort_by_key(|op| op.done());
         let mut longest: Option<(&Op, u64)> = None;
         for acquire in acquires {
             let own = releases.get(&acquire.call.value).map_or(&[][..], Vec::as_slice);

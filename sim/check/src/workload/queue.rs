@@ -1,6 +1,7 @@
 //! A queue (Jepsen's `queue` and `total-queue`): what goes in comes out, in any order.
 
 use super::{Check, Consistency, Datum, Malformed, Model, Op, by_value, some_of};
+use crate::sort::SharedSort;
 use std::collections::BTreeMap;
 
 impl Check<'_> {
@@ -8,7 +9,7 @@ impl Check<'_> {
         let enqueues = by_value(history, "enqueue");
         let mut takers: Vec<&Op> =
             history.iter().copied().filter(|op| !op.is("enqueue") && !op.has_failed()).collect();
-        takers.sort_by_key(|op| op.done());
+        takers.shared_sort_by_key(|op| op.done());
         let mut delivered: BTreeMap<&Datum, usize> = BTreeMap::new();
         let mut last_news = None;
         for taker in &takers {

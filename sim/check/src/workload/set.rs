@@ -5,6 +5,7 @@
 
 use super::pages::{has_a_hole_at, has_newer, is_full, page_size};
 use super::{Check, Consistency, Datum, Groups, Malformed, Model, Op, by_value, some_of};
+use crate::sort::SharedSort;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// An element that is known.
@@ -40,7 +41,7 @@ impl Check<'_> {
         let mut sightings: BTreeMap<&Datum, Vec<usize>> = BTreeMap::new();
         for (index, read) in reads.iter().enumerate() {
             let mut elements: Vec<&Datum> = read.list()?.iter().collect();
-            elements.sort_unstable();
+            elements.shared_sort();
             for copies in elements.chunk_by(|one, next| one == next) {
                 self.check_origin(&adds, copies[0], copies.len(), read);
                 sightings.entry(copies[0]).or_default().push(index);

@@ -3,6 +3,7 @@
 //! A write may be answered with `[value revision]`. Then revisions must grow as well.
 
 use super::{Check, Datum, Groups, Malformed, Op, brief, by_value};
+use crate::sort::SharedSort;
 use std::collections::BTreeMap;
 
 /// By value: its neighbour on one side, and the watch that showed it.
@@ -97,7 +98,7 @@ impl Check<'_> {
             |op: &Op| op.answer()?.pair().filter(|(value, _)| **value == op.call.value)?.1.integer();
         let mut numbered: Vec<(i64, &Op)> =
             writes.iter().filter_map(|op| Some((revision(op)?, *op))).collect();
-        numbered.sort_by_key(|(revision, op)| (*revision, std::cmp::Reverse(op.begin_ns)));
+        numbered.shared_sort_by_key(|(revision, op)| (*revision, std::cmp::Reverse(op.begin_ns)));
         let Some(mut latest) = numbered.first().copied() else { return };
         for (revision, write) in numbered {
             if write.done() < latest.1.begin_ns {

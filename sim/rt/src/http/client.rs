@@ -16,8 +16,12 @@ use hyper::client::conn::http1::{SendRequest, handshake};
 use hyper_util::rt::TokioIo;
 use parking_lot::{Mutex, MutexGuard};
 use std::collections::BTreeMap;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
+
+/// A future whose code is compiled here. That of an `async fn` is compiled again in every crate that awaits it.
+type Compiled<'a, T> = Pin<Box<dyn Future<Output = Result<T, RequestError>> + Send + Sync + 'a>>;
 
 /// Limits of a [`Client`].
 #[derive(Clone, Copy, Debug)]
@@ -138,59 +142,65 @@ impl Client {
     }
 
     /// Sends `request` and waits for the head of the answer.
-    async fn head(
-        &self,
-        host: &str,
+    fn head<'a>(
+        &'a self,
+        host: &'a str,
         mut request: Request<Bytes>,
         deadline: Instant,
-    ) -> Result<(Connection, Response<hyper::body::Incoming>), RequestError> {
-        if let Ok(value) = address_of(host).1.parse() {
-            request.headers_mut().entry(http::header::HOST).or_insert(value);
-        }
-        let mut request = request.map(Full::new);
-        while let Some(mut connection) = self.take_idle(host) {
-            match time::timeout_at(deadline, connection.try_send_request(request)).await {
-                Err(time::Elapsed) => return Err(RequestError::TimedOut { host: host.into() }),
-                Ok(Ok(response)) => return Ok((connection, response)),
-                Ok(Err(mut error)) => match error.take_message() {
-                    // Not a byte was sent: another connection may take it.
-                    Some(unsent) => request = unsent,
-                    None => return Err(RequestError::Lost { host: host.into(), source: error.into_error() }),
-                },
+    ) -> Compiled<'a, (Connection, Response<hyper::body::Incoming>)> {
+        Box::pin(async move {
+            if let Ok(value) = address_of(host).1.parse() {
+                request.headers_mut().entry(http::header::HOST).or_insert(value);
             }
-        }
-        let mut connection = self.connect(host, deadline).await?;
-        match time::timeout_at(deadline, connection.send_request(request)).await {
-            Err(time::Elapsed) => Err(RequestError::TimedOut { host: host.into() }),
-            Ok(Ok(response)) => Ok((connection, response)),
-            Ok(Err(source)) => Err(RequestError::Lost { host: host.into(), source }),
-        }
+            let mut request = request.map(Full::new);
+            while let Some(mut connection) = self.take_idle(host) {
+                match time::timeout_at(deadline, connection.try_send_request(request)).await {
+                    Err(time::Elapsed) => return Err(RequestError::TimedOut { host: host.into() }),
+                    Ok(Ok(response)) => return Ok((connection, response)),
+                    Ok(Err(mut error)) => match error.take_message() {
+                        // Not a byte was sent: another connection may take it.
+                        Some(unsent) => request = unsent,
+                        None => {
+                            return Err(RequestError::Lost { host: host.into(), source: error.into_error() });
+                        }
+                    },
+                }
+            }
+            let mut connection = self.connect(host, deadline).await?;
+            match time::timeout_at(deadline, connection.send_request(request)).await {
+                Err(time::Elapsed) => Err(RequestError::TimedOut { host: host.into() }),
+                Ok(Ok(response)) => Ok((connection, response)),
+                Ok(Err(source)) => Err(RequestError::Lost { host: host.into(), source }),
+            }
+        })
     }
 
-    async fn finish(
-        &self,
-        host: &str,
+    fn finish<'a>(
+        &'a self,
+        host: &'a str,
         connection: Connection,
         response: Response<hyper::body::Incoming>,
         deadline: Instant,
-    ) -> Result<Response<Bytes>, RequestError> {
-        let (head, body) = response.into_parts();
-        let collected = Limited::new(body, self.options.max_body_bytes).collect();
-        match time::timeout_at(deadline, collected).await {
-            Err(time::Elapsed) => Err(RequestError::TimedOut { host: host.into() }),
-            Ok(Ok(body)) => {
-                self.put_idle(host, connection);
-                Ok(Response::from_parts(head, body.to_bytes()))
+    ) -> Compiled<'a, Response<Bytes>> {
+        Box::pin(async move {
+            let (head, body) = response.into_parts();
+            let collected = Limited::new(body, self.options.max_body_bytes).collect();
+            match time::timeout_at(deadline, collected).await {
+                Err(time::Elapsed) => Err(RequestError::TimedOut { host: host.into() }),
+                Ok(Ok(body)) => {
+                    self.put_idle(host, connection);
+                    Ok(Response::from_parts(head, body.to_bytes()))
+                }
+                Ok(Err(error)) => {
+                    let limit = self.options.max_body_bytes;
+                    let reason = match error.downcast_ref::<LengthLimitError>() {
+                        Some(_) => format!("its body is larger than {limit} bytes"),
+                        None => error.to_string(),
+                    };
+                    Err(RequestError::Body { host: host.into(), reason })
+                }
             }
-            Ok(Err(error)) => {
-                let limit = self.options.max_body_bytes;
-                let reason = match error.downcast_ref::<LengthLimitError>() {
-                    Some(_) => format!("its body is larger than {limit} bytes"),
-                    None => error.to_string(),
-                };
-                Err(RequestError::Body { host: host.into(), reason })
-            }
-        }
+        })
     }
 
     async fn connect(&self, host: &str, deadline: Instant) -> Result<Connection, RequestError> {

@@ -85,6 +85,27 @@ pub(super) enum Handle<T> {
     /// On a `LocalSet` in a simulation, where tokio's id would differ from run to run.
     #[cfg(feature = "sim")]
     Local(tokio::task::JoinHandle<T>, Id),
+    /// A task that was started without its type of output, and the way back to that.
+    #[cfg(feature = "sim")]
+    Any(Box<JoinHandle<AnyOutput>>, fn(AnyOutput) -> T),
+}
+
+/// An output on its way through code that is compiled once for all types. For `()` it allocates nothing.
+pub(super) type AnyOutput = Box<dyn Any + Send>;
+
+pub(super) fn into_any<T: Send + 'static>(output: T) -> AnyOutput {
+    Box::new(output)
+}
+
+pub(super) fn from_any<T: 'static>(output: AnyOutput) -> T {
+    *output.downcast().unwrap_or_else(|_| unreachable!("`into_any` was given this type"))
+}
+
+#[cfg(feature = "sim")]
+impl<T: 'static> JoinHandle<T> {
+    pub(super) fn of_any(task: JoinHandle<AnyOutput>) -> Self {
+        JoinHandle(Handle::Any(Box::new(task), from_any))
+    }
 }
 
 /// Of a task on a simulated machine.
@@ -105,6 +126,8 @@ impl<T> JoinHandle<T> {
             Handle::Sim(_, watch) => watch.id(),
             #[cfg(feature = "sim")]
             Handle::Local(_, id) => *id,
+            #[cfg(feature = "sim")]
+            Handle::Any(task, _) => task.id(),
         }
     }
 
@@ -117,6 +140,8 @@ impl<T> JoinHandle<T> {
             Handle::Sim(handle, _) => handle.is_finished(),
             #[cfg(feature = "sim")]
             Handle::Local(handle, _) => handle.is_finished(),
+            #[cfg(feature = "sim")]
+            Handle::Any(task, _) => task.is_finished(),
         }
     }
 
@@ -129,6 +154,8 @@ impl<T> JoinHandle<T> {
             Handle::Sim(handle, _) => handle.abort(),
             #[cfg(feature = "sim")]
             Handle::Local(handle, _) => handle.abort(),
+            #[cfg(feature = "sim")]
+            Handle::Any(task, _) => task.abort(),
         }
     }
 }
@@ -143,6 +170,8 @@ impl<T> JoinHandle<T> {
             Handle::Sim(handle, watch) => Abort::Sim(handle.abort_handle(), watch.clone()),
             #[cfg(feature = "sim")]
             Handle::Local(handle, _) => Abort::Real(handle.abort_handle()),
+            #[cfg(feature = "sim")]
+            Handle::Any(task, _) => return task.abort_handle(),
         };
         AbortHandle(abort, self.id())
     }
@@ -197,6 +226,8 @@ impl<T> Future for JoinHandle<T> {
             Handle::Sim(handle, _) => Pin::new(handle).poll(cx).map_err(|_| JoinError::Stopped),
             #[cfg(feature = "sim")]
             Handle::Local(handle, _) => Pin::new(handle).poll(cx).map_err(JoinError::from),
+            #[cfg(feature = "sim")]
+            Handle::Any(task, typed) => Pin::new(&mut **task).poll(cx).map_ok(*typed),
         }
     }
 }

@@ -9,8 +9,8 @@ mod own_thread;
 pub(crate) mod priority;
 
 pub use id::{Id, id, try_id};
-use join::Handle;
 pub use join::{AbortHandle, JoinError, JoinHandle};
+use join::{AnyOutput, Handle, from_any, into_any};
 pub use join_set::{JoinErrorWithId, JoinSet};
 pub use local::{LocalSet, spawn_local};
 use std::future::Future;
@@ -31,8 +31,16 @@ where
     F::Output: Send + 'static,
 {
     #[cfg(feature = "sim")]
-    let future: kernel::task::Erased<F::Output> = Box::pin(future);
-    #[cfg(feature = "sim")]
+    return JoinHandle::of_any(spawn_any(Box::pin(::futures::FutureExt::map(future, into_any))));
+    #[cfg(not(feature = "sim"))]
+    #[allow(clippy::disallowed_methods, reason = "this is the door the lint points to")]
+    JoinHandle(Handle::Real(tokio::spawn(future)))
+}
+
+/// Compiled once, where a generic function would instantiate both executors for every type of output.
+#[cfg(feature = "sim")]
+#[track_caller]
+fn spawn_any(future: kernel::task::Erased<AnyOutput>) -> JoinHandle<AnyOutput> {
     if let Some(identity) = id::Identity::simulated() {
         let watch = identity.watch();
         let task = kernel::task::spawn(Box::pin(identity.scope(future)), std::panic::Location::caller());
@@ -94,8 +102,17 @@ where
     if own_thread::is_here() {
         return work();
     }
+    from_any(on_blocking_thread(Box::new(move || into_any(work()))).await)
+}
+
+/// Not generic, because tokio's code for a task is compiled anew for every type of work.
+fn start_blocking_thread(work: Box<dyn FnOnce() -> AnyOutput + Send>) -> tokio::task::JoinHandle<AnyOutput> {
     #[allow(clippy::disallowed_methods, reason = "this is the door the lint points to")]
-    match tokio::task::spawn_blocking(work).await {
+    tokio::task::spawn_blocking(work)
+}
+
+async fn on_blocking_thread(work: Box<dyn FnOnce() -> AnyOutput + Send>) -> AnyOutput {
+    match start_blocking_thread(work).await {
         Ok(output) => output,
         Err(error) => match error.try_into_panic() {
             Ok(panic) => std::panic::resume_unwind(panic),

@@ -32,7 +32,7 @@ const CAMPAIGN: &str = "\
   storm campaign --queue nats://10.0.0.1 --seeds 20000     hands out seeds, and writes the report
   storm campaign --queue nats://10.0.0.1 --work            on each worker; they may come and go
 
-A queue needs a NATS server with JetStream, and a build with the feature `nats`.
+A queue needs a NATS server with JetStream.
 
 Exit codes: 0 pass; 1 an invariant was violated, or a known case still fails; 2 wrong usage or a
 harness fault.";

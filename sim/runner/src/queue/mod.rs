@@ -15,40 +15,23 @@
 //! A range is a shard as [`reports::shards`] knows it, so that the merged report is that of one sweep. It stays in the
 //! queue until its report is there: whoever is not heard any more loses it to somebody else. The server takes one
 //! report for each range, so that none is counted twice.
-//!
-//! Without the feature `nats` there is no queue, and both functions say so.
 
 use std::fmt;
 use std::time::Duration;
 
-#[cfg(feature = "nats")]
 mod address;
-#[cfg(feature = "nats")]
 mod client;
-#[cfg(feature = "nats")]
 mod hand_out;
-#[cfg(feature = "nats")]
 mod inputs;
-#[cfg(feature = "nats")]
 mod jetstream;
-#[cfg(feature = "nats")]
 mod order;
-#[cfg(feature = "nats")]
 mod placement;
-#[cfg(feature = "nats")]
 mod returned;
-#[cfg(feature = "nats")]
 mod stream;
-#[cfg(feature = "nats")]
 mod trust;
-#[cfg(feature = "nats")]
 mod work;
 
-#[cfg(feature = "nats")]
 pub use hand_out::hand_out;
-#[cfg(not(feature = "nats"))]
-pub use missing::{hand_out, work};
-#[cfg(feature = "nats")]
 pub use work::work;
 
 /// A queue, and how it is used.
@@ -94,31 +77,4 @@ fn one_without_credentials(url: &str) -> (String, Option<&str>) {
     let Some((before, host)) = url.rsplit_once('@') else { return (url.to_owned(), None) };
     let (scheme, credentials) = before.split_once("://").unwrap_or(("nats", before));
     (format!("{scheme}://{host}"), Some(credentials))
-}
-
-#[cfg(not(feature = "nats"))]
-mod missing {
-    use super::Queued;
-    use anyhow::bail;
-    use reports::model::Report;
-    use seedstorm::campaign::SweepOptions;
-    use seedstorm_console::CancelToken;
-
-    const MISSING: &str = "this program has no queues; build it with the feature `nats`";
-
-    /// Cannot hand out anything.
-    ///
-    /// # Errors
-    /// Always.
-    pub fn hand_out(_: &Queued, _: &SweepOptions, _: &CancelToken) -> anyhow::Result<Report> {
-        bail!(MISSING)
-    }
-
-    /// Cannot work for anybody.
-    ///
-    /// # Errors
-    /// Always.
-    pub fn work(_: &Queued, _: &SweepOptions, _: &CancelToken) -> anyhow::Result<()> {
-        bail!(MISSING)
-    }
 }

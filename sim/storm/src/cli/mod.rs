@@ -86,7 +86,7 @@ pub fn understands(arguments: impl IntoIterator<Item = OsString>) -> Result<(), 
 
 /// Runs the command line.
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
-    let program = scenarios::program();
+    let program = as_installed(scenarios::program());
     let matches = match runner::parse(command(&program), arguments) {
         Ok(matches) => matches,
         Err(code) => return code,
@@ -97,6 +97,15 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         return server::cli::run(std::iter::once(OsString::from(NODE)).chain(arguments));
     }
     runner::exit_code(&program, dispatch(&program, &matches))
+}
+
+/// A binary from the archive has no checkout for `cargo storm`, so the commands that it prints name the binary itself.
+fn as_installed(mut program: Program) -> Program {
+    let own_path = || Some(shlex::try_quote(std::env::current_exe().ok()?.to_str()?).ok()?.into_owned());
+    if !program.directory.is_dir() {
+        program.alias = Some(own_path().map_or("storm", |path| path.leak()));
+    }
+    program
 }
 
 fn dispatch(program: &Program, matches: &ArgMatches) -> anyhow::Result<u8> {
@@ -164,5 +173,14 @@ mod tests {
             let table = table(&scenarios::program(), what);
             assert!(text.contains(&table), "{page} should contain:\n{table}");
         }
+    }
+
+    #[test]
+    fn away_from_its_checkout_it_prints_commands_without_cargo() {
+        let mut program = scenarios::program();
+        assert_eq!(as_installed(program.clone()).alias, Some("cargo storm"));
+        program.directory.push("elsewhere");
+        let words = shlex::split(as_installed(program).alias.unwrap()).unwrap();
+        assert_eq!(words, [std::env::current_exe().unwrap().to_str().unwrap()]);
     }
 }

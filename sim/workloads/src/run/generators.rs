@@ -5,6 +5,7 @@ use crate::protocol::Failure;
 use crate::reply::numbers;
 use crate::spec::Kind;
 use check::workload::IGNORED_ROWS;
+use futures::future::BoxFuture;
 use serde_json::{Value, json};
 
 type Answer = Result<Value, Failure>;
@@ -12,6 +13,25 @@ type Answer = Result<Value, Failure>;
 impl Client {
     /// Runs one operation. Its outcome is in the journal.
     pub async fn act(&mut self) {
+        self.acting().await;
+    }
+
+    /// Boxed, so that operations are compiled here, with optimisation, and not in the crate that awaits them.
+    fn acting(&mut self) -> BoxFuture<'_, ()> {
+        Box::pin(self.run_an_operation())
+    }
+
+    /// Boxed for the same reason.
+    pub(super) fn reading_finally(self) -> BoxFuture<'static, Result<(), RequestFailed>> {
+        Box::pin(self.read_finally())
+    }
+
+    /// Boxed for the same reason.
+    pub(super) fn asking_for_service(self) -> BoxFuture<'static, Result<(), RequestFailed>> {
+        Box::pin(self.ask_for_service())
+    }
+
+    async fn run_an_operation(&mut self) {
         let (roll, key) = (self.random.below(10), self.random.below(self.run.workload.keys));
         // A read of a set takes all of it, so reads get rarer as it grows.
         let may_read_all = self.random.below(self.run.shared.lock().last_value.unsigned_abs() / 300 + 1) == 0;
@@ -40,7 +60,7 @@ impl Client {
         };
     }
 
-    pub(super) async fn read_finally(mut self) -> Result<(), RequestFailed> {
+    async fn read_finally(mut self) -> Result<(), RequestFailed> {
         match self.run.workload.kind {
             Kind::Set | Kind::Counter | Kind::Bank => drop(self.read(None).await.map_err(RequestFailed)?),
             Kind::Register => {
@@ -66,7 +86,7 @@ impl Client {
     }
 
     /// The least that shows whether its machine serves.
-    pub(super) async fn ask_for_service(mut self) -> Result<(), RequestFailed> {
+    async fn ask_for_service(mut self) -> Result<(), RequestFailed> {
         match self.look().await {
             Ok(_) | Err(Failure::Declined(_)) => Ok(()),
             Err(failure) => Err(RequestFailed(failure)),

@@ -200,13 +200,13 @@ impl Run {
     /// As [`Run::read_finally`], with the answer of each machine.
     pub async fn read_each_machine(&self) -> Answers {
         let (names, readers) = self.readers();
-        self.credit(names, readers.into_iter().map(Client::read_finally).collect()).await
+        self.credit(names, readers.into_iter().map(Client::reading_finally).collect()).await
     }
 
     /// One operation on every machine at once, to see which of them serve. It reads, if the workload has a way to.
     pub async fn ask_each_machine(&self) -> Answers {
         let (names, readers) = self.readers();
-        self.credit(names, readers.into_iter().map(Client::ask_for_service).collect()).await
+        self.credit(names, readers.into_iter().map(Client::asking_for_service).collect()).await
     }
 
     /// False if every operation on this machine has ended in silence, or in an error that says nothing.

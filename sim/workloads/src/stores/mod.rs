@@ -23,6 +23,7 @@ pub use table::{StoreError, Table};
 
 use crate::protocol::{Failure, Mysql, Postgres, Resp, Settings, Target, Wire};
 use crate::spec::Protocol;
+use check::sort::SharedSort;
 use rt::time::timeout;
 use sql::Sql;
 use table::{Contents, PATIENCE};
@@ -110,9 +111,9 @@ impl Store {
     /// If the server fails, or takes more than ten seconds.
     pub async fn tables(&mut self) -> Result<Vec<Table>, StoreError> {
         let Contents { mut tables, forbidden } = patiently(self.run(Job::Read)).await?;
-        tables.sort();
+        tables.shared_sort();
         self.capped.extend(tables.iter().filter(|it| it.is_capped()).map(|it| it.name.clone()));
-        self.capped.sort();
+        self.capped.shared_sort();
         self.capped.dedup();
         self.forbidden = forbidden;
         Ok(tables)

@@ -1,5 +1,6 @@
 //! What may be a store's password in the configuration of the system under test.
 
+use check::sort::SharedSort;
 use percent_encoding::percent_decode_str;
 
 const MOST: usize = 12;
@@ -28,7 +29,7 @@ pub fn passwords_in(texts: &[(String, String)]) -> Vec<String> {
         }
         before = text;
     }
-    found.sort_by_key(|(is_unlikely, _)| *is_unlikely);
+    found.shared_sort_by_key(|(is_unlikely, _)| *is_unlikely);
     let mut passwords = Vec::new();
     for (_, it) in found {
         let is_possible =

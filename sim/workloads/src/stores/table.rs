@@ -1,6 +1,7 @@
 //! Tables and their values, alike for every store.
 
 use crate::protocol::Failure;
+use check::sort::SharedSort;
 use data_encoding::HEXLOWER;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -26,7 +27,7 @@ impl Table {
             row.sort_all_objects();
             row.to_string()
         }));
-        rows.sort_unstable();
+        rows.shared_sort();
         Table { name, rows }
     }
 

@@ -24,6 +24,7 @@ use crate::system::tries::{self, Write};
 use check::history::Outcome;
 use check::linearizability::{self, Judgement, Limits};
 use check::oracle::{Compared, judge_answers};
+use check::sort::SharedSort;
 use check::{Judge, Violation};
 use checker::Stored;
 use client::distri::{Client, ClientOptions, SendError, Transport};
@@ -351,7 +352,7 @@ fn numbers(document: &Value) -> Option<(u32, u32)> {
 
 fn documents(list: &Value) -> Option<Said> {
     let mut found: Vec<(u32, u32)> = list.as_array()?.iter().map(numbers).collect::<Option<_>>()?;
-    found.sort_unstable();
+    found.shared_sort();
     Some(Said::Documents(found))
 }
 

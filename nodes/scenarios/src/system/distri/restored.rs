@@ -8,6 +8,7 @@ use super::checker::{self, Done, Stored};
 use super::collection::{Call, Collection, Said, What};
 use crate::system::cut::as_backed_up;
 use check::history::Outcome;
+use check::sort::SharedSort;
 use check::{Violation, linearizability};
 use std::collections::BTreeSet;
 
@@ -37,6 +38,6 @@ fn read(stored: &Stored, collection: &str) -> Said {
     let Some(documents) = stored.collections.get(collection) else { return Said::NoCollection };
     let mut found: Vec<(u32, u32)> =
         documents.iter().map(|(_, number, version)| (*number, *version)).collect();
-    found.sort_unstable();
+    found.shared_sort();
     Said::Documents(found)
 }

@@ -8,6 +8,7 @@ use super::broker::{self, Kept};
 use super::checker::{Final, stored_values, violation};
 use super::{Answer, Call, Clients, MetricStreamKnobs, body_of};
 use check::history::Outcome;
+use check::sort::SharedSort;
 use check::{Judge, MAX_VIOLATIONS_PER_JUDGE, Violation};
 use platform::partition::group_of;
 use rt::sim::rng::Rng;
@@ -191,7 +192,7 @@ pub(super) fn judge(found: &Final) -> Vec<Violation> {
 /// itself, by time, and where that is the same, as they came.
 fn in_order(points: &[(u64, u64)]) -> Vec<(u64, u64, u64)> {
     let mut points: Vec<_> = points.iter().map(|(at, value)| (value % 3, *at, *value)).collect();
-    points.sort_by_key(|(host, at, _)| (*host, *at));
+    points.shared_sort_by_key(|(host, at, _)| (*host, *at));
     points
 }
 

@@ -8,6 +8,7 @@ use super::Found;
 use crate::recovery::aftermath::PAUSE;
 use check::exact_sum;
 use check::oracle::Compared;
+use check::sort::SharedSort;
 use client::Client;
 use client::raftmetrics::{Aggregate, Values};
 use rt::time::{self, Instant};
@@ -38,7 +39,7 @@ pub(super) async fn compare(client: &Client, all: &BTreeMap<String, Found>) -> V
 /// What an aggregate says that is not so. It was asked for all digits of the mean.
 fn wrong_numbers(values: &[f64], found: &Aggregate) -> Vec<Compared> {
     let mut sorted = values.to_vec();
-    sorted.sort_by(f64::total_cmp);
+    sorted.shared_sort_by(f64::total_cmp);
     let (Some(&min), Some(&max)) = (sorted.first(), sorted.last()) else { return Vec::new() };
     // The smallest value that at least so many percent of all do not exceed.
     let quantile = |percent: usize| sorted[(sorted.len() * percent).div_ceil(100) - 1];

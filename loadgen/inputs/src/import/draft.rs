@@ -1,0 +1,366 @@
+//! The requests of a draft, and the TOML that they are written as.
+
+use super::text::Text;
+use data_encoding::BASE64;
+use http::{HeaderName, HeaderValue};
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+/// Headers that the engine derives from the target and the body.
+const AUTOMATIC_HEADERS: [&str; 5] = ["host", "content-length", "transfer-encoding", "connection", "expect"];
+/// Longer comments are cut.
+const COMMENT_MAX: usize = 300;
+
+pub(super) const FORM: &str = "application/x-www-form-urlencoded";
+pub(super) const JSON: &str = "application/json";
+
+/// What a draft is for.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// Somebody reviews it, and many users then send it.
+    #[default]
+    Load,
+    /// It is sent as it is, once, to a fresh system.
+    Replay,
+}
+
+/// What is known of a flow's source, and is in no scenario file.
+#[derive(Default)]
+pub struct Provenance {
+    /// What the source has for each variable.
+    pub values: BTreeMap<String, String>,
+    /// The values that no output may show.
+    pub secrets: BTreeSet<String>,
+    /// What the flow leaves out, in sentences.
+    pub omissions: Vec<String>,
+    /// The origin that the requests were sent to.
+    pub origin: Option<String>,
+    /// When the recording was made.
+    pub recorded_at_ms: Option<u64>,
+    /// Whether the requests were made up from an API's description.
+    pub is_generated: bool,
+}
+
+/// Without the secrets.
+impl fmt::Debug for Provenance {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Provenance").field("origin", &self.origin).finish_non_exhaustive()
+    }
+}
+
+/// A scenario for somebody who knows the service to review.
+#[derive(Debug, Default)]
+pub struct Draft {
+    /// What it was drafted from.
+    pub(super) source: String,
+    /// The path that all requests' paths follow.
+    pub(super) base: String,
+    /// More flags for the command that runs it.
+    pub(super) flags: Vec<String>,
+    pub(super) steps: Vec<Step>,
+    /// The steps are sent in order, not by weight.
+    pub(super) is_flow: bool,
+    /// Where each variable's value was found.
+    pub(super) variables: BTreeMap<String, String>,
+    pub(super) left_out: Vec<String>,
+    pub(super) provenance: Provenance,
+}
+
+/// A request of a draft.
+#[derive(Debug, Default)]
+pub(super) struct Step {
+    pub(super) comments: Vec<String>,
+    pub(super) name: String,
+    pub(super) method: String,
+    pub(super) path: Text,
+    /// By lower-case name.
+    pub(super) headers: BTreeMap<String, Text>,
+    pub(super) basic_auth: Option<(Text, Text)>,
+    pub(super) body: Option<Body>,
+    /// What stands for those names of its fields and parts that hold a token.
+    pub(super) linked_names: BTreeMap<String, Text>,
+    pub(super) weight: Option<u64>,
+    pub(super) statuses: Vec<u16>,
+    pub(super) follows_redirects: Option<bool>,
+    /// Whose cookies it has in a replay.
+    pub(super) user: usize,
+    pub(super) extract: BTreeMap<String, Extraction>,
+    pub(super) think_ms: u64,
+}
+
+#[derive(Debug)]
+pub(super) enum Body {
+    Text(Text),
+    Form(BTreeMap<String, Text>),
+    Multipart(Vec<Part>),
+    File(String),
+    Bytes(Vec<u8>),
+}
+
+/// A part of a multipart body, which has a value, a file or bytes.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Part<Value = Text> {
+    pub(super) name: String,
+    pub(super) value: Option<Value>,
+    pub(super) file: Option<String>,
+    pub(super) bytes: Option<Vec<u8>>,
+    pub(super) filename: Option<String>,
+    pub(super) content_type: Option<String>,
+}
+
+/// Where a value is in a response.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Extraction {
+    Pointer(String),
+    Pattern(String),
+    Header { name: String, pattern: Option<String> },
+}
+
+impl Step {
+    /// Adds a header, unless the engine sets it. False if HTTP does not allow it.
+    pub(super) fn add_header(&mut self, name: &str, value: Text) -> bool {
+        let (Ok(name), Ok(_)) = (name.parse::<HeaderName>(), value.to_string().parse::<HeaderValue>()) else {
+            return false;
+        };
+        if !AUTOMATIC_HEADERS.contains(&name.as_str()) {
+            let earlier = self.headers.remove(name.as_str());
+            let separator = if name == "cookie" { "; " } else { ", " };
+            self.headers.insert(name.to_string(), Text::join(earlier.into_iter().chain([value]), separator));
+        }
+        true
+    }
+
+    /// Every template in it.
+    pub(super) fn texts(&mut self) -> Vec<&mut Text> {
+        let mut all = vec![&mut self.path];
+        all.extend(self.headers.values_mut());
+        all.extend(self.basic_auth.iter_mut().flat_map(|(user, password)| [user, password]));
+        match &mut self.body {
+            Some(Body::Text(text)) => all.push(text),
+            Some(Body::Form(fields)) => all.extend(fields.values_mut()),
+            Some(Body::Multipart(parts)) => all.extend(parts.iter_mut().flat_map(|part| &mut part.value)),
+            Some(Body::File(_) | Body::Bytes(_)) | None => {}
+        }
+        all
+    }
+
+    fn lines(&self, shared: &BTreeMap<&str, &Text>) -> Vec<String> {
+        let mut lines = Vec::new();
+        if self.method != "GET" || self.body.is_some() {
+            lines.push(format!("method = {}", quoted(&self.method)));
+        }
+        lines.push(format!("path = {}", quoted(&self.path)));
+        let own = self.headers.iter().filter(|(name, _)| !shared.contains_key(name.as_str()));
+        lines.extend(own.map(|(name, value)| format!("headers.{} = {}", key(name), quoted(value))));
+        if let Some((user, password)) = &self.basic_auth {
+            lines.push(format!(
+                "basic_auth = {{ user = {}, password = {} }}",
+                quoted(user),
+                quoted(password)
+            ));
+        }
+        let has_links = !self.linked_names.is_empty();
+        lines.extend(has_links.then(|| "placeholders_in_names = true".to_owned()));
+        let name_of = |name: &str| match self.linked_names.get(name) {
+            Some(linked) => linked.to_string(),
+            None if has_links => Text::from(name).to_string(),
+            None => name.to_owned(),
+        };
+        match &self.body {
+            Some(Body::Text(text)) => lines.push(format!("body = {}", quoted(text))),
+            Some(Body::Bytes(bytes)) => lines.push(format!("body_base64 = \"{}\"", BASE64.encode(bytes))),
+            Some(Body::File(file)) => lines.push(format!("body_file = {}", quoted(file))),
+            Some(Body::Form(fields)) => {
+                lines.extend(
+                    fields
+                        .iter()
+                        .map(|(name, value)| format!("form.{} = {}", key(&name_of(name)), quoted(value))),
+                );
+            }
+            Some(Body::Multipart(parts)) => {
+                let parts: String =
+                    parts.iter().map(|part| format!("  {},\n", part.table(&name_of(&part.name)))).collect();
+                lines.push(format!("multipart = [\n{parts}]"));
+            }
+            None => {}
+        }
+        lines.extend(self.follows_redirects.map(|follows| format!("follow_redirects = {follows}")));
+        match &self.statuses[..] {
+            [] => {}
+            [status] => lines.push(format!("status = {status}")),
+            several => lines.push(format!("status = {several:?}")),
+        }
+        lines.extend(self.extract.iter().map(|(name, place)| format!("extract.{name} = {}", place.value())));
+        lines.extend(self.weight.map(|weight| format!("weight = {weight}")));
+        lines.extend((self.think_ms > 0).then(|| format!("think = \"{}ms\"", self.think_ms)));
+        lines
+    }
+}
+
+impl Part {
+    fn table(&self, name: &String) -> String {
+        inline_table(&[
+            ("name", Some(name)),
+            ("value", self.value.as_ref().map(Text::to_string).as_ref()),
+            ("file", self.file.as_ref()),
+            ("base64", self.bytes.as_ref().map(|bytes| BASE64.encode(bytes)).as_ref()),
+            ("filename", self.filename.as_ref()),
+            ("content_type", self.content_type.as_ref()),
+        ])
+    }
+}
+
+/// A key as one more step of a JSON pointer.
+pub(super) fn pointer_step(key: &str) -> String {
+    format!("/{}", key.replace('~', "~0").replace('/', "~1"))
+}
+
+impl Extraction {
+    fn value(&self) -> String {
+        match self {
+            Self::Pointer(pointer) => quoted(pointer),
+            Self::Pattern(pattern) => inline_table(&[("pattern", Some(pattern))]),
+            Self::Header { name, pattern } => {
+                inline_table(&[("header", Some(name)), ("pattern", pattern.as_ref())])
+            }
+        }
+    }
+}
+
+impl Draft {
+    /// How many requests it has.
+    pub fn requests(&self) -> usize {
+        self.steps.len()
+    }
+
+    /// The path that all its requests' paths follow, such as `/v1`.
+    pub fn base(&self) -> &str {
+        &self.base
+    }
+
+    /// The environment variables that it reads.
+    pub fn variables(&self) -> impl Iterator<Item = &str> {
+        self.variables.keys().map(String::as_str)
+    }
+
+    /// What the source has and the draft does not, each with the reason.
+    pub fn left_out(&self) -> &[String] {
+        &self.left_out
+    }
+
+    /// The scenario file. Its first lines suggest running it with `command`, such as `seedstorm load`.
+    pub fn to_toml(&self, command: &str) -> String {
+        // The command names no host: pasted as it is, it would send writes to the service that the source describes.
+        let url = shell_word(&format!("URL{}", self.base));
+        let flags: String = self.flags.iter().map(|flag| format!(" {}", shell_word(flag))).collect();
+        let mut out = comment(&format!("Drafted from {}.", self.source));
+        out += "# Review it, then run it with the URL of a test instance, such as http://127.0.0.1:8080:\n";
+        out += &comment(&format!("  {command} {url} --scenario FILE --rps 10{flags}"));
+        if !self.variables.is_empty() {
+            out += "# It reads these environment variables:\n";
+            out.extend(self.variables.iter().map(|(name, place)| comment(&format!("  {name}: {place}"))));
+        }
+        let shared = self.shared_headers();
+        if !shared.is_empty() {
+            out += "\n[headers]\n";
+            out.extend(shared.iter().map(|(name, value)| format!("{} = {}\n", key(name), quoted(value))));
+        }
+        if self.is_flow {
+            out += "\n[[flow]]\nname = \"recording\"\n";
+        }
+        let mut names = Names::default();
+        for step in &self.steps {
+            out += "\n";
+            out.extend(step.comments.iter().map(|text| comment(text)));
+            out += if self.is_flow { "[[flow.step]]\n" } else { "[[request]]\n" };
+            out += &format!("name = {}\n", quoted(&names.unique(&one_line(&step.name), " #")));
+            out.extend(step.lines(&shared).into_iter().map(|line| line + "\n"));
+        }
+        if !self.left_out.is_empty() {
+            out += "\n";
+            out.extend(self.left_out.iter().map(|reason| comment(&format!("Left out: {reason}"))));
+        }
+        out
+    }
+
+    /// The headers that all steps have. Those at the top of a file do not reach a step with a URL of its own.
+    fn shared_headers(&self) -> BTreeMap<&str, &Text> {
+        let is_local = |step: &Step| step.path.to_string().starts_with('/');
+        let [first, _, ..] = &self.steps[..] else { return BTreeMap::new() };
+        if !self.steps.iter().all(is_local) {
+            return BTreeMap::new();
+        }
+        let shared = first.headers.iter().filter(|(name, value)| {
+            *name != "content-type" && self.steps.iter().all(|step| step.headers.get(*name) == Some(*value))
+        });
+        shared.map(|(name, value)| (name.as_str(), value)).collect()
+    }
+}
+
+/// Hands out names that differ from each other.
+#[derive(Debug, Default)]
+pub(super) struct Names {
+    taken: BTreeSet<String>,
+    /// The last number that each name got.
+    numbers: BTreeMap<String, usize>,
+}
+
+impl Names {
+    /// The name itself, or else with a number after `separator`.
+    pub(super) fn unique(&mut self, wanted: &str, separator: &str) -> String {
+        let mut name = wanted.to_owned();
+        while !self.taken.insert(name.clone()) {
+            let number = self.numbers.entry(wanted.to_owned()).or_insert(1);
+            *number += 1;
+            name = format!("{wanted}{separator}{number}");
+        }
+        name
+    }
+}
+
+/// Letters and digits, with one `_` for each run of anything else.
+pub(super) fn identifier(text: &str) -> String {
+    let words = text.split(|letter: char| !letter.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
+    words.collect::<Vec<_>>().join("_").chars().take(64).collect()
+}
+
+/// Without anything that would end a comment or steer a terminal.
+pub(super) fn one_line(text: &str) -> String {
+    let plain = |letter: char| if letter.is_control() || letter.is_whitespace() { ' ' } else { letter };
+    let cut = text.chars().nth(COMMENT_MAX).map(|_| '…');
+    text.chars().take(COMMENT_MAX).map(plain).chain(cut).collect()
+}
+
+fn comment(text: &str) -> String {
+    format!("# {}\n", one_line(text))
+}
+
+fn shell_word(text: &str) -> String {
+    shlex::try_quote(&one_line(text)).map(String::from).unwrap_or_default()
+}
+
+/// A TOML string on one line, which a key and an inline table need.
+fn quoted(text: &impl ToString) -> String {
+    let text = text.to_string();
+    if text.contains(['"', '\\']) && !text.contains(|letter: char| letter == '\'' || letter.is_control()) {
+        return format!("'{text}'");
+    }
+    // TOML has JSON's escapes, and needs one for DEL as well.
+    let escaped = |letter: char| match letter.is_control() {
+        true => format!("\\u{:04x}", u32::from(letter)),
+        false => letter.to_string(),
+    };
+    Value::from(text).to_string().chars().map(escaped).collect()
+}
+
+fn key(name: &str) -> String {
+    let is_bare =
+        !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
+    if is_bare { name.to_owned() } else { quoted(&name) }
+}
+
+fn inline_table(fields: &[(&str, Option<&String>)]) -> String {
+    let fields = fields.iter().filter_map(|(name, value)| Some(format!("{name} = {}", quoted((*value)?))));
+    format!("{{ {} }}", fields.collect::<Vec<_>>().join(", "))
+}

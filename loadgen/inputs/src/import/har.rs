@@ -1,0 +1,322 @@
+//! The requests of a HAR file, as browsers and proxies save one.
+
+use super::draft::{Body, FORM, Part, Purpose};
+use super::recording::{Exchange, Payload, Recording, Response, header, is_garbled};
+use super::text::component;
+use super::{Draft, ImportError, Selection};
+use chrono::{DateTime, FixedOffset};
+use data_encoding::BASE64_MIME;
+use seedstorm_openapi::{VALUES_MAX, has_too_many_values, items};
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Headers that belong to the recorded browser, its cache, its cookies or the recorded site's address.
+const DROPPED: [&str; 17] = [
+    ":",
+    "sec-",
+    "proxy-",
+    "cookie",
+    "origin",
+    "referer",
+    "if-none-match",
+    "if-modified-since",
+    "cache-control",
+    "pragma",
+    "priority",
+    "dnt",
+    "keep-alive",
+    "upgrade-insecure-requests",
+    "traceparent",
+    "tracestate",
+    "alt-used",
+];
+const ASSET_KINDS: [&str; 6] = ["image", "script", "stylesheet", "font", "media", "manifest"];
+const ASSET_TYPES: [&str; 7] = ["image/", "font", "audio/", "video/", "text/css", "javascript", "/wasm"];
+const ASSET_ENDINGS: [&str; 15] = [
+    "js", "mjs", "css", "map", "png", "jpg", "jpeg", "gif", "webp", "avif", "svg", "ico", "woff", "woff2",
+    "ttf",
+];
+
+/// Drafts a flow from the text of a HAR file.
+///
+/// # Errors
+/// If it is not a HAR file, or has no request that is kept, or too many.
+pub fn from_har(text: &str, selection: &Selection) -> Result<Draft, ImportError> {
+    draft(text, selection, Purpose::Load)
+}
+
+pub(super) fn draft(text: &str, selection: &Selection, purpose: Purpose) -> Result<Draft, ImportError> {
+    let invalid = |reason: String| ImportError::Invalid(format!("not a HAR file: {reason}"));
+    if has_too_many_values(text) {
+        return Err(ImportError::Invalid(format!("more than {VALUES_MAX} values; record a shorter visit")));
+    }
+    let har: Value =
+        serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(|it| invalid(it.to_string()))?;
+    let entries =
+        har["log"]["entries"].as_array().ok_or_else(|| invalid("it has no `log.entries`".to_owned()))?;
+    let mut recording = recording(entries, selection, purpose)?;
+    recording.left_out.extend(earlier_cookies(&in_order(entries)));
+    if purpose == Purpose::Replay {
+        recording.restore_bearer_tokens();
+    }
+    let mut draft = recording.draft("a HAR file", selection)?;
+    for step in &mut draft.steps {
+        let files = match &step.body {
+            Some(Body::Multipart(parts)) => parts.iter().filter_map(|part| part.file.as_ref()).collect(),
+            Some(Body::File(file)) => vec![file],
+            _ => Vec::new(),
+        };
+        let advice =
+            |file: &String| format!("The recording lacks the bytes of {file}; put it beside this file.");
+        step.comments.extend(files.into_iter().map(advice));
+    }
+    // One request needs a flow too, for its cookie jar.
+    draft.is_flow = true;
+    Ok(draft)
+}
+
+/// Each with its number in the file. The format only recommends the order of time.
+fn in_order(entries: &[Value]) -> Vec<(usize, &Value)> {
+    let mut entries: Vec<_> = (1..).zip(entries).collect();
+    if entries.iter().all(|(_, entry)| start_ms(entry).is_some()) {
+        entries.sort_by_cached_key(|(_, entry)| start_ms(entry));
+    }
+    entries
+}
+
+pub(super) fn recording(
+    entries: &[Value],
+    selection: &Selection,
+    purpose: Purpose,
+) -> Result<Recording, ImportError> {
+    let mut recording = Recording { purpose, ..Recording::default() };
+    let mut skipped: BTreeMap<&str, usize> = BTreeMap::new();
+    let mut without_a_reply = Vec::new();
+    // Converters and editors write requests only, with no response or with an empty one.
+    let has_responses = entries.iter().any(|entry| number(&entry["response"]["status"]) > 0.0);
+    for (place, entry) in in_order(entries) {
+        let request = &entry["request"];
+        let broken = |reason: &str| ImportError::Invalid(format!("entry {place}: {reason}; export it again"));
+        // Nobody reviews a replay, in which the later steps would fail for no visible reason.
+        if purpose == Purpose::Replay
+            && (!text(&request["url"]).contains(':') || text(&request["method"]).is_empty())
+        {
+            return Err(broken("its request lacks a `method` or a whole `url`"));
+        }
+        match exchange(entry, has_responses, selection, purpose) {
+            Ok(mut exchange) => {
+                exchange.body = payload(request, &exchange.headers, place).map_err(broken)?;
+                let is_lacking = exchange.body.is_none() && body_length(request, &exchange.headers) > 0;
+                if is_lacking && purpose == Purpose::Replay {
+                    let method = exchange.method;
+                    recording.left_out.push(format!(
+                        "the {method} of entry {place}, whose body was not recorded; add its `postData`, or record \
+                         with the browser's own tools"
+                    ));
+                    continue;
+                } else if is_lacking {
+                    exchange.comments.push("Its body was not recorded; add it with `body_file`.".to_owned());
+                    *skipped.entry("bodies that were not recorded").or_default() += 1;
+                }
+                recording.shows_cookies |= has_responses && header(&exchange.headers, "cookie").is_some();
+                without_a_reply.extend(lacks_its_body(&entry["response"]).then_some(place));
+                recording.exchanges.push(exchange);
+            }
+            Err(reason) => *skipped.entry(reason).or_default() += 1,
+        }
+    }
+    // An export without credentials has none of these headers. So this client has ignored its cookies.
+    let has = |name, headers: &[(String, String)]| header(headers, name).is_some();
+    let mut all = recording.exchanges.iter();
+    recording.shows_cookies |= all.clone().any(|it| has("authorization", &it.headers))
+        && all.any(|it| it.response.as_ref().is_some_and(|it| has("set-cookie", &it.headers)));
+    recording.left_out.extend(skipped.into_iter().map(|(reason, count)| format!("{reason} ({count})")));
+    if let (Some(first), Purpose::Replay) = (without_a_reply.first(), purpose) {
+        recording.left_out.push(format!(
+            "the ids and tokens in replies whose bodies were not recorded ({}), from entry {first} on",
+            without_a_reply.len()
+        ));
+    }
+    Ok(recording)
+}
+
+/// A browser drops the body of a reply when the page is left at once, and all of them if told to.
+fn lacks_its_body(response: &Value) -> bool {
+    let content = &response["content"];
+    (200.0..204.0).contains(&number(&response["status"]))
+        && ["json", "html"].iter().any(|it| text(&content["mimeType"]).contains(it))
+        && text(&content["text"]).is_empty()
+        && number(&content["size"]) != 0.0
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+/// Some converters write numbers as strings.
+fn number(value: &Value) -> f64 {
+    value.as_f64().or_else(|| text(value).parse().ok()).unwrap_or(0.0)
+}
+
+fn headers(message: &Value) -> Vec<(String, String)> {
+    let pair = |it: &Value| (text(&it["name"]).to_ascii_lowercase(), text(&it["value"]).to_owned());
+    items(&message["headers"]).iter().map(pair).collect()
+}
+
+fn start_ms(entry: &Value) -> Option<i64> {
+    Some(text(&entry["startedDateTime"]).parse::<DateTime<FixedOffset>>().ok()?.timestamp_millis())
+}
+
+/// The error names the kind of request that is left out.
+fn exchange(
+    entry: &Value,
+    has_responses: bool,
+    selection: &Selection,
+    purpose: Purpose,
+) -> Result<Exchange, &'static str> {
+    let (request, response) = (&entry["request"], &entry["response"]);
+    let mut exchange = Exchange::new(text(&request["url"])).ok_or("URLs that are not http:// or https://")?;
+    exchange.method = text(&request["method"]).to_ascii_uppercase();
+    exchange.headers = headers(request);
+    // Editors keep the query apart from the URL.
+    if exchange.url.query().is_none() && !items(&request["queryString"]).is_empty() {
+        exchange.url.set_query(Some(&encoded(items(&request["queryString"]))));
+    }
+    exchange.method.parse::<http::Method>().map_err(|_| "requests without a valid method")?;
+    let status = number(&response["status"]) as u16;
+    let (is_replay, is_read) = (purpose == Purpose::Replay, exchange.method == "GET");
+    if !selection.assets && is_read && is_asset(entry, exchange.url.path()) {
+        return Err(if is_replay { "static assets" } else { "static assets, which --assets keeps" });
+    } else if is_replay && (status == 429 || is_read && status >= 500) {
+        return Err("requests that were rate-limited, and reads that got a server error");
+    } else if header(&exchange.headers, "access-control-request-method").is_some() {
+        return Err("CORS preflights");
+    } else if status == 101
+        || exchange.method == "CONNECT"
+        || text(&response["content"]["mimeType"]).contains("event-stream")
+    {
+        return Err("WebSockets, tunnels and event streams");
+    } else if status < 200
+        && (has_responses && !response["status"].is_null() || response["_error"].is_string())
+    {
+        return Err("requests that got no response");
+    }
+    let is_checked =
+        |name: &str| ["cookie", "origin", "referer"].contains(&name) || name == "if-none-match" && !is_read;
+    exchange.headers.retain(|(name, _)| {
+        is_replay && is_checked(name) || name != "te" && !DROPPED.iter().any(|start| name.starts_with(start))
+    });
+    let data = &request["postData"];
+    if header(&exchange.headers, "content-type").is_none() && !text(&data["mimeType"]).is_empty() {
+        exchange.headers.push(("content-type".to_owned(), text(&data["mimeType"]).to_owned()));
+    }
+    let took_ms = number(&entry["time"]).max(0.0) as i64;
+    exchange.span_ms = start_ms(entry).map(|start| start..start.saturating_add(took_ms));
+    let content = &response["content"];
+    let body = match text(&content["encoding"]) {
+        "base64" => BASE64_MIME
+            .decode(text(&content["text"]).as_bytes())
+            .ok()
+            .and_then(|it| String::from_utf8(it).ok()),
+        _ => Some(text(&content["text"]).to_owned()),
+    };
+    exchange.response = (status >= 200).then(|| Response {
+        status,
+        headers: headers(response),
+        body: body.unwrap_or_default(),
+    });
+    Ok(exchange)
+}
+
+/// Whether a response of this media type is a part of a page, such as an image, which no draft asks for.
+pub fn is_asset_type(media_type: &str) -> bool {
+    ASSET_TYPES.iter().any(|part| media_type.contains(part))
+}
+
+fn is_asset(entry: &Value, path: &str) -> bool {
+    let media_type = text(&entry["response"]["content"]["mimeType"]).to_ascii_lowercase();
+    let ending = path.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase()).unwrap_or_default();
+    ASSET_KINDS.contains(&text(&entry["_resourceType"]))
+        || is_asset_type(&media_type)
+        || ASSET_ENDINGS.contains(&ending.as_str()) && !media_type.contains("json")
+}
+
+/// The bytes of a body or a part, if its `holder` says that it is in Base64. The format has no field for that, so each
+/// tool has its own.
+fn declared_base64(holder: &Value, value: &str) -> Result<Option<Vec<u8>>, &'static str> {
+    let is_declared = ["encoding", "_encoding", "comment"]
+        .iter()
+        .any(|key| text(&holder[key]).eq_ignore_ascii_case("base64"));
+    let data_url = value.strip_prefix("data:").filter(|_| holder["fileName"].is_string());
+    let encoded =
+        data_url.and_then(|url| Some(url.split_once(";base64,")?.1)).or(is_declared.then_some(value));
+    encoded
+        .map(|it| BASE64_MIME.decode(it.as_bytes()))
+        .transpose()
+        .map_err(|_| "its `postData` is not valid Base64")
+}
+
+fn body_length(request: &Value, headers: &[(String, String)]) -> usize {
+    let length = header(headers, "content-length").and_then(|it| it.parse().ok());
+    length.unwrap_or(number(&request["bodySize"]) as usize)
+}
+
+/// `place` is the number of its entry, which names the file for a body whose bytes are lost.
+fn payload(
+    request: &Value,
+    headers: &[(String, String)],
+    place: usize,
+) -> Result<Option<Payload>, &'static str> {
+    let (data, content_type) = (&request["postData"], header(headers, "content-type").unwrap_or(FORM));
+    let (parameters, body) = (items(&data["params"]), text(&data["text"]));
+    let length = body_length(request, headers);
+    // Some tools do not say that they have encoded a body, but its length does.
+    let undeclared =
+        || BASE64_MIME.decode(body.as_bytes()).ok().filter(|bytes| length > 0 && bytes.len() == length);
+    Ok(if !body.is_empty() {
+        Some(match declared_base64(data, body)?.or_else(undeclared) {
+            Some(bytes) => Payload::of_bytes(bytes, content_type),
+            None if !content_type.starts_with("multipart/") && is_garbled(body, Some(content_type)) => {
+                Payload::File(format!("body-{place}.bin"))
+            }
+            None => Payload::Text(body.to_owned()),
+        })
+    } else if parameters.is_empty() {
+        None
+    } else if content_type.starts_with("multipart/") {
+        let part = |it: &Value| {
+            let (name, value) = (text(&it["name"]), text(&it["value"]));
+            let (filename, content_type) = (it["fileName"].as_str(), it["contentType"].as_str());
+            declared_base64(it, value).map(|bytes| match bytes {
+                Some(bytes) => Part::exact(name, bytes, filename, content_type),
+                None => Part::recorded(name, value, filename, content_type),
+            })
+        };
+        Some(Payload::Multipart(parameters.iter().map(part).collect::<Result<_, _>>()?))
+    } else {
+        Some(Payload::Text(encoded(parameters)))
+    })
+}
+
+/// As a query or a form.
+fn encoded(parameters: &[Value]) -> String {
+    let pair = |it: &Value| format!("{}={}", component(text(&it["name"])), component(text(&it["value"])));
+    parameters.iter().map(pair).collect::<Vec<_>>().join("&")
+}
+
+/// A flow starts with an empty jar, so it lacks the cookies that the browser had before the recording.
+fn earlier_cookies(entries: &[(usize, &Value)]) -> Option<String> {
+    let name = |cookie: &str| cookie.split_once('=').map(|(name, _)| name.trim().to_owned());
+    let (mut set, mut earlier) = (BTreeSet::new(), BTreeSet::new());
+    for (_, entry) in entries {
+        for (_, cookies) in headers(&entry["request"]).iter().filter(|(name, _)| name == "cookie") {
+            earlier.extend(cookies.split(';').filter_map(name).filter(|name| !set.contains(name)));
+        }
+        for (_, cookies) in headers(&entry["response"]).iter().filter(|(name, _)| name == "set-cookie") {
+            set.extend(cookies.lines().filter_map(name));
+        }
+    }
+    let advice = "if one holds the session, record from the login on";
+    (!earlier.is_empty())
+        .then(|| format!("cookies that no recorded response set ({}); {advice}", earlier.len()))
+}

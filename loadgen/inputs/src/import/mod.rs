@@ -1,0 +1,42 @@
+//! Drafts of scenario files, from an OpenAPI document, curl commands, a Postman collection or a HAR file.
+//!
+//! A draft names what it leaves out, and holds `${env:NAME}` where its source had a secret. Only `source` reads files.
+//!
+//! | file | holds |
+//! |---|---|
+//! | `text` | text with placeholders, in which the source's own text stays text |
+//! | `draft` | the requests of a draft, and the TOML that they are written as |
+//! | `secrets` | which values are secrets, and the variables that stand for them |
+//! | `nouns` | what a name is about, by which ids are linked |
+//! | `openapi` | a request for each operation of a document |
+//! | `recording` | from requests that were really sent to those of a draft |
+//! | `curl`, `har` | such requests, from command lines and from a browser's archive |
+//! | `postman` | such requests, from a collection |
+//! | `traffic` | such requests, from what a test suite sent |
+//! | `replay` | any of these as one flow that runs unedited |
+//! | `source` | reads files, within limits |
+
+mod curl;
+mod draft;
+mod error;
+mod har;
+mod nouns;
+mod openapi;
+mod postman;
+mod recording;
+mod replay;
+mod secrets;
+mod source;
+mod text;
+mod traffic;
+
+pub use curl::from_curl;
+pub use draft::{Draft, Provenance};
+pub use error::ImportError;
+pub use har::{from_har, is_asset_type};
+pub use openapi::from_openapi;
+pub use postman::from_postman;
+pub use recording::Selection;
+pub use replay::{Replay, is_importable};
+pub use source::{read_beside, read_input};
+pub use traffic::Traffic;

@@ -1,0 +1,34 @@
+//! The requests that a test suite was seen to send, read like the entries of a HAR file.
+
+use super::draft::Purpose;
+use super::recording::REQUESTS_MAX;
+use super::{Draft, ImportError, Selection, har};
+use serde_json::Value;
+
+/// What was overheard on the connections to an application.
+pub struct Traffic {
+    /// The answered requests, as entries of a HAR file.
+    pub entries: Vec<Value>,
+    /// How many requests have no entry.
+    pub incomplete: usize,
+    /// How many connections carried another protocol.
+    pub foreign: usize,
+}
+
+pub(super) fn draft(Traffic { entries, incomplete, foreign }: Traffic) -> Result<Draft, ImportError> {
+    let mut recording = har::recording(&entries, &Selection::default(), Purpose::Replay)?;
+    recording.shows_cookies = true;
+    let classes = [
+        ("connections with something other than plain HTTP/1.1".to_owned(), foreign),
+        ("requests that were incomplete, too long or unanswered".to_owned(), incomplete),
+        (
+            format!("requests after the first {REQUESTS_MAX}"),
+            recording.exchanges.len().saturating_sub(REQUESTS_MAX),
+        ),
+    ];
+    recording
+        .left_out
+        .extend(classes.iter().filter(|it| it.1 > 0).map(|(what, count)| format!("{what} ({count})")));
+    recording.exchanges.truncate(REQUESTS_MAX);
+    recording.draft("a test suite", &Selection::default())
+}

@@ -1,0 +1,98 @@
+//! What each build contains, and that none compiles again what another has compiled. Asks `cargo tree`.
+
+use crate::source::root;
+use crate::{EDGES, assert_none};
+use std::collections::BTreeSet;
+use std::fs;
+use std::process::Command;
+
+/// What `cargo tree` lists for these arguments: a line for each package, with its directory and its features.
+fn tree(arguments: &str) -> BTreeSet<String> {
+    tree_with("--cfg=madsim", arguments)
+}
+
+fn tree_with(rustflags: &str, arguments: &str) -> BTreeSet<String> {
+    let mut cargo = Command::new(std::env::var("CARGO").unwrap_or_else(|_| "cargo".into()));
+    cargo
+        .args(["tree", "--locked", "--prefix", "none", "--format", "{p} [{f}]"])
+        .env("CARGO_ENCODED_RUSTFLAGS", rustflags);
+    let output = cargo.args(arguments.split(' ')).current_dir(root()).output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let lines = String::from_utf8(output.stdout).unwrap();
+    lines.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+}
+
+#[test]
+fn the_plain_build_holds_no_simulation() {
+    for package in ["server", "loadgen"] {
+        let tree = tree(&format!("-e normal -p {package}"));
+        assert!(
+            tree.iter().any(|line| line.starts_with("seedstorm-rt v")),
+            "{package} builds on rt: {tree:?}"
+        );
+        let found = tree.into_iter().filter(|line| line.starts_with("madsim")).collect();
+        assert_none(&format!("without the feature `sim`, {package} must not contain madsim:"), found);
+    }
+    // Nor does a dev-dependency switch it on for everybody.
+    let plain = tree("-e normal,build,dev");
+    let others = ["seedstorm-cli", "seedstorm-kernel", "test-features", "all-prerequisites"];
+    let all_but = tree(&format!("--workspace --exclude {}", others.join(" --exclude ")));
+    assert_eq!(plain, all_but, "all but {others:?} are default members");
+    let simulated = plain.into_iter().filter(|line| line.starts_with("seedstorm-rt v"));
+    let simulated = simulated.filter(|line| line.rsplit('[').next().is_some_and(|it| it.contains("sim")));
+    assert_none("plain `cargo test` and `cargo clippy` must build rt without `sim`:", simulated.collect());
+}
+
+#[test]
+fn the_harness_and_its_tests_need_nothing_of_the_cluster() {
+    let nodes = format!("({}/", root().canonicalize().unwrap().join("nodes").display());
+    assert!(tree("-p storm").iter().any(|line| line.contains(&nodes)), "{nodes} is how the tree names them");
+    let harness = "-p seedstorm -p seedstorm-runner -p seedstorm-cli -p seedstorm-load -p sim-tests";
+    let found = tree(&format!("--all-features {harness}")).into_iter();
+    let found = found.filter(|line| line.contains(&nodes) || line.starts_with("raft"));
+    assert_none("nothing that an outside user needs may import nodes/:", found.collect());
+    let simulation = tree_with("", "-e normal,build -p seedstorm-cli")
+        .into_iter()
+        .filter(|line| line.starts_with("madsim"));
+    assert_none("`seedstorm` installs without `--cfg madsim`:", simulation.collect());
+}
+
+#[test]
+fn loadgen_after_storm_compiles_no_dependency_again() {
+    let [storm, loadgen] =
+        ["storm", "loadgen"].map(|it| tree(&format!("-e normal,build --features sim -p {it}")));
+    assert_none(
+        "give these the features that storm gives them:",
+        loadgen.difference(&storm).cloned().collect(),
+    );
+}
+
+#[test]
+fn testing_one_package_after_the_workspace_compiles_no_dependency_again() {
+    let workspace = tree("--workspace --features sim");
+    let mut complaints = Vec::new();
+    // `compat` may never be edited, so it cannot ask for features.
+    for (_, folder, _) in EDGES.iter().filter(|(name, ..)| *name != "compat") {
+        let manifest = fs::read_to_string(root().join(folder).join("Cargo.toml")).unwrap();
+        let name = manifest.split("name = \"").nth(1).and_then(|rest| rest.split('"').next()).unwrap();
+        let features = if manifest.contains("\nsim = ") { " --features sim" } else { "" };
+        let alone = tree(&format!("-p {name}{features}"));
+        let others = alone.difference(&workspace).filter(|line| !line.starts_with(&format!("{name} v")));
+        complaints.extend(others.map(|line| format!("{name} builds {line}")));
+    }
+    assert_none(
+        "the workspace gives these more features; ask for those in tests/features, or forward the feature `sim`:",
+        complaints,
+    );
+}
+
+#[test]
+fn the_profiles_stay_short() {
+    let texts = ["Cargo.toml", ".cargo/config.toml", ".cargo/rustc-wrapper", ".ci/steps.sh"]
+        .map(|name| fs::read_to_string(root().join(name)).unwrap());
+    let count = texts.iter().flat_map(|text| text.lines()).filter(|line| line.contains(LEVEL)).count();
+    assert!(count <= 40, "{count} lines set a level; move cold code into a cold package (docs/building.md)");
+}
+
+/// Written apart, so that this file does not count.
+const LEVEL: &str = concat!("opt", "-level");
