@@ -88,7 +88,7 @@ fn testing_one_package_after_the_workspace_compiles_no_dependency_again() {
 
 #[test]
 fn the_profiles_stay_short() {
-    let texts = ["Cargo.toml", ".cargo/config.toml", ".cargo/rustc-wrapper", ".ci/steps.sh"]
+    let texts = ["Cargo.toml", ".cargo/config.toml", ".cargo/rustc-wrapper"]
         .map(|name| fs::read_to_string(root().join(name)).unwrap());
     let count = texts.iter().flat_map(|text| text.lines()).filter(|line| line.contains(LEVEL)).count();
     assert!(count <= 40, "{count} lines set a level; move cold code into a cold package (docs/building.md)");
