@@ -101,7 +101,7 @@ jobs:
           cd example
           ../unpacked/seedstorm init
           ../unpacked/seedstorm test --seeds 5
-          ../unpacked/storm --seeds 5 --no-load
+          ../unpacked/cluster/storm --seeds 5 --no-load
 
   oldest:
     # On glibc 2.28, the oldest that a release runs on.

@@ -26,6 +26,9 @@ pub trait SharedSort<T> {
 
 impl<T> SharedSort<T> for [T] {
     fn shared_sort_by(&mut self, mut compare: impl FnMut(&T, &T) -> Ordering) {
+        if self.len() < 2 {
+            return;
+        }
         let sources = sorted_places(self.len(), &mut |one, other| compare(&self[one], &self[other]));
         permute(sources, &mut |one, other| self.swap(one, other));
     }

@@ -80,15 +80,16 @@ impl Simulation {
         let (result, pulse) = (Arc::<Outcome<T>>::default(), Arc::<Pulse>::default());
         pulse.result.get_or_init(|| result.clone());
         let running = Running::new(result.clone(), pulse.clone(), options.wall_limit);
-        // `main` is boxed, and its output goes round `simulate`, so that this is all that each caller compiles.
+        // Only this closure is generic. It boxes `main` and keeps the output, so `simulate` is compiled once.
         let simulation = move |pulse: &Arc<Pulse>| {
             let output = &Cell::new(None);
             let main: Main<'_> =
                 Box::new(move |world| Box::pin(async move { output.set(Some(main(world).await)) }));
             simulate(seed, options, main, pulse, &|ending| {
-                let outcome = output.take().map(Ok);
-                let outcome = ending.err().map(Err).or(outcome);
-                result.lock().get_or_insert_with(|| outcome.expect("the supervisor has ended"));
+                let take = |()| output.take().expect("the supervisor has ended");
+                result.lock().get_or_insert_with(|| ending.map(take));
+                // The output of an abandoned run is dropped while its world is still there.
+                drop(output.take());
             });
         };
         start_thread(seed, pulse, Box::new(simulation))?;

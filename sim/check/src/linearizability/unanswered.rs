@@ -73,7 +73,8 @@ impl Unanswered {
         if !self.changing(called).is_empty() {
             numbers.extend(self.changing(called).iter().chain(&self.enabling));
         }
-        numbers.shared_sort();
+        // This is in the inner loop of the search, where the shared sort would allocate.
+        numbers.sort_unstable();
         numbers.dedup();
         let is_next = |number: usize| self.twins[number].is_none_or(|twin| used.has(twin));
         numbers.retain(|number| *number < called && !used.has(*number) && is_next(*number));

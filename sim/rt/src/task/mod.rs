@@ -31,10 +31,16 @@ where
     F::Output: Send + 'static,
 {
     #[cfg(feature = "sim")]
-    return JoinHandle::of_any(spawn_any(Box::pin(::futures::FutureExt::map(future, into_any))));
+    return JoinHandle::of_any(spawn_any(with_any_output(Box::pin(future))));
     #[cfg(not(feature = "sim"))]
     #[allow(clippy::disallowed_methods, reason = "this is the door the lint points to")]
     JoinHandle(Handle::Real(tokio::spawn(future)))
+}
+
+/// Takes a boxed future, which cannot be inlined here. So backtraces and diagnoses still name the task's own function.
+#[cfg(feature = "sim")]
+fn with_any_output<T: Send + 'static>(future: kernel::task::Erased<T>) -> kernel::task::Erased<AnyOutput> {
+    Box::pin(async move { into_any(future.await) })
 }
 
 /// Compiled once, where a generic function would instantiate both executors for every type of output.

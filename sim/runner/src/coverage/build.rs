@@ -82,7 +82,8 @@ impl Workspace {
         let target = self.target();
         let dependents: Vec<&str> =
             self.with_dependents(packages).into_iter().chain([program.package]).collect();
-        let mut cargo = wrapped(program, packages, (&target, "dev"), include_str!("rustc.sh"))?;
+        // `test` is the same as `dev`, unless a workspace optimises it for its simulations.
+        let mut cargo = wrapped(program, packages, (&target, "test"), include_str!("rustc.sh"))?;
         cargo.env("SEEDSTORM_DEPENDENTS", dependents.join(" "));
         // A build script that uses a chosen package would leave its counts among the sources.
         compile(cargo.env("LLVM_PROFILE_FILE", target.join("build.profraw")))?;

@@ -18,7 +18,7 @@ both_arms! {
 #[cfg(feature = "sim")]
 #[test]
 fn who_answers_nobody_any_more_is_left_alone() {
-    crate::arms::run_simulated(attack_who_answers_once);
+    crate::arms::run_simulated(|place| Box::pin(attack_who_answers_once(place)));
 }
 
 #[cfg(feature = "sim")]

@@ -18,11 +18,11 @@ use tokio::sync::{mpsc, oneshot};
 macro_rules! both_arms {
     ($($body:ident),+ $(,)?) => {
         mod real {
-            $(#[test] fn $body() { crate::arms::run_real(super::$body); })+
+            $(#[test] fn $body() { crate::arms::run_real(|place| Box::pin(super::$body(place))); })+
         }
         #[cfg(feature = "sim")]
         mod simulated {
-            $(#[test] fn $body() { crate::arms::run_simulated(super::$body); })+
+            $(#[test] fn $body() { crate::arms::run_simulated(|place| Box::pin(super::$body(place))); })+
         }
     };
 }
@@ -31,6 +31,8 @@ macro_rules! both_arms {
 const PATIENCE: Duration = Duration::from_secs(60);
 
 type Task = Pin<Box<dyn Future<Output = ()> + Send>>;
+/// Boxed, so that each runtime is compiled once, and not for every test.
+type Body = fn(Place) -> Task;
 type Main = Box<dyn Fn() -> Pin<Box<dyn Future<Output = ()>>> + Send + Sync>;
 
 /// Where a body runs.
@@ -133,7 +135,7 @@ fn interrupt_this_process() {
 }
 
 /// Runs `body` on tokio, with a folder of its own.
-pub fn run_real<F: Future<Output = ()> + Send + 'static>(body: fn(Place) -> F) {
+pub fn run_real(body: Body) {
     let folder = tempfile::tempdir().unwrap();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
     let handle = runtime.handle().clone();
@@ -164,7 +166,7 @@ pub fn run_real<F: Future<Output = ()> + Send + 'static>(body: fn(Place) -> F) {
 
 /// Runs `body` in simulations of a few seeds.
 #[cfg(feature = "sim")]
-pub fn run_simulated<F: Future<Output = ()> + Send + 'static>(body: fn(Place) -> F) {
+pub fn run_simulated(body: Body) {
     use rt::sim::machine::Asked;
     use rt::sim::{Options, Simulation};
     for seed in 0..4 {

@@ -167,7 +167,7 @@ async fn who_says_nothing_makes_room(place: Place) {
 #[cfg(feature = "sim")]
 #[test]
 fn a_flood_from_one_machine_keeps_no_other_out() {
-    crate::arms::run_simulated(flood);
+    crate::arms::run_simulated(|place| Box::pin(flood(place)));
 }
 
 #[cfg(feature = "sim")]

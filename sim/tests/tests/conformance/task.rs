@@ -65,10 +65,12 @@ async fn an_aborted_task_ends_without_a_value(_: Place) {
 /// For real alone: in a simulation a panic ends the run, which `simulation` tests.
 #[test]
 fn a_task_that_panics_is_told_from_a_stopped_one() {
-    crate::arms::run_real(|_| async {
-        let ended: Result<(), JoinError> = spawn(async { panic!("on purpose") }).await;
-        let error = ended.unwrap_err();
-        assert!(error.is_panic() && !error.is_cancelled(), "{error}");
+    crate::arms::run_real(|_| {
+        Box::pin(async {
+            let ended: Result<(), JoinError> = spawn(async { panic!("on purpose") }).await;
+            let error = ended.unwrap_err();
+            assert!(error.is_panic() && !error.is_cancelled(), "{error}");
+        })
     });
 }
 

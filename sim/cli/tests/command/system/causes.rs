@@ -55,9 +55,13 @@ fn a_seed_that_repeats_a_cause_runs_again_without_it_whatever_the_jobs() {
     // A pause does its harm late, so any crash of the same seed hides it.
     let script = "
         if [ -e born ]; then echo 'fatal: it cannot start again'; exit 1; fi; : > born; echo is up
-        last=$(date +%s%3N)
-        while sleep 0.2; now=$(date +%s%3N); [ $((now - last)) -lt 400 ]; do last=$now; done
-        sleep 2; echo 'fatal: it has overslept'; exit 1";
+        exec python3 -S -u ${dir}/watch.py";
+    // One process, because a loop of the shell would start ten a second.
+    let watch = "from time import sleep, time\n\
+        last = time()\n\
+        while sleep(0.2) or time() - last < 0.4: last = time()\n\
+        sleep(2); print('fatal: it has overslept'); raise SystemExit(1)";
+    sandbox.write("watch.py", watch);
     let file = file("'crash', 'pause'", script).replace("'1s'", "'5s'");
     sandbox.write("seedstorm.toml", file);
     sandbox.line("test --seeds 25 --no-shrink --seed-wall-limit 1h --out out", 1);
