@@ -27,6 +27,8 @@
 
 pub mod connection;
 pub mod data;
+#[doc(hidden)]
+pub mod internal;
 pub mod os;
 pub mod progress;
 pub mod schedule;
@@ -50,14 +52,3 @@ pub use run::{Hooks, Started, run, run_by_request, run_with_hooks};
 pub use scenario::{Logins, Request, ScenarioBuilder, ScenarioSource, Script, ScriptRun, Setback, Visitor};
 pub use seedstorm_console::CancelToken;
 pub use workload::{GooseScenarios, SingleRequest, Workload};
-
-/// What the command lines of `seedstorm-load` need, and the simulation's flows.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::browsing::{
-        Multipart, PartHead, basic_auth, read_body, shown_path, url_credentials, without_credentials,
-    };
-    pub use crate::measurement::cpu::Meter;
-    pub use crate::run::consistency::{reasons, together};
-    pub use crate::scenario::{Extractor, walk};
-}

@@ -333,7 +333,7 @@ fn a_variable_may_have_a_default_and_both_escapes_are_read() {
         body = "$${counter} $${HOME} ${$}{counter}"
     "#;
     let sent = String::from_utf8(session(text, 1).request(7).1).expect("text");
-    assert!(sent.starts_with("POST /v1/seedstorm-load/a%20b/Yw%3D%3D "), "{sent}");
+    assert!(sent.starts_with("POST /v1/seedstorm-load-generator/a%20b/Yw%3D%3D "), "{sent}");
     assert!(sent.ends_with("\r\n$7 ${HOME} ${counter}"), "{sent}");
     assert!(parse(text).is_ok_and(|scenario| scenario.unset_variables().is_empty()));
 }

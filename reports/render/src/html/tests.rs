@@ -50,9 +50,10 @@ fn split_signs(text: &str) -> Vec<&str> {
 
 /// Every link within the page leads somewhere.
 fn check_links(page: &str) {
-    for link in page.split("href=\"#").skip(1) {
-        let id = link.split('"').next().unwrap();
-        assert!(page.contains(&format!("id=\"{id}\"")), "nothing has the id {id}");
+    let values = |opening| page.split(opening).skip(1).map(|rest| rest.split('"').next().unwrap());
+    let ids = std::collections::BTreeSet::from_iter(values("id=\""));
+    for id in values("href=\"#") {
+        assert!(ids.contains(id), "nothing has the id {id}");
     }
 }
 

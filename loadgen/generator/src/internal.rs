@@ -1,0 +1,8 @@
+//! What the command lines of `seedstorm-load` need, and the simulation's flows.
+
+pub use crate::browsing::{
+    Multipart, PartHead, basic_auth, read_body, shown_path, url_credentials, without_credentials,
+};
+pub use crate::measurement::cpu::Meter;
+pub use crate::run::consistency::{reasons, together};
+pub use crate::scenario::{Extractor, walk};
