@@ -1,4 +1,4 @@
-//! What a load reads once, before its first request. Internal: use `seedstorm-load`.
+//! What a load reads or does only once. Internal: use `seedstorm-load`.
 //!
 //! Parsers and importers instantiate much generic code and run rarely, so the profile `release` leaves this crate
 //! unoptimised.
@@ -8,9 +8,11 @@
 //! | [`scenario_file`] | a scenario as it is written, and in which line it is wrong |
 //! | [`import`] | drafts of scenarios, from OpenAPI, curl, Postman and HAR |
 //! | [`descriptors`] | the methods and messages of a gRPC service |
+//! | [`attack`] | goose's main loop |
 //! | `site_cookies`, `media_type` | what importers and the generator have to agree on |
 #![allow(clippy::disallowed_methods, reason = "runs outside the simulation")]
 
+pub mod attack;
 pub mod descriptors;
 pub mod import;
 mod media_type;

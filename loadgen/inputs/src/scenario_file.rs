@@ -162,6 +162,11 @@ impl Entry {
     }
 }
 
+/// All of a file that [`File::parse`] has accepted, whatever its keys mean.
+pub fn untyped(text: &str) -> toml::Value {
+    text.parse::<toml::Table>().unwrap_or_default().into()
+}
+
 /// What is wrong, and where in the text.
 #[derive(Debug)]
 pub struct Fault {

@@ -65,7 +65,7 @@ impl Executor {
         let users = affordable_users(plan);
         let _until_ready = LogLevelGuard::new();
         let attack = attack(plan, users, &shared)?;
-        let attack = runtime.spawn(async move { attack.execute().await.map(drop) });
+        let attack = runtime.spawn(seedstorm_load_inputs::attack::execute(attack));
         let probe = Arc::new(Probe::default());
         let looking = probe.clone();
         runtime.spawn(async move { looking.run().await });

@@ -56,7 +56,7 @@ impl Names {
     ) -> Result<Self, Fault> {
         let mut names = Self::default();
         // `file` was read from it, so it is valid.
-        names.add_variables(&text.parse::<toml::Table>().unwrap_or_default().into(), environment);
+        names.add_variables(&super::file::untyped(text), environment);
         let used = text.lines().flat_map(lexer::words).chain(file.load().flat_map(Entry::condition_names));
         let used: BTreeSet<&str> = used.collect();
         file.data.iter().try_for_each(|data| names.add_columns(data, &used, folder))?;
