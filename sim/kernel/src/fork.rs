@@ -40,7 +40,7 @@ impl World {
         self.pulse.is_detour.load(Relaxed)
     }
 
-    /// Stops the thread that waits for this world, which there must be. Call it, and use the result, within [`crate::outside`].
+    /// Stops the thread that waits for this world, which there must be, except on a detour. Call it, and use the result, within [`crate::outside`].
     ///
     /// # Errors
     /// [`HasThreads`].
@@ -49,8 +49,8 @@ impl World {
             return Err(HasThreads);
         }
         let mut held = self.pulse.end.hold();
-        // Until it watches, that thread may be anywhere, and hold any lock.
-        while !self.pulse.is_watched.load(Relaxed) {
+        // Until it watches, that thread may be anywhere, and hold any lock. A detour has no such thread.
+        while !self.pulse.is_watched.load(Relaxed) && !self.is_on_a_detour() {
             held = self.pulse.end.wait(held, Duration::from_millis(1));
         }
         Ok(Frozen { world: self, _watchdog: held })

@@ -6,7 +6,6 @@
 //! | [`facts`], `kinds` | what was recorded, and the properties of its faults |
 //! | `compat` | what those frozen types say only in words, as types |
 //! | [`wire`] | the bytes of connections, read as messages |
-//! | `dialogue` | a connection to a store, read as statements while it is in use |
 //! | [`dumps`] | what programs print when they crash, and their stacks |
 //! | `run`, `words` | all of that as one list of events, and each of them in words |
 //! | `shape`, `operations`, `trail` | events of one sort, of one operation, and of one value |
@@ -19,8 +18,6 @@
 pub mod compat;
 #[doc(hidden)]
 pub mod damage;
-#[doc(hidden)]
-pub mod dialogue;
 pub mod dumps;
 pub mod facts;
 pub mod wire;

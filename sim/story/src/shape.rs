@@ -61,8 +61,8 @@ impl Run<'_> {
     fn heading(&self, request: Id) -> String {
         let Some(message) = self.message(request) else { return String::new() };
         let words = match message.protocol {
-            Protocol::Postgres => 4,
-            Protocol::Http => 2,
+            Protocol::Postgres | Protocol::Mysql => 4,
+            Protocol::Http | Protocol::Mongodb => 2,
             _ => return message.kind.clone(),
         };
         let heading = Vec::from_iter(message.text.split(' ').take(words)).join(" ");

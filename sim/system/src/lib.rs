@@ -13,7 +13,6 @@
 //! | [`draft`] | a first file, for `seedstorm init` |
 //! | `driver` | one run of a system, from its start to its verdict, on either of the next two hosts |
 //! | `simulation` | simulated machines, and a system as a scenario; with the feature `sim` |
-//! | `states` | whether two runs of a flow have left the same data |
 //! | `real` | real processes under load; with the feature `real` |
 //! | `launcher` | what programs get of this host's environment |
 
@@ -49,8 +48,6 @@ mod search;
 #[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 mod simulation;
 mod spec;
-#[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
-mod states;
 mod system;
 mod techniques;
 

@@ -4,7 +4,7 @@ use crate::Workload;
 use crate::spec::{Mistake, Protocol, WorkloadSpec};
 use seedstorm_load::Script;
 pub use seedstorm_load::connection::Failure;
-pub use seedstorm_load::walk::{Blank, Reply, Step, Walk};
+pub use seedstorm_load::walk::{Blank, Edit, Reply, Step, Walk};
 
 const MOST_STEPS: usize = 2000;
 

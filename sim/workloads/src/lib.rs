@@ -12,7 +12,6 @@
 //! | `run` | clients, what they ask for, and the final reads |
 //! | `protocol`, `reply` | HTTP, gRPC, RESP, PostgreSQL and NATS; the values in their replies |
 //! | `query` | one question in SQL, for an invariant |
-//! | `stores` | all that PostgreSQL, MySQL, Redis or SQLite holds |
 //! | [`journal`], [`lines`] | where operations are recorded; those that the user's own client prints |
 
 mod defaults;
@@ -28,8 +27,6 @@ mod reply;
 mod request;
 mod run;
 pub mod spec;
-#[doc(hidden)]
-pub mod stores;
 mod workload;
 
 pub use protocol::Target;

@@ -1,18 +1,14 @@
 //! What the programs of a simulation send each other, as a failure's story reads it.
 
 use crate::Target;
-use seedstorm_story::dialogue::Dialogue;
+use seedstorm_protocols::Dialogue;
 use seedstorm_story::facts::{Bytes, End, Fact, Facts, What};
 use seedstorm_story::wire::{messages, preview};
 
 /// The decoders.
 pub const TARGETS: &[Target] = &[
     Target { name: "connection", run: read, seeds: || CONNECTIONS.map(Vec::from).into() },
-    Target {
-        name: "dialogue",
-        run: follow,
-        seeds: || CONNECTIONS.into_iter().chain([MYSQL]).map(Vec::from).collect(),
-    },
+    Target { name: "dialogue", run: follow, seeds: || CONNECTIONS.map(Vec::from).into() },
 ];
 
 /// The two ends write in turn, the client first, and this byte stands between their writes.
@@ -20,7 +16,7 @@ const TURN: u8 = b'|';
 /// What follows this byte in a write was not kept.
 const GAP: u8 = b'^';
 
-const CONNECTIONS: [&[u8]; 8] = [
+const CONNECTIONS: [&[u8]; 10] = [
     b"POST /a?token=b HTTP/1.1\r\nCookie: a=b\r\nContent-Length: 2\r\n\r\n{}|\
       HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n||2\r\nb^c\r\n||0\r\n\r\n",
     b"GET / HTTP/1.1\r\n\r\n|HTTP/1.1 101 OK\r\nUpgrade: websocket\r\n\r\n\x81\x02hi|\x81\x81abcde",
@@ -35,10 +31,12 @@ const CONNECTIONS: [&[u8]; 8] = [
       1\0\0\0\x042\0\0\0\x04T\0\0\0\x1a\0\x01v\0\0\0\0\0\0\0\0\0\x06\xa4\0\0\0\0\0\0\0\x01\
       D\0\0\0\x14\0\x01\0\0\0\x0a\0\x01\0\0\0\0\0\x02\0\x07C\0\0\0\x06S\0Z\0\0\0\x05I",
     b"|INFO {}\r\n|SUB i 1\r\nHPUB a i 12 13\r\nNATS/1.0\r\n\r\nb\r\nPING\r\n|MSG i 1 1\r\nc\r\nPONG\r\n",
+    b"|\x17\0\0\0\x0a9\0....12345678\0\xff\xff.\x02\0\xff\xff|\x04\0\0\x01\0\x82\0\0||\
+      \x0e\0\0\0\x16DELETE FROM t|\x0c\0\0\x01\0\x07\0\0\0.......|\x05\0\0\0\x17\x07\0\0\0\x07\0\0\0\x03COMMIT",
+    b"\x3f\0\0\0\x01\0\0\0\0\0\0\0\xdd\x07\0\0\0\0\0\0\0\x13\0\0\0\x02insert\0\x02\0\0\0t\0\0\
+      \x01\x16\0\0\0d\0\x10\0\0\0\x03a\0\x08\0\0\0\x0ab\0\0\0|\
+      \x22\0\0\0\x02\0\0\0\x01\0\0\0\xdd\x07\0\0\0\0\0\0\0\x0d\0\0\0\x10ok\0\x01\0\0\0\0",
 ];
-
-const MYSQL: &[u8] = b"|\x17\0\0\0\x0a9\0....12345678\0\xff\xff.\x02\0\xff\xff|\x04\0\0\x01\0\x82\0\0||\
-    \x0e\0\0\0\x16DELETE FROM t|\x0c\0\0\x01\0\x07\0\0\0.......|\x05\0\0\0\x17\x07\0\0\0\x07\0\0\0\x03COMMIT";
 
 /// Every statement has a shape of one short line.
 fn follow(bytes: &[u8]) {

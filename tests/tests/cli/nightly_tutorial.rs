@@ -28,7 +28,7 @@ fn files(tutorial: &str) -> Vec<(&str, &str)> {
 }
 
 /// Where the tutorial finds a crate, and the published package.
-const PACKAGES: [(&str, &str); 13] = [
+const PACKAGES: [(&str, &str); 14] = [
     ("reports/render", "seedstorm-reports"),
     ("sim/check", "seedstorm-check"),
     ("sim/console", "seedstorm-console"),
@@ -36,6 +36,7 @@ const PACKAGES: [(&str, &str); 13] = [
     ("sim/kernel", "seedstorm-kernel"),
     ("sim/macros", "seedstorm-macros"),
     ("sim/plan", "seedstorm-plan"),
+    ("sim/protocols", "seedstorm-protocols"),
     ("sim/rootfs", "seedstorm-rootfs"),
     ("sim/rt", "seedstorm-rt"),
     ("sim/runner", "seedstorm-runner"),

@@ -18,14 +18,19 @@ use std::fs;
 use std::path::Path;
 
 /// Package, its directory, and which of our packages it may import, by their keys in the workspace's dependencies.
-const EDGES: [(&str, &str, &[&str]); 41] = [
+const EDGES: [(&str, &str, &[&str]); 43] = [
     ("check", "sim/check", &[]),
     ("seedstorm-console", "sim/console", &[]),
     ("seedstorm-template", "sim/template", &[]),
     ("seedstorm-openapi", "sim/openapi", &[]),
     ("reports", "reports/render", &["seedstorm-plan"]),
     ("reports", "reports", &[]),
-    ("seedstorm-story", "sim/story", &["reports", "seedstorm-plan", "seedstorm-template"]),
+    ("seedstorm-protocols", "sim/protocols", &["seedstorm-template"]),
+    (
+        "seedstorm-story",
+        "sim/story",
+        &["reports", "seedstorm-plan", "seedstorm-protocols", "seedstorm-template"],
+    ),
     ("seedstorm-rootfs", "sim/rootfs", &[]),
     ("seedstorm-image", "sim/image", &["seedstorm-console", "seedstorm-rootfs"]),
     ("kernel", "sim/kernel", &[]),
@@ -42,7 +47,12 @@ const EDGES: [(&str, &str, &[&str]); 41] = [
     (
         "seedstorm-workloads",
         "sim/workloads",
-        &["check", "rt", "seedstorm-load", "seedstorm-story", "seedstorm-template"],
+        &["check", "rt", "seedstorm-load", "seedstorm-protocols", "seedstorm-template"],
+    ),
+    (
+        "seedstorm-trials",
+        "sim/trials",
+        &["reports", "rt", "seedstorm-load", "seedstorm-plan", "seedstorm-protocols", "seedstorm-template"],
     ),
     (
         "seedstorm-system",
@@ -56,8 +66,10 @@ const EDGES: [(&str, &str, &[&str]); 41] = [
             "seedstorm-image",
             "seedstorm-load",
             "seedstorm-plan",
+            "seedstorm-protocols",
             "seedstorm-story",
             "seedstorm-template",
+            "seedstorm-trials",
             "seedstorm-workloads",
         ],
     ),
@@ -128,6 +140,7 @@ const EDGES: [(&str, &str, &[&str]); 41] = [
             "seedstorm",
             "seedstorm-image",
             "seedstorm-load",
+            "seedstorm-protocols",
             "seedstorm-rootfs",
             "seedstorm-story",
             "seedstorm-system",
@@ -139,7 +152,7 @@ const EDGES: [(&str, &str, &[&str]); 41] = [
     ("frozen", "tests/frozen", &[]),
     ("programs", "tests/programs", &ALL),
     ("all-prerequisites", "tests/prerequisites", &[]),
-    ("test-features", "tests/features", &["check", "kernel", "seedstorm-plan"]),
+    ("test-features", "tests/features", &["check", "kernel", "seedstorm-plan", "seedstorm-protocols"]),
 ];
 /// What the packages at the top may import; each of them a beginning of this list.
 const ALL: [&str; 18] = [

@@ -102,6 +102,14 @@ impl<'a> Message<'a> {
         self.lines = self.headers().map(line).collect();
     }
 
+    /// Puts `new` in place of `old` in the path, the lines of the headers, and a body that is text.
+    pub(crate) fn replace(&mut self, old: &str, new: &str) {
+        (self.path, self.lines) = (self.path.replace(old, new), self.lines.replace(old, new));
+        if let Some(text) = self.body.as_deref().and_then(|body| str::from_utf8(body).ok()) {
+            self.body = Some(text.replace(old, new).into_bytes().into());
+        }
+    }
+
     /// Makes it the GET that follows a 303.
     pub(super) fn become_get(&mut self) {
         (self.method, self.body) = ("GET", None);
@@ -147,7 +155,7 @@ impl<'a> Message<'a> {
         self.host.as_deref().unwrap_or(&self.address.host)
     }
 
-    fn headers(&self) -> impl Iterator<Item = (&str, &str)> {
+    pub(crate) fn headers(&self) -> impl Iterator<Item = (&str, &str)> {
         self.lines.lines().filter_map(|line| line.split_once(": "))
     }
 

@@ -158,12 +158,10 @@ impl Call {
         }
     }
 
-    /// The same for two requests that one user sends.
+    /// The same for two requests that one user sends with the same headers.
     pub(super) fn sender(&self) -> u64 {
-        let is_personal = |name: &str| {
-            ["auth", "cookie", "key", "token", "user", "tenant"].iter().any(|it| name.contains(it))
-        };
-        let headers = Vec::from_iter(self.headers.iter().filter(|(name, _)| is_personal(name)));
+        // A browser names the page that it comes from, which changes no reply.
+        let headers = Vec::from_iter(self.headers.iter().filter(|(name, _)| *name != "referer"));
         BuildHasherDefault::<DefaultHasher>::new()
             .hash_one(format!("{:?}", (headers, &self.basic_auth, &self.recorded_user)))
     }

@@ -10,10 +10,14 @@ use crate::measurement::Outcome;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
 /// What stands before and after the five digits of a value's number in a [`Blank`]. Digits need no escape anywhere.
 const MARK: [&str; 2] = ["73910", "01937"];
+
+/// Of the pause between the polls of an unhurried step.
+const MOST_DOUBLINGS: u32 = 5;
 
 /// The setup and the requests that stand alone. Each flow begins with their values and cookies.
 const COMMON: usize = 0;
@@ -31,7 +35,7 @@ pub struct Step {
     pub needs: Vec<usize>,
     /// Those that it extracts.
     pub gives: Vec<usize>,
-    /// Tells its user from the others.
+    /// Tells it from steps with other headers, or of another user.
     pub sender: u64,
     /// The pause after it.
     pub think: Duration,
@@ -51,11 +55,25 @@ pub struct Walk {
     jars: BTreeMap<usize, Jar>,
 }
 
+/// How one request differs from its step.
+#[doc(hidden)]
+#[derive(Clone, Default)]
+pub struct Edit {
+    /// In place of the step's own.
+    pub body: Option<String>,
+    /// Each text, and what stands for it in the path, the headers and the body.
+    pub replacements: Vec<(String, String)>,
+    /// A step that waits polls less and less often.
+    pub is_unhurried: bool,
+}
+
 /// What has come of a step. It has no `Debug`: bodies may hold secrets.
 #[derive(Default)]
 pub struct Reply {
     /// The path and the body of the request.
     pub sent: [String; 2],
+    /// The names and values of the request's headers, without its cookies.
+    pub headers: Vec<(String, String)>,
     /// Of the last response, if there is one.
     pub status: Option<u16>,
     /// The path that a redirect has led to, or would.
@@ -144,8 +162,25 @@ impl Walk {
         self.drawn.clear();
     }
 
-    fn value(&self, step: &Step, name: usize) -> Option<&String> {
+    /// The extracted value of this number, as a step would use it.
+    pub fn value(&self, step: &Step, name: usize) -> Option<&String> {
         self.extracted.get(&(step.flow, name)).or_else(|| self.extracted.get(&(COMMON, name)))
+    }
+
+    /// As if the step had extracted the value.
+    pub fn set(&mut self, step: &Step, name: usize, value: String) {
+        self.extracted.retain(|(_, own), _| *own != name);
+        self.extracted.insert((step.flow, name), value);
+    }
+
+    /// The names and values of the user's cookies.
+    pub fn cookies(&self) -> Vec<(&str, &str)> {
+        self.jars.values().flat_map(Jar::cookies).collect()
+    }
+
+    /// As a browser does that is cleared.
+    pub fn drop_cookies(&mut self) {
+        self.jars.clear();
     }
 
     /// The extracted values that a step would use; `None` if one is lacking.
@@ -189,10 +224,11 @@ impl Blank {
 #[doc(hidden)]
 impl Visitor {
     /// `None` if no request can be made of the step.
-    pub fn blank(&self, step: &Step, walk: &Walk) -> Option<Blank> {
+    pub fn blank(&self, step: &Step, walk: &Walk, edit: &Edit) -> Option<Blank> {
         let (call, mut visit) = (self.session.scenario.call(step.call), walk.visit(step, &self.session));
         step.needs.iter().for_each(|name| visit.set(*name, Blank::mark(*name)));
-        let message = self.session.message(call, &mut visit).ok()?;
+        let mut message = self.session.message(call, &mut visit).ok()?;
+        edit.apply(&mut message);
         Some(Blank {
             request: message.bytes(&Jar::default()),
             secrets: message.credentials().all().filter(|it| !it.contains(MARK[0])).cloned().collect(),
@@ -202,8 +238,8 @@ impl Visitor {
         })
     }
 
-    /// Sends one step, perhaps with another `body`. `None` if it lacks a value, or its conditions do not hold.
-    pub async fn take(&mut self, step: &Step, walk: &mut Walk, body: Option<String>) -> Option<Reply> {
+    /// Sends one step. `None` if it lacks a value, or its conditions do not hold.
+    pub async fn take(&mut self, step: &Step, walk: &mut Walk, edit: &Edit) -> Option<Reply> {
         let Self { session, connections, network, .. } = self;
         let (scenario, call) = (&session.scenario, session.scenario.call(step.call));
         walk.values_for(step)?;
@@ -219,24 +255,26 @@ impl Visitor {
                 });
             }
         };
-        message.body = body.map(|text| text.into_bytes().into()).or(message.body);
-        let mut reply = Reply { sent: sent(&message), ..Reply::default() };
+        edit.apply(&mut message);
+        let headers = message.headers().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+        let mut reply = Reply { sent: sent(&message), headers, ..Reply::default() };
         let mut jar = walk.jars.get(&step.flow).or(walk.jars.get(&COMMON)).cloned().unwrap_or_default();
         let mut exchange = Exchange { router: &session.router, connections, jar: &mut jar };
         let Fetched { answer, diverted_by } = match &call.wait {
             Some(wait) => {
                 let matches = |answer: &Answer, jar: &Jar| {
+                    // A wait that ends without a match has still been answered.
+                    reply.keep(answer);
                     call.expected.check(answer, jar, &mut visit.context).map(drop)
                 };
-                let ends = (&mut exchange, &mut Pauses(&**network));
+                let ends = (&mut exchange, &mut Pauses::new(&**network, edit.is_unhurried));
                 wait.fetch(ends, (&mut message, call.redirects), Instant::now(), matches).await
             }
             None => exchange.fetch(&mut message, call.redirects, Instant::now()).await,
         };
         let found = answer.map_err(|refusal| (refusal.failure, refusal.to_string())).and_then(|answer| {
             jar.store(&message, &answer);
-            (reply.status, reply.body) =
-                (Some(answer.status), answer.decoded().unwrap_or_default().into_owned());
+            reply.keep(&answer);
             let named = answer.headers("location").next().filter(|_| answer.status / 100 == 3);
             reply.location = named
                 .map(|it| String::from_utf8_lossy(it).into())
@@ -253,8 +291,26 @@ impl Visitor {
             })
         });
         reply.failure = found.as_ref().err().cloned();
+        if matches!(reply.failure, Some((Failure::Connect | Failure::Timeout | Failure::Transport, _))) {
+            reply.status = None;
+        }
         walk.keep(step, &visit, jar, found.unwrap_or_default());
         Some(reply)
+    }
+}
+
+impl Reply {
+    fn keep(&mut self, answer: &Answer) {
+        (self.status, self.body) = (Some(answer.status), answer.decoded().unwrap_or_default().into_owned());
+    }
+}
+
+impl Edit {
+    fn apply(&self, message: &mut Message<'_>) {
+        if let Some(body) = &self.body {
+            message.body = Some(body.clone().into_bytes().into());
+        }
+        self.replacements.iter().for_each(|(old, new)| message.replace(old, new));
     }
 }
 
@@ -264,7 +320,17 @@ fn sent(message: &Message<'_>) -> [String; 2] {
 }
 
 /// For the polls of a step that waits.
-struct Pauses<'a>(&'a dyn Network);
+struct Pauses<'a> {
+    network: &'a dyn Network,
+    /// The pauses so far, if they are to grow.
+    count: Option<AtomicU32>,
+}
+
+impl<'a> Pauses<'a> {
+    fn new(network: &'a dyn Network, is_unhurried: bool) -> Self {
+        Pauses { network, count: is_unhurried.then(AtomicU32::default) }
+    }
+}
 
 impl Witness for Pauses<'_> {
     fn send(&mut self, _: usize) -> Instant {
@@ -274,7 +340,9 @@ impl Witness for Pauses<'_> {
     fn answered(&mut self, _: usize, _: &Outcome<'_>) {}
 
     fn think(&self, time: Duration) -> BoxFuture<'_, bool> {
-        self.0.sleep(time).map(|()| true).boxed()
+        let doublings =
+            self.count.as_ref().map_or(0, |count| count.fetch_add(1, Relaxed).min(MOST_DOUBLINGS));
+        self.network.sleep(time * (1 << doublings)).map(|()| true).boxed()
     }
 
     fn cut_short(&mut self) {}

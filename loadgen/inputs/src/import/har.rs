@@ -30,6 +30,8 @@ const DROPPED: [&str; 17] = [
     "tracestate",
     "alt-used",
 ];
+/// A replay would give up on an answer that streams for longer.
+const LONGEST_STREAM_MS: i64 = 30_000;
 const ASSET_KINDS: [&str; 6] = ["image", "script", "stylesheet", "font", "media", "manifest"];
 const ASSET_TYPES: [&str; 7] = ["image/", "font", "audio/", "video/", "text/css", "javascript", "/wasm"];
 const ASSET_ENDINGS: [&str; 15] = [
@@ -94,6 +96,7 @@ pub(super) fn recording(
     let mut without_a_reply = Vec::new();
     // Converters and editors write requests only, with no response or with an empty one.
     let has_responses = entries.iter().any(|entry| number(&entry["response"]["status"]) > 0.0);
+    let last_ms = entries.iter().filter_map(start_ms).max();
     for (place, entry) in in_order(entries) {
         let request = &entry["request"];
         let broken = |reason: &str| ImportError::Invalid(format!("entry {place}: {reason}; export it again"));
@@ -103,7 +106,7 @@ pub(super) fn recording(
         {
             return Err(broken("its request lacks a `method` or a whole `url`"));
         }
-        match exchange(entry, has_responses, selection, purpose) {
+        match exchange(entry, (has_responses, last_ms), selection, purpose) {
             Ok(mut exchange) => {
                 exchange.body = payload(request, &exchange.headers, place).map_err(broken)?;
                 let is_lacking = exchange.body.is_none() && body_length(request, &exchange.headers) > 0;
@@ -167,10 +170,17 @@ fn start_ms(entry: &Value) -> Option<i64> {
     Some(text(&entry["startedDateTime"]).parse::<DateTime<FixedOffset>>().ok()?.timestamp_millis())
 }
 
+/// Whether a streamed answer was over before the last request began. A subscription lasts as long as its page.
+fn has_ended(entry: &Value, last_ms: Option<i64>) -> bool {
+    let took_ms = number(&entry["time"]) as i64;
+    took_ms < LONGEST_STREAM_MS
+        && start_ms(entry).zip(last_ms).is_some_and(|(start, last)| start.saturating_add(took_ms) <= last)
+}
+
 /// The error names the kind of request that is left out.
 fn exchange(
     entry: &Value,
-    has_responses: bool,
+    (has_responses, last_ms): (bool, Option<i64>),
     selection: &Selection,
     purpose: Purpose,
 ) -> Result<Exchange, &'static str> {
@@ -194,6 +204,7 @@ fn exchange(
     } else if status == 101
         || exchange.method == "CONNECT"
         || text(&response["content"]["mimeType"]).contains("event-stream")
+            && (is_read || !is_replay || !has_ended(entry, last_ms))
     {
         return Err("WebSockets, tunnels and event streams");
     } else if status < 200

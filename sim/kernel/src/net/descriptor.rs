@@ -58,7 +58,7 @@ impl World {
         let pair = (self.socket(Family::Unix, kind)?, self.socket(Family::Unix, kind)?);
         let (one, other) = (pair.0.endpoint(), pair.1.endpoint());
         if kind == Kind::Stream {
-            self.join_unix(one, &mut one.lock(), other);
+            self.join_unix(one, &mut one.lock(), other, None);
         }
         for (own, peer) in [(one, other), (other, one)] {
             if let Role::UnixDatagram(port) = &mut own.lock().role {

@@ -6,8 +6,10 @@ use super::inbox::Inbox;
 use super::mailbox::Mailbox;
 use super::readiness::{Readiness, Waiters};
 use super::settings::Settings;
+use super::tap::UnixSide;
 use crate::acts::What;
 use crate::machine_id::MachineId;
+use bytes::Bytes;
 use parking_lot::{Mutex, MutexGuard};
 use std::collections::VecDeque;
 use std::io;
@@ -110,6 +112,10 @@ pub(super) struct UnixEnd {
     pub(super) id: u64,
     pub(super) peer: Arc<Endpoint>,
     pub(super) inbox: Inbox,
+    /// `None` if the tap does not hear the connection.
+    pub(super) side: Option<UnixSide>,
+    /// What the peer has sent since the tap began to hold its writes.
+    pub(super) held: Option<Vec<Bytes>>,
 }
 
 #[derive(Default)]

@@ -7,6 +7,7 @@ use super::address::{Address, Family, Kind, Name};
 use super::endpoint::{Backlog, Endpoint, EndpointState, Role, UnixEnd, fail};
 use super::inbox::Inbox;
 use super::readiness::Readiness;
+use super::tap::{Fate, UnixSide};
 use crate::World;
 use crate::disk::FIRST_SHARED_INODE;
 use crate::machine::MachineId;
@@ -146,7 +147,9 @@ impl World {
         let accepted = self.state().net.new_endpoint(listener.machine, Family::Unix, Kind::Stream);
         accepted.lock().unix_address = listening.unix_address.clone();
         accepted.set_of_program(listener.is_of_program());
-        self.join_unix(endpoint, state, &accepted);
+        let is_tapped = endpoint.is_of_program() && listener.is_of_program();
+        let path = if let Address::Path(path) = address { Some(path.as_path()) } else { None };
+        self.join_unix(endpoint, state, &accepted, path.filter(|_| is_tapped));
         if let Role::Listening(backlog) = &mut listening.role {
             backlog.waiting.push_back(accepted);
         }
@@ -156,13 +159,20 @@ impl World {
         Ok(())
     }
 
-    /// Makes two stream sockets the ends of one connection.
-    pub(super) fn join_unix(&self, one: &Arc<Endpoint>, state: &mut EndpointState, other: &Arc<Endpoint>) {
+    /// Makes two stream sockets the ends of one connection. The tap hears it if `one` has `dialed` a path.
+    pub(super) fn join_unix(
+        &self,
+        one: &Arc<Endpoint>,
+        state: &mut EndpointState,
+        other: &Arc<Endpoint>,
+        dialed: Option<&Path>,
+    ) {
         let id = self.state().net.number_connection();
-        let end = |peer: &Arc<Endpoint>| {
-            Role::UnixStream(UnixEnd { id, peer: peer.clone(), inbox: Inbox::default() })
+        let end = |peer: &Arc<Endpoint>, side| {
+            Role::UnixStream(UnixEnd { id, peer: peer.clone(), inbox: Inbox::default(), side, held: None })
         };
-        (state.role, other.lock().role) = (end(other), end(one));
+        state.role = end(other, dialed.map(|path| UnixSide::Caller(path.to_owned())));
+        other.lock().role = end(one, dialed.map(|_| UnixSide::Callee));
         self.record(one.machine.number(), "connect", id, u64::from(one.machine.number()));
     }
 
@@ -179,7 +189,7 @@ impl World {
     pub(super) fn send_unix(
         &self,
         endpoint: &Endpoint,
-        state: &EndpointState,
+        state: &mut EndpointState,
         bytes: &[u8],
     ) -> io::Result<usize> {
         let Role::UnixStream(end) = &state.role else { return fail(libc::ENOTCONN) };
@@ -191,7 +201,7 @@ impl World {
         }
         let mut peer = end.peer.lock();
         let is_deaf = peer.read_shut;
-        let (Role::UnixStream(UnixEnd { inbox, .. }), false) = (&mut peer.role, is_deaf) else {
+        let (Role::UnixStream(UnixEnd { inbox, held, .. }), false) = (&mut peer.role, is_deaf) else {
             return fail(libc::EPIPE);
         };
         let possible = state.settings.send_buffer_bytes().saturating_sub(inbox.len()).min(bytes.len());
@@ -199,7 +209,17 @@ impl World {
         if count == 0 {
             return fail(libc::EAGAIN);
         }
-        inbox.push(Bytes::copy_from_slice(&bytes[..count]));
+        let sent = Bytes::copy_from_slice(&bytes[..count]);
+        match (self.tap_unix(endpoint, end, &sent), held) {
+            (Fate::Pass, None) => inbox.push(sent),
+            (Fate::Pass | Fate::Hold, held) => held.get_or_insert_default().push(sent),
+            (Fate::Break, _) => {
+                (peer.read_shut, peer.write_shut, peer.error) = (true, true, Some(libc::ECONNRESET));
+                (state.read_shut, state.write_shut, state.error) = (true, true, Some(libc::ECONNRESET));
+                end.peer.ring();
+                endpoint.ring();
+            }
+        }
         drop(peer);
         if count < possible {
             endpoint.writers.ring();

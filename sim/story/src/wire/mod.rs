@@ -1,41 +1,14 @@
-//! The bytes of connections, read as the messages of their protocol.
-//!
-//! | module | what it holds |
-//! |---|---|
-//! | `stream`, `talk` | what one end has sent, and both ends in turn |
-//! | `said` | what a decoder is, and what it gives |
-//! | `recognise` | which protocol they speak |
-//! | `http`, `resp`, `postgres`, `nats`, `other` | the protocols |
-//! | `line`, `previews` | texts of bounded length, and any bytes in words |
-//! | `secrets`, `masks` | where secrets stand, and what is shown in their place |
+//! The bytes of connections, read as the messages of their protocol. The decoders are in `sim/protocols`.
 
-mod http;
-mod line;
-mod masks;
-mod nats;
-mod other;
-mod postgres;
-mod previews;
-mod recognise;
-mod resp;
-mod said;
-mod secrets;
-mod stream;
-mod talk;
 #[cfg(test)]
 mod tests;
 
-pub use masks::Masks;
-pub(crate) use postgres::is_start as is_postgres_start;
-pub use previews::preview;
-pub use said::Protocol;
-pub(crate) use stream::{Part, big_endian};
+pub(crate) use seedstorm_protocols::talk::Part;
+pub use seedstorm_protocols::{Masks, Protocol, preview};
 
 use crate::facts::{End, Facts, What};
-use previews::size;
-use said::Said;
+use seedstorm_protocols::talk::{self, Said, Stream};
 use std::collections::BTreeMap;
-use stream::Stream;
 
 /// A request, a reply, or whatever else one side says.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -90,7 +63,7 @@ pub(crate) fn decode(facts: &Facts) -> (Vec<Message>, Vec<Vec<Part>>, Masks) {
     let (mut masks, mut places) = (Masks::default(), vec![0; all.len()]);
     for (place, (_, first, said)) in all.iter().enumerate() {
         places[first + said.place] = place;
-        said.detail.iter().chain([&said.text]).for_each(|line| masks.learn(line));
+        said.reveal_to(&mut masks);
     }
     let parts = all
         .iter()
@@ -101,6 +74,7 @@ pub(crate) fn decode(facts: &Facts) -> (Vec<Message>, Vec<Vec<Part>>, Masks) {
     let finish = |(connection, first, said): (usize, usize, Said)| {
         let stream = &streams[&connection][usize::from(!said.is_client)];
         let end = Some(said.range.end).filter(|_| !said.is_cut_off);
+        let [text, detail] = said.words(stream, &mut masks);
         Message {
             from: End { connection, is_client: said.is_client },
             protocol: said.protocol,
@@ -111,8 +85,8 @@ pub(crate) fn decode(facts: &Facts) -> (Vec<Message>, Vec<Vec<Part>>, Masks) {
             is_request: said.is_request,
             is_error: said.is_error,
             length: said.range.end - said.range.start,
-            text: with_flaws(masks.number_and_show(&said.text), &said, stream),
-            detail: Vec::from_iter(said.detail.iter().map(|line| masks.number_and_show(line))).join("\n"),
+            text,
+            detail,
             kind: said.kind,
         }
     };
@@ -130,25 +104,11 @@ fn streams(facts: &Facts) -> BTreeMap<usize, [Stream; 2]> {
         let [asked, answered] = streams.entry(end.connection).or_default();
         let (own, others) = if end.is_client { (asked, answered) } else { (answered, asked) };
         match &fact.what {
-            What::Sends { bytes, .. } => own.push(place, fact.at_ns, bytes),
+            What::Sends { bytes, .. } => own.push((place, fact.at_ns), bytes.length, &bytes.kept),
             What::Arrives { total, .. } => others.arrived.note(*total, place, fact.at_ns),
             What::Reads { total, .. } => others.read.note(*total, place, fact.at_ns),
             _ => {}
         }
     }
     streams
-}
-
-/// The text, and what is missing of its message.
-fn with_flaws(mut text: String, said: &Said, stream: &Stream) -> String {
-    let (length, missing) = (said.range.end - said.range.start, stream.missing(&said.range));
-    if missing == length {
-        return format!("({}, not recorded)", size(length));
-    } else if missing > 0 {
-        text += &format!(" ({missing} of its {length} bytes not recorded)");
-    }
-    if said.is_cut_off {
-        text += &format!(" (cut off after {})", size(length));
-    }
-    text
 }

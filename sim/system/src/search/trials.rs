@@ -9,7 +9,8 @@ use crate::techniques::{Class, Technique};
 use seedstorm::Plan;
 use seedstorm::plan::model::{Action, Step};
 use seedstorm::plan::{Kind, Knob, Past, TrialKind, WorldKnobs};
-use serde::{Deserialize, Serialize};
+pub(crate) use seedstorm_trials::Subject;
+use seedstorm_trials::wishes;
 
 /// The time that a step which may be tried has in a plan.
 pub(crate) const STEP_MS: u64 = 2500;
@@ -33,34 +34,6 @@ const DEAR: u64 = 8;
 /// Runs leave a snapshot at so many steps of a flow at most.
 const MOST_SNAPSHOTS: u64 = 32;
 
-/// A step that writes.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Subject {
-    /// The index of its workload.
-    pub(crate) load: usize,
-    pub(crate) name: String,
-    /// The steps that touch its data, the likeliest first.
-    pub(crate) partners: Vec<String>,
-    /// The earlier steps that write.
-    pub(crate) after: Vec<String>,
-    /// A session may be lost in a fault, but has to work at once.
-    #[serde(default)]
-    pub(crate) is_login: bool,
-    /// It repeats an earlier step, changes no data that can be seen, or is a `GET`, which may only fill a cache.
-    #[serde(default)]
-    pub(crate) can_wait: bool,
-    pub(crate) has_body: bool,
-    /// In system calls.
-    pub(crate) cost: u64,
-    /// It talks to a server.
-    pub(crate) calls: bool,
-    pub(crate) is_one_transaction: bool,
-    pub(crate) has_replicas: bool,
-}
-
-/// A trial of a subject, with the round in which it has its turn.
-pub(super) type Wish<'a> = (usize, TrialKind, Option<&'a String>);
-
 pub(crate) fn trial_name(step: &str, how: TrialKind, other: Option<&str>) -> String {
     format!("{step}: {}", how.words(other))
 }
@@ -78,22 +51,17 @@ impl Faults {
     }
 }
 
-impl<'a> Draw<'a> {
-    /// The wishes of so many rounds are the first trials. After those come thorough ones, of all rounds.
-    pub(super) fn trial(
-        &mut self,
-        first_rounds: usize,
-        wishes: impl Fn(&'a Subject) -> Vec<Wish<'a>>,
-    ) -> Option<Draft> {
+impl Draw<'_> {
+    /// The trials of a technique in so many rounds are its first ones. After those come thorough ones, of all rounds.
+    pub(super) fn trial(&mut self, technique: &str, first_rounds: usize) -> Option<Draft> {
         let subjects = &self.survey.subjects;
         let mut all = Vec::from_iter(
             subjects
                 .iter()
                 .enumerate()
-                .flat_map(|(place, it)| wishes(it).into_iter().map(move |wish| (wish, place))),
+                .flat_map(|(place, it)| wishes(technique, it).into_iter().map(move |wish| (wish, place))),
         );
         all.retain(|((_, how, _), _)| self.target.system.faults.allows_trial(*how));
-        all.retain(|((_, how, _), place)| !subjects[*place].is_login || *how == TrialKind::Lag);
         // A step that is far dearer than most is the last of its round, and one that can wait comes a round later.
         let mut costs = Vec::from_iter(subjects.iter().map(|it| it.cost));
         costs.sort_unstable();

@@ -1,6 +1,7 @@
 //! Why a request has not succeeded: what that says of its effect, and how it has shown.
 
 use check::reply::Reading;
+use seedstorm_protocols::stores::ClientError;
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}", self.reason().text)]
@@ -40,6 +41,15 @@ pub(crate) enum Sign {
 impl From<String> for Reason {
     fn from(text: String) -> Self {
         Reason { text, ..Reason::default() }
+    }
+}
+
+impl From<ClientError> for Failure {
+    fn from(error: ClientError) -> Self {
+        match error {
+            ClientError::Refused(text) => Failure::Refused(text.into()),
+            ClientError::Unknown(text) => Failure::Unknown(text.into()),
+        }
     }
 }
 

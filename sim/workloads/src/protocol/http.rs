@@ -1,7 +1,6 @@
 //! HTTP/1.1, and gRPC in its syntax. A reply is its body.
 
 use super::relayed::Relay;
-use super::wire::LARGEST_REPLY;
 use super::{Failure, Message, Reason, Redirect, Reply, Settings, Sign, Target};
 use crate::reply::{brief, parse, text};
 use crate::spec::Protocol;
@@ -10,6 +9,7 @@ use check::reply::Reading;
 use http::{HeaderValue, Request, Response, StatusCode};
 use rt::http::{Client, ClientOptions, RequestError};
 use seedstorm_load::connection::Answer;
+use seedstorm_protocols::stores::LARGEST_REPLY;
 use serde_json::Value;
 use std::net::SocketAddr;
 use std::time::Duration;

@@ -3,7 +3,6 @@
 mod engine;
 mod failure;
 mod http;
-mod mysql;
 mod nats;
 mod postgres;
 mod redirect;
@@ -18,17 +17,15 @@ use check::reply::Reading;
 pub(crate) use engine::{Engine, Link, address_among, in_keys};
 pub(crate) use failure::{Failure, Reason, Sign};
 pub(crate) use http::basic_login;
-pub(crate) use mysql::{ColumnType, Mysql, ResultSet};
-pub(crate) use postgres::Postgres;
 pub(crate) use redirect::Redirect;
-pub(crate) use resp::Resp;
 use rt::time::timeout;
 use seedstorm_load::connection::Answer;
+use seedstorm_protocols::Login;
+use seedstorm_protocols::stores::Wire;
 use serde_json::Value;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
-pub(crate) use wire::Wire;
 
 /// A machine that clients connect to.
 #[derive(Clone, Debug)]
@@ -53,6 +50,15 @@ pub(crate) struct Settings {
 }
 
 impl Settings {
+    fn login(&self, protocol: seedstorm_protocols::Protocol) -> Login {
+        Login {
+            protocol,
+            user: self.user.clone(),
+            database: self.database.clone(),
+            password: self.password.clone(),
+        }
+    }
+
     /// `None` without TLS.
     pub(crate) fn tls(&self) -> Option<&Engine> {
         self.engine.as_deref().filter(|engine| engine.is_encrypted)
@@ -132,7 +138,7 @@ impl Connection {
         name: u64,
     ) -> Result<Self, Failure> {
         let address = SocketAddr::new(machine.host, port);
-        let wire = || Wire::open(machine, port, settings);
+        let wire = || wire::open(machine, port, settings);
         let open = async {
             Ok::<_, Failure>(match settings.protocol {
                 Protocol::Http | Protocol::Grpc => {

@@ -51,7 +51,7 @@ impl Nats {
     async fn send(&mut self, operations: &[ClientOp]) -> Result<(), Failure> {
         let bytes: Vec<u8> =
             operations.iter().flat_map(|operation| FramedEncoder::new().encode(operation)).collect();
-        self.wire.send(&bytes).await
+        Ok(self.wire.send(&bytes).await?)
     }
 
     async fn receive(&mut self) -> Result<ServerOp, Failure> {

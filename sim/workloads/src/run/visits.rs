@@ -49,7 +49,7 @@ impl Session {
     /// in again and again is no user's habit, and may keep a client locked out for good.
     async fn take_step(&mut self, visitor: &mut Visitor, number: usize) -> Result<(), Failure> {
         let flow = &self.run.workload.flow;
-        let reply = visitor.take(&flow[number], &mut self.walk, None).await;
+        let reply = visitor.take(&flow[number], &mut self.walk, &Default::default()).await;
         if number + 1 == flow.len() {
             self.walk.begin_a_lap();
         }

@@ -140,7 +140,7 @@ fn grpc() -> Conversation {
     let refusal = [literal("grpc-status", "14"), literal("grpc-message", "no leader")].concat();
     Conversation {
         writes: vec![
-            client([crate::wire::http::PREFACE, &frame(4, 0, 0, b"")].concat()),
+            client([&b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"[..], &frame(4, 0, 0, b"")].concat()),
             client(
                 [frame(1, 4, 1, &call), frame(0, 1, 1, b"\0\0\0\0\x07\x0a\x01k\x12\x02\x08\x07")].concat(),
             ),

@@ -1,10 +1,7 @@
-//! Whether what a step of a flow has acknowledged is there.
+//! Whether what a step of a flow has acknowledged is there. Its kinds of trial are in `sim/trials`.
 
 use super::{Draft, Draw};
-use seedstorm::plan::TrialKind::*;
 
 pub(super) fn draw(draw: &mut Draw<'_>) -> Option<Draft> {
-    draw.trial(1, |step| {
-        [(0, PowerLoss, None)].into_iter().chain(step.has_replicas.then_some((0, Lag, None))).collect()
-    })
+    draw.trial("durability", 1)
 }

@@ -1,8 +1,7 @@
-//! Edge values in the steps of a flow that have a body.
+//! Edge values in the steps of a flow that have a body. Its kinds of trial are in `sim/trials`.
 
 use super::{Draft, Draw};
-use seedstorm::plan::TrialKind::*;
 
 pub(super) fn draw(draw: &mut Draw<'_>) -> Option<Draft> {
-    draw.trial(1, |step| Vec::from_iter(step.has_body.then_some((0, EdgeValues, None))))
+    draw.trial("edge_values", 1)
 }

@@ -4,7 +4,7 @@ use crate::driver::{Driver, Host};
 use crate::simulation::context::Context;
 use crate::system::{Load, Process};
 use parking_lot::Mutex;
-use rt::sim::net::tap::Fate;
+use rt::sim::net::tap::{Dialed, Fate};
 use seedstorm_workloads::Workload;
 use seedstorm_workloads::flows::Origin;
 use std::collections::BTreeSet;
@@ -66,13 +66,15 @@ impl Context {
         self.stage.world().set_tap(Some(Arc::new(move |_, write| {
             let ((connections, traffic), [from, to]) = (&mut *tap.lock(), write.machines);
             connections.extend(
-                (from == client && servers.contains(&to) && write.port == Some(port))
-                    .then_some(write.connection),
+                (from == client
+                    && servers.contains(&to)
+                    && matches!(write.dialed, Some(Dialed::Port(own)) if own == port))
+                .then_some(write.connection),
             );
             traffic.extend(
                 connections
                     .get(&write.connection)
-                    .map(|id| (*id, write.port.is_some(), write.bytes.to_vec())),
+                    .map(|id| (*id, write.dialed.is_some(), write.bytes.to_vec())),
             );
             Fate::Pass
         })));

@@ -1,25 +1,25 @@
 //! A flow up to its trial: the rehearsal, and the way to the step.
 
-use super::rehearsal::{PAUSE, Rehearsal, Role};
-use super::staging::Setting;
-use super::stores::Stores;
-use super::trial::Charge;
-use super::user::User;
+use super::lab::SimulatedLab;
 use crate::driver::{Driver, Halt, Host};
 use crate::search::{LULL_CALLS, ON_TRIAL, STEP_MS, trial_name};
 use crate::simulation::context::Context;
+use crate::simulation::dry_run::advice;
 use crate::simulation::operator::Order;
 use crate::simulation::wiretap;
 use crate::system::Load;
 use futures::{FutureExt, StreamExt};
 use rt::time::{Instant, sleep, sleep_until};
 use seedstorm::plan::model::Action;
+use seedstorm_trials::{
+    Lab, Mistake, PAUSE, Rehearsal, Remarks, Setting, Source, TrialSpec, go_on, pause_after,
+};
 use seedstorm_workloads::Workload;
 use seedstorm_workloads::flows::Walk;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 const NO_TRIAL: &str = "no step of the flow was put on trial: run more seeds";
 
@@ -45,22 +45,21 @@ impl Context {
         load: &Load,
         workload: Arc<Workload>,
     ) -> Result<Arc<Workload>, Halt> {
-        let (user, rehearsal) = self.rehearse(load, workload).await?;
-
+        let (lab, rehearsal) = self.rehearse(load, workload).await?;
         if self.listener.is_some() {
-            user.sum_up(&rehearsal).await;
+            lab.sum_up(&rehearsal);
         }
         if self.system.flows().last().is_some_and(|last| last.index == load.index) {
             wiretap::remove(self.stage.world());
         }
-        Ok(user.workload)
+        Ok(lab.workload)
     }
 
     async fn rehearse<'a>(
         &'a self,
         load: &'a Load,
         workload: Arc<Workload>,
-    ) -> Result<(User<'a>, Rehearsal), Halt> {
+    ) -> Result<(SimulatedLab<'a>, Rehearsal), Halt> {
         let mistake = |text: String| {
             let driver = Driver::new(self);
             driver.suspect(driver.unanswered("the flow", self.system.about(load, &text)))
@@ -77,33 +76,39 @@ impl Context {
             unreachable!("flows have built-in clients")
         };
         run.follow(self.notes().roster.members.clone());
-        let user = User { context: self, load, workload, run };
-        if user.steps().is_empty() {
-            return Ok((user, Rehearsal::default()));
+        let machines = self.system.machines.iter().map(|it| it.name.clone()).collect();
+        let lab = SimulatedLab { context: self, load, workload, run, machines, stores: Default::default() };
+        if lab.steps().is_empty() {
+            return Ok((lab, Rehearsal::default()));
         }
-        let aside = async || Some(user.rehearse(|_, _| ()).await).filter(|_| self.notes().troubles() == 0);
-        let rehearsed = if self.listener.is_some() {
-            None
-        } else {
-            self.detour(aside()).await.map_err(mistake)?.flatten()
-        };
+        let is_aside = self.listener.is_none() && self.notes().troubles() == 0;
+        let rehearsed =
+            if is_aside { seedstorm_trials::rehearse_aside(&lab).await.map_err(mistake)? } else { None };
         // Where a program has ended or a step has failed, the run itself has to show that, with its logs.
-        let rehearsal = match rehearsed.filter(|it| user.review(it).is_ok()) {
+        let rehearsal = match rehearsed.filter(|it| lab.review(it).is_ok()) {
             Some(rehearsal) => rehearsal,
             None => {
-                let rehearsal = user.rehearse(|step, reply| self.show_reply(&user.name(step), reply)).await;
-                user.review(&rehearsal).map_err(mistake)?;
-                rehearsal
+                seedstorm_trials::rehearse(&lab, |step, reply| {
+                    self.show_reply(&lab.steps()[step].name, reply)
+                })
+                .await
             }
         };
-        let subjects = user.subjects(&rehearsal);
+        let (Remarks { warnings, omissions }, driver) =
+            (lab.review(&rehearsal).map_err(mistake)?, Driver::new(self));
+        for (checker, text) in warnings {
+            driver.warn(driver.found(checker, text).about(&self.system, load));
+        }
+        let ignored = load.spec.ignore.iter().map(|name| format!("the workload ignores {name}"));
+        omissions.into_iter().chain(ignored).for_each(|clause| self.omit(clause));
+        let subjects = rehearsal.subjects(load.index);
         // A plan of `--faults` has neither knob, and its campaign has no trials.
         let is_searched = [ON_TRIAL, LULL_CALLS].iter().any(|knob| self.knobs.contains_key(knob.name));
         if is_searched && !subjects.is_empty() && self.system.faults.has_trials() {
             self.require(NO_TRIAL, false);
         }
         self.shared.tally.lock().subjects.extend(subjects);
-        Ok((user, rehearsal))
+        Ok((lab, rehearsal))
     }
 
     /// The rest of a run that is for a trial.
@@ -112,13 +117,23 @@ impl Context {
         load: &Load,
         workload: Arc<Workload>,
     ) -> Result<(), Halt> {
-        let (user, rehearsal) = self.rehearse(load, workload).await?;
-        let (stores, _) = user.open_stores(&rehearsal.stores).await;
+        let (lab, rehearsal) = self.rehearse(load, workload).await?;
+        let setting = Setting {
+            are_stores_readable: lab.open(&rehearsal.stores).await,
+            rehearsal,
+            machines: lab.machines.clone(),
+            has_several_targets: load.targets.len() > 1,
+            start_calls: self.shared.tally.lock().start_calls,
+            promises: load.spec.promises.clone(),
+            ignore: load.spec.ignore.clone(),
+            ..Setting::default()
+        };
+        lab.stores.borrow().omissions.iter().for_each(|clause| self.omit(clause.clone()));
         let Some(mut orders) = self.shared.orders.lock().take() else { return Ok(()) };
         let walk = async {
             let mut order = None;
-            let ended = user
-                .walk(&rehearsal, &stores, || {
+            let ended = lab
+                .walk(setting, || {
                     order = order.take().or_else(|| orders.next().now_or_never().flatten());
                     order.as_ref().map(|it: &Order| it.action.clone())
                 })
@@ -137,51 +152,78 @@ impl Context {
     }
 }
 
-impl User<'_> {
+impl SimulatedLab<'_> {
+    /// An error is a mistake in the file.
+    fn review(&self, rehearsal: &Rehearsal) -> Result<Remarks, String> {
+        let source =
+            match self.load.client.is_some() || self.workload.script().is_some_and(|it| it.is_generated()) {
+                true => Source::Generated,
+                false if self.is_recorded() => Source::Recorded,
+                false => Source::Written,
+            };
+        rehearsal.review(source, &self.load.spec.promises, &self.machines).map_err(|mistake| match mistake {
+            Mistake::FailingStep { name, words, status } => format!(
+                "the step `{name}` fails: {words}\n{}\n{}The simulated date is {:.10}.",
+                advice(status),
+                if self.context.listener.is_none() { "`seedstorm test --dry-run` shows each reply. " } else { "" },
+                humantime::format_rfc3339(UNIX_EPOCH + Duration::from_millis(self.date_ms())).to_string()
+            ),
+            Mistake::UnmadePromise(promise, calls) => format!(
+                "the flow makes no call that the promise {promise:?} names. Its calls to `external` machines, without TLS, \
+                 are {calls:?}"
+            ),
+        })
+    }
+
+    fn sum_up(&self, rehearsal: &Rehearsal) {
+        let (stores, [writes, reads], count) = (self.stores.borrow(), rehearsal.counts(), self.steps().len());
+        stores.omissions.iter().for_each(|clause| self.context.omit(clause.clone()));
+        let names = if stores.names.is_empty() {
+            "no store that Seedstorm can read".to_owned()
+        } else {
+            stores.names.join(", ")
+        };
+        self.context.show(&format!(
+            "\nOf {count} steps, {writes} change data and {reads} show it. The data is in {names}."
+        ));
+    }
+
     /// Each step that may be tried has its time in the plan, so that the runs of all trials share their beginnings.
     /// `order` gives the trial once that time has come. False if there was nothing to try.
-    async fn walk(
-        &self,
-        rehearsal: &Rehearsal,
-        stores: &Stores,
-        mut order: impl FnMut() -> Option<Action>,
-    ) -> Result<bool, Halt> {
-        let (began, tried, mut walk) = (Instant::now(), self.tried(rehearsal), Walk::default());
-        let mut before = Vec::new();
+    async fn walk(&self, setting: Setting, mut order: impl FnMut() -> Option<Action>) -> Result<bool, Halt> {
+        let (began, rehearsal, mut walk) = (Instant::now(), &setting.rehearsal, Walk::default());
+        let (tried, mut before) = (rehearsal.tried(), Vec::new());
         for number in 0..self.steps().len() {
             if let Some(place) = tried.iter().position(|it| *it == number).filter(|_| order().is_none()) {
                 sleep_until(began + Duration::from_millis(place as u64 * STEP_MS + 50)).await;
             }
-            let name = self.name(number);
+            let name = rehearsal.name(number);
             match order() {
                 Some(Action::FlowTrial { step, how, other, at, thorough, .. }) if step == name => {
-                    let rival = (0..self.steps().len()).find(|it| Some(self.name(*it)) == other);
+                    let rival =
+                        (0..self.steps().len()).find(|it| Some(rehearsal.name(*it)) == other.as_deref());
                     if rival.is_none() && other.is_some() {
                         break;
                     }
                     self.context.shared.tally.lock().trial =
                         Some(trial_name(&step, how, other.as_deref())).filter(|_| !thorough);
-                    for step in rival.and_then(|it| self.way_to(rehearsal, it, number)).unwrap_or_default() {
-                        self.send(step, &mut walk).await;
+                    for step in rival.and_then(|it| rehearsal.way_to(it, number)).unwrap_or_default() {
+                        self.send(&step.into(), &mut walk).await;
                         before.push(step);
                     }
                     sleep(2 * PAUSE).await;
                     self.context.stage.world().write_back_disks();
-                    let setting = Setting { user: self, rehearsal, stores, step: number, walk, before };
-                    return Box::pin(setting.hold_a_trial(&Charge {
-                        how,
-                        other: rival,
-                        at,
-                        is_thorough: thorough,
-                    }))
-                    .await;
+                    let is_confirmed = self.context.stage.skips_control();
+                    let spec = TrialSpec { kind: how, other: rival, at, is_confirmed, is_thorough: thorough };
+                    let setting = Setting { step: number, now_ms: self.date_ms(), ..setting };
+                    return Box::pin(self.hold_a_trial(setting, &spec, (walk, &before))).await;
                 }
                 Some(Action::FlowTrial { after: Some(after), .. })
-                    if rehearsal.parts[number].role == Role::Write && !after.contains(&name) => {}
+                    if rehearsal.writes(number) && !after.iter().any(|it| it == name) => {}
                 _ => {
-                    self.go_on(number, &mut walk).await;
+                    go_on(self, number, &mut walk).await;
                     before.push(number);
-                    self.pause_after(number).await;
+                    pause_after(self.steps(), number).await;
                 }
             }
         }

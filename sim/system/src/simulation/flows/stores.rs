@@ -1,101 +1,59 @@
-//! Where a flow has left data, and reading all of that.
+//! How the stores of a flow are reached and read.
 
-use super::user::User;
-use crate::driver::Host;
-use crate::simulation::wiretap::{Heard, Peer, Wiretap, is_data};
-use crate::states::{Source, State, without_numbers};
-use rt::sim::machine::MachineId;
-use seedstorm_story::dialogue::{Dialect, Login};
-use seedstorm_workloads::Target;
-use seedstorm_workloads::stores::{Store, Table, passwords_in, sqlite_tables};
-use serde::{Deserialize, Serialize};
-use serde_json::json;
-use std::cell::RefCell;
-use std::collections::BTreeSet;
+use super::lab::SimulatedLab;
+use futures::future::BoxFuture;
+use rt::net::{TcpStream, UnixStream};
+use rt::time::timeout;
+use seedstorm_protocols::sqlite;
+use seedstorm_protocols::stores::{Contents, Dial, Socket, Store, StoreError, Table, passwords_in};
+use seedstorm_protocols::trace::{Account, Listener};
+use seedstorm_trials::{Asset, Dumped, Lab, Whereabouts};
+use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
+use std::time::Duration;
 
-const DIALECTS: [Dialect; 3] = [Dialect::Postgres, Dialect::Mysql, Dialect::Redis];
+const PATIENCE: Duration = Duration::from_secs(10);
 /// More than a step makes rows in one table.
 const BURNT_IDS: u32 = 37;
 
-/// A database that the flow has written to. It has no `Debug`: it may hold a password.
-#[derive(Clone, Serialize, Deserialize)]
-struct Server {
-    machine: usize,
-    port: u16,
-    /// Among [`DIALECTS`].
-    dialect: usize,
-    user: Option<String>,
-    database: Option<String>,
-    password: Option<String>,
-}
-
-/// Machines go by their indices.
-#[derive(Default, Serialize, Deserialize)]
-pub(super) struct Whereabouts {
-    servers: Vec<Server>,
-    sqlite: BTreeSet<(usize, String)>,
-    /// Those that were spoken to as stores, replicas too.
-    machines: BTreeSet<usize>,
-    /// Those that have changed other files.
-    with_files: BTreeSet<usize>,
-}
-
-impl Whereabouts {
-    pub(super) fn of<'h>(tap: &Wiretap, heard: impl Iterator<Item = &'h Heard> + Clone) -> Self {
-        let server = |(machine, port, Login { dialect, user, database, password }): (usize, u16, Login)| {
-            let database = database.filter(|_| dialect != Dialect::Redis);
-            Some(Server {
-                machine,
-                port,
-                dialect: DIALECTS.iter().position(|it| *it == dialect)?,
-                user,
-                database,
-                password,
-            })
-        };
-        let (mut servers, mut seen) =
-            (Vec::from_iter(tap.logins.iter().cloned().filter_map(server)), BTreeSet::new());
-        servers.retain(|it| seen.insert((it.machine, it.port, it.database.clone())));
-        Whereabouts {
-            servers,
-            sqlite: heard.clone().filter_map(|it| Some((it.from, it.sqlite_file()?.to_owned()))).collect(),
-            machines: tap.store_machines.clone(),
-            with_files: heard.filter(|it| it.is_on_disk()).map(|it| it.from).collect(),
-        }
-    }
-
-    pub(super) fn is_empty(&self) -> bool {
-        self.servers.is_empty() && self.sqlite.is_empty()
-    }
-}
-
-/// Those that could be opened.
+/// Those that were asked for, and those that could be opened.
 #[derive(Default)]
 pub(super) struct Stores {
-    /// Each with its name. They are on the observer's machine while they are used.
-    servers: RefCell<Vec<(String, Store)>>,
+    pub(super) known: Whereabouts,
+    /// Each has the password that works, and a connection unless its last use has failed.
+    servers: Vec<(Account, Option<Store>)>,
     sqlite: Vec<(usize, String)>,
-    with_files: BTreeSet<usize>,
-    /// There is one, and all of each can be read.
-    pub(super) are_readable: bool,
+    /// For the user.
+    pub(super) names: Vec<String>,
+    /// A clause for each store or table that cannot be compared.
+    pub(super) omissions: Vec<String>,
 }
 
-impl User<'_> {
-    /// Those that run a store, and not the application.
-    pub(super) fn is_a_store(&self, found: &Whereabouts, machine: usize) -> bool {
-        found.machines.contains(&machine) && !self.load.targets.contains(&machine)
-    }
+fn dial(account: &Account, host: IpAddr) -> Dial {
+    let (listener, is_local) = (account.listener.clone(), account.is_local);
+    Box::new(move || {
+        let listener = listener.clone();
+        Box::pin(async move {
+            let port = match listener {
+                Listener::Path(path) => {
+                    return Ok(Box::new(UnixStream::connect(path).await?) as Box<dyn Socket>);
+                }
+                Listener::Port(port) => port,
+            };
+            let mut stream =
+                TcpStream::connect((if is_local { Ipv4Addr::LOCALHOST.into() } else { host }, port)).await;
+            if stream.is_err() && is_local {
+                stream = TcpStream::connect((host, port)).await;
+            }
+            let stream = stream?;
+            stream.set_nodelay(true)?;
+            Ok(Box::new(stream))
+        })
+    })
+}
 
-    /// From the stores that the flow writes to those that it only reads.
-    pub(super) fn replica_links(&self, found: &Whereabouts) -> Vec<(MachineId, MachineId)> {
-        let (primaries, replicas): (Vec<usize>, Vec<usize>) =
-            found.machines.iter().partition(|it| found.servers.iter().any(|server| server.machine == **it));
-        let pairs = primaries.iter().flat_map(|from| replicas.iter().map(move |to| (*from, *to)));
-        pairs.map(|(from, to)| (self.context.machine(from), self.context.machine(to))).collect()
-    }
-
-    fn passwords(&self, server: &Server) -> Vec<String> {
+impl SimulatedLab<'_> {
+    fn passwords(&self, server: &Account) -> Vec<String> {
         let (system, outputs) = (&self.context.system, &self.context.notes().outputs);
         let mut texts = Vec::new();
         for machine in [&system.machines[server.machine]].into_iter().chain(&system.machines) {
@@ -106,166 +64,173 @@ impl User<'_> {
             );
         }
         let others = outputs.secrets(system).all().take(20).cloned();
-        server.password.iter().cloned().chain(passwords_in(&texts)).chain(others).collect()
+        server.login.password.iter().cloned().chain(passwords_in(&texts)).chain(others).collect()
     }
 
-    /// Gives their names, too.
-    pub(super) async fn open_stores(&self, found: &Whereabouts) -> (Stores, Vec<String>) {
-        let (context, mut names) = (self.context, Vec::new());
-        let mut stores = Stores { with_files: found.with_files.clone(), ..Stores::default() };
-        let give_up = |name: &str, why: String| {
-            let why = self.hide(&why);
-            context.omit(format!(
-                "{name} could not be read, so only the flow's reads show what it holds: {why}"
-            ));
+    /// Runs a job with the store of an account, which is only kept if its machine lives on.
+    async fn with_store<T: Send + 'static>(
+        &self,
+        (account, store): &mut (Account, Option<Store>),
+        job: impl FnOnce(&mut Store) -> BoxFuture<'_, Result<T, StoreError>> + Send + 'static,
+    ) -> Result<T, StoreError> {
+        let (context, host) = (self.context, self.context.system.machines[account.machine].host);
+        let mut own = store.take().unwrap_or_else(|| Store::new(dial(account, host), account.login.clone()));
+        let task = async move {
+            let result = timeout(PATIENCE, job(&mut own)).await.unwrap_or(Err(StoreError::TimedOut));
+            (own, result)
         };
-        let mut is_whole = true;
-        let capped =
-            |table: &str| context.omit(format!("{table} is so large that only its rows were counted"));
-        for server in &found.servers {
-            let (Server { port, dialect, user, database, .. }, passwords) =
-                (server.clone(), self.passwords(server));
-            let machine = &context.system.machines[server.machine];
-            let (name, target) = (
-                format!("{:?} on {}", DIALECTS[dialect], machine.name),
-                Target { name: machine.name.clone(), host: machine.host },
-            );
-            let open = async move {
-                let mut store =
-                    Store::open(DIALECTS[dialect], target, port, user, database, &passwords).await?;
-                store.tables().await.map(|_| store)
-            };
-            match context.observe(open).await {
-                Some(Ok(store)) => {
-                    is_whole &= store.capped().is_empty() && store.forbidden().is_empty();
-                    store.capped().iter().for_each(|table| capped(table));
-                    store.forbidden().iter().for_each(|table| {
-                        context.omit(format!("{table} may not be read, and was not compared"))
-                    });
-                    stores.servers.get_mut().push((machine.name.clone(), store));
-                    names.push(name);
-                }
-                failed => {
-                    give_up(&name, failed.and_then(Result::err).map(|it| it.to_string()).unwrap_or_default())
-                }
-            }
-        }
-        for file in &found.sqlite {
-            let name = format!("SQLite's {} on {}", file.1, context.system.machines[file.0].name);
-            match self.read_sqlite(file).await {
-                Ok(tables) => {
-                    is_whole &= !tables.iter().any(Table::is_capped);
-                    tables.iter().filter(|it| it.is_capped()).for_each(|it| capped(&it.name));
-                    stores.sqlite.push(file.clone());
-                    names.push(name);
-                }
-                Err(why) => give_up(&name, why),
-            }
-        }
-        stores.are_readable =
-            is_whole && !found.is_empty() && names.len() == found.servers.len() + found.sqlite.len();
-        (stores, names)
+        // A store may let in nobody from another machine, and a Unix socket can be reached from no other.
+        let is_here = account.is_local || matches!(account.listener, Listener::Path(_));
+        let place = if is_here { context.machine(account.machine) } else { context.observer() };
+        let (own, result) =
+            context.on(place, task).await.ok_or(StoreError::Unavailable("its machine is down".into()))?;
+        account.login = store.insert(own).login().clone();
+        result
     }
 
-    async fn read_sqlite(&self, (machine, path): &(usize, String)) -> Result<Vec<Table>, String> {
-        let (world, path) = (self.context.stage.world().clone(), path.clone());
-        let read = move |end: &str| {
-            let (disk, path) = world.disk_at(Path::new(&format!("{path}{end}"))).ok()?;
+    pub(super) async fn open_stores(&self, wanted: &Whereabouts) -> bool {
+        let mut stores = self.stores.take();
+        for account in wanted.accounts.iter().filter(|it| !stores.known.accounts.contains(it)) {
+            let (mut server, passwords) = ((account.clone(), None), self.passwords(account));
+            let kind = account.login.protocol.store().map_or("a store", |it| it.name);
+            let opened = self.with_store(&mut server, |store| {
+                Box::pin(async move {
+                    store.log_in(&passwords).await?;
+                    store.contents().await
+                })
+            });
+            let name = format!("{kind} on {}", self.machines[account.machine]);
+            match opened.await {
+                Ok(contents) if contents.is_replica => {}
+                contents => stores.servers.extend(
+                    self.take_note((&mut stores.names, &mut stores.omissions), name, contents)
+                        .then_some(server),
+                ),
+            }
+        }
+        for file in wanted.sqlite.difference(&stores.known.sqlite) {
+            let name = format!("SQLite's {} on {}", file.1, self.machines[file.0]);
+            let contents =
+                self.read_sqlite(file).await.map(|tables| Contents { tables, ..Contents::default() });
+            stores.sqlite.extend(
+                self.take_note((&mut stores.names, &mut stores.omissions), name, contents)
+                    .then(|| file.clone()),
+            );
+        }
+        let is_whole = stores.omissions.is_empty() && !stores.names.is_empty();
+        self.stores.replace(Stores { known: wanted.clone(), ..stores });
+        is_whole
+    }
+
+    /// Adds a store to the names, and what cannot be read of it to the omissions. False if nothing can.
+    fn take_note(
+        &self,
+        (names, omissions): (&mut Vec<String>, &mut Vec<String>),
+        name: String,
+        contents: Result<Contents, StoreError>,
+    ) -> bool {
+        match &contents {
+            Ok(Contents { tables, forbidden, .. }) => {
+                let capped = tables.iter().filter(|it| it.is_capped());
+                omissions.extend(
+                    capped.map(|it| format!("{} is so large that only its rows were counted", it.name)),
+                );
+                omissions.extend(
+                    forbidden.iter().map(|table| format!("{table} may not be read, and was not compared")),
+                );
+                names.extend((!names.contains(&name)).then_some(name));
+            }
+            Err(error) => {
+                let why = self.hide(&error.to_string());
+                omissions.push(format!(
+                    "{name} could not be read, so only the flow's reads show what it holds: {why}"
+                ));
+            }
+        }
+        contents.is_ok()
+    }
+
+    /// At most so many bytes of each of these files. `None` if the machine is down.
+    async fn read_files<const N: usize>(
+        &self,
+        machine: usize,
+        paths: [String; N],
+        most: usize,
+    ) -> Option<[Option<Vec<u8>>; N]> {
+        let world = self.context.stage.world().clone();
+        let read = move |path: String| {
+            let (disk, path) = world.disk_at(Path::new(&path)).ok()?;
             let file = disk.open(&path, false).ok()?;
-            let mut bytes = vec![0; file.size_bytes().ok()? as usize];
+            let mut bytes = vec![0; most.min(file.size_bytes().ok()? as usize)];
             file.read_at(0, &mut bytes).ok().map(|()| bytes)
         };
-        let files = self
-            .context
-            .on(self.context.machine(*machine), async move { ["", "-wal", "-journal"].map(read) });
-        let [Some(database), wal, journal] = files.await.ok_or("its machine is down")? else {
+        self.context.on(self.context.machine(machine), async move { paths.map(read) }).await
+    }
+
+    pub(super) async fn has_the_magic_of_sqlite(&self, machine: usize, path: &str) -> bool {
+        let heads = self.read_files(machine, [path.to_owned()], sqlite::MAGIC.len()).await;
+        matches!(heads, Some([Some(head)]) if head == sqlite::MAGIC)
+    }
+
+    async fn read_sqlite(&self, (machine, path): &(usize, String)) -> Result<Vec<Table>, StoreError> {
+        let paths = ["", sqlite::LOG, sqlite::JOURNAL].map(|end| format!("{path}{end}"));
+        let files = self.read_files(*machine, paths, usize::MAX).await;
+        let [Some(database), log, journal] =
+            files.ok_or(StoreError::Unavailable("its machine is down".into()))?
+        else {
             return Ok(Vec::new());
         };
-        rt::sim::outside(|| sqlite_tables(&database, wal.as_deref(), journal.as_deref()))
-            .map_err(|it| it.to_string())
+        rt::sim::outside(|| sqlite::tables(&database, log.as_deref(), journal.as_deref()))
     }
 
-    /// As inserts do that are rolled back.
-    pub(super) async fn burn_ids(&self, stores: &Stores) {
-        let mut servers = stores.servers.take();
-        let burn = async move {
-            for (_, store) in &mut servers {
-                // A user who may not do this still has ids masked by the names of their columns.
-                let _ = store.burn_ids(BURNT_IDS).await;
-            }
-            servers
+    pub(super) async fn dump_stores(&self) -> Vec<Dumped> {
+        let mut servers = std::mem::take(&mut self.stores.borrow_mut().servers);
+        let files = self.stores.borrow().sqlite.clone();
+        let mut all = Vec::new();
+        for server in &mut servers {
+            let contents = self.with_store(server, |store| Box::pin(store.contents())).await;
+            let has_keys = server.0.login.protocol.store().is_some_and(|it| it.has_keys);
+            all.push((server.0.machine, has_keys, contents.map(|it| it.tables)));
+        }
+        self.stores.borrow_mut().servers = servers;
+        for file in &files {
+            all.push((file.0, false, self.read_sqlite(file).await));
+        }
+        let dumped = |(machine, has_keys, tables): (usize, bool, Result<Vec<Table>, StoreError>)| {
+            let tables = tables.map(|all| all.into_iter().map(|it| (it.name, it.rows)).collect());
+            Dumped { machine, has_keys, tables: tables.map_err(|error| error.to_string()) }
         };
-        stores.servers.replace(self.context.observe(burn).await.unwrap_or_default());
+        all.into_iter().map(dumped).collect()
     }
 
-    /// All that can be had without asking the application.
-    pub(super) async fn stored(&self, stores: &Stores) -> State {
-        let (context, mut servers, mut state) = (self.context, stores.servers.take(), State::default());
-        let read = async move {
-            let mut all = Vec::new();
-            for (name, store) in &mut servers {
-                all.push((name.clone(), store.tables().await.map_err(|error| error.to_string())));
+    pub(super) async fn burn_ids_of_stores(&self) {
+        let mut servers = std::mem::take(&mut self.stores.borrow_mut().servers);
+        for server in &mut servers {
+            // If the user may not do this, ids are still known by their counting.
+            let _ = self.with_store(server, |store| Box::pin(store.burn_ids(BURNT_IDS))).await;
+        }
+        self.stores.borrow_mut().servers = servers;
+    }
+
+    pub(super) async fn lose_asset(&self, asset: &Asset) {
+        match asset.clone() {
+            Asset::File(machine, path) => {
+                let world = self.context.stage.world().clone();
+                let remove = async move {
+                    world.disk_at(Path::new(&path)).and_then(|(disk, path)| disk.remove(&path))
+                };
+                self.context.on(self.context.machine(machine), remove).await;
             }
-            (servers, all)
-        };
-        let (servers, mut all) = context.observe(read).await.unwrap_or_default();
-        stores.servers.replace(servers);
-        for file in &stores.sqlite {
-            all.push((context.system.machines[file.0].name.clone(), self.read_sqlite(file).await));
-        }
-        for (machine, tables) in all {
-            match tables {
-                Ok(tables) => tables
-                    .into_iter()
-                    .for_each(|it| state.add(Source::Store, &format!("{machine}: {}", it.name), it.rows)),
-                Err(error) => state.add_unreadable(&machine, &error),
-            }
-        }
-        for machine in &stores.with_files {
-            state.add(Source::Files, &context.system.machines[*machine].name, self.files_of(*machine));
-        }
-        self.add_calls(&mut state);
-        state
-    }
-
-    fn files_of(&self, machine: usize) -> BTreeSet<String> {
-        let names = RefCell::new(BTreeSet::new());
-        self.context.stage.world().disk_files(self.context.machine(machine), |path| {
-            let name = without_numbers(&path.to_string_lossy());
-            let is_journal = name.ends_with("-wal") || name.ends_with("-journal");
-            // The short parts of a path spread files by their hashes.
-            let parts = Vec::from_iter(name.split('/').filter(|part| part.len() > 2));
-            names
-                .borrow_mut()
-                .extend((is_data(path) && !is_journal).then(|| json!(parts.join("/")).to_string()));
-            false
-        });
-        names.take()
-    }
-
-    /// A call that has changed something on an external machine, as `promises` names it.
-    pub(super) fn effect_of(&self, heard: &Heard) -> Option<String> {
-        let Peer::Server(machine, _) = heard.to else { return None };
-        let has_effect = self.is_external(heard) && heard.commits && !heard.is_opaque && !heard.is_lost;
-        has_effect.then(|| format!("{} {}", self.context.system.machines[machine].name, heard.shape))
-    }
-
-    pub(super) fn is_promised(&self, heard: &Heard) -> bool {
-        self.effect_of(heard)
-            .is_some_and(|effect| self.load.spec.promises.iter().any(|it| covers(it, &effect)))
-    }
-
-    fn add_calls(&self, state: &mut State) {
-        let (tap, mut keys) = (self.tap(), BTreeSet::new());
-        for (heard, effect) in tap.log.iter().filter_map(|it| Some((it, self.effect_of(it)?))) {
-            if heard.idempotency_key.as_ref().is_none_or(|key| keys.insert((key, effect.clone()))) {
-                let source = if self.is_promised(heard) { Source::Promise } else { Source::Store };
-                state.add(source, &format!("calls to {effect}"), ["{}".to_owned()]);
+            Asset::Keys(machine, pattern) | Asset::Table(machine, pattern) => {
+                let mut servers = std::mem::take(&mut self.stores.borrow_mut().servers);
+                for server in servers.iter_mut().filter(|it| it.0.machine == machine) {
+                    let pattern = pattern.clone();
+                    let _ = self
+                        .with_store(server, |store| Box::pin(async move { store.lose(&pattern).await }))
+                        .await;
+                }
+                self.stores.borrow_mut().servers = servers;
             }
         }
     }
-}
-
-pub(super) fn covers(promise: &str, effect: &str) -> bool {
-    effect.strip_prefix(promise).is_some_and(|rest| rest.is_empty() || rest.starts_with([' ', '/', '?']))
 }

@@ -1,0 +1,91 @@
+//! Reads every schema of MySQL or MariaDB that the user may see.
+
+use super::client::{Client, ColumnType, ResultSet};
+use crate::Login;
+use crate::sql::dump::{Row, Sql, contents, selecting};
+use crate::stores::table::{Contents, blob, text};
+use crate::stores::{ClientError, Dump, Reading, Wire};
+use serde_json::Value;
+
+/// An `ALTER TABLE` that waits holds up the application. MySQL 8 would report the `AUTO_INCREMENT` of a day ago.
+const SETTINGS: &str = "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ; \
+    SET autocommit = 1, lock_wait_timeout = 2, sql_mode = 'NO_BACKSLASH_ESCAPES' \
+    /*!80003 , information_schema_stats_expiry = 0 */";
+const SOURCE: &str =
+    "CONCAT('`', REPLACE(table_schema, '`', '``'), '`.`', REPLACE(table_name, '`', '``'), '`')";
+const SCOPE: &str = "table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
+
+struct Server {
+    client: Client,
+    prepared: Option<String>,
+}
+
+pub(super) fn connect(wire: Wire, login: Login) -> Reading<'static, Box<dyn Dump>> {
+    Box::pin(async move {
+        let mut client = Client::open(wire, &login).await?;
+        client.results(SETTINGS).await?;
+        Ok(Box::new(Server { client, prepared: None }) as Box<dyn Dump>)
+    })
+}
+
+impl Dump for Server {
+    fn contents(&mut self) -> Reading<'_, Contents> {
+        let sql = format!(
+            "START TRANSACTION READ ONLY; \
+             SELECT IF(DATABASE() IS NULL, CONCAT(table_schema, '.', table_name), table_name), {SOURCE} \
+             FROM information_schema.tables WHERE {SCOPE} AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')"
+        );
+        Box::pin(async move {
+            let listed = self.ask(&sql).await?;
+            contents(self, &listed).await
+        })
+    }
+
+    fn burn_ids(&mut self, count: u32) -> Reading<'_, ()> {
+        // MariaDB has sequences too, and tables of consecutive numbers in every schema.
+        let statements = format!(
+            "SELECT IF(table_type = 'SEQUENCE', \
+             CONCAT('SELECT NEXTVAL(', {SOURCE}, ') FROM `', table_schema, '`.seq_1_to_{count};'), \
+             CONCAT('ALTER TABLE ', {SOURCE}, ' AUTO_INCREMENT = ', auto_increment + {count}, ';')) \
+             FROM information_schema.tables WHERE {SCOPE} AND @@read_only IN ('0', 'OFF')"
+        );
+        Box::pin(async move {
+            let script: String = self.ask(&statements).await?.into_iter().flatten().flatten().collect();
+            self.ask(&(script + "COMMIT")).await.map(drop)
+        })
+    }
+}
+
+impl Sql for Server {
+    async fn ask(&mut self, sql: &str) -> Result<Vec<Row>, ClientError> {
+        let rows = self.client.results(sql).await?.pop().unwrap_or_default().rows;
+        let string = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+        Ok(rows.iter().map(|row| row.iter().map(|it| it.as_deref().map(string)).collect()).collect())
+    }
+
+    fn prepared(&mut self) -> &mut Option<String> {
+        &mut self.prepared
+    }
+
+    fn joining(expressions: &str) -> String {
+        format!("FROM 'SELECT CONCAT_WS('','', {}) n'", expressions.replace('\'', "''"))
+    }
+
+    async fn rows_and_commit(&mut self, sources: &[&str]) -> Result<Vec<Vec<Value>>, ClientError> {
+        Ok(self.client.results(&selecting("*", sources)).await?.iter().map(rows).collect())
+    }
+}
+
+fn rows(ResultSet { columns, rows }: &ResultSet) -> Vec<Value> {
+    let value = |kind: &ColumnType, bytes: Option<&[u8]>| match (kind, bytes) {
+        (_, None) => Value::Null,
+        (ColumnType::Number, Some(bytes)) => serde_json::from_slice(bytes).unwrap_or_else(|_| text(bytes)),
+        (ColumnType::Bits, Some(bytes)) => {
+            bytes.iter().fold(0, |bits, byte| bits << 8 | u64::from(*byte)).into()
+        }
+        (ColumnType::Text, Some(bytes)) => text(bytes),
+        (ColumnType::Blob, Some(bytes)) => blob(bytes),
+    };
+    let rows = rows.iter().map(|row| columns.iter().zip(row));
+    rows.map(|row| row.map(|((name, kind), bytes)| (name, value(kind, bytes.as_deref()))).collect()).collect()
+}

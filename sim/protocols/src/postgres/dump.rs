@@ -1,0 +1,93 @@
+//! Reads every schema of one database of PostgreSQL.
+
+use super::client::Client;
+use crate::Login;
+use crate::sql::dump::{Row, Sql, contents, only_value, selecting, unexpected};
+use crate::stores::table::{Contents, blob, text};
+use crate::stores::{ClientError, Dump, Reading, Wire};
+use data_encoding::HEXLOWER;
+use serde_json::{Value, json};
+
+/// Partitions are read through their parents. What an extension has brought is not the application's.
+const TABLES: &str = "SELECT CASE nspname WHEN 'public' THEN '' ELSE nspname || '.' END || relname, \
+    CASE WHEN has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT') AND NOT row_security_active(c.oid) \
+    THEN CASE relkind WHEN 'r' THEN 'ONLY ' ELSE '' END || quote_ident(nspname) || '.' || quote_ident(relname) END \
+    FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace \
+    WHERE relkind IN ('r', 'p') AND NOT relispartition AND left(nspname, 3) <> 'pg_' AND nspname <> 'information_schema' \
+    AND NOT EXISTS (SELECT 1 FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e') \
+    ORDER BY c.oid";
+const SEQUENCES: &str = "SELECT oid FROM pg_class WHERE NOT pg_is_in_recovery() AND relpersistence <> 't' \
+    AND CASE relkind WHEN 'S' THEN has_sequence_privilege(oid, 'USAGE, UPDATE') END";
+/// Tables without statistics look large enough to the planner for a compiler and for more processes.
+const SETTINGS: &str = "SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN ('jit', 'max_parallel_workers_per_gather')";
+
+struct Database {
+    client: Client,
+    prepared: Option<String>,
+}
+
+pub(super) fn connect(wire: Wire, login: Login) -> Reading<'static, Box<dyn Dump>> {
+    Box::pin(async move {
+        let mut client = Client::open(wire, &login).await?;
+        client.results(SETTINGS).await?;
+        Ok(Box::new(Database { client, prepared: None }) as Box<dyn Dump>)
+    })
+}
+
+impl Dump for Database {
+    fn contents(&mut self) -> Reading<'_, Contents> {
+        Box::pin(async move {
+            // Behind a pooler, each transaction may find itself in another session.
+            let sql = format!(
+                "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; {TABLES}; SELECT pg_is_in_recovery(); \
+                 SELECT name FROM pg_prepared_statements WHERE name LIKE 'seedstorm%'"
+            );
+            let results = self.client.results(&sql).await?;
+            let [listed, recovery, prepared] = <[_; 3]>::try_from(results).map_err(|_| unexpected())?;
+            self.prepared = only_value(prepared);
+            let is_replica = only_value(recovery).is_some_and(|it| it == "t");
+            Ok(Contents { is_replica, ..contents(self, &listed).await? })
+        })
+    }
+
+    fn burn_ids(&mut self, count: u32) -> Reading<'_, ()> {
+        let sql = format!("SELECT count(nextval(s.oid)) FROM ({SEQUENCES}) s, generate_series(1, {count})");
+        Box::pin(async move { self.ask(&sql).await.map(drop) })
+    }
+
+    fn likeliest_database(&mut self) -> Reading<'_, Option<String>> {
+        let newest = "SELECT datname FROM pg_database WHERE NOT datistemplate ORDER BY oid DESC";
+        Box::pin(async move { self.ask(newest).await.map(only_value) })
+    }
+}
+
+impl Sql for Database {
+    async fn ask(&mut self, sql: &str) -> Result<Vec<Row>, ClientError> {
+        Ok(self.client.results(sql).await?.pop().unwrap_or_default())
+    }
+
+    fn prepared(&mut self) -> &mut Option<String> {
+        &mut self.prepared
+    }
+
+    fn joining(expressions: &str) -> String {
+        format!("AS SELECT array_to_string(ARRAY[{expressions}], ',')")
+    }
+
+    async fn rows_and_commit(&mut self, sources: &[&str]) -> Result<Vec<Vec<Value>>, ClientError> {
+        let results = self.client.results(&selecting("to_json(t.*)", sources)).await?;
+        Ok(results.iter().map(|rows| rows.iter().flatten().flatten().map(|it| row(it)).collect()).collect())
+    }
+}
+
+fn row(row: &str) -> Value {
+    // PostgreSQL allows deeper documents and larger numbers than the parser does.
+    let Ok(Value::Object(mut columns)) = serde_json::from_str(row) else { return json!({ "row": row }) };
+    for value in columns.values_mut() {
+        if let Value::String(string) = value {
+            let bytes = string.strip_prefix("\\x").and_then(|hex| HEXLOWER.decode(hex.as_bytes()).ok());
+            *value = bytes.map_or_else(|| text(string.as_bytes()), |bytes| blob(&bytes));
+        }
+    }
+    columns.into()
+}

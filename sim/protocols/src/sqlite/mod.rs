@@ -1,0 +1,25 @@
+//! SQLite has no server: it is heard by its changes to its files, and read from a copy of those.
+//!
+//! `recovery` applies a log or a journal to the copy, and `dump` reads its tables.
+
+#[cfg(feature = "stores")]
+mod dump;
+#[cfg(feature = "stores")]
+mod recovery;
+
+#[cfg(feature = "stores")]
+pub use dump::tables;
+
+/// How every database begins, whatever it is called.
+pub const MAGIC: &[u8] = b"SQLite format 3\0";
+/// What SQLite adds to the name of a database for its write-ahead log.
+pub const LOG: &str = "-wal";
+/// The same for its rollback journal.
+pub const JOURNAL: &str = "-journal";
+/// The same for the index of its log.
+pub const INDEX: &str = "-shm";
+
+/// The database that a file belongs to, if it is one of SQLite's.
+pub fn database_of(path: &str) -> &str {
+    [LOG, JOURNAL, INDEX].iter().find_map(|end| path.strip_suffix(end)).unwrap_or(path)
+}

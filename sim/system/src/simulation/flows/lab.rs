@@ -1,0 +1,247 @@
+//! A simulated system as the lab of trials: its forks, its taps and its faults.
+
+use super::stores::Stores;
+use crate::driver::patience::until;
+use crate::driver::{Driver, Halt, Host};
+use crate::simulation::context::Context;
+use crate::system::Load;
+use check::history::Outcome;
+use rt::time::timeout;
+use seedstorm::plan::WorldKnobs;
+use seedstorm_protocols::trace::{Event, Trace};
+use seedstorm_trials::{Aim, Asset, Dumped, Fault, Lab, Request, Whereabouts};
+use seedstorm_workloads::flows::{Reply, Step, Walk};
+use seedstorm_workloads::journal::{Call, Journal};
+use seedstorm_workloads::{Run, Workload};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// A request may be held, and then wait for a lock or for a server that is away.
+const PATIENCE: Duration = Duration::from_secs(40);
+/// A machine that starts is waited for so long, since it may need one that comes later.
+const HEAD_START: Duration = Duration::from_secs(8);
+
+pub(super) struct SimulatedLab<'a> {
+    pub(super) context: &'a Context,
+    pub(super) load: &'a Load,
+    pub(super) workload: Arc<Workload>,
+    pub(super) run: Run,
+    pub(super) machines: Vec<String>,
+    pub(super) stores: RefCell<Stores>,
+}
+
+impl SimulatedLab<'_> {
+    /// The machines that run the application, and perhaps those that run nothing but a store.
+    fn own_machines(&self, with_stores: bool) -> Vec<usize> {
+        let is_a_store =
+            |it: &usize| self.stores.borrow().known.machines.contains(it) && !self.load.targets.contains(it);
+        let all =
+            self.context.system.machines.iter().enumerate().filter(|(_, it)| !it.is_external && !it.is_spare);
+        all.map(|(index, _)| index).filter(|it| with_stores || !is_a_store(it)).collect()
+    }
+}
+
+impl Lab for SimulatedLab<'_> {
+    type Halt = Halt;
+
+    fn steps(&self) -> &[Step] {
+        self.workload.flow()
+    }
+
+    fn is_recorded(&self) -> bool {
+        self.workload.script().is_some_and(|it| it.recorded_at_ms().is_some())
+    }
+
+    fn recovery(&self) -> Duration {
+        self.context.system.faults.recovery
+    }
+
+    fn machines(&self) -> &[String] {
+        &self.machines
+    }
+
+    fn hide(&self, text: &str) -> String {
+        self.context.notes().outputs.secrets(&self.context.system).hide(text)
+    }
+
+    fn now_ns(&self) -> u64 {
+        self.context.stage.world().now_ns()
+    }
+
+    fn date_ms(&self) -> u64 {
+        self.context.stage.world().date_ms()
+    }
+
+    fn calls(&self) -> u64 {
+        seedstorm::guest::inspect::usage().iter().map(|machine| machine.calls).sum()
+    }
+
+    async fn fork<T: Serialize + DeserializeOwned>(
+        &self,
+        play: impl Future<Output = T>,
+    ) -> Result<Option<T>, String> {
+        let troubles = self.context.notes().troubles();
+        let is_troubled = || self.context.notes().troubles() > troubles;
+        let watched = async {
+            rt::select! {
+                () = until(is_troubled) => None,
+                result = play => Some((result,)).filter(|_| !is_troubled()),
+            }
+        };
+        // In JSON, the tuple tells a result that is null from none.
+        Ok(self.context.detour(watched).await?.flatten().map(|it| it.0))
+    }
+
+    async fn send(&self, request: &Request, walk: &mut Walk) -> Option<Reply> {
+        let (step, run, mut own) = (self.steps()[request.step].clone(), self.run.clone(), walk.clone());
+        let (history, patience) = (self.context.history(self.load), PATIENCE.max(self.workload.timeout()));
+        let (is_rival, edit) = (request.is_rival, request.edit());
+        walk.values_for(&step)?;
+        let send = async move {
+            let call = Call { f: step.name.clone(), key: Value::Null, value: Value::Null, node: None };
+            let id = history.invoke(1 + u32::from(is_rival), call);
+            let reply = run.visitor(is_rival.into(), patience)?.take(&step, &mut own, &edit).await;
+            let outcome = match reply.as_ref().map(|it| (&it.failure, it.status)) {
+                Some((None, status)) => Outcome::Ok(status.into()),
+                Some((Some((_, words)), _)) => Outcome::Unknown(words.clone()),
+                None => Outcome::Rejected("its condition does not hold".into()),
+            };
+            history.complete(id, outcome);
+            Some((reply?, own))
+        };
+        self.with_trace(Trace::begin_a_request);
+        let sent = self.context.on(self.context.client_machine(self.load, 1), send).await;
+        self.with_trace(Trace::end_a_request);
+        let reply;
+        (reply, *walk) = sent??;
+        Some(reply)
+    }
+
+    fn with_trace<T>(&self, look: impl FnOnce(&mut Trace) -> T) -> T {
+        look(&mut self.context.shared.wiretap.lock().trace)
+    }
+
+    fn set_trap(&self, trap: Option<(Aim, Fault)>) {
+        self.context.shared.wiretap.lock().trap = trap;
+    }
+
+    fn caught(&self) -> Option<usize> {
+        self.context.shared.wiretap.lock().caught
+    }
+
+    fn release(&self) {
+        self.context.shared.wiretap.lock().release(self.context.stage.world());
+    }
+
+    fn reseed(&self, salt: u64) {
+        let stage = &self.context.stage;
+        stage.world().hand_over_to(stage.seed_in_force() ^ salt, &WorldKnobs::default().options());
+    }
+
+    fn let_pass(&self, time: Duration) {
+        let world = self.context.stage.world();
+        world.mend(world.let_time_pass(time));
+    }
+
+    fn kill(&self, event: &Event) {
+        self.context.stage.world().crash(self.context.machine(event.actor));
+        self.context.stage.world().break_off(event.connection);
+    }
+
+    fn cut_power(&self) {
+        for machine in self.own_machines(true) {
+            self.context.stage.world().power_loss(self.context.machine(machine));
+        }
+    }
+
+    fn lag_replicas(&self) -> impl FnOnce() {
+        let (world, stores) = (self.context.stage.world(), &self.stores.borrow().known);
+        let pairs = stores
+            .machines
+            .difference(&stores.replicas)
+            .flat_map(|from| stores.replicas.iter().map(move |to| (*from, *to)));
+        let lag = world.clog(&Vec::from_iter(
+            pairs.map(|(from, to)| (self.context.machine(from), self.context.machine(to))),
+        ));
+        move || _ = world.mend(lag)
+    }
+
+    async fn start(&self, with_the_application: bool) -> Result<bool, Halt> {
+        let (context, application, mut order) =
+            (self.context, self.own_machines(false), self.own_machines(true));
+        order.retain(|it| !context.stage.world().is_running(context.machine(*it)));
+        order.sort_by_key(|it| application.contains(it));
+        for machine in &order {
+            let is_needed = with_the_application || self.stores.borrow().known.machines.contains(machine);
+            context.shared.held_down.lock().extend((!is_needed).then_some(*machine));
+            context.stage.world().start(context.machine(*machine));
+            if is_needed {
+                let _ = timeout(HEAD_START, Driver::new(context).wait_until_ready(*machine)).await;
+            }
+        }
+        let has_started = with_the_application && !order.is_empty();
+        if has_started {
+            Driver::new(context).wait_until_all_are_ready().await?;
+        }
+        Ok(has_started)
+    }
+
+    async fn stop(&self, with_stores: bool) -> Result<(), Halt> {
+        let (context, application) = (self.context, self.own_machines(false));
+        let stores =
+            Vec::from_iter(self.own_machines(with_stores).into_iter().filter(|it| !application.contains(it)));
+        context.shared.held_down.lock().extend(&application);
+        for machines in [&application, &stores].into_iter().filter(|it| !it.is_empty()) {
+            context.restart(machines, Duration::ZERO, || ()).await;
+        }
+        for store in stores {
+            Driver::new(context).wait_until_ready(store).await?;
+        }
+        application.iter().for_each(|it| _ = context.stage.world().crash(context.machine(*it)));
+        context.shared.held_down.lock().clear();
+        Ok(())
+    }
+
+    fn starts(&self) -> BTreeMap<usize, u64> {
+        self.context.shared.program_starts.lock().clone()
+    }
+
+    async fn is_sqlite(&self, machine: usize, path: &str) -> bool {
+        self.has_the_magic_of_sqlite(machine, path).await
+    }
+
+    async fn open(&self, stores: &Whereabouts) -> bool {
+        self.open_stores(stores).await
+    }
+
+    async fn dump(&self) -> Vec<Dumped> {
+        self.dump_stores().await
+    }
+
+    fn files(&self, machine: usize, wanted: impl Fn(&str) -> bool) -> BTreeMap<String, Option<(u64, u64)>> {
+        let all = RefCell::new(BTreeMap::new());
+        let contents = self.context.stage.world().disk_files(self.context.machine(machine), |path| {
+            let path = path.to_string_lossy();
+            all.borrow_mut().insert(path.clone().into_owned(), None);
+            wanted(&path)
+        });
+        let mut all = all.take();
+        all.extend(
+            contents.into_iter().map(|(path, content)| (path.to_string_lossy().into_owned(), Some(content))),
+        );
+        all
+    }
+
+    async fn burn_ids(&self) {
+        self.burn_ids_of_stores().await;
+    }
+
+    async fn lose(&self, asset: &Asset) {
+        self.lose_asset(asset).await;
+    }
+}

@@ -1,0 +1,39 @@
+//! A key or a file that a read writes is a cache or a log, unless losing it changes a read.
+
+use crate::judge::{Judge, Memory, Observations, Setting};
+use crate::lab::{Asset, Lab};
+use crate::player::Player;
+use crate::rehearsal::Rehearsal;
+use crate::trial::answer;
+use seedstorm_load::walk::Walk;
+use std::collections::BTreeSet;
+
+/// If losing all of them changes a read, so many are lost one at a time. The rest count as data.
+const MOST_ALONE: usize = 6;
+
+/// At the end of the visit, with what its user has there.
+pub(super) async fn find(lab: &impl Lab, all: &Rehearsal, walk: Walk) -> BTreeSet<Asset> {
+    let of_reads =
+        all.parts.iter().filter(|it| it.is_safe).flat_map(|it| all.footprint(it)).map(|(asset, _)| asset);
+    let candidates =
+        Vec::from_iter(BTreeSet::from_iter(of_reads.filter(|it| !matches!(it, Asset::Table(..))).cloned()));
+    if candidates.is_empty() {
+        return BTreeSet::new();
+    }
+    let (step, mut observations) = (all.parts.len(), Observations::default());
+    let player = Player { lab, rehearsal: all, promises: &[], step, walk };
+    let setting = Setting { rehearsal: all.clone(), step, now_ms: lab.date_ms(), ..Setting::default() };
+    let mut are_caches = async |assets: &[Asset]| {
+        let question =
+            |seen: &Observations| Judge::new(&setting, seen, Memory::default()).can_be_lost(&[], assets);
+        answer(&player, &mut observations, question).await.unwrap_or(false)
+    };
+    if are_caches(&candidates).await {
+        return candidates.into_iter().collect();
+    }
+    let mut caches = BTreeSet::new();
+    for asset in candidates.iter().take(MOST_ALONE).filter(|_| candidates.len() > 1) {
+        caches.extend(are_caches(std::slice::from_ref(asset)).await.then(|| asset.clone()));
+    }
+    caches
+}

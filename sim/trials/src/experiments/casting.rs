@@ -1,0 +1,129 @@
+//! What each step is good for, by what the experiments have seen of it. Pure.
+
+use crate::lab::Asset;
+use crate::observation::Answer;
+use crate::rehearsal::{Effect, Footprint, Part, Rehearsal};
+use seedstorm_load::walk::Walk;
+use seedstorm_protocols::trace::{Cause, Event, Peer};
+use std::collections::BTreeSet;
+
+/// So many pages are put on trial for a change that none of them can be shown to make. Short replies come first.
+const MOST_SUSPECTS: usize = 2;
+
+/// Takes away the changes that happen without any request, and finds those that happen with every request.
+pub(super) fn leave_out(all: &mut Rehearsal, answers: &[(Answer, Walk)], restless: &Footprint) {
+    let (background, mut suspects) = (&all.background, Vec::new());
+    for number in 0..all.parts.len() {
+        let part = &mut all.parts[number];
+        // A step that has said nothing new has changed nothing, whatever has happened meanwhile.
+        let is_active = part.late.iter().any(|it| !background.contains(it.shape()));
+        let is_own = |it: &Event| it.cause == Cause::Request && !background.contains(it.shape());
+        let has_spoken = part.own.iter().any(is_own) || !part.is_safe;
+        // A worker may change the same things as a step, but the step then does so before its reply.
+        part.changes.retain(|it| has_spoken && (!restless.contains(it) || !part.is_safe));
+        part.late_changes.retain(|it| is_active && !restless.contains(it));
+        if !part.is_safe || part.redirects() {
+            suspects.clear();
+            continue;
+        }
+        // A page has no pause of its own, so a change after it may be the late work of any page since the last command.
+        suspects.push(number);
+        if std::mem::take(&mut part.late_changes).iter().any(|(asset, _)| !matches!(asset, Asset::File(..))) {
+            suspects.sort_by_key(|it| answers[*it].0.cells.len());
+            suspects.drain(..).take(MOST_SUSPECTS).for_each(|it| all.parts[it].may_work_late = true);
+        }
+    }
+    let working = Vec::from_iter(all.parts.iter().filter(|it| it.failure.is_none() && it.status.is_some()));
+    let pages = Vec::from_iter(working.iter().copied().filter(|it| it.is_safe && !it.redirects()));
+    let touches = Footprint::from_iter(working.iter().flat_map(|it| it.changes.iter().cloned()));
+    let is_usual = |touch: &&_| {
+        let count = |parts: &[&Part]| parts.iter().filter(|it| it.changes.contains(touch)).count();
+        let is_in_all = 4 * count(&working) >= 3 * working.len()
+            && working.last().is_some_and(|it| it.changes.contains(touch));
+        2 * count(&pages) > pages.len().max(2) || is_in_all
+    };
+    let usual = Footprint::from_iter(touches.iter().filter(is_usual).cloned());
+    // If the steps change nothing else, then this is their data.
+    let is_file = |(asset, _): &(Asset, _)| matches!(asset, Asset::File(..));
+    all.bookkeeping = if usual.len() < touches.len() || !pages.is_empty() && usual.iter().all(is_file) {
+        usual
+    } else {
+        Footprint::new()
+    };
+}
+
+/// `answers` has the answer to each step.
+pub(super) fn cast(all: &mut Rehearsal, answers: &[(Answer, Walk)]) {
+    let login = all
+        .credentials
+        .as_ref()
+        .filter(|it| it.refusal.is_explicit())
+        .and_then(|it| it.login.last().copied());
+    let mut is_bookkeeping_tried = false;
+    for (number, (answer, _)) in answers.iter().enumerate() {
+        let part = &all.parts[number];
+        let is_same_as = |login: usize| {
+            answer.sent[0] == answers[login].0.sent[0]
+                && part.changes == all.parts[login].changes
+                && (number == login || !part.changes.is_empty() && part.sets_a_cookie)
+        };
+        let (mut effect, mut shows) = match () {
+            () if part.failure.is_some() || part.status.is_none_or(|it| it >= 400 && !part.is_safe) => {
+                (Effect::Failed, false)
+            }
+            () if login.is_some_and(is_same_as) => (Effect::LogsIn, false),
+            () => by_its_changes(all, part, answer),
+        };
+        // What every page changes may still be data, such as a count of views. One trial of it tells.
+        let keeps_rows =
+            part.changes.iter().any(|it| all.bookkeeping.contains(it) && !matches!(it.0, Asset::File(..)));
+        if effect == Effect::None && keeps_rows && !std::mem::replace(&mut is_bookkeeping_tried, true) {
+            (effect, shows) = (Effect::Unknown, true);
+        }
+        (all.parts[number].effect, all.parts[number].shows) = (effect, shows);
+    }
+    // Where every request is a POST to a store that cannot be read, those with the longest replies are the best reads.
+    if all.reads().next().is_none() {
+        let unknown =
+            Vec::from_iter((0..answers.len()).filter(|it| all.parts[*it].effect == Effect::Unknown));
+        let most = unknown.iter().map(|it| answers[*it].0.cells.len()).max().unwrap_or(0);
+        for step in unknown.into_iter().filter(|it| 2 * answers[*it].0.cells.len() > most) {
+            all.parts[step].shows = true;
+        }
+    }
+}
+
+fn by_its_changes(all: &Rehearsal, part: &Part, answer: &Answer) -> (Effect, bool) {
+    let changes = BTreeSet::from_iter(all.data_changes(part));
+    if part.is_safe {
+        let otherwise = if part.may_work_late { Effect::Unknown } else { Effect::None };
+        return (if changes.is_empty() { otherwise } else { Effect::Writes }, true);
+    }
+    let own = Vec::from_iter(part.own.iter().filter(|it| all.is_news(it)));
+    let is_with_a_store =
+        |it: &Event| matches!(it.peer, Peer::Server(machine, _) if all.stores.machines.contains(&machine));
+    if !changes.is_empty() {
+        // A change after the reply may be the work of an earlier step, and a list is then still a read.
+        let is_only_late = !changes.iter().any(|it| part.changes.contains(it));
+        return (Effect::Writes, is_only_late && answer.rows > 1);
+    } else if own.iter().any(|it| it.is_external && it.statement.commits) {
+        return (Effect::Writes, false);
+    }
+    let is_kept = |table: &String| {
+        !all.bookkeeping.iter().any(|(it, _)| it.name() == table)
+            && !all.caches.iter().any(|it| it.name() == table)
+    };
+    // It has tried to write, or nobody can tell.
+    let is_doubtful = |it: &&Event| {
+        it.statement.is_opaque || is_with_a_store(it) && it.statement.writes.iter().any(is_kept)
+    };
+    let has_stores = !all.stores.accounts.is_empty() || !all.stores.sqlite.is_empty();
+    let has_files = all.parts.iter().any(|it| all.data_changes(it).next().is_some());
+    match () {
+        () if own.iter().any(is_doubtful) || !has_stores && !has_files => (Effect::Unknown, false),
+        () if own.iter().any(|it| !it.statement.reads.is_empty()) && !answer.cells.is_empty() => {
+            (Effect::None, true)
+        }
+        () => (Effect::Unknown, !answer.cells.is_empty()),
+    }
+}

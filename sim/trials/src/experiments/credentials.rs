@@ -1,0 +1,179 @@
+//! A credential is a value without which a request is refused. That refusal is what "logged out" means, and the step
+//! that ends it is the login.
+
+use crate::lab::Lab;
+use crate::observation::{Answer, Refusal};
+use crate::player::user::ask;
+use crate::rehearsal::{Credentials, Effect, Rehearsal};
+use crate::scene::Request;
+use crate::state::another;
+use seedstorm_load::walk::Walk;
+use std::collections::BTreeSet;
+
+/// So many requests are sent without their credentials, and so many steps are tried as the login.
+const MOST_PROBES: usize = 4;
+const MOST_CANDIDATES: usize = 8;
+/// A shorter value in a query or a body is an id.
+const SHORTEST_TOKEN: usize = 12;
+
+/// The answer to each step with what the user had before it, and what the user has at the end.
+type Visit<'v> = (&'v [(Answer, Walk)], &'v Walk);
+
+struct Inquiry<'a, L> {
+    lab: &'a L,
+    all: &'a Rehearsal,
+    answers: &'a [(Answer, Walk)],
+    last: &'a Walk,
+}
+
+/// `None` if every request works without cookies and tokens.
+pub(super) async fn find(lab: &impl Lab, all: &Rehearsal, (answers, last): Visit<'_>) -> Option<Credentials> {
+    let inquiry = Inquiry { lab, all, answers, last };
+    let probes = Some(inquiry.probes()).filter(|it| !it.is_empty())?;
+    lab.fork(Box::pin(inquiry.run(&probes))).await.ok()??
+}
+
+impl<L: Lab> Inquiry<'_, L> {
+    /// The values of a step that may be credentials. A value in the path names a resource.
+    fn tokens(&self, step: usize) -> Vec<(usize, &String)> {
+        let ((answer, walk), own) = (&self.answers[step], &self.lab.steps()[step]);
+        let [path, body] = &answer.sent;
+        let is_a_token = |(_, value): &(usize, &String)| {
+            let is_in_a_header = !path.contains(*value) && !body.contains(*value);
+            let is_in_the_path = path.split('?').next().is_some_and(|it| it.contains(*value));
+            is_in_a_header || !is_in_the_path && value.len() >= SHORTEST_TOKEN
+        };
+        own.needs
+            .iter()
+            .filter_map(|name| Some((*name, walk.value(own, *name)?)))
+            .filter(is_a_token)
+            .collect()
+    }
+
+    /// Steps that carry cookies or tokens: reads before writes, and those without ids first.
+    fn probes(&self) -> Vec<usize> {
+        let (parts, mut paths) = (&self.all.parts, BTreeSet::new());
+        let carries = |it: &usize| !self.tokens(*it).is_empty() || !self.answers[*it].1.cookies().is_empty();
+        let mut all = Vec::from_iter(
+            (0..parts.len()).rev().filter(|it| parts[*it].effect != Effect::Failed).filter(carries),
+        );
+        all.retain(|it| !parts[*it].is_safe || paths.insert(&parts[*it].path));
+        all.sort_by_key(|it| (parts[*it].redirects(), parts[*it].needs.len() > self.tokens(*it).len()));
+        let (mut reads, writes): (Vec<usize>, Vec<usize>) =
+            all.iter().partition(|it| parts[**it].shows && !self.all.writes(**it));
+        reads.truncate(MOST_PROBES);
+        reads.into_iter().chain(writes.into_iter().take(1)).collect()
+    }
+
+    /// The user at the end of the visit, without the credentials of a step.
+    fn anonymous(&self, probe: usize) -> Walk {
+        let mut walk = self.last.clone();
+        walk.drop_cookies();
+        for (name, value) in self.tokens(probe) {
+            walk.set(&self.lab.steps()[probe], name, another(value));
+        }
+        walk
+    }
+
+    async fn send(&self, step: usize, walk: &Walk) -> Answer {
+        ask(self.lab, &Request { is_unhurried: true, ..step.into() }, &mut walk.clone()).await
+    }
+
+    async fn run(&self, probes: &[usize]) -> Option<Credentials> {
+        let mut best: Option<Credentials> = None;
+        for probe in probes.iter().copied() {
+            let is_a_read = self.all.parts[probe].shows;
+            let anonymous = self.send(probe, &self.anonymous(probe)).await;
+            let Some(refusal) = Refusal::between(&self.answers[probe].0, &anonymous) else { continue };
+            // Later steps may have deleted what a read has shown, and a write may work only once.
+            let is_also_the_users = refusal.fits(&self.send(probe, self.last).await);
+            if refusal.is_explicit() && (is_a_read || best.is_none()) {
+                best = Some(Credentials { probe, refusal, login: Vec::new() });
+                break;
+            } else if best.is_none() && (!is_also_the_users || !refusal.has.is_empty()) {
+                best = Some(Credentials { probe, refusal, login: Vec::new() });
+            }
+        }
+        let known = best?;
+        Some(Credentials { login: self.login(&known).await.unwrap_or_default(), ..known })
+    }
+
+    /// The steps that may give a credential, in their order. A password only decides which are tried first.
+    fn candidates(&self, probe: usize) -> Vec<usize> {
+        let (parts, tokens) = (&self.all.parts, self.tokens(probe));
+        let gives = |it: &usize| {
+            parts[*it].sets_a_cookie || tokens.iter().any(|(name, _)| parts[*it].gives.contains(name))
+        };
+        let has_a_password = |it: &usize| self.answers[*it].0.sent[1].to_ascii_lowercase().contains("pass");
+        let mut all = Vec::from_iter(
+            (0..probe).filter(|it| parts[*it].effect != Effect::Failed && (gives(it) || !parts[*it].is_safe)),
+        );
+        all.sort_by_key(|it| (!has_a_password(it), !gives(it)));
+        all.truncate(MOST_CANDIDATES);
+        all.sort_unstable();
+        all
+    }
+
+    /// The forms of a step, and the step.
+    fn with_forms(&self, step: usize) -> impl Iterator<Item = usize> {
+        self.all.forms_of(step).into_iter().chain([step])
+    }
+
+    /// Whether these steps get an anonymous user served, and what that user then has.
+    async fn follow(
+        &self,
+        known: &Credentials,
+        steps: &BTreeSet<usize>,
+        mut walk: Walk,
+    ) -> (Option<Answer>, Walk) {
+        for step in steps {
+            self.lab.send(&(*step).into(), &mut walk).await;
+        }
+        let mut own = walk.clone();
+        for form in
+            self.all.forms_of(known.probe).into_iter().filter(|_| !self.all.parts[known.probe].is_safe)
+        {
+            self.lab.send(&form.into(), &mut own).await;
+        }
+        let answer = self.send(known.probe, &own).await;
+        (Some(answer).filter(|it| it.status.is_some() && !known.refusal.fits(it)), walk)
+    }
+
+    async fn login(&self, known: &Credentials) -> Option<Vec<usize>> {
+        let (parts, anonymous) = (&self.all.parts, self.anonymous(known.probe));
+        let (mut walk, mut sent) = (anonymous.clone(), BTreeSet::new());
+        for candidate in self.candidates(known.probe) {
+            let (own, served) = (BTreeSet::from_iter(self.with_forms(candidate)), walk);
+            let (answer, after) = self.follow(known, &own, served).await;
+            sent.extend(own.iter().copied());
+            walk = after;
+            if answer.is_none() {
+                continue;
+            }
+            // Most logins need only their pages. One with a second factor needs the steps before it too.
+            let pages =
+                BTreeSet::from_iter(sent.iter().copied().filter(|it| parts[*it].is_safe || *it == candidate));
+            for steps in [pages, std::mem::take(&mut sent)] {
+                if let (Some(first), user) = self.follow(known, &steps, anonymous.clone()).await {
+                    let again = self.follow(known, &own, user).await.0;
+                    if !parts[known.probe].shows || self.is_a_substitute(known, &first, again.as_ref()).await
+                    {
+                        return Some(steps.into_iter().collect());
+                    }
+                    break;
+                }
+            }
+            walk = anonymous.clone();
+        }
+        None
+    }
+
+    /// A new credential shows what the old one does, however often it is got. A new cart does not.
+    async fn is_a_substitute(&self, known: &Credentials, first: &Answer, again: Option<&Answer>) -> bool {
+        let old = self.send(known.probe, self.last).await;
+        let is_alike = |other: &Answer| {
+            first.rows == other.rows || known.refusal.is_explicit() && first.rows.abs_diff(other.rows) <= 2
+        };
+        again.is_some_and(is_alike) && (known.refusal.fits(&old) || is_alike(&old))
+    }
+}

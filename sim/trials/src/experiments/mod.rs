@@ -1,0 +1,134 @@
+//! The rehearsal: the whole flow once without faults, and the experiments that find out what its steps do.
+//!
+//! | module | the question | the experiment |
+//! |---|---|---|
+//! | `writes` | Does a step write? | The stores are read before it and after it. |
+//! | `credentials` | What logs the user in? | A request is sent without its cookies and tokens, and then after each candidate. |
+//! | `caches` | Is a key or a file data? | It is deleted in a fork, and the reads are compared. |
+//! | `casting` | What is each step good for? | None: it follows from the three. |
+
+mod caches;
+mod casting;
+mod credentials;
+mod writes;
+
+use crate::lab::{Lab, Whereabouts};
+use crate::observation::Answer;
+use crate::player::user::{go_on, pause_after};
+use crate::rehearsal::{PAUSE, Part, Rehearsal};
+use rt::time::sleep;
+use seedstorm_load::connection::Failure;
+use seedstorm_load::walk::{Reply, Walk};
+use serde_json::Value;
+use std::time::Duration;
+use writes::Watch;
+
+/// What programs still say so long after the flow, and for as long again, they say all the time.
+const IDLING: Duration = Duration::from_secs(6);
+/// A rehearsal begins again at most so often, for a store that it had not known before a step.
+const MOST_BEGINNINGS: usize = 4;
+
+/// Rehearses in a fork, so that the system stays as it is. `None` if a program has ended there.
+///
+/// # Errors
+/// If no fork can be made on this host.
+pub async fn rehearse_aside(lab: &impl Lab) -> Result<Option<Rehearsal>, String> {
+    let mut known = Whereabouts::default();
+    for count in 1.. {
+        match lab.fork(Box::pin(visit(lab, known, count < MOST_BEGINNINGS, |_, _| ()))).await? {
+            Some(Err(more)) => known = more,
+            rehearsed => return Ok(rehearsed.and_then(Result::ok)),
+        }
+    }
+    Ok(None)
+}
+
+/// Rehearses in the run itself. `tell` gets each reply as it comes.
+pub async fn rehearse(lab: &impl Lab, tell: impl Fn(usize, Option<&Reply>)) -> Rehearsal {
+    Box::pin(visit(lab, Whereabouts::default(), false, tell)).await.unwrap_or_default()
+}
+
+/// An error has the stores with which to begin again.
+async fn visit(
+    lab: &impl Lab,
+    known: Whereabouts,
+    may_begin_again: bool,
+    tell: impl Fn(usize, Option<&Reply>),
+) -> Result<Rehearsal, Whereabouts> {
+    let (mut walk, mut all, mut answers) = (Walk::default(), Rehearsal::default(), Vec::new());
+    let mut watch = Watch::begin(lab, known).await;
+    for (number, step) in lab.steps().iter().enumerate() {
+        let (calls_before, before) = (lab.calls(), walk.clone());
+        let mut reply = go_on(lab, number, &mut walk).await;
+        let own = lab.with_trace(|trace| trace.take());
+        let has_only_errors = reply.as_ref().is_some_and(has_only_errors);
+        if let Some(reply) = reply.as_mut().filter(|_| has_only_errors) {
+            reply.failure.get_or_insert((Failure::Unexpected, "its reply has only `errors`".into()));
+        }
+        tell(number, reply.as_ref());
+        let (failure, cost) = (reply.as_ref().and_then(|it| it.failure.clone()), lab.calls() - calls_before);
+        let changes = watch.changes(lab, &own, step.is_safe()).await;
+        if watch.has_missed_a_store && may_begin_again {
+            return Err(watch.stores);
+        }
+        pause_after(lab.steps(), number).await;
+        // A link that redirects is a command, as a rule, and may leave its work to the background.
+        if step.is_safe() && reply.as_ref().is_some_and(|it| it.location.is_some()) {
+            sleep(PAUSE).await;
+        }
+        let (late, answer) = (lab.with_trace(|trace| trace.take()), Answer::of(reply, [0; 2]));
+        all.parts.push(Part {
+            name: lab.hide(&step.name),
+            method: step.method.clone(),
+            path: step.path.clone(),
+            is_safe: step.is_safe(),
+            needs: step.needs.clone(),
+            gives: step.gives.clone(),
+            status: answer.status,
+            failure: failure.map(|it| it.1),
+            has_only_errors,
+            has_body: !answer.sent[1].is_empty(),
+            sets_a_cookie: before.cookies() != walk.cookies(),
+            cost,
+            changes,
+            late_changes: watch.changes(lab, &late, true).await,
+            own,
+            late,
+            ..Part::default()
+        });
+        answers.push((answer, before));
+    }
+    sleep(IDLING).await;
+    let last = lab.with_trace(|trace| trace.take());
+    let changes = watch.changes(lab, &last, false).await;
+    if let Some(part) = all.parts.last_mut() {
+        part.late.extend(last);
+        part.late_changes.extend(changes);
+    }
+    sleep(IDLING).await;
+    let idle = lab.with_trace(|trace| trace.take());
+    let restless = watch.changes(lab, &idle, false).await;
+    all.background = idle.iter().map(|it| it.shape().to_owned()).collect();
+    all.stores = watch.used_in(&all);
+    casting::leave_out(&mut all, &answers, &restless);
+    casting::cast(&mut all, &answers);
+    all.credentials = credentials::find(lab, &all, (&answers, &walk)).await;
+    casting::cast(&mut all, &answers);
+    all.caches = caches::find(lab, &all, walk).await;
+    casting::cast(&mut all, &answers);
+    Ok(all)
+}
+
+/// Whether a reply is one of GraphQL that says that its request has failed.
+fn has_only_errors(reply: &Reply) -> bool {
+    let [sent, body] = [reply.sent[1].as_bytes(), &reply.body]
+        .map(|it| serde_json::from_slice::<Value>(it).unwrap_or_default());
+    let is_empty =
+        |data: &Value| data.is_null() || data.as_object().is_some_and(|it| it.values().all(Value::is_null));
+    reply.status == Some(200)
+        && (sent["query"].is_string() || body.get("data").is_some())
+        && body["errors"][0]["message"].is_string()
+        && body.as_object().is_some_and(|it| {
+            it.iter().all(|(key, it)| ["errors", "extensions"].contains(&&**key) || is_empty(it))
+        })
+}

@@ -1,0 +1,243 @@
+//! An alarm in words. `rows` has the rows that differ, and `course` the statements and the story.
+
+mod course;
+mod rows;
+
+use crate::judge::{Alarm, Flaw, Setting};
+use crate::kinds::checker;
+use crate::observation::Observation;
+use crate::state::{Change, Source};
+use reports::story::Line;
+use seedstorm_plan::TrialKind;
+use seedstorm_protocols::trace::{Act, Event, Peer};
+use std::collections::BTreeSet;
+use std::path::Path;
+
+const WIDTH: usize = 92;
+
+/// What a trial has found. It has no secrets.
+pub struct Finding {
+    /// What the report calls it.
+    pub checker: &'static str,
+    /// It is a failure, and not only a warning.
+    pub fails: bool,
+    /// When it was seen.
+    pub at_ns: u64,
+    /// One sentence, and for a failure the rows and the statements.
+    pub text: String,
+    /// The request of its signature. One defect fails many trials, and should be one cause.
+    pub request: Option<String>,
+    /// The error of its signature.
+    pub error: Option<String>,
+    /// What has led to a failure.
+    pub story: Vec<Line>,
+}
+
+/// What it takes to put the alarms of one trial into words.
+pub(crate) struct Wording<'a> {
+    pub(crate) setting: &'a Setting,
+    pub(crate) kind: TrialKind,
+    pub(crate) hide: &'a dyn Fn(&str) -> String,
+}
+
+fn clip(text: &str, width: usize) -> String {
+    let text = text.replace(char::is_control, " ");
+    if text.chars().count() > width { text.chars().take(width - 1).chain(['…']).collect() } else { text }
+}
+
+/// Each as `db: orders total`, also if the change is in a document that it holds. None if a whole row differs.
+fn updated_columns(change: &Change) -> Vec<String> {
+    let Some((machine, rest)) = change.place.1.split_once(": ") else { return Vec::new() };
+    let (table, paths) = match rest.split_once(' ') {
+        Some((table, list)) => (table, vec![list]),
+        None => (rest, change.columns().into_iter().map(String::as_str).collect()),
+    };
+    let column = |path: &str| format!("{machine}: {table} {}", path.split(['.', '[']).next().unwrap_or(path));
+    paths.into_iter().map(column).collect()
+}
+
+impl Alarm {
+    /// Its checker, and what that says of the step.
+    fn words(&self, checker: &'static str, tables: &str) -> (&'static str, String) {
+        let Self { scene, flaw, damage } = self;
+        let is_promise = damage.changes.iter().any(|it| it.place.0 == Source::Promise);
+        match flaw {
+            Flaw::Lasting | Flaw::Lost if is_promise => {
+                ("lost-write", "makes a promised call too often, or too seldom".to_owned())
+            }
+            Flaw::Lasting if scene.is_a_race() => {
+                (checker, "leaves what no serial order does".into())
+            }
+            Flaw::Lasting if !scene.is_a_power_loss() && scene.retries.is_empty() => {
+                (checker, "is acknowledged, but not done as usual".into())
+            }
+            Flaw::Lasting if !scene.is_a_power_loss() => {
+                (checker, "is half done, and a retry does not repair that".into())
+            }
+            Flaw::Lasting => ("lost-write", "is acknowledged, and a part of it is then not there".into()),
+            Flaw::Lost => ("lost-write", "is acknowledged, and then not there".into()),
+            Flaw::NotYetThere => {
+                (checker, "is acknowledged, and the user's next step is refused".into())
+            }
+            Flaw::Stuck(what) => ("recovery", format!("leaves the system stuck: {what}")),
+            Flaw::OnlyStored => (
+                "hidden-damage",
+                format!("leaves rows that differ, which no read of the flow shows: {tables}"),
+            ),
+            Flaw::RepairedByRetry => {
+                ("passing-damage", format!("is half done until it is sent again: {tables}"))
+            }
+            Flaw::RepairedInTime => {
+                ("passing-damage", format!("leaves a difference that a restart and a day remove: {tables}"))
+            }
+            Flaw::Volatile => {
+                ("volatile-data", format!("is gone, as it is after an orderly restart: {tables}"))
+            }
+            Flaw::UnsyncedCommit => (
+                "unsynced-commit",
+                "is undone, since SQLite does not sync the removal of its journal. `PRAGMA synchronous = EXTRA` keeps it"
+                    .into(),
+            ),
+            Flaw::BestEffort => {
+                ("best-effort", format!("shows that a call to an external machine has failed: {tables}"))
+            }
+            Flaw::Stale(read) => {
+                ("stale-read", format!("is acknowledged, and `{read}` does not show it yet"))
+            }
+            Flaw::Gap => {
+                ("skipped-number", format!("has used up a number or a code although it has failed: {tables}"))
+            }
+            Flaw::BothAccepted => {
+                ("both-accepted", "succeeds twice, although one after the other the second is refused".into())
+            }
+            Flaw::ServerError(words) => ("server-error", format!("ends in an error: {}", clip(words, 3 * WIDTH))),
+        }
+    }
+}
+
+impl Wording<'_> {
+    fn name(&self, step: usize) -> &str {
+        self.setting.rehearsal.name(step)
+    }
+
+    pub(crate) fn finding(&self, at: &str, alarm: &Alarm, seen: &Observation) -> Finding {
+        let (Alarm { scene, flaw, damage }, step) = (alarm, self.setting.step);
+        let other = scene.requests.iter().find(|it| it.step != step).map(|it| self.name(it.step));
+        let cause = if scene.fault.is_none() { format!("`{at}`") } else { self.kind.words(other) };
+        let tables = Vec::from_iter(BTreeSet::from_iter(damage.changes.iter().map(|it| it.place.1.as_str())));
+        let tables = clip(&tables.join(", "), 2 * WIDTH);
+        let (checker, gist) = alarm.words(checker(self.kind), &tables);
+        let gist = (self.hide)(&format!("`{}` {gist}", self.name(step)));
+        let (mut text, mut story) = (format!("after {cause}, {gist}"), Vec::new());
+        if matches!(flaw, Flaw::OnlyStored | Flaw::RepairedByRetry | Flaw::RepairedInTime | Flaw::Gap) {
+            let rows = self.rows(&damage.changes);
+            text += &format!(" ({})", Vec::from_iter(rows.iter().take(2).map(|line| line.trim())).join("; "));
+        }
+        if flaw.fails() {
+            let order = Vec::from_iter(damage.order.iter().map(|it| self.name(it.step))).join(", then ");
+            let title = format!(
+                "Against the nearest reference run ({})",
+                if order.is_empty() { "nothing sent" } else { &order }
+            );
+            for (title, lines) in
+                [(title, self.rows(&damage.changes)), ("Statements".to_owned(), self.statements(scene, seen))]
+            {
+                text.extend(lines.first().map(|_| format!("\n{title}:")));
+                text.extend(lines.iter().map(|line| format!("\n  | {}", line.trim_end())));
+            }
+            if scene.is_a_power_loss() {
+                let advice = self.durability_advice(&seen.events).filter(|_| *flaw == Flaw::Lost);
+                text.extend(
+                    advice
+                        .into_iter()
+                        .chain(self.unsynced(&seen.events))
+                        .map(|it| format!("\n{}", (self.hide)(&it))),
+                );
+            }
+            story = self.story(at, scene, seen, format!("{checker}: {gist}"));
+        }
+        let (request, error) = self.cause_of(alarm, seen, tables);
+        Finding { checker, fails: flaw.fails(), at_ns: seen.at_ns, text, request, error, story }
+    }
+
+    /// The request and the error of an alarm's signature.
+    fn cause_of(
+        &self,
+        alarm: &Alarm,
+        seen: &Observation,
+        tables: String,
+    ) -> (Option<String>, Option<String>) {
+        let (Alarm { scene, flaw, damage }, rehearsal) = (alarm, &self.setting.rehearsal);
+        let action = rehearsal.action_name(self.setting.step).to_owned();
+        let other = scene.requests.iter().map(|it| rehearsal.action_name(it.step)).find(|it| *it != action);
+        let updated = Vec::from_iter(
+            damage.changes.iter().filter(|it| it.place.0 == Source::Store).map(updated_columns),
+        );
+        let is_an_update = !updated.is_empty() && updated.iter().all(|it| !it.is_empty());
+        let has_committed =
+            seen.events.iter().any(|it| it.statement.commits || rehearsal.is_in_a_journal(it));
+        match flaw {
+            // One setting of a store loses any step.
+            Flaw::Lost if scene.is_a_power_loss() && has_committed => {
+                (None, Some("a power loss takes what a store has committed".into()))
+            }
+            Flaw::UnsyncedCommit => (None, None),
+            Flaw::OnlyStored | Flaw::Gap | Flaw::RepairedByRetry | Flaw::RepairedInTime | Flaw::Volatile => {
+                (None, Some(tables))
+            }
+            Flaw::BestEffort | Flaw::BothAccepted | Flaw::ServerError(_) | Flaw::Stale(_) => {
+                (Some(action), None)
+            }
+            // Whoever reads and then writes a column loses its updates to every other writer.
+            Flaw::Lasting | Flaw::Lost if scene.is_a_race() && is_an_update => {
+                let cells = Vec::from_iter(BTreeSet::from_iter(updated.concat())).join(", ");
+                (None, Some(format!("a race changes {}", clip(&cells, 2 * WIDTH))))
+            }
+            Flaw::Lasting if !scene.is_a_race() && !scene.retries.is_empty() => {
+                (Some(action), Some("it stays half done".into()))
+            }
+            _ => (Some(action), Some(self.kind.words(other))),
+        }
+    }
+
+    /// The last change of a file that no sync has followed.
+    fn unsynced(&self, events: &[Event]) -> Option<String> {
+        let rehearsal = &self.setting.rehearsal;
+        let own =
+            events.iter().filter(|it| rehearsal.is_in_a_data_file(it) && !rehearsal.is_in_a_journal(it));
+        let changes = Vec::from_iter(own.filter_map(|it| Some((it.act, Path::new(it.file()?)))));
+        changes.iter().enumerate().rev().find_map(|(place, (act, path))| {
+            let is_synced = |path: Option<&Path>| {
+                changes[place..].iter().any(|it| it.0 == Act::Sync && Some(it.1) == path)
+            };
+            match act {
+                Act::Write if !is_synced(Some(path)) => {
+                    Some(format!("{} was written, and not synced.", path.display()))
+                }
+                Act::Rename if !is_synced(path.parent()) => Some(format!(
+                    "A file was renamed to {}, and its directory was not synced.",
+                    path.display()
+                )),
+                _ => None,
+            }
+        })
+    }
+
+    /// The settings by which the step's store loses what it has committed.
+    fn durability_advice(&self, events: &[Event]) -> Option<String> {
+        let rehearsal = &self.setting.rehearsal;
+        if events.iter().any(|it| rehearsal.is_in_a_journal(it)) {
+            return Some(
+                "SQLite keeps each commit only with `synchronous = EXTRA`, or with `FULL` and a WAL.".into(),
+            );
+        }
+        let is_written = |machine: usize| {
+            events.iter().any(|it| {
+                !it.statement.writes.is_empty() && matches!(it.peer, Peer::Server(own, _) if own == machine)
+            })
+        };
+        let store =
+            rehearsal.stores.accounts.iter().find(|it| is_written(it.machine))?.login.protocol.store()?;
+        Some(format!("Check the settings of {}: {}.", store.name, store.durability_settings))
+    }
+}

@@ -1,0 +1,110 @@
+//! Whether a difference is only noise. A value is noise if equal runs disagree on it, and a difference that does not
+//! repeat with other randomness is no damage.
+//!
+//! Forks share the random generators in a program's memory, so a reference run with another seed does not show all noise.
+//! These experiments do, and they are dear, so they are made only before a trial fails.
+
+use super::references::Lesson;
+use super::{Alarm, Asked, Damage, Judge, Seen, is_shown, overlaps};
+use crate::rehearsal::Rehearsal;
+use crate::scene::{Depth, Order, Scene, Variation};
+use crate::state::{Change, Source};
+use seedstorm_protocols::pattern::has_digit;
+
+/// A number with fewer digits has few values to choose from.
+const CODE_DIGITS: usize = 4;
+/// A program that draws one of two words agrees with itself over so many restarts once in 128 times.
+const MOST_RESTARTS: u64 = 7;
+/// The system calls that those restarts may cost.
+const RESTARTS_CALLS: u64 = 15_000;
+
+impl Rehearsal {
+    /// The read whose reply a change is in. Its place begins with the name of that read.
+    pub(crate) fn read_of(&self, change: &Change) -> Option<usize> {
+        let (source, place) = &change.place;
+        let is_its = |step: &usize| {
+            place.strip_prefix(self.name(*step)).is_some_and(|it| it.is_empty() || it.starts_with(' '))
+        };
+        self.reads().filter(is_its).filter(|_| *source == Source::Read).max_by_key(|it| self.name(*it).len())
+    }
+}
+
+impl Judge<'_> {
+    /// The damage that is left of an alarm when all noise is masked.
+    pub(super) fn without_chance(&mut self, alarm: &Alarm, orders: &[Order]) -> Asked<Damage> {
+        let (scene, seen) = (&alarm.scene, self.see(&alarm.scene)?);
+        let mut damage = self.without_noise_of_reads(seen, orders, &alarm.damage)?;
+        let usual = Scene::reference(&damage.order, Depth::Shown);
+        let is_in = |damage: &Damage, holds: fn(&str) -> bool| {
+            damage.changes.iter().all(|it| it.is_only_in(|values| values.into_iter().all(holds)))
+        };
+        // How long a step has taken may be stored or shown.
+        let has_numbers =
+            damage.changes.iter().any(|it| it.is_only_in(|values| values.into_iter().all(has_digit)));
+        let slow = (has_numbers && scene.aim.is_some())
+            .then(|| Scene { aim: scene.aim.clone(), ..usual.varied(Variation::Slow) });
+        // Two requests that race draw what they draw in some serial order, unless they draw several times.
+        let restarts = match (scene.is_a_race(), is_in(&damage, |it| it.len() < CODE_DIGITS && has_digit(it)))
+        {
+            (true, is_small) => u64::from(!is_small),
+            (false, _) if is_in(&damage, |it| it.parse::<f64>().is_ok()) => 2,
+            (false, _) => MOST_RESTARTS,
+        };
+        let restarts = restarts.min((RESTARTS_CALLS / self.setting.start_calls.max(1)).max(1));
+        let restarted = (1..=restarts).map(|salt| usual.varied(Variation::RestartedBefore(salt)));
+        for varied in slow.into_iter().chain(restarted) {
+            if damage.changes.is_empty() || !is_in(&damage, |_| true) {
+                break;
+            }
+            let (one, other) = (self.see(&usual)?, self.see(&varied)?);
+            // A restart also takes away what was only in memory, and that says nothing about the step.
+            let keeps_its_rows = self
+                .difference(one, other, Depth::Shown)?
+                .iter()
+                .all(|it| !is_shown(it) || it.is_in_values());
+            if keeps_its_rows
+                && one.answers.iter().map(|it| it.status).eq(other.answers.iter().map(|it| it.status))
+            {
+                self.learn(Depth::Shown, Lesson::Equal([one.0, other.0]));
+                damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
+            }
+        }
+        if !damage.changes.is_empty() && !self.memory.is_confirmed && !self.repeats(scene, &damage, orders)? {
+            let name = self.rehearsal().name(self.setting.step);
+            self.memory.omissions.insert(format!(
+                "a difference after `{name}` did not repeat with other randomness, and was taken for noise"
+            ));
+            damage.changes.clear();
+        }
+        Ok(damage)
+    }
+
+    /// Repeats the reads that show the `damage`, and masks what they disagree on by themselves.
+    pub(super) fn without_noise_of_reads(
+        &mut self,
+        seen: Seen<'_>,
+        orders: &[Order],
+        damage: &Damage,
+    ) -> Asked<Damage> {
+        let mut rereads = Vec::from_iter(damage.changes.iter().filter_map(|it| self.rehearsal().read_of(it)));
+        rereads.sort_unstable();
+        rereads.dedup();
+        if !rereads.is_empty() {
+            let again = self.see(&Scene { rereads, ..Scene::reference(&damage.order, Depth::Shown) })?;
+            self.learn(Depth::Shown, Lesson::Rereading(again.0));
+        }
+        self.nearest(seen, (orders, Depth::Shown), &is_shown)
+    }
+
+    /// Without an aim, another seed has the requests meet in another way, which would say nothing.
+    fn repeats(&mut self, scene: &Scene, damage: &Damage, orders: &[Order]) -> Asked<bool> {
+        if scene.aim.is_none() {
+            return Ok(true);
+        }
+        let (_, again) = self.with_listed_ids(&scene.varied(Variation::OtherRandomness))?;
+        let left = self.damage(again, (orders, Depth::Shown), &is_shown)?;
+        let is_the_same = |it: &Change| damage.changes.iter().any(|own| overlaps(own, it));
+        let own = self.nearest(again, (std::slice::from_ref(&damage.order), Depth::Shown), &is_the_same)?;
+        Ok(again.caught.is_none() || !left.changes.is_empty() && !own.changes.is_empty())
+    }
+}

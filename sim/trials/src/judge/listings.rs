@@ -1,0 +1,49 @@
+//! A request that has failed has given no id, but a list may show what it has made. The reads are sent for that too.
+
+use super::{Asked, Judge, Seen};
+use crate::scene::{Depth, Scene};
+use std::collections::BTreeSet;
+
+/// For one value of one request.
+const MOST_IDS: usize = 2;
+
+impl<'a> Judge<'a> {
+    /// The scene that follows those ids, and its observation.
+    pub(crate) fn with_listed_ids(&self, scene: &Scene) -> Asked<(Scene, Seen<'a>)> {
+        let mut scene = Scene { listed: Vec::new(), ..scene.clone() };
+        let (seen, rehearsal) = (self.see(&scene)?, self.rehearsal());
+        let is_needed = |name: &usize| rehearsal.reads().any(|it| rehearsal.parts[it].needs.contains(name));
+        let failed = scene.requests.iter().zip(&seen.answers).filter(|(it, answer)| {
+            !answer.is_success
+                && scene.depth > Depth::Stored
+                && rehearsal.parts[it.step].gives.iter().any(is_needed)
+        });
+        let given = BTreeSet::from_iter(
+            seen.answers.iter().chain(&seen.retries).flat_map(|it| &it.given).map(|it| &it.1),
+        );
+        let mut listed = BTreeSet::new();
+        for (request, _) in failed {
+            let (idle, usual) = (
+                self.reference(&[], Depth::Shown)?.state.listed(),
+                self.reference(std::slice::from_ref(request), Depth::Shown)?,
+            );
+            let (shown, now) = (&usual.state.listed() - &idle, &seen.state.listed() - &idle);
+            for (name, id) in usual.answers[0].given.iter().filter(|it| is_needed(&it.0)) {
+                // Another column may have the same small number, so the one is best that the reply has too.
+                let is_in_the_reply =
+                    |column: &str| usual.answers[0].cells.iter().any(|it| it.0.ends_with(column));
+                let columns = shown.iter().filter(|(.., value)| value.trim_matches('"') == id);
+                let Some((place, column, _)) = columns.min_by_key(|it| !is_in_the_reply(&it.1)) else {
+                    continue;
+                };
+                let ids = now
+                    .iter()
+                    .filter(|it| (&it.0, &it.1) == (place, column))
+                    .map(|it| it.2.trim_matches('"').to_owned());
+                listed.extend(ids.filter(|it| !given.contains(it)).take(MOST_IDS).map(|it| (*name, it)));
+            }
+        }
+        scene.listed = listed.into_iter().collect();
+        self.see(&scene).map(|seen| (scene, seen))
+    }
+}

@@ -1,0 +1,347 @@
+//! Whether a scene has done damage. The judge is a pure function of observations: it gives a verdict, or names the scene
+//! that it has to see first.
+//!
+//! Each question is dearer than the one before, and is asked only if that left a doubt: do the stores differ, do the
+//! reads, does a retry repair it, does it repeat with other randomness, and does it outlast a restart and a day?
+//!
+//! | module | what it holds |
+//! |---|---|
+//! | `references` | observations, and how a state differs from those of reference runs |
+//! | `replies`, `listings` | whether a request was acknowledged, and the ids that a failed one has left |
+//! | `fresh`, `batches` | a second request with values of its own, and a request that is several |
+//! | `repair`, `chance` | whether a retry or time repairs the damage, and whether it is only noise |
+
+mod batches;
+mod chance;
+mod fresh;
+mod listings;
+mod references;
+mod repair;
+mod replies;
+
+pub(crate) use references::{Damage, Observations, Seen};
+
+use crate::lab::Asset;
+use crate::observation::Observation;
+use crate::rehearsal::Rehearsal;
+use crate::scene::{Depth, Fault, Order, Request, Scene, Variation};
+use crate::state::{Change, Place, Source, State};
+use references::Lesson;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// What is known before the first scene of a trial.
+#[derive(Default, Serialize, Deserialize)]
+pub struct Setting {
+    /// What the visit does without faults.
+    pub rehearsal: Rehearsal,
+    /// The step that is on trial.
+    pub step: usize,
+    /// What the stores hold before it.
+    pub before: State,
+    /// The date of the simulation.
+    pub now_ms: u64,
+    /// The names of the machines.
+    pub machines: Vec<String>,
+    /// The workload has several machines.
+    pub has_several_targets: bool,
+    /// All of every store can be read.
+    pub are_stores_readable: bool,
+    /// The most system calls that a machine needs to start.
+    pub start_calls: u64,
+    /// The workload's key of this name.
+    pub promises: Vec<String>,
+    /// The workload's key of this name.
+    pub ignore: Vec<String>,
+}
+
+/// Why there is no verdict yet.
+pub(crate) enum Stop {
+    Needs(Box<Scene>),
+    /// A clause that says why the step cannot be checked.
+    Unchecked(String),
+}
+
+pub(crate) type Asked<T> = Result<T, Stop>;
+
+/// What is wrong with a scene.
+pub(crate) struct Alarm {
+    pub(crate) scene: Scene,
+    pub(crate) flaw: Flaw,
+    pub(crate) damage: Damage,
+}
+
+impl Alarm {
+    /// One that no rows show.
+    pub(crate) fn new(scene: &Scene, flaw: Flaw) -> Self {
+        Alarm { scene: scene.clone(), flaw, damage: Damage::default() }
+    }
+}
+
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) enum Flaw {
+    /// The reads show it, and nothing repairs it.
+    Lasting,
+    /// The same, where nothing at all is left of an acknowledged step.
+    Lost,
+    /// The next step is refused.
+    NotYetThere,
+    /// A clause about what no longer works.
+    Stuck(String),
+    // The others are warnings.
+    OnlyStored,
+    RepairedByRetry,
+    /// The name of a read that lacks rows while a replica lags.
+    Stale(String),
+    /// A request that has failed has used up a number or a code.
+    Gap,
+    RepairedInTime,
+    /// A call that the file does not call a promise has failed, and the application shows that.
+    BestEffort,
+    /// A power loss has undone the last commit, as SQLite allows by default.
+    UnsyncedCommit,
+    /// An orderly restart loses it too.
+    Volatile,
+    /// One after the other, the second would have been refused.
+    BothAccepted,
+    /// The words of the reply, and of the store.
+    ServerError(String),
+}
+
+impl Flaw {
+    pub(crate) fn fails(&self) -> bool {
+        matches!(self, Flaw::Lasting | Flaw::Lost | Flaw::NotYetThere | Flaw::Stuck(_))
+    }
+}
+
+/// What the judge carries from one scene of a trial to the next.
+#[derive(Clone, Default)]
+pub(crate) struct Memory {
+    /// Where it begins to look.
+    pub(crate) depth: Depth,
+    /// What the trial's requests have in them.
+    pub(crate) sent: String,
+    /// For scenes without reads, and with.
+    lessons: [Vec<Lesson>; 2],
+    /// Many aims end in the same way.
+    judged: BTreeSet<(Vec<Order>, Vec<Change>)>,
+    /// Differences that no read has shown: from which order, where, in which columns, and whether the row is there.
+    hidden: BTreeSet<(Order, Place, Vec<String>, bool)>,
+    /// An earlier run has seen that the damage of the next scene repeats and lasts.
+    pub(crate) is_confirmed: bool,
+    /// Clauses about what was not checked.
+    pub(crate) omissions: BTreeSet<String>,
+}
+
+pub(crate) struct Judge<'a> {
+    pub(crate) setting: &'a Setting,
+    observations: &'a Observations,
+    pub(crate) memory: Memory,
+}
+
+fn is_shown(change: &Change) -> bool {
+    change.place.0.is_shown()
+}
+
+fn is_stored(change: &Change) -> bool {
+    change.place.0 == Source::Store
+}
+
+fn overlaps(one: &Change, other: &Change) -> bool {
+    let [own, others] = [one, other].map(Change::columns);
+    one.place == other.place && (own.is_empty() || others.is_empty() || !own.is_disjoint(&others))
+}
+
+/// Every order of the requests that has all but those which are `in_doubt`, the likeliest first.
+pub(crate) fn allowed(scene: &Scene, in_doubt: &[usize]) -> Vec<Order> {
+    let all: &[&[usize]] =
+        if scene.requests.len() == 2 { &[&[1, 0], &[0, 1], &[1], &[0], &[]] } else { &[&[0], &[]] };
+    let has_the_rest =
+        |order: &&&[usize]| (0..scene.requests.len()).all(|it| order.contains(&it) || in_doubt.contains(&it));
+    let orders = all.iter().filter(has_the_rest);
+    let mut orders = Vec::from_iter(
+        orders.map(|order| Vec::from_iter(order.iter().map(|it| scene.requests[*it].clone()))),
+    );
+    orders.dedup();
+    orders
+}
+
+impl<'a> Judge<'a> {
+    pub(crate) fn new(setting: &'a Setting, observations: &'a Observations, memory: Memory) -> Self {
+        Judge { setting, observations, memory }
+    }
+
+    pub(crate) fn rehearsal(&self) -> &'a Rehearsal {
+        &self.setting.rehearsal
+    }
+
+    /// The state must be that of a serial order of the requests, with or without those that were not acknowledged.
+    pub(crate) fn judge(&mut self, scene: &Scene) -> Asked<Option<Alarm>> {
+        let (depth, first) = (self.memory.depth, scene.at(self.memory.depth));
+        let (first, seen) = self.with_listed_ids(&first)?;
+        let has_timed_out = seen.answers.iter().any(|it| it.has_timed_out);
+        let failed = Vec::from_iter((0..seen.answers.len()).filter(|it| !seen.answers[*it].is_success));
+        if !has_timed_out
+            && self.nearest(seen, (&allowed(scene, &failed), depth), &|_| true)?.changes.is_empty()
+        {
+            return Ok(None);
+        }
+        let in_doubt = self.in_doubt(scene, &seen)?;
+        let orders = allowed(scene, &in_doubt);
+        let damage = self.damage(seen, (&orders, depth), &|_| true)?;
+        if damage.changes.is_empty() && !has_timed_out {
+            return Ok(None);
+        } else if self.rests_on_an_unlink(&seen) {
+            return Ok(Some(Alarm { scene: first, flaw: Flaw::UnsyncedCommit, damage }));
+        }
+        let marks = |it: &Change| {
+            (
+                damage.order.clone(),
+                it.place.clone(),
+                it.columns().into_iter().cloned().collect(),
+                it.got.is_some(),
+            )
+        };
+        let marks = BTreeSet::from_iter(damage.changes.iter().map(marks));
+        let is_hidden = !marks.is_empty() && marks.is_subset(&self.memory.hidden) && !damage.order.is_empty();
+        if is_hidden || !self.memory.judged.insert((orders.clone(), damage.changes.clone())) {
+            return Ok(None);
+        }
+        let Some(mut alarm) = self.ask_the_reads(&scene.at(Depth::Shown), &in_doubt, &orders, &damage)?
+        else {
+            return Ok(None);
+        };
+        if alarm.flaw == Flaw::OnlyStored {
+            self.memory.hidden.extend(marks);
+            alarm.damage.changes = self.without_leftovers(&alarm)?;
+            return Ok(Some(alarm).filter(|it| !it.damage.changes.is_empty()));
+        }
+        Ok(Some(alarm))
+    }
+
+    /// Whether a power loss has undone the removal of SQLite's journal. That is how SQLite commits unless it is told
+    /// otherwise, so it says nothing about the application.
+    fn rests_on_an_unlink(&self, seen: &Observation) -> bool {
+        use seedstorm_protocols::trace::Act;
+        seen.hot_journals.iter().any(|database| {
+            let mut own =
+                seen.events.iter().rev().filter(|it| self.rehearsal().sqlite_of(it) == Some(database));
+            own.next().is_some_and(|it| it.act == Act::Change && self.rehearsal().is_in_a_journal(it))
+                && own.find(|it| it.file() == Some(database)).is_some_and(|it| it.act == Act::Sync)
+        })
+    }
+
+    /// What has stopped working, unless it has in a reference run too.
+    pub(crate) fn stuck(&self, scene: &Scene, seen: &Observation) -> Asked<Option<Flaw>> {
+        let hanging =
+            seen.unserved.iter().find(|(_, answer)| answer.has_timed_out || answer.status.is_none());
+        let clause = match (&seen.crash_loop, hanging) {
+            (Some(machine), _) if scene.fault.is_none() => format!("{machine} ends again and again"),
+            (_, Some((step, _))) => format!("`{}` is no longer answered", self.rehearsal().name(*step)),
+            _ => return Ok(None),
+        };
+        let usual = self.reference(&[self.setting.step.into()], Depth::Shown)?;
+        Ok((usual.crash_loop.is_none() && usual.unserved.iter().all(|it| it.1.status.is_some()))
+            .then_some(Flaw::Stuck(clause)))
+    }
+
+    fn ask_the_reads(
+        &mut self,
+        scene: &Scene,
+        in_doubt: &[usize],
+        orders: &[Order],
+        first: &Damage,
+    ) -> Asked<Option<Alarm>> {
+        let (scene, seen) = self.with_listed_ids(scene)?;
+        let alarm = |flaw, damage| Ok(Some(Alarm { scene: scene.clone(), flaw, damage }));
+        if let Some(flaw) = self.stuck(&scene, &seen)? {
+            return alarm(flaw, Damage::default());
+        }
+        let mut shown = self.damage(seen, (orders, Depth::Shown), &is_shown)?;
+        let nothing = (&[Vec::new()][..], Depth::Shown);
+        let is_undone = self.nearest(seen, nothing, &is_shown)?.changes.is_empty();
+        let restart = match scene.fault {
+            Some(Fault::Kill) => Some(Variation::Restart),
+            Some(Fault::PowerLoss(_)) => Some(Variation::FullRestart),
+            _ => None,
+        };
+        if let Some(restart) = restart.filter(|_| !shown.changes.is_empty()) {
+            let done = self.reference(&scene.requests, Depth::Shown)?;
+            if done.is_logged_out {
+                return Ok(None);
+            }
+            let effect = self.nearest(done, nothing, &is_shown)?;
+            self.vary(&scene.requests, Depth::Shown, restart)?;
+            shown = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
+            if shown.changes.is_empty()
+                && !effect.changes.is_empty()
+                && self.nearest(done, nothing, &is_shown)?.changes.is_empty()
+            {
+                let why = "after a restart its reads are logged out, and no step logs in again";
+                return if seen.is_logged_out {
+                    Err(Stop::Unchecked(why.into()))
+                } else {
+                    alarm(Flaw::Volatile, effect)
+                };
+            }
+        }
+        let mut orders = orders.to_vec();
+        if !shown.changes.is_empty() {
+            orders.extend(self.orders_of_calls(&scene, in_doubt)?);
+            shown = self.damage(seen, (&orders, Depth::Shown), &is_shown)?;
+        }
+        // A state between two orders differs from each in another table. The reads say which order is nearest.
+        let differences = Vec::from_iter(first.from_each.iter().flat_map(|(_, changes)| changes));
+        let was_stored = |it: &Change| is_stored(it) && differences.iter().any(|own| overlaps(own, it));
+        let is_unseen = shown.changes.is_empty();
+        let nearest = std::slice::from_ref(&shown.order);
+        let mut stored = self.nearest(seen, (&orders, Depth::Shown), &was_stored)?;
+        if is_unseen && !stored.changes.is_empty() {
+            stored = self.nearest(seen, (nearest, Depth::Shown), &was_stored)?;
+        }
+        // What looks undone may still be in the way of a retry.
+        let may_block = scene.requests.len() == 1 && !in_doubt.is_empty() && is_undone;
+        if is_unseen && !may_block {
+            return alarm(Flaw::OnlyStored, stored);
+        } else if !in_doubt.is_empty() {
+            return self.try_a_retry(&scene, in_doubt, &orders, [shown, stored]);
+        } else if self.has_lost_only_a_call(&scene, &seen) && shown.changes.iter().all(Change::is_in_values) {
+            return alarm(Flaw::BestEffort, shown);
+        }
+        let flaw = if is_undone { Flaw::Lost } else { Flaw::Lasting };
+        self.confirm(Alarm { scene, flaw, damage: shown }, &orders)
+    }
+
+    /// Whether the reads after an order stay the same if these keys or files are deleted.
+    pub(crate) fn can_be_lost(&mut self, order: &[Request], assets: &[Asset]) -> Asked<bool> {
+        let lost =
+            self.see(&Scene::reference(order, Depth::Shown).varied(Variation::Losing(assets.to_vec())))?;
+        let orders = [order.to_vec()];
+        let damage = self.damage(lost, (&orders, Depth::Shown), &is_shown)?;
+        Ok(damage.changes.is_empty()
+            || self.without_noise_of_reads(lost, &orders, &damage)?.changes.is_empty())
+    }
+
+    /// The changes that are worth a warning. Those of sessions, bookkeeping and caches are not.
+    fn without_leftovers(&mut self, alarm: &Alarm) -> Asked<Vec<Change>> {
+        let (rehearsal, machines) = (self.rehearsal(), &self.setting.machines);
+        let holds = |asset: &Asset, change: &Change| {
+            let rest =
+                change.place.1.strip_prefix(&format!("{}: {}", machines[asset.machine()], asset.name()));
+            rest.is_some_and(|it| it.is_empty() || it.starts_with(' '))
+        };
+        let usual = rehearsal.bookkeeping.iter().map(|(asset, _)| asset);
+        let incidental = Vec::from_iter(usual.chain(&rehearsal.caches).chain(rehearsal.sessions()));
+        let mut changes = alarm.damage.changes.clone();
+        changes.retain(|change| !incidental.iter().any(|asset| holds(asset, change)));
+        let changed = rehearsal.parts.iter().flat_map(|it| rehearsal.footprint(it)).map(|(asset, _)| asset);
+        for keys in BTreeSet::from_iter(changed.filter(|it| matches!(it, Asset::Keys(..)))) {
+            if changes.iter().any(|it| holds(keys, it))
+                && self.can_be_lost(&alarm.scene.requests, std::slice::from_ref(keys))?
+            {
+                changes.retain(|it| !holds(keys, it));
+            }
+        }
+        Ok(changes)
+    }
+}

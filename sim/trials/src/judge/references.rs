@@ -1,0 +1,215 @@
+//! Comparing a state with those of reference runs, and learning on the way what is noise.
+
+use super::{Asked, Judge, Stop};
+use crate::observation::Observation;
+use crate::scene::{Depth, Order, Request, Scene, Variation};
+use crate::state::{Change, Masks};
+use seedstorm_protocols::pattern::has_digit;
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::ops::Deref;
+use std::rc::Rc;
+
+/// What has been seen so far.
+#[derive(Default)]
+pub(crate) struct Observations {
+    pub(crate) all: Vec<(Scene, Observation)>,
+    places: BTreeMap<Scene, usize>,
+    /// The judge starts again after each scene that it has asked for. These only spare it the same work.
+    masks: RefCell<BTreeMap<Schooling, Rc<Masks>>>,
+    differences: RefCell<BTreeMap<Comparison, Vec<Change>>>,
+}
+
+/// All that masks depend on: whether the reads were sent, what the requests have in them, and the lessons.
+type Schooling = (bool, String, Vec<Lesson>);
+
+/// Two observations by their places, under masks.
+type Comparison = (Schooling, [usize; 2]);
+
+/// Observations, by their places, that show what does not matter.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Lesson {
+    /// Two runs of the same requests.
+    Equal([usize; 2]),
+    /// A request once, and with a second one like it.
+    Counting([usize; 2]),
+    /// A run whose reads were repeated.
+    Rereading(usize),
+}
+
+/// An observation with its place.
+#[derive(Clone, Copy)]
+pub(crate) struct Seen<'a>(pub(super) usize, &'a Observation);
+
+impl Deref for Seen<'_> {
+    type Target = Observation;
+
+    fn deref(&self) -> &Observation {
+        self.1
+    }
+}
+
+impl Observations {
+    pub(crate) fn add(&mut self, scene: Scene, observation: Observation) {
+        self.places.insert(scene.clone(), self.all.len());
+        self.all.push((scene, observation));
+    }
+
+    pub(crate) fn of(&self, scene: &Scene) -> Option<Seen<'_>> {
+        self.places.get(scene).map(|place| Seen(*place, &self.all[*place].1))
+    }
+}
+
+/// How a state differs from that of the reference run which it is nearest to.
+#[derive(Clone, Default)]
+pub(crate) struct Damage {
+    pub(crate) order: Order,
+    pub(crate) changes: Vec<Change>,
+    /// The same for each order that was allowed.
+    pub(crate) from_each: Vec<(Order, Vec<Change>)>,
+}
+
+/// Which changes count.
+pub(super) type Filter<'f> = &'f dyn Fn(&Change) -> bool;
+
+impl<'a> Judge<'a> {
+    pub(crate) fn see(&self, scene: &Scene) -> Asked<Seen<'a>> {
+        self.observations.of(scene).ok_or_else(|| Stop::Needs(scene.clone().into()))
+    }
+
+    pub(crate) fn reference(&self, order: &[Request], depth: Depth) -> Asked<Seen<'a>> {
+        self.see(&Scene::reference(order, depth))
+    }
+
+    fn schooling(&self, depth: Depth) -> Schooling {
+        let has_reads = depth > Depth::Stored;
+        (has_reads, self.memory.sent.clone(), self.memory.lessons[usize::from(has_reads)].clone())
+    }
+
+    pub(crate) fn masks(&self, depth: Depth) -> Asked<Rc<Masks>> {
+        self.masks_after(self.schooling(depth))
+    }
+
+    fn masks_after(&self, schooling: Schooling) -> Asked<Rc<Masks>> {
+        if let Some(known) = self.observations.masks.borrow().get(&schooling) {
+            return Ok(known.clone());
+        }
+        let (has_reads, sent, lessons) = &schooling;
+        let before =
+            if *has_reads { &self.reference(&[], Depth::Shown)?.1.state } else { &self.setting.before };
+        let (seen, earlier) = (|place: &usize| &self.observations.all[*place].1, lessons.split_last());
+        let mut masks = match earlier {
+            Some((_, earlier)) => {
+                Masks::clone(&*self.masks_after((*has_reads, sent.clone(), earlier.to_vec()))?)
+            }
+            None => Masks::new(before, self.setting.now_ms),
+        };
+        match lessons.last() {
+            Some(Lesson::Equal([one, other])) => masks.learn([&seen(one).state, &seen(other).state]),
+            Some(Lesson::Counting([once, twice])) => {
+                let given = Vec::from_iter(seen(once).answers[0].given.iter().map(|it| it.1.as_str()));
+                masks.learn_counters([before, &seen(once).state, &seen(twice).state], &given);
+            }
+            Some(Lesson::Rereading(place)) => {
+                seen(place).rereads.windows(2).for_each(|it| masks.learn_wholly([&it[0], &it[1]]))
+            }
+            None => {
+                masks.note_sent(sent);
+                masks.ignore(&self.setting.ignore);
+            }
+        }
+        Ok(self.observations.masks.borrow_mut().entry(schooling).or_insert(masks.into()).clone())
+    }
+
+    /// With the masks so far, and with the gaps in numbers.
+    pub(super) fn all_differences(
+        &self,
+        got: Seen<'_>,
+        wanted: Seen<'_>,
+        depth: Depth,
+    ) -> Asked<Vec<Change>> {
+        let masks = self.masks(depth)?;
+        let mut known = self.observations.differences.borrow_mut();
+        let entry = known.entry((self.schooling(depth), [got.0, wanted.0]));
+        Ok(entry.or_insert_with(|| masks.difference(&got.state, &wanted.state)).clone())
+    }
+
+    pub(super) fn difference(&self, got: Seen<'_>, wanted: Seen<'_>, depth: Depth) -> Asked<Vec<Change>> {
+        Ok(self.all_differences(got, wanted, depth)?.into_iter().filter(|it| !it.is_a_gap).collect())
+    }
+
+    pub(super) fn learn(&mut self, depth: Depth, lesson: Lesson) {
+        let lessons = &mut self.memory.lessons[usize::from(depth > Depth::Stored)];
+        if !lessons.contains(&lesson) {
+            lessons.push(lesson);
+        }
+    }
+
+    /// Runs an order once more, and masks what that changes.
+    pub(super) fn vary(&mut self, order: &[Request], depth: Depth, variation: Variation) -> Asked<()> {
+        let (one, other) =
+            (self.reference(order, depth)?, self.see(&Scene::reference(order, depth).varied(variation))?);
+        if one.answers.iter().map(|it| it.is_success).ne(other.answers.iter().map(|it| it.is_success)) {
+            return Err(Stop::Unchecked("its reference runs disagree on whether it succeeds".into()));
+        }
+        self.learn(depth, Lesson::Equal([one.0, other.0]));
+        Ok(())
+    }
+
+    /// With the masks so far. It has no changes if the state is that of one of the orders, in all that `counts`.
+    pub(super) fn nearest(
+        &self,
+        got: Seen<'_>,
+        (orders, depth): (&[Order], Depth),
+        counts: Filter<'_>,
+    ) -> Asked<Damage> {
+        let mut all = Vec::new();
+        for order in orders {
+            let mut changes = self.difference(got, self.reference(order, depth)?, depth)?;
+            changes.retain(counts);
+            all.push((order.clone(), changes));
+            if all.last().is_some_and(|it| it.1.is_empty()) {
+                break;
+            }
+        }
+        let weight = |change: &Change| Some(change.columns().len()).filter(|it| *it > 0).unwrap_or(3).min(3);
+        let nearest = all.iter().min_by_key(|(_, changes)| changes.iter().map(weight).sum::<usize>());
+        let (order, changes) = nearest.cloned().unwrap_or_default();
+        Ok(Damage { order, changes, from_each: all })
+    }
+
+    /// The same, after learning for as long as there is a difference: first what is noise, and then what is counted.
+    pub(super) fn damage(
+        &mut self,
+        got: Seen<'_>,
+        allowed @ (orders, depth): (&[Order], Depth),
+        counts: Filter<'_>,
+    ) -> Asked<Damage> {
+        let mut damage = self.nearest(got, allowed, counts)?;
+        let others = orders.iter().filter(|_| depth > Depth::Stored);
+        for order in [&damage.order.clone()].into_iter().chain(others) {
+            // No mask of a column brings a row back.
+            let own = damage.from_each.iter().find(|it| it.0 == *order);
+            let may_help =
+                *order == damage.order || own.is_some_and(|it| it.1.iter().all(Change::is_in_values));
+            if may_help && !damage.changes.is_empty() {
+                self.vary(order, depth, Variation::OtherRandomness)?;
+                damage = self.nearest(got, allowed, counts)?;
+            }
+        }
+        let is_in_numbers = |it: &Change| it.is_only_in(|values| values.into_iter().all(has_digit));
+        let numbered = damage.from_each.iter().find(|(_, changes)| changes.iter().any(is_in_numbers));
+        if let Some((order, _)) = numbered.filter(|_| !damage.changes.is_empty()).cloned() {
+            for request in order {
+                let second = self.fresh(&request)?.unwrap_or_else(|| request.clone());
+                let (once, twice) = (
+                    self.reference(std::slice::from_ref(&request), depth)?,
+                    self.reference(&[request, second], depth)?,
+                );
+                self.learn(depth, Lesson::Counting([once.0, twice.0]));
+            }
+            damage = self.nearest(got, allowed, counts)?;
+        }
+        Ok(damage)
+    }
+}

@@ -1,0 +1,180 @@
+//! Whether damage lasts: after a retry, and after a restart and a day.
+
+use super::{Alarm, Asked, Damage, Flaw, Judge, Seen, allowed, is_shown, is_stored, overlaps};
+use crate::observation::Observation;
+use crate::player::is_promised;
+use crate::scene::{Depth, Fault, Order, Scene};
+use crate::state::{Change, Source, has_date};
+use seedstorm_protocols::pattern::has_digit;
+use seedstorm_protocols::trace::Event;
+
+/// With these, HTTP says that the user may not try again as it is, or not yet.
+const NOT_NOW: [u16; 8] = [401, 403, 404, 410, 419, 423, 425, 429];
+
+impl Judge<'_> {
+    /// `shown` and `stored` are the damage before the retry, against the `first` orders.
+    pub(super) fn try_a_retry(
+        &mut self,
+        scene: &Scene,
+        in_doubt: &[usize],
+        first: &[Order],
+        [shown, stored]: [Damage; 2],
+    ) -> Asked<Option<Alarm>> {
+        let alarm = |flaw, damage| Ok(Some(Alarm { scene: scene.clone(), flaw, damage }));
+        let is_unseen = shown.changes.is_empty();
+        if is_unseen && stored.changes.is_empty() && self.memory.depth == Depth::Stored {
+            return Ok(None);
+        }
+        let (mut retried, mut after) =
+            self.with_listed_ids(&Scene { retries: in_doubt.to_vec(), ..scene.clone() })?;
+        let (again, mut orders) =
+            (Vec::from_iter(in_doubt.iter().map(|it| scene.requests[*it].clone())), allowed(scene, &[]));
+        // A request that was in doubt may have been done before its retry, and so may any call of a batch.
+        if !shown.changes.iter().any(|it| it.place.0 == Source::Promise) {
+            let is_of_calls = |order: &&Order| order.iter().any(|it| !scene.requests.contains(it));
+            let done = Vec::from_iter(orders.iter().chain(first.iter().filter(is_of_calls)).cloned());
+            orders.extend(done.into_iter().map(|order| [order, again.clone()].concat()));
+        }
+        let mut left = self.damage(after, (&orders, Depth::Shown), &is_shown)?;
+        for (request, answer) in again.iter().zip(&after.retries.clone()) {
+            if !left.changes.is_empty()
+                && !retried.insists
+                && answer.is_success
+                && !self.is_acknowledged(scene, request, answer)?
+            {
+                let (insisted, seen) = self.with_listed_ids(&Scene { insists: true, ..retried.clone() })?;
+                // The first retry may have worked after all, and then a second one does harm of its own.
+                let mut more = orders.clone();
+                more.extend(orders.iter().map(|order| [order.clone(), again.clone()].concat()));
+                if self.nearest(seen, (&more, Depth::Shown), &is_shown)?.changes.is_empty() {
+                    left.changes.clear();
+                } else if self.difference(seen, after, Depth::Shown)?.iter().all(|it| !is_shown(it)) {
+                    (retried, after) = (insisted, seen);
+                }
+            }
+        }
+        // The user may never have got the credential that the step gives.
+        let may_lack_a_login = !self.reference(&[], Depth::Shown)?.is_logged_out
+            || again.iter().any(|it| self.rehearsal().parts[it.step].sets_a_cookie);
+        let is_kept_out = after.is_logged_out && may_lack_a_login
+            || again.iter().zip(&after.retries).any(|(it, answer)| {
+                self.rehearsal().is_turned_away(it.step, answer) && answer.status != Some(403)
+            });
+        let must_wait =
+            after.retries.iter().all(|it| it.status.is_none_or(|status| NOT_NOW.contains(&status)));
+        if left.changes.is_empty() || is_kept_out || is_unseen && must_wait {
+            let gaps =
+                self.all_differences(after, self.reference(&left.order, Depth::Shown)?, Depth::Shown)?;
+            let gaps = Vec::from_iter(gaps.into_iter().filter(|it| it.is_a_gap && left.changes.is_empty()));
+            return match () {
+                () if !gaps.is_empty() => alarm(Flaw::Gap, Damage { changes: gaps, ..left }),
+                () if is_unseen => alarm(Flaw::OnlyStored, stored),
+                () => alarm(Flaw::RepairedByRetry, shown),
+            };
+        }
+        if self.is_only_another_number(&left)? {
+            return alarm(Flaw::Gap, left);
+        }
+        // The list has the attempt that has failed, too.
+        let is_one_more = |it: &Change| it.wanted.is_none() && it.place.0 != Source::Promise;
+        if self.has_lost_only_a_call(scene, &*self.see(scene)?)
+            && after.retries.iter().all(|it| it.is_success)
+            && left.changes.iter().all(is_one_more)
+        {
+            return alarm(Flaw::BestEffort, left);
+        }
+        self.confirm(Alarm { scene: retried, flaw: Flaw::Lasting, damage: left }, &orders)
+    }
+
+    /// Whether the retry has made the same new rows as a reference run, but with the next number or another code.
+    fn is_only_another_number(&self, left: &Damage) -> Asked<bool> {
+        let (usual, idle) = (self.reference(&left.order, Depth::Shown)?, self.reference(&[], Depth::Shown)?);
+        let added = self.difference(usual, idle, Depth::Shown)?;
+        let is_a_code =
+            |value: &str| has_digit(value) && value.contains(char::is_alphabetic) && !value.contains(' ');
+        let is_next = |[got, wanted]: [&str; 2]| {
+            let number = |text: &str| text.trim_matches('"').parse::<u64>().ok();
+            // A small number is as likely a quantity that was counted twice.
+            number(wanted).is_some_and(|it| it > 1 && number(got) == it.checked_add(1))
+        };
+        let is_in_a_new_row = |change: &Change| {
+            let is_unread = self
+                .rehearsal()
+                .read_of(change)
+                .is_some_and(|it| !idle.state.has_read(self.rehearsal().name(it)));
+            is_unread || added.iter().any(|it| it.place == change.place && it.wanted.is_none())
+        };
+        Ok(left.changes.iter().all(|it| {
+            is_in_a_new_row(it)
+                && it.is_only_in(|values| values.into_iter().all(is_a_code) || is_next(values))
+        }))
+    }
+
+    /// Whether the fault has hit nothing but a call to an external machine that is no promise.
+    pub(super) fn has_lost_only_a_call(&self, scene: &Scene, seen: &Observation) -> bool {
+        let call = seen.caught.map(|place| Event { is_lost: false, ..seen.events[place].clone() });
+        matches!(scene.fault, Some(Fault::Outage | Fault::LostReply))
+            && call.is_some_and(|it| {
+                it.is_external && !is_promised(&it, &self.setting.promises, &self.setting.machines)
+            })
+    }
+
+    /// The alarm with the stored rows that differ, unless it is noise. It only warns if time repairs it.
+    pub(super) fn confirm(&mut self, mut alarm: Alarm, orders: &[Order]) -> Asked<Option<Alarm>> {
+        let seen = self.see(&alarm.scene)?;
+        alarm.damage = self.without_chance(&alarm, orders)?;
+        if alarm.damage.changes.is_empty() {
+            return Ok(None);
+        }
+        let stored =
+            self.nearest(seen, (std::slice::from_ref(&alarm.damage.order), Depth::Shown), &is_stored)?;
+        alarm.damage.changes.extend(stored.changes);
+        let usual = self.reference(&alarm.damage.order, Depth::Shown)?;
+        let broken = seen
+            .unserved
+            .iter()
+            .find(|(step, it)| it.status != Some(429) && usual.unserved.iter().all(|it| it.0 != *step));
+        if self.memory.is_confirmed && broken.is_none() || self.lasts(&alarm, seen, orders)? {
+            return Ok(Some(alarm));
+        }
+        // The system has had its time to recover from the fault.
+        let stuck = broken.filter(|_| !alarm.scene.is_a_race()).map(|(step, answer)| {
+            Flaw::Stuck(format!(
+                "`{}` was not served until a restart: {}",
+                self.rehearsal().name(*step),
+                answer.words
+            ))
+        });
+        Ok(Some(Alarm { flaw: stuck.unwrap_or(Flaw::RepairedInTime), ..alarm }))
+    }
+
+    fn lasts(&self, Alarm { scene, damage, .. }: &Alarm, seen: Seen<'_>, orders: &[Order]) -> Asked<bool> {
+        let is_damaged = |it: &Change| damage.changes.iter().any(|own| overlaps(own, it));
+        let counts = |it: &Change| is_shown(it) && is_damaged(it);
+        let aged = self.see(&scene.at(Depth::Aged))?;
+        let since = self.difference(aged, seen, Depth::Aged)?;
+        if !since.iter().any(counts) {
+            return Ok(true);
+        }
+        let is_still_stored =
+            damage.changes.iter().any(is_stored) && !since.iter().any(|it| is_stored(it) && is_damaged(it));
+        if aged.is_logged_out && !seen.is_logged_out {
+            return Ok(is_still_stored);
+        }
+        let mut orders = orders.to_vec();
+        orders.sort_by_key(|order| *order != damage.order);
+        // What was repaired on the next day has that date.
+        let is_left = |it: &Change| counts(it) && !it.is_only_in(|values| values.into_iter().all(has_date));
+        if !self.nearest(aged, (&orders, Depth::Aged), &is_left)?.changes.is_empty() {
+            return Ok(true);
+        }
+        // To forget the whole step is no repair, and neither is to show it no more.
+        let stores = &self.rehearsal().stores;
+        let is_unrepaired = is_still_stored || stores.accounts.is_empty() && stores.sqlite.is_empty();
+        let is_there = |it: &Change| is_shown(it) && damage.changes.iter().any(|own| own.place == it.place);
+        let (nothing, done) = ([Vec::new()], self.reference(&damage.order, Depth::Shown)?);
+        Ok(is_unrepaired
+            && !self.nearest(done, (&nothing, Depth::Shown), &is_there)?.changes.is_empty()
+            && self.nearest(aged, (&nothing, Depth::Aged), &is_there)?.changes.is_empty())
+    }
+}

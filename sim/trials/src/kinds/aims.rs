@@ -1,0 +1,105 @@
+//! The statements of a request at which a fault is aimed.
+
+use super::Named;
+use crate::judge::{Asked, Judge};
+use crate::player::is_promised;
+use crate::scene::{Aim, Fault, Order, Scene};
+use crate::trial::TrialSpec;
+use seedstorm_protocols::trace::{Act, Event};
+
+/// Of one request, in a first trial and in a thorough one.
+const MOST_AIMS: [usize; 2] = [12, 60];
+
+/// Where a statement stands in its transaction.
+#[derive(Clone, Copy)]
+pub(super) struct Standing {
+    /// It is the first write.
+    pub(super) begins: bool,
+    pub(super) commits: bool,
+    /// The step also changes files or calls an external machine, which no rollback undoes.
+    pub(super) has_other_effects: bool,
+}
+
+impl Judge<'_> {
+    /// How many of so many aims or values a trial takes.
+    pub(super) fn most(&mut self, spec: &TrialSpec, count: usize) -> usize {
+        let most = MOST_AIMS[usize::from(spec.is_thorough)];
+        if count > most {
+            self.memory
+                .omissions
+                .insert(format!("a trial took only {most} of a step's statements or edge values"));
+        }
+        most.min(count)
+    }
+
+    /// A scene for each statement of the first request that is `wanted`. A thorough trial wants all.
+    pub(super) fn aimed(
+        &mut self,
+        spec: &TrialSpec,
+        (requests, fault): (Order, Fault),
+        wanted: fn(Standing) -> bool,
+    ) -> Asked<Vec<Named>> {
+        let (rehearsal, setting, step) = (self.rehearsal(), self.setting, requests[0].step);
+        let seen = self.reference(&requests[..1], self.memory.depth)?;
+        let events = &seen.events;
+        let promises_later = fault != Fault::Hold
+            && events.iter().any(|it| is_promised(it, &setting.promises, &setting.machines));
+        let is_own = |it: &Event| {
+            it.act != Act::Receive
+                && (it.at_ns <= seen.answers[0].at_ns || promises_later && rehearsal.is_news(it))
+        };
+        let has_tables = events.iter().any(|it| is_own(it) && !it.statement.writes.is_empty());
+        let has_other_effects = events.iter().any(|it| it.is_external || rehearsal.is_in_a_data_file(it));
+        // Only the stores have shown that the step writes, so any function that it calls may do that.
+        let may_write = |it: &Event| it.statement.calls_a_function && rehearsal.has_hidden_writes(step);
+        let standing = |event: &Event| {
+            let is_with = |it: &&Event| {
+                (it.connection, it.statement.transaction) == (event.connection, event.statement.transaction)
+            };
+            let is_alone = events.iter().filter(is_with).count() == 1;
+            let ends_a_call =
+                event.statement.ends_its_transaction && events.iter().filter(is_with).any(may_write);
+            let commits = event.statement.commits || ends_a_call || is_alone && may_write(event);
+            Standing {
+                begins: event.statement.is_first_write || may_write(event),
+                commits,
+                has_other_effects,
+            }
+        };
+        let counts = |it: &Event| match it.file() {
+            Some(_) if matches!(fault, Fault::Outage | Fault::LostReply) => false,
+            _ if spec.is_thorough => true,
+            // SQLite does not sync each commit, and then nothing tells its transactions apart.
+            Some(_) if rehearsal.sqlite_of(it).is_some() => rehearsal.is_in_a_journal(it),
+            Some(_) => it.statement.is_first_write && !has_tables && rehearsal.is_in_a_data_file(it),
+            None => wanted(standing(it)),
+        };
+        let places =
+            Vec::from_iter((0..events.len()).filter(|it| is_own(&events[*it]) && counts(&events[*it])));
+        let most = self.most(spec, places.len());
+        let named = |place: usize| {
+            let shape = events[place].shape().to_owned();
+            let aim = Aim { nth: events[..=place].iter().filter(|it| it.shape() == shape).count(), shape };
+            let at = format!("{}: {} #{}", rehearsal.name(step), aim.shape, aim.nth);
+            (at, Scene { requests: requests.clone(), fault: Some(fault), aim: Some(aim), ..Scene::default() })
+        };
+        Ok((0..most).map(|it| named(places[it * (places.len() - 1) / (most - 1).max(1)])).collect())
+    }
+
+    /// The same for the step on trial alone.
+    pub(super) fn aimed_at_the_step(
+        &mut self,
+        spec: &TrialSpec,
+        fault: Fault,
+        wanted: fn(Standing) -> bool,
+    ) -> Asked<Vec<Named>> {
+        self.aimed(spec, (vec![self.setting.step.into()], fault), wanted)
+    }
+}
+
+impl Standing {
+    /// Whether to break off here can leave more than a transaction that is rolled back.
+    pub(super) fn is_between_effects(self) -> bool {
+        self.begins || self.commits && self.has_other_effects
+    }
+}

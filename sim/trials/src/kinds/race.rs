@@ -1,0 +1,98 @@
+//! A step is held at a statement while it runs a second time, or while another step does.
+
+use super::{Kind, Named, Turn};
+use crate::judge::{Alarm, Asked, Flaw, Judge, allowed};
+use crate::observation::{Answer, Observation};
+use crate::rehearsal::Touch;
+use crate::scene::{Fault, Request, Scene, Variation};
+use crate::subjects::Subject;
+use crate::trial::TrialSpec;
+
+pub(super) const KIND: Kind = Kind { technique: "races", checker: "serializability", turns, scenes, judge };
+
+/// The first round has each step with itself, and each further one gives it two more rivals.
+fn turns(step: &Subject) -> Vec<Turn<'_>> {
+    let rivals = [None].into_iter().chain(step.partners.iter().filter(|_| !step.is_silent).map(Some));
+    rivals.enumerate().filter(|_| !step.is_login).map(|(place, rival)| (place.div_ceil(2), rival)).collect()
+}
+
+fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Named>> {
+    let own = Request::from(judge.setting.step);
+    let rival = Request { is_rival: judge.setting.has_several_targets, ..spec.other.unwrap_or(own.step).into() };
+    let answer = &judge.reference(std::slice::from_ref(&rival), judge.memory.depth)?.answers[0];
+    // The rival needs a step that lies between the two.
+    if !answer.is_success {
+        return Ok(Vec::new());
+    }
+    judge.memory.sent += &answer.sent.concat();
+    let fresh = if spec.other.is_none() { judge.fresh(&own)? } else { None };
+    let fresh = fresh.map(|it| Request { is_rival: rival.is_rival, ..it });
+    judge.memory.sent.extend(fresh.iter().flat_map(|it| &it.replacements).map(|it| it.1.as_str()));
+    let mut all = Vec::new();
+    for (rival, remark) in [(rival, "")].into_iter().chain(fresh.map(|it| (it, ", against fresh values"))) {
+        let pair = vec![own.clone(), rival];
+        let turned = spec.other.map(|_| pair.iter().rev().cloned().collect());
+        let mut named = Vec::new();
+        for requests in [pair.clone()].into_iter().chain(turned) {
+            named.extend(judge.aimed(spec, (requests, Fault::Hold), |it| it.begins || it.commits)?);
+        }
+        named.push(("both at once".to_owned(), Scene { requests: pair, fault: Some(Fault::Hold), ..Scene::default() }));
+        all.extend(named.into_iter().map(|(at, scene)| (at + remark, scene)));
+    }
+    Ok(all)
+}
+
+fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
+    let (damage, scene) = (judge.judge(scene)?, scene.at(judge.memory.depth));
+    let seen = judge.see(&scene)?;
+    let flaw = match server_error(judge, &scene, &seen)? {
+        None if damage.is_none() && are_both_accepted(judge, &scene, &seen)? => Some(Flaw::BothAccepted),
+        error => error.map(Flaw::ServerError),
+    };
+    Ok(flaw.map(|it| Alarm::new(&scene, it)).into_iter().chain(damage).collect())
+}
+
+/// The words of a 5xx or of a deadlock's victim that no serial order has, with the store's own error.
+fn server_error(judge: &Judge<'_>, scene: &Scene, seen: &Observation) -> Asked<Option<String>> {
+    let errors = Vec::from_iter(seen.events.iter().filter_map(|it| Some((it, it.error.as_ref()?))));
+    let has_a_deadlock = errors.iter().any(|(_, error)| error.is_deadlock);
+    // An application that runs the victim again has done well.
+    let victims = if has_a_deadlock { judge.in_doubt(scene, seen)? } else { Vec::new() };
+    let failed = seen.answers.iter().find(|it| it.is_a_server_error());
+    let Some(failed) = failed.or(victims.first().map(|it| &seen.answers[*it])) else { return Ok(None) };
+    // The hold itself may outlast a timeout of the application.
+    let slow = Scene { aim: scene.aim.clone(), ..Scene::reference(&scene.requests[..1], scene.depth).varied(Variation::Slow) };
+    let mut controls = Vec::from_iter(allowed(scene, &[]).iter().map(|it| Scene::reference(it, scene.depth)));
+    controls.extend((scene.aim.is_some() && seen.answers[0].is_a_server_error()).then_some(slow));
+    let mut usual = Vec::new();
+    for control in controls {
+        let calm = judge.see(&control)?;
+        if calm.answers.iter().any(Answer::is_a_server_error) {
+            return Ok(None);
+        }
+        usual.extend(calm.events.iter().filter(|it| it.error.is_some()).map(|it| it.shape().to_owned()));
+    }
+    let own = errors.iter().find(|(event, _)| !usual.iter().any(|it| it == event.shape()));
+    Ok(Some(match own {
+        Some((event, error)) => format!("{}, after the store has said \"{}\" to `{}`", failed.status.unwrap_or_default(), error.text, event.shape()),
+        None => failed.words.clone(),
+    }))
+}
+
+/// Whether both have succeeded, although each serial order refuses one. To delete something twice harms nobody.
+fn are_both_accepted(judge: &Judge<'_>, scene: &Scene, seen: &Observation) -> Asked<bool> {
+    let rehearsal = judge.rehearsal();
+    let only_deletes = |request: &Request| {
+        let part = &rehearsal.parts[request.step];
+        part.method == "DELETE" || rehearsal.data_changes(part).all(|(_, touch)| *touch == Touch::Removed)
+    };
+    if scene.requests.iter().any(only_deletes) || !seen.answers.iter().all(|it| it.is_success) {
+        return Ok(false);
+    }
+    for order in allowed(scene, &[]) {
+        if judge.reference(&order, scene.depth)?.answers.iter().all(|it| it.is_success) {
+            return Ok(false);
+        }
+    }
+    Ok(judge.in_doubt(scene, seen)?.is_empty())
+}

@@ -1,0 +1,117 @@
+//! What trials need of a simulation. Machines go by their indices.
+
+use crate::scene::{Aim, Fault, Request};
+use seedstorm_load::walk::{Reply, Step, Walk};
+use seedstorm_protocols::trace::{Account, Event, Trace};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// Where a flow keeps its data. It has no `Debug`: it may hold passwords.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Whereabouts {
+    /// One for each store that the flow uses.
+    pub accounts: Vec<Account>,
+    /// The databases of SQLite, each with its machine.
+    pub sqlite: BTreeSet<(usize, String)>,
+    /// The machines that were spoken to as stores.
+    pub machines: BTreeSet<usize>,
+    /// Those of them that the flow only reads.
+    pub replicas: BTreeSet<usize>,
+}
+
+/// Something that holds data, or a cache of data.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Asset {
+    /// A table or a collection, on a machine.
+    Table(usize, String),
+    /// The keys of a pattern.
+    Keys(usize, String),
+    /// A file that is none of SQLite's.
+    File(usize, String),
+}
+
+/// What one store holds.
+pub struct Dumped {
+    /// Where it runs.
+    pub machine: usize,
+    /// Its tables are patterns of keys.
+    pub has_keys: bool,
+    /// The name and the rows of each table, or why there are none.
+    pub tables: Result<Vec<(String, Vec<String>)>, String>,
+}
+
+/// A running system that can be copied, overheard and broken.
+#[allow(async_fn_in_trait, reason = "a simulation has one thread, so no future needs to be `Send`")]
+pub trait Lab {
+    /// Why a run cannot go on.
+    type Halt;
+
+    /// The steps of the flow.
+    fn steps(&self) -> &[Step];
+    /// Whether they were recorded, with pauses that a replay cuts short.
+    fn is_recorded(&self) -> bool;
+    /// How long the system may take to serve again.
+    fn recovery(&self) -> Duration;
+    /// What the system file calls the machines.
+    fn machines(&self) -> &[String];
+    /// The text without secrets.
+    fn hide(&self, text: &str) -> String;
+    /// The time of the simulation.
+    fn now_ns(&self) -> u64;
+    /// The time of its calendar.
+    fn date_ms(&self) -> u64;
+    /// The system calls of all machines so far.
+    fn calls(&self) -> u64;
+
+    /// Plays in a copy of the system, which is then dropped. `None` if a program has ended there, or the copy has.
+    ///
+    /// # Errors
+    /// If no copy can be made on this host.
+    async fn fork<T: Serialize + DeserializeOwned>(
+        &self,
+        play: impl Future<Output = T>,
+    ) -> Result<Option<T>, String>;
+    /// `None` if the step lacks a value, or has a condition that does not hold.
+    async fn send(&self, request: &Request, walk: &mut Walk) -> Option<Reply>;
+
+    /// Gives access to what has been heard.
+    fn with_trace<T>(&self, look: impl FnOnce(&mut Trace) -> T) -> T;
+    /// From now on, the fault waits for this statement.
+    fn set_trap(&self, trap: Option<(Aim, Fault)>);
+    /// The place among the events of the statement that the trap has caught.
+    fn caught(&self) -> Option<usize>;
+    /// Ends a hold or an outage.
+    fn release(&self);
+
+    /// From now on, the world draws from a seed that differs by `salt`.
+    fn reseed(&self, salt: u64);
+    /// Lets a long time pass at once.
+    fn let_pass(&self, time: Duration);
+    /// Kills the machine that is about to do this.
+    fn kill(&self, event: &Event);
+    /// All machines but the external ones lose power.
+    fn cut_power(&self);
+    /// The replicas hear nothing from the other stores until what this gives is called.
+    fn lag_replicas(&self) -> impl FnOnce();
+    /// Starts what is down, the stores first. True if the application was started, which is dear and may be left out.
+    async fn start(&self, with_the_application: bool) -> Result<bool, Self::Halt>;
+    /// Stops the application in an orderly way, and leaves it down. Its stores may be restarted too.
+    async fn stop(&self, with_stores: bool) -> Result<(), Self::Halt>;
+    /// By machine, how often its program was started.
+    fn starts(&self) -> BTreeMap<usize, u64>;
+
+    /// Whether a file is a database of SQLite.
+    async fn is_sqlite(&self, machine: usize, path: &str) -> bool;
+    /// Logs in to the stores that are not open yet. True if all of each can be read.
+    async fn open(&self, stores: &Whereabouts) -> bool;
+    /// All that the open stores hold.
+    async fn dump(&self) -> Vec<Dumped>;
+    /// The paths of a machine's files, and the length and a hash of those that are `wanted`.
+    fn files(&self, machine: usize, wanted: impl Fn(&str) -> bool) -> BTreeMap<String, Option<(u64, u64)>>;
+    /// Advances the counters of ids in the open stores, as inserts do that are rolled back.
+    async fn burn_ids(&self);
+    /// Deletes keys or a file.
+    async fn lose(&self, asset: &Asset);
+}

@@ -1,0 +1,43 @@
+//! Trials: an application is its own specification. Reference runs show which states a step may leave, and a race or a
+//! fault must leave one of those. It is internal to Seedstorm, and `docs/design.md` explains it.
+//!
+//! Experiments decide what is a write, a login, data or noise. No name of the application's decides a verdict.
+//!
+//! | module | what it holds |
+//! |---|---|
+//! | `lab` | what trials need of a simulation: forks, taps and faults |
+//! | `experiments`, `rehearsal`, `review`, `subjects` | the visit without faults: what each step does, what is wrong with the steps, and which are tried |
+//! | `scene`, `player`, `observation` | one course of events, playing it, and what was seen |
+//! | `kinds` | one file and one row for each kind of trial |
+//! | `state`, `judge` | what an application holds and shows, and whether a scene has damaged that. Both are pure |
+//! | `trial` | plays the scenes that the judge asks for |
+//! | `finding`, `recipe` | damage in words, and as a plan for real processes |
+
+mod experiments;
+mod finding;
+mod judge;
+mod kinds;
+mod lab;
+mod observation;
+mod player;
+mod recipe;
+mod rehearsal;
+mod review;
+mod scene;
+mod state;
+mod subjects;
+mod trial;
+
+pub use experiments::{rehearse, rehearse_aside};
+pub use finding::Finding;
+pub use judge::Setting;
+pub use kinds::{Wish, checker, wishes};
+pub use lab::{Asset, Dumped, Lab, Whereabouts};
+pub use player::user::{go_on, pause_after};
+pub use recipe::Recipe;
+pub use rehearsal::{PAUSE, Rehearsal};
+pub use review::{Mistake, Remarks, Source};
+pub use scene::{Aim, Fault, Request, Scene};
+pub use state::State;
+pub use subjects::Subject;
+pub use trial::{Ending, Recording, Trial, TrialSpec};

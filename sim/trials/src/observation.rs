@@ -1,0 +1,140 @@
+//! What is seen of a scene. Plain data, and all that the judge knows.
+
+use crate::state::{Cells, State, cells_of, count_results, count_rows};
+use seedstorm_load::connection::Failure;
+use seedstorm_load::walk::Reply;
+use seedstorm_protocols::pattern::without_numbers;
+use seedstorm_protocols::trace::Event;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// What has come of a request. It has no `Debug`: what was sent may be secret.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Answer {
+    pub(crate) sent_ns: u64,
+    pub(crate) at_ns: u64,
+    /// The path and the body of the request.
+    pub(crate) sent: [String; 2],
+    pub(crate) headers: Vec<(String, String)>,
+    /// The values that the request has from earlier replies.
+    pub(crate) linked: Vec<String>,
+    /// The values that the reply has given, each with its number.
+    pub(crate) given: Vec<(usize, String)>,
+    pub(crate) status: Option<u16>,
+    /// Where it redirects to, without the query and without ids.
+    pub(crate) location: Option<String>,
+    pub(crate) is_success: bool,
+    /// It is a redirect to a page that was not seen.
+    pub(crate) is_unconfirmed: bool,
+    pub(crate) has_timed_out: bool,
+    /// Its status, or how it has failed.
+    pub(crate) words: String,
+    pub(crate) cells: Cells,
+    pub(crate) rows: usize,
+    /// The length of the list that the reply consists of.
+    pub(crate) results: Option<usize>,
+}
+
+impl Answer {
+    pub(crate) fn of(reply: Option<Reply>, [sent_ns, at_ns]: [u64; 2]) -> Self {
+        let Some(Reply { sent, headers, status, location, body, failure }) = reply else {
+            return Answer { sent_ns, at_ns, words: "not sent".into(), ..Answer::default() };
+        };
+        let mut cells = cells_of(&body);
+        cells.extend(location.as_deref().map(|it| ("(location)".to_owned(), without_numbers(it))));
+        Answer {
+            sent_ns,
+            at_ns,
+            sent,
+            headers,
+            status,
+            location: location.map(|it| without_numbers(it.split('?').next().unwrap_or_default())),
+            is_success: failure.is_none(),
+            has_timed_out: matches!(failure, Some((Failure::Timeout, _))),
+            words: failure.map_or_else(|| status.unwrap_or_default().to_string(), |(_, words)| words),
+            cells,
+            rows: count_rows(&body),
+            results: count_results(&body),
+            ..Answer::default()
+        }
+    }
+
+    pub(crate) fn is_a_server_error(&self) -> bool {
+        self.status.is_some_and(|status| status >= 500)
+    }
+
+    pub(crate) fn columns(&self) -> BTreeSet<&String> {
+        self.cells.iter().map(|(column, _)| column).collect()
+    }
+}
+
+/// How the application turns away a request without credentials.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Refusal {
+    pub(crate) status: Option<u16>,
+    pub(crate) location: Option<String>,
+    /// If its status is that of a success: the columns that only it has, or else those that it lacks.
+    pub(crate) has: BTreeSet<String>,
+    pub(crate) lacks: BTreeSet<String>,
+}
+
+impl Refusal {
+    /// `None` unless the reply to the `anonymous` request differs in kind from the `usual` one.
+    pub(crate) fn between(usual: &Answer, anonymous: &Answer) -> Option<Self> {
+        let mut refusal = Refusal {
+            status: Some(anonymous.status?),
+            location: anonymous.location.clone(),
+            ..Refusal::default()
+        };
+        if (usual.status, &usual.location) == (anonymous.status, &anonymous.location) {
+            let only = |one: &Answer, other: &Answer| {
+                (&one.columns() - &other.columns()).into_iter().cloned().collect()
+            };
+            refusal.has = only(anonymous, usual);
+            if refusal.has.is_empty() {
+                refusal.lacks = only(usual, anonymous);
+            }
+        }
+        (!refusal.fits(usual)).then_some(refusal)
+    }
+
+    pub(crate) fn fits(&self, answer: &Answer) -> bool {
+        let columns = answer.columns();
+        (self.status, &self.location) == (answer.status, &answer.location)
+            && self.has.iter().all(|it| columns.contains(it))
+            && !self.lacks.iter().any(|it| columns.contains(it))
+    }
+
+    /// Whether HTTP itself calls it a refusal or a detour, so that it means the same for every request.
+    pub(crate) fn is_explicit(&self) -> bool {
+        (self.location.is_some() || matches!(self.status, Some(401 | 403 | 419)))
+            && self.has.is_empty()
+            && self.lacks.is_empty()
+    }
+}
+
+/// All that was seen of one scene.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Observation {
+    /// One for each request, and for each retry.
+    pub(crate) answers: Vec<Answer>,
+    pub(crate) retries: Vec<Answer>,
+    /// The events before any retry, and the place of the one that was aimed at.
+    pub(crate) events: Vec<Event>,
+    pub(crate) caught: Option<usize>,
+    pub(crate) released_ns: u64,
+    /// The shapes of all statements after the last reply, to the very end.
+    pub(crate) later_shapes: BTreeSet<String>,
+    /// The databases of SQLite whose journals are there after a power loss.
+    pub(crate) hot_journals: Vec<String>,
+    pub(crate) state: State,
+    /// What the repeated reads have shown, round by round.
+    pub(crate) rereads: Vec<State>,
+    pub(crate) at_ns: u64,
+    /// The reads that the server has not served, each with its answer.
+    pub(crate) unserved: Vec<(usize, Answer)>,
+    /// The reads were turned away, and no login has helped.
+    pub(crate) is_logged_out: bool,
+    /// A machine whose program keeps ending, although its supervisor starts it again.
+    pub(crate) crash_loop: Option<String>,
+}

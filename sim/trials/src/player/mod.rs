@@ -1,0 +1,306 @@
+//! Plays a scene in a lab. That takes the same course in a fork as in the run itself.
+//!
+//! | module | what it holds |
+//! |---|---|
+//! | `user` | sending single steps |
+//! | `stored`, `reads` | the state at the end: what the stores hold, and what the application shows |
+
+mod reads;
+mod stored;
+pub(crate) mod user;
+
+pub(crate) use reads::MOST_READS;
+pub(crate) use stored::{covers, effect_of, is_promised};
+
+use crate::lab::{Asset, Lab};
+use crate::observation::{Answer, Observation};
+use crate::rehearsal::Rehearsal;
+use crate::scene::{Depth, Fault, Request, Scene, Variation};
+use futures::future::join;
+use rt::time::{Instant, sleep, sleep_until};
+use seedstorm_load::walk::Walk;
+use seedstorm_protocols::sqlite::JOURNAL;
+use std::cell::Cell;
+use std::time::Duration;
+use user::{ask, insist, until};
+
+/// A request that says nothing for so long waits for a lock, and a system that does is at rest.
+const QUIET: Duration = Duration::from_millis(400);
+/// For work in the background. All scenes are looked at after twice this time, so that the same timers have fired.
+const SETTLING: Duration = Duration::from_secs(8);
+const A_LITTLE_LATER: Duration = Duration::from_millis(2300);
+const A_DAY: Duration = Duration::from_secs(25 * 3600);
+const LAG: Duration = Duration::from_secs(2);
+const CRASH_LOOP: u64 = 4;
+
+/// The moment before a step.
+pub(crate) struct Player<'a, L> {
+    pub(crate) lab: &'a L,
+    pub(crate) rehearsal: &'a Rehearsal,
+    pub(crate) promises: &'a [String],
+    /// The number of all steps stands for the end of the visit.
+    pub(crate) step: usize,
+    pub(crate) walk: Walk,
+}
+
+/// A request's answer, and what the user has after it.
+type Sent = (Answer, Walk);
+
+impl<L: Lab> Player<'_, L> {
+    pub(crate) async fn play(&self, scene: &Scene) -> Result<Observation, L::Halt> {
+        let (lab, mut seen, walk) = (self.lab, Observation::default(), self.prepare(scene).await?);
+        let (began, starts) = (Instant::now(), lab.starts());
+        lab.with_trace(|trace| trace.take());
+        lab.set_trap(scene.aim.clone().map(|aim| (aim, scene.fault.unwrap_or(Fault::Hold))));
+        let sent = rt::select! {
+            sent = self.send_all(scene, &walk, &mut seen) => sent,
+            never = self.attend_the_aim(scene) => never,
+        };
+        (seen.events, seen.caught) = (lab.with_trace(|trace| trace.events.clone()), lab.caught());
+        lab.set_trap(None);
+        let mut walks;
+        (seen.answers, walks) = sent.into_iter().unzip::<_, _, _, Vec<Walk>>();
+        let mut has_restarted = self.come_back(scene).await?;
+        self.retry(scene, &mut walks, &mut seen).await;
+        if scene.depth == Depth::Aged {
+            if scene.variation != Variation::NoRestart {
+                self.restart(false).await?;
+            }
+            lab.let_pass(A_DAY);
+            sleep(2 * SETTLING).await;
+            self.retry(scene, &mut walks, &mut seen).await;
+            has_restarted = true;
+        }
+        if scene.depth > Depth::Stored {
+            sleep_until(began + 2 * SETTLING).await;
+        }
+        let last_ns = seen.answers.last().map_or(0, |it| it.at_ns);
+        seen.later_shapes = lab.with_trace(|trace| {
+            trace.events.iter().filter(|it| it.at_ns > last_ns).map(|it| it.shape().to_owned()).collect()
+        });
+        // Reads may write, so they come last.
+        seen.state = self.stored().await;
+        if scene.depth > Depth::Stored {
+            walks.extend(walks.is_empty().then_some(walk));
+            self.read(scene, walks, has_restarted, &mut seen).await;
+        }
+        let looping =
+            lab.starts().into_iter().find(|(it, count)| *count >= starts.get(it).unwrap_or(&0) + CRASH_LOOP);
+        let crash_loop = looping.map(|(machine, _)| lab.machines()[machine].clone());
+        Ok(Observation { at_ns: lab.now_ns(), crash_loop, ..seen })
+    }
+
+    /// Does what a variation does before the first request, and gives what the user has then.
+    async fn prepare(&self, scene: &Scene) -> Result<Walk, L::Halt> {
+        let (lab, mut walk) = (self.lab, self.walk.clone());
+        match scene.variation {
+            Variation::OtherRandomness => {
+                lab.reseed(u64::MAX);
+                lab.burn_ids().await;
+                sleep(A_LITTLE_LATER).await;
+            }
+            Variation::RestartedBefore(salt) => {
+                lab.reseed(salt);
+                self.restart(false).await?;
+                if self.is_probe_refused(&walk).await {
+                    self.log_in(&mut walk).await;
+                    self.reload_forms(self.step, &mut walk).await;
+                }
+            }
+            _ => {}
+        }
+        Ok(walk)
+    }
+
+    /// Sends a request, and then loads the page that it redirects to. Only that page says whether it has worked.
+    async fn submit(&self, request: &Request, mut walk: Walk) -> Sent {
+        let mut answer = ask(self.lab, request, &mut walk).await;
+        if answer.status.is_some_and(|status| status / 100 == 3) {
+            let page = self.load_the_next_page(request.step, &mut walk).await;
+            answer.is_unconfirmed = !page.is_success;
+            answer.cells.extend(page.cells);
+        }
+        (answer, walk)
+    }
+
+    /// Any page shows the messages that wait for the user.
+    async fn load_the_next_page(&self, step: usize, walk: &mut Walk) -> Answer {
+        let (parts, steps) = (&self.rehearsal.parts, self.lab.steps());
+        let is_a_page = |it: &usize| parts[*it].is_safe && !parts[*it].redirects() && *it != step;
+        let pages = self
+            .rehearsal
+            .reads()
+            .filter(|it| parts[step].redirects() && walk.values_for(&steps[*it]).is_some());
+        match pages.filter(is_a_page).min_by_key(|it| (parts[*it].may_write(), *it < step, it.abs_diff(step)))
+        {
+            Some(next) => ask(self.lab, &Request { is_unhurried: true, ..next.into() }, walk).await,
+            None => Answer::default(),
+        }
+    }
+
+    /// Returns when nothing new was heard for a time, or after ten such times.
+    async fn settle(&self, depth: Depth) {
+        if depth > Depth::Stored {
+            sleep(SETTLING).await;
+        }
+        for _ in 0..=10 {
+            let first = self.lab.with_trace(|trace| trace.events.len());
+            sleep(QUIET).await;
+            if !self.lab.with_trace(|trace| trace.events[first..].iter().any(|it| self.rehearsal.is_news(it)))
+            {
+                return;
+            }
+        }
+    }
+
+    async fn send_all(&self, scene: &Scene, walk: &Walk, seen: &mut Observation) -> Vec<Sent> {
+        let (lab, mut all) = (self.lab, Vec::new());
+        match (scene.fault, &scene.requests[..]) {
+            (Some(Fault::Hold), [first, second]) => all.extend(self.race([first, second], scene, seen).await),
+            (Some(Fault::Lag), requests) => {
+                let (catch_up, mut walk) =
+                    ((scene.variation != Variation::NoLag).then(|| lab.lag_replicas()), walk.clone());
+                let go_on = async {
+                    for request in requests {
+                        all.push((ask(lab, request, &mut walk).await, walk.clone()));
+                        sleep(lab.steps()[request.step].think.min(LAG / 2)).await;
+                    }
+                };
+                join(go_on, async {
+                    sleep(LAG).await;
+                    catch_up.map(|it| it())
+                })
+                .await;
+            }
+            (Some(Fault::PowerLoss(luck)), [request]) => {
+                let mut walk = walk.clone();
+                all.push((ask(lab, request, &mut walk).await, walk));
+                lab.reseed(luck.rotate_right(8));
+                lab.cut_power();
+                seen.hot_journals = self.hot_journals();
+                return all;
+            }
+            (_, requests) => {
+                for request in requests {
+                    if !all.is_empty() {
+                        self.settle(Depth::Stored).await;
+                    }
+                    all.push(self.submit(request, walk.clone()).await);
+                    lab.release();
+                }
+            }
+        }
+        self.settle(scene.depth).await;
+        all
+    }
+
+    fn hot_journals(&self) -> Vec<String> {
+        let is_hot = |(machine, database): &&(usize, String)| {
+            let journal = format!("{database}{JOURNAL}");
+            matches!(self.lab.files(*machine, |path| path == journal).get(&journal), Some(Some((1.., _))))
+        };
+        self.rehearsal.stores.sqlite.iter().filter(is_hot).map(|(_, database)| database.clone()).collect()
+    }
+
+    /// The first is held until the second has ended, or waits too. Without an aim they are sent together.
+    async fn race(&self, [first, second]: [&Request; 2], scene: &Scene, seen: &mut Observation) -> [Sent; 2] {
+        let (lab, has_ended) = (self.lab, Cell::new(false));
+        let held = async { (self.submit(first, self.walk.clone()).await, has_ended.set(true)).0 };
+        let rival = async {
+            until(|| scene.aim.is_none() || has_ended.get() || lab.caught().is_some()).await;
+            let mut sent = std::pin::pin!(self.submit(second, self.walk.clone()));
+            let early = rt::select! {
+                sent = &mut sent => Some(sent),
+                () = self.settle(Depth::Stored) => None,
+            };
+            seen.released_ns = lab.now_ns();
+            lab.release();
+            match early {
+                Some(sent) => sent,
+                None => sent.await,
+            }
+        };
+        join(held, rival).await.into()
+    }
+
+    /// Never returns.
+    async fn attend_the_aim<T>(&self, scene: &Scene) -> T {
+        let lab = self.lab;
+        if scene.variation == Variation::Slow || scene.fault == Some(Fault::Kill) {
+            until(|| lab.caught().is_some()).await;
+            if let Some(place) = lab.caught().filter(|_| scene.fault == Some(Fault::Kill)) {
+                lab.kill(&lab.with_trace(|trace| trace.events[place].clone()));
+            } else {
+                sleep(A_LITTLE_LATER).await;
+                lab.release();
+            }
+        }
+        std::future::pending().await
+    }
+
+    /// An application is dear to start, and its stores can be read without it.
+    async fn start(&self, depth: Depth) -> Result<bool, L::Halt> {
+        let has_started = self.lab.start(depth > Depth::Stored).await?;
+        if has_started {
+            self.settle(depth).await;
+        }
+        Ok(has_started)
+    }
+
+    async fn restart(&self, with_stores: bool) -> Result<bool, L::Halt> {
+        self.lab.stop(with_stores).await?;
+        self.start(Depth::Shown).await
+    }
+
+    /// True if the application has been restarted.
+    async fn come_back(&self, scene: &Scene) -> Result<bool, L::Halt> {
+        match &scene.variation {
+            Variation::Restart => self.restart(false).await,
+            Variation::FullRestart => self.restart(true).await,
+            Variation::Losing(assets) => {
+                for asset in assets {
+                    self.lab.lose(asset).await;
+                }
+                // An application without a database may read its files only when it starts.
+                let stores = &self.rehearsal.stores;
+                let has_only_files = stores.accounts.is_empty() && stores.sqlite.is_empty();
+                let needs_a_start = has_only_files && assets.iter().any(|it| matches!(it, Asset::File(..)));
+                if needs_a_start { self.restart(false).await } else { Ok(false) }
+            }
+            _ => self.start(scene.depth).await,
+        }
+    }
+
+    async fn log_in(&self, walk: &mut Walk) {
+        for step in self.rehearsal.login_before(self.step) {
+            insist(self.lab, &(*step).into(), walk, Instant::now() + self.lab.recovery()).await;
+        }
+    }
+
+    async fn reload_forms(&self, step: usize, walk: &mut Walk) {
+        for form in self.rehearsal.forms_of(step) {
+            self.lab.send(&form.into(), walk).await;
+        }
+    }
+
+    /// As a user would, who logs in again and reloads the form if the first retry fails.
+    async fn retry(&self, scene: &Scene, walks: &mut [Walk], seen: &mut Observation) {
+        seen.retries.resize(scene.retries.len(), Answer::default());
+        let open = scene.retries.iter().zip(&mut seen.retries).filter(|it| scene.insists || !it.1.is_success);
+        for (place, answer) in open {
+            let (request, mut walk) = (&scene.requests[*place], self.walk.clone());
+            for is_last in [false, true] {
+                (*answer, walks[*place]) = self.submit(request, walk.clone()).await;
+                let is_turned_away = self.rehearsal.is_turned_away(request.step, answer);
+                if is_last || answer.is_success && !is_turned_away && !scene.insists {
+                    break;
+                }
+                if is_turned_away || self.is_probe_refused(&walk).await {
+                    self.log_in(&mut walk).await;
+                }
+                self.reload_forms(request.step, &mut walk).await;
+            }
+            self.settle(scene.depth).await;
+        }
+    }
+}

@@ -1,0 +1,145 @@
+//! What the application shows at the end of a scene: the replies to the flow's reads.
+
+use super::Player;
+use super::user::{ask, insist, is_unserved};
+use crate::lab::Lab;
+use crate::observation::{Answer, Observation};
+use crate::scene::{Fault, Request, Scene, Variation};
+use crate::state::{Source, State, of_body};
+use rt::time::Instant;
+use seedstorm_load::walk::{Reply, Walk};
+use seedstorm_template::secrets::MASK;
+use serde_json::json;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+pub(crate) const MOST_READS: usize = 40;
+/// A read that shows one of two things at random agrees with itself so often once in 8,000 times.
+const REREADS: usize = 14;
+
+/// What the rounds of one scene share.
+struct Reading {
+    deadline: Instant,
+    may_log_in: bool,
+    /// The walks before any login. A login gives each a credential of its own, which makes no read distinct.
+    known: Vec<Walk>,
+}
+
+fn add(state: &mut State, name: &str, reply: &Reply) {
+    // Errors have traces and ids of their own.
+    let body = reply.status.is_some_and(|status| status < 300).then(|| of_body(&reply.body));
+    state.add(Source::Read, name, [json!({ "(status)": reply.status, "": body }).to_string()]);
+}
+
+impl<L: Lab> Player<'_, L> {
+    /// Whether the application no longer knows the user, as far as a read can tell.
+    pub(super) async fn is_probe_refused(&self, walk: &Walk) -> bool {
+        let Some(known) =
+            self.rehearsal.credentials.as_ref().filter(|it| self.rehearsal.parts[it.probe].shows)
+        else {
+            return false;
+        };
+        let answer =
+            ask(self.lab, &Request { is_unhurried: true, ..known.probe.into() }, &mut walk.clone()).await;
+        self.rehearsal.is_turned_away(known.probe, &answer)
+    }
+
+    /// Each distinct read, the nearest first. One that needs a new id is sent for each request that has got one.
+    pub(super) async fn read(
+        &self,
+        scene: &Scene,
+        mut walks: Vec<Walk>,
+        has_restarted: bool,
+        seen: &mut Observation,
+    ) {
+        let (parts, steps) = (&self.rehearsal.parts, self.lab.steps());
+        // A page takes away the messages that are shown only once, also those of the steps before the trial.
+        let own = scene.requests.iter().map(|it| it.step).chain([self.step]).filter(|it| *it < steps.len());
+        for (step, walk) in own.zip(&mut walks) {
+            self.load_the_next_page(step, walk).await;
+        }
+        for (name, id) in &scene.listed {
+            let (mut walk, giver) =
+                (walks[0].clone(), scene.requests.iter().find(|it| steps[it.step].gives.contains(name)));
+            giver.inspect(|it| walk.set(&steps[it.step], *name, id.clone()));
+            walks.push(walk);
+        }
+        let is_shaken = has_restarted || matches!(scene.fault, Some(Fault::Outage | Fault::LostReply));
+        let patience = if is_shaken { self.lab.recovery() } else { Duration::ZERO };
+        // The visit may have ended with a logout.
+        let reading = Reading {
+            deadline: Instant::now() + patience,
+            may_log_in: has_restarted || self.step == steps.len(),
+            known: walks.clone(),
+        };
+        // To send the step on trial once more would be a retry.
+        let mut reads = Vec::from_iter(self.rehearsal.reads().filter(|it| *it != self.step));
+        let mut paths = BTreeSet::new();
+        reads.sort_by_key(|it| (*it < self.step, it.abs_diff(self.step)));
+        // A read that redirects or sets a cookie may log out. One that differs only in its headers is rarely news.
+        reads.sort_by_cached_key(|it| {
+            (
+                parts[*it].redirects(),
+                parts[*it].is_safe && !paths.insert(&parts[*it].path),
+                parts[*it].sets_a_cookie,
+            )
+        });
+        let (writing, plain): (Vec<usize>, Vec<usize>) = reads.iter().partition(|it| parts[**it].may_write());
+        if scene.variation == Variation::OtherRandomness {
+            self.read_each(&plain, &mut walks, &reading, &mut Observation::default()).await;
+        }
+        self.read_each(&plain, &mut walks, &reading, seen).await;
+        let again = Vec::from_iter(scene.rereads.iter().copied().filter(|it| !self.rehearsal.writes(*it)));
+        for _ in (0..REREADS).filter(|_| !again.is_empty()) {
+            let mut round = Observation::default();
+            self.read_each(&again, &mut walks, &reading, &mut round).await;
+            seen.rereads.push(round.state);
+        }
+        self.read_each(&writing, &mut walks, &reading, seen).await;
+    }
+
+    async fn read_each(
+        &self,
+        reads: &[usize],
+        walks: &mut [Walk],
+        reading: &Reading,
+        seen: &mut Observation,
+    ) {
+        let (lab, mut asked, probe) =
+            (self.lab, BTreeSet::new(), self.rehearsal.credentials.as_ref().map(|it| it.probe));
+        for (known, walk) in reading.known.iter().zip(walks).rev() {
+            let is_new = |number: &usize| {
+                let step = &lab.steps()[*number];
+                known.values_for(step).is_some_and(|values| {
+                    let may_differ = !step.is_safe() || step.path.contains(MASK);
+                    asked.insert((&step.path, step.sender, may_differ.then_some(*number), values))
+                })
+            };
+            let mut own = Vec::from_iter(reads.iter().copied().filter(is_new));
+            // The probe comes first, since only its refusal may be known.
+            own.sort_by_key(|it| Some(*it) != probe);
+            let mut may_log_in = reading.may_log_in;
+            for number in own.into_iter().take(MOST_READS) {
+                let (request, mut sender) = (Request { is_unhurried: true, ..number.into() }, walk.clone());
+                while let Some(reply) = insist(lab, &request, &mut sender, reading.deadline).await {
+                    let (mut state, is_unserved) = (State::default(), is_unserved(&reply));
+                    add(&mut state, self.rehearsal.name(number), &reply);
+                    let answer = (reply.failure.is_some() || probe == Some(number))
+                        .then(|| Answer::of(Some(reply), [lab.now_ns(); 2]));
+                    let is_turned_away =
+                        answer.as_ref().is_some_and(|it| self.rehearsal.is_turned_away(number, it));
+                    if is_turned_away && std::mem::take(&mut may_log_in) {
+                        sender.clone_from(walk);
+                        self.log_in(&mut sender).await;
+                        walk.clone_from(&sender);
+                        continue;
+                    }
+                    seen.state.absorb(state);
+                    seen.is_logged_out |= is_turned_away;
+                    seen.unserved.extend(answer.filter(|_| is_unserved).map(|it| (number, it)));
+                    break;
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,130 @@
+//! A failed trial as a plan for real processes: its requests, its aim, and the values by which its damage shows. The
+//! script that carries this out belongs to `seedstorm export`.
+
+use crate::judge::{Alarm, Observations, Setting};
+use crate::lab::Lab;
+use crate::observation::Observation;
+use crate::player::user::pause_of_a_poll;
+use crate::rehearsal::{Effect, Rehearsal};
+use crate::scene::{Depth, Fault, Order, Request, Scene};
+use crate::state::Change;
+use seedstorm_plan::TrialKind;
+use seedstorm_protocols::trace::{Listener, Peer};
+use seedstorm_template::secrets::is_secret;
+use serde_json::{Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The requests that differ from their steps have numbers from here on.
+const FIRST_VARIANT: usize = 10_000;
+
+/// All of a reproducer but the bytes of its requests.
+pub struct Recipe {
+    /// As the script reads it. Its `steps` lack what only their bytes tell.
+    pub plan: Value,
+    /// By the numbers that the plan has for them.
+    pub requests: BTreeMap<usize, Request>,
+    /// The machine that the fault hits.
+    pub machine: Option<String>,
+}
+
+impl Recipe {
+    /// `None` for a fault that real processes cannot be given.
+    pub(crate) fn of(
+        (setting, kind): (&Setting, TrialKind),
+        (Alarm { scene, damage, .. }, seen): (&Alarm, &Observation),
+        observations: &Observations,
+        (lab, before): (&impl Lab, &[usize]),
+    ) -> Option<Self> {
+        matches!(scene.fault?, Fault::Hold | Fault::Outage | Fault::LostReply | Fault::Kill).then_some(())?;
+        let rehearsal = &setting.rehearsal;
+        let count = |seen: &Observation, (step, text): &(usize, String)| {
+            seen.state.count(rehearsal.name(*step), text)
+        };
+        let usual = |order: &Order| observations.of(&Scene::reference(order, Depth::Shown));
+        // Each allowed order needs a value of its own that tells it from the damage.
+        let (mut signs, mut is_decisive) =
+            (BTreeSet::new(), !damage.from_each.is_empty() && scene.listed.is_empty());
+        for (order, changes) in &damage.from_each {
+            let tells =
+                |sign: &(usize, String)| usual(order).is_some_and(|it| count(&it, sign) != count(seen, sign));
+            let own =
+                Vec::from_iter(changes.iter().flat_map(|it| values_in(rehearsal, it, lab)).filter(tells));
+            is_decisive &= !own.is_empty();
+            signs.extend(own);
+        }
+        let damaged = damage.changes.iter().filter_map(|it| rehearsal.read_of(it));
+        let mut reads = BTreeMap::from_iter(
+            damaged.chain(seen.unserved.iter().map(|it| it.0)).map(|step| (step, Vec::new())),
+        );
+        for sign in &signs {
+            let usual = usual(&damage.order).map(|it| count(&it, sign));
+            reads
+                .entry(sign.0)
+                .or_default()
+                .push(json!({ "text": sign.1, "damaged": count(seen, sign), "usual": usual }));
+        }
+        let mut requests = BTreeMap::new();
+        let mut number = |request: &Request| {
+            let request = Request { is_rival: false, ..request.clone() };
+            let known = requests.iter().find(|(_, it)| **it == request).map(|(number, _)| *number);
+            let number = known.unwrap_or(if request == request.step.into() {
+                request.step
+            } else {
+                FIRST_VARIANT + requests.len()
+            });
+            requests.insert(number, request);
+            number
+        };
+        let [own, order] =
+            [&scene.requests, &damage.order].map(|it| Vec::from_iter(it.iter().map(&mut number)));
+        let pages = scene.requests.iter().filter_map(|it| page_after(rehearsal, it.step));
+        before.iter().chain(reads.keys()).copied().chain(pages).for_each(|step| _ = number(&step.into()));
+        let caught = seen.caught.map(|place| &seen.events[place]);
+        let machine = caught.map(|it| setting.machines[it.actor].clone());
+        let aim = scene.aim.as_ref().zip(caught).map(|(aim, event)| {
+            let port = if let Peer::Server(_, Listener::Port(port)) = event.peer { Some(port) } else { None };
+            json!({ "machine": machine, "shape": aim.shape, "nth": aim.nth, "port": port })
+        });
+        let read = |(step, signs)| json!({ "step": step, "signs": signs, "is_sent": seen.state.has_read(rehearsal.name(step)) });
+        let plan = json!({
+            "how": kind,
+            "aim": aim,
+            "steps": BTreeMap::from_iter(requests.iter().map(|(number, it)| (*number, about(rehearsal, it.step, &requests, lab)))),
+            "before": before,
+            "login": Vec::from_iter(rehearsal.login_before(setting.step).iter().filter(|it| requests.contains_key(it))),
+            "requests": own,
+            "acknowledged": Vec::from_iter(seen.answers.iter().map(|it| it.status.filter(|_| it.is_success))),
+            "retries": scene.retries,
+            "usual": order,
+            "reads": Vec::from_iter(reads.into_iter().map(read)),
+            "is_decisive": is_decisive,
+        });
+        Some(Recipe { plan, requests, machine })
+    }
+}
+
+/// What the script knows of a step. It has only the requests that are `needed`.
+fn about(rehearsal: &Rehearsal, step: usize, needed: &BTreeMap<usize, Request>, lab: &impl Lab) -> Value {
+    let part = &rehearsal.parts[step];
+    json!({
+        "name": part.name,
+        "status": part.status.filter(|_| part.failure.is_none()),
+        "writes": rehearsal.writes(step) || part.effect == Effect::LogsIn,
+        "poll_pause_s": pause_of_a_poll(lab.steps(), step).unwrap_or_default().as_secs_f64(),
+        "forms": Vec::from_iter(rehearsal.forms_of(step).into_iter().filter(|it| needed.contains_key(it))),
+        "next_page": page_after(rehearsal, step).filter(|it| needed.contains_key(it)),
+    })
+}
+
+fn page_after(rehearsal: &Rehearsal, step: usize) -> Option<usize> {
+    rehearsal.reads().find(|it| rehearsal.parts[step].redirects() && *it > step && !rehearsal.writes(*it))
+}
+
+/// The values that differ, each with the step that reads it.
+fn values_in(rehearsal: &Rehearsal, change: &Change, lab: &impl Lab) -> Vec<(usize, String)> {
+    let (Some(step), columns) = (rehearsal.read_of(change), change.columns()) else { return Vec::new() };
+    let cells = change.got.iter().chain(&change.wanted).flatten();
+    let cells = cells.filter(|(column, _)| columns.is_empty() || columns.contains(column));
+    let cells = cells.filter(|(column, it)| !is_secret(column) && lab.hide(it) == **it);
+    cells.map(|(_, it)| (step, serde_json::from_str(it).unwrap_or_else(|_| it.clone()))).collect()
+}

@@ -1,0 +1,224 @@
+//! What the visit does without faults, as the experiments have found it. Plain data.
+
+use crate::lab::{Asset, Whereabouts};
+use crate::observation::{Answer, Refusal};
+use seedstorm_protocols::sqlite;
+use seedstorm_protocols::trace::{Act, Event};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// After a step that may write, for the work that it leaves to the background.
+pub const PAUSE: Duration = Duration::from_millis(1200);
+
+/// What a step does to the application's data.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Effect {
+    /// It has failed, was not sent, or is meant to be refused.
+    #[default]
+    Failed,
+    /// It changes nothing but caches, and what every request changes.
+    None,
+    /// It may change what cannot be read, such as memory or an encrypted store.
+    Unknown,
+    Writes,
+    /// It only gets the user a credential, and can be sent again for another.
+    LogsIn,
+}
+
+/// How the rows of an asset have changed.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Touch {
+    Added,
+    Removed,
+    /// In this column. A file has none.
+    Updated(String),
+}
+
+pub(crate) type Footprint = BTreeSet<(Asset, Touch)>;
+
+/// One step, and what it has done.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Part {
+    /// The name and the path have no secrets.
+    pub(crate) name: String,
+    pub(crate) method: String,
+    pub(crate) path: String,
+    /// Its method promises to change nothing.
+    pub(crate) is_safe: bool,
+    /// The numbers of the values that it uses, and of those that it extracts.
+    pub(crate) needs: Vec<usize>,
+    pub(crate) gives: Vec<usize>,
+    pub(crate) effect: Effect,
+    /// It is sent at the end of a scene, to show the state.
+    pub(crate) shows: bool,
+    pub(crate) status: Option<u16>,
+    pub(crate) failure: Option<String>,
+    /// Its status is that of a success, and it is a reply of GraphQL with nothing but errors.
+    pub(crate) has_only_errors: bool,
+    pub(crate) has_body: bool,
+    pub(crate) sets_a_cookie: bool,
+    /// The stores have changed soon after it, and nobody knows for which step.
+    pub(crate) may_work_late: bool,
+    /// The system calls of all machines.
+    pub(crate) cost: u64,
+    /// The events until its reply, and in the pause after that.
+    pub(crate) own: Vec<Event>,
+    pub(crate) late: Vec<Event>,
+    /// What has changed in those two times, apart from what changes without any request.
+    pub(crate) changes: Footprint,
+    pub(crate) late_changes: Footprint,
+}
+
+impl Part {
+    pub(crate) fn redirects(&self) -> bool {
+        self.status.is_some_and(|status| status / 100 == 3 && status != 304)
+    }
+
+    pub(crate) fn may_write(&self) -> bool {
+        matches!(self.effect, Effect::Writes | Effect::Unknown)
+    }
+}
+
+/// How the application knows its user.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Credentials {
+    /// A step that is refused without them, and how.
+    pub(crate) probe: usize,
+    pub(crate) refusal: Refusal,
+    /// The steps that get new ones. It is empty if none can be sent again.
+    pub(crate) login: Vec<usize>,
+}
+
+/// The whole visit.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct Rehearsal {
+    pub(crate) parts: Vec<Part>,
+    /// The shapes of the statements that need no request.
+    pub(crate) background: BTreeSet<String>,
+    /// What nearly every request changes, such as a log or the time of a session.
+    pub(crate) bookkeeping: Footprint,
+    /// The keys and files that reads write, and whose loss changes no read.
+    pub(crate) caches: BTreeSet<Asset>,
+    pub(crate) credentials: Option<Credentials>,
+    /// Where the data is.
+    pub stores: Whereabouts,
+}
+
+impl Rehearsal {
+    /// The name of a step, without secrets.
+    pub fn name(&self, step: usize) -> &str {
+        &self.parts[step].name
+    }
+
+    /// Whether a step changes data, so that a smaller case may leave it out.
+    pub fn writes(&self, step: usize) -> bool {
+        let part = &self.parts[step];
+        part.effect == Effect::Writes || part.effect == Effect::Unknown && !part.shows
+    }
+
+    /// The steps that show the state.
+    pub(crate) fn reads(&self) -> impl Iterator<Item = usize> {
+        (0..self.parts.len()).filter(|it| self.parts[*it].shows)
+    }
+
+    pub(crate) fn events(&self) -> impl Iterator<Item = &Event> + Clone {
+        self.parts.iter().flat_map(|part| part.own.iter().chain(&part.late))
+    }
+
+    /// Whether it would not have happened without a request.
+    pub(crate) fn is_news(&self, event: &Event) -> bool {
+        !self.background.contains(event.shape())
+    }
+
+    /// The database of SQLite whose files an event changes.
+    pub(crate) fn sqlite_of<'e>(&self, event: &'e Event) -> Option<&'e str> {
+        let database = sqlite::database_of(event.file()?);
+        self.stores.sqlite.iter().any(|it| it.0 == event.actor && it.1 == database).then_some(database)
+    }
+
+    /// Whether an event changes the log or the journal of a database of SQLite, as each of its transactions does.
+    pub(crate) fn is_in_a_journal(&self, event: &Event) -> bool {
+        let is_a_journal = |path: &str| path.ends_with(sqlite::LOG) || path.ends_with(sqlite::JOURNAL);
+        self.sqlite_of(event).is_some() && event.file().is_some_and(is_a_journal)
+    }
+
+    /// Whether an event says that it changes a store.
+    pub(crate) fn is_a_write(&self, event: &Event) -> bool {
+        !event.statement.writes.is_empty() || self.is_in_a_journal(event)
+    }
+
+    /// Whether an asset is a cache or mere bookkeeping.
+    pub(crate) fn is_incidental(&self, asset: &Asset) -> bool {
+        self.caches.contains(asset)
+            || self.bookkeeping.contains(&(asset.clone(), Touch::Updated(String::new())))
+    }
+
+    /// Whether an event changes a file that may hold data.
+    pub(crate) fn is_in_a_data_file(&self, event: &Event) -> bool {
+        event.file().is_some_and(|path| {
+            let is_an_index = self.sqlite_of(event).is_some() && path.ends_with(sqlite::INDEX);
+            !is_an_index && !self.is_incidental(&Asset::File(event.actor, path.to_owned()))
+        })
+    }
+
+    /// What a step changes, apart from bookkeeping.
+    pub(crate) fn footprint<'p>(&self, part: &'p Part) -> impl Iterator<Item = &'p (Asset, Touch)> {
+        part.changes.iter().chain(&part.late_changes).filter(|it| !self.bookkeeping.contains(it))
+    }
+
+    /// The same without caches.
+    pub(crate) fn data_changes<'p>(&self, part: &'p Part) -> impl Iterator<Item = &'p (Asset, Touch)> {
+        self.footprint(part).filter(|(asset, _)| !self.caches.contains(asset))
+    }
+
+    /// The tables and keys to which a login adds: those of the sessions.
+    pub(crate) fn sessions(&self) -> BTreeSet<&Asset> {
+        let logins = self.credentials.iter().flat_map(|it| it.login.last());
+        let changes = logins.flat_map(|step| &self.parts[*step].changes);
+        changes.filter(|(_, touch)| *touch == Touch::Added).map(|(asset, _)| asset).collect()
+    }
+
+    /// Whether a step changes a table that none of its statements names, as a function or a trigger does.
+    pub(crate) fn has_hidden_writes(&self, step: usize) -> bool {
+        let part = &self.parts[step];
+        let is_named = |table: &str| {
+            let bare = table.rsplit('.').next().unwrap_or(table);
+            part.own.iter().any(|it| it.statement.writes.iter().any(|name| name == table || name == bare))
+        };
+        part.changes.iter().any(|(asset, _)| matches!(asset, Asset::Table(_, name) if !is_named(name)))
+    }
+
+    /// Whether the stores that can be read have all that a step leaves behind.
+    pub(crate) fn is_all_stored(&self, step: usize) -> bool {
+        let part = &self.parts[step];
+        self.footprint(part).any(|(asset, _)| !matches!(asset, Asset::File(..)))
+            && !part.own.iter().any(|it| it.statement.is_opaque && !it.is_external)
+    }
+
+    /// Whether a step is still at work after its reply, or keeps data in files whose meaning only the reads show.
+    pub(crate) fn has_loose_ends(&self, step: usize) -> bool {
+        let part = &self.parts[step];
+        self.data_changes(part).any(|(asset, _)| matches!(asset, Asset::File(..)))
+            || part.late.iter().any(|it| self.is_news(it) && (self.is_a_write(it) || it.act == Act::Receive))
+    }
+
+    /// The earlier pages that a step has its tokens from.
+    pub(crate) fn forms_of(&self, step: usize) -> BTreeSet<usize> {
+        let giver = |name| (0..step).rfind(|it| self.parts[*it].gives.contains(name));
+        self.parts[step].needs.iter().filter_map(giver).filter(|it| self.parts[*it].is_safe).collect()
+    }
+
+    /// The steps that log the user in again, if that user has logged in before `step`.
+    pub(crate) fn login_before(&self, step: usize) -> &[usize] {
+        let login = self.credentials.as_ref().map_or(&[][..], |it| &it.login);
+        if login.last().is_some_and(|last| *last < step) { login } else { &[] }
+    }
+
+    /// Whether the answer to a step says that the application does not know the user.
+    pub(crate) fn is_turned_away(&self, step: usize, answer: &Answer) -> bool {
+        let fits =
+            |it: &Credentials| (it.probe == step || it.refusal.is_explicit()) && it.refusal.fits(answer);
+        answer.status == Some(401) || self.credentials.as_ref().is_some_and(fits)
+    }
+}

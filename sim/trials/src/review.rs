@@ -1,0 +1,142 @@
+//! What a rehearsal shows of a flow: its mistakes, and what no trial will check. Pure.
+
+use crate::player::{MOST_READS, covers, effect_of};
+use crate::rehearsal::{Effect, Part, Rehearsal};
+use crate::subjects::{MOST_OF_AN_ACTION, MOST_SUBJECTS};
+use seedstorm_template::secrets::cut;
+use std::collections::BTreeSet;
+
+/// Where the steps of a flow come from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Source {
+    /// Somebody has written them, so each has to work.
+    Written,
+    /// A browser has recorded them, with reads that cannot work here.
+    Recorded,
+    /// They were made of a suite or of an OpenAPI document.
+    Generated,
+}
+
+/// What is wrong with a system file.
+pub enum Mistake<'r> {
+    /// A step fails without any fault.
+    FailingStep {
+        /// Its name.
+        name: &'r str,
+        /// How it fails.
+        words: &'r str,
+        /// Its status, or 401 if the user is turned away in some other way.
+        status: Option<u16>,
+    },
+    /// The flow makes no call that this promise names, but those others.
+    UnmadePromise(&'r str, Vec<String>),
+}
+
+/// What the report says about a flow that works.
+#[derive(Default)]
+pub struct Remarks {
+    /// Each with its checker.
+    pub warnings: Vec<(&'static str, String)>,
+    /// A clause for each thing that is not checked.
+    pub omissions: Vec<String>,
+}
+
+/// A login that has failed often redirects as one does that has worked, and then so do all pages.
+fn is_turned_away(part: &Part) -> bool {
+    part.failure.is_some() && (part.redirects() || matches!(part.status, Some(401 | 403 | 419)))
+}
+
+impl Rehearsal {
+    /// `machines` has the name of each.
+    ///
+    /// # Errors
+    /// The first mistake. What was recorded or generated may have steps that cannot work here.
+    pub fn review<'r>(
+        &'r self,
+        source: Source,
+        promises: &'r [String],
+        machines: &[String],
+    ) -> Result<Remarks, Mistake<'r>> {
+        let works = self.parts.iter().any(|it| it.effect != Effect::Failed && it.failure.is_none());
+        let turned_away = self.parts.iter().filter(|it| is_turned_away(it)).count();
+        let is_anonymous = 2 * turned_away >= self.reads().count();
+        let is_needed = |part: &Part| match source {
+            _ if !works => true,
+            Source::Written => true,
+            Source::Recorded => {
+                is_anonymous && is_turned_away(part)
+                    || !(part.is_safe && part.gives.is_empty() || part.has_only_errors)
+            }
+            Source::Generated => false,
+        };
+        let failed = Vec::from_iter(self.parts.iter().filter_map(|it| Some((it, it.failure.as_deref()?))));
+        if let Some((part, words)) = failed.iter().find(|it| is_needed(it.0)) {
+            let status =
+                if is_turned_away(part) && source == Source::Recorded { Some(401) } else { part.status };
+            return Err(Mistake::FailingStep { name: &part.name, words, status });
+        }
+        let effects = BTreeSet::from_iter(self.events().filter_map(|it| effect_of(it, machines)));
+        if let Some(promise) = promises.iter().find(|it| !effects.iter().any(|effect| covers(it, effect))) {
+            return Err(Mistake::UnmadePromise(promise, effects.into_iter().collect()));
+        }
+        let mut remarks = Remarks { omissions: self.omissions(), ..Remarks::default() };
+        if !failed.is_empty() {
+            let named = Vec::from_iter(
+                failed.iter().take(5).map(|(it, words)| format!("`{}` ({})", it.name, cut(words, 60))),
+            );
+            let (count, all, named) = (failed.len(), self.parts.len(), named.join(", "));
+            let text =
+                format!("{count} of the {all} steps fail, so what lies behind them was not tested: {named}");
+            remarks.warnings.push(("failing-requests", text));
+        }
+        remarks.warnings.extend(self.lack().map(|it| ("no-flow", it.to_owned())));
+        Ok(remarks)
+    }
+
+    /// How many steps change data, and how many only show it.
+    pub fn counts(&self) -> [usize; 2] {
+        [
+            (0..self.parts.len()).filter(|it| self.writes(*it)).count(),
+            self.reads().filter(|it| !self.writes(*it)).count(),
+        ]
+    }
+
+    fn lack(&self) -> Option<&'static str> {
+        let is_tried = self.parts.iter().any(|it| it.may_write() && it.failure.is_none());
+        Some(match (self.reads().count(), self.counts()[1]) {
+            _ if !is_tried => {
+                "no step of the flow writes, so only service is checked. Record a visit that changes something"
+            }
+            (0, _) => {
+                "no step of the flow reads, so damage can only be warned of. Add the requests that list what it writes"
+            }
+            (1, 0) => {
+                "the only step that reads also writes, so its own damage can only be warned of. Add the requests that list \
+                 what it writes"
+            }
+            _ => return None,
+        })
+    }
+
+    fn omissions(&self) -> Vec<String> {
+        let untried = self.parts.iter().filter_map(|part| {
+            let why = match part.effect {
+                Effect::None if !part.is_safe => "changes nothing, and counts as a read",
+                Effect::LogsIn if self.stores.replicas.is_empty() => "logs in, and is not put on trial",
+                Effect::LogsIn => "logs in, and is tried only with lagging replicas",
+                _ => return None,
+            };
+            Some(format!("`{}` {why}", part.name))
+        });
+        let mut all = Vec::from_iter(untried);
+        if self.tried().len() < self.parts.iter().filter(|it| it.may_write()).count() {
+            all.push(format!("only {MOST_OF_AN_ACTION} steps that do the same, and {MOST_SUBJECTS} in all, are put on trial"));
+        }
+        if self.reads().count() > MOST_READS {
+            all.push(format!(
+                "a trial sends only the {MOST_READS} distinct reads that are nearest to its step"
+            ));
+        }
+        all
+    }
+}

@@ -1,0 +1,143 @@
+//! One course of events from the moment before a step. Plain data.
+
+use crate::lab::Asset;
+use seedstorm_load::walk::Edit;
+use serde::{Deserialize, Serialize};
+
+/// One request. It has no `Debug`: it may hold secrets.
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Request {
+    /// Its place in the flow.
+    pub step: usize,
+    /// It goes to another machine, if the workload has one.
+    pub is_rival: bool,
+    pub(crate) body: Option<String>,
+    /// Each text of the step, and what stands for it.
+    pub(crate) replacements: Vec<(String, String)>,
+    /// The system is at rest, so a step that waits need not poll often.
+    pub(crate) is_unhurried: bool,
+}
+
+impl From<usize> for Request {
+    fn from(step: usize) -> Self {
+        Request { step, ..Request::default() }
+    }
+}
+
+impl Request {
+    /// How it differs from its step.
+    pub fn edit(&self) -> Edit {
+        Edit {
+            body: self.body.clone(),
+            replacements: self.replacements.clone(),
+            is_unhurried: self.is_unhurried,
+        }
+    }
+}
+
+/// Requests, one after the other.
+pub(crate) type Order = Vec<Request>;
+
+/// The `nth` statement of a shape, counted from the beginning of a scene.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Aim {
+    /// One line without values.
+    pub shape: String,
+    /// From 1.
+    pub nth: usize,
+}
+
+/// What a lab does to the first request of a scene.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Fault {
+    /// It is held at its aim while the second runs. Without an aim, both are sent together.
+    Hold,
+    /// The server of its aim is away for a while.
+    Outage,
+    /// Its aim takes effect, and the connection breaks before the reply.
+    LostReply,
+    /// Its machine is killed before its aim.
+    Kill,
+    /// The power fails as soon as it is answered. The number decides what is lost.
+    PowerLoss(u64),
+    /// Replicas lag while it and the further requests follow each other at their user's pace.
+    Lag,
+}
+
+/// What is sent, what goes wrong, and how closely the end is looked at.
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Scene {
+    pub(crate) requests: Order,
+    /// A reference run has none.
+    pub(crate) fault: Option<Fault>,
+    pub(crate) aim: Option<Aim>,
+    /// The places of the requests that are then sent again.
+    pub(crate) retries: Vec<usize>,
+    /// A retry has failed whatever its status says, so the user reloads its form and tries again.
+    pub(crate) insists: bool,
+    pub(crate) variation: Variation,
+    pub(crate) depth: Depth,
+    /// Ids that lists show and no reply has given, each with the number of its value. The reads are sent for those too.
+    pub(crate) listed: Vec<(usize, String)>,
+    /// The reads that are repeated at the end, to see in what they vary by themselves.
+    pub(crate) rereads: Vec<usize>,
+}
+
+impl Scene {
+    pub(crate) fn reference(order: &[Request], depth: Depth) -> Self {
+        Scene { requests: order.to_vec(), depth, ..Scene::default() }
+    }
+
+    pub(crate) fn varied(&self, variation: Variation) -> Self {
+        Scene { variation, ..self.clone() }
+    }
+
+    pub(crate) fn at(&self, depth: Depth) -> Self {
+        Scene { depth, ..self.clone() }
+    }
+
+    pub(crate) fn is_a_race(&self) -> bool {
+        self.fault == Some(Fault::Hold)
+    }
+
+    pub(crate) fn is_a_power_loss(&self) -> bool {
+        matches!(self.fault, Some(Fault::PowerLoss(_)))
+    }
+}
+
+/// The one thing that an experiment changes.
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Variation {
+    #[default]
+    None,
+    /// Another seed, a later time, later ids, and each read twice.
+    OtherRandomness,
+    /// The first request is held at its aim, with no other meanwhile.
+    Slow,
+    /// The application is restarted first, and seeds its random generators from this number.
+    RestartedBefore(u64),
+    /// The replicas keep up.
+    NoLag,
+    /// A day passes without a restart.
+    NoRestart,
+    /// The application is restarted in an orderly way at the end.
+    Restart,
+    /// Its stores are restarted too.
+    FullRestart,
+    /// These keys or files are deleted before the reads.
+    Losing(Vec<Asset>),
+}
+
+/// How closely the end of a scene is looked at, the cheapest first.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Depth {
+    /// The stores, as soon as they are quiet.
+    #[default]
+    Stored,
+    /// The reads too, when work in the background has had its time.
+    Shown,
+    /// The same after a restart and a day.
+    Aged,
+}

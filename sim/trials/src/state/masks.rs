@@ -1,0 +1,307 @@
+//! The difference between two states, without what two runs of the same requests disagree on.
+
+use super::rows::{Row, flatten};
+use super::shapes::steady;
+use super::{Source, State, counters};
+use crate::rehearsal::Touch;
+use seedstorm_protocols::pattern::MASK;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+/// A row is paired with the nearest among so many others.
+const MOST_CANDIDATES: usize = 50;
+const EMPTY: [&str; 4] = ["null", "\"\"", "0", "false"];
+
+/// A table, or a list inside its rows.
+pub(crate) type Place = (Source, String);
+
+/// How much of a column is masked.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Mask {
+    /// Empty values stay, and those that it had before the step.
+    New,
+    /// The same, in a column that counts its rows. No two rows may share a value.
+    Counted,
+    Whole,
+}
+
+/// A row that only one state has, or that differs.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Change {
+    pub(crate) place: Place,
+    pub(crate) got: Option<Row>,
+    pub(crate) wanted: Option<Row>,
+    /// It differs only in that a failed request has used up a number. Users see that, but it is no damage.
+    pub(crate) is_a_gap: bool,
+}
+
+impl Change {
+    fn new(place: &Place, got: Option<Row>, wanted: Option<Row>) -> Self {
+        Change { place: place.clone(), got, wanted, is_a_gap: false }
+    }
+
+    /// Whether both states have the row with the same columns, and `holds` for the two values of each that differs.
+    pub(crate) fn is_only_in(&self, holds: impl Fn([&str; 2]) -> bool) -> bool {
+        let Some((got, wanted)) = self.got.as_ref().zip(self.wanted.as_ref()) else { return false };
+        differing(got, wanted)
+            .all(|it| got.get(it).zip(wanted.get(it)).is_some_and(|(one, other)| holds([one, other])))
+    }
+
+    /// Whether both states have the row, with the same columns.
+    pub(crate) fn is_in_values(&self) -> bool {
+        self.is_only_in(|_| true)
+    }
+
+    /// Those that differ, if both states have the row.
+    pub(crate) fn columns(&self) -> BTreeSet<&String> {
+        self.got.iter().zip(&self.wanted).flat_map(|(got, wanted)| differing(got, wanted)).collect()
+    }
+}
+
+fn differing<'r>(one: &'r Row, other: &'r Row) -> impl Iterator<Item = &'r String> {
+    one.keys().chain(other.keys()).filter(|column| one.get(*column) != other.get(*column))
+}
+
+/// What each of two multisets has more of.
+fn surplus<T: Ord + Clone>(sides: [impl IntoIterator<Item = T>; 2]) -> [Vec<T>; 2] {
+    let mut counts = BTreeMap::<T, isize>::new();
+    for (side, sign) in sides.into_iter().zip([1, -1]) {
+        side.into_iter().for_each(|item| *counts.entry(item).or_default() += sign);
+    }
+    [1, -1]
+        .map(|sign| counts.iter().flat_map(|(item, count)| (0..count * sign).map(|_| item.clone())).collect())
+}
+
+/// How the second rows of a table differ from the first, in every detail.
+pub(crate) fn touches(rows: [&[String]; 2]) -> BTreeSet<Touch> {
+    if rows[0] == rows[1] {
+        return BTreeSet::new();
+    }
+    let [gone, new] = surplus(rows);
+    let cells = |rows: Vec<&String>| {
+        let parsed = rows
+            .into_iter()
+            .filter_map(|row| serde_json::from_str::<BTreeMap<String, serde_json::Value>>(row).ok());
+        Vec::from_iter(parsed.flatten().map(|(column, value)| (column, value.to_string())))
+    };
+    match new.len().cmp(&gone.len()) {
+        std::cmp::Ordering::Greater => [Touch::Added].into(),
+        std::cmp::Ordering::Less => [Touch::Removed].into(),
+        std::cmp::Ordering::Equal => {
+            surplus([gone, new].map(cells)).into_iter().flatten().map(|it| Touch::Updated(it.0)).collect()
+        }
+    }
+}
+
+pub(super) fn place((source, table): (Source, &str), list: &str) -> Place {
+    (source, format!("{table} {list}").trim_end().to_owned())
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct Masks {
+    now_s: f64,
+    sent: String,
+    /// What the file does not want compared.
+    ignored: Vec<String>,
+    /// The columns and values of the state before the step.
+    old: Rc<BTreeMap<Place, BTreeSet<(String, String)>>>,
+    columns: BTreeMap<Place, BTreeMap<String, Mask>>,
+    /// Reference runs disagree on how many rows these have.
+    unchecked: BTreeSet<Place>,
+}
+
+impl Masks {
+    pub(crate) fn new(before: &State, now_ms: u64) -> Self {
+        let mut old = BTreeMap::<_, BTreeSet<_>>::new();
+        before
+            .tables()
+            .flat_map(|table| before.flat(table))
+            .for_each(|(place, row)| old.entry(place).or_default().extend(row));
+        Masks { now_s: now_ms as f64 / 1e3, old: old.into(), ..Masks::default() }
+    }
+
+    /// What a request has in it is not random, however it looks.
+    pub(crate) fn note_sent(&mut self, text: &str) {
+        self.sent.push_str(text);
+    }
+
+    pub(crate) fn ignore(&mut self, names: &[String]) {
+        self.ignored.extend_from_slice(names);
+    }
+
+    /// A name stands for all that is inside it.
+    fn is_ignored(&self, table: &str, column: &str) -> bool {
+        let is_inside = |rest: &str| rest.is_empty() || rest.starts_with([' ', '.', '[']);
+        self.ignored.iter().any(|name| format!("{table} {column}").strip_prefix(name).is_some_and(is_inside))
+    }
+
+    fn is_new(&self, place: &Place, cell: &(String, String)) -> bool {
+        !EMPTY.contains(&&*cell.1) && self.old.get(place).is_none_or(|old| !old.contains(cell))
+    }
+
+    fn masked(&self, place: &Place, row: Row) -> Row {
+        let masks = self.columns.get(place);
+        let mask = |cell: (String, String)| {
+            let value =
+                match (masks.and_then(|masks| masks.get(&cell.0)), steady(&cell.1, self.now_s, &self.sent)) {
+                    (Some(Mask::Whole), _) => return None,
+                    _ if self.is_ignored(&place.1, &cell.0) => return None,
+                    (Some(_), value) if value != cell.1 || self.is_new(place, &cell) => MASK.to_owned(),
+                    (_, value) => value,
+                };
+            Some((cell.0, value))
+        };
+        row.into_iter().filter_map(mask).collect()
+    }
+
+    /// The rows that only the one state has, and only the other.
+    fn unmatched(&self, states: [&State; 2]) -> BTreeMap<Place, [Vec<Row>; 2]> {
+        let mut all = BTreeMap::<Place, [Vec<Row>; 2]>::new();
+        for table in BTreeSet::from_iter(states.iter().flat_map(|state| state.tables())) {
+            let [one, other] = states.map(|state| state.rows(table));
+            // A step that has failed has given no id, so a read that needs it could not be sent.
+            let is_unsent = table.0 == Source::Read && one.len() != other.len();
+            if one == other || is_unsent || states.iter().any(|state| state.hides(table)) {
+                continue;
+            }
+            let rows = surplus([one, other]).map(|rows| {
+                let flat = rows
+                    .into_iter()
+                    .flat_map(|row| flatten(row))
+                    .map(|(list, row)| (place(table, &list), row));
+                flat.filter(|(place, _)| !self.unchecked.contains(place) && !self.is_ignored(&place.1, ""))
+                    .map(|(place, row)| (self.masked(&place, row), place))
+            });
+            for (side, rows) in surplus(rows).into_iter().enumerate() {
+                rows.into_iter().for_each(|(row, place)| all.entry(place).or_default()[side].push(row));
+            }
+        }
+        all
+    }
+
+    /// Masks as little as makes two reference runs of the same requests equal.
+    pub(crate) fn learn(&mut self, states: [&State; 2]) {
+        self.learn_with(&[Mask::New, Mask::Whole], states);
+    }
+
+    /// The same for two replies to one read with nothing in between, of which no value is worth keeping.
+    pub(crate) fn learn_wholly(&mut self, states: [&State; 2]) {
+        self.learn_with(&[Mask::Whole], states);
+    }
+
+    /// From the states before a request, after it, and after a second one like it. What is noise stays noise.
+    pub(crate) fn learn_counters(&mut self, states: [&State; 3], given: &[&str]) {
+        for (place, column) in counters::find(states, given) {
+            self.columns.entry(place).or_default().entry(column).or_insert(Mask::Counted);
+        }
+    }
+
+    fn learn_with(&mut self, masks: &[Mask], states: [&State; 2]) {
+        for mask in masks.iter().copied() {
+            for (place, rows) in
+                self.unmatched(states).into_iter().filter(|(_, [one, other])| one.len() == other.len())
+            {
+                let cells = surplus(rows.map(|rows| rows.into_iter().flatten())).concat();
+                self.columns
+                    .entry(place)
+                    .or_default()
+                    .extend(cells.into_iter().map(|(column, _)| (column, mask)));
+            }
+        }
+        let rest = self.unmatched(states).into_keys();
+        self.unchecked.extend(rest);
+    }
+
+    pub(crate) fn difference(&self, got: &State, wanted: &State) -> Vec<Change> {
+        let mut changes = Vec::new();
+        for (place, [mut more, mut less]) in self.unmatched([got, wanted]) {
+            let nearest = |row: &Row, others: &[Row]| {
+                others.iter().take(MOST_CANDIDATES).map(|other| differing(row, other).count()).zip(0..).min()
+            };
+            more.sort_by_cached_key(|row| nearest(row, &less));
+            for row in more {
+                let wanted = nearest(&row, &less).map(|(_, index)| less.remove(index));
+                changes.push(Change::new(&place, Some(row), wanted));
+            }
+            changes.extend(less.into_iter().map(|row| Change::new(&place, None, Some(row))));
+        }
+        self.account_for_counters(&mut changes, [got, wanted]);
+        changes
+    }
+
+    /// The new values in each column that counts, with repetitions.
+    fn counts(&self, state: &State) -> BTreeMap<(&Place, &String), Vec<String>> {
+        let mut all = BTreeMap::<_, Vec<_>>::new();
+        let has_counters = |table: &(Source, &str)| {
+            let mut own =
+                self.columns.iter().filter(|(place, _)| place.0 == table.0 && place.1.starts_with(table.1));
+            own.any(|(_, columns)| columns.values().any(|it| *it == Mask::Counted))
+        };
+        for (place, mut row) in state.tables().filter(has_counters).flat_map(|table| state.flat(table)) {
+            let Some((place, columns)) =
+                self.columns.get_key_value(&place).filter(|_| !self.unchecked.contains(&place))
+            else {
+                continue;
+            };
+            for (column, _) in
+                columns.iter().filter(|it| *it.1 == Mask::Counted && !self.is_ignored(&place.1, it.0))
+            {
+                let cell = row.remove_entry(column).filter(|it| self.is_new(place, it));
+                all.entry((place, column)).or_default().extend(cell.map(|it| it.1));
+            }
+        }
+        all.values_mut()
+            .for_each(|values| values.sort_by_cached_key(|it| counters::split(it).map(|it| it.1)));
+        all
+    }
+
+    /// Adds that two rows share a number, and takes away what follows from ids that were used up.
+    fn account_for_counters(&self, changes: &mut Vec<Change>, states: [&State; 2]) {
+        let ([got, wanted], mut renumbering) = (states.map(|it| self.counts(it)), BTreeSet::new());
+        let mut found = Vec::new();
+        for (key @ (place, column), own) in &got {
+            let Some(usual) = wanted.get(key).filter(|it| it.len() == own.len() && *it != own) else {
+                continue;
+            };
+            let row = |value: &str| Some(Row::from([((*column).clone(), value.to_owned())]));
+            if BTreeSet::from_iter(own).len() < BTreeSet::from_iter(usual).len() {
+                found.push(Change::new(place, row("the same in two rows"), row("distinct")));
+                continue;
+            }
+            for (own, usual) in own.iter().zip(usual).filter(|(own, usual)| own != usual) {
+                let Some(((prefix, number), (_, expected))) =
+                    counters::split(own).zip(counters::split(usual))
+                else {
+                    continue;
+                };
+                renumbering.insert((number, expected));
+                // A number with letters is meant for people, as that of an invoice is.
+                if place.0.is_shown() && !prefix.is_empty() && !prefix.contains([' ', '/']) {
+                    found.push(Change { is_a_gap: true, ..Change::new(place, row(own), row(usual)) });
+                }
+            }
+        }
+        changes.retain_mut(|change| {
+            let is_explained = !renumbering.is_empty()
+                && change.is_only_in(|values| counters::is_renumbered(values, &renumbering));
+            // A count that a read shows cannot be told from the id of the latest row, so the user is told of it.
+            change.is_a_gap =
+                is_explained && change.place.0.is_shown() && got.keys().all(|it| *it.0 != change.place);
+            !is_explained || change.is_a_gap
+        });
+        found.retain(|it| it.is_a_gap || changes.iter().all(|other| other.place != it.place));
+        changes.extend(found);
+    }
+
+    /// The columns that it has learned to mask.
+    pub(crate) fn names(&self) -> impl Iterator<Item = String> {
+        let tables = self.columns.iter().filter(|(place, _)| place.0 != Source::Files);
+        tables.flat_map(|((_, table), columns)| {
+            columns.keys().map(move |column| format!("{table} {column}").trim_end().to_owned())
+        })
+    }
+
+    pub(crate) fn unchecked(&self) -> impl Iterator<Item = &str> {
+        self.unchecked.iter().filter(|place| place.0 != Source::Files).map(|place| place.1.as_str())
+    }
+}

@@ -1,0 +1,188 @@
+//! Which states count as the same.
+
+use super::{Masks, Source, State, of_body};
+use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
+use serde_json::{Value, json};
+
+/// 1 January 2022.
+const NOW_MS: u64 = 1_640_995_200_000;
+
+fn table(rows: &[Value]) -> State {
+    let mut state = State::default();
+    state.add(Source::Store, "t", rows.iter().map(Value::to_string));
+    state
+}
+
+fn differ(masks: &Masks, one: &Value, other: &Value) -> bool {
+    let [one, other] = [one, other].map(|row| table(std::slice::from_ref(row)));
+    !masks.difference(&one, &other).is_empty()
+}
+
+#[test]
+fn times_and_tokens_are_masked_unasked() {
+    let masks = Masks::new(&table(&[json!({ "id": 1 })]), NOW_MS);
+    for (one, other) in [
+        (json!({ "at": "2022-01-01T10:00:00Z" }), json!({ "at": "2022-01-01T10:00:07.25Z" })),
+        (json!({ "at": NOW_MS }), json!({ "at": NOW_MS + 9 })),
+        (json!({ "until": "2022-01-30T23:59:59Z" }), json!({ "until": "2022-01-31 00:03:07.25+00" })),
+        (json!({ "url": "/orders/2" }), json!({ "url": "/orders/3" })),
+        (
+            json!({ "key": "0f8fad5b-d9cb-469f-a165-70867728950e" }),
+            json!({ "key": "7c9e6679-7425-40de-944b-e07fc1f90ae7" }),
+        ),
+        (json!({ "text": "nR4e-CpLm0Qw_x8Zt1vB2yQ=" }), json!({ "text": "Xk39dLq0PzA7mW2cRt5Ub1E=" })),
+        (
+            json!({ "text": "nR4e0CpLm0Qw1x8Z:t1vB2yQnR4e0CpLm0Q" }),
+            json!({ "text": "Xk39dLq0PzA7mW2cRt5Ub1E" }),
+        ),
+        (json!({ "text": "Edited 01/01/2022 00:21" }), json!({ "text": "Edited 01/01/2022 00:22" })),
+        (json!({ "tags": ["a", "b"] }), json!({ "tags": ["b", "a"] })),
+    ] {
+        assert!(!differ(&masks, &one, &other), "{one} and {other}");
+    }
+}
+
+#[test]
+fn a_store_that_cannot_be_read_is_one_difference() {
+    let (mut whole, mut broken) = (State::default(), State::default());
+    for table in ["db: users", "db: orders", "cache: keys"] {
+        whole.add(Source::Store, table, [json!({ "name": "a" }).to_string()]);
+    }
+    broken.add_unreadable("db", "a table is marked as crashed");
+    let changes = Masks::new(&whole, NOW_MS).difference(&broken, &whole);
+    assert_eq!(Vec::from_iter(changes.iter().map(|it| &it.place.1)), ["cache: keys", "db: (unreadable)"]);
+}
+
+#[test]
+fn amounts_old_ids_zeros_and_what_was_sent_are_compared() {
+    let mut masks = Masks::new(&table(&[json!({ "id": 1 })]), NOW_MS);
+    masks.note_sent("2022-03-01T10:00:00Z 2022-03-02T10:00:00Z offset_ms=5");
+    for (one, other) in [
+        (json!({ "offset_ms": 5 }), json!({ "offset_ms": 0 })),
+        (json!({ "latency_ms": 5 }), json!({ "latency_ms": 10 })),
+        (json!({ "order_id": 5 }), json!({ "order_id": 10 })),
+        (json!({ "total_ms": 5 }), json!({ "total_ms": 10 })),
+        (json!({ "slot": "03/17/2022 09:00" }), json!({ "slot": "03/17/2022 09:30" })),
+        (json!({ "stock": 8 }), json!({ "stock": 13 })),
+        (json!({ "id": 1 }), json!({ "id": 2 })),
+        (json!({ "owner_id": null }), json!({ "owner_id": 2 })),
+        (json!({ "at": "1970-01-01T00:00:00Z" }), json!({ "at": "2022-01-01T10:00:00Z" })),
+        (json!({ "due": "2022-03-01T10:00:00Z" }), json!({ "due": "2022-03-02T10:00:00Z" })),
+        (json!({ "until": "2022-01-31T00:00:03+00:00" }), json!({ "until": "2022-01-31T01:00:03+00:00" })),
+        (json!({ "until": NOW_MS + 30 * 86_400_000 }), json!({ "until": NOW_MS + 60 * 86_400_000 })),
+        (json!({ "text": "0f8fad5b-d9cb,7c9e6679-7425" }), json!({ "text": "0f8fad5b-d9cb" })),
+        (json!({ "tags": ["a", "a"] }), json!({ "tags": ["a"] })),
+    ] {
+        assert!(differ(&masks, &one, &other), "{one} and {other}");
+    }
+}
+
+#[test]
+fn a_learned_mask_covers_its_column_alone_and_is_named() {
+    let (mut masks, row) =
+        (Masks::new(&State::default(), NOW_MS), |pin: Value, total| json!({ "pin": pin, "total": total }));
+    masks.learn([&table(&[row(17.into(), 5)]), &table(&[row(42.into(), 5)])]);
+    assert_eq!(Vec::from_iter(masks.names()), ["t pin"]);
+    assert!(!differ(&masks, &row(1.into(), 5), &row(2.into(), 5)));
+    assert!(differ(&masks, &row(1.into(), 5), &row(1.into(), 6)));
+    assert!(differ(&masks, &row(Value::Null, 5), &row(1.into(), 5)));
+}
+
+#[test]
+fn a_table_whose_size_varies_is_named_as_unchecked() {
+    let mut masks = Masks::new(&State::default(), NOW_MS);
+    masks.learn([&table(&[]), &table(&[json!({ "tick": 1 })])]);
+    assert_eq!(Vec::from_iter(masks.unchecked()), ["t"]);
+}
+
+#[test]
+fn a_page_is_its_texts_and_visible_fields() {
+    let page = r#"<html><script>if (a<b && c>d) go()</script><li class="item">lamp</li>
+        <input type="hidden" name="csrf" value="x"><input name="title" value="Hall">"#;
+    assert_eq!(of_body(page.as_bytes()), json!({ "<li item>": ["lamp"], "<input title>": ["Hall"] }));
+}
+
+/// Masks that have seen a request add the first of these rows, and its repetition the second.
+fn counting(rows: [Value; 2]) -> Masks {
+    let (before, once, twice) = (State::default(), table(&rows[..1]), table(&rows));
+    let mut masks = Masks::new(&before, NOW_MS);
+    masks.learn_counters([&before, &once, &twice], &[]);
+    masks
+}
+
+#[test]
+fn a_column_that_counts_is_masked_under_any_name_and_a_running_total_is_not() {
+    for (count, total) in [("id", "total"), ("total", "id")] {
+        let row = |number: u32, sum: u32| json!({ count: number, total: sum, "same": 1 });
+        let masks = counting([row(1, 30), row(2, 60)]);
+        assert_eq!(Vec::from_iter(masks.names()), [format!("t {count}")]);
+        assert!(!differ(&masks, &row(7, 30), &row(1, 30)));
+        assert!(differ(&masks, &row(1, 60), &row(1, 30)));
+    }
+}
+
+#[test]
+fn two_rows_with_one_number_are_damage_and_a_skipped_number_is_a_gap() {
+    let row = |number: u32| json!({ "n": format!("INV-{number}") });
+    let reply = |numbers: [u32; 2]| {
+        let mut state = State::default();
+        state.add(Source::Read, "r", [Value::from_iter(numbers.map(row)).to_string()]);
+        state
+    };
+    let mut masks = Masks::new(&State::default(), NOW_MS);
+    let mut twice = State::default();
+    twice.add(Source::Read, "r", [Value::from_iter([1, 2, 3, 4].map(row)).to_string()]);
+    masks.learn_counters([&State::default(), &reply([1, 2]), &twice], &[]);
+    let gaps = |numbers| {
+        Vec::from_iter(masks.difference(&reply(numbers), &reply([1, 2])).iter().map(|it| it.is_a_gap))
+    };
+    assert_eq!([gaps([2, 1]), gaps([1, 1]), gaps([1, 3])], [vec![], vec![false], vec![true]]);
+}
+
+#[test]
+fn what_refers_to_an_id_follows_it_only_if_that_has_moved() {
+    let masks = counting([json!({ "k": 1 }), json!({ "k": 2 })]);
+    let state = |key: u32, other: u32| {
+        let mut state = table(&[json!({ "k": key })]);
+        state.add(Source::Store, "u", [json!({ "text": format!("order {other} was placed") }).to_string()]);
+        state
+    };
+    assert_eq!(masks.difference(&state(2, 2), &state(1, 1)), []);
+    assert_ne!(masks.difference(&state(1, 2), &state(1, 1)), []);
+    assert_ne!(masks.difference(&state(2, 3), &state(1, 1)), []);
+}
+
+fn any_row() -> impl Strategy<Value = Value> {
+    let leaf =
+        prop_oneof![Just(Value::Null), (0..4).prop_map(Value::from), "\\PC{0,20}".prop_map(Value::from)];
+    leaf.prop_recursive(3, 12, 3, |inner| {
+        prop_oneof![
+            prop::collection::vec(inner.clone(), 0..3).prop_map(Value::from),
+            prop::collection::btree_map("id|a|b|7", inner, 0..3).prop_map(Value::from_iter),
+        ]
+    })
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(64), failure_persistence: None, ..Default::default() })]
+
+    #[test]
+    fn two_runs_that_were_learned_from_are_equal(one in any_row(), other in any_row(), old in any_row()) {
+        let (mut masks, states) = (Masks::new(&table(&[old]), NOW_MS), [table(&[one]), table(&[other])]);
+        masks.learn([&states[0], &states[1]]);
+        prop_assert_eq!(masks.difference(&states[0], &states[1]), []);
+    }
+
+    #[test]
+    fn the_order_of_rows_never_counts_and_a_further_row_always_does(one in any_row(), other in any_row()) {
+        let (masks, both) = (Masks::new(&State::default(), NOW_MS), table(&[one.clone(), other.clone()]));
+        prop_assert_eq!(masks.difference(&both, &table(&[other, one.clone()])), []);
+        prop_assert_ne!(masks.difference(&both, &table(&[one])), []);
+    }
+
+    #[test]
+    fn any_markup_is_read(page in "<(<|>|/|script|input| value=\"|\"| class=\"|é| |1){0,40}") {
+        prop_assert!(of_body(page.as_bytes()).is_object());
+    }
+}

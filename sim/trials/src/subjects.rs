@@ -1,0 +1,209 @@
+//! Which steps are put on trial, and which others may race with them. Pure.
+
+use crate::lab::Asset;
+use crate::rehearsal::{Effect, Footprint, Part, Rehearsal};
+use seedstorm_protocols::pattern::without_numbers;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+pub(crate) const MOST_SUBJECTS: usize = 200;
+/// A suite sends the same request in many tests.
+pub(crate) const MOST_OF_AN_ACTION: usize = 3;
+
+/// A step that can be put on trial.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Subject {
+    /// The index of its workload.
+    pub load: usize,
+    /// No other step has it.
+    pub name: String,
+    /// The steps that touch its data, the likeliest first.
+    pub partners: Vec<String>,
+    /// The earlier steps that write.
+    pub after: Vec<String>,
+    /// It repeats an earlier step, changes no data that can be seen, or is a `GET`.
+    pub can_wait: bool,
+    /// In system calls.
+    pub cost: u64,
+    /// All that it does is to log in.
+    pub(crate) is_login: bool,
+    /// It gets the user a credential. A session may be lost in a fault, but has to work at once.
+    pub(crate) gives_a_credential: bool,
+    /// It was heard to change nothing before its reply, so it can have changed nothing but memory.
+    pub(crate) is_silent: bool,
+    pub(crate) has_body: bool,
+    /// It talks to a server.
+    pub(crate) calls: bool,
+    pub(crate) is_one_transaction: bool,
+    pub(crate) has_replicas: bool,
+}
+
+/// Requests on one route are the same action if they change the same things with the same statements.
+type Action<'r> = (&'r str, String, Footprint, BTreeSet<&'r str>);
+
+fn route(part: &Part) -> &str {
+    let numbered = part.name.rsplit_once(" #").filter(|(_, number)| number.parse::<u32>().is_ok());
+    numbered.map_or(&part.name, |(route, _)| route)
+}
+
+impl Rehearsal {
+    fn action(&self, step: usize) -> Action<'_> {
+        let part = &self.parts[step];
+        let stored = self.data_changes(part).filter(|(asset, _)| !matches!(asset, Asset::File(..)));
+        let writes = part
+            .own
+            .iter()
+            .filter(|it| self.is_news(it) && (self.is_a_write(it) || self.is_in_a_data_file(it)));
+        let path = without_numbers(part.path.split('?').next().unwrap_or_default());
+        (&part.method, path, stored.cloned().collect(), writes.map(|it| it.shape()).collect())
+    }
+
+    /// The name of the first step with the same route that does the same. It tells causes apart.
+    pub(crate) fn action_name(&self, step: usize) -> &str {
+        let (own, action) = (route(&self.parts[step]), self.action(step));
+        self.name(
+            (0..step).find(|it| route(&self.parts[*it]) == own && self.action(*it) == action).unwrap_or(step),
+        )
+    }
+
+    /// The steps that are put on trial.
+    pub fn tried(&self) -> Vec<usize> {
+        let mut counts = BTreeMap::new();
+        let is_rare = |step: &usize| {
+            let action = self.action(*step);
+            // Steps of which nothing is known are not known to be the same.
+            let name = (action.2.is_empty() && action.3.is_empty()).then(|| route(&self.parts[*step]));
+            *counts.entry((action, name)).and_modify(|count| *count += 1).or_insert(1) <= MOST_OF_AN_ACTION
+        };
+        let all = 0..self.parts.len();
+        let mut tried = Vec::from_iter(
+            all.clone().filter(|it| self.parts[*it].may_write()).filter(is_rare).take(MOST_SUBJECTS),
+        );
+        tried.extend(
+            all.filter(|it| self.parts[*it].effect == Effect::LogsIn && !self.stores.replicas.is_empty()),
+        );
+        tried.sort_unstable();
+        tried
+    }
+
+    /// The same for the search, in the workload of this index.
+    pub fn subjects(&self, load: usize) -> Vec<Subject> {
+        let sessions = self.sessions();
+        let changes_data = |step: usize| {
+            let part = &self.parts[step];
+            part.effect == Effect::Writes
+                && self.data_changes(part).any(|(asset, _)| !sessions.contains(asset))
+        };
+        let is_any_data_seen = (0..self.parts.len()).any(changes_data);
+        let subject = |step: usize| {
+            let part = &self.parts[step];
+            let is_on_disk = part.own.iter().any(|it| self.is_in_a_data_file(it));
+            let is_kept = |table: &String| !self.bookkeeping.iter().any(|(it, _)| it.name() == table);
+            let commits = part.own.iter().map(|it| &it.statement);
+            let commits =
+                commits.filter(|it| it.commits && (it.writes.is_empty() || it.writes.iter().any(is_kept)));
+            let calls = part.own.iter().any(|it| it.file().is_none());
+            Subject {
+                load,
+                name: part.name.clone(),
+                partners: self.partners(step),
+                after: (0..step).filter(|it| self.writes(*it)).map(|it| self.name(it).to_owned()).collect(),
+                can_wait: match changes_data(step) {
+                    true => part.is_safe || self.action_name(step) != part.name,
+                    false => is_any_data_seen,
+                },
+                cost: part.cost,
+                is_login: part.effect == Effect::LogsIn,
+                gives_a_credential: self.login_before(step + 1).last() == Some(&step),
+                is_silent: part.effect == Effect::Unknown
+                    && part.shows
+                    && (!calls || part.may_work_late)
+                    && is_any_data_seen,
+                has_body: part.has_body,
+                calls,
+                is_one_transaction: commits.count() == 1 && !is_on_disk,
+                has_replicas: !self.stores.replicas.is_empty(),
+            }
+        };
+        self.tried().into_iter().map(subject).collect()
+    }
+
+    /// The later steps that touch the data of a step, the likeliest first.
+    fn partners(&self, step: usize) -> Vec<String> {
+        // A read that fills a cache races with whatever makes that stale.
+        let is_caching = |it: &Part| it.effect == Effect::None && self.footprint(it).next().is_some();
+        let others =
+            (0..self.parts.len()).filter(|it| *it > step && self.writes(*it) || is_caching(&self.parts[*it]));
+        let sendable = others.filter(|other| self.way_to(*other, step).is_some());
+        let mut ranked = Vec::from_iter(sendable.map(|other| (self.likeness([step, other]), other)));
+        ranked.sort_by(|one, other| other.0.total_cmp(&one.0));
+        ranked.into_iter().filter(|it| it.0 > 0.0).map(|(_, other)| self.name(other).to_owned()).collect()
+    }
+
+    /// The forms and logins from step `from` on that `step` has values from, in order. `None` if it needs a step that
+    /// writes.
+    pub fn way_to(&self, step: usize, from: usize) -> Option<BTreeSet<usize>> {
+        let (mut way, mut ahead) = (BTreeSet::new(), vec![step]);
+        while let Some(next) = ahead.pop() {
+            for name in &self.parts[next].needs {
+                let giver = (0..next).find(|it| self.parts[*it].gives.contains(name))?;
+                let Part { shows, effect, .. } = self.parts[giver];
+                (giver < from || giver > from && shows || effect == Effect::LogsIn).then_some(())?;
+                ahead.extend((giver >= from && way.insert(giver)).then_some(giver));
+            }
+        }
+        Some(way)
+    }
+
+    /// By their tables. Where those cannot be heard, by their paths and ids.
+    fn likeness(&self, pair: [usize; 2]) -> f64 {
+        fn overlap<T: Ord>(one: &BTreeSet<T>, other: &BTreeSet<T>) -> f64 {
+            one.intersection(other).count() as f64 / one.union(other).count().max(1) as f64
+        }
+        let parts = pair.map(|it| &self.parts[it]);
+        let [writes, others] = parts.map(|part| {
+            let changed = self
+                .footprint(part)
+                .filter(|(it, _)| !matches!(it, Asset::File(..)))
+                .map(|(it, _)| it.name());
+            // What SQLite reads is not heard, so any two steps that write to one database may conflict.
+            let files =
+                part.own.iter().filter(|it| self.is_in_a_journal(it)).filter_map(|it| self.sqlite_of(it));
+            let named = part.own.iter().filter(|it| self.is_news(it)).flat_map(|it| &it.statement.writes);
+            let named = named
+                .map(String::as_str)
+                .filter(|name| self.bookkeeping.iter().all(|(it, _)| it.name() != *name));
+            BTreeSet::from_iter(changed.chain(files).chain(named))
+        });
+        let reads = parts.map(|it| {
+            BTreeSet::from_iter(it.own.iter().flat_map(|it| &it.statement.reads).map(String::as_str))
+        });
+        let words = parts.map(|it| {
+            BTreeSet::from_iter(
+                it.path.split('/').map(str::to_owned).chain(it.needs.iter().map(usize::to_string)),
+            )
+        });
+        let by_tables =
+            overlap(&writes, &others) + (overlap(&reads[0], &others) + overlap(&writes, &reads[1])) / 4.0;
+        let is_unheard = |step: &usize| {
+            self.has_hidden_writes(*step)
+                && self.parts[*step].own.iter().any(|it| it.statement.calls_a_function)
+        };
+        let is_possible =
+            by_tables > 0.0 || writes.is_empty() || others.is_empty() || pair.iter().any(is_unheard);
+        if is_possible { by_tables + overlap(&words[0], &words[1]) / 10.0 } else { 0.0 }
+    }
+}
+
+impl Asset {
+    pub(crate) fn name(&self) -> &str {
+        let (Asset::Table(_, name) | Asset::Keys(_, name) | Asset::File(_, name)) = self;
+        name
+    }
+
+    pub(crate) fn machine(&self) -> usize {
+        let (Asset::Table(machine, _) | Asset::Keys(machine, _) | Asset::File(machine, _)) = self;
+        *machine
+    }
+}

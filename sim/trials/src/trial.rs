@@ -1,0 +1,272 @@
+//! A trial plays the scenes that the judge asks for, each in a fork. The first that fails is then played in the run
+//! itself, where timelines and debuggers see it.
+
+use crate::finding::{Finding, Wording};
+use crate::judge::{Alarm, Asked, Judge, Memory, Observations, Setting, Stop};
+use crate::kinds::{self, Named};
+use crate::lab::Lab;
+use crate::observation::Observation;
+use crate::player::Player;
+use crate::recipe::Recipe;
+use crate::scene::{Depth, Scene};
+use seedstorm_load::walk::Walk;
+use seedstorm_plan::TrialKind;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// One page may have hundreds of lists that differ for one reason.
+const MOST_NAMED: usize = 5;
+
+/// The fields of the fault `flow_trial`.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct TrialSpec {
+    /// What happens to the step.
+    pub kind: TrialKind,
+    /// Its rival, if that is another step.
+    pub other: Option<usize>,
+    /// The scene that comes first.
+    pub at: Option<String>,
+    /// An earlier run has seen that the damage of that scene repeats and lasts.
+    pub is_confirmed: bool,
+    /// It aims at every statement, and always sends the reads.
+    pub is_thorough: bool,
+}
+
+/// How a trial has ended.
+pub enum Ending {
+    /// It has had so many scenes, and none has failed.
+    Passed(usize),
+    /// The scene of this name has failed.
+    Failed(String, Box<Finding>, Option<Recipe>),
+    /// A program has ended in this scene, or the fork has not come to its end. The run itself has to show why. A
+    /// reference run has no name.
+    Trouble(Box<Scene>, Option<String>),
+    /// A clause that says why the step cannot be checked.
+    Unchecked(String),
+    /// No fork can be made on this host.
+    NoFork(String),
+}
+
+/// Asks a pure question until all scenes that it needs have been played.
+pub(crate) async fn answer<L: Lab, T>(
+    player: &Player<'_, L>,
+    observations: &mut Observations,
+    question: impl Fn(&Observations) -> Asked<T>,
+) -> Result<T, Ending> {
+    loop {
+        let scene = match question(observations) {
+            Ok(answer) => return Ok(answer),
+            Err(Stop::Unchecked(why)) => return Err(Ending::Unchecked(why)),
+            Err(Stop::Needs(scene)) => scene,
+        };
+        match player
+            .lab
+            .fork(async { Box::pin(player.play(&scene)).await.ok() })
+            .await
+            .map_err(Ending::NoFork)?
+            .flatten()
+        {
+            Some(seen) => observations.add(*scene, seen),
+            None => return Err(Ending::Trouble(scene, None)),
+        }
+    }
+}
+
+impl TrialSpec {
+    /// The scenes of the trial, and what the judge has learned by then.
+    fn scenes(
+        &self,
+        setting: &Setting,
+        observations: &Observations,
+        hide: &dyn Fn(&str) -> String,
+    ) -> Asked<(Vec<Named>, Memory)> {
+        let (rehearsal, step) = (&setting.rehearsal, setting.step);
+        let kind =
+            kinds::row(self.kind).ok_or_else(|| Stop::Unchecked("this version has no such trial".into()))?;
+        let is_loose = self.kind == TrialKind::PowerLoss && rehearsal.has_loose_ends(step);
+        let is_stored = setting.are_stores_readable
+            && [step].into_iter().chain(self.other).all(|it| rehearsal.is_all_stored(it));
+        let needs_reads = !is_stored || is_loose || self.is_thorough || !setting.promises.is_empty();
+        let mut judge = Judge::new(setting, observations, Memory::default());
+        judge.memory.depth = if needs_reads { Depth::Shown } else { Depth::Stored };
+        let alone = &judge.reference(&[step.into()], judge.memory.depth)?.answers[0];
+        if !alone.is_success {
+            return Err(Stop::Unchecked("it has failed in its reference run".into()));
+        }
+        judge.memory.sent = alone.sent.concat();
+        let mut scenes = Vec::from_iter(
+            (kind.scenes)(&mut judge, self)?.into_iter().map(|(at, scene)| (hide(&at), scene)),
+        );
+        scenes.sort_by_key(|(at, _)| Some(at) != self.at.as_ref());
+        Ok((scenes, judge.memory))
+    }
+
+    /// What is wrong with one of those scenes, and what the judge has learned by then.
+    fn judge(
+        &self,
+        (setting, observations): (&Setting, &Observations),
+        (at, scene): &Named,
+        memory: &Memory,
+    ) -> Asked<(Vec<Alarm>, Memory)> {
+        let mut judge = Judge::new(setting, observations, memory.clone());
+        judge.memory.is_confirmed = self.is_confirmed && self.at.as_ref() == Some(at);
+        let alarms = kinds::row(self.kind).map_or(Ok(Vec::new()), |kind| (kind.judge)(&mut judge, scene))?;
+        Ok((alarms, judge.memory))
+    }
+}
+
+/// One trial of one step.
+pub struct Trial<'a, L> {
+    player: Player<'a, L>,
+    setting: &'a Setting,
+    spec: &'a TrialSpec,
+    observations: Observations,
+    memory: Memory,
+    /// How many of its scenes have been played.
+    pub tried: usize,
+}
+
+impl Setting {
+    /// Reads the stores, at the moment before the step.
+    pub async fn take_stock(&mut self, lab: &impl Lab) {
+        lab.with_trace(|trace| trace.take());
+        let player = Player {
+            lab,
+            rehearsal: &self.rehearsal,
+            promises: &self.promises,
+            step: self.step,
+            walk: Walk::default(),
+        };
+        self.before = player.stored().await;
+    }
+}
+
+impl<'a, L: Lab> Trial<'a, L> {
+    /// `walk` is what the user has before the step.
+    pub fn new(lab: &'a L, setting: &'a Setting, spec: &'a TrialSpec, walk: Walk) -> Self {
+        let player = Player {
+            lab,
+            rehearsal: &setting.rehearsal,
+            promises: &setting.promises,
+            step: setting.step,
+            walk,
+        };
+        Trial {
+            player,
+            setting,
+            spec,
+            observations: Observations::default(),
+            memory: Memory::default(),
+            tried: 0,
+        }
+    }
+
+    /// `weigh` gets each finding, and says whether the trial ends with it. `before` are the steps that have been sent.
+    ///
+    /// # Errors
+    /// If the run cannot go on.
+    pub async fn hold(
+        &mut self,
+        before: &[usize],
+        mut weigh: impl FnMut(Finding) -> bool,
+    ) -> Result<Ending, L::Halt> {
+        let (lab, setting, spec) = (self.player.lab, self.setting, self.spec);
+        let hide = |text: &str| lab.hide(text);
+        let wording = Wording { setting, kind: spec.kind, hide: &hide };
+        let scenes = match answer(&self.player, &mut self.observations, |seen| {
+            spec.scenes(setting, seen, &hide)
+        })
+        .await
+        {
+            Ok((scenes, memory)) => (self.memory = memory, scenes).1,
+            Err(ending) => return Ok(ending),
+        };
+        for named @ (at, own) in &scenes {
+            self.tried += 1;
+            let alarms = match answer(&self.player, &mut self.observations, |seen| {
+                spec.judge((setting, seen), named, &self.memory)
+            })
+            .await
+            {
+                Ok((alarms, memory)) => (self.memory = memory, alarms).1,
+                Err(Ending::Trouble(scene, _)) => {
+                    let is_own = (scene.fault, &scene.requests) == (own.fault, &own.requests);
+                    return Ok(Ending::Trouble(scene, is_own.then(|| at.clone())));
+                }
+                Err(ending) => return Ok(ending),
+            };
+            for alarm in alarms {
+                if self
+                    .observations
+                    .of(&alarm.scene)
+                    .is_some_and(|seen| weigh(wording.finding(at, &alarm, &seen)))
+                {
+                    let seen = self.player.play(&alarm.scene).await?;
+                    let recipe =
+                        Recipe::of((setting, spec.kind), (&alarm, &seen), &self.observations, (lab, before));
+                    return Ok(Ending::Failed(at.clone(), wording.finding(at, &alarm, &seen).into(), recipe));
+                }
+            }
+        }
+        Ok(Ending::Passed(scenes.len()))
+    }
+
+    /// Plays a scene in the run itself.
+    ///
+    /// # Errors
+    /// If the run cannot go on.
+    pub async fn play(&self, scene: &Scene) -> Result<(), L::Halt> {
+        self.player.play(scene).await.map(drop)
+    }
+
+    /// The columns that the trial has masked, and a clause for each thing that it has not checked.
+    pub fn limits(&self) -> (BTreeSet<String>, Vec<String>) {
+        let judge = Judge::new(self.setting, &self.observations, self.memory.clone());
+        let masks = Vec::from_iter(
+            [Depth::Stored, Depth::Shown].into_iter().filter_map(|depth| judge.masks(depth).ok()),
+        );
+        let unchecked = Vec::from_iter(BTreeSet::from_iter(masks.iter().flat_map(|it| it.unchecked())));
+        let mut omissions = Vec::from_iter(self.memory.omissions.iter().cloned());
+        if !unchecked.is_empty() {
+            let mut places = unchecked[..unchecked.len().min(MOST_NAMED)].join(", ");
+            places.extend(
+                (unchecked.len() > MOST_NAMED).then(|| format!(" and {} more", unchecked.len() - MOST_NAMED)),
+            );
+            let name = self.setting.rehearsal.name(self.setting.step);
+            omissions
+                .push(format!("`{name}` is unchecked in {places}, on which its reference runs disagree"));
+        }
+        (masks.iter().flat_map(|it| it.names()).collect(), omissions)
+    }
+
+    /// All that the judge has seen, as a [`Recording`] in JSON.
+    pub fn recording(&self) -> String {
+        serde_json::to_string(&(self.setting, self.spec, &self.observations.all)).unwrap_or_default()
+    }
+}
+
+/// A trial that was held, for the judge's tests.
+#[derive(Deserialize)]
+pub struct Recording(Setting, TrialSpec, Vec<(Scene, Observation)>);
+
+impl Recording {
+    /// Judges it again, up to its first failure. `None` if the judge asks for a scene that was not played.
+    pub fn findings(self) -> Option<Vec<Finding>> {
+        let (Recording(setting, spec, played), mut observations) = (self, Observations::default());
+        played.into_iter().for_each(|(scene, seen)| observations.add(scene, seen));
+        let wording = Wording { setting: &setting, kind: spec.kind, hide: &str::to_owned };
+        let ((scenes, mut memory), mut findings) =
+            (spec.scenes(&setting, &observations, wording.hide).ok()?, Vec::new());
+        for named in scenes {
+            let alarms;
+            (alarms, memory) = spec.judge((&setting, &observations), &named, &memory).ok()?;
+            for alarm in alarms {
+                findings.push(wording.finding(&named.0, &alarm, &*observations.of(&alarm.scene)?));
+            }
+            if findings.iter().any(|it| it.fails) {
+                break;
+            }
+        }
+        Some(findings)
+    }
+}

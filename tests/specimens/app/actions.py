@@ -1,0 +1,165 @@
+"""What a specimen does, whatever its API looks like. It is correct but for the lines that name a bug."""
+
+import contextlib
+import os
+import random
+import threading
+import time
+from collections.abc import Callable
+from typing import Any
+
+from stores import DATA, NAME, SPEC, Redis, Row, Store, opened
+
+BUG, NOISE = SPEC["bug"], SPEC["noise"]
+TICKETS: set[str] = set()
+
+
+class Refusal(Exception):
+    def __init__(self, status: int, reason: str) -> None:
+        super().__init__(reason)
+        self.status = status
+
+
+def run(work: Callable[[Store], Any]) -> Any:
+    return opened().run(work)
+
+
+def now() -> str:
+    if "times" not in NOISE:
+        return ""
+    return time.strftime(SPEC["time_format"], time.gmtime()) if SPEC["time_format"] else str(int(time.time() * 1000))
+
+
+def audit(text: str) -> None:
+    run(lambda db: db.put("audit", text=text, made=now()))
+
+
+def checked(given: Row, name: str, kind: type) -> Any:
+    try:
+        value = kind(given[NAME[name]] or None)
+    except (KeyError, TypeError, ValueError):
+        value = None
+    if not given.get(NAME[name]) or not value or not str(value).isprintable() or kind is int and not 0 < value < 10**6:
+        raise Refusal(422, "a field is missing or wrong")
+    return value
+
+
+def log_in(given: Row) -> Row:
+    if checked(given, "word", str) != "open-sesame":
+        raise Refusal(403, "that is not the word")
+    ticket = os.urandom(12).hex()
+    if SPEC["has_stored_sessions"]:
+        run(lambda db: db.put("sessions", ticket=ticket))
+    TICKETS.add(ticket)
+    return {NAME["ticket"]: ticket}
+
+
+def knows(ticket: str) -> bool:
+    return bool(run(lambda db: db.rows("sessions", ticket=ticket))) if SPEC["has_stored_sessions"] else ticket in TICKETS
+
+
+def create(given: Row) -> Row:
+    label = checked(given, "label", str)
+
+    def require_free(db: Store) -> None:
+        if db.rows("accounts", label=label):
+            raise Refusal(409, "it is taken")
+
+    def add_account(db: Store) -> Any:
+        if BUG != "checked too early":
+            require_free(db)
+        colour = random.choice(["red", "green", "blue", "teal", "plum", "gold"]) if "drawn words" in NOISE else "red"
+        return db.put("accounts", label=label, balance=0, colour=colour, made=now())
+
+    def add_settings(db: Store, key: object) -> Row:
+        db.put("settings", account=key, quota=20)
+        return {NAME["id"]: key}
+
+    if BUG == "checked too early":
+        run(require_free)
+    if BUG == "half done":
+        key = run(add_account)
+        return dict(run(lambda db: add_settings(db, key)))
+    return dict(run(lambda db: add_settings(db, add_account(db))))
+
+
+def add(given: Row) -> Row:
+    key, amount, began = checked(given, "account", str), checked(given, "amount", int), time.monotonic()
+    click = checked(given, "click", str) if SPEC["click"] else None
+
+    def account(db: Store) -> Row:
+        if not (rows := db.rows("accounts", id=key)):
+            raise Refusal(404, "there is no such thing")
+        return rows[0]
+
+    def is_new(db: Store) -> bool:
+        return click is None or not db.rows("clicks", click=click) and db.put("clicks", click=click) is not None
+
+    def book(db: Store) -> None:
+        row = account(db)
+        if BUG == "key stored first" or is_new(db):
+            db.put("accounts", **{**row, "balance": int((stale or row)["balance"]) + amount})
+            took = int((time.monotonic() - began) * 1000) if "durations" in NOISE else 0
+            db.put("entries", account=key, amount=amount, took=took)
+
+    stale = run(account) if BUG == "lost update" else None
+    if BUG == "acknowledged early":
+        threading.Timer(0.3, run, [book]).start()
+    elif BUG == "sent again":
+        try:
+            run(book)
+        except OSError:
+            time.sleep(4)
+            run(book)
+    elif BUG != "key stored first" or run(is_new):
+        run(book)
+    return {NAME["amount"]: amount}
+
+
+def note(given: Row) -> Row:
+    text = checked(given, "text", str)
+    return {NAME["id"]: run(lambda db: db.put("notes", text=text))}
+
+
+def named(row: Row) -> Row:
+    return {NAME[name]: value for name, value in row.items()}
+
+
+def motto() -> str:
+    """Made once, and kept where it may be lost at any time."""
+    if SPEC["store"] == "redis":
+        store = Redis()
+        store.run(lambda _: store.send("GET", NAME["cache"]) or store.send("SET", NAME["cache"], "hello"))
+    elif not os.path.exists(path := f"{DATA}/{NAME['cache']}"):
+        with contextlib.suppress(OSError), open(path, "w", encoding="utf-8") as file:
+            file.write("hello")
+    return "hello"
+
+
+def overview(_: Row) -> Row:
+    def accounts(db: Store) -> Row:
+        quotas = {str(it["account"]): it["quota"] for it in db.rows("settings")}
+        rows = [named({**it, "quota": quotas.get(str(it["id"]))}) for it in db.rows("accounts")]
+        return named({"accounts": rows, "notes": [named(it) for it in db.rows("notes")]})
+
+    more = {"tip": random.choice(["Press N", "Drag it"])} if "tips" in NOISE else {}
+    return {**run(accounts), **named(more), **named({"cache": motto()} if "cache" in NOISE else {})}
+
+
+def history(given: Row) -> Row:
+    key = checked(given, "account", str)
+    return named({"entries": [named(it) for it in run(lambda db: db.rows("entries", account=key))]})
+
+
+ACTIONS = {NAME[it.__name__]: it for it in (log_in, create, add, note, overview, history)}
+
+
+def perform(name: str, given: Row) -> Row:
+    if name not in ACTIONS:
+        raise Refusal(404, "there is no such action")
+    if "audit of all" in NOISE or "audit of writes" in NOISE and ACTIONS[name] not in (overview, history):
+        audit(name)
+    if "log file" in NOISE:
+        with open(f"{DATA}/{NAME['log']}", "a", encoding="utf-8") as file:
+            print(time.time(), name, file=file)
+    return ACTIONS[name](given)

@@ -1,0 +1,143 @@
+"""Draws a specimen from a seed: a tiny application, its system file and a visit. Each property is drawn by itself."""
+
+import json
+import random
+import shutil
+import uuid
+from pathlib import Path
+from typing import Any
+from urllib.parse import urlencode
+
+HERE = Path(__file__).resolve().parent
+# The words of each list by which Seedstorm has ever guessed, and a few that mean nothing.
+WORDS = (HERE / "words.txt").read_text().split()
+STORES = ["sqlite"] * 4 + ["files"] * 2 + ["redis"] * 2 + ["postgres"]
+STYLES = ["rest", "links", "forms", "graphql", "rpc", "batches"]
+NOISES = ["times", "durations", "tips", "drawn words", "cache", "audit of writes", "audit of all", "log file"]
+# Each with the checkers that may report it.
+BUGS = {
+    "lost update": {"serializability"},
+    "checked too early": {"serializability"},
+    "half done": {"atomicity"},
+    "key stored first": {"atomicity"},
+    "sent again": {"atomicity"},
+    "acknowledged early": {"lost-write", "atomicity"},
+}
+NAMED = """accounts settings entries notes clicks sessions audit id label balance colour made account quota amount took text
+    click ticket word tip cache log file function counter log_in create add note overview history error door message
+    operation outcome route""".split()
+
+Spec = dict[str, Any]
+
+
+def draw(seed: int) -> Spec:
+    """An odd seed has a bug, and the even one before it is the same application without."""
+    choose = random.Random(seed // 2)
+    names = dict(zip(NAMED, choose.sample(WORDS, len(NAMED)), strict=True))
+    for file in ("file", "log"):
+        names[file] += choose.choice(["", ".log", ".txt", ".db", "-journal", "-wal"])
+    store = choose.choice(STORES)
+    # Only a store with a server can lose a reply.
+    bug = choose.choice([it for it in BUGS if it != "sent again" or store in ("redis", "postgres")])
+    click = choose.choice([None, "header", "field"])
+    return {
+        "bug": bug if seed % 2 else None,
+        "store": store,
+        "journal": choose.choice(["WAL", "DELETE"]),
+        "is_local": store in ("redis", "postgres") and choose.random() < 0.3,
+        "has_a_function": choose.random() < 0.5,
+        "style": choose.choice(STYLES),
+        "login": choose.choice(["none", "cookie", "header", "query"]),
+        "has_stored_sessions": choose.random() < 0.5,
+        "ids": choose.choice(["counted", "from 1000", "with letters", "drawn"]),
+        "click": {"sent again": None, "key stored first": click or "header"}.get(bug, click),
+        "click_value": str(uuid.UUID(int=choose.getrandbits(128))) if choose.random() < 0.7 else "click-1",
+        "noise": [it for it in NOISES if choose.random() < 0.3],
+        "time_format": choose.choice(["", "%Y-%m-%dT%H:%M:%SZ", "%d %b %H:%M:%S", "%H.%M.%S"]),
+        "outcomes": choose.choice([[True, False], [0, 7], ["done", "failed"], [200, 500], [1, 2]]),
+        "delay_ms": choose.choice([0, 0, 3, 40]),
+        "names": names,
+    }
+
+
+def step(spec: Spec, action: str, given: Spec, gives: str | None = None) -> str:
+    """One step of the visit. `gives` is the field of its reply that later steps use."""
+    name, style, is_a_read = spec["names"], spec["style"], action in ("overview", "history")
+    lines: Spec = {}
+    query = [f"{name['ticket']}=${{held_ticket}}"] if spec["login"] == "query" and action != "log_in" else []
+    if spec["login"] == "header" and action != "log_in":
+        lines[f"headers.x-{name['ticket']}"] = "${held_ticket}"
+    if action == "add" and spec["click"] == "header":
+        lines[f"headers.x-{name['click']}"] = spec["click_value"]
+    elif action == "add" and spec["click"]:
+        given = {**given, "click": spec["click_value"]}
+    path, place = f"/{name['route']}", ""
+    if style in ("rest", "forms", "links"):
+        path = f"/{name[action]}" + (f"/{given['account']}" if "account" in given else "")
+        given = {key: value for key, value in given.items() if key != "account"}
+    fields = {name[key]: value for key, value in given.items()}
+    call = {name["operation"]: name[action], **fields}
+    if style == "graphql":
+        verb, place = "query" if is_a_read else "mutation", f"/data/{name[action]}"
+        lines["body"] = json.dumps({"query": f"{verb} {{ {name[action]} }}", "variables": fields})
+    elif style in ("rpc", "batches"):
+        others = [{name["operation"]: name["note"], name["text"]: "milk"}] * (action == "add")
+        lines["body"], place = (json.dumps(call), "") if style == "rpc" else (json.dumps([call, *others]), "/0")
+    elif style == "rest" and not is_a_read:
+        lines["body"] = json.dumps(fields)
+    elif not is_a_read:
+        lines |= {"status": 303, "follow_redirects": False}
+        if style == "links":
+            query.append(urlencode(fields))
+        else:
+            lines |= {"body": urlencode(fields), "headers.content-type": "application/x-www-form-urlencoded"}
+    lines["path"] = path + "?" * bool(query) + "&".join(query)
+    text = "[[flow.step]]\n" + "".join(f"{key} = {json.dumps(value)}\n" for key, value in lines.items())
+    if gives:
+        is_in_a_redirect = style in ("forms", "links")
+        source = '{ header = "location", pattern = "=(.+)" }' if is_in_a_redirect else f'"{place}/{name[gives]}"'
+        text += f"extract.held_{gives} = {source}\n"
+    return text
+
+
+def visit(spec: Spec) -> str:
+    steps = [
+        step(spec, "overview", {}),
+        step(spec, "create", {"label": "lamp"}, "id"),
+        step(spec, "add", {"account": "${held_id}", "amount": 30}),
+        step(spec, "overview", {}),
+        step(spec, "history", {"account": "${held_id}"}),
+    ]
+    if spec["login"] != "none":
+        steps.insert(0, step(spec, "log_in", {"word": "open-sesame"}, None if spec["login"] == "cookie" else "ticket"))
+    return "[[flow]]\n" + "".join(steps)
+
+
+def system(spec: Spec) -> str:
+    servers = {
+        "redis": (
+            "",
+            "redis-server --dir ${data} --protected-mode no --appendonly yes --appendfsync always --unixsocket /tmp/redis.sock",
+        ),
+        "postgres": (
+            'setup = [["initdb", "-D", "${data}/db", "-U", "postgres", "--no-sync", "--no-locale", "--wal-segsize", "1"]]\n'
+            'files.hba = """\nhost all all all trust\nlocal all all trust"""\n',
+            "postgres -D ${data}/db -h '*' -k /tmp --hba_file=${data}/hba --shared_buffers=4MB --autovacuum=off",
+        ),
+    }
+    text, start = "", "/usr/bin/python3 -S -B server.py"
+    setup, server = servers.get(spec["store"], ("", ""))
+    if spec["is_local"]:
+        start = f"rm -f ${{data}}/db/postmaster.pid /tmp/.s.PGSQL.5432.lock; {server} & exec {start}"
+    elif server:
+        stop = 'stop_signal = "SIGINT"\n' * (spec["store"] == "postgres")
+        text, setup = f'[[machine]]\nname = "db"\ncommand = "exec {server}"\n{setup}{stop}', 'after = ["db"]\n'
+    text += f'[[machine]]\nname = "api"\ncommand = {json.dumps(start)}\nenv.DATA = "${{data}}"\nready.tcp = 8080\n{setup}'
+    return text + '[workload]\nkind = "flows"\nprotocol = "http"\nmachines = "api"\nport = 8080\nscenario = "visit.toml"\n'
+
+
+def write(spec: Spec, directory: Path) -> None:
+    shutil.copytree(HERE / "app", directory, dirs_exist_ok=True)
+    (directory / "specimen.json").write_text(json.dumps(spec, indent=1))
+    (directory / "visit.toml").write_text(visit(spec))
+    (directory / "seedstorm.toml").write_text(system(spec))
