@@ -86,6 +86,12 @@ stock_programs() {
         "$CARGO_TARGET_DIR/debug/programs" table "$@"
 }
 
+# specimens FIRST END [OPTION…]
+specimens() (
+    # shellcheck source=.ci/installed.sh
+    source .ci/installed.sh && tests/specimens/run "$@"
+)
+
 # Where nothing is simulated, these crates compile in a fraction of the time without optimisation.
 unoptimised=()
 for package in apps client platform replica seedstorm-rt; do

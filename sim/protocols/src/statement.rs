@@ -43,6 +43,8 @@ pub struct Statement {
     pub calls_a_function: bool,
     /// The number of its transaction among those of its connection.
     pub transaction: u64,
+    /// Whether it does more than to begin or end a transaction.
+    pub does_work: bool,
     /// Whether it asks for a commit, whatever its transaction has done.
     pub ends_its_transaction: bool,
     /// Whether it holds the first write of a transaction, or a write outside of any.
@@ -137,6 +139,7 @@ impl Session {
         command.writes.iter().for_each(|name| note(&mut all.writes, name));
         all.is_first_write |= is_first_write;
         all.commits |= commits;
+        all.does_work |= command.control.is_none();
         all.calls_a_function |= command.calls_a_function;
         all.ends_its_transaction |= matches!(command.control, Some(Control::End { commits: true, .. }));
     }

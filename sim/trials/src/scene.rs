@@ -112,9 +112,9 @@ impl Scene {
 pub(crate) enum Variation {
     #[default]
     None,
-    /// Another seed, a later time, later ids, and each read twice.
+    /// Another seed, a later time, later ids, a longer wait for a lock, and each read twice.
     OtherRandomness,
-    /// The first request is held at its aim, with no other meanwhile.
+    /// The first request is held at its aim, with no other meanwhile. Without an aim, the clocks leap while it runs.
     Slow,
     /// The application is restarted first, and seeds its random generators from this number.
     RestartedBefore(u64),

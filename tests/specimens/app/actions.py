@@ -24,6 +24,10 @@ def run(work: Callable[[Store], Any]) -> Any:
     return opened().run(work)
 
 
+def look(work: Callable[[Store], Any]) -> Any:
+    return opened().look(work)
+
+
 def now() -> str:
     if "times" not in NOISE:
         return ""
@@ -55,7 +59,9 @@ def log_in(given: Row) -> Row:
 
 
 def knows(ticket: str) -> bool:
-    return bool(run(lambda db: db.rows("sessions", ticket=ticket))) if SPEC["has_stored_sessions"] else ticket in TICKETS
+    if SPEC["has_stored_sessions"]:
+        return bool(look(lambda db: db.rows("sessions", ticket=ticket)))
+    return ticket in TICKETS
 
 
 def create(given: Row) -> Row:
@@ -76,7 +82,7 @@ def create(given: Row) -> Row:
         return {NAME["id"]: key}
 
     if BUG == "checked too early":
-        run(require_free)
+        look(require_free)
     if BUG == "half done":
         key = run(add_account)
         return dict(run(lambda db: add_settings(db, key)))
@@ -102,7 +108,7 @@ def add(given: Row) -> Row:
             took = int((time.monotonic() - began) * 1000) if "durations" in NOISE else 0
             db.put("entries", account=key, amount=amount, took=took)
 
-    stale = run(account) if BUG == "lost update" else None
+    stale = look(account) if BUG == "lost update" else None
     if BUG == "acknowledged early":
         threading.Timer(0.3, run, [book]).start()
     elif BUG == "sent again":
@@ -143,12 +149,12 @@ def overview(_: Row) -> Row:
         return named({"accounts": rows, "notes": [named(it) for it in db.rows("notes")]})
 
     more = {"tip": random.choice(["Press N", "Drag it"])} if "tips" in NOISE else {}
-    return {**run(accounts), **named(more), **named({"cache": motto()} if "cache" in NOISE else {})}
+    return {**look(accounts), **named(more), **named({"cache": motto()} if "cache" in NOISE else {})}
 
 
 def history(given: Row) -> Row:
     key = checked(given, "account", str)
-    return named({"entries": [named(it) for it in run(lambda db: db.rows("entries", account=key))]})
+    return named({"entries": [named(it) for it in look(lambda db: db.rows("entries", account=key))]})
 
 
 ACTIONS = {NAME[it.__name__]: it for it in (log_in, create, add, note, overview, history)}

@@ -58,6 +58,8 @@ def by_its_path(request: Request) -> Reply:
     given = {**request.query, **dict(zip([NAME["account"]], request.parts[1:], strict=False))}
     if request.method != "GET":
         given |= json.loads(request.body) if STYLE == "rest" else dict(parse_qsl(request.body))
+    if request.parts[0] == NAME["door"]:
+        return 200, "<html><p>Who are you?", {}
     status, result = request.call(request.parts[0], given)
     is_a_read = request.parts[0] in (NAME["overview"], NAME["history"])
     if STYLE == "rest" or status == 503:

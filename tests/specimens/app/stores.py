@@ -34,6 +34,10 @@ class Store:
     def run(self, work: Callable[["Store"], Any]) -> Any:
         raise NotImplementedError
 
+    def look(self, work: Callable[["Store"], Any]) -> Any:
+        """For work that only reads."""
+        return self.run(work)
+
     def load(self, table: str) -> list[Row]:
         raise NotImplementedError
 
@@ -103,10 +107,13 @@ class Sqlite(Sql):
         # An open connection keeps the log from being removed after each request.
         KEPT.append(self.db)
 
-    def run(self, work: Callable[[Store], Any]) -> Any:
+    def look(self, work: Callable[[Store], Any]) -> Any:
+        return self.run(work, "BEGIN")
+
+    def run(self, work: Callable[[Store], Any], begin: str = "BEGIN IMMEDIATE") -> Any:
         self.open()
         try:
-            self.ask("BEGIN IMMEDIATE")
+            self.ask(begin)
             result = work(self)
             self.ask("COMMIT")
             return result
@@ -234,13 +241,21 @@ class Files(Store):
     def create(self) -> None:
         self.run(lambda _: None)
 
+    def read(self) -> str:
+        text = "{}"
+        if os.path.exists(self.path):
+            with open(self.path, encoding="utf-8") as old:
+                text = old.read()
+        self.tables: dict[str, list[Row]] = json.loads(text)
+        return text
+
+    def look(self, work: Callable[[Store], Any]) -> Any:
+        self.read()
+        return work(self)
+
     def run(self, work: Callable[[Store], Any]) -> Any:
         with LOCK:
-            before = "{}"
-            if os.path.exists(self.path):
-                with open(self.path, encoding="utf-8") as old:
-                    before = old.read()
-            self.tables: dict[str, list[Row]] = json.loads(before)
+            before = self.read()
             result = work(self)
             if (after := json.dumps(self.tables)) != before:
                 with open(self.path + ".new", "w", encoding="utf-8") as new:

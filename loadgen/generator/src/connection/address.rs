@@ -57,7 +57,7 @@ pub struct Target {
 }
 
 impl Target {
-    pub(super) fn network(&self) -> Option<&dyn Network> {
+    pub(crate) fn network(&self) -> Option<&dyn Network> {
         self.origin.0.network.as_deref()
     }
 }

@@ -133,6 +133,11 @@ impl Connections {
         std::mem::replace(&mut self.request_timeout, timeout)
     }
 
+    /// The next request opens a connection of its own.
+    pub(crate) fn hang_up(&mut self) {
+        self.kept.clear();
+    }
+
     /// Whether another message may come on the WebSocket that is kept to `target`.
     pub(crate) fn can_receive(&self, target: &Target) -> bool {
         let kept = self.kept.iter().find(|kept| kept.target == *target);

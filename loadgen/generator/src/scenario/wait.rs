@@ -80,6 +80,9 @@ impl Wait {
             }
             if is_socket {
                 request.body = None;
+            } else if message.address.target.network().is_some() {
+                // A simulated pause is exact, so it may end just as the server closes an idle connection.
+                exchange.connections.hang_up();
             }
             message.clone_from(&request);
         }

@@ -291,8 +291,13 @@ impl Visitor {
             })
         });
         reply.failure = found.as_ref().err().cloned();
-        if matches!(reply.failure, Some((Failure::Connect | Failure::Timeout | Failure::Transport, _))) {
-            reply.status = None;
+        match reply.failure {
+            Some((Failure::Connect | Failure::Timeout | Failure::Transport, _)) => reply.status = None,
+            // A redirect that cannot be followed is still an answer.
+            Some((Failure::Status(status), _)) if reply.status.is_none() => {
+                (reply.status, reply.location) = (Some(status), Some(message.path.clone()));
+            }
+            _ => {}
         }
         walk.keep(step, &visit, jar, found.unwrap_or_default());
         Some(reply)

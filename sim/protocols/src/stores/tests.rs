@@ -194,3 +194,34 @@ async fn mysql_gets_either_proof_and_is_asked_only_for_tables_with_rows() {
     ];
     assert_eq!(played_back(Protocol::Mysql, &["pw"], &[&turns]).await, ["a ", r#"b {"n":7} {"n":null}"#]);
 }
+
+#[tokio::test]
+async fn mongodb_is_read_to_the_end_of_each_cursor_and_without_its_own_databases() {
+    use serde_json::{Value, json};
+    fn element(name: &str, value: &Value) -> Vec<u8> {
+        let sized = |body: Vec<u8>, more| [&(body.len() as u32 + more).to_le_bytes(), &body[..], &[0]].concat();
+        let (kind, bytes) = match value {
+            Value::String(text) => (2, sized(text.clone().into(), 1)),
+            Value::Object(all) => (3, sized(all.iter().flat_map(|it| element(it.0, it.1)).collect(), 5)),
+            Value::Array(all) => (4, sized(all.iter().flat_map(|it| element("0", it)).collect(), 5)),
+            number => (0x12, number.as_i64().unwrap().to_le_bytes().into()),
+        };
+        [&[kind], name.as_bytes(), &[0], &bytes].concat()
+    }
+    let collections = json!([{ "name": "carts" }, { "name": "all", "type": "view" }, { "name": "secrets" }]);
+    let turns = [
+        ("isMaster", json!({})),
+        ("listDatabases", json!({ "databases": [{ "name": "local" }, { "name": "shop" }] })),
+        ("listCollections", json!({ "cursor": { "firstBatch": collections } })),
+        ("count", json!({ "n": 0 })),
+        ("find", json!({ "cursor": { "id": 9, "ns": "shop.carts", "firstBatch": [{ "n": 1 }] } })),
+        ("getMore", json!({ "cursor": { "id": 0, "nextBatch": [{ "n": [2] }] } })),
+        ("secrets", json!({ "errmsg": "not authorized" })),
+    ]
+    .map(|(part, reply)| {
+        let document = &element("", &reply)[2..];
+        let head = [document.len() as u32 + 21, 1, 1, 2013, 0].map(u32::to_le_bytes);
+        (part.as_bytes(), [head.as_flattened(), &[0], document].concat())
+    });
+    assert_eq!(played_back(Protocol::Mongodb, &[], &[&turns]).await, [r#"carts {"n":1} {"n":[2]}"#]);
+}

@@ -41,8 +41,8 @@ impl Judge<'_> {
         // How long a step has taken may be stored or shown.
         let has_numbers =
             damage.changes.iter().any(|it| it.is_only_in(|values| values.into_iter().all(has_digit)));
-        let slow = (has_numbers && scene.aim.is_some())
-            .then(|| Scene { aim: scene.aim.clone(), ..usual.varied(Variation::Slow) });
+        let slow = scene.aim.clone().map(Some).into_iter().chain([None]).filter(|_| has_numbers);
+        let slow = slow.map(|aim| Scene { aim, ..usual.varied(Variation::Slow) });
         // Two requests that race draw what they draw in some serial order, unless they draw several times.
         let restarts = match (scene.is_a_race(), is_in(&damage, |it| it.len() < CODE_DIGITS && has_digit(it)))
         {
@@ -52,7 +52,7 @@ impl Judge<'_> {
         };
         let restarts = restarts.min((RESTARTS_CALLS / self.setting.start_calls.max(1)).max(1));
         let restarted = (1..=restarts).map(|salt| usual.varied(Variation::RestartedBefore(salt)));
-        for varied in slow.into_iter().chain(restarted) {
+        for varied in slow.chain(restarted) {
             if damage.changes.is_empty() || !is_in(&damage, |_| true) {
                 break;
             }
@@ -103,7 +103,14 @@ impl Judge<'_> {
         }
         let (_, again) = self.with_listed_ids(&scene.varied(Variation::OtherRandomness))?;
         let left = self.damage(again, (orders, Depth::Shown), &is_shown)?;
-        let is_the_same = |it: &Change| damage.changes.iter().any(|own| overlaps(own, it));
+        // A third number, which neither the first run nor a reference has, may be how long a request has waited.
+        let since = self.difference(again, self.see(scene)?, Depth::Shown)?;
+        let drifts = |it: &Change| {
+            let is_explained =
+                |other: &Change| other.place == it.place && other.columns().is_superset(&it.columns());
+            it.is_only_in(|values| values.into_iter().all(has_digit)) && since.iter().any(is_explained)
+        };
+        let is_the_same = |it: &Change| !drifts(it) && damage.changes.iter().any(|own| overlaps(own, it));
         let own = self.nearest(again, (std::slice::from_ref(&damage.order), Depth::Shown), &is_the_same)?;
         Ok(again.caught.is_none() || !left.changes.is_empty() && !own.changes.is_empty())
     }

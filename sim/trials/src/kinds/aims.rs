@@ -16,6 +16,9 @@ pub(super) struct Standing {
     /// It is the first write.
     pub(super) begins: bool,
     pub(super) commits: bool,
+    /// It is the first work of a transaction that writes what an earlier one has read. A hold at the write may come too
+    /// late, when the locks that keep a rival out are taken.
+    pub(super) follows_a_check: bool,
     /// The step also changes files or calls an external machine, which no rollback undoes.
     pub(super) has_other_effects: bool,
 }
@@ -52,20 +55,7 @@ impl Judge<'_> {
         let has_other_effects = events.iter().any(|it| it.is_external || rehearsal.is_in_a_data_file(it));
         // Only the stores have shown that the step writes, so any function that it calls may do that.
         let may_write = |it: &Event| it.statement.calls_a_function && rehearsal.has_hidden_writes(step);
-        let standing = |event: &Event| {
-            let is_with = |it: &&Event| {
-                (it.connection, it.statement.transaction) == (event.connection, event.statement.transaction)
-            };
-            let is_alone = events.iter().filter(is_with).count() == 1;
-            let ends_a_call =
-                event.statement.ends_its_transaction && events.iter().filter(is_with).any(may_write);
-            let commits = event.statement.commits || ends_a_call || is_alone && may_write(event);
-            Standing {
-                begins: event.statement.is_first_write || may_write(event),
-                commits,
-                has_other_effects,
-            }
-        };
+        let standing = |event: &Event| standing_of(event, events, &may_write, has_other_effects);
         let counts = |it: &Event| match it.file() {
             Some(_) if matches!(fault, Fault::Outage | Fault::LostReply) => false,
             _ if spec.is_thorough => true,
@@ -94,6 +84,31 @@ impl Judge<'_> {
         wanted: fn(Standing) -> bool,
     ) -> Asked<Vec<Named>> {
         self.aimed(spec, (vec![self.setting.step.into()], fault), wanted)
+    }
+}
+
+fn standing_of(
+    event: &Event,
+    all: &[Event],
+    may_write: &dyn Fn(&Event) -> bool,
+    has_other_effects: bool,
+) -> Standing {
+    let is_with = |it: &&Event| {
+        (it.connection, it.statement.transaction) == (event.connection, event.statement.transaction)
+    };
+    let own = Vec::from_iter(all.iter().filter(is_with));
+    let ends_a_call = event.statement.ends_its_transaction && own.iter().any(|it| may_write(it));
+    let is_checked = |table: &String| {
+        all.iter().any(|it| it.at_ns < event.at_ns && !is_with(&it) && it.statement.reads.contains(table))
+    };
+    let is_the_first_work =
+        own.iter().find(|it| it.statement.does_work).is_some_and(|it| std::ptr::eq(*it, event));
+    Standing {
+        begins: event.statement.is_first_write || may_write(event),
+        commits: event.statement.commits || ends_a_call || own.len() == 1 && may_write(event),
+        follows_a_check: is_the_first_work
+            && own.iter().any(|it| may_write(it) || it.statement.writes.iter().any(is_checked)),
+        has_other_effects,
     }
 }
 

@@ -34,7 +34,7 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Named>> {
         let turned = spec.other.map(|_| pair.iter().rev().cloned().collect());
         let mut named = Vec::new();
         for requests in [pair.clone()].into_iter().chain(turned) {
-            named.extend(judge.aimed(spec, (requests, Fault::Hold), |it| it.begins || it.commits)?);
+            named.extend(judge.aimed(spec, (requests, Fault::Hold), |it| it.follows_a_check || it.begins || it.commits)?);
         }
         named.push(("both at once".to_owned(), Scene { requests: pair, fault: Some(Fault::Hold), ..Scene::default() }));
         all.extend(named.into_iter().map(|(at, scene)| (at + remark, scene)));

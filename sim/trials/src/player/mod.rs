@@ -31,6 +31,10 @@ const SETTLING: Duration = Duration::from_secs(8);
 const A_LITTLE_LATER: Duration = Duration::from_millis(2300);
 const A_DAY: Duration = Duration::from_secs(25 * 3600);
 const LAG: Duration = Duration::from_secs(2);
+/// How the clocks leap while a request is slowed down.
+const LEAPS: i32 = 30;
+const FIRST_LEAP: Duration = Duration::from_micros(100);
+const LEAP: Duration = Duration::from_millis(170);
 const CRASH_LOOP: u64 = 4;
 
 /// The moment before a step.
@@ -213,6 +217,9 @@ impl<L: Lab> Player<'_, L> {
                 sent = &mut sent => Some(sent),
                 () = self.settle(Depth::Stored) => None,
             };
+            if early.is_none() && scene.variation == Variation::OtherRandomness {
+                sleep(2 * QUIET).await;
+            }
             seen.released_ns = lab.now_ns();
             lab.release();
             match early {
@@ -226,7 +233,13 @@ impl<L: Lab> Player<'_, L> {
     /// Never returns.
     async fn attend_the_aim<T>(&self, scene: &Scene) -> T {
         let lab = self.lab;
-        if scene.variation == Variation::Slow || scene.fault == Some(Fault::Kill) {
+        if scene.variation == Variation::Slow && scene.aim.is_none() {
+            // The pauses grow, so that some leap falls into each stretch of the request, however long that takes.
+            for leap in 0..LEAPS {
+                sleep(FIRST_LEAP.mul_f64(1.3_f64.powi(leap))).await;
+                lab.let_pass(LEAP);
+            }
+        } else if scene.variation == Variation::Slow || scene.fault == Some(Fault::Kill) {
             until(|| lab.caught().is_some()).await;
             if let Some(place) = lab.caught().filter(|_| scene.fault == Some(Fault::Kill)) {
                 lab.kill(&lab.with_trace(|trace| trace.events[place].clone()));
@@ -274,6 +287,7 @@ impl<L: Lab> Player<'_, L> {
     async fn log_in(&self, walk: &mut Walk) {
         for step in self.rehearsal.login_before(self.step) {
             insist(self.lab, &(*step).into(), walk, Instant::now() + self.lab.recovery()).await;
+            self.load_the_next_page(*step, walk).await;
         }
     }
 

@@ -46,12 +46,23 @@ def change(db, path):
         if not db.execute("INSERT OR IGNORE INTO claim VALUES (1)").rowcount:
             return 409, {}
         db.execute("INSERT INTO row VALUES (0, 'booked')")
+    elif path == "/sign-up" and not db.execute("SELECT 1 FROM row WHERE id = 0").fetchone():
+        # The bug: the second of two at once gets the database's error.
+        try:
+            db.execute("INSERT INTO row VALUES (0, 'member')")
+        except sqlite3.IntegrityError:
+            return 500, {}
+    elif path == "/add":
+        db.execute("INSERT INTO claim VALUES (NULL)")
     elif path == "/graphql":
         return 200, {"data": None, "errors": [{"message": "not authenticated"}]}
     return 200, {}
 
 
 class Handler(BaseHTTPRequestHandler):
+    # Connections are kept for as long as one of the pauses between polls.
+    protocol_version, timeout = "HTTP/1.1", 2
+
     def answer(self, status, body):
         text = json.dumps(body).encode()
         self.send_response(status)
@@ -63,7 +74,9 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self):
         with connect() as db:
-            if "action=renew" in self.path or self.path.startswith("/take"):
+            if self.path == "/count":
+                return self.answer(200, {"count": db.execute("SELECT count(*) FROM claim").fetchone()[0]})
+            elif "action=renew" in self.path or self.path.startswith("/take"):
                 change(db, "/renew")
             elif self.path == "/extend":
                 db.execute("BEGIN IMMEDIATE")

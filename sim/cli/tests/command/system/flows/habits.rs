@@ -105,14 +105,32 @@ fn such_a_link_still_shows_the_damage_of_another_step() {
 }
 
 #[test]
-fn the_return_from_an_identity_provider_is_not_put_on_trial() {
-    let steps = [("GET", "/visit?code=1", 302), ("GET", "/rows", 200)];
-    visit(&steps).assert_says(
-        &file("races", ""),
-        1,
-        0,
-        &["no step of the flow writes", "looks like a login"],
-    );
+fn a_link_that_only_looks_like_a_login_is_put_on_trial() {
+    let steps = [("GET", "/take/sessions/login?code=1", 302), ("GET", "/rows", 200)];
+    visit(&steps).assert_says(&file("races", ""), 2, 1, &["leaves what no serial order does"]);
+}
+
+#[test]
+fn a_request_that_answers_with_events_is_put_on_trial() {
+    let sandbox = visit(&[("POST", "/renew", 200), ("GET", "/rows", 200)]);
+    sandbox.write("happy.har", sandbox.read("happy.har").replacen("application/json", "text/event-stream", 1));
+    sandbox.assert_says(&file("races", ""), 2, 1, &["`POST /renew` leaves what no serial order does"]);
+}
+
+#[test]
+fn a_race_that_ends_in_a_server_error_is_a_warning() {
+    let sandbox = visit(&[("POST", "/sign-up", 200), ("GET", "/rows", 200)]);
+    sandbox.assert_says(&file("races", ""), 2, 0, &["server-error", "`POST /sign-up`", "500"]);
+}
+
+#[test]
+fn a_wait_without_a_match_has_still_been_answered() {
+    let sandbox = visit(&[]);
+    let steps = "[[flow]]\n[[flow.step]]\nmethod = 'POST'\npath = '/add'\n\
+                 [[flow.step]]\npath = '/count'\njson.'/count' = 1\nwait = '30s'";
+    sandbox.write("visit.toml", steps);
+    let file = file("races", "").replace("happy.har", "visit.toml");
+    assert!(!sandbox.test(&file, 3, 0).contains("unchecked"));
 }
 
 #[test]
