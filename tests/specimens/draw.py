@@ -25,7 +25,7 @@ BUGS = {
 }
 NAMED = """accounts settings entries notes clicks sessions audit id label balance colour made account quota amount took text
     click ticket word tip cache log file function counter log_in create add note overview history error door message
-    operation outcome route""".split()
+    operation outcome route log_out""".split()
 
 Spec = dict[str, Any]
 
@@ -56,6 +56,8 @@ def draw(seed: int) -> Spec:
         "time_format": choose.choice(["", "%Y-%m-%dT%H:%M:%SZ", "%d %b %H:%M:%S", "%H.%M.%S"]),
         "outcomes": choose.choice([[True, False], [0, 7], ["done", "failed"], [200, 500], [1, 2]]),
         "delay_ms": choose.choice([0, 0, 3, 40]),
+        "locks_to_read": choose.random() < 0.3,
+        "logs_out": choose.random() < 0.3,
         "names": names,
     }
 
@@ -110,6 +112,7 @@ def visit(spec: Spec) -> str:
     ]
     if spec["login"] != "none":
         steps.insert(0, step(spec, "log_in", {"word": "open-sesame"}, None if spec["login"] == "cookie" else "ticket"))
+        steps += [step(spec, "log_out", {})] * spec["logs_out"]
     return "[[flow]]\n" + "".join(steps)
 
 

@@ -1,4 +1,5 @@
-//! A tap on the changes that programs are about to make to their disks. It may have the calling thread wait.
+//! A tap on the changes that programs are about to make to their disks. It may have the calling thread wait. Another
+//! tap sees the locks that they try to take, and may refuse one.
 
 use crate::tasks::Thread;
 use crate::trigger::Deed;
@@ -14,8 +15,12 @@ const GLANCE_NS: u64 = 1_000_000;
 /// The thread waits for as long as somebody holds what this gives.
 pub type Tap = Box<dyn Fn(MachineId, model::Deed, &Path) -> Weak<()>>;
 
+/// It gets the thread, the first byte of an exclusive lock, and the file. True if the lock is to count as taken.
+pub type LockTap = Box<dyn Fn(MachineId, i32, u64, &dyn Fn() -> PathBuf) -> bool>;
+
 thread_local! {
     static TAP: RefCell<Option<Tap>> = const { RefCell::new(None) };
+    static LOCK_TAP: RefCell<Option<LockTap>> = const { RefCell::new(None) };
 }
 
 /// Replaces the tap of this run. One that holds nothing changes nothing in it.
@@ -23,7 +28,18 @@ pub fn set(tap: Option<Tap>) {
     TAP.set(tap);
 }
 
+/// The same for the tap on locks.
+pub fn set_for_locks(tap: Option<LockTap>) {
+    LOCK_TAP.set(tap);
+}
+
 impl Thread {
+    pub(crate) fn is_refused_a_lock(&self, start: u64, path: &dyn Fn() -> PathBuf) -> bool {
+        LOCK_TAP.with_borrow(|tap| {
+            tap.as_ref().is_some_and(|tap| tap(self.system.machine, self.tid(), start, path))
+        })
+    }
+
     pub(crate) async fn pass_the_tap(&self, deed: Deed, paths: impl FnOnce() -> Vec<PathBuf>) {
         let hold =
             TAP.with_borrow(|tap| Some(tap.as_ref()?(self.system.machine, deed.on_disk(), &paths().pop()?)));

@@ -42,6 +42,8 @@ pub enum Act {
     Rename,
     /// It changes the disk in another way.
     Change,
+    /// It tries to take the write lock of a database of SQLite.
+    Lock,
 }
 
 /// What an actor has most likely reacted to. No thread is followed, so this goes by time.

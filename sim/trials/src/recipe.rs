@@ -9,7 +9,7 @@ use crate::rehearsal::{Effect, Rehearsal};
 use crate::scene::{Depth, Fault, Order, Request, Scene};
 use crate::state::Change;
 use seedstorm_plan::TrialKind;
-use seedstorm_protocols::trace::{Listener, Peer};
+use seedstorm_protocols::trace::{Act, Listener, Peer};
 use seedstorm_template::secrets::is_secret;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,6 +36,7 @@ impl Recipe {
         (lab, before): (&impl Lab, &[usize]),
     ) -> Option<Self> {
         matches!(scene.fault?, Fault::Hold | Fault::Outage | Fault::LostReply | Fault::Kill).then_some(())?;
+        seen.caught.is_none_or(|place| seen.events[place].act != Act::Lock).then_some(())?;
         let rehearsal = &setting.rehearsal;
         let count = |seen: &Observation, (step, text): &(usize, String)| {
             seen.state.count(rehearsal.name(*step), text)

@@ -58,6 +58,8 @@ pub(crate) struct Part {
     pub(crate) has_only_errors: bool,
     pub(crate) has_body: bool,
     pub(crate) sets_a_cookie: bool,
+    /// Its usual answer is that of a user without credentials, as that of a logout is.
+    pub(crate) is_like_a_refusal: bool,
     /// The stores have changed soon after it, and nobody knows for which step.
     pub(crate) may_work_late: bool,
     /// The system calls of all machines.
@@ -111,8 +113,12 @@ impl Rehearsal {
         &self.parts[step].name
     }
 
-    /// Whether a step changes data, so that a smaller case may leave it out.
-    pub fn writes(&self, step: usize) -> bool {
+    /// Whether a smaller case may leave a step out. A case lists only such steps.
+    pub fn is_optional(&self, step: usize) -> bool {
+        self.writes(step) && !self.parts[step].is_safe && !self.login_before(usize::MAX).contains(&step)
+    }
+
+    pub(crate) fn writes(&self, step: usize) -> bool {
         let part = &self.parts[step];
         part.effect == Effect::Writes || part.effect == Effect::Unknown && !part.shows
     }
@@ -126,9 +132,9 @@ impl Rehearsal {
         self.parts.iter().flat_map(|part| part.own.iter().chain(&part.late))
     }
 
-    /// Whether it would not have happened without a request.
+    /// Whether it would not have happened without a request. A program that waits for a lock tries it again and again.
     pub(crate) fn is_news(&self, event: &Event) -> bool {
-        !self.background.contains(event.shape())
+        event.act != Act::Lock && !self.background.contains(event.shape())
     }
 
     /// The database of SQLite whose files an event changes.
@@ -158,7 +164,9 @@ impl Rehearsal {
     pub(crate) fn is_in_a_data_file(&self, event: &Event) -> bool {
         event.file().is_some_and(|path| {
             let is_an_index = self.sqlite_of(event).is_some() && path.ends_with(sqlite::INDEX);
-            !is_an_index && !self.is_incidental(&Asset::File(event.actor, path.to_owned()))
+            event.act != Act::Lock
+                && !is_an_index
+                && !self.is_incidental(&Asset::File(event.actor, path.to_owned()))
         })
     }
 
@@ -215,10 +223,20 @@ impl Rehearsal {
         if login.last().is_some_and(|last| *last < step) { login } else { &[] }
     }
 
+    /// Whether an answer is like the known refusal, although it may be another step's.
+    pub(crate) fn may_be_turned_away(&self, step: usize, answer: &Answer) -> bool {
+        !self.parts[step].is_like_a_refusal
+            && self
+                .credentials
+                .as_ref()
+                .is_some_and(|it| !it.refusal.has.is_empty() && it.refusal.fits(answer))
+    }
+
     /// Whether the answer to a step says that the application does not know the user.
     pub(crate) fn is_turned_away(&self, step: usize, answer: &Answer) -> bool {
         let fits =
             |it: &Credentials| (it.probe == step || it.refusal.is_explicit()) && it.refusal.fits(answer);
-        answer.status == Some(401) || self.credentials.as_ref().is_some_and(fits)
+        let is_usual = self.parts[step].is_like_a_refusal;
+        answer.status == Some(401) || !is_usual && self.credentials.as_ref().is_some_and(fits)
     }
 }

@@ -20,7 +20,7 @@ pub struct Subject {
     pub name: String,
     /// The steps that touch its data, the likeliest first.
     pub partners: Vec<String>,
-    /// The earlier steps that write.
+    /// The earlier steps that a smaller case may leave out.
     pub after: Vec<String>,
     /// It repeats an earlier step, changes no data that can be seen, or is a `GET`.
     pub can_wait: bool,
@@ -108,7 +108,10 @@ impl Rehearsal {
                 load,
                 name: part.name.clone(),
                 partners: self.partners(step),
-                after: (0..step).filter(|it| self.writes(*it)).map(|it| self.name(it).to_owned()).collect(),
+                after: (0..step)
+                    .filter(|it| self.is_optional(*it))
+                    .map(|it| self.name(it).to_owned())
+                    .collect(),
                 can_wait: match changes_data(step) {
                     true => part.is_safe || self.action_name(step) != part.name,
                     false => is_any_data_seen,

@@ -64,6 +64,17 @@ def knows(ticket: str) -> bool:
     return ticket in TICKETS
 
 
+def log_out(given: Row) -> Row:
+    def end(db: Store) -> None:
+        for row in db.rows("sessions", ticket=given[""]):
+            db.put("sessions", **{**row, "ticket": "ended"})
+
+    if SPEC["has_stored_sessions"]:
+        run(end)
+    TICKETS.discard(given[""])
+    return {}
+
+
 def create(given: Row) -> Row:
     label = checked(given, "label", str)
 
@@ -157,7 +168,7 @@ def history(given: Row) -> Row:
     return named({"entries": [named(it) for it in look(lambda db: db.rows("entries", account=key))]})
 
 
-ACTIONS = {NAME[it.__name__]: it for it in (log_in, create, add, note, overview, history)}
+ACTIONS = {NAME[it.__name__]: it for it in (log_in, log_out, create, add, note, overview, history)}
 
 
 def perform(name: str, given: Row) -> Row:

@@ -36,7 +36,7 @@ class Request:
             if LOGIN != "none" and action != NAME["log_in"] and not knows(self.ticket()):
                 raise Refusal(401, "who are you")
             click = self.headers.get(f"x-{NAME['click']}".lower())
-            result = perform(action, {**given, **({NAME["click"]: click} if click else {})})
+            result = perform(action, {**given, "": self.ticket(), **({NAME["click"]: click} if click else {})})
         except Refusal as refusal:
             return refusal.status, {NAME["error"]: str(refusal)}
         except OSError:

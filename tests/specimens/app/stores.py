@@ -108,7 +108,7 @@ class Sqlite(Sql):
         KEPT.append(self.db)
 
     def look(self, work: Callable[[Store], Any]) -> Any:
-        return self.run(work, "BEGIN")
+        return self.run(work, "BEGIN IMMEDIATE" if SPEC["locks_to_read"] else "BEGIN")
 
     def run(self, work: Callable[[Store], Any], begin: str = "BEGIN IMMEDIATE") -> Any:
         self.open()
@@ -146,15 +146,15 @@ class Postgres(Sql):
     def create(self) -> None:
         function = f"""CREATE OR REPLACE FUNCTION "{NAME['function']}"(statement text) RETURNS text LANGUAGE plpgsql
             AS $$ DECLARE result text; BEGIN EXECUTE statement INTO result; RETURN result; END $$"""
-        self.run(lambda _: self.ask(f"{self.schema()}; {function}"))
+        self.run(lambda _: self.ask(f"{self.schema()}; {function}"), "BEGIN")
 
-    def run(self, work: Callable[[Store], Any]) -> Any:
+    def run(self, work: Callable[[Store], Any], begin: str = f'BEGIN; LOCK TABLE "{NAME["accounts"]}"') -> Any:
         is_new = not IDLE
         self.link = IDLE.pop() if IDLE else connect(5432, "/tmp/.s.PGSQL.5432")
         try:
             if is_new:
                 self.exchange(b"", struct.pack("!I", 196608) + b"user\0postgres\0\0")
-            self.ask("BEGIN; LOCK TABLE " + f'"{NAME["accounts"]}"')
+            self.ask(begin)
             result = work(self)
             self.ask("COMMIT")
         except BaseException:

@@ -123,6 +123,8 @@ impl Thread {
             let lock = self.lockable(&description)?.lock_in_the_way(owner, kind.or_errno(EINVAL)?, range)?;
             return self.memory().put_record(request, describe(lock));
         }
+        let is_a_try = kind == Some(LockKind::Exclusive) && matches!(command, F_SETLK | F_OFD_SETLK);
+        fail_if(is_a_try && self.is_refused_a_lock(range.start, &|| description.file.name()), EAGAIN)?;
         let mut waiting = None;
         let attempt = || {
             let file = self.lockable(&description)?;

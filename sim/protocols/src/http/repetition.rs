@@ -18,7 +18,7 @@ pub(crate) fn idempotency_key(request: &[u8]) -> Option<String> {
             Some(quoted) => quoted.split('"').next()?,
             None => rest.split(['\r', '\n', '&', ',', '}', '<']).next()?.trim(),
         };
-        (!["", "null"].contains(&word) && !word.starts_with('{')).then(|| word.to_owned())
+        (!["", "null", "true", "false"].contains(&word) && !word.starts_with('{')).then(|| word.to_owned())
     };
     KEYS.iter().find_map(|key| text.match_indices(key).find_map(value))
 }
@@ -32,6 +32,7 @@ mod tests {
             (r#"{"idempotency_key": "k-1", "sent_at": 17}"#, Some("k-1")),
             (r#"{"idempotency_key": "", "amount": 5}"#, None),
             (r#"{"idempotency_key": null}"#, None),
+            (r#"{"idempotent": true}"#, None),
             ("a=1&ClientToken=k-1&at=17", Some("k-1")),
             ("PUT /a/1 HTTP/1.1\r\n", Some("put /a/1 http/1.1")),
             ("POST /idempotent HTTP/1.1\r\nhost: a\r\n", None),

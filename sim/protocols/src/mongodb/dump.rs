@@ -22,13 +22,20 @@ impl Dump for Client {
             let names =
                 all["databases"].as_array().into_iter().flatten().filter_map(|it| it["name"].as_str());
             for database in Vec::from_iter(names.filter(|it| !is_replica && !INTERNAL.contains(it))) {
-                for collection in
-                    self.documents(database, listing("listCollections", "authorizedCollections")).await?
-                {
+                let listed =
+                    match self.documents(database, listing("listCollections", "authorizedCollections")).await
+                    {
+                        Err(ClientError::Refused(_)) if database == "admin" => continue,
+                        listed => listed?,
+                    };
+                for collection in listed {
                     let name = collection["name"].as_str().unwrap_or_default();
                     if collection["type"] != "view" && !name.starts_with("system.") {
                         match self.table(database, name).await {
                             Err(ClientError::Refused(_)) => contents.forbidden.push(name.to_owned()),
+                            Ok(table) if contents.tables.iter().any(|it| it.name == name) => {
+                                contents.tables.push(Table { name: format!("{database}.{name}"), ..table });
+                            }
                             table => contents.tables.push(table?),
                         }
                     }

@@ -38,7 +38,7 @@ const WRITES: [&str; 9] = [
     "renamecollection",
 ];
 /// The server's own databases.
-const INTERNAL: [&str; 3] = ["admin", "config", "local"];
+const INTERNAL: [&str; 2] = ["config", "local"];
 /// Fields of any command or reply, which say nothing about the application's data.
 const ENVELOPE: [&str; 6] = ["$db", "$clusterTime", "$readPreference", "lsid", "operationTime", "ok"];
 
@@ -178,8 +178,9 @@ fn log_in(session: &mut Session, document: &Value) {
 /// Each command says whether it is part of a transaction, which may go on over another connection.
 fn execute(session: &mut Session, [name, verb, collection]: [&str; 3], document: &Value) {
     let mut command = Command { shape: format!("{name} {collection}"), ..Command::default() };
-    let is_internal =
-        document["$db"].as_str().is_some_and(|it| INTERNAL.contains(&it)) && verb != "bulkwrite";
+    let is_internal = document["$db"].as_str().is_some_and(|it| INTERNAL.contains(&it))
+        || collection.starts_with("system.")
+        || document["$db"] == "admin" && verb == "aggregate" && collection == UNKNOWN;
     match verb {
         "committransaction" => (command.shape, command.control) = (name.to_owned(), Some(Control::COMMIT)),
         "aborttransaction" => (command.shape, command.control) = (name.to_owned(), Some(Control::ROLLBACK)),

@@ -32,7 +32,7 @@ impl Dump for Server {
     fn contents(&mut self) -> Reading<'_, Contents> {
         let sql = format!(
             "START TRANSACTION READ ONLY; \
-             SELECT IF(DATABASE() IS NULL, CONCAT(table_schema, '.', table_name), table_name), {SOURCE} \
+             SELECT IF(table_schema = DATABASE(), table_name, CONCAT(table_schema, '.', table_name)), {SOURCE} \
              FROM information_schema.tables WHERE {SCOPE} AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')"
         );
         Box::pin(async move {

@@ -19,6 +19,11 @@ pub const JOURNAL: &str = "-journal";
 /// The same for the index of its log.
 pub const INDEX: &str = "-shm";
 
+/// Whether a writer locks this byte: 120 of the index of a log, or the `RESERVED` byte of a database with a journal.
+pub fn is_the_write_lock(start: u64, path: &dyn Fn() -> std::path::PathBuf) -> bool {
+    start == 0x4000_0001 || start == 120 && path().to_string_lossy().ends_with(INDEX)
+}
+
 /// The database that a file belongs to, if it is one of SQLite's.
 pub fn database_of(path: &str) -> &str {
     [LOG, JOURNAL, INDEX].iter().find_map(|end| path.strip_suffix(end)).unwrap_or(path)

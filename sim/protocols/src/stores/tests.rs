@@ -199,7 +199,8 @@ async fn mysql_gets_either_proof_and_is_asked_only_for_tables_with_rows() {
 async fn mongodb_is_read_to_the_end_of_each_cursor_and_without_its_own_databases() {
     use serde_json::{Value, json};
     fn element(name: &str, value: &Value) -> Vec<u8> {
-        let sized = |body: Vec<u8>, more| [&(body.len() as u32 + more).to_le_bytes(), &body[..], &[0]].concat();
+        let sized =
+            |body: Vec<u8>, more| [&(body.len() as u32 + more).to_le_bytes(), &body[..], &[0]].concat();
         let (kind, bytes) = match value {
             Value::String(text) => (2, sized(text.clone().into(), 1)),
             Value::Object(all) => (3, sized(all.iter().flat_map(|it| element(it.0, it.1)).collect(), 5)),

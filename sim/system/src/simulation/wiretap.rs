@@ -7,6 +7,7 @@ use rt::sim::machine::MachineId;
 use rt::sim::net::tap::{Dialed, Fate};
 use seedstorm::guest;
 use seedstorm::plan::model::Deed;
+use seedstorm_protocols::sqlite;
 use seedstorm_protocols::trace::{Act, Listener, Peer, Trace, Write};
 use seedstorm_trials::{Aim, Fault};
 use std::path::Path;
@@ -23,6 +24,9 @@ pub(super) struct Wiretap {
     pub(super) caught: Option<usize>,
     /// Keeps a thread from changing its file.
     hold: Option<Arc<()>>,
+    /// The machine and the thread that find their lock taken. A thread that is held there would keep all others of its
+    /// process out, since SQLite has a mutex around the call.
+    locked_out: Option<(usize, i32)>,
     /// The server that is away, and until when.
     outage: Option<(Peer, u64)>,
     /// The connection whose next reply is lost.
@@ -31,10 +35,6 @@ pub(super) struct Wiretap {
 
 /// On the programs of `system`, from now on.
 pub(super) fn install(world: &World, system: &Arc<System>, wiretap: &Arc<Mutex<Wiretap>>) {
-    let index = |world: &World, system: &System, id: MachineId| {
-        let name = world.host(id).0;
-        system.machines.iter().position(|it| it.name == name)
-    };
     wiretap.lock().trace.shared_machines = system.flows().flat_map(|load| load.targets.clone()).collect();
     let (own, tap) = (system.clone(), wiretap.clone());
     world.set_tap(Some(Arc::new(move |world, write| {
@@ -61,21 +61,36 @@ pub(super) fn install(world: &World, system: &Arc<System>, wiretap: &Arc<Mutex<W
     })));
     let (own, tap) = (system.clone(), wiretap.clone());
     guest::tap::set(Some(Box::new(move |id, deed, path| {
-        let place = rt::sim::with_current(|world| Some((index(world, &own, id)?, world.now_ns()))).flatten();
-        let place = place.filter(|(from, _)| !own.machines[*from].is_external);
-        place.and_then(|place| tap.lock().hear_change(place, deed, path)).unwrap_or_default()
+        place_of(&own, id).and_then(|place| tap.lock().hear_change(place, deed, path)).unwrap_or_default()
     })));
+    let (own, tap) = (system.clone(), wiretap.clone());
+    guest::tap::set_for_locks(Some(Box::new(move |id, thread, start, path| {
+        sqlite::is_the_write_lock(start, path)
+            && place_of(&own, id).is_some_and(|place| tap.lock().hear_lock(place, thread, &path()))
+    })));
+}
+
+fn index(world: &World, system: &System, id: MachineId) -> Option<usize> {
+    let name = world.host(id).0;
+    system.machines.iter().position(|it| it.name == name)
+}
+
+/// A machine that is not external, and the time.
+fn place_of(system: &System, id: MachineId) -> Option<(usize, u64)> {
+    let place = rt::sim::with_current(|world| Some((index(world, system, id)?, world.now_ns())))??;
+    (!system.machines[place.0].is_external).then_some(place)
 }
 
 pub(super) fn remove(world: &World) {
     world.set_tap(None);
     guest::tap::set(None);
+    guest::tap::set_for_locks(None);
 }
 
 impl Wiretap {
     /// Ends an outage or a hold.
     pub(super) fn release(&mut self, world: &World) {
-        (self.outage, self.hold) = (None, None);
+        (self.outage, self.hold, self.locked_out) = (None, None, None);
         if let Some((place, (_, Fault::Hold))) = self.caught.zip(self.trap.as_ref()) {
             world.let_go(self.trace.events[place].connection);
         }
@@ -113,6 +128,18 @@ impl Wiretap {
         };
         self.trace.hear_change(place, act, &path.to_string_lossy()).then(|| self.spring())??;
         Some(Arc::downgrade(self.hold.insert(Arc::default())))
+    }
+
+    /// True if the lock is refused.
+    fn hear_lock(&mut self, place: (usize, u64), thread: i32, path: &Path) -> bool {
+        let own = Some((place.0, thread));
+        if self.locked_out != own
+            && self.trace.hear_change(place, Act::Lock, &path.to_string_lossy())
+            && self.spring().is_some()
+        {
+            self.locked_out = own;
+        }
+        self.locked_out == own
     }
 
     /// Gives the fault if the trap has waited for the last event.

@@ -3,7 +3,7 @@
 use crate::judge::{Judge, Memory, Observations, Setting};
 use crate::lab::{Asset, Lab};
 use crate::player::Player;
-use crate::rehearsal::Rehearsal;
+use crate::rehearsal::{Effect, Part, Rehearsal};
 use crate::trial::answer;
 use seedstorm_load::walk::Walk;
 use std::collections::BTreeSet;
@@ -11,10 +11,26 @@ use std::collections::BTreeSet;
 /// If losing all of them changes a read, so many are lost one at a time. The rest count as data.
 const MOST_ALONE: usize = 6;
 
+/// Whether a step looks for keys, reads something else, and then changes nothing but those keys.
+fn may_fill_a_cache(all: &Rehearsal, part: &Part) -> bool {
+    let read = BTreeSet::from_iter(part.own.iter().flat_map(|it| &it.statement.reads).map(String::as_str));
+    let changed = BTreeSet::from_iter(all.footprint(part).map(|(asset, _)| asset));
+    let has_another_source = read.len() > changed.len() || !all.stores.sqlite.is_empty();
+    part.effect == Effect::Writes
+        && has_another_source
+        && changed.iter().all(|it| matches!(it, Asset::Keys(..)) && read.contains(it.name()))
+}
+
 /// At the end of the visit, with what its user has there.
 pub(super) async fn find(lab: &impl Lab, all: &Rehearsal, walk: Walk) -> BTreeSet<Asset> {
-    let of_reads =
-        all.parts.iter().filter(|it| it.is_safe).flat_map(|it| all.footprint(it)).map(|(asset, _)| asset);
+    let (mut all, mut of_reads) = (all.clone(), Vec::new());
+    for number in 0..all.parts.len() {
+        if all.parts[number].is_safe || may_fill_a_cache(&all, &all.parts[number]) {
+            of_reads.extend(all.footprint(&all.parts[number]).map(|(asset, _)| asset.clone()));
+            all.parts[number].shows |= !all.parts[number].is_safe;
+        }
+    }
+    let (all, of_reads) = (&all, of_reads.iter());
     let candidates =
         Vec::from_iter(BTreeSet::from_iter(of_reads.filter(|it| !matches!(it, Asset::Table(..))).cloned()));
     if candidates.is_empty() {

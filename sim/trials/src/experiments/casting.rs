@@ -81,6 +81,8 @@ pub(super) fn cast(all: &mut Rehearsal, answers: &[(Answer, Walk)]) {
             (effect, shows) = (Effect::Unknown, true);
         }
         (all.parts[number].effect, all.parts[number].shows) = (effect, shows);
+        all.parts[number].is_like_a_refusal =
+            all.credentials.as_ref().is_some_and(|it| it.refusal.fits(answer));
     }
     // Where every request is a POST to a store that cannot be read, those with the longest replies are the best reads.
     if all.reads().next().is_none() {

@@ -8,6 +8,7 @@ use crate::rehearsal::{Credentials, Effect, Rehearsal};
 use crate::scene::Request;
 use crate::state::another;
 use seedstorm_load::walk::Walk;
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 /// So many requests are sent without their credentials, and so many steps are tried as the login.
@@ -58,21 +59,36 @@ impl<L: Lab> Inquiry<'_, L> {
             (0..parts.len()).rev().filter(|it| parts[*it].effect != Effect::Failed).filter(carries),
         );
         all.retain(|it| !parts[*it].is_safe || paths.insert(&parts[*it].path));
-        all.sort_by_key(|it| (parts[*it].redirects(), parts[*it].needs.len() > self.tokens(*it).len()));
+        all.sort_by_key(|it| (parts[*it].redirects(), parts[*it].needs.len()));
         let (mut reads, writes): (Vec<usize>, Vec<usize>) =
             all.iter().partition(|it| parts[**it].shows && !self.all.writes(**it));
         reads.truncate(MOST_PROBES);
         reads.into_iter().chain(writes.into_iter().take(1)).collect()
     }
 
-    /// The user at the end of the visit, without the credentials of a step.
-    fn anonymous(&self, probe: usize) -> Walk {
+    /// The user at the end of the visit, without cookies, and with other values for these tokens of a step.
+    fn anonymous(&self, probe: usize, spoiled: &[usize]) -> Walk {
         let mut walk = self.last.clone();
         walk.drop_cookies();
-        for (name, value) in self.tokens(probe) {
+        for (name, value) in self.tokens(probe).into_iter().filter(|it| spoiled.contains(&it.0)) {
             walk.set(&self.lab.steps()[probe], name, another(value));
         }
         walk
+    }
+
+    /// The refusal of a step, and the anonymous user who gets it. That user lacks as little as will do, since a long id
+    /// looks like a token.
+    async fn refusal_of(&self, probe: usize) -> Option<(Refusal, Walk)> {
+        let mut names = Vec::from_iter(self.tokens(probe).into_iter().map(|it| it.0));
+        names.sort_by_key(|name| Reverse(self.all.parts.iter().filter(|it| it.needs.contains(name)).count()));
+        let first = usize::from(self.answers[probe].1.cookies().is_empty());
+        for count in first..=names.len() {
+            let walk = self.anonymous(probe, &names[..count]);
+            if let Some(refusal) = Refusal::between(&self.answers[probe].0, &self.send(probe, &walk).await) {
+                return Some((refusal, walk));
+            }
+        }
+        None
     }
 
     async fn send(&self, step: usize, walk: &Walk) -> Answer {
@@ -80,25 +96,28 @@ impl<L: Lab> Inquiry<'_, L> {
     }
 
     async fn run(&self, probes: &[usize]) -> Option<Credentials> {
-        let mut best: Option<Credentials> = None;
+        let mut best = None;
         for probe in probes.iter().copied() {
-            let is_a_read = self.all.parts[probe].shows;
-            let anonymous = self.send(probe, &self.anonymous(probe)).await;
-            let Some(refusal) = Refusal::between(&self.answers[probe].0, &anonymous) else { continue };
-            // Later steps may have deleted what a read has shown, and a write may work only once.
-            let is_also_the_users = refusal.fits(&self.send(probe, self.last).await);
-            if refusal.is_explicit() && (is_a_read || best.is_none()) {
-                best = Some(Credentials { probe, refusal, login: Vec::new() });
+            let Some((refusal, walk)) = self.refusal_of(probe).await else { continue };
+            if refusal.is_explicit() && (self.all.parts[probe].shows || best.is_none()) {
+                best = Some((Credentials { probe, refusal, login: Vec::new() }, walk));
                 break;
-            } else if best.is_none() && (!is_also_the_users || !refusal.has.is_empty()) {
-                best = Some(Credentials { probe, refusal, login: Vec::new() });
+            }
+            // Later steps may have deleted what a read has shown, and a write may work only once.
+            if best.is_none()
+                && (!refusal.has.is_empty() || !refusal.fits(&self.send(probe, self.last).await))
+            {
+                best = Some((Credentials { probe, refusal, login: Vec::new() }, walk));
             }
         }
-        let known = best?;
-        Some(Credentials { login: self.login(&known).await.unwrap_or_default(), ..known })
+        let (known, anonymous) = best?;
+        let login = self.login(&known, anonymous).await;
+        // A list that is empty for a wrong id is no refusal.
+        let is_sure = login.is_some() || known.refusal.lacks.is_empty();
+        is_sure.then(|| Credentials { login: login.unwrap_or_default(), ..known })
     }
 
-    /// The steps that may give a credential, in their order. A password only decides which are tried first.
+    /// The steps that may give a credential, in their order. Beyond the first few, only those with a password are tried.
     fn candidates(&self, probe: usize) -> Vec<usize> {
         let (parts, tokens) = (&self.all.parts, self.tokens(probe));
         let gives = |it: &usize| {
@@ -108,8 +127,10 @@ impl<L: Lab> Inquiry<'_, L> {
         let mut all = Vec::from_iter(
             (0..probe).filter(|it| parts[*it].effect != Effect::Failed && (gives(it) || !parts[*it].is_safe)),
         );
-        all.sort_by_key(|it| (!has_a_password(it), !gives(it)));
-        all.truncate(MOST_CANDIDATES);
+        all.sort_by_key(|it| !gives(it));
+        let mut more = all.split_off(all.len().min(MOST_CANDIDATES));
+        more.retain(has_a_password);
+        all.extend(more.into_iter().take(MOST_CANDIDATES / 2));
         all.sort_unstable();
         all
     }
@@ -139,8 +160,8 @@ impl<L: Lab> Inquiry<'_, L> {
         (Some(answer).filter(|it| it.status.is_some() && !known.refusal.fits(it)), walk)
     }
 
-    async fn login(&self, known: &Credentials) -> Option<Vec<usize>> {
-        let (parts, anonymous) = (&self.all.parts, self.anonymous(known.probe));
+    async fn login(&self, known: &Credentials, anonymous: Walk) -> Option<Vec<usize>> {
+        let parts = &self.all.parts;
         let (mut walk, mut sent) = (anonymous.clone(), BTreeSet::new());
         for candidate in self.candidates(known.probe) {
             let (own, served) = (BTreeSet::from_iter(self.with_forms(candidate)), walk);

@@ -88,12 +88,14 @@ impl Watch {
     ) -> Footprint {
         let known = self.stores.clone();
         let has_news = self.discover(lab, events).await;
-        let files = events.iter().filter(|it| it.act != Act::Sync && !self.is_in_sqlite(it));
+        let files =
+            events.iter().filter(|it| ![Act::Sync, Act::Lock].contains(&it.act) && !self.is_in_sqlite(it));
         let files = files.filter_map(|it| Some(Asset::File(it.actor, it.file()?.to_owned())));
         let mut changes = Footprint::from_iter(files.map(|it| (it, Touch::Updated(String::new()))));
         let may_write = |it: &Event| {
-            let is_trusted = likely_reads && self.harmless.contains(it.shape());
             let said = &it.statement;
+            // A statement that is nothing but a call may do something else for each argument.
+            let is_trusted = likely_reads && !said.reads.is_empty() && self.harmless.contains(it.shape());
             self.is_in_sqlite(it)
                 || !said.writes.is_empty()
                 || said.is_opaque

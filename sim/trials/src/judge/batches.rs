@@ -7,9 +7,9 @@ use crate::state::Change;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
-/// Any of so many calls may be left out. Of more, only the last ones.
+/// Of so many calls, each subset is tried. Of more, only those without the last calls, or without one.
 const MOST_FOR_SUBSETS: usize = 4;
-const MOST_CALLS: usize = 16;
+const MOST_CALLS: usize = 100;
 /// Each costs a run.
 const MOST_ORDERS: usize = 24;
 
@@ -111,7 +111,7 @@ fn mutations(query: &str) -> Vec<String> {
     fields.iter().map(alone).collect()
 }
 
-/// All ways to run two orders at once, each in its own order.
+/// The ways to run two orders at once, each in its own order. It stops when there are too many.
 fn interleavings(one: &[Request], other: &[Request]) -> Vec<Order> {
     let (Some((first, rest)), Some((others_first, others_rest))) = (one.split_first(), other.split_first())
     else {
@@ -121,16 +121,16 @@ fn interleavings(one: &[Request], other: &[Request]) -> Vec<Order> {
         Vec::from_iter(tails.into_iter().map(|tail| [vec![head.clone()], tail].concat()))
     };
     let mut all = after(first, interleavings(rest, other));
-    if all.len() < MOST_ORDERS {
+    if all.len() <= MOST_ORDERS {
         all.extend(after(others_first, interleavings(one, others_rest)));
     }
     all
 }
 
 impl Judge<'_> {
-    /// The orders that are allowed because a request of the scene is a batch.
-    pub(super) fn orders_of_calls(&mut self, scene: &Scene, in_doubt: &[usize]) -> Asked<Vec<Order>> {
-        let (mut orders, mut has_a_batch) = (vec![Order::new()], false);
+    /// The orders that are allowed because a request of the scene is a batch, and whether those are all.
+    pub(super) fn orders_of_calls(&mut self, scene: &Scene, in_doubt: &[usize]) -> Asked<(Vec<Order>, bool)> {
+        let (mut orders, mut has_a_batch, mut has_all) = (vec![Order::new()], false, true);
         for (place, request) in scene.requests.iter().enumerate() {
             let calls = self
                 .calls_of(request)?
@@ -145,7 +145,15 @@ impl Judge<'_> {
                 true if calls.len() <= MOST_FOR_SUBSETS => {
                     Vec::from_iter((0..1 << calls.len()).rev().map(subset))
                 }
-                true => Vec::from_iter((0..=calls.len()).rev().map(|count| calls[..count].to_vec())),
+                true => {
+                    has_all = false;
+                    let without = (0..calls.len()).map(|it| [&calls[..it], &calls[it + 1..]].concat());
+                    (0..=calls.len())
+                        .map(|count| calls[..count].to_vec())
+                        .chain(without)
+                        .take(MOST_ORDERS)
+                        .collect()
+                }
                 false => vec![calls],
             };
             orders = Vec::from_iter(
@@ -154,8 +162,9 @@ impl Judge<'_> {
         }
         let mut known = BTreeSet::new();
         orders.retain(|it| has_a_batch && known.insert(it.clone()));
+        has_all &= orders.len() <= MOST_ORDERS;
         orders.truncate(MOST_ORDERS);
-        Ok(orders)
+        Ok((orders, has_all))
     }
 
     /// The calls work one by one, and together they do what the request does. A list of like items is one operation,

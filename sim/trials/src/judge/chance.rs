@@ -15,7 +15,7 @@ use seedstorm_protocols::pattern::has_digit;
 const CODE_DIGITS: usize = 4;
 /// A program that draws one of two words agrees with itself over so many restarts once in 128 times.
 const MOST_RESTARTS: u64 = 7;
-/// The system calls that those restarts may cost.
+/// The system calls that those restarts may cost. Half of them are made in any case.
 const RESTARTS_CALLS: u64 = 15_000;
 
 impl Rehearsal {
@@ -50,7 +50,8 @@ impl Judge<'_> {
             (false, _) if is_in(&damage, |it| it.parse::<f64>().is_ok()) => 2,
             (false, _) => MOST_RESTARTS,
         };
-        let restarts = restarts.min((RESTARTS_CALLS / self.setting.start_calls.max(1)).max(1));
+        let restarts =
+            restarts.min((RESTARTS_CALLS / self.setting.start_calls.max(1)).max(restarts / 2).max(1));
         let restarted = (1..=restarts).map(|salt| usual.varied(Variation::RestartedBefore(salt)));
         for varied in slow.chain(restarted) {
             if damage.changes.is_empty() || !is_in(&damage, |_| true) {

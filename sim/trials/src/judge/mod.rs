@@ -191,7 +191,9 @@ impl<'a> Judge<'a> {
         let damage = self.damage(seen, (&orders, depth), &|_| true)?;
         if damage.changes.is_empty() && !has_timed_out {
             return Ok(None);
-        } else if self.rests_on_an_unlink(&seen) {
+        } else if self.rests_on_an_unlink(&seen)
+            && damage.changes.iter().all(|it| it.place.0 != Source::Files)
+        {
             return Ok(Some(Alarm { scene: first, flaw: Flaw::UnsyncedCommit, damage }));
         }
         let marks = |it: &Change| {
@@ -224,8 +226,11 @@ impl<'a> Judge<'a> {
     fn rests_on_an_unlink(&self, seen: &Observation) -> bool {
         use seedstorm_protocols::trace::Act;
         seen.hot_journals.iter().any(|database| {
-            let mut own =
-                seen.events.iter().rev().filter(|it| self.rehearsal().sqlite_of(it) == Some(database));
+            let mut own = seen
+                .events
+                .iter()
+                .rev()
+                .filter(|it| it.act != Act::Lock && self.rehearsal().sqlite_of(it) == Some(database));
             own.next().is_some_and(|it| it.act == Act::Change && self.rehearsal().is_in_a_journal(it))
                 && own.find(|it| it.file() == Some(database)).is_some_and(|it| it.act == Act::Sync)
         })
@@ -267,8 +272,8 @@ impl<'a> Judge<'a> {
         };
         if let Some(restart) = restart.filter(|_| !shown.changes.is_empty()) {
             let done = self.reference(&scene.requests, Depth::Shown)?;
-            if done.is_logged_out {
-                return Ok(None);
+            if done.is_logged_out && !self.reference(&[], Depth::Shown)?.is_logged_out {
+                return Err(Stop::Unchecked("it logs the user out, and no step logs in again".into()));
             }
             let effect = self.nearest(done, nothing, &is_shown)?;
             self.vary(&scene.requests, Depth::Shown, restart)?;
@@ -278,7 +283,7 @@ impl<'a> Judge<'a> {
                 && self.nearest(done, nothing, &is_shown)?.changes.is_empty()
             {
                 let why = "after a restart its reads are logged out, and no step logs in again";
-                return if seen.is_logged_out {
+                return if seen.is_logged_out && !done.is_logged_out {
                     Err(Stop::Unchecked(why.into()))
                 } else {
                     alarm(Flaw::Volatile, effect)
@@ -287,8 +292,12 @@ impl<'a> Judge<'a> {
         }
         let mut orders = orders.to_vec();
         if !shown.changes.is_empty() {
-            orders.extend(self.orders_of_calls(&scene, in_doubt)?);
+            let (more, has_all) = self.orders_of_calls(&scene, in_doubt)?;
+            orders.extend(more);
             shown = self.damage(seen, (&orders, Depth::Shown), &is_shown)?;
+            if !has_all && !shown.changes.is_empty() {
+                return Err(Stop::Unchecked("its batch has too many calls to try all their orders".into()));
+            }
         }
         // A state between two orders differs from each in another table. The reads say which order is nearest.
         let differences = Vec::from_iter(first.from_each.iter().flat_map(|(_, changes)| changes));

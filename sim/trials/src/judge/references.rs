@@ -147,10 +147,14 @@ impl<'a> Judge<'a> {
 
     /// Runs an order once more, and masks what that changes.
     pub(super) fn vary(&mut self, order: &[Request], depth: Depth, variation: Variation) -> Asked<()> {
+        let is_equal = variation == Variation::OtherRandomness;
         let (one, other) =
             (self.reference(order, depth)?, self.see(&Scene::reference(order, depth).varied(variation))?);
         if one.answers.iter().map(|it| it.is_success).ne(other.answers.iter().map(|it| it.is_success)) {
             return Err(Stop::Unchecked("its reference runs disagree on whether it succeeds".into()));
+        }
+        if is_equal && one.is_logged_out != other.is_logged_out {
+            return Err(Stop::Unchecked("a read logs the user out, and no step logs in again".into()));
         }
         self.learn(depth, Lesson::Equal([one.0, other.0]));
         Ok(())

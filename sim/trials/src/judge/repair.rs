@@ -4,7 +4,7 @@ use super::{Alarm, Asked, Damage, Flaw, Judge, Seen, allowed, is_shown, is_store
 use crate::observation::Observation;
 use crate::player::is_promised;
 use crate::scene::{Depth, Fault, Order, Scene};
-use crate::state::{Change, Source, has_date};
+use crate::state::{Change, Source, has_date, split_number};
 use seedstorm_protocols::pattern::has_digit;
 use seedstorm_protocols::trace::Event;
 
@@ -69,7 +69,10 @@ impl Judge<'_> {
             return match () {
                 () if !gaps.is_empty() => alarm(Flaw::Gap, Damage { changes: gaps, ..left }),
                 () if is_unseen => alarm(Flaw::OnlyStored, stored),
-                () => alarm(Flaw::RepairedByRetry, shown),
+                // The retry may have shown that the difference was noise.
+                () => Ok(Some(self.nearest(self.see(scene)?, (first, Depth::Shown), &is_shown)?)
+                    .filter(|it| !it.changes.is_empty())
+                    .map(|damage| Alarm { scene: scene.clone(), flaw: Flaw::RepairedByRetry, damage })),
             };
         }
         if self.is_only_another_number(&left)? {
@@ -92,22 +95,25 @@ impl Judge<'_> {
         let added = self.difference(usual, idle, Depth::Shown)?;
         let is_a_code =
             |value: &str| has_digit(value) && value.contains(char::is_alphabetic) && !value.contains(' ');
-        let is_next = |[got, wanted]: [&str; 2]| {
-            let number = |text: &str| text.trim_matches('"').parse::<u64>().ok();
-            // A small number is as likely a quantity that was counted twice.
-            number(wanted).is_some_and(|it| it > 1 && number(got) == it.checked_add(1))
+        let is_another = |values @ [got, wanted]: [&str; 2]| match split_number(got).zip(split_number(wanted))
+        {
+            // A 2 for a 1 is as likely a quantity that was counted twice.
+            Some(((prefix, got), (usual, wanted))) if prefix == usual => {
+                (wanted > 1 || !prefix.is_empty()) && wanted.checked_add(1) == Some(got)
+            }
+            _ => values.into_iter().all(is_a_code),
         };
         let is_in_a_new_row = |change: &Change| {
             let is_unread = self
                 .rehearsal()
                 .read_of(change)
                 .is_some_and(|it| !idle.state.has_read(self.rehearsal().name(it)));
-            is_unread || added.iter().any(|it| it.place == change.place && it.wanted.is_none())
+            is_unread
+                || added
+                    .iter()
+                    .any(|it| it.place == change.place && it.wanted.is_none() && it.got == change.wanted)
         };
-        Ok(left.changes.iter().all(|it| {
-            is_in_a_new_row(it)
-                && it.is_only_in(|values| values.into_iter().all(is_a_code) || is_next(values))
-        }))
+        Ok(left.changes.iter().all(|it| is_in_a_new_row(it) && it.is_only_in(is_another)))
     }
 
     /// Whether the fault has hit nothing but a call to an external machine that is no promise.

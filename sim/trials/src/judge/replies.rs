@@ -33,6 +33,15 @@ impl Judge<'_> {
         let alone = Scene::reference(std::slice::from_ref(request), self.memory.depth);
         let usual = &self.see(&alone)?.answers[0];
         let mut odd = Vec::from_iter(answer.cells.difference(&usual.cells));
+        // A quantity may fall that low in a race.
+        let is_a_sentinel = |(column, value): &&(String, String)| {
+            let was_positive =
+                values(usual, column).iter().any(|it| it.parse::<f64>().is_ok_and(|it| it > 0.0));
+            was_positive && (value == "-1" || value == "0" && !scene.is_a_race())
+        };
+        if odd.iter().any(is_a_sentinel) {
+            return Ok(false);
+        }
         // After itself and after its rival, it shows which columns are data.
         let firsts = BTreeSet::from_iter(scene.requests.iter().chain([request]));
         let mut refusals = Vec::new();

@@ -3,6 +3,7 @@
 use super::Named;
 use crate::judge::{Asked, Judge};
 use crate::player::is_promised;
+use crate::rehearsal::Rehearsal;
 use crate::scene::{Aim, Fault, Order, Scene};
 use crate::trial::TrialSpec;
 use seedstorm_protocols::trace::{Act, Event};
@@ -56,16 +57,22 @@ impl Judge<'_> {
         // Only the stores have shown that the step writes, so any function that it calls may do that.
         let may_write = |it: &Event| it.statement.calls_a_function && rehearsal.has_hidden_writes(step);
         let standing = |event: &Event| standing_of(event, events, &may_write, has_other_effects);
-        let counts = |it: &Event| match it.file() {
+        let counts = |place: usize, it: &Event| match it.file() {
             Some(_) if matches!(fault, Fault::Outage | Fault::LostReply) => false,
+            Some(_) if it.act == Act::Lock => {
+                fault == Fault::Hold && rehearsal.is_a_gap_in_sqlite(events, place, spec)
+            }
             _ if spec.is_thorough => true,
-            // SQLite does not sync each commit, and then nothing tells its transactions apart.
-            Some(_) if rehearsal.sqlite_of(it).is_some() => rehearsal.is_in_a_journal(it),
+            Some(_) if rehearsal.sqlite_of(it).is_some() => {
+                rehearsal.is_an_edge_in_sqlite(events, place, fault)
+            }
             Some(_) => it.statement.is_first_write && !has_tables && rehearsal.is_in_a_data_file(it),
             None => wanted(standing(it)),
         };
-        let places =
-            Vec::from_iter((0..events.len()).filter(|it| is_own(&events[*it]) && counts(&events[*it])));
+        let mut places =
+            Vec::from_iter((0..events.len()).filter(|it| is_own(&events[*it]) && counts(*it, &events[*it])));
+        // A hold at a write can be repeated on real processes.
+        places.sort_by_key(|it| events[*it].act == Act::Lock);
         let most = self.most(spec, places.len());
         let named = |place: usize| {
             let shape = events[place].shape().to_owned();
@@ -84,6 +91,32 @@ impl Judge<'_> {
         wanted: fn(Standing) -> bool,
     ) -> Asked<Vec<Named>> {
         self.aimed(spec, (vec![self.setting.step.into()], fault), wanted)
+    }
+}
+
+impl Rehearsal {
+    /// Whether an event is the first write of a transaction, or the last one of all if the fault is a kill. Only the locks
+    /// tell transactions apart, so without any, each write counts.
+    fn is_an_edge_in_sqlite(&self, events: &[Event], place: usize, fault: Fault) -> bool {
+        let is_own = |it: &&Event| {
+            self.sqlite_of(it) == self.sqlite_of(&events[place])
+                && (it.act == Act::Lock || self.is_in_a_journal(it))
+        };
+        let (mut before, mut after) =
+            (events[..place].iter().filter(is_own), events[place + 1..].iter().filter(is_own));
+        self.is_in_a_journal(&events[place])
+            && (before.next_back().is_none_or(|it| it.act == Act::Lock)
+                || before.all(|it| it.act != Act::Lock)
+                || fault == Fault::Kill && after.all(|it| it.act == Act::Lock))
+    }
+
+    /// Whether a lock begins a transaction that writes, and a rival may need that lock before it comes to its own check.
+    fn is_a_gap_in_sqlite(&self, events: &[Event], place: usize, spec: &TrialSpec) -> bool {
+        let next = events[place + 1..].iter().find(|it| it.act == Act::Lock || self.is_in_a_journal(it));
+        next.is_some_and(|it| it.act != Act::Lock)
+            && (spec.is_thorough
+                || spec.other.is_some()
+                || events[..place].iter().any(|it| it.act == Act::Lock))
     }
 }
 

@@ -7,6 +7,7 @@ use crate::rehearsal::Touch;
 use crate::scene::{Fault, Request, Scene, Variation};
 use crate::subjects::Subject;
 use crate::trial::TrialSpec;
+use seedstorm_protocols::pattern::{is_random, replace_words};
 
 pub(super) const KIND: Kind = Kind { technique: "races", checker: "serializability", turns, scenes, judge };
 
@@ -74,7 +75,7 @@ fn server_error(judge: &Judge<'_>, scene: &Scene, seen: &Observation) -> Asked<O
     }
     let own = errors.iter().find(|(event, _)| !usual.iter().any(|it| it == event.shape()));
     Ok(Some(match own {
-        Some((event, error)) => format!("{}, after the store has said \"{}\" to `{}`", failed.status.unwrap_or_default(), error.text, event.shape()),
+        Some((event, error)) => format!("{}, after the store has said \"{}\" to `{}`", failed.status.unwrap_or_default(), replace_words(&error.text, is_random), event.shape()),
         None => failed.words.clone(),
     }))
 }

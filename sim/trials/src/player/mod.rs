@@ -274,11 +274,12 @@ impl<L: Lab> Player<'_, L> {
                 for asset in assets {
                     self.lab.lose(asset).await;
                 }
-                // An application without a database may read its files only when it starts.
-                let stores = &self.rehearsal.stores;
-                let has_only_files = stores.accounts.is_empty() && stores.sqlite.is_empty();
-                let needs_a_start = has_only_files && assets.iter().any(|it| matches!(it, Asset::File(..)));
-                if needs_a_start { self.restart(false).await } else { Ok(false) }
+                // An application may read its files only when it starts.
+                if assets.iter().any(|it| matches!(it, Asset::File(..))) {
+                    self.restart(false).await
+                } else {
+                    Ok(false)
+                }
             }
             _ => self.start(scene.depth).await,
         }

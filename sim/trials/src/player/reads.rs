@@ -14,13 +14,16 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 pub(crate) const MOST_READS: usize = 40;
+/// For one round of one user.
+const MOST_LOGINS: usize = 3;
+/// A longer reply is not looked at for a refusal, unless its status says so.
+const LONGEST_REFUSAL: usize = 2000;
 /// A read that shows one of two things at random agrees with itself so often once in 8,000 times.
 const REREADS: usize = 14;
 
 /// What the rounds of one scene share.
 struct Reading {
     deadline: Instant,
-    may_log_in: bool,
     /// The walks before any login. A login gives each a credential of its own, which makes no read distinct.
     known: Vec<Walk>,
 }
@@ -66,12 +69,7 @@ impl<L: Lab> Player<'_, L> {
         }
         let is_shaken = has_restarted || matches!(scene.fault, Some(Fault::Outage | Fault::LostReply));
         let patience = if is_shaken { self.lab.recovery() } else { Duration::ZERO };
-        // The visit may have ended with a logout.
-        let reading = Reading {
-            deadline: Instant::now() + patience,
-            may_log_in: has_restarted || self.step == steps.len(),
-            known: walks.clone(),
-        };
+        let reading = Reading { deadline: Instant::now() + patience, known: walks.clone() };
         // To send the step on trial once more would be a retry.
         let mut reads = Vec::from_iter(self.rehearsal.reads().filter(|it| *it != self.step));
         let mut paths = BTreeSet::new();
@@ -86,7 +84,10 @@ impl<L: Lab> Player<'_, L> {
         });
         let (writing, plain): (Vec<usize>, Vec<usize>) = reads.iter().partition(|it| parts[**it].may_write());
         if scene.variation == Variation::OtherRandomness {
-            self.read_each(&plain, &mut walks, &reading, &mut Observation::default()).await;
+            let harmless = Vec::from_iter(
+                plain.iter().copied().filter(|it| !parts[*it].redirects() && !parts[*it].sets_a_cookie),
+            );
+            self.read_each(&harmless, &mut walks, &reading, &mut Observation::default()).await;
         }
         self.read_each(&plain, &mut walks, &reading, seen).await;
         let again = Vec::from_iter(scene.rereads.iter().copied().filter(|it| !self.rehearsal.writes(*it)));
@@ -118,17 +119,26 @@ impl<L: Lab> Player<'_, L> {
             let mut own = Vec::from_iter(reads.iter().copied().filter(is_new));
             // The probe comes first, since only its refusal may be known.
             own.sort_by_key(|it| Some(*it) != probe);
-            let mut may_log_in = reading.may_log_in;
+            // A restart may have logged the user out, and so may any read.
+            let mut logins = if self.rehearsal.login_before(self.step).is_empty() { 0 } else { MOST_LOGINS };
             for number in own.into_iter().take(MOST_READS) {
                 let (request, mut sender) = (Request { is_unhurried: true, ..number.into() }, walk.clone());
+                let mut may_log_in = logins > 0;
                 while let Some(reply) = insist(lab, &request, &mut sender, reading.deadline).await {
                     let (mut state, is_unserved) = (State::default(), is_unserved(&reply));
                     add(&mut state, self.rehearsal.name(number), &reply);
-                    let answer = (reply.failure.is_some() || probe == Some(number))
-                        .then(|| Answer::of(Some(reply), [lab.now_ns(); 2]));
+                    let is_short = reply.body.len() < LONGEST_REFUSAL;
+                    let answer = (reply.failure.is_some()
+                        || reply.location.is_some()
+                        || is_short
+                        || probe == Some(number))
+                    .then(|| Answer::of(Some(reply), [lab.now_ns(); 2]));
                     let is_turned_away =
                         answer.as_ref().is_some_and(|it| self.rehearsal.is_turned_away(number, it));
-                    if is_turned_away && std::mem::take(&mut may_log_in) {
+                    let is_doubtful = is_turned_away
+                        || answer.as_ref().is_some_and(|it| self.rehearsal.may_be_turned_away(number, it));
+                    if is_doubtful && std::mem::take(&mut may_log_in) {
+                        logins -= 1;
                         sender.clone_from(walk);
                         self.log_in(&mut sender).await;
                         walk.clone_from(&sender);

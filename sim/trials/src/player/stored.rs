@@ -80,8 +80,7 @@ impl<L: Lab> Player<'_, L> {
                     json!(Vec::from_iter(name.split('/').filter(|part| part.len() > 2)).join("/"))
                         .to_string(),
                 );
-                // A file whose name is counted or drawn may have another name in the next run.
-                if let Some((length, hash)) = content.filter(|_| name == path) {
+                if let Some((length, hash)) = content {
                     let row = json!({ "length": length, "hash": hash % HASH_RANGE }).to_string();
                     state.add(Source::Files, &format!("{host}: {path}"), [row]);
                 }

@@ -13,7 +13,7 @@ struct Summary {
 }
 
 /// What stands before the last number of a value, and that number.
-pub(super) fn split(value: &str) -> Option<(&str, u64)> {
+pub(crate) fn split(value: &str) -> Option<(&str, u64)> {
     let text = value.trim_matches('"');
     let end = text.rfind(|it: char| it.is_ascii_digit())? + 1;
     let prefix = text[..end].trim_end_matches(|it: char| it.is_ascii_digit());
@@ -32,8 +32,12 @@ fn summaries(state: &State, table: (Source, &str)) -> BTreeMap<Place, Summary> {
 }
 
 /// From the states before a request, after it, and after a second one like it. Its reply has `given` those values to
-/// later steps.
-pub(super) fn find(states: [&State; 3], given: &[&str]) -> Vec<(Place, String)> {
+/// later steps. Times count too, so only values that are `plain` do.
+pub(super) fn find(
+    states: [&State; 3],
+    given: &[&str],
+    is_plain: &dyn Fn(&str) -> bool,
+) -> Vec<(Place, String)> {
     let (mut found, empty, none) = (Vec::new(), Summary::default(), BTreeSet::new());
     for table in states[1].tables().filter(|it| states[0].rows(*it) != states[1].rows(*it)) {
         let all = states.map(|state| summaries(state, table));
@@ -41,7 +45,9 @@ pub(super) fn find(states: [&State; 3], given: &[&str]) -> Vec<(Place, String)> 
             let [before, once, twice] = all.each_ref().map(|it| it.get(place).unwrap_or(&empty));
             for column in once.columns.keys().filter(|_| once.rows > before.rows) {
                 let values = [before, once, twice].map(|it| it.columns.get(column).unwrap_or(&none));
-                if counts(values, twice.rows > once.rows, given) == Some(true) {
+                if values[1].iter().all(|it| is_plain(it))
+                    && counts(values, twice.rows > once.rows, given) == Some(true)
+                {
                     found.push((place.clone(), column.clone()));
                 }
             }
@@ -56,7 +62,7 @@ fn counts([old, once, twice]: [&BTreeSet<String>; 3], has_grown_again: bool, giv
     let new: Vec<_> = twice.difference(old).map(|it| split(it)).collect::<Option<_>>()?;
     let (prefix, numbers) = (new.first()?.0, BTreeSet::from_iter(new.iter().map(|it| it.1)));
     let (first, last) = (*numbers.first()?, *numbers.last()?);
-    let is_consecutive = last - first + 1 == new.len() as u64 && new.iter().all(|it| it.0 == prefix);
+    let is_consecutive = last - first == new.len() as u64 - 1 && new.iter().all(|it| it.0 == prefix);
     let is_given = once.difference(old).all(|it| given.contains(&it.trim_matches('"')));
     let latest = old.iter().filter_map(|it| split(it)).map(|it| it.1).max().unwrap_or(0);
     let goes_on = match has_grown_again {

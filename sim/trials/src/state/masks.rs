@@ -191,7 +191,8 @@ impl Masks {
 
     /// From the states before a request, after it, and after a second one like it. What is noise stays noise.
     pub(crate) fn learn_counters(&mut self, states: [&State; 3], given: &[&str]) {
-        for (place, column) in counters::find(states, given) {
+        let is_plain = |value: &str| steady(value, self.now_s, "") == value || value.contains('/');
+        for (place, column) in counters::find(states, given, &is_plain) {
             self.columns.entry(place).or_default().entry(column).or_insert(Mask::Counted);
         }
     }

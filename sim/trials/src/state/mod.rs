@@ -14,6 +14,7 @@ mod shapes;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use counters::split as split_number;
 pub(crate) use masks::{Change, Masks, Place, touches};
 pub(crate) use rows::{Cells, cells_of, count_results, count_rows, of_body};
 use serde::{Deserialize, Serialize};

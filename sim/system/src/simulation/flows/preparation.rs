@@ -219,7 +219,7 @@ impl SimulatedLab<'_> {
                     return Box::pin(self.hold_a_trial(setting, &spec, (walk, &before))).await;
                 }
                 Some(Action::FlowTrial { after: Some(after), .. })
-                    if rehearsal.writes(number) && !after.iter().any(|it| it == name) => {}
+                    if rehearsal.is_optional(number) && !after.iter().any(|it| it == name) => {}
                 _ => {
                     go_on(self, number, &mut walk).await;
                     before.push(number);

@@ -113,7 +113,8 @@ fn a_link_that_only_looks_like_a_login_is_put_on_trial() {
 #[test]
 fn a_request_that_answers_with_events_is_put_on_trial() {
     let sandbox = visit(&[("POST", "/renew", 200), ("GET", "/rows", 200)]);
-    sandbox.write("happy.har", sandbox.read("happy.har").replacen("application/json", "text/event-stream", 1));
+    sandbox
+        .write("happy.har", sandbox.read("happy.har").replacen("application/json", "text/event-stream", 1));
     sandbox.assert_says(&file("races", ""), 2, 1, &["`POST /renew` leaves what no serial order does"]);
 }
 
