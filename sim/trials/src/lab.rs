@@ -87,7 +87,9 @@ pub trait Lab {
 
     /// From now on, the world draws from a seed that differs by `salt`.
     fn reseed(&self, salt: u64);
-    /// Lets a long time pass at once.
+    /// From now on, no program reuses the work of an earlier start, and so its random numbers.
+    fn start_afresh(&self);
+    /// Lets time pass at once.
     fn let_pass(&self, time: Duration);
     /// Kills the machine that is about to do this.
     fn kill(&self, event: &Event);

@@ -114,6 +114,8 @@ pub(crate) enum Variation {
     None,
     /// Another seed, a later time, later ids, a longer wait for a lock, and each read twice.
     OtherRandomness,
+    /// Another seed, and a longer wait for a lock.
+    Reseeded(u64),
     /// The first request is held at its aim, with no other meanwhile. Without an aim, the clocks leap while it runs.
     Slow,
     /// The application is restarted first, and seeds its random generators from this number.

@@ -132,8 +132,11 @@ impl Judge<'_> {
     pub(super) fn orders_of_calls(&mut self, scene: &Scene, in_doubt: &[usize]) -> Asked<(Vec<Order>, bool)> {
         let (mut orders, mut has_a_batch, mut has_all) = (vec![Order::new()], false, true);
         for (place, request) in scene.requests.iter().enumerate() {
+            let answer = &self.see(scene)?.answers[place].clone();
+            let has_gone_on =
+                in_doubt.contains(&place) && answer.is_success && answer.results.is_some_and(|it| it > 1);
             let calls = self
-                .calls_of(request)?
+                .calls_of(request, has_gone_on)?
                 .inspect(|_| has_a_batch = true)
                 .unwrap_or_else(|| vec![request.clone()]);
             let subset = |bits: usize| {
@@ -168,8 +171,8 @@ impl Judge<'_> {
     }
 
     /// The calls work one by one, and together they do what the request does. A list of like items is one operation,
-    /// unless the application goes on when one of them is bad.
-    fn calls_of(&mut self, request: &Request) -> Asked<Option<Order>> {
+    /// unless the application goes on when one of them is bad, or `has_gone_on` to answer each after an error.
+    fn calls_of(&mut self, request: &Request, has_gone_on: bool) -> Asked<Option<Order>> {
         let (depth, whole) = (self.memory.depth, [vec![request.clone()]]);
         let Some(Split { calls, spoiled }) = split(request, &self.reference(&whole[0], depth)?.answers[0])
         else {
@@ -182,7 +185,7 @@ impl Judge<'_> {
         {
             return Ok(None);
         }
-        let Some(spoiled) = spoiled else { return Ok(Some(calls)) };
+        let Some(spoiled) = spoiled.filter(|_| !has_gone_on) else { return Ok(Some(calls)) };
         let without_the_last = self.reference(&[spoiled], depth)?;
         let goes_on = without_the_last.answers[0].status.is_some_and(|it| it < 400)
             && self

@@ -15,6 +15,8 @@ use seedstorm_protocols::pattern::has_digit;
 const CODE_DIGITS: usize = 4;
 /// A program that draws one of two words agrees with itself over so many restarts once in 128 times.
 const MOST_RESTARTS: u64 = 7;
+/// So many more seeds may repeat a close race.
+const MOST_SEEDS: u64 = 4;
 /// The system calls that those restarts may cost. Half of them are made in any case.
 const RESTARTS_CALLS: u64 = 15_000;
 
@@ -40,15 +42,14 @@ impl Judge<'_> {
         };
         // How long a step has taken may be stored or shown.
         let has_numbers =
-            damage.changes.iter().any(|it| it.is_only_in(|values| values.into_iter().all(has_digit)));
+            damage.changes.iter().any(|it| it.is_only_in(|values| values.into_iter().any(has_digit)));
         let slow = scene.aim.clone().map(Some).into_iter().chain([None]).filter(|_| has_numbers);
         let slow = slow.map(|aim| Scene { aim, ..usual.varied(Variation::Slow) });
-        // Two requests that race draw what they draw in some serial order, unless they draw several times.
-        let restarts = match (scene.is_a_race(), is_in(&damage, |it| it.len() < CODE_DIGITS && has_digit(it)))
-        {
-            (true, is_small) => u64::from(!is_small),
-            (false, _) if is_in(&damage, |it| it.parse::<f64>().is_ok()) => 2,
-            (false, _) => MOST_RESTARTS,
+        // Two requests that race draw their numbers in some serial order, unless they draw several times.
+        let restarts = match () {
+            () if scene.is_a_race() && is_in(&damage, |it| it.len() < CODE_DIGITS && has_digit(it)) => 0,
+            () if is_in(&damage, |it| it.parse::<f64>().is_ok()) => 2 - u64::from(scene.is_a_race()),
+            () => MOST_RESTARTS,
         };
         let restarts =
             restarts.min((RESTARTS_CALLS / self.setting.start_calls.max(1)).max(restarts / 2).max(1));
@@ -66,18 +67,31 @@ impl Judge<'_> {
             if keeps_its_rows
                 && one.answers.iter().map(|it| it.status).eq(other.answers.iter().map(|it| it.status))
             {
-                self.learn(Depth::Shown, Lesson::Equal([one.0, other.0]));
+                let lesson = if varied.variation == Variation::Slow { Lesson::Timing } else { Lesson::Equal };
+                self.learn(Depth::Shown, lesson([one.0, other.0]));
                 damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
             }
         }
-        if !damage.changes.is_empty() && !self.memory.is_confirmed && !self.repeats(scene, &damage, orders)? {
+        if !damage.changes.is_empty()
+            && !self.memory.is_confirmed
+            && !self.repeats(scene, &mut damage, orders)?
+        {
             let name = self.rehearsal().name(self.setting.step);
             self.memory.omissions.insert(format!(
-                "a difference after `{name}` did not repeat with other randomness, and was taken for noise"
+                "`{name}` is unchecked in a difference that did not repeat with other randomness"
             ));
             damage.changes.clear();
         }
         Ok(damage)
+    }
+
+    /// For a warning, which is worth the dear experiments only if a race has changed nothing but values.
+    pub(super) fn unless_noise(&mut self, alarm: Alarm, orders: &[Order]) -> Asked<Option<Alarm>> {
+        let damage = match alarm.scene.is_a_race() && alarm.damage.changes.iter().all(Change::is_in_values) {
+            true => self.without_chance(&alarm, orders)?,
+            false => self.nearest(self.see(&alarm.scene)?, (orders, Depth::Shown), &is_shown)?,
+        };
+        Ok((!damage.changes.is_empty()).then_some(Alarm { damage, ..alarm }))
     }
 
     /// Repeats the reads that show the `damage`, and masks what they disagree on by themselves.
@@ -97,21 +111,39 @@ impl Judge<'_> {
         self.nearest(seen, (orders, Depth::Shown), &is_shown)
     }
 
-    /// Without an aim, another seed has the requests meet in another way, which would say nothing.
-    fn repeats(&mut self, scene: &Scene, damage: &Damage, orders: &[Order]) -> Asked<bool> {
+    /// It takes the waiting times out of the `damage`. Without an aim, another seed has the requests meet in another
+    /// way, which would say nothing.
+    fn repeats(&mut self, scene: &Scene, damage: &mut Damage, orders: &[Order]) -> Asked<bool> {
         if scene.aim.is_none() {
             return Ok(true);
         }
-        let (_, again) = self.with_listed_ids(&scene.varied(Variation::OtherRandomness))?;
-        let left = self.damage(again, (orders, Depth::Shown), &is_shown)?;
+        let seen = self.see(scene)?;
+        let (_, mut again) = self.with_listed_ids(&scene.varied(Variation::OtherRandomness))?;
+        let mut left = self.damage(again, (orders, Depth::Shown), &is_shown)?;
+        // A rival that has waited for a lock runs at the same time as the step, and the seed decides who is first.
+        let was_close = scene.is_a_race() && seen.answers[1].at_ns > seen.released_ns;
+        for salt in (1..=MOST_SEEDS).filter(|_| was_close) {
+            if left.changes.is_empty() {
+                (_, again) = self.with_listed_ids(&scene.varied(Variation::Reseeded(salt)))?;
+                left = self.damage(again, (orders, Depth::Shown), &is_shown)?;
+            }
+        }
         // A third number, which neither the first run nor a reference has, may be how long a request has waited.
-        let since = self.difference(again, self.see(scene)?, Depth::Shown)?;
-        let drifts = |it: &Change| {
-            let is_explained =
-                |other: &Change| other.place == it.place && other.columns().is_superset(&it.columns());
-            it.is_only_in(|values| values.into_iter().all(has_digit)) && since.iter().any(is_explained)
+        let is_a_third = |it: &Change| {
+            it.is_only_in(|values| values.into_iter().all(has_digit))
+                && [&*damage, &left].iter().all(|side| {
+                    side.changes
+                        .iter()
+                        .any(|own| own.place == it.place && own.columns().is_superset(&it.columns()))
+                })
         };
-        let is_the_same = |it: &Change| !drifts(it) && damage.changes.iter().any(|own| overlaps(own, it));
+        let since = Vec::from_iter(self.difference(again, seen, Depth::Shown)?.into_iter().filter(is_shown));
+        if !since.is_empty() && since.iter().all(is_a_third) {
+            self.learn(Depth::Shown, Lesson::Timing([seen.0, again.0]));
+            *damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
+            return Ok(true);
+        }
+        let is_the_same = |it: &Change| damage.changes.iter().any(|own| overlaps(own, it));
         let own = self.nearest(again, (std::slice::from_ref(&damage.order), Depth::Shown), &is_the_same)?;
         Ok(again.caught.is_none() || !left.changes.is_empty() && !own.changes.is_empty())
     }

@@ -275,7 +275,10 @@ impl<'a> Judge<'a> {
             if done.is_logged_out && !self.reference(&[], Depth::Shown)?.is_logged_out {
                 return Err(Stop::Unchecked("it logs the user out, and no step logs in again".into()));
             }
-            let effect = self.nearest(done, nothing, &is_shown)?;
+            let mut effect = self.nearest(done, nothing, &is_shown)?;
+            if !self.rehearsal().writes(self.setting.step) {
+                effect = self.without_noise_of_reads(done, nothing.0, &effect)?;
+            }
             self.vary(&scene.requests, Depth::Shown, restart)?;
             shown = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
             if shown.changes.is_empty()

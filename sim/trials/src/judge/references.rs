@@ -31,6 +31,8 @@ type Comparison = (Schooling, [usize; 2]);
 pub(super) enum Lesson {
     /// Two runs of the same requests.
     Equal([usize; 2]),
+    /// The same, where one has taken longer.
+    Timing([usize; 2]),
     /// A request once, and with a second one like it.
     Counting([usize; 2]),
     /// A run whose reads were repeated.
@@ -106,6 +108,9 @@ impl<'a> Judge<'a> {
         };
         match lessons.last() {
             Some(Lesson::Equal([one, other])) => masks.learn([&seen(one).state, &seen(other).state]),
+            Some(Lesson::Timing([one, other])) => {
+                masks.learn_durations([&seen(one).state, &seen(other).state])
+            }
             Some(Lesson::Counting([once, twice])) => {
                 let given = Vec::from_iter(seen(once).answers[0].given.iter().map(|it| it.1.as_str()));
                 masks.learn_counters([before, &seen(once).state, &seen(twice).state], &given);

@@ -69,10 +69,10 @@ impl Judge<'_> {
             return match () {
                 () if !gaps.is_empty() => alarm(Flaw::Gap, Damage { changes: gaps, ..left }),
                 () if is_unseen => alarm(Flaw::OnlyStored, stored),
-                // The retry may have shown that the difference was noise.
-                () => Ok(Some(self.nearest(self.see(scene)?, (first, Depth::Shown), &is_shown)?)
-                    .filter(|it| !it.changes.is_empty())
-                    .map(|damage| Alarm { scene: scene.clone(), flaw: Flaw::RepairedByRetry, damage })),
+                () => self.unless_noise(
+                    Alarm { scene: scene.clone(), flaw: Flaw::RepairedByRetry, damage: shown },
+                    first,
+                ),
             };
         }
         if self.is_only_another_number(&left)? {

@@ -32,9 +32,9 @@ const A_LITTLE_LATER: Duration = Duration::from_millis(2300);
 const A_DAY: Duration = Duration::from_secs(25 * 3600);
 const LAG: Duration = Duration::from_secs(2);
 /// How the clocks leap while a request is slowed down.
-const LEAPS: i32 = 30;
-const FIRST_LEAP: Duration = Duration::from_micros(100);
-const LEAP: Duration = Duration::from_millis(170);
+const LEAPS: i32 = 40;
+const FIRST_LEAP: Duration = Duration::from_micros(50);
+const LEAP: Duration = Duration::from_millis(130);
 const CRASH_LOOP: u64 = 4;
 
 /// The moment before a step.
@@ -103,8 +103,10 @@ impl<L: Lab> Player<'_, L> {
                 lab.burn_ids().await;
                 sleep(A_LITTLE_LATER).await;
             }
+            Variation::Reseeded(salt) => lab.reseed(salt),
             Variation::RestartedBefore(salt) => {
                 lab.reseed(salt);
+                lab.start_afresh();
                 self.restart(false).await?;
                 if self.is_probe_refused(&walk).await {
                     self.log_in(&mut walk).await;
@@ -217,7 +219,7 @@ impl<L: Lab> Player<'_, L> {
                 sent = &mut sent => Some(sent),
                 () = self.settle(Depth::Stored) => None,
             };
-            if early.is_none() && scene.variation == Variation::OtherRandomness {
+            if early.is_none() && scene.variation != Variation::None {
                 sleep(2 * QUIET).await;
             }
             seen.released_ns = lab.now_ns();
@@ -236,7 +238,7 @@ impl<L: Lab> Player<'_, L> {
         if scene.variation == Variation::Slow && scene.aim.is_none() {
             // The pauses grow, so that some leap falls into each stretch of the request, however long that takes.
             for leap in 0..LEAPS {
-                sleep(FIRST_LEAP.mul_f64(1.3_f64.powi(leap))).await;
+                sleep(FIRST_LEAP.mul_f64(1.22_f64.powi(leap))).await;
                 lab.let_pass(LEAP);
             }
         } else if scene.variation == Variation::Slow || scene.fault == Some(Fault::Kill) {

@@ -56,6 +56,10 @@ impl<L: Lab> Player<'_, L> {
         seen: &mut Observation,
     ) {
         let (parts, steps) = (&self.rehearsal.parts, self.lab.steps());
+        // Only the probe may tell that the user is logged out, and it is not sent while it is on trial.
+        if has_restarted && self.rehearsal.credentials.as_ref().is_some_and(|it| it.probe == self.step) {
+            self.log_in(&mut walks[0]).await;
+        }
         // A page takes away the messages that are shown only once, also those of the steps before the trial.
         let own = scene.requests.iter().map(|it| it.step).chain([self.step]).filter(|it| *it < steps.len());
         for (step, walk) in own.zip(&mut walks) {

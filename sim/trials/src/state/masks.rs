@@ -189,6 +189,15 @@ impl Masks {
         self.learn_with(&[Mask::Whole], states);
     }
 
+    /// The same for a run that has taken longer. A duration may be zero, even if it is known to vary.
+    pub(crate) fn learn_durations(&mut self, states: [&State; 2]) {
+        let mut own = Masks { columns: BTreeMap::new(), ..self.clone() };
+        own.learn_wholly(states);
+        own.columns
+            .into_iter()
+            .for_each(|(place, columns)| self.columns.entry(place).or_default().extend(columns));
+    }
+
     /// From the states before a request, after it, and after a second one like it. What is noise stays noise.
     pub(crate) fn learn_counters(&mut self, states: [&State; 3], given: &[&str]) {
         let is_plain = |value: &str| steady(value, self.now_s, "") == value || value.contains('/');

@@ -143,6 +143,10 @@ impl Lab for SimulatedLab<'_> {
         stage.world().hand_over_to(stage.seed_in_force() ^ salt, &WorldKnobs::default().options());
     }
 
+    fn start_afresh(&self) {
+        seedstorm::guest::starts::take_over(false);
+    }
+
     fn let_pass(&self, time: Duration) {
         let world = self.context.stage.world();
         world.mend(world.let_time_pass(time));
