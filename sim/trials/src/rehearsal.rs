@@ -123,6 +123,11 @@ impl Rehearsal {
         part.effect == Effect::Writes || part.effect == Effect::Unknown && !part.shows
     }
 
+    /// Whether a step shows the state, and is not known to change what it shows.
+    pub(crate) fn can_be_reread(&self, step: usize) -> bool {
+        self.parts[step].shows && !(self.writes(step) && self.parts[step].is_safe)
+    }
+
     /// The steps that show the state.
     pub(crate) fn reads(&self) -> impl Iterator<Item = usize> {
         (0..self.parts.len()).filter(|it| self.parts[*it].shows)

@@ -86,8 +86,11 @@ pub(super) fn cast(all: &mut Rehearsal, answers: &[(Answer, Walk)]) {
     }
     // Where every request is a POST to a store that cannot be read, those with the longest replies are the best reads.
     if all.reads().next().is_none() {
-        let unknown =
-            Vec::from_iter((0..answers.len()).filter(|it| all.parts[*it].effect == Effect::Unknown));
+        let is_unknown = |step: &usize| {
+            let part = &all.parts[*step];
+            part.may_write() && all.data_changes(part).all(|(asset, _)| matches!(asset, Asset::File(..)))
+        };
+        let unknown = Vec::from_iter((0..answers.len()).filter(is_unknown));
         let most = unknown.iter().map(|it| answers[*it].0.cells.len()).max().unwrap_or(0);
         for step in unknown.into_iter().filter(|it| 2 * answers[*it].0.cells.len() > most) {
             all.parts[step].shows = true;

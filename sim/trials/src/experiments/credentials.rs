@@ -1,7 +1,7 @@
 //! A credential is a value without which a request is refused. That refusal is what "logged out" means, and the step
 //! that ends it is the login.
 
-use crate::lab::Lab;
+use crate::lab::{Asset, Lab};
 use crate::observation::{Answer, Refusal};
 use crate::player::user::ask;
 use crate::rehearsal::{Credentials, Effect, Rehearsal};
@@ -61,7 +61,7 @@ impl<L: Lab> Inquiry<'_, L> {
         all.retain(|it| !parts[*it].is_safe || paths.insert(&parts[*it].path));
         all.sort_by_key(|it| (parts[*it].redirects(), parts[*it].needs.len()));
         let (mut reads, writes): (Vec<usize>, Vec<usize>) =
-            all.iter().partition(|it| parts[**it].shows && !self.all.writes(**it));
+            all.iter().partition(|it| self.all.can_be_reread(**it));
         reads.truncate(MOST_PROBES);
         reads.into_iter().chain(writes.into_iter().take(1)).collect()
     }
@@ -99,22 +99,34 @@ impl<L: Lab> Inquiry<'_, L> {
         let mut best = None;
         for probe in probes.iter().copied() {
             let Some((refusal, walk)) = self.refusal_of(probe).await else { continue };
-            if refusal.is_explicit() && (self.all.parts[probe].shows || best.is_none()) {
-                best = Some((Credentials { probe, refusal, login: Vec::new() }, walk));
+            let is_explicit = refusal.is_explicit();
+            // Later steps may have deleted what a read has shown, and a write may work only once.
+            let is_doubtful =
+                !is_explicit && refusal.has.is_empty() && refusal.fits(&self.send(probe, self.last).await);
+            let is_final = is_explicit && (self.all.parts[probe].shows || best.is_none());
+            if is_final || best.as_ref().is_none_or(|(_, _, was_doubtful)| *was_doubtful && !is_doubtful) {
+                best = Some((Credentials { probe, refusal, login: Vec::new() }, walk, is_doubtful));
+            }
+            if is_final {
                 break;
             }
-            // Later steps may have deleted what a read has shown, and a write may work only once.
-            if best.is_none()
-                && (!refusal.has.is_empty() || !refusal.fits(&self.send(probe, self.last).await))
-            {
-                best = Some((Credentials { probe, refusal, login: Vec::new() }, walk));
-            }
         }
-        let (known, anonymous) = best?;
+        let (known, anonymous, is_doubtful) = best?;
         let login = self.login(&known, anonymous).await;
+        if is_doubtful && !self.has_logged_out(&known, login.as_deref()?).await {
+            return None;
+        }
         // A list that is empty for a wrong id is no refusal.
         let is_sure = login.is_some() || known.refusal.lacks.is_empty();
         is_sure.then(|| Credentials { login: login.unwrap_or_default(), ..known })
+    }
+
+    /// Whether the visit's own user is refused for a logout. If it were for deleted data, the `login` would be the step
+    /// that makes that data again.
+    async fn has_logged_out(&self, known: &Credentials, login: &[usize]) -> bool {
+        let mut changes = login.iter().flat_map(|it| self.all.data_changes(&self.all.parts[*it]));
+        changes.all(|(asset, _)| matches!(asset, Asset::File(..)))
+            && known.refusal.fits(&self.send(known.probe, self.last).await)
     }
 
     /// The steps that may give a credential, in their order. Beyond the first few, only those with a password are tried.

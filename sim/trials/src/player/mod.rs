@@ -295,7 +295,10 @@ impl<L: Lab> Player<'_, L> {
     }
 
     async fn reload_forms(&self, step: usize, walk: &mut Walk) {
-        for form in self.rehearsal.forms_of(step) {
+        // A link that redirects is a command.
+        for form in
+            self.rehearsal.forms_of(step).into_iter().filter(|it| !self.rehearsal.parts[*it].redirects())
+        {
             self.lab.send(&form.into(), walk).await;
         }
     }

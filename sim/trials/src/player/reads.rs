@@ -24,8 +24,8 @@ const REREADS: usize = 14;
 /// What the rounds of one scene share.
 struct Reading {
     deadline: Instant,
-    /// The walks before any login. A login gives each a credential of its own, which makes no read distinct.
-    known: Vec<Walk>,
+    /// The values that the scene's requests give. Only those make a read distinct, and no new credential does.
+    given: Vec<usize>,
 }
 
 fn add(state: &mut State, name: &str, reply: &Reply) {
@@ -73,7 +73,8 @@ impl<L: Lab> Player<'_, L> {
         }
         let is_shaken = has_restarted || matches!(scene.fault, Some(Fault::Outage | Fault::LostReply));
         let patience = if is_shaken { self.lab.recovery() } else { Duration::ZERO };
-        let reading = Reading { deadline: Instant::now() + patience, known: walks.clone() };
+        let given = Vec::from_iter(scene.requests.iter().flat_map(|it| &steps[it.step].gives).copied());
+        let reading = Reading { deadline: Instant::now() + patience, given };
         // To send the step on trial once more would be a retry.
         let mut reads = Vec::from_iter(self.rehearsal.reads().filter(|it| *it != self.step));
         let mut paths = BTreeSet::new();
@@ -94,7 +95,8 @@ impl<L: Lab> Player<'_, L> {
             self.read_each(&harmless, &mut walks, &reading, &mut Observation::default()).await;
         }
         self.read_each(&plain, &mut walks, &reading, seen).await;
-        let again = Vec::from_iter(scene.rereads.iter().copied().filter(|it| !self.rehearsal.writes(*it)));
+        let again =
+            Vec::from_iter(scene.rereads.iter().copied().filter(|it| self.rehearsal.can_be_reread(*it)));
         for _ in (0..REREADS).filter(|_| !again.is_empty()) {
             let mut round = Observation::default();
             self.read_each(&again, &mut walks, &reading, &mut round).await;
@@ -112,13 +114,14 @@ impl<L: Lab> Player<'_, L> {
     ) {
         let (lab, mut asked, probe) =
             (self.lab, BTreeSet::new(), self.rehearsal.credentials.as_ref().map(|it| it.probe));
-        for (known, walk) in reading.known.iter().zip(walks).rev() {
+        for walk in walks.iter_mut().rev() {
             let is_new = |number: &usize| {
                 let step = &lab.steps()[*number];
-                known.values_for(step).is_some_and(|values| {
-                    let may_differ = !step.is_safe() || step.path.contains(MASK);
-                    asked.insert((&step.path, step.sender, may_differ.then_some(*number), values))
-                })
+                let given = step.needs.iter().filter(|it| reading.given.contains(it));
+                let values = Vec::from_iter(given.map(|name| walk.value(step, *name).cloned()));
+                let may_differ = !step.is_safe() || step.path.contains(MASK);
+                walk.values_for(step).is_some()
+                    && asked.insert((&step.path, step.sender, may_differ.then_some(*number), values))
             };
             let mut own = Vec::from_iter(reads.iter().copied().filter(is_new));
             // The probe comes first, since only its refusal may be known.
