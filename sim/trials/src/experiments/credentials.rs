@@ -1,7 +1,7 @@
 //! A credential is a value without which a request is refused. That refusal is what "logged out" means, and the step
 //! that ends it is the login.
 
-use crate::lab::{Asset, Lab};
+use crate::lab::Lab;
 use crate::observation::{Answer, Refusal};
 use crate::player::user::ask;
 use crate::rehearsal::{Credentials, Effect, Rehearsal};
@@ -122,10 +122,10 @@ impl<L: Lab> Inquiry<'_, L> {
     }
 
     /// Whether the visit's own user is refused for a logout. If it were for deleted data, the `login` would be the step
-    /// that makes that data again.
+    /// that makes that data again. So it may change only what the last step does too, such as a log.
     async fn has_logged_out(&self, known: &Credentials, login: &[usize]) -> bool {
         let mut changes = login.iter().flat_map(|it| self.all.data_changes(&self.all.parts[*it]));
-        changes.all(|(asset, _)| matches!(asset, Asset::File(..)))
+        changes.all(|it| self.all.parts.last().is_some_and(|last| last.changes.contains(it)))
             && known.refusal.fits(&self.send(known.probe, self.last).await)
     }
 

@@ -114,7 +114,12 @@ impl<L: Lab> Player<'_, L> {
     ) {
         let (lab, mut asked, probe) =
             (self.lab, BTreeSet::new(), self.rehearsal.credentials.as_ref().map(|it| it.probe));
+        let mut has_logged_in = false;
         for walk in walks.iter_mut().rev() {
+            // The probe is sent only once, and all requests are one user's.
+            if has_logged_in {
+                self.log_in(walk).await;
+            }
             let is_new = |number: &usize| {
                 let step = &lab.steps()[*number];
                 let given = step.needs.iter().filter(|it| reading.given.contains(it));
@@ -145,7 +150,7 @@ impl<L: Lab> Player<'_, L> {
                     let is_doubtful = is_turned_away
                         || answer.as_ref().is_some_and(|it| self.rehearsal.may_be_turned_away(number, it));
                     if is_doubtful && std::mem::take(&mut may_log_in) {
-                        logins -= 1;
+                        (logins, has_logged_in) = (logins - 1, true);
                         sender.clone_from(walk);
                         self.log_in(&mut sender).await;
                         walk.clone_from(&sender);
