@@ -88,7 +88,7 @@ stock_programs() {
 
 # specimens FIRST END [OPTION…]
 specimens() (
-    # shellcheck source=.ci/installed.sh
+    # shellcheck source=/dev/null # What it sets is meant for this subshell alone.
     source .ci/installed.sh && tests/specimens/run "$@"
 )
 

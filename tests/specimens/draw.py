@@ -23,9 +23,9 @@ BUGS = {
     "sent again": {"atomicity"},
     "acknowledged early": {"lost-write", "atomicity"},
 }
-NAMED = """accounts settings entries notes clicks sessions audit id label balance colour made account quota amount took text
-    click ticket word tip cache log file function counter log_in create add note overview history error door message
-    operation outcome route log_out""".split()
+NAMED = """accounts settings entries notes clicks sessions audit id label balance colour made account quota amount took
+    text click ticket word tip cache log file function counter log_in create add note overview history error door
+    message operation outcome route log_out""".split()
 
 Spec = dict[str, Any]
 
@@ -120,10 +120,12 @@ def system(spec: Spec) -> str:
     servers = {
         "redis": (
             "",
-            "redis-server --dir ${data} --protected-mode no --appendonly yes --appendfsync always --unixsocket /tmp/redis.sock",
+            "redis-server --dir ${data} --protected-mode no --appendonly yes --appendfsync always"
+            " --unixsocket /tmp/redis.sock",
         ),
         "postgres": (
-            'setup = [["initdb", "-D", "${data}/db", "-U", "postgres", "--no-sync", "--no-locale", "--wal-segsize", "1"]]\n'
+            'setup = [["initdb", "-D", "${data}/db", "-U", "postgres", "--no-sync", "--no-locale",'
+            ' "--wal-segsize", "1"]]\n'
             'files.hba = """\nhost all all all trust\nlocal all all trust"""\n',
             "postgres -D ${data}/db -h '*' -k /tmp --hba_file=${data}/hba --shared_buffers=4MB --autovacuum=off",
         ),
@@ -135,8 +137,9 @@ def system(spec: Spec) -> str:
     elif server:
         stop = 'stop_signal = "SIGINT"\n' * (spec["store"] == "postgres")
         text, setup = f'[[machine]]\nname = "db"\ncommand = "exec {server}"\n{setup}{stop}', 'after = ["db"]\n'
-    text += f'[[machine]]\nname = "api"\ncommand = {json.dumps(start)}\nenv.DATA = "${{data}}"\nready.tcp = 8080\n{setup}'
-    return text + '[workload]\nkind = "flows"\nprotocol = "http"\nmachines = "api"\nport = 8080\nscenario = "visit.toml"\n'
+    text += f'[[machine]]\nname = "api"\ncommand = {json.dumps(start)}\nenv.DATA = "${{data}}"\n{setup}'
+    text += 'ready.tcp = 8080\n[workload]\nkind = "flows"\nprotocol = "http"\n'
+    return text + 'machines = "api"\nport = 8080\nscenario = "visit.toml"\n'
 
 
 def write(spec: Spec, directory: Path) -> None:

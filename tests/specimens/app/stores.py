@@ -89,7 +89,8 @@ class Sql(Store):
         if SPEC["ids"] != "counted":
             values[NAME["id"]] = f"'{key_of(len(self.load(table)))}'"
         columns = ", ".join(f'"{it}"' for it in values)
-        key = self.write(f"INSERT INTO {source} ({columns}) VALUES ({', '.join(values.values())}) RETURNING {own}")[0][0]
+        statement = f"INSERT INTO {source} ({columns}) VALUES ({', '.join(values.values())}) RETURNING {own}"
+        key = self.write(statement)[0][0]
         return int(key) if SPEC["ids"] == "counted" else key
 
 
@@ -166,7 +167,7 @@ class Postgres(Sql):
     def exchange(self, kind: bytes, body: bytes) -> list[Any]:
         """The first column of each row."""
         self.link.sendall(kind + struct.pack("!I", len(body) + 4) + body)
-        rows = []
+        rows: list[Any] = []
         with self.link.makefile("rb") as replies:
             while head := replies.read(5):
                 body = replies.read(int.from_bytes(head[1:], "big") - 4)

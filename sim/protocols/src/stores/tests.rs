@@ -200,9 +200,9 @@ async fn mongodb_is_read_to_the_end_of_each_cursor_and_without_its_own_databases
     use serde_json::{Value, json};
     fn element(name: &str, value: &Value) -> Vec<u8> {
         let sized =
-            |body: Vec<u8>, more| [&(body.len() as u32 + more).to_le_bytes(), &body[..], &[0]].concat();
+            |body: Vec<u8>, more: u32| [&(body.len() as u32 + more).to_le_bytes(), &body[..], &[0]].concat();
         let (kind, bytes) = match value {
-            Value::String(text) => (2, sized(text.clone().into(), 1)),
+            Value::String(text) => (2, sized(text.clone().into_bytes(), 1)),
             Value::Object(all) => (3, sized(all.iter().flat_map(|it| element(it.0, it.1)).collect(), 5)),
             Value::Array(all) => (4, sized(all.iter().flat_map(|it| element("0", it)).collect(), 5)),
             number => (0x12, number.as_i64().unwrap().to_le_bytes().into()),

@@ -84,11 +84,13 @@ pub(super) fn cast(all: &mut Rehearsal, answers: &[(Answer, Walk)]) {
         all.parts[number].is_like_a_refusal =
             all.credentials.as_ref().is_some_and(|it| it.refusal.fits(answer));
     }
-    // Where every request is a POST to a store that cannot be read, those with the longest replies are the best reads.
+    // Where every request is a POST that may change something, those with the longest replies are the best reads.
     if all.reads().next().is_none() {
         let is_unknown = |step: &usize| {
             let part = &all.parts[*step];
-            part.may_write() && all.data_changes(part).all(|(asset, _)| matches!(asset, Asset::File(..)))
+            let has_a_list = answers[*step].0.rows > 1;
+            part.may_write()
+                && (has_a_list || all.data_changes(part).all(|(asset, _)| matches!(asset, Asset::File(..))))
         };
         let unknown = Vec::from_iter((0..answers.len()).filter(is_unknown));
         let most = unknown.iter().map(|it| answers[*it].0.cells.len()).max().unwrap_or(0);

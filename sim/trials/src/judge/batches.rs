@@ -42,9 +42,7 @@ fn split(request: &Request, answer: &Answer) -> Option<Split> {
         };
         return Some(Split { calls: list.split(',').enumerate().map(call).collect(), spoiled: None });
     }
-    let fits = |value: &Value| {
-        value.as_array().is_some_and(|it| it.len() == count && it.iter().all(Value::is_object))
-    };
+    let fits = |value: &Value| value.as_array().is_some_and(|it| it.len() == count);
     let field = whole.as_object().into_iter().flatten().find(|it| fits(it.1)).map(|it| it.0);
     let items = Some(field.map_or(&whole, |it| &whole[it])).filter(|it| fits(it))?.as_array()?;
     let of = |items: Vec<Value>| {

@@ -54,20 +54,26 @@ impl Judge<'_> {
         let restarts =
             restarts.min((RESTARTS_CALLS / self.setting.start_calls.max(1)).max(restarts / 2).max(1));
         let restarted = (1..=restarts).map(|salt| usual.varied(Variation::RestartedBefore(salt)));
+        // A word that is drawn may decide which other rows there are.
+        let has_a_word = |it: &Change| it.is_only_in(|values| !values.into_iter().any(has_digit));
+        let mut last_restarted = None;
         for varied in slow.chain(restarted) {
-            if damage.changes.is_empty() || !is_in(&damage, |_| true) {
+            if damage.changes.is_empty()
+                || !is_in(&damage, |_| true) && !damage.changes.iter().any(has_a_word)
+            {
                 break;
             }
-            let (one, other) = (self.see(&usual)?, self.see(&varied)?);
-            // A restart also takes away what was only in memory, and that says nothing about the step.
-            let keeps_its_rows = self
-                .difference(one, other, Depth::Shown)?
-                .iter()
-                .all(|it| !is_shown(it) || it.is_in_values());
-            if keeps_its_rows
-                && one.answers.iter().map(|it| it.status).eq(other.answers.iter().map(|it| it.status))
+            let (mut one, other, is_slow) =
+                (self.see(&usual)?, self.see(&varied)?, varied.variation == Variation::Slow);
+            let earlier = if is_slow { None } else { last_restarted.replace(other) };
+            // A restart also takes away what was only in memory, so then only another restarted run is its equal.
+            if self.difference(one, other, Depth::Shown)?.iter().any(|it| is_shown(it) && !it.is_in_values())
             {
-                let lesson = if varied.variation == Variation::Slow { Lesson::Timing } else { Lesson::Equal };
+                let Some(earlier) = earlier else { continue };
+                one = earlier;
+            }
+            if one.answers.iter().map(|it| it.status).eq(other.answers.iter().map(|it| it.status)) {
+                let lesson = if is_slow { Lesson::Timing } else { Lesson::Equal };
                 self.learn(Depth::Shown, lesson([one.0, other.0]));
                 damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
             }

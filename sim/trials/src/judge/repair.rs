@@ -5,7 +5,7 @@ use crate::observation::Observation;
 use crate::player::is_promised;
 use crate::scene::{Depth, Fault, Order, Scene};
 use crate::state::{Change, Source, has_date, split_number};
-use seedstorm_protocols::pattern::has_digit;
+use seedstorm_protocols::pattern::{MASK, has_digit};
 use seedstorm_protocols::trace::Event;
 
 /// With these, HTTP says that the user may not try again as it is, or not yet.
@@ -170,7 +170,9 @@ impl Judge<'_> {
         let mut orders = orders.to_vec();
         orders.sort_by_key(|order| *order != damage.order);
         // What was repaired on the next day has that date.
-        let is_left = |it: &Change| counts(it) && !it.is_only_in(|values| values.into_iter().all(has_date));
+        let is_left = |it: &Change| {
+            counts(it) && !it.is_only_in(|values| values.into_iter().all(|it| has_date(it) || it == MASK))
+        };
         if !self.nearest(aged, (&orders, Depth::Aged), &is_left)?.changes.is_empty() {
             return Ok(true);
         }

@@ -65,6 +65,15 @@ impl<L: Lab> Player<'_, L> {
         for (step, walk) in own.zip(&mut walks) {
             self.load_the_next_page(step, walk).await;
         }
+        // So may a page that writes, which is why it is loaded only once.
+        if let [own, next, ..] = &parts[self.step..]
+            && own.redirects()
+            && next.is_safe
+            && !next.redirects()
+            && next.may_write()
+        {
+            self.lab.send(&(self.step + 1).into(), &mut walks[0].clone()).await;
+        }
         for (name, id) in &scene.listed {
             let (mut walk, giver) =
                 (walks[0].clone(), scene.requests.iter().find(|it| steps[it.step].gives.contains(name)));

@@ -1,7 +1,7 @@
 //! The difference between two states, without what two runs of the same requests disagree on.
 
 use super::rows::{Row, flatten};
-use super::shapes::steady;
+use super::shapes::{is_a_token, steady};
 use super::{Source, State, counters};
 use crate::rehearsal::Touch;
 use seedstorm_protocols::pattern::MASK;
@@ -147,6 +147,14 @@ impl Masks {
                     (Some(Mask::Whole), _) => return None,
                     _ if self.is_ignored(&place.1, &cell.0) => return None,
                     (Some(_), value) if value != cell.1 || self.is_new(place, &cell) => MASK.to_owned(),
+                    // A token that should have been replaced is not like a new one.
+                    (None, value)
+                        if value != cell.1
+                            && !self.is_new(place, &cell)
+                            && is_a_token(&cell.1, self.now_s) =>
+                    {
+                        cell.1
+                    }
                     (_, value) => value,
                 };
             Some((cell.0, value))

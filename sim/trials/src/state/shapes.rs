@@ -8,12 +8,12 @@ use std::time::{Duration, UNIX_EPOCH};
 const DAY_S: f64 = 86_400.0;
 /// A number within so many days of the run is a reading of its clock, or an expiry.
 const NEAR_DAYS: Range<f64> = -800.0..800.0;
-/// A time within these may be the present, in any zone and after the day that a trial lets pass.
-const PRESENT_DAYS: Range<f64> = -2.0..2.0;
-/// Any other one is the application's data. It may be a duration from the present, which differs between two runs by a few
-/// minutes. So it is rounded, with a border that whole hours from the present stay clear of.
+/// A time may be a duration from the present, which differs between two runs by a few minutes. So it is rounded, with a
+/// border that whole hours from the present stay clear of.
 const ROUNDING_S: f64 = 1800.0;
 const EARLY_S: f64 = 300.0;
+/// The digits of a count, or of a date.
+const LONGEST_COUNT: usize = 8;
 
 /// A value of the same shape, with another first letter or digit.
 pub(crate) fn another(value: &str) -> String {
@@ -72,13 +72,32 @@ fn as_a_time(text: &str, now_s: f64) -> Option<f64> {
 }
 
 fn steady_time(seconds: f64, now_s: f64) -> String {
-    if PRESENT_DAYS.contains(&((seconds - now_s) / DAY_S)) {
+    let periods = ((seconds - now_s + EARLY_S) / ROUNDING_S).floor();
+    if (-1.0..=1.0).contains(&periods) {
         return MASK.to_owned();
     }
-    let rounded = now_s + ((seconds - now_s + EARLY_S) / ROUNDING_S).floor() * ROUNDING_S;
+    let rounded = now_s + periods * ROUNDING_S;
     let time =
         humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_secs(rounded.clamp(0.0, 25e10) as u64));
     format!("about {:.16}", time.to_string())
+}
+
+/// As `INV-20220416-00001` is: words and numbers, of which the last is short.
+fn is_a_serial_number(word: &str) -> bool {
+    let is_a_number = |part: &str| part.bytes().all(|it| it.is_ascii_digit());
+    word.rsplit_once(['-', '_']).is_some_and(|(head, last)| {
+        (1..=LONGEST_COUNT).contains(&last.len())
+            && is_a_number(last)
+            && head.split(['-', '_']).all(|it| it.len() <= LONGEST_COUNT && is_a_number(it) || !has_digit(it))
+    })
+}
+
+/// Whether a value, which is JSON, is masked for being drawn, and not for being a time.
+pub(super) fn is_a_token(value: &str, now_s: f64) -> bool {
+    let text = value.trim_matches('"');
+    !steady(value, now_s, "").contains(char::is_alphanumeric)
+        && !text.contains(':')
+        && text.parse::<f64>().is_err()
 }
 
 /// `value` is JSON. Whatever the user has `sent` stays, and so does the beginning of 1970, which is no time but a zero.
@@ -106,8 +125,10 @@ pub(super) fn steady(value: &str, now_s: f64, sent: &str) -> String {
     } else if text == value {
         value.to_owned()
     } else {
-        let is_drawn =
-            |word: &str| (is_random(word) || as_a_time(word, now_s).is_some()) && !sent.contains(word);
+        let is_drawn = |word: &str| {
+            (is_random(word) && !is_a_serial_number(word) || as_a_time(word, now_s).is_some())
+                && !sent.contains(word)
+        };
         let rest = replace_words(value, is_drawn);
         // The punctuation inside a token is drawn too.
         if rest == value || rest.contains(|it: char| it.is_alphanumeric() || ", ".contains(it)) {

@@ -44,6 +44,33 @@ fn times_and_tokens_are_masked_unasked() {
 }
 
 #[test]
+fn a_token_from_before_the_step_is_no_new_one_but_a_time_is() {
+    let row = |key: &str, at: u64| json!({ "key": key.repeat(4), "at": at });
+    let masks = Masks::new(&table(&[row("0f8fad5b", NOW_MS)]), NOW_MS);
+    assert!(differ(&masks, &row("0f8fad5b", NOW_MS), &row("7c9e6679", NOW_MS)));
+    assert!(!differ(&masks, &row("d9cb469f", NOW_MS), &row("7c9e6679", NOW_MS + 9)));
+}
+
+#[test]
+fn a_duration_is_masked_even_where_it_is_zero() {
+    let (mut masks, took) = (Masks::new(&table(&[]), NOW_MS), |ms: u64| json!({ "took": ms }));
+    let runs = [3, 400].map(|it| table(&[took(it)]));
+    masks.learn(runs.each_ref());
+    assert!(differ(&masks, &took(0), &took(3)));
+    masks.learn_durations(runs.each_ref());
+    assert!(!differ(&masks, &took(0), &took(3)));
+}
+
+#[test]
+fn times_that_follow_each_other_are_no_counter() {
+    let at = |second: u8| json!({ "at": format!("2022-01-01T00:00:{second}Z") });
+    let (states, mut masks) =
+        ([table(&[]), table(&[at(10)]), table(&[at(10), at(11)])], Masks::new(&table(&[]), NOW_MS));
+    masks.learn_counters(states.each_ref(), &[]);
+    assert_eq!(masks.difference(&table(&[at(10), at(10)]), &states[2]), []);
+}
+
+#[test]
 fn a_store_that_cannot_be_read_is_one_difference() {
     let (mut whole, mut broken) = (State::default(), State::default());
     for table in ["db: users", "db: orders", "cache: keys"] {
@@ -72,6 +99,8 @@ fn amounts_old_ids_zeros_and_what_was_sent_are_compared() {
         (json!({ "until": "2022-01-31T00:00:03+00:00" }), json!({ "until": "2022-01-31T01:00:03+00:00" })),
         (json!({ "until": NOW_MS + 30 * 86_400_000 }), json!({ "until": NOW_MS + 60 * 86_400_000 })),
         (json!({ "text": "0f8fad5b-d9cb,7c9e6679-7425" }), json!({ "text": "0f8fad5b-d9cb" })),
+        (json!({ "until": "2022-01-01T04:00:03Z" }), json!({ "until": "2022-01-01T08:00:03Z" })),
+        (json!({ "number": "INV-20220101-00001" }), json!({ "number": "INV-20220101-00002" })),
         (json!({ "tags": ["a", "a"] }), json!({ "tags": ["a"] })),
     ] {
         assert!(differ(&masks, &one, &other), "{one} and {other}");

@@ -37,8 +37,9 @@ impl SimulatedLab<'_> {
         context.shared.tally.lock().masks.extend(masks);
         omissions.into_iter().for_each(|clause| context.omit(clause));
         if let Some(directory) = std::env::var_os(RECORDINGS) {
+            let rival = spec.other.map(|it| format!("-{it}")).unwrap_or_default();
             let (file, text) =
-                (format!("{}-{:?}.json", setting.step, spec.kind), self.hide(&trial.recording()));
+                (format!("{}-{:?}{rival}.json", setting.step, spec.kind), self.hide(&trial.recording()));
             #[allow(clippy::disallowed_methods, reason = "it is a file of the host, and none of the run")]
             rt::sim::outside(|| std::fs::write(Path::new(&directory).join(file), text)).map_err(|error| {
                 Halt::Inconclusive(format!("{RECORDINGS} names no directory that can be written to: {error}"))
