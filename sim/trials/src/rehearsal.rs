@@ -57,6 +57,8 @@ pub(crate) struct Part {
     /// Its status is that of a success, and it is a reply of GraphQL with nothing but errors.
     pub(crate) has_only_errors: bool,
     pub(crate) has_body: bool,
+    /// Its reply is a redirect, whether that was followed or not.
+    pub(crate) leads_to_a_page: bool,
     pub(crate) sets_a_cookie: bool,
     /// Its usual answer is that of a user without credentials, as that of a logout is.
     pub(crate) is_like_a_refusal: bool,

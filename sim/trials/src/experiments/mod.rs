@@ -87,6 +87,7 @@ async fn visit(
             status: answer.status,
             failure: failure.map(|it| it.1),
             has_only_errors,
+            leads_to_a_page: answer.location.is_some(),
             has_body: !answer.sent[1].is_empty(),
             sets_a_cookie: before.cookies() != walk.cookies(),
             cost,

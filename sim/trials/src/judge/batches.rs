@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 /// Of so many calls, each subset is tried. Of more, only those without the last calls, or without one.
 const MOST_FOR_SUBSETS: usize = 4;
 const MOST_CALLS: usize = 100;
+const MULTI_STATUS: u16 = 207;
 /// Each costs a run.
 const MOST_ORDERS: usize = 24;
 
@@ -54,6 +55,7 @@ fn split(request: &Request, answer: &Answer) -> Option<Split> {
         with(&body)
     };
     let spoiled = Some(of(items[..count - 1].iter().cloned().chain([json!({})]).collect()));
+    let spoiled = spoiled.filter(|_| answer.status != Some(MULTI_STATUS));
     Some(Split { calls: items.iter().map(|it| of(vec![it.clone()])).collect(), spoiled })
 }
 

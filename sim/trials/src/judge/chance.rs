@@ -55,12 +55,11 @@ impl Judge<'_> {
             restarts.min((RESTARTS_CALLS / self.setting.start_calls.max(1)).max(restarts / 2).max(1));
         let restarted = (1..=restarts).map(|salt| usual.varied(Variation::RestartedBefore(salt)));
         // A word that is drawn may decide which other rows there are.
-        let has_a_word = |it: &Change| it.is_only_in(|values| !values.into_iter().any(has_digit));
+        let has_a_word =
+            damage.changes.iter().any(|it| it.is_only_in(|values| !values.into_iter().any(has_digit)));
         let mut last_restarted = None;
         for varied in slow.chain(restarted) {
-            if damage.changes.is_empty()
-                || !is_in(&damage, |_| true) && !damage.changes.iter().any(has_a_word)
-            {
+            if damage.changes.is_empty() || !is_in(&damage, |_| true) && !has_a_word {
                 break;
             }
             let (mut one, other, is_slow) =

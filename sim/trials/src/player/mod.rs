@@ -136,7 +136,7 @@ impl<L: Lab> Player<'_, L> {
         let pages = self
             .rehearsal
             .reads()
-            .filter(|it| parts[step].redirects() && walk.values_for(&steps[*it]).is_some());
+            .filter(|it| parts[step].leads_to_a_page && walk.values_for(&steps[*it]).is_some());
         match pages.filter(is_a_page).min_by_key(|it| (parts[*it].may_write(), *it < step, it.abs_diff(step)))
         {
             Some(next) => ask(self.lab, &Request { is_unhurried: true, ..next.into() }, walk).await,

@@ -67,7 +67,7 @@ impl<L: Lab> Player<'_, L> {
         }
         // So may a page that writes, which is why it is loaded only once.
         if let [own, next, ..] = &parts[self.step..]
-            && own.redirects()
+            && own.leads_to_a_page
             && next.is_safe
             && !next.redirects()
             && next.may_write()
