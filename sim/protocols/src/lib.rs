@@ -5,7 +5,7 @@
 //!
 //! | module | what it holds |
 //! |---|---|
-//! | `table` | one row for each protocol |
+//! | `protocol`, `row`, `table` | a name and a row for each protocol |
 //! | `postgres`, `mysql`, `redis`, `mongodb`, `http`, `nats`, `other` | a protocol's decoder, and a store's client and dump |
 //! | [`sqlite`] | a store that is a file |
 //! | `decoder`, `stream` | what a decoder is, and what it reads from |
@@ -24,7 +24,9 @@ mod nats;
 mod other;
 pub mod pattern;
 mod postgres;
+mod protocol;
 mod redis;
+mod row;
 mod sql;
 pub mod sqlite;
 mod statement;
@@ -37,7 +39,8 @@ mod text;
 pub mod trace;
 
 pub use dialogue::Dialogue;
+pub use protocol::Protocol;
+pub use row::StoreKind;
 pub use statement::{Login, Pushed, ServerError, Statement};
-pub use table::{Protocol, StoreKind};
 pub use text::masks::Masks;
 pub use text::previews::preview;

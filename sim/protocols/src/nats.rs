@@ -3,9 +3,9 @@
 use crate::decoder::{Decoder, Said};
 use crate::http::{Headers, say_headers};
 use crate::pattern::key_pattern;
+use crate::row::{Opening, Row};
 use crate::statement::{Command, Pushed};
 use crate::stream::{Cursor, Stop, decimal};
-use crate::table::{Opening, Row};
 use std::collections::{BTreeMap, VecDeque};
 
 /// Operations that are one line.

@@ -1,8 +1,8 @@
 //! A protocol that is not known: each write is a message.
 
 use crate::decoder::{Decoder, Said};
+use crate::row::Row;
 use crate::stream::{Cursor, Stop, big_endian, first};
-use crate::table::Row;
 use crate::text::previews::size;
 use seedstorm_template::secrets::MASK;
 

@@ -10,7 +10,7 @@
 //! | `scene`, `player`, `observation` | one course of events, playing it, and what was seen |
 //! | `kinds` | one file and one row for each kind of trial |
 //! | `state`, `judge` | what an application holds and shows, and whether a scene has damaged that. Both are pure |
-//! | `trial` | plays the scenes that the judge asks for |
+//! | `spec`, `trial` | what a plan says of a trial, and playing the scenes that the judge asks for |
 //! | `finding`, `recipe` | damage in words, and as a plan for real processes |
 
 mod experiments;
@@ -24,6 +24,7 @@ mod recipe;
 mod rehearsal;
 mod review;
 mod scene;
+mod spec;
 mod state;
 mod subjects;
 mod trial;
@@ -38,6 +39,7 @@ pub use recipe::Recipe;
 pub use rehearsal::{PAUSE, Rehearsal};
 pub use review::{Mistake, Remarks, Source};
 pub use scene::{Aim, Fault, Request, Scene};
+pub use spec::TrialSpec;
 pub use state::State;
 pub use subjects::Subject;
-pub use trial::{Ending, Recording, Trial, TrialSpec};
+pub use trial::{Ending, Recording, Trial};

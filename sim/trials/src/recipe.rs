@@ -1,7 +1,7 @@
 //! A failed trial as a plan for real processes: its requests, its aim, and the values by which its damage shows. The
 //! script that carries this out belongs to `seedstorm export`.
 
-use crate::judge::{Alarm, Observations, Setting};
+use crate::judge::{Alarm, Damage, Observations, Setting};
 use crate::lab::Lab;
 use crate::observation::Observation;
 use crate::player::user::pause_of_a_poll;
@@ -38,32 +38,7 @@ impl Recipe {
         matches!(scene.fault?, Fault::Hold | Fault::Outage | Fault::LostReply | Fault::Kill).then_some(())?;
         seen.caught.is_none_or(|place| seen.events[place].act != Act::Lock).then_some(())?;
         let rehearsal = &setting.rehearsal;
-        let count = |seen: &Observation, (step, text): &(usize, String)| {
-            seen.state.count(rehearsal.name(*step), text)
-        };
-        let usual = |order: &Order| observations.of(&Scene::reference(order, Depth::Shown));
-        // Each allowed order needs a value of its own that tells it from the damage.
-        let (mut signs, mut is_decisive) =
-            (BTreeSet::new(), !damage.from_each.is_empty() && scene.listed.is_empty());
-        for (order, changes) in &damage.from_each {
-            let tells =
-                |sign: &(usize, String)| usual(order).is_some_and(|it| count(&it, sign) != count(seen, sign));
-            let own =
-                Vec::from_iter(changes.iter().flat_map(|it| values_in(rehearsal, it, lab)).filter(tells));
-            is_decisive &= !own.is_empty();
-            signs.extend(own);
-        }
-        let damaged = damage.changes.iter().filter_map(|it| rehearsal.read_of(it));
-        let mut reads = BTreeMap::from_iter(
-            damaged.chain(seen.unserved.iter().map(|it| it.0)).map(|step| (step, Vec::new())),
-        );
-        for sign in &signs {
-            let usual = usual(&damage.order).map(|it| count(&it, sign));
-            reads
-                .entry(sign.0)
-                .or_default()
-                .push(json!({ "text": sign.1, "damaged": count(seen, sign), "usual": usual }));
-        }
+        let (reads, is_decisive) = signs_of((scene, damage, seen), rehearsal, observations, lab);
         let mut requests = BTreeMap::new();
         let mut number = |request: &Request| {
             let request = Request { is_rival: false, ..request.clone() };
@@ -102,6 +77,40 @@ impl Recipe {
         });
         Some(Recipe { plan, requests, machine })
     }
+}
+
+/// By read, the values that show the damage, and whether they tell it from every order that is allowed.
+fn signs_of(
+    (scene, damage, seen): (&Scene, &Damage, &Observation),
+    rehearsal: &Rehearsal,
+    observations: &Observations,
+    lab: &impl Lab,
+) -> (BTreeMap<usize, Vec<Value>>, bool) {
+    let count =
+        |seen: &Observation, (step, text): &(usize, String)| seen.state.count(rehearsal.name(*step), text);
+    let usual = |order: &Order| observations.of(&Scene::reference(order, Depth::Shown));
+    // Each allowed order needs a value of its own that tells it from the damage.
+    let (mut signs, mut is_decisive) =
+        (BTreeSet::new(), !damage.from_each.is_empty() && scene.listed.is_empty());
+    for (order, changes) in &damage.from_each {
+        let tells =
+            |sign: &(usize, String)| usual(order).is_some_and(|it| count(&it, sign) != count(seen, sign));
+        let own = Vec::from_iter(changes.iter().flat_map(|it| values_in(rehearsal, it, lab)).filter(tells));
+        is_decisive &= !own.is_empty();
+        signs.extend(own);
+    }
+    let damaged = damage.changes.iter().filter_map(|it| rehearsal.read_of(it));
+    let mut reads = BTreeMap::from_iter(
+        damaged.chain(seen.unserved.iter().map(|it| it.0)).map(|step| (step, Vec::new())),
+    );
+    for sign in &signs {
+        let usual = usual(&damage.order).map(|it| count(&it, sign));
+        reads
+            .entry(sign.0)
+            .or_default()
+            .push(json!({ "text": sign.1, "damaged": count(seen, sign), "usual": usual }));
+    }
+    (reads, is_decisive)
 }
 
 /// What the script knows of a step. It has only the requests that are `needed`.

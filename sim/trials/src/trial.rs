@@ -9,28 +9,14 @@ use crate::observation::Observation;
 use crate::player::Player;
 use crate::recipe::Recipe;
 use crate::scene::{Depth, Scene};
+use crate::spec::TrialSpec;
 use seedstorm_load::walk::Walk;
 use seedstorm_plan::TrialKind;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use std::collections::BTreeSet;
 
 /// One page may have hundreds of lists that differ for one reason.
 const MOST_NAMED: usize = 5;
-
-/// The fields of the fault `flow_trial`.
-#[derive(Clone, Serialize, Deserialize)]
-pub struct TrialSpec {
-    /// What happens to the step.
-    pub kind: TrialKind,
-    /// Its rival, if that is another step.
-    pub other: Option<usize>,
-    /// The scene that comes first.
-    pub at: Option<String>,
-    /// An earlier run has seen that the damage of that scene repeats and lasts.
-    pub is_confirmed: bool,
-    /// It aims at every statement, and always sends the reads.
-    pub is_thorough: bool,
-}
 
 /// How a trial has ended.
 pub enum Ending {

@@ -20,7 +20,7 @@ mod websocket;
 pub(crate) use headers::{Headers, say_headers};
 pub(crate) use repetition::idempotency_key;
 
-use crate::table::{Opening, Row};
+use crate::row::{Opening, Row};
 
 pub(crate) const ONE: Row =
     Row { recognises: is_one, decoder: |_| Box::<one::Http1>::default(), has_statements: true, store: None };

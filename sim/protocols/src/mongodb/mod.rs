@@ -10,9 +10,9 @@ mod dump;
 
 use crate::Protocol;
 use crate::decoder::{Decoder, Said};
+use crate::row::{Row, StoreKind};
 use crate::statement::{Command, Control, Login, Pushed, Session, UNKNOWN};
 use crate::stream::{Cursor, Stop, first, little_endian, take_string};
-use crate::table::{Row, StoreKind};
 use serde_json::{Map, Value};
 
 const HEAD_BYTES: u64 = 16;

@@ -9,10 +9,10 @@ mod dump;
 
 use crate::Protocol;
 use crate::decoder::{Decoder, Said};
+use crate::row::{Row, StoreKind};
 use crate::sql::{Dialect, Script, text as sql};
 use crate::statement::{Control, Login};
 use crate::stream::{Cursor, Stop, first, little_endian, take_string, text};
-use crate::table::{Row, StoreKind};
 use crate::text::line::ROOM;
 use seedstorm_template::secrets::MASK;
 use std::collections::{BTreeMap, VecDeque};

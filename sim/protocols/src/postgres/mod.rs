@@ -17,9 +17,9 @@ mod requests;
 mod values;
 
 use crate::decoder::{Decoder, Said};
+use crate::row::{Row, StoreKind};
 use crate::sql::Script;
 use crate::stream::{Cursor, Stop, big_endian};
-use crate::table::{Row, StoreKind};
 use std::collections::{BTreeMap, VecDeque};
 
 /// What a first message has in the place of a version.

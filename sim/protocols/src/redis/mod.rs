@@ -11,9 +11,9 @@ mod dump;
 
 use crate::decoder::{Decoder, Said};
 use crate::pattern::key_pattern;
+use crate::row::{Opening, Row, StoreKind};
 use crate::statement::Pushed;
 use crate::stream::{Cursor, Stop, decimal, first};
-use crate::table::{Opening, Row, StoreKind};
 use crate::text::line::Line;
 use crate::text::previews::as_text;
 use seedstorm_template::secrets::is_secret;

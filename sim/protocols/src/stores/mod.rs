@@ -2,10 +2,12 @@
 //!
 //! | module | what it holds |
 //! |---|---|
+//! | `dump` | what each kind of store implements |
 //! | `table` | tables, their values, and why there are none |
 //! | `wire` | the connection of a client |
 //! | `passwords` | where a configuration has passwords |
 
+mod dump;
 mod passwords;
 pub(crate) mod table;
 #[cfg(test)]
@@ -14,6 +16,7 @@ mod wire;
 
 pub use crate::postgres::client as postgres;
 pub use crate::redis::client as redis;
+pub(crate) use dump::{Connect, Dump, Reading};
 pub use passwords::passwords_in;
 pub use table::{Contents, StoreError, Table};
 pub use wire::{ClientError, LARGEST_REPLY, Socket, Wire};
@@ -22,31 +25,8 @@ use crate::Login;
 use futures::future::BoxFuture;
 use std::io;
 
-pub(crate) type Reading<'a, T> = BoxFuture<'a, Result<T, ClientError>>;
-/// Logs in.
-pub(crate) type Connect = fn(Wire, Login) -> Reading<'static, Box<dyn Dump>>;
 /// Opens a connection to a store's server.
 pub type Dial = Box<dyn Fn() -> BoxFuture<'static, io::Result<Box<dyn Socket>>> + Send + Sync>;
-
-/// A connection over which all of a store can be read.
-pub(crate) trait Dump: Send {
-    fn contents(&mut self) -> Reading<'_, Contents>;
-
-    /// Advances every counter of ids that the server keeps.
-    fn burn_ids(&mut self, _count: u32) -> Reading<'_, ()> {
-        Box::pin(async { Ok(()) })
-    }
-
-    /// Deletes the keys of a pattern, in a store that has keys.
-    fn lose<'a>(&'a mut self, _pattern: &'a str) -> Reading<'a, ()> {
-        Box::pin(async { Ok(()) })
-    }
-
-    /// The database that the application most likely uses, for a login that names none and needs one.
-    fn likeliest_database(&mut self) -> Reading<'_, Option<String>> {
-        Box::pin(async { Ok(None) })
-    }
-}
 
 /// A server, and a login that works there. It has no `Debug`: it holds a password.
 pub struct Store {

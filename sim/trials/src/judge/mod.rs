@@ -271,26 +271,14 @@ impl<'a> Judge<'a> {
             _ => None,
         };
         if let Some(restart) = restart.filter(|_| !shown.changes.is_empty()) {
-            let done = self.reference(&scene.requests, Depth::Shown)?;
-            if done.is_logged_out && !self.reference(&[], Depth::Shown)?.is_logged_out {
-                return Err(Stop::Unchecked("it logs the user out, and no step logs in again".into()));
-            }
-            let mut effect = self.nearest(done, nothing, &is_shown)?;
-            if !self.rehearsal().writes(self.setting.step) {
-                effect = self.without_noise_of_reads(done, nothing.0, &effect)?;
-            }
-            self.vary(&scene.requests, Depth::Shown, restart)?;
+            let lost = self.lost_in_any_restart(&scene, restart)?;
             shown = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
-            if shown.changes.is_empty()
-                && !effect.changes.is_empty()
-                && self.nearest(done, nothing, &is_shown)?.changes.is_empty()
-            {
-                let why = "after a restart its reads are logged out, and no step logs in again";
-                return if seen.is_logged_out && !done.is_logged_out {
-                    Err(Stop::Unchecked(why.into()))
-                } else {
-                    alarm(Flaw::Volatile, effect)
-                };
+            if let Some(effect) = lost.filter(|_| shown.changes.is_empty()) {
+                if seen.is_logged_out && !self.reference(&scene.requests, Depth::Shown)?.is_logged_out {
+                    let why = "after a restart its reads are logged out, and no step logs in again";
+                    return Err(Stop::Unchecked(why.into()));
+                }
+                return alarm(Flaw::Volatile, effect);
             }
         }
         let mut orders = orders.to_vec();
@@ -322,6 +310,22 @@ impl<'a> Judge<'a> {
         }
         let flaw = if is_undone { Flaw::Lost } else { Flaw::Lasting };
         self.confirm(Alarm { scene, flaw, damage: shown }, &orders)
+    }
+
+    /// Masks what an orderly restart changes. If that is all that the step shows, it gives that.
+    fn lost_in_any_restart(&mut self, scene: &Scene, restart: Variation) -> Asked<Option<Damage>> {
+        let (done, nothing) =
+            (self.reference(&scene.requests, Depth::Shown)?, (&[Vec::new()][..], Depth::Shown));
+        if done.is_logged_out && !self.reference(&[], Depth::Shown)?.is_logged_out {
+            return Err(Stop::Unchecked("it logs the user out, and no step logs in again".into()));
+        }
+        let mut effect = self.nearest(done, nothing, &is_shown)?;
+        if !self.rehearsal().writes(self.setting.step) {
+            effect = self.without_noise_of_reads(done, nothing.0, &effect)?;
+        }
+        self.vary(&scene.requests, Depth::Shown, restart)?;
+        let is_masked = self.nearest(done, nothing, &is_shown)?.changes.is_empty();
+        Ok(Some(effect).filter(|it| is_masked && !it.changes.is_empty()))
     }
 
     /// Whether the reads after an order stay the same if these keys or files are deleted.

@@ -3,7 +3,7 @@
 use super::{Alarm, Asked, Damage, Flaw, Judge, Seen, allowed, is_shown, is_stored, overlaps};
 use crate::observation::Observation;
 use crate::player::is_promised;
-use crate::scene::{Depth, Fault, Order, Scene};
+use crate::scene::{Depth, Fault, Order, Request, Scene};
 use crate::state::{Change, Source, has_date, split_number};
 use seedstorm_protocols::pattern::{MASK, has_digit};
 use seedstorm_protocols::trace::Event;
@@ -53,13 +53,7 @@ impl Judge<'_> {
                 }
             }
         }
-        // The user may never have got the credential that the step gives.
-        let may_lack_a_login = !self.reference(&[], Depth::Shown)?.is_logged_out
-            || again.iter().any(|it| self.rehearsal().parts[it.step].sets_a_cookie);
-        let is_kept_out = after.is_logged_out && may_lack_a_login
-            || again.iter().zip(&after.retries).any(|(it, answer)| {
-                self.rehearsal().is_turned_away(it.step, answer) && answer.status != Some(403)
-            });
+        let is_kept_out = self.is_kept_out(&again, &after)?;
         let must_wait =
             after.retries.iter().all(|it| it.status.is_none_or(|status| NOT_NOW.contains(&status)));
         if left.changes.is_empty() || is_kept_out || is_unseen && must_wait {
@@ -87,6 +81,17 @@ impl Judge<'_> {
             return alarm(Flaw::BestEffort, left);
         }
         self.confirm(Alarm { scene: retried, flaw: Flaw::Lasting, damage: left }, &orders)
+    }
+
+    /// Whether the retries or the reads after them were refused for want of a login.
+    fn is_kept_out(&self, again: &[Request], after: &Observation) -> Asked<bool> {
+        // The user may never have got the credential that the step gives.
+        let may_lack_a_login = !self.reference(&[], Depth::Shown)?.is_logged_out
+            || again.iter().any(|it| self.rehearsal().parts[it.step].sets_a_cookie);
+        Ok(after.is_logged_out && may_lack_a_login
+            || again.iter().zip(&after.retries).any(|(it, answer)| {
+                self.rehearsal().is_turned_away(it.step, answer) && answer.status != Some(403)
+            }))
     }
 
     /// Whether the retry has made the same new rows as a reference run, but with the next number or another code.

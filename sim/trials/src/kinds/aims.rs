@@ -5,7 +5,7 @@ use crate::judge::{Asked, Judge};
 use crate::player::is_promised;
 use crate::rehearsal::Rehearsal;
 use crate::scene::{Aim, Fault, Order, Scene};
-use crate::trial::TrialSpec;
+use crate::spec::TrialSpec;
 use seedstorm_protocols::trace::{Act, Event};
 
 /// Of one request, in a first trial and in a thorough one.

@@ -4,7 +4,7 @@ use super::{Kind, Named, once};
 use crate::judge::{Alarm, Asked, Flaw, Judge};
 use crate::observation::Observation;
 use crate::scene::{Depth, Request, Scene, Variation};
-use crate::trial::TrialSpec;
+use crate::spec::TrialSpec;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 

@@ -3,7 +3,7 @@
 use super::{Kind, Named, once};
 use crate::judge::{Alarm, Asked, Flaw, Judge};
 use crate::scene::{Fault, Request, Scene, Variation};
-use crate::trial::TrialSpec;
+use crate::spec::TrialSpec;
 
 pub(super) const KIND: Kind = Kind {
     technique: "durability",

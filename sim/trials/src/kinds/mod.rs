@@ -5,8 +5,8 @@ mod aims;
 
 use crate::judge::{Alarm, Asked, Judge};
 use crate::scene::Scene;
+use crate::spec::TrialSpec;
 use crate::subjects::Subject;
-use crate::trial::TrialSpec;
 use seedstorm_plan::TrialKind;
 
 macro_rules! table {

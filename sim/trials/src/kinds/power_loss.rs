@@ -3,7 +3,7 @@
 use super::{Kind, Named, by_its_state, once};
 use crate::judge::{Asked, Judge};
 use crate::scene::{Fault, Scene};
-use crate::trial::TrialSpec;
+use crate::spec::TrialSpec;
 
 /// Each takes all unsynced writes of a file one time in two.
 const POWER_LOSSES: u64 = 4;

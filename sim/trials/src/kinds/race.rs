@@ -6,7 +6,7 @@ use crate::observation::{Answer, Observation};
 use crate::rehearsal::Touch;
 use crate::scene::{Fault, Request, Scene, Variation};
 use crate::subjects::Subject;
-use crate::trial::TrialSpec;
+use crate::spec::TrialSpec;
 use seedstorm_protocols::pattern::{is_random, replace_words};
 
 pub(super) const KIND: Kind = Kind { technique: "races", checker: "serializability", turns, scenes, judge };

@@ -1,0 +1,30 @@
+//! What a kind of store has to offer, so that it can be read.
+
+use super::table::Contents;
+use super::wire::{ClientError, Wire};
+use crate::Login;
+use futures::future::BoxFuture;
+
+pub(crate) type Reading<'a, T> = BoxFuture<'a, Result<T, ClientError>>;
+/// Logs in.
+pub(crate) type Connect = fn(Wire, Login) -> Reading<'static, Box<dyn Dump>>;
+
+/// A connection over which all of a store can be read.
+pub(crate) trait Dump: Send {
+    fn contents(&mut self) -> Reading<'_, Contents>;
+
+    /// Advances every counter of ids that the server keeps.
+    fn burn_ids(&mut self, _count: u32) -> Reading<'_, ()> {
+        Box::pin(async { Ok(()) })
+    }
+
+    /// Deletes the keys of a pattern, in a store that has keys.
+    fn lose<'a>(&'a mut self, _pattern: &'a str) -> Reading<'a, ()> {
+        Box::pin(async { Ok(()) })
+    }
+
+    /// The database that the application most likely uses, for a login that names none and needs one.
+    fn likeliest_database(&mut self) -> Reading<'_, Option<String>> {
+        Box::pin(async { Ok(None) })
+    }
+}
