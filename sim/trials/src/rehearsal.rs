@@ -57,6 +57,9 @@ pub(crate) struct Part {
     /// Its status is that of a success, and it is a reply of GraphQL with nothing but errors.
     pub(crate) has_only_errors: bool,
     pub(crate) has_body: bool,
+    /// Those of its reply.
+    #[serde(default)]
+    pub(crate) columns: BTreeSet<String>,
     /// Its reply is a redirect, whether that was followed or not.
     pub(crate) leads_to_a_page: bool,
     pub(crate) sets_a_cookie: bool,

@@ -56,7 +56,13 @@ impl Rehearsal {
             .iter()
             .filter(|it| self.is_news(it) && (self.is_a_write(it) || self.is_in_a_data_file(it)));
         let path = without_numbers(part.path.split('?').next().unwrap_or_default());
-        (&part.method, path, stored.cloned().collect(), writes.map(|it| it.shape()).collect())
+        let (stored, mut shapes) =
+            (Footprint::from_iter(stored.cloned()), BTreeSet::from_iter(writes.map(|it| it.shape())));
+        // All steps change a file of unknown content alike, so only their replies tell them apart.
+        if stored.is_empty() && !part.is_safe {
+            shapes.extend(part.columns.iter().map(String::as_str));
+        }
+        (&part.method, path, stored, shapes)
     }
 
     /// The name of the first step with the same route that does the same. It tells causes apart.

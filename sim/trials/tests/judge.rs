@@ -33,7 +33,7 @@ fn assert_only_the_bug_fails([bug, twin]: [Value; 2], checker: &str, words: &str
 
 #[test]
 fn a_lost_update_fails_and_a_time_spent_on_waiting_does_not() {
-    assert_only_the_bug_fails(pair!("lost-update"), "serializability", "is 30, not 60");
+    assert_only_the_bug_fails(pair!("lost-update"), "serializability", "what no serial order does");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! A client of PostgreSQL that sends simple queries.
 
 use crate::Login;
-use crate::stores::{ClientError, Wire};
+use crate::stores::wire::{ClientError, Wire};
 use bytes::BytesMut;
 use fallible_iterator::FallibleIterator;
 use postgres_protocol::authentication::md5_hash;

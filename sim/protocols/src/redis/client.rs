@@ -1,7 +1,7 @@
 //! A client of Redis, in RESP2.
 
 use crate::Login;
-use crate::stores::{ClientError, Wire};
+use crate::stores::wire::{ClientError, Wire};
 use bytes::{Buf, BytesMut};
 use redis_protocol::resp2::types::{OwnedFrame, Resp2Frame};
 use redis_protocol::resp2::{decode::decode, encode::encode};

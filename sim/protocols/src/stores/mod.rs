@@ -12,7 +12,7 @@ mod passwords;
 pub(crate) mod table;
 #[cfg(test)]
 mod tests;
-mod wire;
+pub(crate) mod wire;
 
 pub use crate::postgres::client as postgres;
 pub use crate::redis::client as redis;

@@ -88,6 +88,7 @@ async fn visit(
             failure: failure.map(|it| it.1),
             has_only_errors,
             leads_to_a_page: answer.location.is_some(),
+            columns: answer.columns().into_iter().cloned().collect(),
             has_body: !answer.sent[1].is_empty(),
             sets_a_cookie: before.cookies() != walk.cookies(),
             cost,

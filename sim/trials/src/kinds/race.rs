@@ -8,6 +8,7 @@ use crate::scene::{Fault, Request, Scene, Variation};
 use crate::subjects::Subject;
 use crate::spec::TrialSpec;
 use seedstorm_protocols::pattern::{is_random, replace_words};
+use seedstorm_protocols::trace::Act;
 
 pub(super) const KIND: Kind = Kind { technique: "races", checker: "serializability", turns, scenes, judge };
 
@@ -46,6 +47,15 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Named>> {
 fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let (damage, scene) = (judge.judge(scene)?, scene.at(judge.memory.depth));
     let seen = judge.see(&scene)?;
+    // A lock in memory cannot be heard, so nothing can aim at the gap between two sections that it guards.
+    let (rehearsal, held) = (judge.rehearsal(), seen.caught.map(|place| &seen.events[place]));
+    if held.is_some_and(|it| it.file().is_some() && it.act != Act::Sync && rehearsal.sqlite_of(it).is_none())
+        && scene.aim.as_ref().is_some_and(|it| it.nth > 1)
+        && seen.answers[1].at_ns > seen.released_ns
+    {
+        let name = rehearsal.name(scene.requests[0].step);
+        judge.memory.omissions.insert(format!("`{name}` is unchecked between two of its writes, since a lock keeps rivals out of both"));
+    }
     let flaw = match server_error(judge, &scene, &seen)? {
         None if damage.is_none() && are_both_accepted(judge, &scene, &seen)? => Some(Flaw::BothAccepted),
         error => error.map(Flaw::ServerError),

@@ -35,7 +35,8 @@ fn add_row(all: &mut Vec<(String, Row)>, list: String, value: &Value) {
             }
             Value::Object(fields) => {
                 for (key, value) in fields {
-                    if key.starts_with(|it: char| it.is_ascii_digit()) || is_random(key) {
+                    let is_a_number = |text: &str| text.starts_with(|it: char| it.is_ascii_digit());
+                    if key.split(['-', ':']).any(is_a_number) || is_random(key) {
                         add_row(all, inner(), &json!({ "(key)": key, "value": value }));
                     } else {
                         ahead.push((joined(&name, key), value));
