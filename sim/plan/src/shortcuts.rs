@@ -24,7 +24,22 @@ pub const SETTLED_MS: Knob = Knob {
     about: "The load ends early when all faults have struck, or when none has for so long",
 };
 
+/// It marks a first trial of a flow. A run reads it when its own seed would take over.
+pub const AIMS: Knob = Knob {
+    name: "aims",
+    low: 1,
+    high: 3,
+    about: "A trial that names no aim takes its likeliest ones (1), the others (2), or all (3)",
+};
+
 impl Plan {
+    /// The seed that takes over after the past. First trials all have the same one, so that those of one step share
+    /// their reference runs.
+    #[doc(hidden)]
+    pub fn seed_after_its_past(&self) -> u64 {
+        self.past().filter(|_| self.has(&AIMS)).map_or(self.seed, |past| !past.boot_seed)
+    }
+
     /// For a short trial: the time of the load from which it may end, and the calm that ends it. A plan that has lost
     /// its aimed faults is none, since it would have no load at all.
     #[doc(hidden)]

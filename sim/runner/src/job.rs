@@ -1,11 +1,12 @@
 //! A campaign with progress bars, and its report.
 
-use crate::progress::timed_bar;
+use crate::progress::{SeedsBar, timed_bar};
 pub use crate::progress::{bar, endless_bar};
 use crate::report_files::{finish, prepare};
 use reports::model::{DetectionScore, Report, SeedResult, SeedVerdict, SimulationReport};
+use reports::record::Swept;
 use reports::verdict::Verdict;
-use seedstorm::campaign::{self, Campaign, SweepOptions, failure_files};
+use seedstorm::campaign::{self, Campaign, SweepOptions, Wishes, failure_files};
 use seedstorm::scenario::results::laws;
 use seedstorm_console::{CancelToken, eprintln};
 use std::collections::BTreeSet;
@@ -48,13 +49,18 @@ impl JobOptions {
 
 /// Sweeps, with a bar on standard error, and shrinks what fails if that is wanted.
 pub fn simulate(options: &SweepOptions, shrink: bool, cancel: &CancelToken) -> Report {
-    simulate_until(options, shrink, cancel, |_| false)
+    simulate_until(options, (shrink, Wishes::default()), cancel, |_| false)
 }
 
-/// The same, where a seed may be the last.
+/// How far the trials of flows have come in a report, if it has any.
+pub(crate) fn swept_in(report: &Report) -> Option<Swept> {
+    Some(report.simulation.as_ref()?.record().search.swept).filter(|it| !it.is_empty())
+}
+
+/// The same as [`simulate`], where a seed may be the last.
 pub(crate) fn simulate_until(
     options: &SweepOptions,
-    shrink: bool,
+    (shrink, wishes): (bool, Wishes),
     cancel: &CancelToken,
     is_last: impl Fn(&SeedResult) -> bool,
 ) -> Report {
@@ -62,7 +68,10 @@ pub(crate) fn simulate_until(
     // It also ends seeds that are under way.
     let options = SweepOptions { cancel: cancel.clone().flag(), ..options.clone() };
     let campaign = if shrink { Campaign::new(&options).learning() } else { Campaign::new(&options) };
-    let mut simulation = sweep_with_progress(&campaign, &options, &is_last);
+    let progress = SeedsBar::new(&options, wishes.ends_with_the_sweep);
+    let listener = progress.clone();
+    let campaign = campaign.with_trials(wishes, move |news| listener.hear(news));
+    let mut simulation = sweep_with_progress(&campaign, (&options, &progress), &is_last);
     if shrink {
         let bar = endless_bar("runs");
         bar.set_message("looking into failures");
@@ -78,11 +87,10 @@ pub(crate) fn simulate_until(
 
 fn sweep_with_progress(
     campaign: &Campaign<'_>,
-    options: &SweepOptions,
+    (options, bar): (&SweepOptions, &SeedsBar),
     is_last: impl Fn(&SeedResult) -> bool,
 ) -> SimulationReport {
     let mut has_stopped = false;
-    let bar = options.lasts.map_or_else(|| bar(options.seeds), |lasts| timed_bar("seeds", lasts));
     let (mut violated, mut faults, mut known, mut invariants) = (0, 0, 0, BTreeSet::new());
     let done = |_: &_, result: &SeedResult| {
         match result.verdict {
@@ -98,12 +106,10 @@ fn sweep_with_progress(
                 first.judge,
                 first.evidence.lines().next().unwrap_or_default()
             );
-            // A hidden bar would keep it to itself, and a job may be killed before its report.
-            if bar.is_hidden() { eprintln!("{news}") } else { bar.println(news) }
+            bar.say(&news);
         }
         let known = if known > 0 { format!(", {known} known") } else { String::new() };
-        bar.set_message(format!("{violated} failed, {faults} without result{known}"));
-        bar.inc(1);
+        bar.count_a_seed(format!("{violated} failed, {faults} without result{known}"));
         has_stopped |= is_last(result) && !options.cancel.swap(true, Ordering::Relaxed);
     };
     let mut report = campaign.sweep(done);
@@ -112,7 +118,7 @@ fn sweep_with_progress(
         options.cancel.store(false, Ordering::Relaxed);
         report.seeds_requested = report.ran();
     }
-    bar.finish_and_clear();
+    bar.finish();
     report
 }
 

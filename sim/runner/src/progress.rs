@@ -1,9 +1,11 @@
 //! How far a long command has come: a bar in a terminal, and a plain line now and then in a log.
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
-use seedstorm::campaign::status;
+use parking_lot::Mutex;
+use seedstorm::campaign::{News, SweepOptions, status};
 use seedstorm_console::eprintln;
 use std::io::IsTerminal;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// Between two lines in a log. A command that takes less prints none.
@@ -16,6 +18,8 @@ enum End {
     Count(u64),
     /// After this time, or sooner.
     Time(Duration),
+    /// After as many pieces as the bar is long, which is learned on the way.
+    Estimated,
     Unknown,
 }
 
@@ -39,6 +43,64 @@ pub fn endless_bar(what: &str) -> ProgressBar {
 /// A bar for as many seeds or plans as fit into a time.
 pub(crate) fn timed_bar(what: &str, lasts: Duration) -> ProgressBar {
     Work { pieces: what.into(), end: End::Time(lasts) }.show()
+}
+
+/// The bar of a campaign's seeds. If that ends with the sweep of a flow, it counts aims instead.
+#[derive(Clone)]
+pub(crate) struct SeedsBar {
+    bar: ProgressBar,
+    counts_aims: bool,
+    /// What it says of the seeds, and of the aims if it does not count them.
+    message: Arc<Mutex<[String; 2]>>,
+}
+
+impl SeedsBar {
+    pub(crate) fn new(options: &SweepOptions, counts_aims: bool) -> Self {
+        let bar = match options.lasts {
+            Some(lasts) => timed_bar("seeds", lasts),
+            None if counts_aims => Work { pieces: "aims".into(), end: End::Estimated }.show(),
+            None => bar(options.seeds),
+        };
+        SeedsBar { bar, counts_aims, message: Arc::default() }
+    }
+
+    pub(crate) fn hear(&self, news: News<'_>) {
+        match news {
+            News::Unconfirmed(words) => self.say(&format!("unconfirmed: {words}")),
+            News::Aims(done, all) if self.counts_aims => {
+                self.bar.set_length(all);
+                self.bar.set_position(done);
+                // The boot says nothing about the time that aims take.
+                if done == 0 {
+                    self.bar.reset_eta();
+                }
+            }
+            News::Aims(done, all) if done < all => self.set(1, format!("{done} of the sweep's {all} aims")),
+            News::Aims(..) => self.set(1, String::new()),
+        }
+    }
+
+    /// A hidden bar would keep it to itself, and a job may be killed before its report.
+    pub(crate) fn say(&self, line: &str) {
+        if self.bar.is_hidden() { eprintln!("{line}") } else { self.bar.println(line) }
+    }
+
+    pub(crate) fn count_a_seed(&self, message: String) {
+        self.set(0, message);
+        self.bar.inc(u64::from(!self.counts_aims));
+    }
+
+    fn set(&self, place: usize, words: String) {
+        let mut message = self.message.lock();
+        message[place] = words;
+        self.bar.set_message(
+            Vec::from_iter(message.iter().map(String::as_str).filter(|it| !it.is_empty())).join("; "),
+        );
+    }
+
+    pub(crate) fn finish(&self) {
+        self.bar.finish_and_clear();
+    }
 }
 
 /// Shows work that has nothing to count, such as one long run, until it is dropped.
@@ -104,8 +166,8 @@ impl Work {
     fn drawn(&self) -> ProgressBar {
         let pieces = &self.pieces;
         let (length, template) = match self.end {
-            End::Count(all) => (
-                all,
+            End::Count(_) | End::Estimated => (
+                if let End::Count(all) = self.end { all } else { 0 },
                 format!(
                     "{{msg:32}} [{{bar:40}}] {{pos}}/{{len}} {pieces}, {{per_sec}}, {{eta}} left{{boot}}"
                 ),
@@ -137,7 +199,16 @@ impl Work {
 
     fn log(self, bar: &ProgressBar, interval: Duration, say: impl Fn(String) + Send + 'static) {
         every(interval, bar, move |bar| {
-            say(self.line(bar.position(), bar.elapsed(), &bar.message(), doing(bar.position())));
+            let end = match (self.end, bar.length()) {
+                (End::Estimated, Some(all)) => End::Count(all),
+                (end, _) => end,
+            };
+            say(Work { pieces: self.pieces.clone(), end }.line(
+                bar.position(),
+                bar.elapsed(),
+                &bar.message(),
+                doing(bar.position()),
+            ));
         });
     }
 
@@ -149,14 +220,14 @@ impl Work {
             doing.or_else(|| (done == 0 && message.is_empty()).then(|| "the system is starting".into())),
         );
         match self.end {
-            End::Count(all) if done > 0 => {
+            End::Count(all) if (1..all).contains(&done) => {
                 let left = elapsed.as_secs_f64() * all.saturating_sub(done) as f64 / done as f64;
                 let left = Duration::try_from_secs_f64(left).unwrap_or(Duration::MAX);
                 parts.push(format!("about {} left", rounded(left)));
             }
             End::Time(lasts) if elapsed < lasts => parts.push(format!("{} left", rounded(lasts - elapsed))),
             End::Time(_) => parts.push("the last runs are ending".into()),
-            End::Count(_) | End::Unknown => {}
+            End::Count(_) | End::Estimated | End::Unknown => {}
         }
         format!("progress: {}", parts.join("; "))
     }

@@ -3,6 +3,24 @@
 use seedstorm_plan::TrialKind;
 use serde::{Deserialize, Serialize};
 
+/// Which of its aims a trial takes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Aims {
+    /// Those that the trace makes likeliest.
+    Likeliest,
+    /// The rest.
+    Others,
+    /// Both.
+    #[default]
+    All,
+}
+
+impl Aims {
+    pub(crate) fn include(self, is_likely: bool) -> bool {
+        self == Aims::All || is_likely == (self == Aims::Likeliest)
+    }
+}
+
 /// The fields of the fault `flow_trial`.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct TrialSpec {
@@ -16,4 +34,10 @@ pub struct TrialSpec {
     pub is_confirmed: bool,
     /// It aims at every statement, and always sends the reads.
     pub is_thorough: bool,
+    /// Which aims it takes.
+    #[serde(default)]
+    pub aims: Aims,
+    /// It only suspects: it leaves out the dear experiments that tell damage from noise, and the restart and the day.
+    #[serde(default)]
+    pub is_scouting: bool,
 }

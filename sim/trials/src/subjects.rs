@@ -3,6 +3,7 @@
 use crate::lab::Asset;
 use crate::rehearsal::{Effect, Footprint, Part, Rehearsal};
 use seedstorm_protocols::pattern::without_numbers;
+use seedstorm_protocols::trace::Act;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,6 +27,8 @@ pub struct Subject {
     pub can_wait: bool,
     /// In system calls.
     pub cost: u64,
+    /// A [`fingerprint`] of its name, its statements and what they change.
+    pub trace: u64,
     /// All that it does is to log in.
     pub(crate) is_login: bool,
     /// It gets the user a credential. A session may be lost in a fault, but has to work at once.
@@ -41,6 +44,11 @@ pub struct Subject {
 
 /// Requests on one route are the same action if they change the same things with the same statements.
 type Action<'r> = (&'r str, String, Footprint, BTreeSet<&'r str>);
+
+/// A hash that is the same in every build and on every host.
+pub fn fingerprint(value: &impl Serialize) -> u64 {
+    xxhash_rust::xxh3::xxh3_64(&serde_json::to_vec(value).unwrap_or_default())
+}
 
 fn route(part: &Part) -> &str {
     let numbered = part.name.rsplit_once(" #").filter(|(_, number)| number.parse::<u32>().is_ok());
@@ -63,6 +71,15 @@ impl Rehearsal {
             shapes.extend(part.columns.iter().map(String::as_str));
         }
         (&part.method, path, stored, shapes)
+    }
+
+    /// How often a file is written depends on how full it is, so only the statements count in their order.
+    fn trace(&self, step: usize) -> u64 {
+        let part = &self.parts[step];
+        let statements = part.own.iter().filter(|it| self.is_news(it) && it.file().is_none());
+        let statements = Vec::from_iter(statements.map(|it| (it.shape(), it.statement.commits)));
+        let locks = part.own.iter().filter(|it| it.act == Act::Lock).count();
+        fingerprint(&(&part.name, self.action(step), statements, locks, &part.columns))
     }
 
     /// The name of the first step with the same route that does the same. It tells causes apart.
@@ -123,6 +140,7 @@ impl Rehearsal {
                     false => is_any_data_seen,
                 },
                 cost: part.cost,
+                trace: self.trace(step),
                 is_login: part.effect == Effect::LogsIn,
                 gives_a_credential: self.login_before(step + 1).last() == Some(&step),
                 is_silent: part.effect == Effect::Unknown

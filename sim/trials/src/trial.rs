@@ -3,7 +3,7 @@
 
 use crate::finding::{Finding, Wording};
 use crate::judge::{Alarm, Asked, Judge, Memory, Observations, Setting, Stop};
-use crate::kinds::{self, Named};
+use crate::kinds;
 use crate::lab::Lab;
 use crate::observation::Observation;
 use crate::player::Player;
@@ -18,9 +18,12 @@ use std::collections::BTreeSet;
 /// One page may have hundreds of lists that differ for one reason.
 const MOST_NAMED: usize = 5;
 
+/// A scene, with the words that a case has for it in `at`.
+type Named = (String, Scene);
+
 /// How a trial has ended.
 pub enum Ending {
-    /// It has had so many scenes, and none has failed.
+    /// It has so many aims, and none that it has taken has failed.
     Passed(usize),
     /// The scene of this name has failed.
     Failed(String, Box<Finding>, Option<Recipe>),
@@ -45,16 +48,19 @@ pub(crate) async fn answer<L: Lab, T>(
             Err(Stop::Unchecked(why)) => return Err(Ending::Unchecked(why)),
             Err(Stop::Needs(scene)) => scene,
         };
-        match player
-            .lab
-            .fork(async { Box::pin(player.play(&scene)).await.ok() })
-            .await
-            .map_err(Ending::NoFork)?
-            .flatten()
-        {
-            Some(seen) => observations.add(*scene, seen),
-            None => return Err(Ending::Trouble(scene, None)),
+        let (lab, is_a_reference) = (player.lab, scene.fault.is_none());
+        if let Some(seen) = is_a_reference.then(|| lab.recall(&scene)).flatten() {
+            observations.add(*scene, seen);
+            continue;
         }
+        let played = lab.fork(async { Box::pin(player.play(&scene)).await.ok() }).await;
+        let Some(seen) = played.map_err(Ending::NoFork)?.flatten() else {
+            return Err(Ending::Trouble(scene, None));
+        };
+        if is_a_reference {
+            lab.note(&scene, &seen);
+        }
+        observations.add(*scene, seen);
     }
 }
 
@@ -80,9 +86,10 @@ impl TrialSpec {
             return Err(Stop::Unchecked("it has failed in its reference run".into()));
         }
         judge.memory.sent = alone.sent.concat();
-        let mut scenes = Vec::from_iter(
-            (kind.scenes)(&mut judge, self)?.into_iter().map(|(at, scene)| (hide(&at), scene)),
-        );
+        let all = (kind.scenes)(&mut judge, self)?;
+        judge.memory.aims = all.len();
+        let own = all.into_iter().filter(|it| self.aims.include(it.is_likely));
+        let mut scenes = Vec::from_iter(own.map(|it| (hide(&it.at), it.scene)));
         scenes.sort_by_key(|(at, _)| Some(at) != self.at.as_ref());
         Ok((scenes, judge.memory))
     }
@@ -96,6 +103,7 @@ impl TrialSpec {
     ) -> Asked<(Vec<Alarm>, Memory)> {
         let mut judge = Judge::new(setting, observations, memory.clone());
         judge.memory.is_confirmed = self.is_confirmed && self.at.as_ref() == Some(at);
+        judge.memory.is_scouting = self.is_scouting;
         let alarms = kinds::row(self.kind).map_or(Ok(Vec::new()), |kind| (kind.judge)(&mut judge, scene))?;
         Ok((alarms, judge.memory))
     }
@@ -194,7 +202,12 @@ impl<'a, L: Lab> Trial<'a, L> {
                 }
             }
         }
-        Ok(Ending::Passed(scenes.len()))
+        Ok(Ending::Passed(self.aims()))
+    }
+
+    /// How many aims it has, also those that it leaves to another trial.
+    pub fn aims(&self) -> usize {
+        self.memory.aims
     }
 
     /// Plays a scene in the run itself.

@@ -30,6 +30,6 @@ pub use offer::{Offer, quoted};
 pub use run::{
     AbnormalEnd, Check, DIFFERENCE, Excuse, Finding, NoResult, Obstacle, PlannedFault, RunRecord, Warning,
 };
-pub use search::{Origin, SearchRecord, TechniqueTotal};
+pub use search::{Origin, SearchRecord, Swept, TechniqueTotal};
 pub use signature::Signature;
 pub use traffic::{Curve, Rate, Second};

@@ -59,6 +59,52 @@ pub struct SearchRecord {
     pub kinds: BTreeSet<String>,
     /// Call sites that no fault has hit, each after the name of its group. A long list is cut off.
     pub untried_sites: BTreeSet<String>,
+    /// What the next campaign goes on from.
+    #[serde(skip_serializing_if = "Swept::is_empty")]
+    pub swept: Swept,
+}
+
+/// How far the first trials of flows have come, in this campaign and in those that it went on from. It has only
+/// fingerprints, as text since JSON has no numbers of that size.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Swept {
+    /// Of what each step does.
+    traces: BTreeSet<String>,
+    /// Of the trials that have passed with those traces.
+    passed: BTreeSet<String>,
+}
+
+impl Swept {
+    /// Whether the campaign has had no such trials.
+    pub fn is_empty(&self) -> bool {
+        self.traces.is_empty()
+    }
+
+    /// Whether a step has done just this.
+    pub fn has_trace(&self, trace: u64) -> bool {
+        self.traces.contains(&format!("{trace:x}"))
+    }
+
+    /// Notes what a step does.
+    pub fn add_trace(&mut self, trace: u64) {
+        self.traces.insert(format!("{trace:x}"));
+    }
+
+    /// Whether a trial has passed when it last ran.
+    pub fn has_passed(&self, trial: u64) -> bool {
+        self.passed.contains(&format!("{trial:x}"))
+    }
+
+    /// Notes how a trial has ended.
+    pub fn set_passed(&mut self, trial: u64, has_passed: bool) {
+        let trial = format!("{trial:x}");
+        if has_passed {
+            self.passed.insert(trial);
+        } else {
+            self.passed.remove(&trial);
+        }
+    }
 }
 
 impl SearchRecord {
@@ -93,6 +139,8 @@ impl SearchRecord {
             total.seconds += seconds;
         }
         self.kinds.extend(other.kinds);
+        self.swept.traces.extend(other.swept.traces);
+        self.swept.passed.extend(other.swept.passed);
         self.untried_sites.retain(|site| other.untried_sites.contains(site));
     }
 

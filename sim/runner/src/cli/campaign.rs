@@ -12,7 +12,7 @@ use crate::report_files::{finish, prepare, read, read_score};
 use anyhow::ensure;
 use clap::Args;
 use reports::verdict::Verdict;
-use seedstorm::campaign::SweepOptions;
+use seedstorm::campaign::{SweepOptions, Wishes};
 use seedstorm::scenario::Program;
 use seedstorm_console::{CancelToken, eprintln, println};
 use std::path::PathBuf;
@@ -100,17 +100,27 @@ impl<const FILE: bool> Campaign<FILE> {
         let mut memory =
             self.state.map(|directory| CampaignState::open(&directory, &options.scenario)).transpose()?;
         let mut cases = self.kept.run(&mut options, false)?;
+        let goes_on = queued.is_none() && !self.seeds.are_counted() && options.has_an_agenda();
+        let mut wishes = Wishes {
+            ends_with_the_sweep: goes_on && self.lasts.is_none(),
+            earlier: before.as_ref().and_then(job::swept_in),
+            ..Wishes::default()
+        };
         if let Some(memory) = &mut memory {
             memory.nearby = self.kept.nearby;
             let began = Instant::now();
             cases.extend(memory.retest(&options, cases.len())?.into_iter().map(|(case, _)| case));
             options = crate::cases::rest_of(&options, began);
-            options.first_seed = options.first_seed.max(memory.next_seed());
+            // The first trials have the first seeds, and the state knows which of them are still to run.
+            match memory.swept().filter(|_| goes_on) {
+                Some(swept) => (wishes.earlier, wishes.next_seed) = (Some(swept), memory.next_seed()),
+                None => options.first_seed = options.first_seed.max(memory.next_seed()),
+            }
         }
         let report = match &queued {
             Some(queued) if self.no_shrink => queue::hand_out(queued, &options, &cancel)?,
             Some(queued) => job::shrink_cases(&options, queue::hand_out(queued, &options, &cancel)?),
-            None => job::simulate(&options, !self.no_shrink, &cancel),
+            None => job::simulate_until(&options, (!self.no_shrink, wishes), &cancel, |_| false),
         };
         let mut report = report.with_score(score);
         self.kept.add_to(&mut report, cases);

@@ -13,14 +13,14 @@ use std::path::PathBuf;
 #[derive(Args)]
 pub struct Job<const FILE: bool> {
     #[command(flatten)]
-    seeds: Seeds<FILE>,
+    pub(super) seeds: Seeds<FILE>,
     /// Leaves failures as they are, instead of shrinking them for up to a minute.
     #[arg(long)]
     no_shrink: bool,
     /// The directory for the report.
     #[arg(long, value_name = "DIR", default_value = "reports/out")]
     out: PathBuf,
-    /// The report.json of an earlier run: the summary says what changed since then.
+    /// The report.json of an earlier run: the summary says what changed since then, and the trials of flows go on from it.
     #[arg(long, value_name = "FILE")]
     baseline: Option<PathBuf>,
     /// The mutants.json of `mutants`: the summary shows its detection score.

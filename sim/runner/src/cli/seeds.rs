@@ -13,6 +13,8 @@ const FAULTS: &str = "The faults to draw from: calm, swarm, disk, network, clock
                       hostile, rollback or ruin [default: the scenario's own]";
 const FAULTS_OF_A_FILE: &str =
     "A profile in place of the file's kinds: calm, network, clock, disk, upgrade, long or swarm";
+const SEEDS: &str = "The number of seeds [default: 100]";
+const SEEDS_OF_A_FILE: &str = "The number of seeds [default: 100, or for a flow as many as its sweep has]";
 const MINUTE: Duration = Duration::from_secs(60);
 const WALL: &str = "The wall time after which a seed is given up [default: 1m]";
 const WALL_OF_A_FILE: &str =
@@ -23,9 +25,9 @@ const MEMORY_OF_A_FILE: &str =
 
 #[derive(Args)]
 pub(super) struct Seeds<const FILE: bool> {
-    /// The number of seeds.
-    #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..))]
-    seeds: u64,
+    #[arg(help = if FILE { SEEDS_OF_A_FILE } else { SEEDS })]
+    #[arg(long, value_parser = clap::value_parser!(u64).range(1..))]
+    seeds: Option<u64>,
     /// The seed to begin with; the others follow it.
     #[arg(long, default_value_t = 0)]
     first_seed: u64,
@@ -84,13 +86,17 @@ impl<const FILE: bool> Seeds<FILE> {
         Ok(self.options_of(self.which.select(program)?, out))
     }
 
+    pub(super) fn are_counted(&self) -> bool {
+        self.seeds.is_some()
+    }
+
     pub(super) fn options_of(&self, scenario: Selection, out: Option<&Path>) -> SweepOptions {
         let memory_bytes = self.seed_memory_limit_mib.map_or(Limits::default().memory_bytes, |mib| mib * MIB);
         let limits = Limits { wall: self.wall.limit(), memory_bytes };
         let usual = SweepOptions::new(scenario);
         SweepOptions {
             first_seed: self.first_seed,
-            seeds: self.seeds,
+            seeds: self.seeds.unwrap_or(usual.seeds),
             jobs: self.jobs.map_or(usual.jobs, usize::from),
             workers: Workers::here(limits),
             artifacts: out.map(|out| out.join("failures")),

@@ -6,11 +6,12 @@ use super::seeds::shard;
 use super::sweep::cut;
 use super::unreached::Measurement;
 use super::warnings::Warnings;
-use crate::job::{JobOptions, simulate_until};
+use crate::job::{JobOptions, simulate_until, swept_in};
 use crate::report_files::{finish, prepare};
 use clap::Args;
 use reports::model::{Report, SeedVerdict};
 use reports::verdict::Verdict;
+use seedstorm::campaign::Wishes;
 use seedstorm::scenario::Program;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -50,10 +51,17 @@ impl<const FILE: bool> Test<FILE> {
     /// The same, with the report and its directory.
     #[doc(hidden)]
     pub fn run_to_its_report(self, program: &Program) -> anyhow::Result<(u8, Report, PathBuf)> {
+        let is_open = self.lasts.is_none() && !self.job.seeds.are_counted();
         let JobOptions { mut sweep, shrink, out, baseline, score, cancel } = self.job.options(program)?;
         (sweep.lasts, sweep.cancel) = (self.lasts, cancel.clone().flag());
+        let wishes = Wishes {
+            ends_with_the_sweep: is_open && sweep.has_an_agenda(),
+            confirms_at_once: self.fail_fast,
+            earlier: baseline.as_ref().and_then(swept_in),
+            next_seed: 0,
+        };
         if let Some(shard) = self.shard {
-            cut(&mut sweep, shard, self.lasts.is_some())?;
+            cut(&mut sweep, shard, self.lasts.is_some() || wishes.ends_with_the_sweep)?;
         }
         prepare(&out)?;
         let cases = self.kept.run(&mut sweep, self.fail_fast)?;
@@ -61,7 +69,7 @@ impl<const FILE: bool> Test<FILE> {
             (sweep.seeds, sweep.lasts) = (0, None);
         }
         let measurement = self.coverage.then(|| Measurement::begin(&out)).transpose()?;
-        let report = simulate_until(&sweep, shrink, &cancel, |seed| {
+        let report = simulate_until(&sweep, (shrink, wishes), &cancel, |seed| {
             self.fail_fast && seed.verdict == SeedVerdict::Violated
         });
         let mut report = report.with_score(score);

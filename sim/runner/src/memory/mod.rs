@@ -10,7 +10,7 @@ use bisect::bisect;
 use probe::{Build, Wanted, probe};
 use reports::causes::{Cause, causes};
 use reports::model::{Report, SeedResult};
-use reports::record::{CaseOutcome, KeptCase};
+use reports::record::{CaseOutcome, KeptCase, Swept};
 use reports::trend::{CaseState, KnownCase, Trend};
 use seedstorm::campaign::SweepOptions;
 use seedstorm::campaign::failure_files::{CASE, SMALLEST, among, write_case};
@@ -28,6 +28,7 @@ use std::ptr;
 use std::sync::atomic::Ordering;
 
 const RESULTS: &str = "campaigns.json";
+const SWEPT: &str = "swept.json";
 const CASES: &str = "cases";
 const BISECT: &str = "bisect";
 const LOCK: &str = "lock";
@@ -99,6 +100,11 @@ impl CampaignState {
     /// The seed that no campaign has run yet.
     pub fn next_seed(&self) -> u64 {
         self.trend.next_seed
+    }
+
+    /// How far the trials of flows have come. Without that, which an earlier release has not written, they go on by seed.
+    pub(crate) fn swept(&self) -> Option<Swept> {
+        serde_json::from_slice(&fs::read(self.directory.join(SWEPT)).ok()?).ok()
     }
 
     /// Where the page is.
@@ -179,7 +185,15 @@ impl CampaignState {
         let failing = self.trend.cases.iter().filter(|case| case.state == CaseState::Fails);
         let mut known = Vec::from_iter(failing.filter_map(|it| cases::read(&directory.join(&it.file)).ok()));
         let causes = report.simulation.as_ref().map(causes).unwrap_or_default();
-        for (case, result) in self.trend.add(report) {
+        let (next_seed, found) = (self.trend.next_seed, self.trend.add(report));
+        if let Some(swept) = crate::job::swept_in(report) {
+            self.trend.next_seed = self.trend.next_seed.max(next_seed);
+            let (file, new) = (self.directory.join(SWEPT), self.directory.join(SWEPT).with_extension("new"));
+            fs::write(&new, serde_json::to_vec(&swept)?)
+                .and_then(|()| fs::rename(&new, &file))
+                .with_context(|| format!("cannot write {}", file.display()))?;
+        }
+        for (case, result) in found {
             let Some((plan, mut record)) = left_by(result, scenario) else { continue };
             let is_its_own =
                 |cause: &&Cause<'_>| cause.others.iter().chain([&cause.shown]).any(|it| ptr::eq(*it, result));

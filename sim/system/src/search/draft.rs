@@ -32,6 +32,8 @@ pub(super) struct Draft {
     pub(super) breadth: u64,
     /// The index of the workload whose flow it puts on trial.
     pub(super) on_trial: Option<usize>,
+    /// Those of a first trial.
+    pub(super) aims: Option<seedstorm_trials::Aims>,
     /// In a short trial: the calm after which no more of its faults are waited for.
     pub(super) settled_ms: Option<u64>,
 }

@@ -42,7 +42,7 @@ use seedstorm::scenario::Choice;
 use seedstorm::{Plan, Strategy};
 pub(crate) use survey::{Site, Survey};
 use target::Target;
-pub(crate) use trials::{ON_TRIAL, STEP_MS, Subject, trial_name};
+pub(crate) use trials::{CHOICES_OF_AIMS, ON_TRIAL, STEP_MS, Subject, trial_name};
 pub(crate) use triggers::{spell_out, triggers};
 
 const SURVEY: &str = "survey";

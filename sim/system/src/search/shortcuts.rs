@@ -5,10 +5,11 @@ use super::target::Target;
 use rt::sim::rng::{Purpose, Rng};
 use seedstorm::Plan;
 use seedstorm::plan::model::Action;
-use seedstorm::plan::shortcuts::{KEEP_STARTS, KEPT_DISKS, REUSE_STARTS, SETTLED_MS};
+use seedstorm::plan::shortcuts::{AIMS, KEEP_STARTS, KEPT_DISKS, REUSE_STARTS, SETTLED_MS};
 use seedstorm::plan::{Family, Kind, Knob, Past, TrialKind};
 
-/// One seed in so many has fresh starts, whatever its faults. A short trial is little else than restarts.
+/// One seed in so many has fresh starts, whatever its faults. A short trial is little else than restarts, and the first
+/// trials of a step share their reference runs.
 const FRESH_ONE_IN: u64 = 6;
 /// A reused start reads no file, and asks for no free space.
 const MET_BY_A_START: [Kind; 4] = [Kind::ReadError, Kind::LatentSectorError, Kind::DiskFull, Kind::DisksFull];
@@ -50,5 +51,6 @@ fn needs_fresh_starts(plan: &Plan) -> bool {
     };
     plan.steps().iter().any(|step| minds(&step.action))
         || !plan.has(&SETTLED_MS)
+            && !plan.has(&AIMS)
             && Rng::named(plan.seed, Purpose::Plan, "fresh starts").below(FRESH_ONE_IN) == 0
 }

@@ -1,4 +1,5 @@
-//! The trials of flows. Each technique has a list of first ones, and those come before nearly all other seeds.
+//! The trials of flows. Each technique has a list of first ones, and those come before nearly all other seeds. *The sweep*
+//! has each of them once. In a long flow it takes only their likeliest aims, and the others follow in seeds of their own.
 
 use super::draft::{Company, Draft};
 use super::draw::Draw;
@@ -8,9 +9,11 @@ use crate::system::Faults;
 use crate::techniques::{Class, Technique};
 use seedstorm::Plan;
 use seedstorm::plan::model::{Action, Step};
+use seedstorm::plan::shortcuts::AIMS;
 use seedstorm::plan::{Kind, Knob, Past, TrialKind, WorldKnobs};
+use seedstorm::scenario::{Agenda, Item};
 pub(crate) use seedstorm_trials::Subject;
-use seedstorm_trials::wishes;
+use seedstorm_trials::{Aims, fingerprint, wishes};
 
 /// The time that a step which may be tried has in a plan.
 pub(crate) const STEP_MS: u64 = 2500;
@@ -24,8 +27,13 @@ pub(crate) const ON_TRIAL: Knob = Knob {
 const FAMILY: u64 = 10 * Past::FAMILY;
 /// A flow with so many steps that may write has a whole family of first trials, about so many for each.
 const LONG_FLOW: u64 = 12;
-const TRIALS_OF_A_STEP: u64 = 7;
-/// Among the first trials, one seed in so many is of another technique. That restarts the system again and again, so
+const TRIALS_OF_A_STEP: u64 = 14;
+const MOST_STEPS: u64 = 200;
+/// With fewer steps to try, all their aims together take little longer than the boots of a campaign.
+const MANY_STEPS: usize = 8;
+/// The values of the knob [`AIMS`], from 1.
+pub(crate) const CHOICES_OF_AIMS: [Aims; 3] = [Aims::Likeliest, Aims::Others, Aims::All];
+/// Among the first trials after the sweep, one seed in so many is of another technique. That restarts the system again and again, so
 /// one more trial comes first for so many system calls of a start.
 const ONE_IN: u64 = 25;
 const CALLS_OF_A_START: u64 = 100;
@@ -51,17 +59,24 @@ impl Faults {
     }
 }
 
-impl Draw<'_> {
-    /// The trials of a technique in so many rounds are its first ones. After those come thorough ones, of all rounds.
-    pub(super) fn trial(&mut self, technique: &str, first_rounds: usize) -> Option<Draft> {
-        let subjects = &self.survey.subjects;
-        let mut all = Vec::from_iter(
-            subjects
-                .iter()
-                .enumerate()
-                .flat_map(|(place, it)| wishes(technique, it).into_iter().map(move |wish| (wish, place))),
-        );
-        all.retain(|((_, how, _), _)| self.target.system.faults.allows_trial(*how));
+/// A trial of a step.
+#[derive(Clone, Copy)]
+struct Wished<'a> {
+    /// Among the subjects.
+    place: usize,
+    how: TrialKind,
+    other: Option<&'a String>,
+    /// `None` for a thorough trial.
+    aims: Option<Aims>,
+}
+
+impl Target {
+    /// The first trials of a technique, and then its thorough ones, which are of all rounds.
+    fn trials<'a>(&self, technique: &str, subjects: &'a [Subject]) -> [Vec<Wished<'a>>; 2] {
+        let first_rounds = if technique == "races" { 3 } else { 2 };
+        let of = |(place, it)| wishes(technique, it).into_iter().map(move |wish| (wish, place));
+        let mut all = Vec::from_iter(subjects.iter().enumerate().flat_map(of));
+        all.retain(|((_, how, _), _)| self.system.faults.allows_trial(*how));
         // A step that is far dearer than most is the last of its round, and one that can wait comes a round later.
         let mut costs = Vec::from_iter(subjects.iter().map(|it| it.cost));
         costs.sort_unstable();
@@ -70,23 +85,36 @@ impl Draw<'_> {
             let delay = usize::from(is_dear(*place)) + 3 * usize::from(subjects[*place].can_wait);
             (*round >= first_rounds, 2 * round + delay)
         });
-        self.breadth = all.partition_point(|((round, ..), _)| *round < first_rounds) as u64;
-        let ((_, how, other), place) =
-            all[self.turn.checked_sub(self.breadth).unwrap_or(self.turn).checked_rem(all.len() as u64)?
-                as usize];
-        let Subject { load, name, after, .. } = subjects[place].clone();
-        let trial = Action::FlowTrial {
-            step: name,
-            how,
-            other: other.cloned(),
-            at: None,
-            thorough: self.turn >= self.breadth,
-            after: Some(after),
+        let first = all.partition_point(|((round, ..), _)| *round < first_rounds);
+        let with = |count: usize, aims| {
+            all[..count].iter().map(move |&((_, how, other), place)| Wished { place, how, other, aims })
         };
+        let first = match subjects.len() < MANY_STEPS {
+            true => with(first, Some(Aims::All)).collect(),
+            false => {
+                let others = with(first, Some(Aims::Others)).filter(|it| it.how != TrialKind::Lag);
+                with(first, Some(Aims::Likeliest)).chain(others).collect()
+            }
+        };
+        [first, with(all.len(), None).collect()]
+    }
+}
+
+impl Draw<'_> {
+    pub(super) fn trial(&mut self, technique: &str) -> Option<Draft> {
+        let subjects = &self.survey.subjects;
+        let [first, thorough] = self.target.trials(technique, subjects);
+        self.breadth = first.len() as u64;
+        let later = || thorough.get((self.turn - self.breadth).checked_rem(thorough.len() as u64)? as usize);
+        let Wished { place, how, other, aims } = *first.get(self.turn as usize).or_else(later)?;
+        let Subject { load, name, after, .. } = subjects[place].clone();
+        let (other, after) = (other.cloned(), Some(after));
+        let trial = Action::FlowTrial { step: name, how, other, at: None, thorough: aims.is_none(), after };
         let at_ms = subjects[..place].iter().filter(|it| it.load == load).count() as u64 * STEP_MS;
         Some(Draft {
             company: Company::None,
             on_trial: Some(load),
+            aims,
             ..Draft::of([Step::new(at_ms, 1, trial)])
         })
     }
@@ -104,7 +132,7 @@ impl Target {
         let (faults, [load]) = (&self.system.faults, &self.system.loads[..]) else { return None };
         let writes = load.workload.flow().iter().filter(|step| !step.is_safe()).count() as u64;
         (writes >= LONG_FLOW && faults.is_plain && faults.has_trials() && self.surveys() == 1)
-            .then_some(writes.min(FAMILY / TRIALS_OF_A_STEP))
+            .then_some(writes.min(MOST_STEPS))
     }
 
     pub(super) fn plan_of_a_trial(
@@ -115,43 +143,70 @@ impl Target {
     ) -> Plan {
         let stride_ms = (survey.subjects.len() as u64).div_ceil(MOST_SNAPSHOTS).max(1) * STEP_MS;
         calm.knobs.insert(ON_TRIAL.name.into(), load as u64 + 1);
-        let past =
-            Past::young(calm.seed - calm.seed % FAMILY).longer_by(draft.span_ms - draft.span_ms % stride_ms);
+        let aims = (1..).zip(CHOICES_OF_AIMS).find(|it| Some(it.1) == draft.aims);
+        calm.knobs.extend(aims.map(|(value, _)| (AIMS.name.into(), value)));
+        let boot_seed = if aims.is_some() { 0 } else { calm.seed - calm.seed % FAMILY };
+        let past = Past::young(boot_seed).longer_by(draft.span_ms - draft.span_ms % stride_ms);
         let world = WorldKnobs { buggify: false, ..WorldKnobs::default() };
         Plan { duration_ms: draft.span_ms + 1, world, ..calm.after(past) }.with_steps(draft.steps)
     }
 }
 
 impl Search {
-    /// The turns of all first trials, each technique as often as it weighs.
-    fn first_turns(&self, occasion: Occasion<'_>) -> Vec<(&'static Technique, u64)> {
+    /// All first trials with their turns: the sweep, and then the other aims. Each technique comes as often as it weighs.
+    /// In a long flow, each step has each kind of trial before any step has a rival.
+    fn first_trials<'a>(&self, survey: &'a Survey) -> Vec<(&'static Technique, u64, Wished<'a>)> {
+        let mut all = Vec::new();
+        for technique in self.techniques().filter(|it| it.class == Class::Flows) {
+            let [first, _] = self.target.trials(technique.name, &survey.subjects);
+            let swept = first.iter().filter(|it| it.aims != Some(Aims::Others)).count() as u64;
+            all.extend((0_u64..).zip(first).map(|(turn, it)| {
+                let has_to_wait = it.aims == Some(Aims::Likeliest) && it.other.is_some();
+                let place = turn.checked_sub(swept).unwrap_or(turn) * 1000 / technique.weights[0];
+                ((turn >= swept, has_to_wait, place), (technique, turn, it))
+            }));
+        }
+        all.sort_by_key(|(key, _)| *key);
+        all.into_iter().map(|(_, trial)| trial).collect()
+    }
+
+    /// The turns of those and of the first storms, and how many of them are the sweep.
+    fn first_turns(&self, occasion: Occasion<'_>) -> (Vec<(&'static Technique, u64)>, u64) {
         let turns = |it: &'static Technique| {
             (0..self.draft(occasion, it, 0, None).map_or(0, |(draft, _)| draft.breadth))
                 .map(move |turn| (it, turn))
         };
-        let mut all = Vec::from_iter(self.techniques().filter(|it| it.class == Class::Flows).flat_map(turns));
-        all.sort_by_key(|(it, turn)| turn * 1000 / it.weights[0]);
+        let trials = self.first_trials(occasion.survey);
+        let swept = trials.iter().filter(|it| it.2.aims != Some(Aims::Others)).count() as u64;
+        let mut all = Vec::from_iter(trials.into_iter().map(|(technique, turn, _)| (technique, turn)));
         // An application also gets its first storms, leaks and deploys before the usual faults.
         let of_services = self.techniques().filter(|it| it.class == Class::Services && !all.is_empty());
         let mut later = Vec::from_iter(of_services.flat_map(turns));
         later.sort_by_key(|(_, turn)| *turn);
         all.extend(later);
-        all
+        (all, swept)
+    }
+
+    /// How many first turns have gone by before a seed that is no survey, and whether it has the next.
+    fn place_of(&self, seed: u64, swept: u64, survey: &Survey) -> (u64, bool) {
+        let number = seed.saturating_sub(self.target.surveys() * (seed / self.target.family() + 1));
+        let (one_in, later) = (ONE_IN + survey.start_calls / CALLS_OF_A_START, number.saturating_sub(swept));
+        (number - later / one_in, later % one_in != one_in - 1)
     }
 
     /// The technique of a seed that is no survey, and how many turns that has had.
     pub(super) fn trials_first(&self, occasion: Occasion<'_>) -> Option<(&'static Technique, u64)> {
-        let (first, surveys, seed) = (self.first_turns(occasion), self.target.surveys(), occasion.seed);
+        let ((first, swept), surveys, seed) =
+            (self.first_turns(occasion), self.target.surveys(), occasion.seed);
         // A file that names its `kinds` gives each of them its share from the start.
         let first = if self.target.system.faults.is_plain { first } else { Vec::new() };
         let has_room = first.is_empty() && surveys == 1 && self.target.system.faults.is_plain;
         if let Some(turn) = has_room.then(|| self.short_trials_first(occasion)).flatten() {
             return Some(turn);
         }
-        let number = seed.saturating_sub(surveys);
-        let one_in = ONE_IN + occasion.survey.start_calls / CALLS_OF_A_START;
-        let trials = (number - number / one_in).min(first.len() as u64);
-        if let Some(turn) = first.get(trials as usize).filter(|_| number % one_in != one_in - 1) {
+        let (trials, has_the_next) = self.place_of(seed, swept, occasion.survey);
+        let trials = trials.min(first.len() as u64);
+        if let Some(turn) = first.get(trials as usize).filter(|_| has_the_next) {
             return Some(*turn);
         }
         // With several surveys, a seed has to keep the technique that its own is for.
@@ -164,16 +219,45 @@ impl Search {
         Some(if had > 0 { (turn.technique, had + turn.number) } else { self.breadth_first(occasion, turn) })
     }
 
-    pub(crate) fn first_trials(&self, survey: &Survey) -> Vec<String> {
-        let occasion = Occasion { seed: 0, survey, strategy: Default::default() };
-        let drafts = self
-            .first_turns(occasion)
-            .into_iter()
-            .filter_map(|(it, turn)| self.draft(occasion, it, turn, None));
-        let name = |step: Step| match step.action {
-            Action::FlowTrial { step, how, other, .. } => Some(trial_name(&step, how, other.as_deref())),
-            _ => None,
+    /// The name of each trial of the sweep.
+    pub(crate) fn sweep(&self, survey: &Survey) -> Vec<String> {
+        let all =
+            self.first_trials(survey).into_iter().map(|it| it.2).filter(|it| it.aims != Some(Aims::Others));
+        all.map(|it| trial_name(&survey.subjects[it.place].name, it.how, it.other.map(String::as_str)))
+            .collect()
+    }
+
+    pub(crate) fn survey_of_its_agenda(&self) -> Option<u64> {
+        let faults = &self.target.system.faults;
+        self.target.surveys().checked_sub(1).filter(|_| faults.is_plain && faults.has_trials())
+    }
+
+    pub(crate) fn agenda(&self, survey: &Survey) -> Agenda {
+        let (trials, system) = (self.first_trials(survey), &self.target.system);
+        let swept = trials.iter().filter(|it| it.2.aims != Some(Aims::Others)).count() as u64;
+        let seeds =
+            (0..).filter(|seed| !self.target.is_survey(*seed) && self.place_of(*seed, swept, survey).1);
+        let item = |((.., it), seed): ((_, _, Wished<'_>), u64)| {
+            let own = &survey.subjects[it.place];
+            let rival =
+                survey.subjects.iter().find(|other| other.load == own.load && Some(&other.name) == it.other);
+            let traces = Vec::from_iter([own].into_iter().chain(rival).map(|it| it.trace));
+            let aims =
+                (1 + u64::from(it.other.is_some())) * if it.aims == Some(Aims::Likeliest) { 1 } else { 3 };
+            let fingerprint = fingerprint(&(&traces, it.how, it.other, it.aims));
+            Item {
+                seed,
+                step: it.place,
+                traces,
+                fingerprint,
+                is_of_the_sweep: it.aims != Some(Aims::Others),
+                aims,
+            }
         };
-        drafts.flat_map(|(draft, _)| draft.steps).filter_map(name).collect()
+        let has_more = system.loads.len() > system.flows().count()
+            || !system.invariants.is_empty()
+            || system.tests.is_some()
+            || self.target.surveys() > 1;
+        Agenda { items: trials.into_iter().zip(seeds).map(item).collect(), has_more }
     }
 }

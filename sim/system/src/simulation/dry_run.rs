@@ -2,9 +2,12 @@
 
 use super::SystemScenario;
 use super::context::Context;
+use super::outcome::Aftermath;
 use crate::driver::Host;
+use crate::search::Survey;
 use crate::system::Load;
 use check::history::Outcome;
+use reports::model::SeedVerdict;
 use reports::record::RunRecord;
 use seedstorm::PlanError;
 use seedstorm::plan::shortcuts::KEPT_DISKS;
@@ -12,9 +15,12 @@ use seedstorm::scenario::{Keep, Trial};
 use seedstorm_workloads::flows::Reply;
 use seedstorm_workloads::{Client, Run};
 use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
 
 /// A generator has drawn each of its requests by then.
 const DRAWS: usize = 40;
+/// With its share of forks and reference runs, an aim costs as much as so many steps of a rehearsal.
+const STEPS_FOR_AN_AIM: f64 = 6.0;
 
 const ONLY_ON_DISK: &str = "the system was restarted after its jobs, as it is in most seeds. If they leave data only in \
     memory, set `keep_disks = false` in [faults]";
@@ -45,7 +51,36 @@ pub(super) fn advice(status: Option<u16>) -> &'static str {
     }
 }
 
+#[allow(clippy::disallowed_methods, reason = "it is only shown, and no run depends on it")]
+pub(super) fn wall_time() -> Instant {
+    rt::sim::outside(Instant::now)
+}
+
 impl SystemScenario {
+    /// A sentence about the sweep, by what the dry run has taken. Failures add their confirmations to that.
+    fn estimate(
+        &self,
+        Aftermath { subjects, rehearsed: (rehearsals, steps), .. }: Aftermath,
+        run: Duration,
+    ) -> Option<String> {
+        self.search.survey_of_its_agenda()?;
+        let agenda = self.search.agenda(&Survey { subjects, ..Survey::default() });
+        let sweep = Vec::from_iter(agenda.items.iter().filter(|it| it.is_of_the_sweep));
+        let aims = sweep.iter().map(|it| it.aims).sum::<u64>();
+        let each = rehearsals.checked_div(steps as u32).filter(|_| aims > 0)?;
+        let seconds = (run + each.mul_f64(aims as f64 * STEPS_FOR_AN_AIM)).as_secs();
+        let time = if seconds < 90 {
+            format!("{} seconds", seconds / 10 * 10 + 10)
+        } else {
+            format!("{} minutes", (seconds + 30) / 60)
+        };
+        Some(format!(
+            "The sweep has {} trials with about {aims} aims. `seedstorm test` runs it, in roughly {time} on one core, and longer if \
+             it finds failures.",
+            sweep.len()
+        ))
+    }
+
     /// Runs without faults until each request was sent, and gives `show` a line for each. It makes the disks that a
     /// campaign would keep, so that neither that nor the next dry run has to. As there, no failure rests on them:
     /// `begin_again` is called before a second run, from empty disks.
@@ -56,12 +91,14 @@ impl SystemScenario {
     pub fn dry_run(&self, show: fn(&str), begin_again: impl FnOnce()) -> Result<RunRecord, PlanError> {
         let scenario = SystemScenario { listener: Some(show), ..self.clone() };
         let run = |plan| {
-            let mut rests_on_kept_disks = false;
+            let (mut rests_on_kept_disks, mut estimate, began) = (false, None, wall_time());
             let outcome = Trial::new(plan, Keep::default()).in_attempts(|trial| {
                 let (outcome, aftermath) = scenario.simulate(trial);
                 rests_on_kept_disks = aftermath.notes.starts.rest_on_kept_disks;
+                estimate = self.estimate(aftermath, began.elapsed());
                 Ok(outcome)
             })?;
+            estimate.filter(|_| outcome.result.verdict == SeedVerdict::Held).inspect(|it| show(it));
             Ok::<_, PlanError>((outcome.result.record(), rests_on_kept_disks))
         };
         let works = |record: &RunRecord| record.violations().next().is_none() && record.no_result.is_none();

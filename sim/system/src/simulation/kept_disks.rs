@@ -25,6 +25,9 @@ const DAY_MS: u64 = 24 * HOUR_MS;
 /// 20 December 2021: after every set-up, and before the dates that families begin at.
 const USUAL_DATE_MS: u64 = 1_639_958_400_000;
 
+const REFUSED: &str = "The cache does not keep those disks, since they hold a secret or are too large. So each worker of each \
+    campaign prepares them once. With passwords that are not stored as they are, later campaigns start sooner.";
+
 /// What goes with the disks, which are those of the machines and then those of the volumes.
 #[derive(Default, Serialize, Deserialize)]
 struct Notes {
@@ -75,6 +78,7 @@ impl Context {
         }
         self.note_kept_disks();
         self.tell_of_kept_disks(&part);
+        self.shared.tally.lock().shortcuts.extend(prepared.is_refused.then(|| REFUSED.to_owned()));
         self.notes().starts.spared_jobs = part.jobs;
         Ok(())
     }

@@ -64,9 +64,9 @@ use reports::record::{Origin, SearchRecord};
 pub use reproducer::Reproducer;
 use seedstorm::draw::DrawInput;
 use seedstorm::guided::Source;
-use seedstorm::plan::shortcuts::{KEEP_STARTS, KEPT_DISKS, NEW_RANDOMNESS, REUSE_STARTS, SETTLED_MS};
+use seedstorm::plan::shortcuts::{AIMS, KEEP_STARTS, KEPT_DISKS, NEW_RANDOMNESS, REUSE_STARTS, SETTLED_MS};
 use seedstorm::plan::{CLIENTS, Knob, Past, WorldKnobs};
-use seedstorm::scenario::{Choice, Outcome, Scenario, Trial};
+use seedstorm::scenario::{Agenda, Choice, Outcome, Scenario, Trial};
 use seedstorm::stage::CRASH_POINT;
 use seedstorm::{Fault, Plan, PlanError};
 use std::sync::Arc;
@@ -130,7 +130,7 @@ impl SystemScenario {
                 SETTLED_MS,
                 NEW_RANDOMNESS,
             ])
-            .chain(system.flows().next().map(|_| ON_TRIAL))
+            .chain(system.flows().take(1).flat_map(|_| [ON_TRIAL, AIMS]))
             .collect();
         let (input, system) = (system.input(&system.calm(0), Vec::new()), Arc::new(system));
         SystemScenario {
@@ -209,6 +209,14 @@ impl Scenario for SystemScenario {
         (self.with_its_restarts(plan), origin)
     }
 
+    fn survey_of_its_agenda(&self, choice: Choice) -> Option<u64> {
+        self.search.survey_of_its_agenda().filter(|_| choice.faults.is_none())
+    }
+
+    fn agenda(&self, findings: &str) -> Agenda {
+        self.search.agenda(&serde_json::from_str(findings).unwrap_or_default())
+    }
+
     fn repertoire(&self, choice: Choice) -> SearchRecord {
         if choice.faults.is_some() { SearchRecord::default() } else { self.search.repertoire() }
     }
@@ -218,6 +226,7 @@ impl Scenario for SystemScenario {
     }
 
     fn prepare_to_branch(&self) {
+        seedstorm::guest::Preparation::share_with_forks();
         let images = self.system.versions().filter_map(|machine| machine.process.image.as_ref());
         images.for_each(|image| seedstorm::guest::load_image(image));
     }

@@ -5,6 +5,7 @@ use super::hangs::Hang;
 use super::rate::RATE;
 use super::{CLIENT_COUNT, SystemScenario, history};
 use crate::driver::{Control, Leeway, Notes};
+use crate::search::Subject;
 use parking_lot::Mutex;
 use reports::marks::known_entry;
 use reports::model::SeedResult;
@@ -22,6 +23,9 @@ pub(super) struct Aftermath {
     pub(super) notes: Notes,
     leeway: Leeway,
     pub(super) watched: Option<Watched>,
+    /// For the estimate of a dry run.
+    pub(super) subjects: Vec<Subject>,
+    pub(super) rehearsed: (Duration, usize),
 }
 
 /// A run that was halted may have kept the lock.
@@ -49,7 +53,7 @@ impl SystemScenario {
     /// If the driver suspects the file, the same seed runs without its faults too. That finding counts only if this works.
     pub(super) fn run_with_control(&self, trial: Trial) -> Outcome {
         let (wall_limit, is_wanted) = (trial.keep().wall_limit, trial.control());
-        let (mut outcome, Aftermath { notes, leeway, watched }) = self.simulate(trial);
+        let (mut outcome, Aftermath { notes, leeway, watched, .. }) = self.simulate(trial);
         let Notes { suspects, served_until_ns, healed_ns, .. } = notes;
         // A run that fails anyway does not show by its verdict what an earlier control has said.
         let has_others = outcome.result.violations.len() > suspects.len();
@@ -153,7 +157,8 @@ impl SystemScenario {
         let record = completed(std::mem::take(&mut notes.record), outcome.result.record());
         self.note_trials(&mut tally, &mut outcome.plan, &coverage);
         tally.shortcuts.iter().for_each(|note| coverage.note(note));
-        let watched = tally.watched.take();
+        let (watched, subjects, rehearsed) =
+            (tally.watched.take(), std::mem::take(&mut tally.subjects), tally.rehearsed);
         tally.add_to(&mut outcome.result, &coverage);
         age_of(&outcome.plan).into_iter().for_each(|age| outcome.result.set_age(age));
         for entry in &self.system.known {
@@ -174,7 +179,7 @@ impl SystemScenario {
         if !outcome.result.violations.is_empty() {
             self.advice(&outcome.plan, &notes, leeway).for_each(|it| coverage.note(it));
         }
-        (outcome, Aftermath { notes, leeway, watched })
+        (outcome, Aftermath { notes, leeway, watched, subjects, rehearsed })
     }
 
     /// A trial's case names the aim at which it has failed, and a survey announces the trials to come.
@@ -190,7 +195,7 @@ impl SystemScenario {
             .sites
             .1
             .iter()
-            .flat_map(|survey| self.search.first_trials(survey))
+            .flat_map(|survey| self.search.sweep(survey))
             .for_each(|name| coverage.trial(name, false));
     }
 
@@ -214,7 +219,9 @@ impl Tally {
         result.reached.clear();
         self.points.into_iter().for_each(|(name, reached)| coverage.point(result, name, reached));
         self.requirements.into_iter().for_each(|(gap, is_met)| coverage.require(gap, is_met));
+        self.trial.iter().for_each(|name| coverage.aims(name.clone(), self.aims));
         self.trial.into_iter().for_each(|name| coverage.trial(name, true));
+        self.suspicions.into_iter().for_each(|it| coverage.suspect(it));
         self.masks.into_iter().for_each(|name| coverage.mask(name));
         if self.has_a_mistake {
             coverage.mistake();

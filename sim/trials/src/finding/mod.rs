@@ -21,6 +21,11 @@ pub struct Finding {
     pub checker: &'static str,
     /// It is a failure, and not only a warning.
     pub fails: bool,
+    /// Its aim, as a case names it.
+    pub at: String,
+    /// One bit for each kind of harm, the worst the highest: something stuck or promised, and rows that are lost,
+    /// changed or added.
+    pub harm: u8,
     /// When it was seen.
     pub at_ns: u64,
     /// One sentence, and for a failure the rows and the statements.
@@ -57,6 +62,17 @@ fn updated_columns(change: &Change) -> Vec<String> {
 }
 
 impl Alarm {
+    fn harm(&self) -> u8 {
+        let of = |change: &Change| match (&change.got, &change.wanted) {
+            _ if change.place.0 == Source::Promise => 8,
+            (None, _) => 4,
+            (Some(_), Some(_)) => 2,
+            (Some(_), None) => 1,
+        };
+        let shown = self.damage.changes.iter().filter(|it| it.place.0.is_shown());
+        shown.map(of).reduce(|all, next| all | next).unwrap_or(8)
+    }
+
     /// Its checker, and what that says of the step.
     fn words(&self, checker: &'static str, tables: &str) -> (&'static str, String) {
         let Self { scene, flaw, damage } = self;
@@ -157,7 +173,8 @@ impl Wording<'_> {
             story = self.story(at, scene, seen, format!("{checker}: {gist}"));
         }
         let (request, error) = self.cause_of(alarm, seen, tables);
-        Finding { checker, fails: flaw.fails(), at_ns: seen.at_ns, text, request, error, story }
+        let (fails, at, harm) = (flaw.fails(), at.to_owned(), alarm.harm());
+        Finding { checker, fails, at, harm, at_ns: seen.at_ns, text, request, error, story }
     }
 
     /// The request and the error of an alarm's signature.

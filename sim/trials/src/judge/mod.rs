@@ -129,6 +129,10 @@ pub(crate) struct Memory {
     hidden: BTreeSet<(Order, Place, Vec<String>, bool)>,
     /// An earlier run has seen that the damage of the next scene repeats and lasts.
     pub(crate) is_confirmed: bool,
+    /// See [`crate::TrialSpec::is_scouting`].
+    pub(crate) is_scouting: bool,
+    /// How many the trial has.
+    pub(crate) aims: usize,
     /// Clauses about what was not checked.
     pub(crate) omissions: BTreeSet<String>,
 }
@@ -263,8 +267,6 @@ impl<'a> Judge<'a> {
             return alarm(flaw, Damage::default());
         }
         let mut shown = self.damage(seen, (orders, Depth::Shown), &is_shown)?;
-        let nothing = (&[Vec::new()][..], Depth::Shown);
-        let is_undone = self.nearest(seen, nothing, &is_shown)?.changes.is_empty();
         let restart = match scene.fault {
             Some(Fault::Kill) => Some(Variation::Restart),
             Some(Fault::PowerLoss(_)) => Some(Variation::FullRestart),
@@ -290,6 +292,9 @@ impl<'a> Judge<'a> {
                 return Err(Stop::Unchecked("its batch has too many calls to try all their orders".into()));
             }
         }
+        // Only now are the masks complete.
+        let nothing = (&[Vec::new()][..], Depth::Shown);
+        let is_undone = self.nearest(seen, nothing, &is_shown)?.changes.is_empty();
         // A state between two orders differs from each in another table. The reads say which order is nearest.
         let differences = Vec::from_iter(first.from_each.iter().flat_map(|(_, changes)| changes));
         let was_stored = |it: &Change| is_stored(it) && differences.iter().any(|own| overlaps(own, it));

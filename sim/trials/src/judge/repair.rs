@@ -46,7 +46,16 @@ impl Judge<'_> {
                 // The first retry may have worked after all, and then a second one does harm of its own.
                 let mut more = orders.clone();
                 more.extend(orders.iter().map(|order| [order.clone(), again.clone()].concat()));
-                if self.nearest(seen, (&more, Depth::Shown), &is_shown)?.changes.is_empty() {
+                let mut rest = self.nearest(seen, (&more, Depth::Shown), &is_shown)?;
+                // A retry after a restart takes another time, and draws other values, than its reference run.
+                if !rest.changes.is_empty() && rest.changes.iter().all(Change::is_in_values) {
+                    let damage = self.damage(seen, (&more, Depth::Shown), &is_shown)?;
+                    rest = self.without_chance(
+                        &Alarm { scene: insisted.clone(), flaw: Flaw::Lasting, damage },
+                        &more,
+                    )?;
+                }
+                if rest.changes.is_empty() {
                     left.changes.clear();
                 } else if self.difference(seen, after, Depth::Shown)?.iter().all(|it| !is_shown(it)) {
                     (retried, after) = (insisted, seen);
@@ -133,7 +142,9 @@ impl Judge<'_> {
     /// The alarm with the stored rows that differ, unless it is noise. It only warns if time repairs it.
     pub(super) fn confirm(&mut self, mut alarm: Alarm, orders: &[Order]) -> Asked<Option<Alarm>> {
         let seen = self.see(&alarm.scene)?;
-        alarm.damage = self.without_chance(&alarm, orders)?;
+        if !self.memory.is_scouting {
+            alarm.damage = self.without_chance(&alarm, orders)?;
+        }
         if alarm.damage.changes.is_empty() {
             return Ok(None);
         }
@@ -145,7 +156,10 @@ impl Judge<'_> {
             .unserved
             .iter()
             .find(|(step, it)| it.status != Some(429) && usual.unserved.iter().all(|it| it.0 != *step));
-        if self.memory.is_confirmed && broken.is_none() || self.lasts(&alarm, seen, orders)? {
+        if self.memory.is_scouting
+            || self.memory.is_confirmed && broken.is_none()
+            || self.lasts(&alarm, seen, orders)?
+        {
             return Ok(Some(alarm));
         }
         // The system has had its time to recover from the fault.

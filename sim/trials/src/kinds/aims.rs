@@ -1,6 +1,6 @@
 //! The statements of a request at which a fault is aimed.
 
-use super::Named;
+use super::Aimed;
 use crate::judge::{Asked, Judge};
 use crate::player::is_promised;
 use crate::rehearsal::Rehearsal;
@@ -42,7 +42,7 @@ impl Judge<'_> {
         spec: &TrialSpec,
         (requests, fault): (Order, Fault),
         wanted: fn(Standing) -> bool,
-    ) -> Asked<Vec<Named>> {
+    ) -> Asked<Vec<Aimed>> {
         let (rehearsal, setting, step) = (self.rehearsal(), self.setting, requests[0].step);
         let seen = self.reference(&requests[..1], self.memory.depth)?;
         let events = &seen.events;
@@ -73,14 +73,34 @@ impl Judge<'_> {
             Vec::from_iter((0..events.len()).filter(|it| is_own(&events[*it]) && counts(*it, &events[*it])));
         // A hold at a write can be repeated on real processes.
         places.sort_by_key(|it| events[*it].act == Act::Lock);
+        let likely = match requests.last() {
+            Some(rival) if rehearsal.is_heard(step) => {
+                let rival = self.reference(std::slice::from_ref(rival), self.memory.depth)?;
+                rehearsal.likeliest(fault, (events, &places), &rival.events)
+            }
+            _ => places.clone(),
+        };
         let most = self.most(spec, places.len());
-        let named = |place: usize| {
+        let spread = (0..most).map(|it| places[it * (places.len() - 1) / (most - 1).max(1)]);
+        let mut chosen = Vec::from_iter(spread);
+        if likely.len() < places.len() {
+            chosen.extend(Vec::from_iter(likely.iter().filter(|it| !chosen.contains(it)).take(most)));
+        }
+        let aimed = |place: usize| {
             let shape = events[place].shape().to_owned();
             let aim = Aim { nth: events[..=place].iter().filter(|it| it.shape() == shape).count(), shape };
-            let at = format!("{}: {} #{}", rehearsal.name(step), aim.shape, aim.nth);
-            (at, Scene { requests: requests.clone(), fault: Some(fault), aim: Some(aim), ..Scene::default() })
+            Aimed {
+                at: format!("{}: {} #{}", rehearsal.name(step), aim.shape, aim.nth),
+                scene: Scene {
+                    requests: requests.clone(),
+                    fault: Some(fault),
+                    aim: Some(aim),
+                    ..Scene::default()
+                },
+                is_likely: likely.contains(&place),
+            }
         };
-        Ok((0..most).map(|it| named(places[it * (places.len() - 1) / (most - 1).max(1)])).collect())
+        Ok(chosen.into_iter().map(aimed).collect())
     }
 
     /// The same for the step on trial alone.
@@ -89,7 +109,7 @@ impl Judge<'_> {
         spec: &TrialSpec,
         fault: Fault,
         wanted: fn(Standing) -> bool,
-    ) -> Asked<Vec<Named>> {
+    ) -> Asked<Vec<Aimed>> {
         self.aimed(spec, (vec![self.setting.step.into()], fault), wanted)
     }
 }

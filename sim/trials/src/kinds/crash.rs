@@ -7,7 +7,7 @@ use crate::scene::Fault;
 pub(super) const KIND: Kind = Kind {
     technique: "interruptions",
     checker: "atomicity",
-    turns: |step| once(step.can_be_interrupted(), if step.calls { 1 + usize::from(step.is_one_transaction) } else { 0 }),
+    turns: |step| once(step.can_be_interrupted(), usize::from(step.calls)),
     scenes: |judge, spec| judge.aimed_at_the_step(spec, Fault::Kill, Standing::is_between_effects),
     judge: by_its_state,
 };

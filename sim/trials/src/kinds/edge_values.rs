@@ -1,6 +1,6 @@
 //! Edge values in the fields of a step. Any answer will do, as long as the system goes on working.
 
-use super::{Kind, Named, once};
+use super::{Kind, Aimed, once};
 use crate::judge::{Alarm, Asked, Flaw, Judge};
 use crate::observation::Observation;
 use crate::scene::{Depth, Request, Scene, Variation};
@@ -17,12 +17,12 @@ pub(super) const KIND: Kind = Kind {
 };
 
 /// Each has the step with an edge value, and then as it is.
-fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Named>> {
+fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     let own = Request::from(judge.setting.step);
     let mut all = variants(&judge.reference(std::slice::from_ref(&own), judge.memory.depth)?.answers[0].sent[1]);
     all.truncate(judge.most(spec, all.len()));
     let scene = |body| Scene::reference(&[Request { body: Some(body), ..own.clone() }, own.clone()], Depth::Shown);
-    Ok(all.into_iter().map(|(at, body)| (at, scene(body))).collect())
+    Ok(all.into_iter().enumerate().map(|(place, (at, body))| Aimed { at, scene: scene(body), is_likely: place == 0 }).collect())
 }
 
 fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {

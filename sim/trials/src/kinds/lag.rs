@@ -1,6 +1,6 @@
 //! Replicas lag while a step and those up to the next write run. The reference run sends the same at the same pace.
 
-use super::{Kind, Named, once};
+use super::{Kind, Aimed, once};
 use crate::judge::{Alarm, Asked, Flaw, Judge};
 use crate::scene::{Fault, Request, Scene, Variation};
 use crate::spec::TrialSpec;
@@ -13,11 +13,11 @@ pub(super) const KIND: Kind = Kind {
     judge,
 };
 
-fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Named>> {
+fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
     let (rehearsal, step) = (judge.rehearsal(), judge.setting.step);
     let last = (step + 1..rehearsal.parts.len()).find(|it| rehearsal.writes(*it)).unwrap_or(rehearsal.parts.len() - 1);
     let scene = Scene { requests: (step..=last).map(Request::from).collect(), fault: Some(Fault::Lag), ..Scene::default() };
-    Ok(Vec::from_iter((last > step).then(|| ("the next steps".to_owned(), scene))))
+    Ok(Vec::from_iter((last > step).then(|| Aimed { at: "the next steps".to_owned(), scene, is_likely: true })))
 }
 
 fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {

@@ -1,7 +1,8 @@
 //! The one table of the kinds of trial. Each row has a file of its name, which says when the kind has its turn, what its
-//! scenes are, and how they are judged.
+//! scenes are, and how they are judged. `aims` finds the statements for a fault, and `prediction` the likeliest of them.
 
 mod aims;
+mod prediction;
 
 use crate::judge::{Alarm, Asked, Judge};
 use crate::scene::Scene;
@@ -31,8 +32,14 @@ table! {
     EdgeValues => edge_values,
 }
 
-/// A scene, with the words that a case has for it in `at`.
-pub(crate) type Named = (String, Scene);
+/// One scene of a trial.
+pub(crate) struct Aimed {
+    /// The words that a case has for it.
+    pub(crate) at: String,
+    pub(crate) scene: Scene,
+    /// It is among the first to be tried.
+    pub(crate) is_likely: bool,
+}
 
 /// The round in which a trial has its turn, and the name of its rival if that is another step.
 type Turn<'a> = (usize, Option<&'a String>);
@@ -44,7 +51,7 @@ pub(crate) struct Kind {
     /// What a failure of it is called.
     pub(crate) checker: &'static str,
     turns: fn(&Subject) -> Vec<Turn<'_>>,
-    pub(crate) scenes: fn(&mut Judge<'_>, &TrialSpec) -> Asked<Vec<Named>>,
+    pub(crate) scenes: fn(&mut Judge<'_>, &TrialSpec) -> Asked<Vec<Aimed>>,
     pub(crate) judge: fn(&mut Judge<'_>, &Scene) -> Asked<Vec<Alarm>>,
 }
 

@@ -1,8 +1,8 @@
 //! All machines lose power as soon as a step is acknowledged.
 
-use super::{Kind, Named, by_its_state, once};
+use super::{Kind, Aimed, by_its_state, once};
 use crate::judge::{Asked, Judge};
-use crate::scene::{Fault, Scene};
+use crate::scene::{Depth, Fault, Scene};
 use crate::spec::TrialSpec;
 
 /// Each takes all unsynced writes of a file one time in two.
@@ -16,7 +16,10 @@ pub(super) const KIND: Kind = Kind {
     judge: by_its_state,
 };
 
-fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Named>> {
+fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
     let scene = |luck| Scene { requests: vec![judge.setting.step.into()], fault: Some(Fault::PowerLoss(luck)), ..Scene::default() };
-    Ok((1..=POWER_LOSSES).map(|luck| (format!("power loss {luck}"), scene(luck))).collect())
+    // What a store loses by its settings, it loses in one step or another. A step's own files have only its own trial.
+    let has_its_own_risk = judge.memory.depth > Depth::Stored;
+    let aimed = |luck| Aimed { at: format!("power loss {luck}"), scene: scene(luck), is_likely: luck == 1 || has_its_own_risk };
+    Ok((1..=POWER_LOSSES).map(aimed).collect())
 }

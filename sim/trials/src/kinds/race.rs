@@ -1,6 +1,6 @@
 //! A step is held at a statement while it runs a second time, or while another step does.
 
-use super::{Kind, Named, Turn};
+use super::{Kind, Aimed, Turn};
 use crate::judge::{Alarm, Asked, Flaw, Judge, allowed};
 use crate::observation::{Answer, Observation};
 use crate::rehearsal::Touch;
@@ -18,7 +18,7 @@ fn turns(step: &Subject) -> Vec<Turn<'_>> {
     rivals.enumerate().filter(|_| !step.is_login).map(|(place, rival)| (place.div_ceil(2), rival)).collect()
 }
 
-fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Named>> {
+fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     let own = Request::from(judge.setting.step);
     let rival = Request { is_rival: judge.setting.has_several_targets, ..spec.other.unwrap_or(own.step).into() };
     let answer = &judge.reference(std::slice::from_ref(&rival), judge.memory.depth)?.answers[0];
@@ -38,8 +38,9 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Named>> {
         for requests in [pair.clone()].into_iter().chain(turned) {
             named.extend(judge.aimed(spec, (requests, Fault::Hold), |it| it.follows_a_check || it.begins || it.commits)?);
         }
-        named.push(("both at once".to_owned(), Scene { requests: pair, fault: Some(Fault::Hold), ..Scene::default() }));
-        all.extend(named.into_iter().map(|(at, scene)| (at + remark, scene)));
+        let scene = Scene { requests: pair, fault: Some(Fault::Hold), ..Scene::default() };
+        named.push(Aimed { at: "both at once".to_owned(), scene, is_likely: named.is_empty() || !judge.rehearsal().is_heard(own.step) });
+        all.extend(named.into_iter().map(|it| Aimed { at: it.at + remark, ..it }));
     }
     Ok(all)
 }

@@ -60,6 +60,39 @@ pub(super) fn run(
     }
 }
 
+/// The same for a trial, which passes with what it [suspects](crate::scenario::Coverage::suspect).
+pub(super) fn scout(
+    options: &SweepOptions,
+    slot: &mut Option<WorkerSlot>,
+    task: &Task,
+    deadline: Option<SystemTime>,
+) -> Option<Answer> {
+    let order = Order { scouts: true, deadline, ..Order::of(Task { artifacts: None, ..task.clone() }) };
+    match place(options, slot, order) {
+        Ok(found) if found.is_overdue || found.result.verdict == SeedVerdict::Held => Some(found),
+        Err(None) => None,
+        // A program has ended, say. What is reported of that must be what a replay shows, and a replay does not scout.
+        _ => run(options, slot, task, &|_| false, deadline),
+    }
+}
+
+/// The verdict on an aim that a scout has suspected, from one run with fresh starts. That also leaves the files, so it has
+/// another boot than the scout.
+pub(super) fn confirm(options: &SweepOptions, slot: &mut Option<WorkerSlot>, task: &Task) -> Option<Answer> {
+    let named = replayed_from_its_case(options, task.clone());
+    match place(options, slot, Order { may_pass: true, ..Order::of(named) }) {
+        Ok(mut found) if found.result.verdict != SeedVerdict::HarnessFault => {
+            if failure_files::among(&found.result.artifacts, failure_files::CASE).is_none() {
+                found.result.replay.clone_from(&task.replay);
+            }
+            Some(Answer { is_replayed: true, ..found })
+        }
+        Err(None) => None,
+        // Keeping every event may have exceeded the limits.
+        _ => run(options, slot, task, &|_| false, None),
+    }
+}
+
 /// Runs a task, and again without its [shortcuts](crate::shortcuts) if its verdict could rest on those. The `deadline` is
 /// for the first run.
 pub(super) fn place_to_a_verdict(

@@ -5,6 +5,7 @@
 //! | `sweep`, `guided` | many seeds: a number of them, or as many as fit into a time |
 //! | `phases` | a whole [`Campaign`], which gets past the failures that it knows |
 //! | `seeds`, `surveys`, `stragglers` | the order of its seeds, what they are drawn from, and those that are slow |
+//! | `agenda`, `suspects` | the first trials of flows in their order, and which of their findings are confirmed |
 //! | `dossier`, `triage` | their causes, and what each of them needs |
 //! | `crew`, `dealer` | its workers, and which of them runs which seed |
 //! | [`shrink`], `smaller` | the smallest plan that fails the same way |
@@ -30,6 +31,7 @@
 //! decides: both are a line of JSON.
 #![allow(clippy::disallowed_methods, reason = "runs around simulations, in processes and threads of its own")]
 
+mod agenda;
 mod attempt;
 mod blame;
 mod crew;
@@ -60,6 +62,7 @@ pub mod status;
 pub mod story;
 mod stragglers;
 mod surveys;
+mod suspects;
 mod sweep;
 pub mod system_file;
 mod task;
@@ -68,6 +71,8 @@ mod twin;
 mod unrepeated;
 mod worker;
 
+#[doc(hidden)]
+pub use agenda::{News, Wishes};
 pub(crate) use attempt::keep_files;
 pub use memory::{MIB, resident_bytes};
 pub(crate) use order::Answer;

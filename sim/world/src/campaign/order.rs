@@ -37,6 +37,12 @@ pub(super) struct Order {
     /// A failure counts without its [control](Trial::control), which has run already or will if it matters.
     #[serde(default)]
     pub(super) skips_control: bool,
+    /// See [`crate::Stage::scouts`].
+    #[serde(default)]
+    pub(super) scouts: bool,
+    /// The run leaves its files only if it fails.
+    #[serde(default)]
+    pub(super) may_pass: bool,
     /// A fork is ended then, whatever a boot or a control is allowed beyond the limit of wall time.
     #[serde(default)]
     pub(super) deadline: Option<SystemTime>,
@@ -138,6 +144,8 @@ impl Order {
             wish,
             skips_control,
             deadline,
+            scouts: false,
+            may_pass: false,
             sparing: None,
             lists_sites: false,
         }
@@ -158,6 +166,7 @@ impl Order {
     pub(super) fn course(&self) -> crate::script::Course {
         crate::script::Course {
             skips_control: self.skips_control,
+            scouts: self.scouts,
             sparing: self.sparing.clone(),
             ..self.keep().course_of(self.task.plan.clone())
         }
@@ -166,7 +175,7 @@ impl Order {
     pub(super) fn trial(&self) -> Trial {
         let trial = Trial::new(self.task.plan.clone(), self.keep()).replayed_by(self.task.replay.clone());
         let trial = if self.lists_sites { trial.each_beginning_with(visits::keep) } else { trial };
-        trial.skipping_control(self.skips_control).sparing(self.sparing.clone())
+        trial.skipping_control(self.skips_control).scouting(self.scouts).sparing(self.sparing.clone())
     }
 
     /// Runs it in this process.
@@ -180,7 +189,8 @@ impl Order {
             Ok(outcome) => outcome,
             Err(error) => return self.task.harness_fault(format!("the plan is invalid: {error}")).into(),
         };
-        let has_a_case = self.records || self.task.artifacts.is_some();
+        let is_spared = self.may_pass && outcome.result.verdict != SeedVerdict::Violated;
+        let has_a_case = self.records || self.task.artifacts.is_some() && !is_spared;
         let record = has_a_case.then(|| Record::of_run(&scenario.program, &outcome, &inputs()));
         let outcome = self.leave(outcome, &scenario.program, record.as_ref());
         let record = record.filter(|_| self.records);

@@ -1,5 +1,6 @@
 //! A whole campaign: its seeds, what lies behind the failures that it knows, and the smallest case of each cause.
 
+use super::agenda::{News, Progress, Wishes};
 use super::attempt::{run_again, run_next};
 use super::crew::{Crew, Runner};
 use super::dealer::Dealer;
@@ -7,6 +8,7 @@ use super::dossier::{Dossier, findings};
 use super::order::Answer;
 use super::stragglers::Stragglers;
 use super::surveys::Surveys;
+use super::suspects::Suspects;
 use super::{SweepOptions, Task, failure_files, shrink, story, triage};
 use crate::Plan;
 use crate::evidence::Evidence;
@@ -39,6 +41,12 @@ pub struct Campaign<'a> {
     pub(super) surveys: Surveys,
     pub(super) stragglers: Mutex<Stragglers>,
     pub(super) search: Mutex<SearchRecord>,
+    pub(super) wishes: Wishes,
+    pub(super) listener: Box<dyn Fn(News<'_>) + Send + Sync>,
+    pub(super) progress: Mutex<Progress>,
+    pub(super) suspects: Mutex<Suspects>,
+    /// What belongs to none of its seeds.
+    pub(super) loose_evidence: Mutex<Evidence>,
 }
 
 impl<'a> Campaign<'a> {
@@ -59,7 +67,19 @@ impl<'a> Campaign<'a> {
             surveys: Surveys::default(),
             stragglers: Mutex::default(),
             search: options.scenario.scenario.repertoire(options.scenario.choice).into(),
+            wishes: Wishes::default(),
+            listener: Box::new(|_| ()),
+            progress: Mutex::default(),
+            suspects: Mutex::default(),
+            loose_evidence: Mutex::default(),
         }
+    }
+
+    /// Says how it goes about the trials of flows, and who hears of their progress.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_trials(self, wishes: Wishes, listener: impl Fn(News<'_>) + Send + Sync + 'static) -> Self {
+        Campaign { wishes, listener: Box::new(listener), ..self }
     }
 
     /// Has it find out what each cause needs, if its scenario [branches](crate::Scenario::branches). A campaign that runs
@@ -174,7 +194,7 @@ impl<'a> Campaign<'a> {
             self.options,
             &self.crew,
             report,
-            start,
+            (start, &self.suspects.lock().harm),
             lasts.min(self.crew.left()),
             tried,
         );

@@ -3,11 +3,12 @@
 use super::dealer::Dealer;
 use super::order::Answer;
 use super::surveys::Drawn;
-use super::{Campaign, Task, attempt, failure_files};
+use super::{Campaign, Task, WorkerSlot, attempt, failure_files};
 use crate::Plan;
 use crate::plan::Past;
 use crate::stuck::Patience;
 use reports::model::{SeedResult, SeedVerdict};
+use std::ops::Range;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant, SystemTime};
 
@@ -21,7 +22,7 @@ const SLOW_PART: u32 = 6;
 /// What has become of a seed.
 pub(super) enum Fate {
     Ran(Box<(Plan, Answer)>),
-    /// It was avoided, or put aside.
+    /// It was avoided, put aside, or held back until what it suspects is confirmed.
     Skipped,
 }
 
@@ -39,49 +40,90 @@ impl Campaign<'_> {
     /// Runs up to `most` of the seeds, and hands each to `done`.
     pub(super) fn run_seeds(&self, patience: &Patience, most: u64, mut done: impl FnMut(&Plan, Answer)) {
         let options = self.options;
-        let offset = |number| options.shard.map_or(number, |shard| shard.offset(number));
-        let seed = |number| options.first_seed.wrapping_add(offset(number));
-        let size = if options.scenario.scenario.branches() { Past::FAMILY } else { 1 };
-        let dealer = Dealer::new(0..most, options.jobs, |number| seed(number) / size);
-        let learns_at_once = self.learns && options.lasts.is_some();
-        let has_news = || learns_at_once && self.dossier.lock().unexplained().is_some();
-        let run = |job, drawn: Drawn, allowance| {
-            let task = Task::of_seed(options, drawn.plan.clone(), drawn.plan.seed == options.first_seed);
-            let is_new = |result: &SeedResult| self.replayed.lock().insert(result.law.clone());
-            let fate = self.run(patience, (job, allowance), drawn, &task, &is_new)?;
-            if let Fate::Ran(ran) = &fate {
-                self.note(&ran.0, job, &ran.1);
-            }
-            Some(fate)
-        };
-        let work = |job, number| {
-            let drawn = self.draw(patience, job, seed(number))?;
-            if learns_at_once && self.dossier.lock().avoids(&drawn.plan) {
-                self.avoided.fetch_add(1, Ordering::Relaxed);
-                return Some(Fate::Skipped);
-            }
-            run(job, drawn, self.allowance(seed(number)))
-        };
-        let resume = |job, _| {
-            let drawn = self.stragglers.lock().resume()?;
-            run(job, drawn, None)
-        };
         let mut take = |fate| {
             if let Fate::Ran(ran) = fate {
                 done(&ran.0, ran.1);
             }
         };
+        if let Some(next) = self.follow_the_agenda(patience, most, &mut take) {
+            let offset = |number| options.shard.map_or(number, |shard| shard.offset(number));
+            let seed = |number| options.first_seed.wrapping_add(offset(number));
+            let size = if options.scenario.scenario.branches() { Past::FAMILY } else { 1 };
+            let numbers = options.shard.map_or(next, |shard| shard.share(next)).min(most)..most;
+            let work = |job, number| self.run_seed(patience, job, seed(number));
+            self.deal(patience, (numbers, |number| seed(number) / size), work, &mut take);
+        }
+        self.confirm(&mut take);
+        self.name_the_unconfirmed();
+    }
+
+    fn learns_at_once(&self) -> bool {
+        self.learns && self.options.lasts.is_some()
+    }
+
+    pub(super) fn run_seed(&self, patience: &Patience, job: usize, seed: u64) -> Option<Fate> {
+        let drawn = self.draw(patience, job, seed)?;
+        if self.learns_at_once() && self.dossier.lock().avoids(&drawn.plan) {
+            self.avoided.fetch_add(1, Ordering::Relaxed);
+            return Some(Fate::Skipped);
+        }
+        self.run_drawn(patience, (job, self.allowance(seed)), drawn)
+    }
+
+    fn run_drawn(
+        &self,
+        patience: &Patience,
+        (job, allowance): (usize, Option<Duration>),
+        drawn: Drawn,
+    ) -> Option<Fate> {
+        let (options, began) = (self.options, Instant::now());
+        let task = Task::of_seed(options, drawn.plan.clone(), drawn.plan.seed == options.first_seed);
+        let is_new = |result: &SeedResult| self.replayed.lock().insert(result.law.clone());
+        let attempt = |slot: &mut _, deadline| match task.plan.is_a_trial() {
+            true => attempt::scout(options, slot, &task, deadline),
+            false => attempt::run(options, slot, &task, &is_new, deadline),
+        };
+        let fate = match self.run_as(patience, (job, allowance), drawn, attempt)? {
+            Fate::Ran(ran) if ran.0.is_a_trial() => self.unless_suspect((job, began.elapsed()), ran.0, ran.1),
+            fate => fate,
+        };
+        if let Fate::Ran(ran) = &fate {
+            self.note(&ran.0, job, &ran.1);
+        }
+        Some(fate)
+    }
+
+    /// Has the jobs `work` on numbers, of which those with the same `family` belong together. In between, it looks into
+    /// failures, and resumes the seeds that were put aside.
+    pub(super) fn deal(
+        &self,
+        patience: &Patience,
+        (numbers, family): (Range<u64>, impl Fn(u64) -> u64 + Sync),
+        work: impl Fn(usize, u64) -> Option<Fate> + Sync,
+        take: &mut impl FnMut(Fate),
+    ) {
+        let (options, dealer) = (self.options, Dealer::new(numbers, self.options.jobs, family));
+        let has_news = || {
+            self.learns_at_once() && self.dossier.lock().unexplained().is_some() || self.is_time_to_confirm()
+        };
+        let resume = |job, _| {
+            let drawn = self.stragglers.lock().resume()?;
+            self.run_drawn(patience, (job, None), drawn)
+        };
         let last_part = options.lasts.map(|lasts| lasts / LAST_PART);
         for until in last_part.into_iter().chain([Duration::ZERO]) {
             let has_time = || self.left_for_seeds() > until && !self.is_over(patience);
             loop {
-                dealer.deal_among(|| self.crew.fitting(), || has_time() && !has_news(), work, &mut take);
+                dealer.deal_among(|| self.crew.fitting(), || has_time() && !has_news(), &work, &mut *take);
                 if !has_time() || !has_news() {
                     break;
+                } else if self.is_time_to_confirm() {
+                    self.confirm(take);
+                } else {
+                    self.examine(&|| ());
                 }
-                self.examine(&|| ());
             }
-            Dealer::new(0..u64::MAX, options.jobs, |number| number).deal(|| true, resume, &mut take);
+            Dealer::new(0..u64::MAX, options.jobs, |number| number).deal(|| true, resume, &mut *take);
         }
     }
 
@@ -105,10 +147,22 @@ impl Campaign<'_> {
     pub(super) fn run(
         &self,
         patience: &Patience,
-        (job, allowance): (usize, Option<Duration>),
+        turn: (usize, Option<Duration>),
         drawn: Drawn,
         task: &Task,
         is_new: attempt::IsNew<'_>,
+    ) -> Option<Fate> {
+        self.run_as(patience, turn, drawn, |slot, deadline| {
+            attempt::run(self.options, slot, task, is_new, deadline)
+        })
+    }
+
+    fn run_as(
+        &self,
+        patience: &Patience,
+        (job, allowance): (usize, Option<Duration>),
+        drawn: Drawn,
+        attempt: impl FnOnce(&mut Option<WorkerSlot>, Option<SystemTime>) -> Option<Answer>,
     ) -> Option<Fate> {
         let (began, left) =
             (Instant::now(), Some(self.left_for_seeds()).filter(|_| !self.is_over(patience))?);
@@ -117,7 +171,7 @@ impl Campaign<'_> {
             allowance.filter(|it| *it + self.options.lasts.unwrap_or_default() / LAST_PART < left);
         let allowance = allowance.filter(|_| !super::stragglers::is_meant_to_last(&drawn.plan));
         let deadline = SystemTime::now().checked_add(allowance.unwrap_or(left));
-        let mut answer = attempt::run(self.options, &mut self.crew.take(job), task, is_new, deadline)?;
+        let mut answer = attempt(&mut self.crew.take(job), deadline)?;
         let took = began.elapsed();
         drawn
             .origin

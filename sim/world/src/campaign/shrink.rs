@@ -13,7 +13,8 @@ use crate::scenario::results::{laws, operations_of};
 use crate::shrink::Shrunk;
 use reports::causes::causes;
 use reports::model::{SeedResult, SeedVerdict, SimulationReport, SmallestCase, ViolationReport};
-use std::collections::BTreeSet;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -89,15 +90,16 @@ pub fn shrink_failures(
     lasts: Duration,
     tried: impl Fn() + Sync,
 ) {
-    shrink_each_cause(options, &Crew::new(options), report, |_| None, lasts, tried);
+    shrink_each_cause(options, &Crew::new(options), report, (|_| None, &BTreeMap::new()), lasts, tried);
 }
 
-/// A seed that has a [`Start`] gets that as its smallest case at least, unless the whole campaign is out of time.
+/// A seed that has a [`Start`] gets that as its smallest case at least, unless the whole campaign is out of time. Of the
+/// others, those that have done most `harm` come first.
 pub(super) fn shrink_each_cause(
     options: &SweepOptions,
     crew: &Crew,
     report: &mut SimulationReport,
-    start: impl Fn(u64) -> Option<Start>,
+    (start, harm): (impl Fn(u64) -> Option<Start>, &BTreeMap<u64, u8>),
     lasts: Duration,
     tried: impl Fn() + Sync,
 ) {
@@ -113,7 +115,10 @@ pub(super) fn shrink_each_cause(
                 .for_each(|it| add_note(&mut report.seeds[it], NO_TIME));
         }
         let waiting = if started.is_empty() { waiting(report, &done) } else { started };
-        let Some(index) = waiting.first().copied() else { return };
+        let Some(index) = waiting.iter().copied().min_by_key(|it| Reverse(harm.get(&report.seeds[*it].seed)))
+        else {
+            return;
+        };
         done.insert(index);
         // With a case that is known to be small, others may turn out to have another cause.
         let share = left / u32::try_from(waiting.len() + 1).unwrap_or(u32::MAX);

@@ -47,8 +47,12 @@ impl Confirming {
             result.seed,
             result.violations.first()?.judge
         );
+        Some(Confirming::new(words))
+    }
+
+    pub(super) fn new(words: String) -> Self {
         CONFIRMING.lock().push(words.clone());
-        Some(Confirming(words))
+        Confirming(words)
     }
 }
 

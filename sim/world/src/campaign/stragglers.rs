@@ -37,6 +37,11 @@ impl Stragglers {
         Some(least.max(first * TIMES_THE_FIRST).max(self.spent / self.ended * TIMES_THE_MEAN))
     }
 
+    /// The time of the seed that has booted the system.
+    pub(super) fn first(&self) -> Option<Duration> {
+        self.first
+    }
+
     pub(super) fn note_end(&mut self, seed: u64, took: Duration) {
         self.first.get_or_insert(took);
         (self.ended, self.spent) = (self.ended.saturating_add(1), self.spent + took);

@@ -38,6 +38,10 @@ impl Surveys {
         answer.evidence.survey.take().into_iter().for_each(|findings| self.keep(seed, findings));
     }
 
+    pub(super) fn findings(&self, seed: u64) -> Option<String> {
+        self.0.lock().get(&seed).cloned()
+    }
+
     fn keep(&self, seed: u64, findings: String) {
         let mut known = self.0.lock();
         if known.len() >= KEPT {

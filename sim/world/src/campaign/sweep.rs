@@ -140,6 +140,7 @@ impl Campaign<'_> {
         report.amend(|record| {
             record.warnings.extend(stragglers.warning(|seed| scenario.replay_line(seed, build)));
             record.search = self.search.lock().clone();
+            record.search.swept = self.progress.lock().swept.clone();
             record.search.untried_sites = untried.map(|(name, _)| name.clone()).take(LISTED_SITES).collect();
         });
     }
@@ -177,6 +178,7 @@ impl Campaign<'_> {
             Some(source) => self.run_guided(source, patience, most, take),
             None => self.run_seeds(patience, most, take),
         }
+        all_evidence.add(std::mem::take(&mut self.loose_evidence.lock()));
         self.crew.add_to(&mut memory);
         self.crew.note_on_memory().iter().for_each(|note| report.expected.add_note(note));
         if let avoided @ 1.. = self.avoided.load(Ordering::Relaxed) {
@@ -187,7 +189,10 @@ impl Campaign<'_> {
             ));
         }
         report.seeds.sort_by_key(|result| result.seed);
-        if options.lasts.is_some() {
+        let has_swept = self.wishes.ends_with_the_sweep && !self.progress.lock().swept.is_empty();
+        if options.lasts.is_some()
+            || has_swept && !patience.is_over() && !options.cancel.load(Ordering::Relaxed)
+        {
             report.seeds_requested = report.ran();
         }
         report.memory = Some(memory);

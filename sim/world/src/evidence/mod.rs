@@ -56,6 +56,12 @@ pub(crate) struct Evidence {
     pub(crate) trials: BTreeMap<String, bool>,
     #[serde(default)]
     pub(crate) masks: BTreeSet<String>,
+    /// By the name of a trial: how many of its aims were tried, and how many it has.
+    #[serde(default)]
+    pub(crate) aims: BTreeMap<String, [u64; 2]>,
+    /// Those of one run. The sum has none.
+    #[serde(default)]
+    pub(crate) suspicions: Vec<crate::scenario::Suspicion>,
     /// The run has met a mistake in the system file that every other one would meet too.
     #[serde(default)]
     pub(crate) has_a_mistake: bool,
@@ -96,6 +102,10 @@ impl Evidence {
         for (trial, has_run) in other.trials {
             *self.trials.entry(trial).or_default() |= has_run;
         }
+        for (trial, [tried, all]) in other.aims {
+            let own = self.aims.entry(trial).or_default();
+            *own = [(own[0] + tried).min(all), all];
+        }
         for (gap, is_met) in other.requirements {
             *self.requirements.entry(gap).or_default() |= is_met;
         }
@@ -118,12 +128,16 @@ impl Evidence {
         let rest = if run < all { " More seeds, or --for, go on to the rest." } else { "" };
         let count =
             (all > 0).then(|| format!("The flow's steps had {run} of their {all} first trials.{rest}"));
+        let [tried, all] = [0, 1].map(|place| self.aims.values().map(|it| it[place]).sum::<u64>());
+        let rest =
+            if tried < all { ", the likeliest first. More seeds, or --for, go on to the others" } else { "" };
+        let aims = (tried > 0).then(|| format!("Those trials tried {tried} of their {all} aims{rest}."));
         let masks =
             self.masks.iter().filter(|_| quotes).cloned().reduce(|all, next| format!("{all}; {next}"));
         let masks = masks.map(|all| {
             format!("Beside times and new ids, these differ between reference runs and were masked: {all}.")
         });
-        count.into_iter().chain(masks).collect()
+        count.into_iter().chain(aims).chain(masks).collect()
     }
 
     /// What was never exercised, and how to opt out. The sentences have no figures: shards compare them.

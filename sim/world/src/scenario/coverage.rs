@@ -42,6 +42,16 @@ impl Coverage {
         *self.0.evidence().trials.entry(name).or_default() |= has_run;
     }
 
+    /// How many aims of a trial this run has tried, and how many there are.
+    pub fn aims(&self, trial: String, counts: [u64; 2]) {
+        self.0.evidence().aims.insert(trial, counts);
+    }
+
+    /// Damage that a [scout](crate::Stage::scouts) has seen. The campaign has it confirmed by another run.
+    pub fn suspect(&self, suspicion: super::Suspicion) {
+        self.0.evidence().suspicions.push(suspicion);
+    }
+
     /// Something that trials have not compared.
     pub fn mask(&self, name: String) {
         self.0.evidence().masks.insert(name);

@@ -9,6 +9,7 @@
 //! | `selection` | one of them, with the faults and the strategy of a campaign |
 //! | `trial`, `ties` | one run of a plan, and what it leaves |
 //! | `staged` | an `async fn(Stage)` as a scenario |
+//! | `agenda` | the trials of its flows, for a campaign to put in order |
 //! | `open` | its plans, whose faults are drawn while they run |
 //! | `payloads` | an outcome without what programs have sent, stored and printed |
 //! | [`results`] | what was observed, in the terms of a report |
@@ -55,6 +56,7 @@
 //! # Ok::<(), PlanError>(())
 //! ```
 
+mod agenda;
 mod coverage;
 pub mod location;
 mod open;
@@ -69,6 +71,8 @@ mod trial;
 use crate::guided::Source;
 use crate::plan::Knob;
 use crate::{FaultProfile, Plan, PlanError, Strategy};
+#[doc(hidden)]
+pub use agenda::{Agenda, Item, Suspicion};
 pub use coverage::Coverage;
 pub use open::is_open;
 pub(crate) use payloads::NO_PAYLOADS;
@@ -109,6 +113,20 @@ pub trait Scenario: Send + Sync {
             findings.map_or_else(|| self.plan(seed, choice), |it| self.plan_after_survey(seed, choice, it)),
             None,
         )
+    }
+
+    /// The seed of the survey that has its [agenda](Scenario::agenda), if it may have one. All seeds before it are surveys too.
+    #[doc(hidden)]
+    fn survey_of_its_agenda(&self, choice: Choice) -> Option<u64> {
+        let _ = choice;
+        None
+    }
+
+    /// The first trials of its flows, by the findings of that survey.
+    #[doc(hidden)]
+    fn agenda(&self, findings: &str) -> Agenda {
+        let _ = findings;
+        Agenda::default()
     }
 
     /// Its techniques and their kinds of faults, before any has run.

@@ -108,6 +108,7 @@ impl Selection {
         if !self.program.payloads {
             outcome.plan = self.program.concealing(outcome.plan);
             payloads::leave_out(&mut outcome, &self.program);
+            witness.evidence().suspicions.iter_mut().for_each(|it| it.words.clear());
             let notes = &mut witness.evidence().notes;
             *notes = notes.iter().map(|note| payloads::first_clause(note)).collect();
         }

@@ -125,6 +125,7 @@ impl Keep {
             sparing: None,
             keeps_events: self.events,
             skips_control: false,
+            scouts: false,
         }
     }
 }
@@ -214,6 +215,11 @@ impl Trial {
             witness.ending().needs_control = true;
             !is_skipped
         }
+    }
+
+    pub(crate) fn scouting(self, scouts: bool) -> Self {
+        self.ties.script.scout(scouts);
+        self
     }
 
     pub(crate) fn skipping_control(self, skips_control: bool) -> Self {

@@ -1,7 +1,7 @@
 //! Until where two runs are the same run, told from their plans alone.
 
 use super::AFTER_DISK_ERROR;
-use crate::plan::shortcuts::{NEW_RANDOMNESS, REUSE_STARTS, SETTLED_MS};
+use crate::plan::shortcuts::{AIMS, NEW_RANDOMNESS, REUSE_STARTS, SETTLED_MS};
 use crate::plan::{Fault, Past, Plan};
 use rt::sim::disk::Sparing;
 use rt::sim::rng::Reseed;
@@ -15,8 +15,9 @@ pub(crate) struct Course {
     pub(crate) reseed: Option<Reseed>,
     pub(crate) sparing: Option<Sparing>,
     pub(crate) keeps_events: bool,
-    /// It changes no event.
+    /// These two change no event.
     pub(crate) skips_control: bool,
+    pub(crate) scouts: bool,
 }
 
 /// How far a run has come.
@@ -82,7 +83,8 @@ impl Course {
         let is_read_later = |name: &str| {
             Past::KNOBS.contains(&name)
                 || [AFTER_DISK_ERROR, SETTLED_MS.name].contains(&name)
-                || [REUSE_STARTS.name, NEW_RANDOMNESS.name].contains(&name) && plan.past().is_some()
+                || [REUSE_STARTS.name, NEW_RANDOMNESS.name, AIMS.name].contains(&name)
+                    && plan.past().is_some()
         };
         let knobs = Vec::from_iter(plan.knobs.iter().filter(|(name, _)| !is_read_later(name)));
         let uncounted = |fault: &Fault| fault.when().map(|when| fault.clone().aimed(&when.nth(1)));
@@ -104,7 +106,7 @@ fn first_difference_ms(plans: [&Plan; 2]) -> u64 {
             plan.past()?.branch_ms,
             plan.seed,
             plan.world,
-            [REUSE_STARTS, NEW_RANDOMNESS].map(|it| plan.has(&it)),
+            [REUSE_STARTS, NEW_RANDOMNESS, AIMS].map(|it| plan.knobs.get(it.name)),
         ))
     });
     let end_ms =
@@ -138,7 +140,7 @@ mod tests {
             (times.iter().map(pause).collect(), WorldKnobs::of_seed(seed), Default::default());
         let world = WorldKnobs { buggify: false, ..world };
         let plan = Plan { scenario: "s".into(), seed, duration_ms: 900, world, knobs, faults };
-        Course { plan, reseed: None, sparing: None, keeps_events: false, skips_control: false }
+        Course { plan, reseed: None, sparing: None, keeps_events: false, skips_control: false, scouts: false }
     }
 
     fn after(course: Course, past: Past) -> Course {

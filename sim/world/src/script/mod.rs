@@ -93,6 +93,14 @@ impl Script {
         self.0.lock().course.skips_control = skips;
     }
 
+    pub(crate) fn scouts(&self) -> bool {
+        self.0.lock().course.scouts
+    }
+
+    pub(crate) fn scout(&self, scouts: bool) {
+        self.0.lock().course.scouts = scouts;
+    }
+
     pub(crate) fn plan(&self) -> Plan {
         self.0.lock().course.plan.clone()
     }

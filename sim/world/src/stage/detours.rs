@@ -52,4 +52,9 @@ impl Stage {
     pub fn skips_control(&self) -> bool {
         self.script().skips_control()
     }
+
+    /// Whether a trial is only to [suspect](crate::scenario::Coverage::suspect), and to pass. Only detours may depend on it.
+    pub fn scouts(&self) -> bool {
+        self.script().scouts()
+    }
 }

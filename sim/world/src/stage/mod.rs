@@ -8,11 +8,15 @@ mod detours;
 mod disks;
 mod faults;
 #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+mod memo;
 mod programs;
 mod scripted;
 mod source;
 mod triggers;
 mod whole_run;
+
+#[doc(hidden)]
+pub use memo::Memo;
 
 use crate::atlas::Atlas;
 use crate::evidence::Witness;

@@ -59,7 +59,9 @@ impl Stage {
         let script = self.scripted().script;
         let read_ms = script.read_ms();
         script.with_plan(|plan| {
-            plan.past().filter(|past| read_ms <= past.branch_ms).map_or(plan.seed, |it| it.boot_seed)
+            plan.past()
+                .filter(|past| read_ms <= past.branch_ms)
+                .map_or(plan.seed_after_its_past(), |it| it.boot_seed)
         })
     }
 
@@ -108,7 +110,7 @@ impl Stage {
         }
         if is_now(past.map_or(0, |past| past.branch_ms)) {
             self.world.allow_wall_time(wall_times);
-            past.inspect(|_| self.world.hand_over_to(plan.seed, &plan.world.options()));
+            past.inspect(|_| self.world.hand_over_to(plan.seed_after_its_past(), &plan.world.options()));
             if plan.has(&NEW_RANDOMNESS) {
                 self.world.fill_random(&mut vec![0; SKIPPED_BYTES]);
             }

@@ -141,3 +141,15 @@ fn a_dry_run_that_fails_only_on_kept_disks_passes() {
     assert!(screen.contains("Trying again with empty ones"), "{screen}");
     assert!(screen.contains("note: the workload works from empty disks"), "{screen}");
 }
+
+#[test]
+fn disks_with_a_secret_serve_all_boots_of_a_worker_and_the_report_says_why_they_are_not_kept() {
+    let project = Project::new();
+    let secret = file("", 5).replace("name = \"fill\"", "name = \"fill\"\nenv.PASSWORD = \"7777771\"");
+    let run = |jobs| {
+        let words = ["test", "--first-seed", "24", "--seeds", "2", "--jobs", jobs, "--out", "../out"];
+        assert!(project.run(&secret, &words, 0).contains("since they hold a secret"));
+        project.hashes()
+    };
+    assert_eq!(run("1"), run("2"));
+}

@@ -35,10 +35,14 @@ pub(super) struct Cache {
 
 /// A file without a name, for the bytes of disks that are being made. `/tmp` comes second, since it may be memory.
 pub(super) fn scratch() -> Option<Store> {
+    nameless_file().map(|file| Store::new(file, None))
+}
+
+pub(super) fn nameless_file() -> Option<File> {
     let mut places = Cache::open().map(|cache| cache.directory).into_iter().chain([env::temp_dir()]);
     let open =
         |place| File::options().read(true).write(true).mode(0o600).custom_flags(libc::O_TMPFILE).open(place);
-    places.find_map(|place| open(place).ok()).map(|file| Store::new(file, None))
+    places.find_map(|place| open(place).ok())
 }
 
 impl Cache {
@@ -89,9 +93,13 @@ impl Cache {
         Some((file, path))
     }
 
+    pub(super) fn has_refused(&self, key: Key) -> bool {
+        fs::metadata(self.path(key, "disk")).is_ok_and(|it| it.len() == 0)
+    }
+
     /// Waits while another process makes this entry, unless there will be none.
     pub(super) fn claim(&self, key: Key) -> Option<Claim> {
-        if fs::metadata(self.path(key, "disk")).is_ok_and(|it| it.len() == 0) {
+        if self.has_refused(key) {
             return None;
         }
         let path = self.path(key, "lock");

@@ -14,6 +14,7 @@ use seedstorm_template::secrets::Secrets;
 use std::fs::File;
 use std::io::{self, Write};
 use std::os::unix::fs::FileExt;
+use std::path::PathBuf;
 use xxhash_rust::xxh3::Xxh3;
 
 /// Up to here all blocks are checked at once, so that damage costs only time, and no run.
@@ -35,6 +36,10 @@ impl Entry {
     /// Its disks stay in the file, which may be deleted meanwhile.
     pub(super) fn load(cache: &Cache, key: Key) -> Option<Entry> {
         let (file, path) = cache.find(key)?;
+        Entry::read_from(file, Some(path), key)
+    }
+
+    pub(super) fn read_from(file: File, path: Option<PathBuf>, key: Key) -> Option<Entry> {
         let end_at = file.metadata().ok()?.len().checked_sub(END_BYTES)?;
         let end = read(&file, end_at, END_BYTES)?;
         let (len, found) = end.split_first_chunk()?;
@@ -48,7 +53,7 @@ impl Entry {
             return None;
         }
         let (head, indexes) = postcard::from_bytes::<(&[u8], Vec<&[u8]>)>(&table).ok()?;
-        let store = Store::new(file, Some(path));
+        let store = Store::new(file, path);
         let disks = indexes.into_iter().map(|index| Snapshot::open(index, &store)).collect::<Option<_>>()?;
         Some(Entry { head: head.to_vec(), disks })
     }
@@ -70,7 +75,7 @@ impl Entry {
     }
 
     /// Gives its length.
-    fn write(&self, key: Key, out: &mut dyn Write) -> io::Result<u64> {
+    pub(super) fn write(&self, key: Key, out: &mut dyn Write) -> io::Result<u64> {
         let (mut len, mut blocks) = (0, checksum_for(key));
         let mut put = |bytes: &[u8]| {
             let at = len;

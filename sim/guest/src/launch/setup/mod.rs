@@ -41,7 +41,7 @@ impl Command {
         let mut all = PREPARED.lock();
         let index = all.iter().position(|(known, _)| *known == recipe).unwrap_or(all.len());
         if index == all.len() {
-            let prepared = apart(&recipe, || recipe.run())?;
+            let prepared = apart(|| find_or_make(&recipe, || recipe.run()))?;
             all.push((recipe, prepared));
         }
         all[index].1.take_up().iter().for_each(|disk| world.restore_disk(machine, disk));
@@ -51,17 +51,19 @@ impl Command {
 
 /// On a thread of its own, nothing that the cache does can draw from the run's randomness. And the watchdog, which
 /// halts the run's thread for good at the wall limit, leaves no claim behind that is never given up.
-fn apart(
-    recipe: &Recipe,
-    make: impl FnOnce() -> Result<Prepared, SpawnError> + Send,
-) -> Result<Prepared, SpawnError> {
+fn apart(find_or_make: impl FnOnce() -> Result<Prepared, SpawnError> + Send) -> Result<Prepared, SpawnError> {
     thread::scope(|scope| {
-        let thread =
-            thread::Builder::new().name("set-up".into()).spawn_scoped(scope, || find_or_make(recipe, make));
+        let thread = thread::Builder::new().name("set-up".into()).spawn_scoped(scope, find_or_make);
         let thread =
             thread.map_err(|error| SpawnError::Setup(format!("there is no thread for it: {error}")))?;
         thread.join().unwrap_or_else(|panic| panic::resume_unwind(panic))
     })
+}
+
+impl Prepared {
+    fn head(&self) -> Option<Vec<u8>> {
+        postcard::to_stdvec(&(&self.answers, &self.host_files, &self.notes)).ok()
+    }
 }
 
 impl Recipe {
@@ -74,7 +76,13 @@ impl Recipe {
     /// `None` if the host would answer the set-up otherwise today.
     fn found(&self, Entry { head, disks }: Entry) -> Option<Prepared> {
         let (answers, host_files, notes) = postcard::from_bytes::<(Answers, _, _)>(&head).ok()?;
-        answers.still_hold(&self.unlisted()).then_some(Prepared { disks, notes, host_files, answers })
+        answers.still_hold(&self.unlisted()).then_some(Prepared {
+            disks,
+            notes,
+            host_files,
+            answers,
+            is_refused: false,
+        })
     }
 }
 
@@ -97,10 +105,11 @@ fn find_or_make(
     let mut made = make()?;
     // A host that has changed during the set-up may have shown it a mixture.
     if made.answers.still_hold(&recipe.unlisted())
-        && let Ok(head) = postcard::to_stdvec(&(&made.answers, &made.host_files, &made.notes))
+        && let Some(head) = made.head()
     {
         made.disks = Entry { head, disks: made.disks }.save(&cache, key, &recipe.secrets());
     }
+    made.is_refused = cache.has_refused(key);
     drop(claim);
     Ok(made)
 }

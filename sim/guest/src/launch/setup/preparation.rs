@@ -1,13 +1,19 @@
 //! The disks of several machines, which a whole system has prepared together.
 
+use super::entry::Entry;
 use super::recipe::{Prepared, Recipe};
-use super::{Command, SpawnError, apart};
+use super::{Command, SpawnError, apart, find_or_make, key};
 use crate::fs::Answers;
 use kernel::World;
 use kernel::disk::Snapshot;
 use parking_lot::Mutex;
+use std::fs::File;
+use std::io::BufWriter;
 use std::net::Ipv4Addr;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
+
+/// A file without a name, which is gone with the last process that has it open.
+static SHARED: OnceLock<Option<File>> = OnceLock::new();
 
 /// All inputs of such disks that are known before they are made.
 #[derive(Clone)]
@@ -37,8 +43,36 @@ impl Preparation {
         if let Some((_, known)) = last.as_ref().filter(|(recipe, _)| *recipe == self.0) {
             return Ok(known.clone());
         }
-        let prepared = Arc::new(kernel::outside(|| apart(&self.0, make))?);
+        let prepared = Arc::new(kernel::outside(|| apart(|| self.of_an_earlier_fork_or(make)))?);
         Ok(last.insert((self.0.clone(), prepared)).1.clone())
+    }
+
+    /// From now on, the forks of this process leave each other the disks that the cache refuses. One runs at a time.
+    pub fn share_with_forks() {
+        SHARED.get_or_init(super::cache::nameless_file);
+    }
+
+    fn of_an_earlier_fork_or(
+        &self,
+        make: impl FnOnce() -> Result<Prepared, SpawnError>,
+    ) -> Result<Prepared, SpawnError> {
+        let shared = SHARED.get().and_then(Option::as_ref);
+        let find =
+            |file: &File| self.0.found(Entry::read_from(file.try_clone().ok()?, None, key::of(&self.0)?)?);
+        let is_empty = |file: &&File| file.metadata().is_ok_and(|it| it.len() == 0);
+        if let Some(found) = shared.filter(|it| !is_empty(it)).and_then(find) {
+            return Ok(Prepared { is_refused: true, ..found });
+        }
+        let made = find_or_make(&self.0, make)?;
+        // Snapshots may be reading an earlier entry, so that is never replaced.
+        if let Some(file) =
+            shared.filter(|it| made.is_refused && is_empty(it) && made.answers.still_hold(&self.0.unlisted()))
+            && let Some((key, head)) = key::of(&self.0).zip(made.head())
+        {
+            // An entry that is cut short is not found, which costs only time.
+            let _ = Entry { head, disks: made.disks.clone() }.write(key, &mut BufWriter::new(file));
+        }
+        Ok(made)
     }
 
     /// First thing in that simulation. It must have no faults.

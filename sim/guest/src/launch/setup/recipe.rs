@@ -35,12 +35,14 @@ pub struct Prepared {
     /// What was read for them, which the record of a case names.
     pub(super) host_files: Vec<OsString>,
     pub(super) answers: Answers,
+    /// The cache is in use, and does not take them.
+    pub is_refused: bool,
 }
 
 impl Prepared {
     pub(super) fn of_this_simulation(notes: Vec<u8>, disks: Vec<Snapshot>) -> Self {
         let host_files = inputs::host_files().into_iter().map(PathBuf::into_os_string).collect();
-        Prepared { disks, notes, host_files, answers: Answers::recorded() }
+        Prepared { disks, notes, host_files, answers: Answers::recorded(), is_refused: false }
     }
 
     /// Gives the disks to this thread's simulation, which then depends on all that they do.

@@ -3,5 +3,5 @@
 use super::{Draft, Draw};
 
 pub(super) fn draw(draw: &mut Draw<'_>) -> Option<Draft> {
-    draw.trial("interruptions", 2)
+    draw.trial("interruptions")
 }

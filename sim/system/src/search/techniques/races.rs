@@ -3,5 +3,5 @@
 use super::{Draft, Draw};
 
 pub(super) fn draw(draw: &mut Draw<'_>) -> Option<Draft> {
-    draw.trial("races", 3)
+    draw.trial("races")
 }

@@ -8,15 +8,16 @@ use crate::system::Load;
 use check::history::Outcome;
 use rt::time::timeout;
 use seedstorm::plan::WorldKnobs;
+use seedstorm::stage::Memo;
 use seedstorm_protocols::trace::{Event, Trace};
-use seedstorm_trials::{Aim, Asset, Dumped, Fault, Lab, Request, Whereabouts};
+use seedstorm_trials::{Aim, Asset, Dumped, Fault, Lab, Request, Scene, Whereabouts, fingerprint};
 use seedstorm_workloads::flows::{Reply, Step, Walk};
 use seedstorm_workloads::journal::{Call, Journal};
 use seedstorm_workloads::{Run, Workload};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -33,6 +34,9 @@ pub(super) struct SimulatedLab<'a> {
     pub(super) run: Run,
     pub(super) machines: Vec<String>,
     pub(super) stores: RefCell<Stores>,
+    /// The reference runs of all trials of this boot, and a fingerprint of the moment at which this one's begin.
+    pub(super) memo: Memo,
+    pub(super) moment: Cell<Option<u64>>,
 }
 
 impl SimulatedLab<'_> {
@@ -95,6 +99,18 @@ impl Lab for SimulatedLab<'_> {
         };
         // In JSON, the tuple tells a result that is null from none.
         Ok(self.context.detour(watched).await?.flatten().map(|it| it.0))
+    }
+
+    fn recall<T: DeserializeOwned>(&self, scene: &Scene) -> Option<T> {
+        serde_json::from_slice(&self.memo.get(fingerprint(&(self.moment.get()?, scene)))?).ok()
+    }
+
+    fn note(&self, scene: &Scene, seen: &impl Serialize) {
+        if let Some((moment, bytes)) =
+            self.moment.get().and_then(|it| Some((it, serde_json::to_vec(seen).ok()?)))
+        {
+            self.memo.put(fingerprint(&(moment, scene)), &bytes);
+        }
     }
 
     async fn send(&self, request: &Request, walk: &mut Walk) -> Option<Reply> {

@@ -2,15 +2,16 @@
 
 use super::lab::SimulatedLab;
 use crate::driver::{Driver, Halt, Host};
-use crate::search::{LULL_CALLS, ON_TRIAL, STEP_MS, trial_name};
+use crate::search::{CHOICES_OF_AIMS, LULL_CALLS, ON_TRIAL, STEP_MS, trial_name};
 use crate::simulation::context::Context;
-use crate::simulation::dry_run::advice;
+use crate::simulation::dry_run::{advice, wall_time};
 use crate::simulation::operator::Order;
 use crate::simulation::wiretap;
 use crate::system::Load;
 use futures::{FutureExt, StreamExt};
 use rt::time::{Instant, sleep, sleep_until};
 use seedstorm::plan::model::Action;
+use seedstorm::plan::shortcuts::AIMS;
 use seedstorm_trials::{
     Lab, Mistake, PAUSE, Rehearsal, Remarks, Setting, Source, TrialSpec, go_on, pause_after,
 };
@@ -45,8 +46,11 @@ impl Context {
         load: &Load,
         workload: Arc<Workload>,
     ) -> Result<Arc<Workload>, Halt> {
+        let began = self.listener.map(|_| wall_time());
         let (lab, rehearsal) = self.rehearse(load, workload).await?;
-        if self.listener.is_some() {
+        if let Some(began) = began {
+            let (took, steps) = self.shared.tally.lock().rehearsed;
+            self.shared.tally.lock().rehearsed = (took + (wall_time() - began), steps + lab.steps().len());
             lab.sum_up(&rehearsal);
         }
         if self.system.flows().last().is_some_and(|last| last.index == load.index) {
@@ -77,7 +81,8 @@ impl Context {
         };
         run.follow(self.notes().roster.members.clone());
         let machines = self.system.machines.iter().map(|it| it.name.clone()).collect();
-        let lab = SimulatedLab { context: self, load, workload, run, machines, stores: Default::default() };
+        let (stores, memo, moment) = Default::default();
+        let lab = SimulatedLab { context: self, load, workload, run, machines, stores, memo, moment };
         if lab.steps().is_empty() {
             return Ok((lab, Rehearsal::default()));
         }
@@ -213,8 +218,18 @@ impl SimulatedLab<'_> {
                     }
                     sleep(2 * PAUSE).await;
                     self.context.stage.world().write_back_disks();
-                    let is_confirmed = self.context.stage.skips_control();
-                    let spec = TrialSpec { kind: how, other: rival, at, is_confirmed, is_thorough: thorough };
+                    let stage = &self.context.stage;
+                    let knob =
+                        stage.plan().knobs.get(AIMS.name).copied().filter(|_| at.is_none() && !thorough);
+                    let spec = TrialSpec {
+                        kind: how,
+                        other: rival,
+                        at,
+                        is_confirmed: stage.skips_control(),
+                        is_thorough: thorough,
+                        aims: knob.map(|it| CHOICES_OF_AIMS[it as usize - 1]).unwrap_or_default(),
+                        is_scouting: stage.scouts(),
+                    };
                     let setting = Setting { step: number, now_ms: self.date_ms(), ..setting };
                     return Box::pin(self.hold_a_trial(setting, &spec, (walk, &before))).await;
                 }

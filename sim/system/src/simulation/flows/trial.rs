@@ -2,7 +2,9 @@
 
 use super::lab::SimulatedLab;
 use crate::driver::{Driver, Found, Halt};
-use seedstorm_trials::{Ending, Finding, Lab, Setting, Trial, TrialSpec, checker};
+use seedstorm::plan::shortcuts::{AIMS, REUSE_STARTS};
+use seedstorm::scenario::Suspicion;
+use seedstorm_trials::{Ending, Finding, Lab, Setting, Trial, TrialSpec, checker, fingerprint};
 use seedstorm_workloads::flows::Walk;
 use std::path::Path;
 
@@ -16,6 +18,16 @@ impl SimulatedLab<'_> {
         found.about(&self.context.system, self.load)
     }
 
+    /// Tells the campaign of a finding that `[[known]]` does not set aside.
+    fn suspect(&self, finding: Finding) {
+        let (driver, at, harm) = (Driver::new(self.context), finding.at.clone(), finding.harm);
+        if let Err(Halt::Violation(found)) = driver.unless_known(driver.violation(self.found(finding))) {
+            let (cause, checker) = (fingerprint(&(&found.signature, harm)), found.signature.checker.clone());
+            let words = found.evidence.lines().next().unwrap_or_default().to_owned();
+            self.context.shared.tally.lock().suspicions.push(Suspicion { at, cause, harm, checker, words });
+        }
+    }
+
     /// The user has `walk` after the steps `before`. False if there was nothing to try.
     pub(super) async fn hold_a_trial(
         &self,
@@ -26,14 +38,20 @@ impl SimulatedLab<'_> {
         setting.take_stock(self).await;
         let (context, driver, name) =
             (self.context, Driver::new(self.context), setting.rehearsal.name(setting.step));
+        let plan = context.stage.plan();
+        let history = (before, setting.step, plan.past().map(|it| it.branch_ms), plan.has(&REUSE_STARTS));
+        let moment = (history, self.now_ns(), self.calls(), &setting.before);
+        self.moment.set(plan.has(&AIMS).then(|| fingerprint(&moment)));
         let mut trial = Trial::new(self, &setting, spec, walk.clone());
         let weigh = |finding: Finding| match finding.fails {
+            true if spec.is_scouting => (self.suspect(finding), false).1,
             true => driver.unless_known(driver.violation(self.found(finding))).is_err(),
             false => (driver.warn(self.found(finding)), false).1,
         };
         let ending = trial.hold(before, weigh).await;
         let (masks, omissions) = trial.limits();
         context.notes().count(checker(spec.kind), trial.tried as u64, 0);
+        context.shared.tally.lock().aims = [trial.tried as u64, trial.aims() as u64];
         context.shared.tally.lock().masks.extend(masks);
         omissions.into_iter().for_each(|clause| context.omit(clause));
         if let Some(directory) = std::env::var_os(RECORDINGS) {

@@ -150,6 +150,7 @@ mod tests {
             sparing: None,
             keeps_events: false,
             skips_control: false,
+            scouts: false,
         }
     }
 

@@ -3,6 +3,7 @@
 mod agents;
 mod habits;
 mod real;
+mod sweep;
 
 use crate::Sandbox;
 

@@ -1,0 +1,82 @@
+//! The sweep of a flow: it runs to its end, confirms each cause once, and the next campaign goes on from it.
+
+use crate::{Outcome, Sandbox};
+use reports::model::SeedVerdict;
+
+const FILE: &str = "faults.without = ['interruptions', 'durability', 'edge_values']\n\
+    [[machine]]\nname = 'api'\ncommand = ['/usr/bin/python3', '-S', '-B', 'counters.py']\nready.tcp = 8080\nenv.RACY = '-'\n\
+    [workload]\nkind = 'flows'\nprotocol = 'http'\nmachines = 'api'\nport = 8080\nscenario = 'visit.toml'\n";
+
+fn counters(racy: &str) -> Sandbox {
+    let sandbox = Sandbox::new();
+    let step = |name| format!("[[flow.step]]\nname = 'add-{name}'\nmethod = 'POST'\npath = '/{name}'\n");
+    sandbox.write(
+        "visit.toml",
+        format!("[[flow]]\n{}[[flow.step]]\npath = '/'", ["a", "b", "c"].map(step).concat()),
+    );
+    sandbox.write("counters.py", include_str!("counters.py"));
+    sandbox.write("seedstorm.toml", FILE.replace("'-'", &format!("'{racy}'")));
+    sandbox
+}
+
+impl Sandbox {
+    /// Both streams, with their lines joined.
+    #[track_caller]
+    fn sweep(&self, line: &str, code: i32) -> String {
+        let line = format!("{line} --no-shrink --seed-wall-limit 1h --out out");
+        let outcome = Outcome::of(&mut self.command(&Vec::from_iter(line.split(' '))));
+        let screen = outcome.stderr.clone() + &outcome.exits_with(code);
+        Vec::from_iter(screen.split_whitespace()).join(" ")
+    }
+
+    fn failed_seeds(&self) -> Vec<(u64, String)> {
+        let failed = self.seeds().into_iter().filter(|it| it.verdict == SeedVerdict::Violated);
+        failed.map(|it| (it.seed, it.event_hash)).collect()
+    }
+}
+
+#[test]
+fn one_aim_of_a_cause_is_confirmed_with_any_number_of_jobs_and_the_others_are_named() {
+    let sandbox = counters("bc");
+    let screen = sandbox.sweep("test --jobs 1", 1);
+    for words in [
+        "unconfirmed: seed 2 may have violated serializability: after a race with itself, `add-b`",
+        "had 6 of their 6 first trials",
+        "the same damage as seed 2, and were not confirmed again: 3.",
+    ] {
+        assert!(screen.contains(words), "{words}: {screen}");
+    }
+    let failed = sandbox.failed_seeds();
+    assert_eq!((failed.len(), sandbox.seeds().len()), (1, 7));
+    assert!(!sandbox.path("out/failures/seed-3").exists());
+    assert!(sandbox.line("replay out/failures/seed-2/case.toml", 1).contains(&failed[0].1));
+    sandbox.line("replay --seed 3", 1);
+    sandbox.sweep("test --jobs 2", 1);
+    assert_eq!(sandbox.failed_seeds(), failed);
+}
+
+#[test]
+fn the_next_campaign_begins_with_the_step_that_has_changed() {
+    let sandbox = counters("-");
+    assert!(sandbox.line("test --dry-run", 0).contains("The sweep has 6 trials"));
+    sandbox.sweep("campaign --state state --jobs 1", 0);
+    sandbox.write("before.json", sandbox.read("out/report.json"));
+    sandbox.write("seedstorm.toml", FILE.replace("'-'", "'c'"));
+    let screen = sandbox.sweep("test --baseline before.json --jobs 1 --fail-fast", 1);
+    assert!(screen.contains("Since the last campaign, 1 of the steps"), "{screen}");
+    assert_eq!(Vec::from_iter(sandbox.seeds().iter().map(|it| it.seed)), [0, 3]);
+    let screen = sandbox.sweep("campaign --state state --no-bisect --jobs 1", 1);
+    assert!(screen.contains("Since the last campaign, 1 of the steps"), "{screen}");
+}
+
+#[test]
+fn shards_share_a_sweep() {
+    let sandbox = counters("-");
+    for number in 1..=2 {
+        let line = format!("test --shard {number}/2 --jobs 1 --seed-wall-limit 1h --out part-{number}");
+        Outcome::of(sandbox.command(&Vec::from_iter(line.split(' '))).env("SEEDSTORM_COMMIT", "abc"))
+            .exits_with(0);
+    }
+    sandbox.line("merge part-1 part-2 --out out", 0);
+    assert_eq!(Vec::from_iter(sandbox.seeds().iter().map(|it| it.seed)), Vec::from_iter(0..7));
+}

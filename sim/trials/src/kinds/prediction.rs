@@ -1,0 +1,187 @@
+//! Which aims of a request are likeliest to do damage, by the tables that its statements read and write. A trace has no
+//! error paths, triggers or locks in memory, so this only orders the work: the other aims have their trials later.
+
+use crate::rehearsal::Rehearsal;
+use crate::scene::Fault;
+use seedstorm_protocols::trace::Event;
+use std::collections::BTreeSet;
+
+fn is_in_one_transaction(one: &Event, other: &Event) -> bool {
+    (one.connection, one.statement.transaction) == (other.connection, other.statement.transaction)
+}
+
+impl Rehearsal {
+    /// Whether the statements of a step say all that it does to its stores.
+    pub(super) fn is_heard(&self, step: usize) -> bool {
+        let own = || self.parts[step].own.iter().filter(|it| !it.is_external);
+        own().any(|it| !self.tables_written(it).is_empty())
+            && own().all(|it| !it.statement.is_opaque && self.sqlite_of(it).is_none())
+            && !(self.has_hidden_writes(step)
+                && own().any(|it| {
+                    it.statement.calls_a_function
+                        && it.statement.writes.is_empty()
+                        && it.statement.reads.is_empty()
+                }))
+    }
+
+    /// Without those that every request writes.
+    fn tables_written<'e>(&self, event: &'e Event) -> Vec<&'e String> {
+        let is_data = |table: &&String| self.bookkeeping.iter().all(|(it, _)| it.name() != *table);
+        event.statement.writes.iter().filter(is_data).filter(|_| self.is_news(event)).collect()
+    }
+
+    /// Those of the `places` among the `events` of a request. There is one at least, unless there are no places.
+    pub(super) fn likeliest(
+        &self,
+        fault: Fault,
+        (events, places): (&[Event], &[usize]),
+        rival: &[Event],
+    ) -> Vec<usize> {
+        let among = |is_likely: &dyn Fn(usize) -> bool| {
+            Vec::from_iter(places.iter().copied().filter(|it| is_likely(*it)))
+        };
+        let has_an_effect = |it: &Event| it.is_external || self.is_in_a_data_file(it);
+        let commits_data = |it: &Event| {
+            it.statement.commits
+                && events
+                    .iter()
+                    .any(|own| is_in_one_transaction(own, it) && !self.tables_written(own).is_empty())
+        };
+        // Something is done by then that no rollback undoes.
+        let gaps = among(&|place| events[..place].iter().any(|it| commits_data(it) || has_an_effect(it)));
+        let calls = among(&|place| events[place].is_external);
+        let mut all = match fault {
+            Fault::Hold => self.holds((events, places), rival),
+            Fault::Outage => [gaps, calls].concat(),
+            // An outage shows most of what a kill does, and needs no restart.
+            Fault::Kill => Vec::from_iter(gaps.first().copied()),
+            // A driver may send a statement again that is in no transaction, and only an insert does harm then.
+            _ => {
+                let is_lone = |it: &Event| it.statement.is_first_write && commits_data(it);
+                let is_an_insert =
+                    |it: &Event| it.shape().get(..6).is_some_and(|it| it.eq_ignore_ascii_case("insert"));
+                let inserts = among(&|place| is_lone(&events[place]) && is_an_insert(&events[place]));
+                let first = among(&|place| commits_data(&events[place])).first().copied();
+                inserts.last().copied().or(first).into_iter().chain(calls).collect()
+            }
+        };
+        all.extend(places.last().filter(|_| all.is_empty()));
+        all
+    }
+
+    /// At a commit, the request has made all its checks, and the rival sees none of its writes. The first commit after a
+    /// read of what the rival writes rests on a stale check, and the last one that concerns the rival undoes the most.
+    fn holds(&self, (events, places): (&[Event], &[usize]), rival: &[Event]) -> Vec<usize> {
+        let written = BTreeSet::from_iter(rival.iter().flat_map(|it| self.tables_written(it)));
+        let read = BTreeSet::from_iter(rival.iter().flat_map(|it| &it.statement.reads));
+        let transaction = |place: usize| {
+            events[..=place].iter().filter(move |it| is_in_one_transaction(it, &events[place]))
+        };
+        let tables = |place: usize| Vec::from_iter(transaction(place).flat_map(|it| self.tables_written(it)));
+        let mut commits =
+            places.iter().copied().filter(|it| events[*it].statement.commits && !tables(*it).is_empty());
+        let is_stale = |place: &usize| {
+            events[..*place].iter().flat_map(|it| &it.statement.reads).any(|it| written.contains(it))
+        };
+        let stale = commits.clone().find(is_stale);
+        let last = commits.rfind(|it| tables(*it).iter().any(|it| written.contains(it) || read.contains(it)));
+        // If the check was made under the lock that the write takes again, a rival that comes later never gets to its own.
+        let takes_a_lock_again = |place: &usize| {
+            let own = &events[*place];
+            stale.is_some_and(|it| *place < it && is_in_one_transaction(own, &events[it]))
+                && own.statement.writes.is_empty()
+                && events[..*place]
+                    .iter()
+                    .any(|it| it.shape() == own.shape() && !is_in_one_transaction(it, own))
+        };
+        let calls = places.iter().copied().filter(|it| events[*it].is_external && is_stale(it));
+        places
+            .iter()
+            .copied()
+            .find(takes_a_lock_again)
+            .into_iter()
+            .chain(stale)
+            .chain(last)
+            .chain(calls.take(1))
+            .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use seedstorm_protocols::Statement;
+    use seedstorm_protocols::trace::{Act, Cause, Listener, Peer};
+
+    /// Each word reads (`r:`), updates (`u:`) or inserts into (`i:`) a table. Brackets are a transaction.
+    fn events(words: &str) -> Vec<Event> {
+        let (mut all, mut transaction, mut is_open, mut has_written) = (Vec::new(), 0, false, false);
+        for word in words.split(' ') {
+            transaction += u64::from(!is_open);
+            is_open = word == "[" || is_open && word != "]";
+            let (verb, table) = word.split_once(':').unwrap_or_default();
+            let (writes, table) = (["u", "i"].contains(&verb), vec![table.to_owned()]);
+            let statement = Statement {
+                shape: if verb == "i" { format!("INSERT {word}") } else { word.to_owned() },
+                reads: if verb == "r" { table.clone() } else { Vec::new() },
+                writes: if writes { table } else { Vec::new() },
+                transaction,
+                is_first_write: writes && !has_written,
+                commits: !is_open && (writes || has_written),
+                ..Statement::default()
+            };
+            has_written = is_open && (has_written || writes);
+            all.push(Event {
+                at_ns: 0,
+                actor: 0,
+                act: Act::Send,
+                cause: Cause::Request,
+                peer: Peer::Server(1, Listener::Port(5432)),
+                connection: 0,
+                statement,
+                is_external: false,
+                idempotency_key: None,
+                error: None,
+                is_lost: false,
+            });
+        }
+        all
+    }
+
+    fn likeliest(fault: Fault, own: &str, rival: &str) -> BTreeSet<usize> {
+        let own = events(own);
+        let is_an_aim = |it: &Statement| match fault {
+            Fault::Hold => true,
+            Fault::LostReply => it.commits,
+            _ => it.is_first_write,
+        };
+        let places = Vec::from_iter((0..own.len()).filter(|it| is_an_aim(&own[*it].statement)));
+        Rehearsal::default().likeliest(fault, (&own, &places), &events(rival)).into_iter().collect()
+    }
+
+    #[test]
+    fn a_request_is_held_at_the_commit_after_its_check_and_at_the_last_that_concerns_its_rival() {
+        let own = "u:visits r:stock [ u:stock i:orders ] i:mail i:log";
+        assert_eq!(likeliest(Fault::Hold, own, "r:stock u:stock"), [5].into());
+        assert_eq!(likeliest(Fault::Hold, own, "r:stock u:stock r:mail"), [5, 6].into());
+        assert_eq!(likeliest(Fault::Hold, own, "u:other"), [7].into());
+    }
+
+    #[test]
+    fn a_lock_that_is_taken_twice_is_an_aim_too() {
+        let own = "[ r:lock r:stock ] [ r:lock u:stock ]";
+        assert!(likeliest(Fault::Hold, own, own).is_superset(&[7].into()));
+        assert!(likeliest(Fault::Hold, own, own).iter().any(|it| (4..6).contains(it)));
+    }
+
+    #[test]
+    fn interruptions_come_between_commits_and_a_reply_is_lost_where_a_driver_may_insert_again() {
+        let own = "[ i:orders ] i:lines u:stock";
+        assert_eq!(likeliest(Fault::Outage, own, own), [3, 4].into());
+        assert_eq!(likeliest(Fault::Kill, own, own), [3].into());
+        assert_eq!(likeliest(Fault::LostReply, own, own), [3].into());
+        for fault in [Fault::Outage, Fault::Kill, Fault::LostReply] {
+            assert_eq!(likeliest(fault, "[ u:stock ]", "").len(), 1);
+        }
+    }
+}

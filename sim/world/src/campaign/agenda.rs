@@ -1,0 +1,223 @@
+//! The first trials of flows: which of them run, in which order, and on which worker. No seed's plan depends on that.
+
+use super::seeds::Fate;
+use super::{Campaign, SweepOptions};
+use crate::Strategy;
+use crate::scenario::{Agenda, Item};
+use crate::stuck::Patience;
+use parking_lot::Mutex;
+use reports::record::Swept;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::Ordering;
+
+/// A job looks so many trials ahead for each job, to find one of its own steps.
+const AHEAD: usize = 3;
+
+/// What a campaign is asked beyond its [`SweepOptions`], if it has trials.
+#[derive(Clone, Debug, Default)]
+#[doc(hidden)]
+pub struct Wishes {
+    /// It ends with the sweep, whatever its number of seeds.
+    pub ends_with_the_sweep: bool,
+    /// What a trial suspects is confirmed before any other seed runs.
+    pub confirms_at_once: bool,
+    /// What the campaign before it has left.
+    pub earlier: Option<Swept>,
+    /// It goes on from earlier campaigns, which have come up to this seed.
+    pub next_seed: u64,
+}
+
+/// What a campaign tells between the ends of its seeds.
+#[doc(hidden)]
+pub enum News<'a> {
+    /// So many aims of the sweep have been tried, of about so many.
+    Aims(u64, u64),
+    /// A sentence about damage that is still to be confirmed.
+    Unconfirmed(&'a str),
+}
+
+/// How far the agenda has come.
+#[derive(Default)]
+pub(super) struct Progress {
+    /// By their seeds.
+    items: BTreeMap<u64, Item>,
+    /// Those of the sweep that are to run, each with the aims that it has tried if it has.
+    aims: BTreeMap<u64, Option<u64>>,
+    pub(super) swept: Swept,
+}
+
+impl SweepOptions {
+    /// Whether its first seeds may be the trials of flows.
+    #[doc(hidden)]
+    pub fn has_an_agenda(&self) -> bool {
+        self.survey_of_its_agenda().is_some()
+    }
+
+    fn survey_of_its_agenda(&self) -> Option<u64> {
+        let (scenario, choice) = (&self.scenario.scenario, self.scenario.choice);
+        let last = scenario.survey_of_its_agenda(choice).filter(|_| choice.strategy != Strategy::Guided);
+        last.filter(|_| self.first_seed == 0)
+    }
+}
+
+impl Wishes {
+    /// The seeds in stages: the trials of steps that have changed, the rest of the sweep, and what follows it. Within each,
+    /// what has not passed before comes first. Seeds of other techniques, which lie between the trials, keep their places.
+    fn stages(&self, items: &[Item], surveys: u64) -> [Vec<u64>; 3] {
+        let earlier = self.earlier.as_ref();
+        let has_changed =
+            |item: &Item| earlier.is_some_and(|it| item.traces.iter().any(|own| !it.has_trace(*own)));
+        let has_passed = |item: &Item| earlier.is_some_and(|it| it.has_passed(item.fingerprint));
+        let stage = |item: &Item| match item.is_of_the_sweep {
+            true if has_changed(item) => Some((0, earlier.is_some_and(|it| it.has_trace(item.traces[0])))),
+            true if self.ends_with_the_sweep || !has_passed(item) => Some((1, has_passed(item))),
+            _ if self.ends_with_the_sweep || has_passed(item) && self.next_seed > 0 => None,
+            _ => Some((2, has_passed(item))),
+        };
+        let by_seed = BTreeMap::from_iter(items.iter().map(|it| (it.seed, it)));
+        let of_another = |seed| (!self.ends_with_the_sweep && seed >= self.next_seed).then_some((2, false));
+        let seeds = surveys..items.last().map_or(0, |it| it.seed + 1);
+        let placed = seeds
+            .filter_map(|seed| Some((by_seed.get(&seed).map_or(of_another(seed), |it| stage(it))?, seed)));
+        let mut stages = [const { Vec::new() }; 3];
+        BTreeSet::from_iter(placed).into_iter().for_each(|((stage, _), seed)| stages[stage].push(seed));
+        stages
+    }
+}
+
+impl Campaign<'_> {
+    /// Runs the surveys and the agenda, as far as they are among `most` seeds. Gives the seed after its last, or `None`
+    /// if the campaign ends with it.
+    pub(super) fn follow_the_agenda(
+        &self,
+        patience: &Patience,
+        most: u64,
+        take: &mut impl FnMut(Fate),
+    ) -> Option<u64> {
+        let options = self.options;
+        let Some(last) = options.survey_of_its_agenda().filter(|_| most > 0) else {
+            return Some(self.wishes.next_seed);
+        };
+        let is_own = |seed: &u64, most: u64| match options.shard {
+            Some(shard) => seed % shard.of == shard.number - 1 && seed / shard.of < most,
+            None => *seed < most,
+        };
+        let ends_with_the_sweep = self.wishes.ends_with_the_sweep;
+        let limit = if ends_with_the_sweep { u64::MAX } else { most };
+        let surveys = Vec::from_iter((0..=last).filter(|it| is_own(it, most)));
+        // The other jobs boot meanwhile.
+        let work = |job, number| match surveys.get(number as usize) {
+            Some(seed) => self.run_seed(patience, job, *seed),
+            None => {
+                let told = self.draw(patience, job, last + 1)?.of_the_survey;
+                self.loose_evidence.lock().add(told);
+                Some(Fate::Skipped)
+            }
+        };
+        let others = if (last + 1..=last + options.shard.map_or(1, |it| it.of)).any(|it| is_own(&it, limit)) {
+            options.jobs.max(surveys.len() + usize::from(!surveys.contains(&last)))
+        } else {
+            surveys.len()
+        };
+        self.deal(patience, (0..others as u64, |number| number), work, take);
+        let Agenda { items, has_more } =
+            options.scenario.scenario.agenda(&self.surveys.findings(last).unwrap_or_default());
+        let ends = ends_with_the_sweep && !has_more && !items.is_empty();
+        let wishes = Wishes { ends_with_the_sweep: ends, ..self.wishes.clone() };
+        let mut stages = wishes.stages(&items, last + 1);
+        let in_the_sweep =
+            BTreeSet::from_iter(items.iter().filter(|it| it.is_of_the_sweep).map(|it| it.seed));
+        let is_wanted = |seed: &u64| is_own(seed, if in_the_sweep.contains(seed) { limit } else { most });
+        stages.iter_mut().for_each(|seeds| seeds.retain(is_wanted));
+        let end = items.last().map_or(last, |it| it.seed) + 1;
+        self.begin_the_agenda(items, &stages[..2].concat());
+        for (stage, seeds) in stages.into_iter().enumerate() {
+            self.suspects.lock().can_wait = stage < 2;
+            let (count, waiting) = (seeds.len() as u64, Mutex::new(seeds));
+            let work = |job, _| self.run_seed(patience, job, self.next_for(job, &waiting)?);
+            self.deal(patience, (0..count, |number| number), work, take);
+            self.confirm(take);
+        }
+        (!ends).then_some(end.max(self.wishes.next_seed))
+    }
+
+    fn next_for(&self, job: usize, waiting: &Mutex<Vec<u64>>) -> Option<u64> {
+        let (mut waiting, jobs, progress) =
+            (waiting.lock(), self.options.jobs.min(self.crew.fitting()).max(1), self.progress.lock());
+        let is_own = |seed: &u64| progress.items.get(seed).is_none_or(|it| it.step % jobs == job);
+        let place = waiting.iter().take(AHEAD * jobs).position(is_own).unwrap_or(0);
+        (place < waiting.len()).then(|| waiting.remove(place))
+    }
+
+    fn begin_the_agenda(&self, items: Vec<Item>, sweep: &[u64]) {
+        let (mut swept, earlier) = (Swept::default(), self.wishes.earlier.clone().unwrap_or_default());
+        for item in &items {
+            item.traces.iter().for_each(|trace| swept.add_trace(*trace));
+            swept.set_passed(item.fingerprint, earlier.has_passed(item.fingerprint));
+        }
+        if self.wishes.earlier.is_some() && !items.is_empty() {
+            let changed =
+                BTreeSet::from_iter(items.iter().map(|it| it.traces[0]).filter(|it| !earlier.has_trace(*it)));
+            let passed = items.iter().filter(|it| earlier.has_passed(it.fingerprint)).count();
+            self.loose_evidence.lock().notes.insert(format!(
+                "Since the last campaign, {} of the steps have changed what they do to their stores, and were tried first. \
+                 Next came the trials that had not passed before; {passed} had.",
+                changed.len()
+            ));
+        }
+        let aims = sweep.iter().map(|seed| (*seed, None)).collect();
+        *self.progress.lock() =
+            Progress { items: items.into_iter().map(|it| (it.seed, it)).collect(), aims, swept };
+        self.count_aims(u64::MAX, 0);
+    }
+
+    /// A seed has tried so many.
+    pub(super) fn count_aims(&self, seed: u64, tried: u64) {
+        let Progress { items, aims, .. } = &mut *self.progress.lock();
+        aims.entry(seed).and_modify(|it| *it = Some(tried));
+        let all = aims.iter().map(|(seed, tried)| tried.unwrap_or(items[seed].aims)).sum();
+        if all > 0 && !self.options.cancel.load(Ordering::Relaxed) {
+            (self.listener)(News::Aims(aims.values().flatten().sum(), all));
+        }
+    }
+
+    /// For the next campaign.
+    pub(super) fn note_a_trial(&self, seed: u64, has_passed: bool) {
+        let Progress { items, swept, .. } = &mut *self.progress.lock();
+        items.get(&seed).into_iter().for_each(|item| swept.set_passed(item.fingerprint, has_passed));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Three steps with two trials of the sweep each, one race of the first with the last, and one later trial each.
+    fn items(traces: [u64; 3]) -> Vec<Item> {
+        let own = |step: usize| vec![traces[step]];
+        let trials = [0, 1, 2, 0, 1, 2]
+            .map(own)
+            .into_iter()
+            .chain([vec![traces[0], traces[2]]])
+            .chain([0, 1, 2].map(own));
+        let item = |(seed, traces): (u64, Vec<u64>)| {
+            let fingerprint = seed + 100 * traces.iter().sum::<u64>();
+            Item { seed, fingerprint, traces, is_of_the_sweep: seed < 8, ..Item::default() }
+        };
+        [1, 2, 3, 4, 5, 6, 7, 8, 10, 11].into_iter().zip(trials).map(item).collect()
+    }
+
+    #[test]
+    fn changed_steps_come_first_and_then_what_has_never_passed() {
+        let (before, now, mut earlier) = (items([1, 2, 3]), items([1, 2, 4]), Swept::default());
+        assert_eq!(Wishes::default().stages(&before, 1), [vec![], (1..8).collect(), vec![8, 9, 10, 11]]);
+        [1, 2, 3].into_iter().for_each(|trace| earlier.add_trace(trace));
+        before[..4].iter().for_each(|it| earlier.set_passed(it.fingerprint, true));
+        let wishes = Wishes { earlier: Some(earlier), ..Wishes::default() };
+        assert_eq!(wishes.stages(&now, 1), [vec![3, 6, 7], vec![5], vec![8, 9, 10, 11, 1, 2, 4]]);
+        let to_the_end = Wishes { ends_with_the_sweep: true, ..wishes.clone() };
+        assert_eq!(to_the_end.stages(&now, 1), [vec![3, 6, 7], vec![5, 1, 2, 4], vec![]]);
+        let with_a_state = Wishes { next_seed: 10, ..wishes };
+        assert_eq!(with_a_state.stages(&now, 1), [vec![3, 6, 7], vec![5], vec![8, 10, 11]]);
+    }
+}

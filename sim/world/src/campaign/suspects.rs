@@ -1,0 +1,213 @@
+//! Sweep first, confirm afterwards. A trial that suspects damage passes for now, and its result is held back. One aim of
+//! each cause is then confirmed, the worst first. Nothing unconfirmed fails a campaign, and the report names all of it.
+
+use super::agenda::News;
+use super::dealer::Dealer;
+use super::order::Answer;
+use super::seeds::Fate;
+use super::status::Confirming;
+use super::{Campaign, Task, attempt, failure_files};
+use crate::Plan;
+use crate::plan::model::Action;
+use crate::plan::shortcuts::{KEPT_DISKS, REUSE_STARTS};
+use crate::scenario::Suspicion;
+use reports::model::SeedVerdict;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+/// Until one has been timed, a confirmation is taken to cost so many times as much as its scout.
+const TIMES_ITS_SCOUT: u32 = 4;
+/// Confirmations may reserve this part of a campaign's time.
+const RESERVED_PART: u32 = 2;
+const GAP: &str = "a trial has seen damage that no time was left to confirm";
+
+/// A seed whose scout has suspected something.
+struct Suspect {
+    plan: Plan,
+    answer: Answer,
+    job: usize,
+    took: Duration,
+}
+
+#[derive(Default)]
+pub(super) struct Suspects {
+    /// By their seeds.
+    waiting: BTreeMap<u64, Suspect>,
+    /// The causes that were announced, and for each that was confirmed the seed that has done so.
+    announced: BTreeSet<u64>,
+    confirmed: BTreeMap<u64, u64>,
+    /// By its seed, what the run that stands for it has not confirmed or refuted.
+    open: BTreeMap<u64, Vec<Suspicion>>,
+    /// By its seed, that of each confirmed failure.
+    pub(super) harm: BTreeMap<u64, u8>,
+    /// The sweep is under way, so they wait until the time gets short.
+    pub(super) can_wait: bool,
+    is_due: bool,
+    longest: Option<Duration>,
+}
+
+impl Suspects {
+    /// For each cause that is not confirmed, the first seed that has it, the worst first. A seed stands for one cause.
+    fn choose(&self) -> Vec<(u64, Suspicion)> {
+        let all = self
+            .waiting
+            .iter()
+            .flat_map(|(seed, it)| it.answer.evidence.suspicions.iter().map(move |it| (*seed, it)));
+        let mut all = Vec::from_iter(all.filter(|(_, it)| !self.confirmed.contains_key(&it.cause)));
+        all.sort_by_key(|(seed, it)| (Reverse(it.harm), *seed));
+        let mut chosen = Vec::<(u64, Suspicion)>::new();
+        for (seed, suspicion) in all {
+            if chosen.iter().all(|it| it.0 != seed && it.1.cause != suspicion.cause) {
+                chosen.push((seed, suspicion.clone()));
+            }
+        }
+        chosen
+    }
+}
+
+fn aim_of(plan: &Plan) -> Option<String> {
+    match plan.steps().pop()?.action {
+        Action::FlowTrial { at, .. } => at,
+        _ => None,
+    }
+}
+
+fn sentence(seed: u64, Suspicion { checker, words, .. }: &Suspicion) -> String {
+    format!("seed {seed} may have violated {checker}{}{words}", if words.is_empty() { "" } else { ": " })
+}
+
+impl Campaign<'_> {
+    /// Holds back the result of a scout that has suspected something.
+    pub(super) fn unless_suspect(&self, (job, took): (usize, Duration), plan: Plan, answer: Answer) -> Fate {
+        let (seed, suspicions) = (plan.seed, &answer.evidence.suspicions);
+        self.count_aims(seed, answer.evidence.aims.values().map(|it| it[0]).sum());
+        self.note_a_trial(seed, answer.result.verdict == SeedVerdict::Held && suspicions.is_empty());
+        if suspicions.is_empty() {
+            return Fate::Ran((plan, answer).into());
+        }
+        let mut suspects = self.suspects.lock();
+        for suspicion in suspicions.iter().filter(|it| suspects.announced.insert(it.cause)) {
+            (self.listener)(News::Unconfirmed(&sentence(seed, suspicion)));
+        }
+        suspects.waiting.insert(seed, Suspect { plan, answer, job, took });
+        Fate::Skipped
+    }
+
+    /// Whether seeds have to make way. Without a limit of time they never do unasked, so that the same seeds are confirmed
+    /// with any number of jobs.
+    pub(super) fn is_time_to_confirm(&self) -> bool {
+        let (mut suspects, lasts) = (self.suspects.lock(), self.options.lasts);
+        let chosen = suspects.choose();
+        let cost =
+            |(seed, _): &(u64, _)| suspects.longest.unwrap_or(suspects.waiting[seed].took * TIMES_ITS_SCOUT);
+        let jobs = self.options.jobs.min(self.crew.fitting()).clamp(1, chosen.len().max(1)) as u32;
+        let needed = self.stragglers.lock().first().unwrap_or_default()
+            + chosen.iter().map(cost).sum::<Duration>() / jobs;
+        let is_short = |lasts| !suspects.can_wait || self.crew.left() < needed.min(lasts / RESERVED_PART);
+        suspects.is_due |=
+            !chosen.is_empty() && (self.wishes.confirms_at_once || lasts.is_some_and(is_short));
+        suspects.is_due
+    }
+
+    /// Confirms or refutes each cause, and hands over the results that were held back.
+    pub(super) fn confirm(&self, take: &mut impl FnMut(Fate)) {
+        // A campaign that has found something is to say so, even if that takes one run beyond its time.
+        let mut may_be_late =
+            !self.has_failed.load(Ordering::Relaxed) && self.suspects.lock().longest.is_none();
+        let goes_on = || !self.options.cancel.load(Ordering::Relaxed);
+        while goes_on() {
+            let (mut chosen, is_late) = (self.suspects.lock().choose(), self.crew.left().is_zero());
+            if self.wishes.confirms_at_once || is_late {
+                chosen.truncate(usize::from(!is_late || std::mem::take(&mut may_be_late)));
+            }
+            if chosen.is_empty() {
+                break;
+            }
+            let work = |job, number| {
+                let (seed, suspicion) = &chosen[number as usize];
+                self.confirm_one(job, *seed, suspicion)
+            };
+            let dealer = Dealer::new(0..chosen.len() as u64, self.options.jobs, |number| number);
+            let has_time = || goes_on() && (is_late || !self.crew.left().is_zero());
+            dealer.deal_among(|| self.crew.fitting(), has_time, work, &mut *take);
+        }
+        self.suspects.lock().is_due = false;
+        let waiting = std::mem::take(&mut self.suspects.lock().waiting);
+        for (seed, Suspect { plan, answer, job, .. }) in waiting {
+            self.suspects.lock().open.insert(seed, answer.evidence.suspicions.clone());
+            self.note(&plan, job, &answer);
+            take(Fate::Ran((plan, answer).into()));
+        }
+    }
+
+    fn confirm_one(&self, job: usize, seed: u64, suspicion: &Suspicion) -> Option<Fate> {
+        let mut plan = {
+            let Suspect { plan, answer, .. } = &self.suspects.lock().waiting[&seed];
+            plan.without(if answer.shortcuts.disks { &[REUSE_STARTS] } else { &[REUSE_STARTS, KEPT_DISKS] })
+        };
+        plan.change_steps(|step| {
+            if let Action::FlowTrial { at, .. } = &mut step.action {
+                *at = Some(suspicion.at.clone());
+            }
+        });
+        let (began, _shown) =
+            (Instant::now(), Confirming::new(format!("seed {seed} runs again, to confirm what it has seen")));
+        let task = Task::of_seed(self.options, plan.clone(), false);
+        let mut answer = attempt::confirm(self.options, &mut self.crew.take(job), &task)?;
+        let mut suspects = self.suspects.lock();
+        let scout = suspects.waiting.remove(&seed)?.answer;
+        suspects.longest = suspects.longest.max(Some(began.elapsed()));
+        let (origin, mut others) = (scout.result.record().origin, scout.evidence.suspicions.clone());
+        origin
+            .iter()
+            .for_each(|it| self.search.lock().total(&it.technique).seconds += began.elapsed().as_secs_f64());
+        failure_files::attribute(&mut answer.result, origin);
+        // A run that passes has been through all aims. One that fails has refuted those that came before.
+        if answer.result.verdict == SeedVerdict::Violated {
+            let failed_at = answer.plan.as_ref().and_then(aim_of).unwrap_or_else(|| suspicion.at.clone());
+            let found = others.iter().find(|it| it.at == failed_at);
+            suspects.confirmed.extend(found.map(|it| (it.cause, seed)));
+            suspects.harm.insert(seed, found.unwrap_or(suspicion).harm);
+            others.retain(|it| it.at != failed_at && it.at != suspicion.at);
+            suspects.open.insert(seed, others);
+            self.has_failed.store(true, Ordering::Relaxed);
+        }
+        drop(suspects);
+        self.note_a_trial(seed, answer.result.verdict == SeedVerdict::Held);
+        answer.evidence.add(scout.evidence);
+        self.note(&plan, job, &answer);
+        Some(Fate::Ran((answer.in_its_place.take().unwrap_or(plan), answer).into()))
+    }
+
+    /// Says what was suspected, and neither confirmed nor refuted.
+    pub(super) fn name_the_unconfirmed(&self) {
+        let (suspects, mut evidence) = (self.suspects.lock(), self.loose_evidence.lock());
+        let (mut alike, mut named) = (BTreeMap::<u64, BTreeSet<u64>>::new(), BTreeSet::new());
+        for (seed, suspicion) in
+            suspects.open.iter().flat_map(|(seed, all)| all.iter().map(move |it| (*seed, it)))
+        {
+            match suspects.confirmed.get(&suspicion.cause) {
+                Some(first) if *first == seed => {}
+                Some(first) => _ = alike.entry(*first).or_default().insert(seed),
+                None if named.insert(suspicion.cause) => {
+                    let replay = self.options.scenario.replay_line(seed, &self.options.build);
+                    let advice = match suspects.harm.contains_key(&seed) {
+                        true => "That seed fails for another cause too: mend that first".to_owned(),
+                        false => format!("To find out, run: {replay}"),
+                    };
+                    evidence.notes.insert(format!("Unconfirmed: {}. {advice}", sentence(seed, suspicion)));
+                    evidence.requirements.insert(GAP.to_owned(), false);
+                }
+                None => {}
+            }
+        }
+        for (first, seeds) in alike {
+            let seeds = Vec::from_iter(seeds.iter().map(u64::to_string)).join(", ");
+            evidence.notes.insert(format!(
+                "Trials that showed the same damage as seed {first}, and were not confirmed again: {seeds}."
+            ));
+        }
+    }
+}
