@@ -18,8 +18,8 @@ enum End {
     Count(u64),
     /// After this time, or sooner.
     Time(Duration),
-    /// After as many pieces as the bar is long, which is learned on the way.
-    Estimated,
+    /// After so many pieces and about so much more time, which are learned on the way.
+    Estimated(Option<(u64, Duration)>),
     Unknown,
 }
 
@@ -58,7 +58,7 @@ impl SeedsBar {
     pub(crate) fn new(options: &SweepOptions, counts_aims: bool) -> Self {
         let bar = match options.lasts {
             Some(lasts) => timed_bar("seeds", lasts),
-            None if counts_aims => Work { pieces: "aims".into(), end: End::Estimated }.show(),
+            None if counts_aims => Work { pieces: "aims".into(), end: End::Estimated(None) }.show(),
             None => bar(options.seeds),
         };
         SeedsBar { bar, counts_aims, message: Arc::default() }
@@ -166,7 +166,7 @@ impl Work {
     fn drawn(&self) -> ProgressBar {
         let pieces = &self.pieces;
         let (length, template) = match self.end {
-            End::Count(_) | End::Estimated => (
+            End::Count(_) | End::Estimated(_) => (
                 if let End::Count(all) = self.end { all } else { 0 },
                 format!(
                     "{{msg:32}} [{{bar:40}}] {{pos}}/{{len}} {pieces}, {{per_sec}}, {{eta}} left{{boot}}"
@@ -200,34 +200,37 @@ impl Work {
     fn log(self, bar: &ProgressBar, interval: Duration, say: impl Fn(String) + Send + 'static) {
         every(interval, bar, move |bar| {
             let end = match (self.end, bar.length()) {
-                (End::Estimated, Some(all)) => End::Count(all),
+                (End::Estimated(_), Some(all)) => End::Estimated(Some((all, bar.eta()))),
                 (end, _) => end,
             };
-            say(Work { pieces: self.pieces.clone(), end }.line(
-                bar.position(),
-                bar.elapsed(),
-                &bar.message(),
-                doing(bar.position()),
-            ));
+            let work = Work { pieces: self.pieces.clone(), end };
+            say(work.line(bar.position(), bar.elapsed(), &bar.message(), doing(bar.position())));
         });
     }
 
     fn line(&self, done: u64, elapsed: Duration, message: &str, doing: Option<String>) -> String {
-        let all = if let End::Count(all) = self.end { format!(" of {all}") } else { String::new() };
+        let all = if let End::Count(all) | End::Estimated(Some((all, _))) = self.end {
+            format!(" of {all}")
+        } else {
+            String::new()
+        };
         let mut parts = vec![format!("{done}{all} {} done in {}", self.pieces, rounded(elapsed))];
         parts.extend((!message.is_empty()).then(|| message.to_owned()));
         parts.extend(
             doing.or_else(|| (done == 0 && message.is_empty()).then(|| "the system is starting".into())),
         );
         match self.end {
-            End::Count(all) if (1..all).contains(&done) => {
+            End::Count(all) if done > 0 => {
                 let left = elapsed.as_secs_f64() * all.saturating_sub(done) as f64 / done as f64;
                 let left = Duration::try_from_secs_f64(left).unwrap_or(Duration::MAX);
                 parts.push(format!("about {} left", rounded(left)));
             }
             End::Time(lasts) if elapsed < lasts => parts.push(format!("{} left", rounded(lasts - elapsed))),
             End::Time(_) => parts.push("the last runs are ending".into()),
-            End::Count(_) | End::Estimated | End::Unknown => {}
+            End::Estimated(Some((all, left))) if (1..all).contains(&done) => {
+                parts.push(format!("about {} left", rounded(left)))
+            }
+            End::Count(_) | End::Estimated(_) | End::Unknown => {}
         }
         format!("progress: {}", parts.join("; "))
     }

@@ -2,7 +2,7 @@
 
 pub(super) const TEST: &str = "\
 Examples:
-  seedstorm test                             100 seeds of ./seedstorm.toml, and a report
+  seedstorm test                             100 seeds of ./seedstorm.toml, or the sweep of its flow
   seedstorm test --dry-run                   does the file work at all?
   seedstorm test --cases cases               the kept cases first, as regression tests
   seedstorm test --deny-warnings             what is suspicious fails too

@@ -110,7 +110,7 @@ impl Draw<'_> {
         let Subject { load, name, after, .. } = subjects[place].clone();
         let (other, after) = (other.cloned(), Some(after));
         let trial = Action::FlowTrial { step: name, how, other, at: None, thorough: aims.is_none(), after };
-        let at_ms = subjects[..place].iter().filter(|it| it.load == load).count() as u64 * STEP_MS;
+        let at_ms = subjects[..=place].iter().filter(|it| it.load == load).count() as u64 * STEP_MS;
         Some(Draft {
             company: Company::None,
             on_trial: Some(load),

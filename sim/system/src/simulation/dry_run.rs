@@ -20,7 +20,7 @@ use std::time::{Duration, Instant};
 /// A generator has drawn each of its requests by then.
 const DRAWS: usize = 40;
 /// With its share of forks and reference runs, an aim costs as much as so many steps of a rehearsal.
-const STEPS_FOR_AN_AIM: f64 = 6.0;
+const STEPS_FOR_AN_AIM: f64 = 3.0;
 
 const ONLY_ON_DISK: &str = "the system was restarted after its jobs, as it is in most seeds. If they leave data only in \
     memory, set `keep_disks = false` in [faults]";

@@ -50,6 +50,10 @@ pub(super) fn leave_out(all: &mut Rehearsal, answers: &[(Answer, Walk)], restles
     } else {
         Footprint::new()
     };
+    // A file without a name is gone with its process, as the one is by which a worker of gunicorn shows that it lives.
+    let is_unlinked =
+        |(asset, _): &(Asset, _)| matches!(asset, Asset::File(_, path) if path.ends_with(" (deleted)"));
+    all.bookkeeping.extend(touches.into_iter().filter(is_unlinked));
 }
 
 /// `answers` has the answer to each step.

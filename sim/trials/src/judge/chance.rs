@@ -17,8 +17,6 @@ const CODE_DIGITS: usize = 4;
 const MOST_RESTARTS: u64 = 7;
 /// So many more seeds may repeat a close race.
 const MOST_SEEDS: u64 = 4;
-/// The system calls that those restarts may cost. Half of them are made in any case.
-const RESTARTS_CALLS: u64 = 15_000;
 
 impl Rehearsal {
     /// The read whose reply a change is in. Its place begins with the name of that read.
@@ -51,8 +49,6 @@ impl Judge<'_> {
             () if is_in(&damage, |it| it.parse::<f64>().is_ok()) => 2 - u64::from(scene.is_a_race()),
             () => MOST_RESTARTS,
         };
-        let restarts =
-            restarts.min((RESTARTS_CALLS / self.setting.start_calls.max(1)).max(restarts / 2).max(1));
         let restarted = (1..=restarts).map(|salt| usual.varied(Variation::RestartedBefore(salt)));
         // A word that is drawn may decide which other rows there are.
         let has_a_word =

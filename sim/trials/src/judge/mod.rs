@@ -47,8 +47,6 @@ pub struct Setting {
     pub has_several_targets: bool,
     /// All of every store can be read.
     pub are_stores_readable: bool,
-    /// The most system calls that a machine needs to start.
-    pub start_calls: u64,
     /// The workload's key of this name.
     pub promises: Vec<String>,
     /// The workload's key of this name.

@@ -35,8 +35,8 @@ struct Suspect {
 pub(super) struct Suspects {
     /// By their seeds.
     waiting: BTreeMap<u64, Suspect>,
-    /// The causes that were announced, and for each that was confirmed the seed that has done so.
-    announced: BTreeSet<u64>,
+    /// The causes and the sentences that were announced, and for each that was confirmed the seed that has done so.
+    announced: (BTreeSet<u64>, BTreeSet<String>),
     confirmed: BTreeMap<u64, u64>,
     /// By its seed, what the run that stands for it has not confirmed or refuted.
     open: BTreeMap<u64, Vec<Suspicion>>,
@@ -88,8 +88,10 @@ impl Campaign<'_> {
             return Fate::Ran((plan, answer).into());
         }
         let mut suspects = self.suspects.lock();
-        for suspicion in suspicions.iter().filter(|it| suspects.announced.insert(it.cause)) {
-            (self.listener)(News::Unconfirmed(&sentence(seed, suspicion)));
+        for (cause, words) in suspicions.iter().map(|it| (it.cause, sentence(seed, it))) {
+            if suspects.announced.0.insert(cause) && suspects.announced.1.insert(words.clone()) {
+                (self.listener)(News::Unconfirmed(&words));
+            }
         }
         suspects.waiting.insert(seed, Suspect { plan, answer, job, took });
         Fate::Skipped
@@ -170,7 +172,8 @@ impl Campaign<'_> {
             let found = others.iter().find(|it| it.at == failed_at);
             suspects.confirmed.extend(found.map(|it| (it.cause, seed)));
             suspects.harm.insert(seed, found.unwrap_or(suspicion).harm);
-            others.retain(|it| it.at != failed_at && it.at != suspicion.at);
+            let said = found.map(|it| sentence(seed, it));
+            others.retain(|it| it.at != suspicion.at && Some(sentence(seed, it)) != said);
             suspects.open.insert(seed, others);
             self.has_failed.store(true, Ordering::Relaxed);
         }

@@ -128,7 +128,6 @@ impl Context {
             rehearsal,
             machines: lab.machines.clone(),
             has_several_targets: load.targets.len() > 1,
-            start_calls: self.shared.tally.lock().start_calls,
             promises: load.spec.promises.clone(),
             ignore: load.spec.ignore.clone(),
             ..Setting::default()
@@ -194,13 +193,14 @@ impl SimulatedLab<'_> {
     }
 
     /// Each step that may be tried has its time in the plan, so that the runs of all trials share their beginnings.
+    /// The first has its time after that of the login.
     /// `order` gives the trial once that time has come. False if there was nothing to try.
     async fn walk(&self, setting: Setting, mut order: impl FnMut() -> Option<Action>) -> Result<bool, Halt> {
         let (began, rehearsal, mut walk) = (Instant::now(), &setting.rehearsal, Walk::default());
         let (tried, mut before) = (rehearsal.tried(), Vec::new());
         for number in 0..self.steps().len() {
             if let Some(place) = tried.iter().position(|it| *it == number).filter(|_| order().is_none()) {
-                sleep_until(began + Duration::from_millis(place as u64 * STEP_MS + 50)).await;
+                sleep_until(began + Duration::from_millis((place as u64 + 1) * STEP_MS + 50)).await;
             }
             let name = rehearsal.name(number);
             match order() {
