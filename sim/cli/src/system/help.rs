@@ -5,6 +5,7 @@ Examples:
   seedstorm test                             100 seeds of ./seedstorm.toml, or the sweep of its flow
   seedstorm test --dry-run                   does the file work at all?
   seedstorm test --cases cases               the kept cases first, as regression tests
+  seedstorm test --baseline old/report.json  the steps of a flow that have changed come first
   seedstorm test --deny-warnings             what is suspicious fails too
   seedstorm test db.toml --for 20m           as many seeds as fit
   seedstorm test --seeds 8000 --shard 2/8    one machine's part; `merge` puts the parts together

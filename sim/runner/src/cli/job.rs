@@ -20,7 +20,7 @@ pub struct Job<const FILE: bool> {
     /// The directory for the report.
     #[arg(long, value_name = "DIR", default_value = "reports/out")]
     out: PathBuf,
-    /// The report.json of an earlier run: the summary says what changed since then, and the trials of flows go on from it.
+    /// The report.json of an earlier run: the summary says what changed since then.
     #[arg(long, value_name = "FILE")]
     baseline: Option<PathBuf>,
     /// The mutants.json of `mutants`: the summary shows its detection score.

@@ -14,7 +14,7 @@ const FAULTS: &str = "The faults to draw from: calm, swarm, disk, network, clock
 const FAULTS_OF_A_FILE: &str =
     "A profile in place of the file's kinds: calm, network, clock, disk, upgrade, long or swarm";
 const SEEDS: &str = "The number of seeds [default: 100]";
-const SEEDS_OF_A_FILE: &str = "The number of seeds [default: 100, or for a flow as many as its sweep has]";
+const SEEDS_OF_A_FILE: &str = "The number of seeds [default: 100; a campaign on a flow runs its sweep]";
 const MINUTE: Duration = Duration::from_secs(60);
 const WALL: &str = "The wall time after which a seed is given up [default: 1m]";
 const WALL_OF_A_FILE: &str =

@@ -27,7 +27,7 @@ pub(crate) const ON_TRIAL: Knob = Knob {
 const FAMILY: u64 = 10 * Past::FAMILY;
 /// A flow with so many steps that may write has a whole family of first trials, about so many for each.
 const LONG_FLOW: u64 = 12;
-const TRIALS_OF_A_STEP: u64 = 14;
+const TRIALS_OF_A_STEP: u64 = 20;
 const MOST_STEPS: u64 = 200;
 /// With fewer steps to try, all their aims together take little longer than the boots of a campaign.
 const MANY_STEPS: usize = 8;

@@ -122,7 +122,14 @@ impl Campaign<'_> {
         self.deal(patience, (0..others as u64, |number| number), work, take);
         let Agenda { items, has_more } =
             options.scenario.scenario.agenda(&self.surveys.findings(last).unwrap_or_default());
-        let ends = ends_with_the_sweep && !has_more && !items.is_empty();
+        // A shard that has no part in the sweep, or a state that has been through it, runs its number of seeds.
+        let is_done =
+            |it: &Item| self.wishes.earlier.as_ref().is_some_and(|all| all.has_passed(it.fingerprint));
+        let is_to_run = |it: &Item| {
+            it.is_of_the_sweep && is_own(&it.seed, limit) && !(self.wishes.next_seed > 0 && is_done(it))
+        };
+        let ends = ends_with_the_sweep && !has_more && items.iter().any(is_to_run);
+        let most = most.saturating_add(self.wishes.next_seed);
         let wishes = Wishes { ends_with_the_sweep: ends, ..self.wishes.clone() };
         let mut stages = wishes.stages(&items, last + 1);
         let in_the_sweep =
@@ -130,7 +137,7 @@ impl Campaign<'_> {
         let is_wanted = |seed: &u64| is_own(seed, if in_the_sweep.contains(seed) { limit } else { most });
         stages.iter_mut().for_each(|seeds| seeds.retain(is_wanted));
         let end = items.last().map_or(last, |it| it.seed) + 1;
-        self.begin_the_agenda(items, &stages[..2].concat());
+        self.begin_the_agenda(items, &stages[..2].concat(), |seed| is_own(&seed, u64::MAX));
         for (stage, seeds) in stages.into_iter().enumerate() {
             self.suspects.lock().can_wait = stage < 2;
             let (count, waiting) = (seeds.len() as u64, Mutex::new(seeds));
@@ -149,11 +156,11 @@ impl Campaign<'_> {
         (place < waiting.len()).then(|| waiting.remove(place))
     }
 
-    fn begin_the_agenda(&self, items: Vec<Item>, sweep: &[u64]) {
+    fn begin_the_agenda(&self, items: Vec<Item>, sweep: &[u64], is_own: impl Fn(u64) -> bool) {
         let (mut swept, earlier) = (Swept::default(), self.wishes.earlier.clone().unwrap_or_default());
         for item in &items {
             item.traces.iter().for_each(|trace| swept.add_trace(*trace));
-            swept.set_passed(item.fingerprint, earlier.has_passed(item.fingerprint));
+            swept.set_passed(item.fingerprint, is_own(item.seed) && earlier.has_passed(item.fingerprint));
         }
         if self.wishes.earlier.is_some() && !items.is_empty() {
             let changed =

@@ -72,6 +72,9 @@ pub(super) fn scout(
         Ok(found) if found.is_overdue || found.result.verdict == SeedVerdict::Held => Some(found),
         Err(None) => None,
         // A program has ended, say. What is reported of that must be what a replay shows, and a replay does not scout.
+        Ok(found) if found.result.verdict == SeedVerdict::Violated => {
+            run(options, slot, task, &|_| false, None)
+        }
         _ => run(options, slot, task, &|_| false, deadline),
     }
 }

@@ -41,6 +41,8 @@ pub struct Campaign<'a> {
     pub(super) surveys: Surveys,
     pub(super) stragglers: Mutex<Stragglers>,
     pub(super) search: Mutex<SearchRecord>,
+    /// Its trials only suspect at first, so a seed may pass that fails by itself.
+    pub(super) scouts: bool,
     pub(super) wishes: Wishes,
     pub(super) listener: Box<dyn Fn(News<'_>) + Send + Sync>,
     pub(super) progress: Mutex<Progress>,
@@ -67,6 +69,7 @@ impl<'a> Campaign<'a> {
             surveys: Surveys::default(),
             stragglers: Mutex::default(),
             search: options.scenario.scenario.repertoire(options.scenario.choice).into(),
+            scouts: false,
             wishes: Wishes::default(),
             listener: Box::new(|_| ()),
             progress: Mutex::default(),
@@ -75,11 +78,11 @@ impl<'a> Campaign<'a> {
         }
     }
 
-    /// Says how it goes about the trials of flows, and who hears of their progress.
+    /// Has it sweep first and confirm afterwards. The `listener` hears of its progress.
     #[doc(hidden)]
     #[must_use]
     pub fn with_trials(self, wishes: Wishes, listener: impl Fn(News<'_>) + Send + Sync + 'static) -> Self {
-        Campaign { wishes, listener: Box::new(listener), ..self }
+        Campaign { scouts: true, wishes, listener: Box::new(listener), ..self }
     }
 
     /// Has it find out what each cause needs, if its scenario [branches](crate::Scenario::branches). A campaign that runs

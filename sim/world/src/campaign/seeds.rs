@@ -49,6 +49,7 @@ impl Campaign<'_> {
             let offset = |number| options.shard.map_or(number, |shard| shard.offset(number));
             let seed = |number| options.first_seed.wrapping_add(offset(number));
             let size = if options.scenario.scenario.branches() { Past::FAMILY } else { 1 };
+            let most = most.saturating_add(self.wishes.next_seed);
             let numbers = options.shard.map_or(next, |shard| shard.share(next)).min(most)..most;
             let work = |job, number| self.run_seed(patience, job, seed(number));
             self.deal(patience, (numbers, |number| seed(number) / size), work, &mut take);
@@ -79,7 +80,7 @@ impl Campaign<'_> {
         let (options, began) = (self.options, Instant::now());
         let task = Task::of_seed(options, drawn.plan.clone(), drawn.plan.seed == options.first_seed);
         let is_new = |result: &SeedResult| self.replayed.lock().insert(result.law.clone());
-        let attempt = |slot: &mut _, deadline| match task.plan.is_a_trial() {
+        let attempt = |slot: &mut _, deadline| match self.scouts && task.plan.is_a_trial() {
             true => attempt::scout(options, slot, &task, deadline),
             false => attempt::run(options, slot, &task, &is_new, deadline),
         };

@@ -12,6 +12,7 @@ use crate::plan::model::Action;
 use crate::plan::shortcuts::{KEPT_DISKS, REUSE_STARTS};
 use crate::scenario::Suspicion;
 use reports::model::SeedVerdict;
+use reports::record::{NoResult, Obstacle};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
@@ -21,7 +22,7 @@ use std::time::{Duration, Instant};
 const TIMES_ITS_SCOUT: u32 = 4;
 /// Confirmations may reserve this part of a campaign's time.
 const RESERVED_PART: u32 = 2;
-const GAP: &str = "a trial has seen damage that no time was left to confirm";
+const GAP: &str = "a trial has seen damage that no run has confirmed or refuted: give the campaign more time";
 
 /// A seed whose scout has suspected something.
 struct Suspect {
@@ -102,11 +103,17 @@ impl Campaign<'_> {
     pub(super) fn is_time_to_confirm(&self) -> bool {
         let (mut suspects, lasts) = (self.suspects.lock(), self.options.lasts);
         let chosen = suspects.choose();
-        let cost =
-            |(seed, _): &(u64, _)| suspects.longest.unwrap_or(suspects.waiting[seed].took * TIMES_ITS_SCOUT);
+        // A cause that is only noise takes a run for each of its seeds.
+        let is_open = |it: &&Suspect| {
+            it.answer.evidence.suspicions.iter().any(|it| !suspects.confirmed.contains_key(&it.cause))
+        };
+        let costs = suspects
+            .waiting
+            .values()
+            .filter(is_open)
+            .map(|it| suspects.longest.unwrap_or(it.took * TIMES_ITS_SCOUT));
         let jobs = self.options.jobs.min(self.crew.fitting()).clamp(1, chosen.len().max(1)) as u32;
-        let needed = self.stragglers.lock().first().unwrap_or_default()
-            + chosen.iter().map(cost).sum::<Duration>() / jobs;
+        let needed = self.stragglers.lock().first().unwrap_or_default() + costs.sum::<Duration>() / jobs;
         let is_short = |lasts| !suspects.can_wait || self.crew.left() < needed.min(lasts / RESERVED_PART);
         suspects.is_due |=
             !chosen.is_empty() && (self.wishes.confirms_at_once || lasts.is_some_and(is_short));
@@ -116,8 +123,7 @@ impl Campaign<'_> {
     /// Confirms or refutes each cause, and hands over the results that were held back.
     pub(super) fn confirm(&self, take: &mut impl FnMut(Fate)) {
         // A campaign that has found something is to say so, even if that takes one run beyond its time.
-        let mut may_be_late =
-            !self.has_failed.load(Ordering::Relaxed) && self.suspects.lock().longest.is_none();
+        let mut may_be_late = !self.has_failed.load(Ordering::Relaxed);
         let goes_on = || !self.options.cancel.load(Ordering::Relaxed);
         while goes_on() {
             let (mut chosen, is_late) = (self.suspects.lock().choose(), self.crew.left().is_zero());
@@ -137,8 +143,16 @@ impl Campaign<'_> {
         }
         self.suspects.lock().is_due = false;
         let waiting = std::mem::take(&mut self.suspects.lock().waiting);
-        for (seed, Suspect { plan, answer, job, .. }) in waiting {
-            self.suspects.lock().open.insert(seed, answer.evidence.suspicions.clone());
+        for (seed, Suspect { plan, mut answer, job, .. }) in waiting {
+            let (mut suspects, own) = (self.suspects.lock(), answer.evidence.suspicions.clone());
+            let is_open = own.iter().any(|it| !suspects.confirmed.contains_key(&it.cause));
+            suspects.open.insert(seed, own);
+            drop(suspects);
+            // Unlike a gap, this outlasts a merge of shards.
+            if is_open && goes_on() && !self.has_failed.load(Ordering::Relaxed) {
+                let no_result = NoResult { kind: Obstacle::Inconclusive, reason: GAP.to_owned() };
+                answer.result.amend(|record| record.no_result = Some(no_result));
+            }
             self.note(&plan, job, &answer);
             take(Fate::Ran((plan, answer).into()));
         }
@@ -166,16 +180,23 @@ impl Campaign<'_> {
             .iter()
             .for_each(|it| self.search.lock().total(&it.technique).seconds += began.elapsed().as_secs_f64());
         failure_files::attribute(&mut answer.result, origin);
-        // A run that passes has been through all aims. One that fails has refuted those that came before.
+        // A run has refuted what it has tried and not failed at.
         if answer.result.verdict == SeedVerdict::Violated {
             let failed_at = answer.plan.as_ref().and_then(aim_of).unwrap_or_else(|| suspicion.at.clone());
             let found = others.iter().find(|it| it.at == failed_at);
             suspects.confirmed.extend(found.map(|it| (it.cause, seed)));
             suspects.harm.insert(seed, found.unwrap_or(suspicion).harm);
+            // A failure that no scout has seen is still to be seen twice.
+            answer.is_replayed = found.is_some();
             let said = found.map(|it| sentence(seed, it));
             others.retain(|it| it.at != suspicion.at && Some(sentence(seed, it)) != said);
             suspects.open.insert(seed, others);
             self.has_failed.store(true, Ordering::Relaxed);
+        } else if answer.evidence.aims.values().any(|[tried, all]| tried < all) {
+            others.retain(|it| it.at != suspicion.at);
+            suspects.open.insert(seed, others);
+        } else if answer.result.is_set_aside() && others.iter().all(|it| it.cause == suspicion.cause) {
+            suspects.confirmed.insert(suspicion.cause, seed);
         }
         drop(suspects);
         self.note_a_trial(seed, answer.result.verdict == SeedVerdict::Held);

@@ -93,6 +93,11 @@ impl Script {
         self.0.lock().course.skips_control = skips;
     }
 
+    pub(crate) fn is_varied(&self) -> bool {
+        let course = &self.0.lock().course;
+        course.reseed.is_some() || course.sparing.is_some()
+    }
+
     pub(crate) fn scouts(&self) -> bool {
         self.0.lock().course.scouts
     }

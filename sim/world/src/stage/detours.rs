@@ -53,6 +53,11 @@ impl Stage {
         self.script().skips_control()
     }
 
+    /// Whether the run leaves the history of its plan at some moment, as those of an explanation do.
+    pub fn is_varied(&self) -> bool {
+        self.script().is_varied()
+    }
+
     /// Whether a trial is only to [suspect](crate::scenario::Coverage::suspect), and to pass. Only detours may depend on it.
     pub fn scouts(&self) -> bool {
         self.script().scouts()

@@ -9,12 +9,14 @@ mod disks;
 mod faults;
 #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 mod memo;
+#[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 mod programs;
 mod scripted;
 mod source;
 mod triggers;
 mod whole_run;
 
+#[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 #[doc(hidden)]
 pub use memo::Memo;
 

@@ -18,14 +18,12 @@ impl SimulatedLab<'_> {
         found.about(&self.context.system, self.load)
     }
 
-    /// Tells the campaign of a finding that `[[known]]` does not set aside.
+    /// Only the run that confirms a finding knows all of it, so only that asks whether `[[known]]` sets it aside.
     fn suspect(&self, finding: Finding) {
-        let (driver, at, harm) = (Driver::new(self.context), finding.at.clone(), finding.harm);
-        if let Err(Halt::Violation(found)) = driver.unless_known(driver.violation(self.found(finding))) {
-            let (cause, checker) = (fingerprint(&(&found.signature, harm)), found.signature.checker.clone());
-            let words = found.evidence.lines().next().unwrap_or_default().to_owned();
-            self.context.shared.tally.lock().suspicions.push(Suspicion { at, cause, harm, checker, words });
-        }
+        let (at, harm, found) = (finding.at.clone(), finding.harm, self.found(finding));
+        let (cause, checker) = (fingerprint(&(&found.signature, harm)), found.signature.checker.clone());
+        let words = self.hide(found.evidence.lines().next().unwrap_or_default());
+        self.context.shared.tally.lock().suspicions.push(Suspicion { at, cause, harm, checker, words });
     }
 
     /// The user has `walk` after the steps `before`. False if there was nothing to try.
@@ -41,7 +39,7 @@ impl SimulatedLab<'_> {
         let plan = context.stage.plan();
         let history = (before, setting.step, plan.past().map(|it| it.branch_ms), plan.has(&REUSE_STARTS));
         let moment = (history, self.now_ns(), self.calls(), &setting.before);
-        self.moment.set(plan.has(&AIMS).then(|| fingerprint(&moment)));
+        self.moment.set((plan.has(&AIMS) && !context.stage.is_varied()).then(|| fingerprint(&moment)));
         let mut trial = Trial::new(self, &setting, spec, walk.clone());
         let weigh = |finding: Finding| match finding.fails {
             true if spec.is_scouting => (self.suspect(finding), false).1,

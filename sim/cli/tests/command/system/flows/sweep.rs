@@ -51,6 +51,7 @@ fn one_aim_of_a_cause_is_confirmed_with_any_number_of_jobs_and_the_others_are_na
     assert!(!sandbox.path("out/failures/seed-3").exists());
     assert!(sandbox.line("replay out/failures/seed-2/case.toml", 1).contains(&failed[0].1));
     sandbox.line("replay --seed 3", 1);
+    sandbox.line("check-determinism --seeds 4 --seed-wall-limit 1h", 0);
     sandbox.sweep("test --jobs 2", 1);
     assert_eq!(sandbox.failed_seeds(), failed);
 }
@@ -67,6 +68,16 @@ fn the_next_campaign_begins_with_the_step_that_has_changed() {
     assert_eq!(Vec::from_iter(sandbox.seeds().iter().map(|it| it.seed)), [0, 3]);
     let screen = sandbox.sweep("campaign --state state --no-bisect --jobs 1", 1);
     assert!(screen.contains("Since the last campaign, 1 of the steps"), "{screen}");
+}
+
+#[test]
+fn a_known_cause_is_confirmed_once_too() {
+    let sandbox = counters("bc");
+    sandbox.write(
+        "seedstorm.toml",
+        sandbox.read("seedstorm.toml") + "[[known]]\nchecker = 'serializability'\nreason = 'soon'\n",
+    );
+    assert!(sandbox.sweep("test --jobs 1", 0).contains("the same damage as seed 2"));
 }
 
 #[test]
