@@ -18,8 +18,8 @@ enum End {
     Count(u64),
     /// After this time, or sooner.
     Time(Duration),
-    /// After so many pieces and about so much more time, which are learned on the way.
-    Estimated(Option<(u64, Duration)>),
+    /// After as many pieces as the bar is long, which is learned on the way.
+    Estimated,
     Unknown,
 }
 
@@ -58,7 +58,7 @@ impl SeedsBar {
     pub(crate) fn new(options: &SweepOptions, counts_aims: bool) -> Self {
         let bar = match options.lasts {
             Some(lasts) => timed_bar("seeds", lasts),
-            None if counts_aims => Work { pieces: "aims".into(), end: End::Estimated(None) }.show(),
+            None if counts_aims => Work { pieces: "aims".into(), end: End::Estimated }.show(),
             None => bar(options.seeds),
         };
         SeedsBar { bar, counts_aims, message: Arc::default() }
@@ -72,7 +72,7 @@ impl SeedsBar {
                 self.bar.set_position(done);
                 // The boot says nothing about the time that aims take.
                 if done == 0 {
-                    self.bar.reset_eta();
+                    self.bar.reset_elapsed();
                 }
             }
             News::Aims(done, all) if done < all => self.set(1, format!("{done} of the sweep's {all} aims")),
@@ -166,7 +166,7 @@ impl Work {
     fn drawn(&self) -> ProgressBar {
         let pieces = &self.pieces;
         let (length, template) = match self.end {
-            End::Count(_) | End::Estimated(_) => (
+            End::Count(_) | End::Estimated => (
                 if let End::Count(all) = self.end { all } else { 0 },
                 format!(
                     "{{msg:32}} [{{bar:40}}] {{pos}}/{{len}} {pieces}, {{per_sec}}, {{eta}} left{{boot}}"
@@ -185,6 +185,14 @@ impl Work {
         style = style.with_key("boot", |state: &indicatif::ProgressState, text: &mut dyn std::fmt::Write| {
             let _ = doing(state.pos()).iter().try_for_each(|words| write!(text, "; {words}"));
         });
+        // Aims differ too much for the bar's own estimate, which goes by the latest ones.
+        if let End::Estimated = self.end {
+            style =
+                style.with_key("eta", |state: &indicatif::ProgressState, text: &mut dyn std::fmt::Write| {
+                    let left = time_left(state.pos().max(1), state.len().unwrap_or(0), state.elapsed());
+                    let _ = write!(text, "{}", rounded(left));
+                });
+        }
         if let End::Time(lasts) = self.end {
             let left = move |state: &indicatif::ProgressState, text: &mut dyn std::fmt::Write| {
                 let _ = write!(text, ", {} left", rounded(lasts.saturating_sub(state.elapsed())));
@@ -200,7 +208,7 @@ impl Work {
     fn log(self, bar: &ProgressBar, interval: Duration, say: impl Fn(String) + Send + 'static) {
         every(interval, bar, move |bar| {
             let end = match (self.end, bar.length()) {
-                (End::Estimated(_), Some(all)) => End::Estimated(Some((all, bar.eta()))),
+                (End::Estimated, Some(all)) => End::Count(all),
                 (end, _) => end,
             };
             let work = Work { pieces: self.pieces.clone(), end };
@@ -209,31 +217,27 @@ impl Work {
     }
 
     fn line(&self, done: u64, elapsed: Duration, message: &str, doing: Option<String>) -> String {
-        let all = if let End::Count(all) | End::Estimated(Some((all, _))) = self.end {
-            format!(" of {all}")
-        } else {
-            String::new()
-        };
+        let all = if let End::Count(all) = self.end { format!(" of {all}") } else { String::new() };
         let mut parts = vec![format!("{done}{all} {} done in {}", self.pieces, rounded(elapsed))];
         parts.extend((!message.is_empty()).then(|| message.to_owned()));
         parts.extend(
             doing.or_else(|| (done == 0 && message.is_empty()).then(|| "the system is starting".into())),
         );
         match self.end {
-            End::Count(all) if done > 0 => {
-                let left = elapsed.as_secs_f64() * all.saturating_sub(done) as f64 / done as f64;
-                let left = Duration::try_from_secs_f64(left).unwrap_or(Duration::MAX);
-                parts.push(format!("about {} left", rounded(left)));
+            End::Count(all) if (1..all).contains(&done) => {
+                parts.push(format!("about {} left", rounded(time_left(done, all, elapsed))));
             }
             End::Time(lasts) if elapsed < lasts => parts.push(format!("{} left", rounded(lasts - elapsed))),
             End::Time(_) => parts.push("the last runs are ending".into()),
-            End::Estimated(Some((all, left))) if (1..all).contains(&done) => {
-                parts.push(format!("about {} left", rounded(left)))
-            }
-            End::Count(_) | End::Estimated(_) | End::Unknown => {}
+            End::Count(_) | End::Estimated | End::Unknown => {}
         }
         format!("progress: {}", parts.join("; "))
     }
+}
+
+fn time_left(done: u64, all: u64, elapsed: Duration) -> Duration {
+    let left = elapsed.as_secs_f64() * all.saturating_sub(done) as f64 / done as f64;
+    Duration::try_from_secs_f64(left).unwrap_or(Duration::MAX)
 }
 
 /// What the work waits for, where its count does not show that.

@@ -113,12 +113,22 @@ impl Judge<'_> {
     }
 
     /// It takes the waiting times out of the `damage`. Without an aim, another seed has the requests meet in another
-    /// way, which would say nothing.
+    /// way, so that it says nothing if the damage is gone.
     fn repeats(&mut self, scene: &Scene, damage: &mut Damage, orders: &[Order]) -> Asked<bool> {
+        let seen = self.see(scene)?;
         if scene.aim.is_none() {
+            let is_in_numbers = |it: &Change| it.is_only_in(|values| values.into_iter().all(has_digit));
+            let may_be_waits = scene.is_a_race() && damage.changes.iter().all(is_in_numbers);
+            let variations = [Variation::Slow].into_iter().chain((1..=MOST_SEEDS).map(Variation::Reseeded));
+            for variation in variations.filter(|_| may_be_waits) {
+                let (_, again) = self.with_listed_ids(&scene.varied(variation))?;
+                let left = self.nearest(again, (orders, Depth::Shown), &is_shown)?;
+                if self.without_waits([seen, again], (damage, &left), orders)? {
+                    break;
+                }
+            }
             return Ok(true);
         }
-        let seen = self.see(scene)?;
         let (_, mut again) = self.with_listed_ids(&scene.varied(Variation::OtherRandomness))?;
         let mut left = self.damage(again, (orders, Depth::Shown), &is_shown)?;
         // A rival that has waited for a lock runs at the same time as the step, and the seed decides who is first.
@@ -129,23 +139,36 @@ impl Judge<'_> {
                 left = self.damage(again, (orders, Depth::Shown), &is_shown)?;
             }
         }
-        // A third number, which neither the first run nor a reference has, may be how long a request has waited.
+        if self.without_waits([seen, again], (damage, &left), orders)? {
+            return Ok(true);
+        }
+        let is_the_same = |it: &Change| damage.changes.iter().any(|own| overlaps(own, it));
+        let own = self.nearest(again, (std::slice::from_ref(&damage.order), Depth::Shown), &is_the_same)?;
+        Ok(again.caught.is_none() || !left.changes.is_empty() && !own.changes.is_empty())
+    }
+
+    /// A third number, which neither the first run of a scene nor a reference has, may be how long a request has waited.
+    /// True if the second run differs only in such numbers, which are then masked.
+    fn without_waits(
+        &mut self,
+        [seen, again]: [Seen<'_>; 2],
+        (damage, left): (&mut Damage, &Damage),
+        orders: &[Order],
+    ) -> Asked<bool> {
         let is_a_third = |it: &Change| {
             it.is_only_in(|values| values.into_iter().all(has_digit))
-                && [&*damage, &left].iter().all(|side| {
+                && [&*damage, left].iter().all(|side| {
                     side.changes
                         .iter()
                         .any(|own| own.place == it.place && own.columns().is_superset(&it.columns()))
                 })
         };
         let since = Vec::from_iter(self.difference(again, seen, Depth::Shown)?.into_iter().filter(is_shown));
-        if !since.is_empty() && since.iter().all(is_a_third) {
+        let are_waits = !since.is_empty() && since.iter().all(is_a_third);
+        if are_waits {
             self.learn(Depth::Shown, Lesson::Timing([seen.0, again.0]));
             *damage = self.nearest(seen, (orders, Depth::Shown), &is_shown)?;
-            return Ok(true);
         }
-        let is_the_same = |it: &Change| damage.changes.iter().any(|own| overlaps(own, it));
-        let own = self.nearest(again, (std::slice::from_ref(&damage.order), Depth::Shown), &is_the_same)?;
-        Ok(again.caught.is_none() || !left.changes.is_empty() && !own.changes.is_empty())
+        Ok(are_waits)
     }
 }

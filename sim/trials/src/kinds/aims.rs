@@ -83,9 +83,12 @@ impl Judge<'_> {
         let most = self.most(spec, places.len());
         let spread = (0..most).map(|it| places[it * (places.len() - 1) / (most - 1).max(1)]);
         let mut chosen = Vec::from_iter(spread);
-        if likely.len() < places.len() {
-            chosen.extend(Vec::from_iter(likely.iter().filter(|it| !chosen.contains(it)).take(most)));
-        }
+        // Of SQLite's many aims, only a lock lies between two transactions.
+        let is_needed =
+            |it: &usize| events[*it].act == Act::Lock || likely.len() < places.len() && likely.contains(it);
+        chosen.extend(Vec::from_iter(
+            places.iter().filter(|it| is_needed(it) && !chosen.contains(it)).take(most),
+        ));
         let aimed = |place: usize| {
             let shape = events[place].shape().to_owned();
             let aim = Aim { nth: events[..=place].iter().filter(|it| it.shape() == shape).count(), shape };

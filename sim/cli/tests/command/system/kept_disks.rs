@@ -145,7 +145,12 @@ fn a_dry_run_that_fails_only_on_kept_disks_passes() {
 #[test]
 fn disks_with_a_secret_serve_all_boots_of_a_worker_and_the_report_says_why_they_are_not_kept() {
     let project = Project::new();
-    let secret = file("", 5).replace("name = \"fill\"", "name = \"fill\"\nenv.PASSWORD = \"7777771\"");
+    let vault = "[[machine]]\nname = 'vault'\nenv.PASSWORD = 'planted-secret'\nready.log = 'is up'\n\
+        command = 'echo $PASSWORD >/data/kept; sync; echo is up; exec sleep 999'\n";
+    let secret = file("", 5)
+        .replace("[\"store\"]", "['store', 'vault']")
+        .replace("port = 80", "machines = 'store'\nport = 80")
+        + vault;
     let run = |jobs| {
         let words = ["test", "--first-seed", "24", "--seeds", "2", "--jobs", jobs, "--out", "../out"];
         assert!(project.run(&secret, &words, 0).contains("since they hold a secret"));

@@ -88,6 +88,6 @@ fn shards_share_a_sweep() {
         Outcome::of(sandbox.command(&Vec::from_iter(line.split(' '))).env("SEEDSTORM_COMMIT", "abc"))
             .exits_with(0);
     }
-    sandbox.line("merge part-1 part-2 --out out", 0);
+    sandbox.line("merge part-1/report.json part-2/report.json --out out", 0);
     assert_eq!(Vec::from_iter(sandbox.seeds().iter().map(|it| it.seed)), Vec::from_iter(0..7));
 }
