@@ -249,7 +249,7 @@ const DOORS: [(&str, &str); 16] = [
 ];
 
 /// What runs before there is a node or around a simulation, and the runtime of a cluster in one process.
-const MAINS: [&str; 24] = [
+const MAINS: [&str; 25] = [
     "nodes/server/src/main.rs",
     "nodes/server/src/cli/mod.rs",
     "nodes/server/src/cli/secret.rs",
@@ -261,6 +261,7 @@ const MAINS: [&str; 24] = [
     "sim/world/src/campaign/",
     "sim/world/src/mutants/",
     "sim/world/src/scenario/trial.rs",
+    "sim/world/src/stage/memo.rs",
     "sim/world/src/sweep/summary.rs",
     "sim/world/src/testing",
     "nodes/bench/",

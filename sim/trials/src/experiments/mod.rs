@@ -15,7 +15,7 @@ mod writes;
 use crate::lab::{Lab, Whereabouts};
 use crate::observation::Answer;
 use crate::player::user::{go_on, pause_after};
-use crate::rehearsal::{PAUSE, Part, Rehearsal};
+use crate::rehearsal::{Footprint, PAUSE, Part, Rehearsal};
 use rt::time::sleep;
 use seedstorm_load::connection::Failure;
 use seedstorm_load::walk::{Reply, Walk};
@@ -100,6 +100,19 @@ async fn visit(
         });
         answers.push((answer, before));
     }
+    let restless = idle(lab, &mut watch, &mut all).await;
+    all.stores = watch.used_in(&all);
+    casting::leave_out(&mut all, &answers, &restless);
+    casting::cast(&mut all, &answers);
+    all.credentials = credentials::find(lab, &all, (&answers, &walk)).await;
+    casting::cast(&mut all, &answers);
+    all.caches = caches::find(lab, &all, walk).await;
+    casting::cast(&mut all, &answers);
+    Ok(all)
+}
+
+/// Gives the last step its late work, and then notes what needs no request. The result is what that has changed.
+async fn idle(lab: &impl Lab, watch: &mut Watch, all: &mut Rehearsal) -> Footprint {
     sleep(IDLING).await;
     let last = lab.with_trace(|trace| trace.take());
     let changes = watch.changes(lab, &last, false).await;
@@ -111,14 +124,7 @@ async fn visit(
     let idle = lab.with_trace(|trace| trace.take());
     let restless = watch.changes(lab, &idle, false).await;
     all.background = idle.iter().map(|it| it.shape().to_owned()).collect();
-    all.stores = watch.used_in(&all);
-    casting::leave_out(&mut all, &answers, &restless);
-    casting::cast(&mut all, &answers);
-    all.credentials = credentials::find(lab, &all, (&answers, &walk)).await;
-    casting::cast(&mut all, &answers);
-    all.caches = caches::find(lab, &all, walk).await;
-    casting::cast(&mut all, &answers);
-    Ok(all)
+    restless
 }
 
 /// Whether a reply is one of GraphQL that says that its request has failed.

@@ -46,16 +46,7 @@ impl Judge<'_> {
                 // The first retry may have worked after all, and then a second one does harm of its own.
                 let mut more = orders.clone();
                 more.extend(orders.iter().map(|order| [order.clone(), again.clone()].concat()));
-                let mut rest = self.nearest(seen, (&more, Depth::Shown), &is_shown)?;
-                // A retry after a restart takes another time, and draws other values, than its reference run.
-                if !rest.changes.is_empty() && rest.changes.iter().all(Change::is_in_values) {
-                    let damage = self.damage(seen, (&more, Depth::Shown), &is_shown)?;
-                    rest = self.without_chance(
-                        &Alarm { scene: insisted.clone(), flaw: Flaw::Lasting, damage },
-                        &more,
-                    )?;
-                }
-                if rest.changes.is_empty() {
+                if self.is_only_noise(&insisted, &more)? {
                     left.changes.clear();
                 } else if self.difference(seen, after, Depth::Shown)?.iter().all(|it| !is_shown(it)) {
                     (retried, after) = (insisted, seen);
@@ -90,6 +81,19 @@ impl Judge<'_> {
             return alarm(Flaw::BestEffort, left);
         }
         self.confirm(Alarm { scene: retried, flaw: Flaw::Lasting, damage: left }, &orders)
+    }
+
+    /// Whether a scene has left the state of one of the orders, apart from noise. A retry after a restart takes another
+    /// time, and draws other values, than its reference run.
+    fn is_only_noise(&mut self, scene: &Scene, orders: &[Order]) -> Asked<bool> {
+        let seen = self.see(scene)?;
+        let rest = self.nearest(seen, (orders, Depth::Shown), &is_shown)?.changes;
+        if rest.is_empty() || !rest.iter().all(Change::is_in_values) {
+            return Ok(rest.is_empty());
+        }
+        let damage = self.damage(seen, (orders, Depth::Shown), &is_shown)?;
+        let alarm = Alarm { scene: scene.clone(), flaw: Flaw::Lasting, damage };
+        Ok(self.without_chance(&alarm, orders)?.changes.is_empty())
     }
 
     /// Whether the retries or the reads after them were refused for want of a login.
