@@ -19,8 +19,9 @@ use std::time::{Duration, Instant};
 
 /// A generator has drawn each of its requests by then.
 const DRAWS: usize = 40;
-/// With its share of forks and reference runs, an aim costs as much as so many steps of a rehearsal.
-const STEPS_FOR_AN_AIM: f64 = 3.0;
+/// With its share of reference runs, an aim costs as much as so many steps of a rehearsal, and the time of their forks.
+const STEPS_FOR_AN_AIM: u32 = 3;
+const FORKS_FOR_AN_AIM: Duration = Duration::from_millis(600);
 
 const ONLY_ON_DISK: &str = "the system was restarted after its jobs, as it is in most seeds. If they leave data only in \
     memory, set `keep_disks = false` in [faults]";
@@ -68,7 +69,7 @@ impl SystemScenario {
         let sweep = Vec::from_iter(agenda.items.iter().filter(|it| it.is_of_the_sweep));
         let aims = sweep.iter().map(|it| it.aims).sum::<u64>();
         let each = rehearsals.checked_div(steps as u32).filter(|_| aims > 0)?;
-        let seconds = (run + each.mul_f64(aims as f64 * STEPS_FOR_AN_AIM)).as_secs();
+        let seconds = (run + (each * STEPS_FOR_AN_AIM + FORKS_FOR_AN_AIM) * aims as u32).as_secs();
         let time = if seconds < 90 {
             format!("{} seconds", seconds / 10 * 10 + 10)
         } else {
