@@ -22,7 +22,7 @@ use std::time::{Duration, Instant};
 const TIMES_ITS_SCOUT: u32 = 4;
 /// Confirmations may reserve this part of a campaign's time.
 const RESERVED_PART: u32 = 2;
-const GAP: &str = "a trial has seen damage that no run has confirmed or refuted: give the campaign more time";
+const GAP: &str = "a trial has seen damage that no run has confirmed or refuted";
 
 /// A seed whose scout has suspected something.
 struct Suspect {
@@ -73,6 +73,12 @@ fn aim_of(plan: &Plan) -> Option<String> {
         Action::FlowTrial { at, .. } => at,
         _ => None,
     }
+}
+
+/// Unlike a gap, a seed without a result outlasts a merge of shards.
+fn leave_open(answer: &mut Answer) {
+    let no_result = NoResult { kind: Obstacle::Inconclusive, reason: GAP.to_owned() };
+    answer.result.amend(|record| record.no_result = Some(no_result));
 }
 
 fn sentence(seed: u64, Suspicion { checker, words, .. }: &Suspicion) -> String {
@@ -148,10 +154,8 @@ impl Campaign<'_> {
             let is_open = own.iter().any(|it| !suspects.confirmed.contains_key(&it.cause));
             suspects.open.insert(seed, own);
             drop(suspects);
-            // Unlike a gap, this outlasts a merge of shards.
             if is_open && goes_on() && !self.has_failed.load(Ordering::Relaxed) {
-                let no_result = NoResult { kind: Obstacle::Inconclusive, reason: GAP.to_owned() };
-                answer.result.amend(|record| record.no_result = Some(no_result));
+                leave_open(&mut answer);
             }
             self.note(&plan, job, &answer);
             take(Fate::Ran((plan, answer).into()));
@@ -180,7 +184,7 @@ impl Campaign<'_> {
             .iter()
             .for_each(|it| self.search.lock().total(&it.technique).seconds += began.elapsed().as_secs_f64());
         failure_files::attribute(&mut answer.result, origin);
-        // A run has refuted what it has tried and not failed at.
+        // A run that passes refutes nothing unless it has judged all its aims.
         if answer.result.verdict == SeedVerdict::Violated {
             let failed_at = answer.plan.as_ref().and_then(aim_of).unwrap_or_else(|| suspicion.at.clone());
             let found = others.iter().find(|it| it.at == failed_at);
@@ -192,12 +196,14 @@ impl Campaign<'_> {
             others.retain(|it| it.at != suspicion.at && Some(sentence(seed, it)) != said);
             suspects.open.insert(seed, others);
             self.has_failed.store(true, Ordering::Relaxed);
-        } else if answer.evidence.aims.values().any(|[tried, all]| tried < all) {
-            others.retain(|it| it.at != suspicion.at);
+        } else if answer.result.verdict == SeedVerdict::Held
+            && !answer.evidence.aims.values().any(|[tried, all]| tried == all && *all > 0)
+        {
             suspects.open.insert(seed, others);
-        } else if answer.result.is_set_aside() && others.iter().all(|it| it.cause == suspicion.cause) {
-            suspects.confirmed.insert(suspicion.cause, seed);
+            leave_open(&mut answer);
         }
+        // The scout has counted them.
+        answer.evidence.aims.clear();
         drop(suspects);
         self.note_a_trial(seed, answer.result.verdict == SeedVerdict::Held);
         answer.evidence.add(scout.evidence);

@@ -49,7 +49,8 @@ impl SimulatedLab<'_> {
         let ending = trial.hold(before, weigh).await;
         let (masks, omissions) = trial.limits();
         context.notes().count(checker(spec.kind), trial.tried as u64, 0);
-        context.shared.tally.lock().aims = [trial.tried as u64, trial.aims() as u64];
+        let judged = trial.tried.saturating_sub(usize::from(matches!(ending, Ok(Ending::Unchecked(_)))));
+        context.shared.tally.lock().aims = [judged as u64, trial.aims() as u64];
         context.shared.tally.lock().masks.extend(masks);
         omissions.into_iter().for_each(|clause| context.omit(clause));
         if let Some(directory) = std::env::var_os(RECORDINGS) {

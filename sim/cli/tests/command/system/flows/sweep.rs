@@ -71,13 +71,14 @@ fn the_next_campaign_begins_with_the_step_that_has_changed() {
 }
 
 #[test]
-fn a_known_cause_is_confirmed_once_too() {
+fn each_seed_of_a_known_cause_is_set_aside_by_its_own_confirmation() {
     let sandbox = counters("bc");
     sandbox.write(
         "seedstorm.toml",
         sandbox.read("seedstorm.toml") + "[[known]]\nchecker = 'serializability'\nreason = 'soon'\n",
     );
-    assert!(sandbox.sweep("test --jobs 1", 0).contains("the same damage as seed 2"));
+    sandbox.sweep("test --jobs 1", 0);
+    assert_eq!(sandbox.seeds().iter().filter(|it| it.is_set_aside()).count(), 2);
 }
 
 #[test]
