@@ -136,6 +136,8 @@ pub struct Trace {
     pub store_machines: BTreeSet<usize>,
     /// The machines on which the application runs, whether or not a store does too.
     pub shared_machines: BTreeSet<usize>,
+    /// The tables and keys that the application has named before the first call of [`Trace::take`].
+    pub named_at_start: BTreeSet<String>,
     /// By connection, with where its server listens.
     dialogues: BTreeMap<u64, (Dialogue, Option<Listener>)>,
     /// By machine, the connection over which a store there was last spoken to, and when.
@@ -273,7 +275,11 @@ impl Trace {
     }
 
     fn note(&mut self, event: Event) -> bool {
-        self.events.extend(self.is_listening.then_some(event));
+        if self.is_listening {
+            self.events.push(event);
+        } else {
+            self.named_at_start.extend(event.statement.reads.into_iter().chain(event.statement.writes));
+        }
         self.is_listening
     }
 }

@@ -1,6 +1,6 @@
 //! What trials need of a simulation. Machines go by their indices.
 
-use crate::scene::{Aim, Fault, Request, Scene};
+use crate::scene::{Aim, Fault, Request};
 use seedstorm_load::walk::{Reply, Step, Walk};
 use seedstorm_protocols::trace::{Account, Event, Trace};
 use serde::de::DeserializeOwned;
@@ -73,10 +73,10 @@ pub trait Lab {
         &self,
         play: impl Future<Output = T>,
     ) -> Result<Option<T>, String>;
-    /// What a reference run has shown, if another trial of the same step has [noted](Lab::note) that.
-    fn recall<T: DeserializeOwned>(&self, scene: &Scene) -> Option<T>;
-    /// Keeps what a reference run has shown. It may be forgotten at any time.
-    fn note(&self, scene: &Scene, seen: &impl Serialize);
+    /// What an experiment has shown, if another run has [noted](Lab::note) that at the same moment.
+    fn recall<T: DeserializeOwned>(&self, experiment: &impl Serialize) -> Option<T>;
+    /// Keeps what an experiment has shown in which no program has started. It may be forgotten at any time.
+    fn note(&self, experiment: &impl Serialize, seen: &impl Serialize);
     /// `None` if the step lacks a value, or has a condition that does not hold.
     async fn send(&self, request: &Request, walk: &mut Walk) -> Option<Reply>;
 

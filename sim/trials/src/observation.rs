@@ -135,6 +135,9 @@ pub(crate) struct Observation {
     pub(crate) unserved: Vec<(usize, Answer)>,
     /// The reads were turned away, and no login has helped.
     pub(crate) is_logged_out: bool,
+    /// A program has started.
+    #[serde(default)]
+    pub(crate) has_a_start: bool,
     /// A machine whose program keeps ending, although its supervisor starts it again.
     pub(crate) crash_loop: Option<String>,
 }

@@ -2,14 +2,22 @@
 
 use crate::lab::{Asset, Whereabouts};
 use crate::observation::{Answer, Refusal};
-use seedstorm_protocols::sqlite;
 use seedstorm_protocols::trace::{Act, Event};
+use seedstorm_protocols::{Statement, sqlite};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// After a step that may write, for the work that it leaves to the background.
 pub const PAUSE: Duration = Duration::from_millis(1200);
+
+/// What a script or a procedure is said to write.
+pub(crate) const ANY_TABLE: &str = "?";
+
+/// The name of a table as statements are said to have it: without its schema.
+pub(crate) fn bare(table: &str) -> &str {
+    table.rsplit('.').next().unwrap_or(table)
+}
 
 /// What a step does to the application's data.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -108,6 +116,9 @@ pub struct Rehearsal {
     /// The keys and files that reads write, and whose loss changes no read.
     pub(crate) caches: BTreeSet<Asset>,
     pub(crate) credentials: Option<Credentials>,
+    /// The tables and keys that the application names while it starts.
+    #[serde(default)]
+    pub(crate) named_at_start: Option<BTreeSet<String>>,
     /// Where the data is.
     pub stores: Whereabouts,
 }
@@ -201,8 +212,7 @@ impl Rehearsal {
     pub(crate) fn has_hidden_writes(&self, step: usize) -> bool {
         let part = &self.parts[step];
         let is_named = |table: &str| {
-            let bare = table.rsplit('.').next().unwrap_or(table);
-            part.own.iter().any(|it| it.statement.writes.iter().any(|name| name == table || name == bare))
+            part.own.iter().any(|it| it.statement.writes.iter().any(|it| it == table || it == bare(table)))
         };
         part.changes.iter().any(|(asset, _)| matches!(asset, Asset::Table(_, name) if !is_named(name)))
     }
@@ -219,6 +229,33 @@ impl Rehearsal {
         let part = &self.parts[step];
         self.data_changes(part).any(|(asset, _)| matches!(asset, Asset::File(..)))
             || part.late.iter().any(|it| self.is_news(it) && (self.is_a_write(it) || it.act == Act::Receive))
+    }
+
+    /// Whether a restart cannot repair what a step leaves in these `tables`: neither a start, nor the first request, nor
+    /// any work in the background names one of them, or any other that the step changes.
+    pub(crate) fn is_beyond_a_restart(&self, step: usize, tables: &BTreeSet<&str>) -> bool {
+        let Some(at_start) = &self.named_at_start else { return false };
+        let first = self.parts.first().into_iter().flat_map(|it| &it.own);
+        let unasked = self.parts.iter().flat_map(|it| &it.late).chain(first).map(|it| &it.statement);
+        let changed =
+            BTreeSet::from_iter(self.data_changes(&self.parts[step]).map(|(it, _)| bare(it.name())));
+        self.is_all_stored(step)
+            && !self.has_loose_ends(step)
+            && self.stores.sqlite.is_empty()
+            && self.events().all(|it| !it.statement.is_opaque || it.is_external)
+            && !(0..self.parts.len()).any(|it| self.writes_through_functions(it))
+            && unasked
+                .flat_map(|it| it.reads.iter().chain(&it.writes))
+                .chain(at_start)
+                .all(|it| it != ANY_TABLE && !tables.contains(&**it) && !changed.contains(&**it))
+    }
+
+    /// Whether a step may have made its hidden writes in a function.
+    pub(crate) fn writes_through_functions(&self, step: usize) -> bool {
+        let is_only_a_call =
+            |it: &Statement| it.calls_a_function && it.writes.is_empty() && it.reads.is_empty();
+        self.has_hidden_writes(step)
+            && self.parts[step].own.iter().any(|it| !it.is_external && is_only_a_call(&it.statement))
     }
 
     /// The earlier pages that a step has its tokens from.

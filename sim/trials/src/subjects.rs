@@ -21,6 +21,8 @@ pub struct Subject {
     pub name: String,
     /// The steps that touch its data, the likeliest first.
     pub partners: Vec<String>,
+    /// Those of them whose races with it are unlikely to do damage. They are the last.
+    pub distant: Vec<String>,
     /// The earlier steps that a smaller case may leave out.
     pub after: Vec<String>,
     /// It repeats an earlier step, changes no data that can be seen, or is a `GET`.
@@ -127,10 +129,14 @@ impl Rehearsal {
             let commits =
                 commits.filter(|it| it.commits && (it.writes.is_empty() || it.writes.iter().any(is_kept)));
             let calls = part.own.iter().any(|it| it.file().is_none());
+            let (close, distant): (Vec<_>, Vec<_>) =
+                self.partners(step).into_iter().partition(|it| self.may_form_a_cycle([step, *it]));
+            let names = |steps: &[usize]| Vec::from_iter(steps.iter().map(|it| self.name(*it).to_owned()));
             Subject {
                 load,
                 name: part.name.clone(),
-                partners: self.partners(step),
+                partners: [names(&close), names(&distant)].concat(),
+                distant: names(&distant),
                 after: (0..step)
                     .filter(|it| self.is_optional(*it))
                     .map(|it| self.name(it).to_owned())
@@ -157,7 +163,7 @@ impl Rehearsal {
     }
 
     /// The later steps that touch the data of a step, the likeliest first.
-    fn partners(&self, step: usize) -> Vec<String> {
+    fn partners(&self, step: usize) -> Vec<usize> {
         // A read that fills a cache races with whatever makes that stale.
         let is_caching = |it: &Part| it.effect == Effect::None && self.footprint(it).next().is_some();
         let others =
@@ -165,7 +171,7 @@ impl Rehearsal {
         let sendable = others.filter(|other| self.way_to(*other, step).is_some());
         let mut ranked = Vec::from_iter(sendable.map(|other| (self.likeness([step, other]), other)));
         ranked.sort_by(|one, other| other.0.total_cmp(&one.0));
-        ranked.into_iter().filter(|it| it.0 > 0.0).map(|(_, other)| self.name(other).to_owned()).collect()
+        ranked.into_iter().filter(|it| it.0 > 0.0).map(|(_, other)| other).collect()
     }
 
     /// The forms and logins from step `from` on that `step` has values from, in order. `None` if it needs a step that

@@ -57,7 +57,7 @@ pub(crate) async fn answer<L: Lab, T>(
         let Some(seen) = played.map_err(Ending::NoFork)?.flatten() else {
             return Err(Ending::Trouble(scene, None));
         };
-        if is_a_reference {
+        if is_a_reference && !seen.has_a_start {
             lab.note(&scene, &seen);
         }
         observations.add(*scene, seen);

@@ -68,6 +68,8 @@ struct Wished<'a> {
     other: Option<&'a String>,
     /// `None` for a thorough trial.
     aims: Option<Aims>,
+    /// It comes after the sweep.
+    is_deferred: bool,
 }
 
 impl Target {
@@ -87,13 +89,23 @@ impl Target {
         });
         let first = all.partition_point(|((round, ..), _)| *round < first_rounds);
         let with = |count: usize, aims| {
-            all[..count].iter().map(move |&((_, how, other), place)| Wished { place, how, other, aims })
+            let wished =
+                move |&((_, how, other), place)| Wished { place, how, other, aims, is_deferred: false };
+            all[..count].iter().map(wished)
         };
         let first = match subjects.len() < MANY_STEPS {
             true => with(first, Some(Aims::All)).collect(),
             false => {
-                let others = with(first, Some(Aims::Others)).filter(|it| it.how != TrialKind::Lag);
-                with(first, Some(Aims::Likeliest)).chain(others).collect()
+                let is_distant = |it: &Wished<'_>| {
+                    it.other.is_some_and(|other| subjects[it.place].distant.contains(other))
+                };
+                let later =
+                    with(first, Some(Aims::Others)).filter(|it| it.how != TrialKind::Lag).map(|it| Wished {
+                        aims: if is_distant(&it) { Some(Aims::All) } else { it.aims },
+                        is_deferred: true,
+                        ..it
+                    });
+                with(first, Some(Aims::Likeliest)).filter(|it| !is_distant(it)).chain(later).collect()
             }
         };
         [first, with(all.len(), None).collect()]
@@ -106,7 +118,7 @@ impl Draw<'_> {
         let [first, thorough] = self.target.trials(technique, subjects);
         self.breadth = first.len() as u64;
         let later = || thorough.get((self.turn - self.breadth).checked_rem(thorough.len() as u64)? as usize);
-        let Wished { place, how, other, aims } = *first.get(self.turn as usize).or_else(later)?;
+        let Wished { place, how, other, aims, .. } = *first.get(self.turn as usize).or_else(later)?;
         let Subject { load, name, after, .. } = subjects[place].clone();
         let (other, after) = (other.cloned(), Some(after));
         let trial = Action::FlowTrial { step: name, how, other, at: None, thorough: aims.is_none(), after };
@@ -159,7 +171,7 @@ impl Search {
         let mut all = Vec::new();
         for technique in self.techniques().filter(|it| it.class == Class::Flows) {
             let [first, _] = self.target.trials(technique.name, &survey.subjects);
-            let swept = first.iter().filter(|it| it.aims != Some(Aims::Others)).count() as u64;
+            let swept = first.iter().filter(|it| !it.is_deferred).count() as u64;
             all.extend((0_u64..).zip(first).map(|(turn, it)| {
                 let has_to_wait = it.aims == Some(Aims::Likeliest) && it.other.is_some();
                 let place = turn.checked_sub(swept).unwrap_or(turn) * 1000 / technique.weights[0];
@@ -177,7 +189,7 @@ impl Search {
                 .map(move |turn| (it, turn))
         };
         let trials = self.first_trials(occasion.survey);
-        let swept = trials.iter().filter(|it| it.2.aims != Some(Aims::Others)).count() as u64;
+        let swept = trials.iter().filter(|it| !it.2.is_deferred).count() as u64;
         let mut all = Vec::from_iter(trials.into_iter().map(|(technique, turn, _)| (technique, turn)));
         // An application also gets its first storms, leaks and deploys before the usual faults.
         let of_services = self.techniques().filter(|it| it.class == Class::Services && !all.is_empty());
@@ -219,12 +231,14 @@ impl Search {
         Some(if had > 0 { (turn.technique, had + turn.number) } else { self.breadth_first(occasion, turn) })
     }
 
-    /// The name of each trial of the sweep.
-    pub(crate) fn sweep(&self, survey: &Survey) -> Vec<String> {
+    /// The name of each first trial, and whether all its aims come after the sweep.
+    pub(crate) fn names_of_trials(&self, survey: &Survey) -> Vec<(String, bool)> {
         let all =
             self.first_trials(survey).into_iter().map(|it| it.2).filter(|it| it.aims != Some(Aims::Others));
-        all.map(|it| trial_name(&survey.subjects[it.place].name, it.how, it.other.map(String::as_str)))
-            .collect()
+        let name = |it: &Wished<'_>| {
+            trial_name(&survey.subjects[it.place].name, it.how, it.other.map(String::as_str))
+        };
+        all.map(|it| (name(&it), it.is_deferred)).collect()
     }
 
     pub(crate) fn survey_of_its_agenda(&self) -> Option<u64> {
@@ -234,7 +248,7 @@ impl Search {
 
     pub(crate) fn agenda(&self, survey: &Survey) -> Agenda {
         let (trials, system) = (self.first_trials(survey), &self.target.system);
-        let swept = trials.iter().filter(|it| it.2.aims != Some(Aims::Others)).count() as u64;
+        let swept = trials.iter().filter(|it| !it.2.is_deferred).count() as u64;
         let seeds =
             (0..).filter(|seed| !self.target.is_survey(*seed) && self.place_of(*seed, swept, survey).1);
         let item = |((.., it), seed): ((_, _, Wished<'_>), u64)| {
@@ -245,14 +259,7 @@ impl Search {
             let aims =
                 (1 + u64::from(it.other.is_some())) * if it.aims == Some(Aims::Likeliest) { 1 } else { 3 };
             let fingerprint = fingerprint(&(&traces, it.how, it.other, it.aims));
-            Item {
-                seed,
-                step: it.place,
-                traces,
-                fingerprint,
-                is_of_the_sweep: it.aims != Some(Aims::Others),
-                aims,
-            }
+            Item { seed, step: it.place, traces, fingerprint, is_of_the_sweep: !it.is_deferred, aims }
         };
         let has_more = system.loads.len() > system.flows().count()
             || !system.invariants.is_empty()

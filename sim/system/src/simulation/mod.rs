@@ -227,6 +227,7 @@ impl Scenario for SystemScenario {
 
     fn prepare_to_branch(&self) {
         seedstorm::guest::Preparation::share_with_forks();
+        seedstorm::stage::Memo::share_with_forks();
         let images = self.system.versions().filter_map(|machine| machine.process.image.as_ref());
         images.for_each(|image| seedstorm::guest::load_image(image));
     }

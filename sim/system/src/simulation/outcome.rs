@@ -191,12 +191,11 @@ impl SystemScenario {
                 }
             });
         }
-        tally
-            .sites
-            .1
-            .iter()
-            .flat_map(|survey| self.search.sweep(survey))
-            .for_each(|name| coverage.trial(name, false));
+        for (name, is_deferred) in tally.sites.1.iter().flat_map(|survey| self.search.names_of_trials(survey))
+        {
+            // Only its own run counts the aims of a trial. A race holds each of its two requests once at least.
+            if is_deferred { coverage.aims(name, [0, 2]) } else { coverage.trial(name, false) }
+        }
     }
 
     /// For a run that has failed under what its system may never have promised to bear.

@@ -21,6 +21,12 @@ fn may_fill_a_cache(all: &Rehearsal, part: &Part) -> bool {
         && changed.iter().all(|it| matches!(it, Asset::Keys(..)) && read.contains(it.name()))
 }
 
+/// Whether the experiment may delete a file, after which the application is restarted.
+pub(super) fn may_restart(all: &Rehearsal) -> bool {
+    let reads = all.parts.iter().filter(|it| it.is_safe);
+    reads.flat_map(|it| all.footprint(it)).any(|(asset, _)| matches!(asset, Asset::File(..)))
+}
+
 /// At the end of the visit, with what its user has there.
 pub(super) async fn find(lab: &impl Lab, all: &Rehearsal, walk: Walk) -> BTreeSet<Asset> {
     let (mut all, mut of_reads) = (all.clone(), Vec::new());

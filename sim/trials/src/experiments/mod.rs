@@ -33,11 +33,25 @@ const MOST_BEGINNINGS: usize = 4;
 /// # Errors
 /// If no fork can be made on this host.
 pub async fn rehearse_aside(lab: &impl Lab) -> Result<Option<Rehearsal>, String> {
+    if let Some(known) = lab.recall(&()) {
+        return Ok(Some(known));
+    }
     let mut known = Whereabouts::default();
     for count in 1.. {
-        match lab.fork(Box::pin(visit(lab, known, count < MOST_BEGINNINGS, |_, _| ()))).await? {
+        let rehearsed = async {
+            let starts = lab.starts();
+            let all = visit(lab, known, count < MOST_BEGINNINGS, |_, _| ()).await?;
+            Ok((lab.starts() != starts || caches::may_restart(&all), all))
+        };
+        match lab.fork(Box::pin(rehearsed)).await? {
             Some(Err(more)) => known = more,
-            rehearsed => return Ok(rehearsed.and_then(Result::ok)),
+            Some(Ok((has_a_start, all))) => {
+                if !has_a_start {
+                    lab.note(&(), &all);
+                }
+                return Ok(Some(all));
+            }
+            None => break,
         }
     }
     Ok(None)
@@ -57,6 +71,7 @@ async fn visit(
 ) -> Result<Rehearsal, Whereabouts> {
     let (mut walk, mut all, mut answers) = (Walk::default(), Rehearsal::default(), Vec::new());
     let mut watch = Watch::begin(lab, known).await;
+    all.named_at_start = Some(lab.with_trace(|trace| trace.named_at_start.clone()));
     for (number, step) in lab.steps().iter().enumerate() {
         let (calls_before, before) = (lab.calls(), walk.clone());
         let mut reply = go_on(lab, number, &mut walk).await;

@@ -45,6 +45,7 @@ impl Judge<'_> {
         let slow = slow.map(|aim| Scene { aim, ..usual.varied(Variation::Slow) });
         // Two requests that race draw their numbers in some serial order, unless they draw several times.
         let restarts = match () {
+            () if self.is_beyond_chance(seen, &damage)? => 0,
             () if scene.is_a_race() && is_in(&damage, |it| it.len() < CODE_DIGITS && has_digit(it)) => 0,
             () if is_in(&damage, |it| it.parse::<f64>().is_ok()) => 2 - u64::from(scene.is_a_race()),
             () => MOST_RESTARTS,

@@ -10,10 +10,12 @@
 //! | `replies`, `listings` | whether a request was acknowledged, and the ids that a failed one has left |
 //! | `fresh`, `batches` | a second request with values of its own, and a request that is several |
 //! | `repair`, `chance` | whether a retry or time repairs the damage, and whether it is only noise |
+//! | `grounds` | the stored rows behind the damage, which spare those two their restarts |
 
 mod batches;
 mod chance;
 mod fresh;
+mod grounds;
 mod listings;
 mod references;
 mod repair;
@@ -123,8 +125,8 @@ pub(crate) struct Memory {
     lessons: [Vec<Lesson>; 2],
     /// Many aims end in the same way.
     judged: BTreeSet<(Vec<Order>, Vec<Change>)>,
-    /// Differences that no read has shown: from which order, where, in which columns, and whether the row is there.
-    hidden: BTreeSet<(Order, Place, Vec<String>, bool)>,
+    /// Differences that no read has shown: from which order of steps, where, in which columns, and whether the row is there.
+    hidden: BTreeSet<(Vec<usize>, Place, Vec<String>, bool)>,
     /// An earlier run has seen that the damage of the next scene repeats and lasts.
     pub(crate) is_confirmed: bool,
     /// See [`crate::TrialSpec::is_scouting`].
@@ -200,7 +202,7 @@ impl<'a> Judge<'a> {
         }
         let marks = |it: &Change| {
             (
-                damage.order.clone(),
+                Vec::from_iter(damage.order.iter().map(|it| it.step)),
                 it.place.clone(),
                 it.columns().into_iter().cloned().collect(),
                 it.got.is_some(),

@@ -208,7 +208,9 @@ impl<'a> Judge<'a> {
         }
         let is_in_numbers = |it: &Change| it.is_only_in(|values| values.into_iter().all(has_digit));
         let numbered = damage.from_each.iter().find(|(_, changes)| changes.iter().any(is_in_numbers));
-        if let Some((order, _)) = numbered.filter(|_| !damage.changes.is_empty()).cloned() {
+        let may_help =
+            !damage.changes.is_empty() && (depth > Depth::Stored || !self.is_beyond_masks(&damage));
+        if let Some((order, _)) = numbered.filter(|_| may_help).cloned() {
             for request in order {
                 let second = self.fresh(&request)?.unwrap_or_else(|| request.clone());
                 let (once, twice) = (

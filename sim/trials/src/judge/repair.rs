@@ -3,7 +3,7 @@
 use super::{Alarm, Asked, Damage, Flaw, Judge, Seen, allowed, is_shown, is_stored, overlaps};
 use crate::observation::Observation;
 use crate::player::is_promised;
-use crate::scene::{Depth, Fault, Order, Request, Scene};
+use crate::scene::{Depth, Fault, Order, Request, Scene, Variation};
 use crate::state::{Change, Source, has_date, split_number};
 use seedstorm_protocols::pattern::{MASK, has_digit};
 use seedstorm_protocols::trace::Event;
@@ -180,6 +180,12 @@ impl Judge<'_> {
     fn lasts(&self, Alarm { scene, damage, .. }: &Alarm, seen: Seen<'_>, orders: &[Order]) -> Asked<bool> {
         let is_damaged = |it: &Change| damage.changes.iter().any(|own| overlaps(own, it));
         let counts = |it: &Change| is_shown(it) && is_damaged(it);
+        if self.is_beyond_a_restart(scene, damage)? {
+            let later = self.see(&scene.at(Depth::Aged).varied(Variation::NoRestart))?;
+            if !self.difference(later, seen, Depth::Aged)?.iter().any(counts) {
+                return Ok(true);
+            }
+        }
         let aged = self.see(&scene.at(Depth::Aged))?;
         let since = self.difference(aged, seen, Depth::Aged)?;
         if !since.iter().any(counts) {

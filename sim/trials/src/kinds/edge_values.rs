@@ -2,7 +2,7 @@
 
 use super::{Kind, Aimed, once};
 use crate::judge::{Alarm, Asked, Flaw, Judge};
-use crate::observation::Observation;
+use crate::observation::{Answer, Observation};
 use crate::scene::{Depth, Request, Scene, Variation};
 use crate::spec::TrialSpec;
 use serde_json::{Value, json};
@@ -27,7 +27,13 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
 
 fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let (seen, usual, rehearsal) = (judge.see(scene)?, scene.requests[1].clone(), judge.rehearsal());
-    let (twice, [odd, next]) = (judge.reference(&[usual.clone(), usual], Depth::Shown)?, [&seen.answers[0], &seen.answers[1]]);
+    let [odd, next] = [&seen.answers[0], &seen.answers[1]];
+    let is_served = |it: &Answer| it.status.is_some_and(|status| status < 500) && !it.has_timed_out;
+    let is_calm = seen.unserved.is_empty() && seen.crash_loop.is_none() && is_served(odd) && is_served(next);
+    if is_calm && !odd.is_success {
+        return Ok(Vec::new());
+    }
+    let twice = judge.reference(&[usual.clone(), usual], Depth::Shown)?;
     let late_work = |seen: &Observation| {
         let late = seen.events.iter().filter(|it| it.at_ns > seen.answers[1].at_ns);
         BTreeSet::from_iter(late.filter(|it| rehearsal.is_a_write(it) && rehearsal.is_news(it)).map(|it| it.shape().to_owned()))

@@ -1,7 +1,7 @@
 //! Which aims of a request are likeliest to do damage, by the tables that its statements read and write. A trace has no
 //! error paths, triggers or locks in memory, so this only orders the work: the other aims have their trials later.
 
-use crate::rehearsal::Rehearsal;
+use crate::rehearsal::{ANY_TABLE, Rehearsal, Touch, bare};
 use crate::scene::Fault;
 use seedstorm_protocols::trace::Event;
 use std::collections::BTreeSet;
@@ -10,18 +10,46 @@ fn is_in_one_transaction(one: &Event, other: &Event) -> bool {
     (one.connection, one.statement.transaction) == (other.connection, other.statement.transaction)
 }
 
+fn is_an_insert(event: &Event) -> bool {
+    event.shape().get(..6).is_some_and(|it| it.eq_ignore_ascii_case("insert"))
+}
+
+/// One that says what to do about a conflict may change a row that is there.
+fn is_a_plain_insert(event: &Event) -> bool {
+    is_an_insert(event) && !event.shape().to_ascii_uppercase().contains(" ON ")
+}
+
 impl Rehearsal {
     /// Whether the statements of a step say all that it does to its stores.
     pub(super) fn is_heard(&self, step: usize) -> bool {
         let own = || self.parts[step].own.iter().filter(|it| !it.is_external);
         own().any(|it| !self.tables_written(it).is_empty())
             && own().all(|it| !it.statement.is_opaque && self.sqlite_of(it).is_none())
-            && !(self.has_hidden_writes(step)
-                && own().any(|it| {
-                    it.statement.calls_a_function
-                        && it.statement.writes.is_empty()
-                        && it.statement.reads.is_empty()
-                }))
+            && !self.writes_through_functions(step)
+    }
+
+    /// Whether each of two steps may change what the other reads or overwrites. Without such a cycle, they seldom leave
+    /// what no serial order does. Two that only add rows to a table, as to a log, do not meet there.
+    pub(crate) fn may_form_a_cycle(&self, [one, other]: [usize; 2]) -> bool {
+        let changes = |step: usize| {
+            let part = &self.parts[step];
+            let assets = self.footprint(part).map(|(asset, touch)| (asset.name(), *touch == Touch::Added));
+            let named = part.own.iter().flat_map(|event| {
+                self.tables_written(event).into_iter().map(|it| (it.as_str(), is_a_plain_insert(event)))
+            });
+            Vec::from_iter(assets.chain(named))
+        };
+        let is_the_same =
+            |one: &str, other: &str| bare(one) == bare(other) || [one, other].contains(&ANY_TABLE);
+        let disturbs = |writer: usize, victim: usize| {
+            let reads = || self.parts[victim].own.iter().flat_map(|it| &it.statement.reads);
+            changes(writer).into_iter().any(|(table, adds)| {
+                reads().any(|it| is_the_same(it, table))
+                    || changes(victim).iter().any(|it| is_the_same(it.0, table) && !(adds && it.1))
+            })
+        };
+        [one, other].into_iter().any(|it| !self.is_heard(it) || self.has_loose_ends(it))
+            || disturbs(one, other) && disturbs(other, one)
     }
 
     /// Without those that every request writes.
@@ -58,8 +86,6 @@ impl Rehearsal {
             // A driver may send a statement again that is in no transaction, and only an insert does harm then.
             _ => {
                 let is_lone = |it: &Event| it.statement.is_first_write && commits_data(it);
-                let is_an_insert =
-                    |it: &Event| it.shape().get(..6).is_some_and(|it| it.eq_ignore_ascii_case("insert"));
                 let inserts = among(&|place| is_lone(&events[place]) && is_an_insert(&events[place]));
                 let first = among(&|place| commits_data(&events[place])).first().copied();
                 inserts.last().copied().or(first).into_iter().chain(calls).collect()
@@ -110,6 +136,7 @@ impl Rehearsal {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::rehearsal::Part;
     use seedstorm_protocols::Statement;
     use seedstorm_protocols::trace::{Act, Cause, Listener, Peer};
 
@@ -165,6 +192,19 @@ mod tests {
         assert_eq!(likeliest(Fault::Hold, own, "r:stock u:stock"), [5].into());
         assert_eq!(likeliest(Fault::Hold, own, "r:stock u:stock r:mail"), [5, 6].into());
         assert_eq!(likeliest(Fault::Hold, own, "u:other"), [7].into());
+    }
+
+    #[test]
+    fn two_steps_form_a_cycle_only_if_each_disturbs_the_other() {
+        let cycle = |words: [&str; 2]| {
+            let parts = words.map(|it| Part { own: events(it), ..Part::default() }).into();
+            Rehearsal { parts, ..Rehearsal::default() }.may_form_a_cycle([0, 1])
+        };
+        assert!(cycle(["r:seats i:bookings", "r:bookings u:seats"]));
+        assert!(cycle(["u:stock", "i:stock"]));
+        assert!(cycle(["u:?", "u:stock"]));
+        assert!(cycle(["r:stock", "u:stock"]), "a step that is not heard to write may do anything");
+        assert!(!cycle(["r:users i:pages i:log", "u:users i:log"]));
     }
 
     #[test]

@@ -52,7 +52,8 @@ type Sent = (Answer, Walk);
 
 impl<L: Lab> Player<'_, L> {
     pub(crate) async fn play(&self, scene: &Scene) -> Result<Observation, L::Halt> {
-        let (lab, mut seen, walk) = (self.lab, Observation::default(), self.prepare(scene).await?);
+        let (lab, mut seen, first_starts) = (self.lab, Observation::default(), self.lab.starts());
+        let walk = self.prepare(scene).await?;
         let (began, starts) = (Instant::now(), lab.starts());
         lab.with_trace(|trace| trace.take());
         lab.set_trap(scene.aim.clone().map(|aim| (aim, scene.fault.unwrap_or(Fault::Hold))));
@@ -91,7 +92,7 @@ impl<L: Lab> Player<'_, L> {
         let looping =
             lab.starts().into_iter().find(|(it, count)| *count >= starts.get(it).unwrap_or(&0) + CRASH_LOOP);
         let crash_loop = looping.map(|(machine, _)| lab.machines()[machine].clone());
-        Ok(Observation { at_ns: lab.now_ns(), crash_loop, ..seen })
+        Ok(Observation { at_ns: lab.now_ns(), has_a_start: lab.starts() != first_starts, crash_loop, ..seen })
     }
 
     /// Does what a variation does before the first request, and gives what the user has then.

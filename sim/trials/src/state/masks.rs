@@ -125,6 +125,21 @@ impl Masks {
         self.sent.push_str(text);
     }
 
+    /// Whether both values are texts that nobody has drawn: a request has sent one, and the other too unless it was there.
+    pub(crate) fn is_typed(&self, values: [&str; 2]) -> bool {
+        let is_sent = |value: &str| {
+            let text = value.strip_prefix('"').and_then(|it| it.strip_suffix('"')).unwrap_or_default();
+            let is_a_field = |text: &str| {
+                let mut fields = self.sent.split(['&', '=']);
+                fields.any(|it| it == text)
+            };
+            !text.is_empty() && (self.sent.contains(value) || is_a_field(&text.replace(' ', "+")))
+        };
+        let is_old =
+            |value: &str| self.old.values().flatten().any(|it| it.1 == value) || EMPTY.contains(&value);
+        values.into_iter().any(is_sent) && values.into_iter().all(|it| is_sent(it) || is_old(it))
+    }
+
     pub(crate) fn ignore(&mut self, names: &[String]) {
         self.ignored.extend_from_slice(names);
     }

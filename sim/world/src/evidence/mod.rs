@@ -103,8 +103,10 @@ impl Evidence {
             *self.trials.entry(trial).or_default() |= has_run;
         }
         for (trial, [tried, all]) in other.aims {
-            let own = self.aims.entry(trial).or_default();
-            *own = [(own[0] + tried).min(all), all];
+            let own = self.aims.entry(trial).or_insert([0, all]);
+            if tried > 0 || all == 0 {
+                *own = [(own[0] + tried).min(all), all];
+            }
         }
         for (gap, is_met) in other.requirements {
             *self.requirements.entry(gap).or_default() |= is_met;
@@ -131,7 +133,7 @@ impl Evidence {
         let [tried, all] = [0, 1].map(|place| self.aims.values().map(|it| it[place]).sum::<u64>());
         let rest =
             if tried < all { ", the likeliest first. More seeds, or --for, go on to the others" } else { "" };
-        let aims = (tried > 0).then(|| format!("Those trials tried {tried} of their {all} aims{rest}."));
+        let aims = (tried > 0).then(|| format!("Trials tried {tried} of their {all} aims{rest}."));
         let masks =
             self.masks.iter().filter(|_| quotes).cloned().reduce(|all, next| format!("{all}; {next}"));
         let masks = masks.map(|all| {

@@ -1,4 +1,4 @@
-//! What detours have shown, for all forks of one boot. It is only a cache: whoever finds nothing in it makes the detour.
+//! What detours have shown, for all forks of one worker. It is only a cache: whoever finds nothing in it makes the detour.
 //!
 //! It is a file in memory without a name, since detours see secrets. An entry is its key, its length and its bytes.
 
@@ -6,6 +6,7 @@ use rt::sim::outside;
 use rustix::fs::{MemfdFlags, memfd_create};
 use std::fs::File;
 use std::os::unix::fs::FileExt;
+use std::sync::OnceLock;
 
 /// Beyond this it begins anew.
 const MOST_BYTES: u64 = 96 << 20;
@@ -15,11 +16,7 @@ const HEAD_BYTES: u64 = 16;
 #[doc(hidden)]
 pub struct Memo(Option<File>);
 
-impl Default for Memo {
-    fn default() -> Self {
-        Memo(outside(|| memfd_create("memo", MemfdFlags::CLOEXEC)).ok().map(File::from))
-    }
-}
+static SHARED: OnceLock<Memo> = OnceLock::new();
 
 /// The place and the length of the bytes of a key, or else the end of the last entry.
 fn find(file: &File, key: u64) -> Result<(u64, u64), u64> {
@@ -36,6 +33,20 @@ fn find(file: &File, key: u64) -> Result<(u64, u64), u64> {
 }
 
 impl Memo {
+    fn new() -> Self {
+        Memo(outside(|| memfd_create("memo", MemfdFlags::CLOEXEC)).ok().map(File::from))
+    }
+
+    /// From now on, the forks of this process have one together.
+    pub fn share_with_forks() {
+        SHARED.get_or_init(Memo::new);
+    }
+
+    /// A process that runs simulations side by side has none.
+    pub fn shared() -> Option<&'static Memo> {
+        SHARED.get()
+    }
+
     pub fn get(&self, key: u64) -> Option<Vec<u8>> {
         let file = self.0.as_ref()?;
         outside(|| {
@@ -65,7 +76,7 @@ mod tests {
 
     #[test]
     fn an_entry_that_was_broken_off_is_never_found_and_a_full_memo_begins_anew() {
-        let memo = Memo::default();
+        let memo = Memo::new();
         memo.put(1, b"one");
         memo.0.as_ref().unwrap().write_all_at(&[7; 100], 2 * HEAD_BYTES + 3).unwrap();
         memo.put(2, b"two");

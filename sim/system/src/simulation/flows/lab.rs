@@ -8,9 +8,10 @@ use crate::system::Load;
 use check::history::Outcome;
 use rt::time::timeout;
 use seedstorm::plan::WorldKnobs;
+use seedstorm::plan::shortcuts::KEPT_DISKS;
 use seedstorm::stage::Memo;
 use seedstorm_protocols::trace::{Event, Trace};
-use seedstorm_trials::{Aim, Asset, Dumped, Fault, Lab, Request, Scene, Whereabouts, fingerprint};
+use seedstorm_trials::{Aim, Asset, Dumped, Fault, Lab, Request, Whereabouts, fingerprint};
 use seedstorm_workloads::flows::{Reply, Step, Walk};
 use seedstorm_workloads::journal::{Call, Journal};
 use seedstorm_workloads::{Run, Workload};
@@ -34,12 +35,20 @@ pub(super) struct SimulatedLab<'a> {
     pub(super) run: Run,
     pub(super) machines: Vec<String>,
     pub(super) stores: RefCell<Stores>,
-    /// The reference runs of all trials of this boot, and a fingerprint of the moment at which this one's begin.
-    pub(super) memo: Memo,
+    /// A fingerprint of all that has led to the moment at which its scenes begin, if other runs may share those.
     pub(super) moment: Cell<Option<u64>>,
 }
 
 impl SimulatedLab<'_> {
+    /// Two runs with the same past that have made as many system calls in as much time are taken to be in the same state,
+    /// if `more` is the same too. One may reuse the starts of programs, so nothing is shared in which a program starts.
+    pub(super) fn mark_the_moment(&self, more: &impl Serialize) {
+        let (stage, plan) = (&self.context.stage, self.context.stage.plan());
+        let past =
+            (self.load.index, stage.seed_in_force(), plan.has(&KEPT_DISKS), self.now_ns(), self.calls());
+        self.moment.set((!stage.is_varied()).then(|| fingerprint(&(past, more))));
+    }
+
     /// The machines that run the application, and perhaps those that run nothing but a store.
     fn own_machines(&self, with_stores: bool) -> Vec<usize> {
         let is_a_store =
@@ -101,15 +110,15 @@ impl Lab for SimulatedLab<'_> {
         Ok(self.context.detour(watched).await?.flatten().map(|it| it.0))
     }
 
-    fn recall<T: DeserializeOwned>(&self, scene: &Scene) -> Option<T> {
-        serde_json::from_slice(&self.memo.get(fingerprint(&(self.moment.get()?, scene)))?).ok()
+    fn recall<T: DeserializeOwned>(&self, scene: &impl Serialize) -> Option<T> {
+        serde_json::from_slice(&Memo::shared()?.get(fingerprint(&(self.moment.get()?, scene)))?).ok()
     }
 
-    fn note(&self, scene: &Scene, seen: &impl Serialize) {
-        if let Some((moment, bytes)) =
-            self.moment.get().and_then(|it| Some((it, serde_json::to_vec(seen).ok()?)))
+    fn note(&self, scene: &impl Serialize, seen: &impl Serialize) {
+        if let Some((memo, moment)) = Memo::shared().zip(self.moment.get())
+            && let Ok(bytes) = serde_json::to_vec(seen)
         {
-            self.memo.put(fingerprint(&(moment, scene)), &bytes);
+            memo.put(fingerprint(&(moment, scene)), &bytes);
         }
     }
 

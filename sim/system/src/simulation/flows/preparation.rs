@@ -81,12 +81,13 @@ impl Context {
         };
         run.follow(self.notes().roster.members.clone());
         let machines = self.system.machines.iter().map(|it| it.name.clone()).collect();
-        let (stores, memo, moment) = Default::default();
-        let lab = SimulatedLab { context: self, load, workload, run, machines, stores, memo, moment };
+        let (stores, moment) = Default::default();
+        let lab = SimulatedLab { context: self, load, workload, run, machines, stores, moment };
         if lab.steps().is_empty() {
             return Ok((lab, Rehearsal::default()));
         }
         let is_aside = self.listener.is_none() && self.notes().troubles() == 0;
+        lab.mark_the_moment(&());
         let rehearsed =
             if is_aside { seedstorm_trials::rehearse_aside(&lab).await.map_err(mistake)? } else { None };
         // Where a program has ended or a step has failed, the run itself has to show that, with its logs.

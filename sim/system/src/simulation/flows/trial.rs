@@ -2,7 +2,7 @@
 
 use super::lab::SimulatedLab;
 use crate::driver::{Driver, Found, Halt};
-use seedstorm::plan::shortcuts::{AIMS, REUSE_STARTS};
+use seedstorm::plan::shortcuts::AIMS;
 use seedstorm::scenario::Suspicion;
 use seedstorm_trials::{Ending, Finding, Lab, Setting, Trial, TrialSpec, checker, fingerprint};
 use seedstorm_workloads::flows::Walk;
@@ -37,9 +37,15 @@ impl SimulatedLab<'_> {
         let (context, driver, name) =
             (self.context, Driver::new(self.context), setting.rehearsal.name(setting.step));
         let plan = context.stage.plan();
-        let history = (before, setting.step, plan.past().map(|it| it.branch_ms), plan.has(&REUSE_STARTS));
-        let moment = (history, self.now_ns(), self.calls(), &setting.before);
-        self.moment.set((plan.has(&AIMS) && !context.stage.is_varied()).then(|| fingerprint(&moment)));
+        match plan.has(&AIMS) {
+            true => self.mark_the_moment(&(
+                before,
+                setting.step,
+                plan.past().map(|it| it.branch_ms),
+                &setting.before,
+            )),
+            false => self.moment.set(None),
+        }
         let mut trial = Trial::new(self, &setting, spec, walk.clone());
         let weigh = |finding: Finding| match finding.fails {
             true if spec.is_scouting => (self.suspect(finding), false).1,
