@@ -22,6 +22,22 @@ pub enum TrialKind {
     Lag,
     /// Its fields are null, empty or missing.
     EdgeValues,
+    /// The program that works on it after its reply is killed.
+    JobCrash,
+    /// That program loses a server, or the reply to a commit.
+    JobOutage,
+    /// That program is held while time passes, or while another request runs.
+    JobRace,
+    /// A call from an external machine comes twice, late or early.
+    Callback,
+    /// It races with the same step of a second user.
+    SecondUser,
+    /// A second user takes the steps that lead to it, before either user sends it.
+    Interleaving,
+    /// It races with itself when it can succeed only once more.
+    Brink,
+    /// It races with a read that fills a cache.
+    ColdCache,
 }
 
 #[doc(hidden)]
@@ -29,12 +45,12 @@ impl TrialKind {
     /// Whoever leaves out this kind of fault does not want the trial either.
     pub fn like(self) -> Option<Kind> {
         match self {
-            Self::Race | Self::EdgeValues => None,
-            Self::Outage => Some(Kind::ResetConnections),
+            Self::Outage | Self::JobOutage => Some(Kind::ResetConnections),
             Self::LostReply => Some(Kind::LostReply),
-            Self::Crash => Some(Kind::Crash),
+            Self::Crash | Self::JobCrash => Some(Kind::Crash),
             Self::PowerLoss => Some(Kind::PowerLoss),
             Self::Lag => Some(Kind::Clog),
+            _ => None,
         }
     }
 
@@ -48,6 +64,20 @@ impl TrialKind {
             Self::PowerLoss => "a power loss",
             Self::Lag => "a replica that lags",
             Self::EdgeValues => "an edge value",
+            Self::JobCrash => "a kill inside its job",
+            Self::JobOutage => "an outage inside its job",
+            Self::JobRace => {
+                return other
+                    .map_or("a hold inside its job".into(), |it| format!("a race of its job with {it}"));
+            }
+            Self::Callback => {
+                let words = "a callback that comes twice, late or early".into();
+                return other.map_or(words, |it| format!("a callback that comes again after {it}"));
+            }
+            Self::SecondUser => "a race with a second user",
+            Self::Interleaving => "two visits that take turns",
+            Self::Brink => "a race at the limit of what it may do",
+            Self::ColdCache => return format!("a race with {} on a cold cache", other.unwrap_or("a read")),
         }
         .to_owned()
     }

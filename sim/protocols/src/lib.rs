@@ -6,7 +6,7 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `protocol`, `row`, `table` | a name and a row for each protocol |
-//! | `postgres`, `mysql`, `redis`, `mongodb`, `http`, `nats`, `other` | a protocol's decoder, and a store's client and dump |
+//! | `postgres`, `mysql`, `redis`, `mongodb`, `http`, `nats`, `amqp`, `other` | a protocol's decoder, and a store's client and dump |
 //! | [`sqlite`] | a store that is a file |
 //! | `decoder`, `stream` | what a decoder is, and what it reads from |
 //! | [`talk`], `text` | a recorded connection as messages, and their words without secrets |
@@ -15,6 +15,7 @@
 //! | `sql`, [`pattern`] | what SQL does to tables; keys and paths without their ids |
 //! | `stores` | all that a store holds, as rows; with the feature `stores` |
 
+mod amqp;
 mod decoder;
 mod dialogue;
 mod http;

@@ -22,4 +22,6 @@ pub enum Protocol {
     Mysql,
     /// That of MongoDB.
     Mongodb,
+    /// AMQP 0-9-1, that of RabbitMQ.
+    Amqp,
 }

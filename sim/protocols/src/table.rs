@@ -26,6 +26,7 @@ table! {
     Other => crate::other::ROW,
     Mysql => crate::mysql::ROW,
     Mongodb => crate::mongodb::ROW,
+    Amqp => crate::amqp::ROW,
 }
 
 impl Protocol {

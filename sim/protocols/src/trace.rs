@@ -2,12 +2,15 @@
 
 use crate::http::idempotency_key;
 use crate::pattern::without_numbers;
-use crate::{Dialogue, Login, Pushed, ServerError, Statement};
+use crate::{Dialogue, Login, Protocol, Pushed, ServerError, Statement};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A store that has been asked within this time may be the one that changes a file on its machine.
 const SERVING_NS: u64 = 100_000_000;
+
+/// A start that says more than this is not like any request.
+const MOST_SHAPES: usize = 200;
 
 /// Where a server listens.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -44,6 +47,8 @@ pub enum Act {
     Change,
     /// It tries to take the write lock of a database of SQLite.
     Lock,
+    /// It is an `external` machine, and calls the application over HTTP.
+    Callback,
 }
 
 /// What an actor has most likely reacted to. No thread is followed, so this goes by time.
@@ -136,8 +141,10 @@ pub struct Trace {
     pub store_machines: BTreeSet<usize>,
     /// The machines on which the application runs, whether or not a store does too.
     pub shared_machines: BTreeSet<usize>,
-    /// The tables and keys that the application has named before the first call of [`Trace::take`].
-    pub named_at_start: BTreeSet<String>,
+    /// The shapes of what has been sent to servers before the first call of [`Trace::take`].
+    pub said_at_start: BTreeSet<String>,
+    /// By external machine, what precedes the values by which that was seen to know a repeated call.
+    pub key_names: BTreeMap<usize, Vec<String>>,
     /// By connection, with where its server listens.
     dialogues: BTreeMap<u64, (Dialogue, Option<Listener>)>,
     /// By machine, the connection over which a store there was last spoken to, and when.
@@ -167,6 +174,28 @@ impl Trace {
         self.open_requests = self.open_requests.saturating_sub(1);
     }
 
+    /// Whether the user waits for an answer.
+    pub fn is_in_a_request(&self) -> bool {
+        self.open_requests > 0
+    }
+
+    /// For a write on a connection that an `external` machine has made. True if it has become the last event.
+    pub fn hear_callback(&mut self, write: &Write<'_>) -> bool {
+        let Write { at_ns, connection, machines: [from, to], bytes, .. } = *write;
+        let (dialogue, _) = self.dialogues.entry(connection).or_default();
+        let Some(dialed) = &write.dialed else { return (dialogue.received(bytes), false).1 };
+        let call = dialogue.sent(bytes).filter(|it| !it.writes.is_empty());
+        call.filter(|_| dialogue.protocol() == Some(Protocol::Http)).is_some_and(
+            |Statement { shape, .. }| {
+                // What it changes, the application's own statements say.
+                let statement = Statement { shape, ..Statement::default() };
+                let event =
+                    self.event((from, at_ns), Act::Callback, Peer::Server(to, dialed.clone()), statement);
+                self.note(Event { connection, ..event })
+            },
+        )
+    }
+
     /// True if the client's write has become the last event.
     pub fn hear_write(&mut self, write: &Write<'_>) -> bool {
         let Write { at_ns, connection, machines: [from, to], is_external, bytes, .. } = *write;
@@ -183,8 +212,8 @@ impl Trace {
         let statement = statement.filter(|it| !it.is_opaque || matches!(dialed, Listener::Port(_)));
         let Some(mut statement) = statement else {
             // A body may come apart from its head.
-            if let Some(call) = self.last_on(connection).filter(|_| is_external) {
-                call.idempotency_key = call.idempotency_key.take().or_else(|| idempotency_key(bytes));
+            if let Some((key, call)) = self.key_in(write).zip(self.last_on(connection)) {
+                call.idempotency_key.get_or_insert(key);
             }
             return false;
         };
@@ -206,8 +235,13 @@ impl Trace {
             (statement.shape, statement.is_opaque) = ("a mail".to_owned(), false);
         }
         let event = self.event((from, at_ns), Act::Send, Peer::Server(to, dialed.clone()), statement);
-        let idempotency_key = is_external.then(|| idempotency_key(bytes)).flatten();
+        let idempotency_key = self.key_in(write);
         self.note(Event { connection, is_external, idempotency_key, ..event })
+    }
+
+    fn key_in(&self, write: &Write<'_>) -> Option<String> {
+        let learned = self.key_names.get(&write.machines[1]).map_or(&[][..], Vec::as_slice);
+        write.is_external.then(|| idempotency_key(write.bytes, learned)).flatten()
     }
 
     fn hear_pushed(&mut self, write: &Write<'_>, listener: Option<Listener>, pushed: Pushed) {
@@ -277,8 +311,8 @@ impl Trace {
     fn note(&mut self, event: Event) -> bool {
         if self.is_listening {
             self.events.push(event);
-        } else {
-            self.named_at_start.extend(event.statement.reads.into_iter().chain(event.statement.writes));
+        } else if event.act == Act::Send && self.said_at_start.len() < MOST_SHAPES {
+            self.said_at_start.insert(event.statement.shape);
         }
         self.is_listening
     }

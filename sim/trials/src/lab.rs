@@ -42,6 +42,17 @@ pub struct Dumped {
     pub tables: Result<Vec<(String, Vec<String>)>, String>,
 }
 
+/// A request of HTTP between an external machine and another. It has no `Debug`: it may hold secrets.
+#[derive(Clone)]
+pub struct Call {
+    /// That of the caller, and the other.
+    pub machines: [usize; 2],
+    /// Where that listens.
+    pub port: u16,
+    /// As it was sent.
+    pub bytes: Vec<u8>,
+}
+
 /// A running system that can be copied, overheard and broken.
 #[allow(async_fn_in_trait, reason = "a simulation has one thread, so no future needs to be `Send`")]
 pub trait Lab {
@@ -56,6 +67,10 @@ pub trait Lab {
     fn recovery(&self) -> Duration;
     /// What the system file calls the machines.
     fn machines(&self) -> &[String];
+    /// The names of the steps that the file calls callbacks.
+    fn callbacks(&self) -> &[String];
+    /// The user's name and password, each with that of a second user, as far as the file has them.
+    fn second_account(&self) -> Vec<(String, String)>;
     /// The text without secrets.
     fn hide(&self, text: &str) -> String;
     /// The time of the simulation.
@@ -88,6 +103,15 @@ pub trait Lab {
     fn caught(&self) -> Option<usize>;
     /// Ends a hold or an outage.
     fn release(&self);
+    /// Holds all that these machines send, unless they serve the user, and lets go of what was held so far. `None` stands
+    /// for all of the application.
+    fn mute(&self, machines: Option<&[usize]>);
+    /// The last callback before the trap was sprung.
+    fn callback(&self) -> Option<Call>;
+    /// The first call to an external machine of each shape.
+    fn calls_out(&self) -> Vec<Call>;
+    /// Makes a call from its machine, and gives the beginning of its reply.
+    async fn call(&self, call: Call) -> Vec<u8>;
 
     /// From now on, the world draws from a seed that differs by `salt`.
     fn reseed(&self, salt: u64);

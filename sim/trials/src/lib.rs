@@ -6,24 +6,29 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `lab` | what trials need of a simulation: forks, taps and faults |
-//! | `experiments`, `rehearsal`, `review`, `subjects` | the visit without faults: what each step does, what is wrong with the steps, and which are tried |
+//! | `experiments`, `rehearsal`, `review`, `subjects`, `jobs` | the visit without faults: what each step does and causes, what is wrong with the steps, and which are tried |
 //! | `scene`, `player`, `observation` | one course of events, playing it, and what was seen |
+//! | `setting`, `prelude`, `fields` | the state from which the scenes start, the requests that lead there, and the fields of their bodies |
 //! | `kinds` | one file and one row for each kind of trial |
 //! | `state`, `judge` | what an application holds and shows, and whether a scene has damaged that. Both are pure |
 //! | `spec`, `trial` | what a plan says of a trial, and playing the scenes that the judge asks for |
 //! | `finding`, `recipe` | damage in words, and as a plan for real processes |
 
 mod experiments;
+mod fields;
 mod finding;
+mod jobs;
 mod judge;
 mod kinds;
 mod lab;
 mod observation;
 mod player;
+mod prelude;
 mod recipe;
 mod rehearsal;
 mod review;
 mod scene;
+mod setting;
 mod spec;
 mod state;
 mod subjects;
@@ -31,14 +36,15 @@ mod trial;
 
 pub use experiments::{rehearse, rehearse_aside};
 pub use finding::Finding;
-pub use judge::Setting;
-pub use kinds::{Wish, checker, wishes};
-pub use lab::{Asset, Dumped, Lab, Whereabouts};
+pub use kinds::{Wish, checker, may_find_nothing, wishes};
+pub use lab::{Asset, Call, Dumped, Lab, Whereabouts};
+pub use player::Users;
 pub use player::user::{go_on, pause_after};
 pub use recipe::Recipe;
 pub use rehearsal::{PAUSE, Rehearsal};
 pub use review::{Mistake, Remarks, Source};
 pub use scene::{Aim, Fault, Request, Scene};
+pub use setting::Setting;
 pub use spec::{Aims, TrialSpec};
 pub use state::State;
 pub use subjects::{Subject, fingerprint};

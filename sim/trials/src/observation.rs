@@ -63,6 +63,21 @@ impl Answer {
         self.status.is_some_and(|status| status >= 500)
     }
 
+    /// Whether it is a success of the same kind as the `usual` one. A refusal may have a 200, or be another redirect.
+    pub(crate) fn is_like(&self, usual: &Answer) -> bool {
+        let is_a_page = self.location.is_some();
+        self.is_success
+            && (self.status, &self.location) == (usual.status, &usual.location)
+            && (is_a_page
+                || !self.columns().is_disjoint(&usual.columns())
+                || self.cells.len() == usual.cells.len())
+    }
+
+    /// Whether the application has said no on purpose, and not for the rate of requests or for want of a login.
+    pub(crate) fn is_a_refusal_after(&self, usual: &Answer) -> bool {
+        !self.is_like(usual) && self.status.is_some_and(|it| it < 500 && ![401, 429].contains(&it))
+    }
+
     pub(crate) fn columns(&self) -> BTreeSet<&String> {
         self.cells.iter().map(|(column, _)| column).collect()
     }
@@ -123,6 +138,9 @@ pub(crate) struct Observation {
     pub(crate) events: Vec<Event>,
     pub(crate) caught: Option<usize>,
     pub(crate) released_ns: u64,
+    /// For each leap of the clocks, how many events came before it.
+    #[serde(default)]
+    pub(crate) leaps: Vec<usize>,
     /// The shapes of all statements after the last reply, to the very end.
     pub(crate) later_shapes: BTreeSet<String>,
     /// The databases of SQLite whose journals are there after a power loss.

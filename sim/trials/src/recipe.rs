@@ -1,12 +1,13 @@
 //! A failed trial as a plan for real processes: its requests, its aim, and the values by which its damage shows. The
 //! script that carries this out belongs to `seedstorm export`.
 
-use crate::judge::{Alarm, Damage, Observations, Setting};
+use crate::judge::{Alarm, Damage, Observations};
 use crate::lab::Lab;
 use crate::observation::Observation;
 use crate::player::user::pause_of_a_poll;
 use crate::rehearsal::{Effect, Rehearsal};
 use crate::scene::{Depth, Fault, Order, Request, Scene};
+use crate::setting::Setting;
 use crate::state::Change;
 use seedstorm_plan::TrialKind;
 use seedstorm_protocols::trace::{Act, Listener, Peer};
@@ -36,6 +37,7 @@ impl Recipe {
         (lab, before): (&impl Lab, &[usize]),
     ) -> Option<Self> {
         matches!(scene.fault?, Fault::Hold | Fault::Outage | Fault::LostReply | Fault::Kill).then_some(())?;
+        (!scene.is_once && setting.prelude.pair.is_none() && setting.prelude.lost.is_empty()).then_some(())?;
         seen.caught.is_none_or(|place| seen.events[place].act != Act::Lock).then_some(())?;
         let rehearsal = &setting.rehearsal;
         let (reads, is_decisive) = signs_of((scene, damage, seen), rehearsal, observations, lab);

@@ -5,11 +5,13 @@ use crate::observation::{Answer, Refusal};
 use seedstorm_protocols::trace::{Act, Event};
 use seedstorm_protocols::{Statement, sqlite};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// After a step that may write, for the work that it leaves to the background.
 pub const PAUSE: Duration = Duration::from_millis(1200);
+
+const FEWEST_WRITERS_OF_A_LOG: usize = 6;
 
 /// What a script or a procedure is said to write.
 pub(crate) const ANY_TABLE: &str = "?";
@@ -75,6 +77,9 @@ pub(crate) struct Part {
     pub(crate) is_like_a_refusal: bool,
     /// The stores have changed soon after it, and nobody knows for which step.
     pub(crate) may_work_late: bool,
+    /// The file says that it stands for a call from outside, which may come more than once.
+    #[serde(default)]
+    pub(crate) is_a_callback: bool,
     /// The system calls of all machines.
     pub(crate) cost: u64,
     /// The events until its reply, and in the pause after that.
@@ -105,8 +110,33 @@ pub(crate) struct Credentials {
     pub(crate) login: Vec<usize>,
 }
 
+/// Each text of a request, and what stands for it.
+pub(crate) type Replacements = Vec<(String, String)>;
+
+/// How another user gets credentials.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct SecondUser {
+    pub(crate) steps: Vec<usize>,
+    /// What tells that user's requests from those of the first.
+    pub(crate) identity: Replacements,
+}
+
+/// What programs do when nobody asks for anything, and hours pass.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Schedules {
+    /// The tables and keys that they name.
+    pub(crate) named: BTreeSet<String>,
+    /// They have changed the visit's data.
+    pub(crate) change_data: bool,
+    /// Some name that data only once a day.
+    pub(crate) are_daily: bool,
+    /// The replicas that look at that data on the same schedule as another.
+    pub(crate) echoing: BTreeSet<usize>,
+}
+
 /// The whole visit.
 #[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Rehearsal {
     pub(crate) parts: Vec<Part>,
     /// The shapes of the statements that need no request.
@@ -116,9 +146,14 @@ pub struct Rehearsal {
     /// The keys and files that reads write, and whose loss changes no read.
     pub(crate) caches: BTreeSet<Asset>,
     pub(crate) credentials: Option<Credentials>,
-    /// The tables and keys that the application names while it starts.
-    #[serde(default)]
-    pub(crate) named_at_start: Option<BTreeSet<String>>,
+    /// The shapes of what the application sends while it starts.
+    pub(crate) said_at_start: Option<BTreeSet<String>>,
+    pub(crate) second_user: Option<SecondUser>,
+    /// The machines that the user's requests go to.
+    pub(crate) fronts: BTreeSet<usize>,
+    pub(crate) schedules: Schedules,
+    /// As [`seedstorm_protocols::trace::Trace::key_names`].
+    pub(crate) key_names: BTreeMap<usize, Vec<String>>,
     /// Where the data is.
     pub stores: Whereabouts,
 }
@@ -173,6 +208,12 @@ impl Rehearsal {
     /// Whether an event says that it changes a store.
     pub(crate) fn is_a_write(&self, event: &Event) -> bool {
         !event.statement.writes.is_empty() || self.is_in_a_journal(event)
+    }
+
+    /// Without those that every request writes.
+    pub(crate) fn tables_written<'e>(&self, event: &'e Event) -> Vec<&'e String> {
+        let is_data = |table: &&String| self.bookkeeping.iter().all(|(it, _)| it.name() != *table);
+        event.statement.writes.iter().filter(is_data).filter(|_| self.is_news(event)).collect()
     }
 
     /// Whether an asset is a cache or mere bookkeeping.
@@ -231,23 +272,37 @@ impl Rehearsal {
             || part.late.iter().any(|it| self.is_news(it) && (self.is_a_write(it) || it.act == Act::Receive))
     }
 
-    /// Whether a restart cannot repair what a step leaves in these `tables`: neither a start, nor the first request, nor
-    /// any work in the background names one of them, or any other that the step changes.
+    /// Whether a restart cannot repair what a step leaves in these `tables`. A start on sound data does not tell what a
+    /// start on damaged data does, so it must say nothing but what reads and pollers say anyway. Neither the first request
+    /// with a statement nor any work after a reply may name those tables, or any other that the step changes.
     pub(crate) fn is_beyond_a_restart(&self, step: usize, tables: &BTreeSet<&str>) -> bool {
-        let Some(at_start) = &self.named_at_start else { return false };
-        let first = self.parts.first().into_iter().flat_map(|it| &it.own);
-        let unasked = self.parts.iter().flat_map(|it| &it.late).chain(first).map(|it| &it.statement);
+        let of_reads = self.parts.iter().filter(|it| it.effect == Effect::None).flat_map(|it| &it.own);
+        let usual =
+            BTreeSet::from_iter(of_reads.map(Event::shape).chain(self.background.iter().map(String::as_str)));
+        let first = self.parts.iter().map(|it| &it.own).find(|it| it.iter().any(|it| it.act == Act::Send));
+        let unasked = self.parts.iter().flat_map(|it| &it.late).chain(first.into_iter().flatten());
         let changed =
             BTreeSet::from_iter(self.data_changes(&self.parts[step]).map(|(it, _)| bare(it.name())));
-        self.is_all_stored(step)
+        self.said_at_start.as_ref().is_some_and(|all| all.iter().all(|it| usual.contains(&**it)))
+            && self.is_all_stored(step)
             && !self.has_loose_ends(step)
             && self.stores.sqlite.is_empty()
             && self.events().all(|it| !it.statement.is_opaque || it.is_external)
             && !(0..self.parts.len()).any(|it| self.writes_through_functions(it))
             && unasked
-                .flat_map(|it| it.reads.iter().chain(&it.writes))
-                .chain(at_start)
-                .all(|it| it != ANY_TABLE && !tables.contains(&**it) && !changed.contains(&**it))
+                .flat_map(|it| it.statement.reads.iter().chain(&it.statement.writes))
+                .all(|it| it != ANY_TABLE && !tables.contains(bare(it)) && !changed.contains(bare(it)))
+    }
+
+    /// Whether most of the steps that write add to a table, and none changes its rows: an audit log, say.
+    pub(crate) fn is_a_log(&self, table: &str) -> bool {
+        let writers = Vec::from_iter(self.parts.iter().filter(|it| it.effect == Effect::Writes));
+        let touches =
+            |part| self.data_changes(part).filter(|(it, _)| bare(it.name()) == table).map(|(_, touch)| touch);
+        let adders = writers.iter().filter(|it| touches(it).any(|it| *it == Touch::Added)).count();
+        adders >= FEWEST_WRITERS_OF_A_LOG
+            && 4 * adders >= 3 * writers.len()
+            && writers.iter().all(|it| touches(it).all(|it| *it == Touch::Added))
     }
 
     /// Whether a step may have made its hidden writes in a function.

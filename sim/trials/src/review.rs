@@ -132,6 +132,13 @@ impl Rehearsal {
         if self.tried().len() < self.parts.iter().filter(|it| it.may_write()).count() {
             all.push(format!("only {MOST_OF_AN_ACTION} steps that do the same, and {MOST_SUBJECTS} in all, are put on trial"));
         }
+        if self.credentials.is_some() && self.second_user.is_none() && self.counts()[0] > 0 {
+            all.push(
+                "no second user was tried: add a sign-up to the visit, or name two accounts in the workload's `env`, as \
+                 USERNAME and PASSWORD, and USERNAME_2 and PASSWORD_2"
+                    .into(),
+            );
+        }
         if self.reads().count() > MOST_READS {
             all.push(format!(
                 "a trial sends only the {MOST_READS} distinct reads that are nearest to its step"

@@ -2,6 +2,7 @@
 
 use crate::lab::Asset;
 use seedstorm_load::walk::Edit;
+use seedstorm_protocols::trace::Event;
 use serde::{Deserialize, Serialize};
 
 /// One request. It has no `Debug`: it may hold secrets.
@@ -17,6 +18,14 @@ pub struct Request {
     pub(crate) replacements: Vec<(String, String)>,
     /// The system is at rest, so a step that waits need not poll often.
     pub(crate) is_unhurried: bool,
+    /// The second user sends it.
+    pub(crate) is_second: bool,
+    /// It is a callback that has come before, so it must change nothing.
+    pub(crate) is_a_repetition: bool,
+    /// No job of an earlier request begins before it is answered.
+    pub(crate) overtakes: bool,
+    /// The clocks leap so often before it, for a job that waits for its time.
+    pub(crate) leaps: usize,
 }
 
 impl From<usize> for Request {
@@ -46,6 +55,37 @@ pub struct Aim {
     pub shape: String,
     /// From 1.
     pub nth: usize,
+    /// The aim is not that statement, but the next of this shape from the same machine. A worker that polls has sent any
+    /// number of these by then, so they cannot be counted.
+    #[serde(default)]
+    pub then: Option<String>,
+}
+
+impl Aim {
+    /// The one for the event at this place.
+    pub(crate) fn at(events: &[Event], place: usize) -> Self {
+        let shape = events[place].shape().to_owned();
+        Aim { nth: events[..=place].iter().filter(|it| it.shape() == shape).count(), shape, then: None }
+    }
+
+    /// Whether it is the last of the events of a scene so far.
+    pub fn is_last_of(&self, events: &[Event]) -> bool {
+        if events.last().is_none_or(|it| it.shape() != self.then.as_ref().unwrap_or(&self.shape)) {
+            return false;
+        }
+        let mut counted = (0..events.len()).filter(|it| events[*it].shape() == self.shape);
+        let own = counted.nth(self.nth - 1).and_then(|first| match &self.then {
+            Some(shape) => (first + 1..events.len())
+                .find(|it| events[*it].shape() == shape && events[*it].actor == events[first].actor),
+            None => Some(first),
+        });
+        own == Some(events.len() - 1)
+    }
+
+    pub(crate) fn words(&self) -> String {
+        let Aim { shape, nth, then } = self;
+        format!("{}{shape} #{nth}", then.as_ref().map(|it| format!("{it} after ")).unwrap_or_default())
+    }
 }
 
 /// What a lab does to the first request of a scene.
@@ -63,6 +103,15 @@ pub enum Fault {
     PowerLoss(u64),
     /// Replicas lag while it and the further requests follow each other at their user's pace.
     Lag,
+    /// Its aim is held for some seconds.
+    Delay,
+    /// Its aim is held while the second request runs, or else for about an hour. Without an aim nothing is held, and the
+    /// replicas of a worker do not take turns.
+    Stall,
+    /// The callback that is its aim comes once more when all is done.
+    Repeat,
+    /// Its aim is held while the callback that has led to it comes once more.
+    Overlap,
 }
 
 /// What is sent, what goes wrong, and how closely the end is looked at.
@@ -83,6 +132,8 @@ pub struct Scene {
     pub(crate) listed: Vec<(usize, String)>,
     /// The reads that are repeated at the end, to see in what they vary by themselves.
     pub(crate) rereads: Vec<usize>,
+    /// The first request is acknowledged whatever happens to its jobs, so it has to be done exactly once.
+    pub(crate) is_once: bool,
 }
 
 impl Scene {
@@ -130,6 +181,8 @@ pub(crate) enum Variation {
     FullRestart,
     /// These keys or files are deleted before the reads.
     Losing(Vec<Asset>),
+    /// The end is looked at while the aim is still held.
+    Frozen,
 }
 
 /// How closely the end of a scene is looked at, the cheapest first.

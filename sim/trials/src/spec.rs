@@ -37,6 +37,9 @@ pub struct TrialSpec {
     /// Which aims it takes.
     #[serde(default)]
     pub aims: Aims,
+    /// The campaign has trials with outages too.
+    #[serde(default)]
+    pub has_outages: bool,
     /// It only suspects: it leaves out the dear experiments that tell damage from noise, and the restart and the day.
     #[serde(default)]
     pub is_scouting: bool,

@@ -1,7 +1,8 @@
 //! Which steps are put on trial, and which others may race with them. Pure.
 
+use crate::jobs::Jobs;
 use crate::lab::Asset;
-use crate::rehearsal::{Effect, Footprint, Part, Rehearsal};
+use crate::rehearsal::{Effect, Footprint, Part, Rehearsal, Touch, bare};
 use seedstorm_protocols::pattern::without_numbers;
 use seedstorm_protocols::trace::Act;
 use serde::{Deserialize, Serialize};
@@ -22,7 +23,11 @@ pub struct Subject {
     /// The steps that touch its data, the likeliest first.
     pub partners: Vec<String>,
     /// Those of them whose races with it are unlikely to do damage. They are the last.
-    pub distant: Vec<String>,
+    pub(crate) distant: Vec<String>,
+    /// Those of them that are reads, and fill a cache.
+    pub(crate) caching: Vec<String>,
+    /// The later steps that touch the data of its jobs.
+    pub(crate) followers: Vec<String>,
     /// The earlier steps that a smaller case may leave out.
     pub after: Vec<String>,
     /// It repeats an earlier step, changes no data that can be seen, or is a `GET`.
@@ -42,6 +47,17 @@ pub struct Subject {
     pub(crate) calls: bool,
     pub(crate) is_one_transaction: bool,
     pub(crate) has_replicas: bool,
+    pub(crate) jobs: Jobs,
+    pub(crate) callbacks: Jobs,
+    pub(crate) is_a_callback: bool,
+    /// A second user can be had before it.
+    pub(crate) has_a_second_user: bool,
+    /// It adds rows, and follows another write of its user.
+    pub(crate) may_use_a_check: bool,
+    /// It changes data, and does not only delete.
+    pub(crate) may_run_out: bool,
+    /// It updates a table that it reads, as a step does that takes from a stock.
+    pub(crate) updates_what_it_reads: bool,
 }
 
 /// Requests on one route are the same action if they change the same things with the same statements.
@@ -129,14 +145,9 @@ impl Rehearsal {
             let commits =
                 commits.filter(|it| it.commits && (it.writes.is_empty() || it.writes.iter().any(is_kept)));
             let calls = part.own.iter().any(|it| it.file().is_none());
-            let (close, distant): (Vec<_>, Vec<_>) =
-                self.partners(step).into_iter().partition(|it| self.may_form_a_cycle([step, *it]));
-            let names = |steps: &[usize]| Vec::from_iter(steps.iter().map(|it| self.name(*it).to_owned()));
             Subject {
                 load,
                 name: part.name.clone(),
-                partners: [names(&close), names(&distant)].concat(),
-                distant: names(&distant),
                 after: (0..step)
                     .filter(|it| self.is_optional(*it))
                     .map(|it| self.name(it).to_owned())
@@ -157,9 +168,48 @@ impl Rehearsal {
                 calls,
                 is_one_transaction: commits.count() == 1 && !is_on_disk,
                 has_replicas: !self.stores.replicas.is_empty(),
+                ..self.company_of(step)
             }
         };
         self.tried().into_iter().map(subject).collect()
+    }
+
+    /// The fields of a subject that say whom it meets: other steps, jobs, callbacks and users.
+    fn company_of(&self, step: usize) -> Subject {
+        let part = &self.parts[step];
+        let names = |steps: &[usize]| Vec::from_iter(steps.iter().map(|it| self.name(*it).to_owned()));
+        let (close, distant): (Vec<_>, Vec<_>) =
+            self.partners(step).into_iter().partition(|it| self.may_form_a_cycle([step, *it]));
+        let fills_a_cache = |it: &&usize| {
+            self.parts[**it].effect == Effect::None
+                && self
+                    .footprint(&self.parts[**it])
+                    .any(|(asset, _)| matches!(asset, Asset::Keys(..)) && self.caches.contains(asset))
+        };
+        let signed_in = self.second_user.as_ref().and_then(|it| it.steps.last()).filter(|it| **it < step);
+        let is_read =
+            |table: &str| part.own.iter().flat_map(|it| &it.statement.reads).any(|it| it == bare(table));
+        let mut changes = self.data_changes(part);
+        Subject {
+            partners: [names(&close), names(&distant)].concat(),
+            distant: names(&distant),
+            caching: names(&Vec::from_iter(close.iter().chain(&distant).filter(fills_a_cache).copied())),
+            followers: names(&self.rivals_of_its_jobs(step)),
+            jobs: self.jobs_of(step),
+            callbacks: self.may_be_called_back(step),
+            is_a_callback: part.is_a_callback,
+            has_a_second_user: signed_in.is_some() && !part.is_a_callback && !part.is_safe,
+            may_use_a_check: signed_in.is_some_and(|it| (it + 1..step).any(|it| self.is_optional(it)))
+                && self.data_changes(part).any(|(_, touch)| *touch == Touch::Added),
+            may_run_out: !part.is_safe
+                && !part.is_a_callback
+                && self.writes(step)
+                && (!self.is_all_stored(step)
+                    || self.data_changes(part).any(|(_, touch)| *touch != Touch::Removed)),
+            updates_what_it_reads: changes
+                .any(|(it, touch)| matches!(touch, Touch::Updated(_)) && is_read(it.name())),
+            ..Subject::default()
+        }
     }
 
     /// The later steps that touch the data of a step, the likeliest first.

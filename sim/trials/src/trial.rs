@@ -2,15 +2,15 @@
 //! itself, where timelines and debuggers see it.
 
 use crate::finding::{Finding, Wording};
-use crate::judge::{Alarm, Asked, Judge, Memory, Observations, Setting, Stop};
+use crate::judge::{Alarm, Asked, Judge, Memory, Observations, Stop};
 use crate::kinds;
 use crate::lab::Lab;
 use crate::observation::Observation;
-use crate::player::Player;
+use crate::player::{Player, Users};
 use crate::recipe::Recipe;
 use crate::scene::{Depth, Scene};
+use crate::setting::Setting;
 use crate::spec::TrialSpec;
-use seedstorm_load::walk::Walk;
 use seedstorm_plan::TrialKind;
 use serde::Deserialize;
 use std::collections::BTreeSet;
@@ -65,6 +65,28 @@ pub(crate) async fn answer<L: Lab, T>(
 }
 
 impl TrialSpec {
+    /// A judge who knows what the step does without faults.
+    pub(crate) fn first_judge<'a>(
+        &self,
+        setting: &'a Setting,
+        observations: &'a Observations,
+    ) -> Asked<Judge<'a>> {
+        let (rehearsal, step) = (&setting.rehearsal, setting.step);
+        let is_loose = self.kind == TrialKind::PowerLoss && rehearsal.has_loose_ends(step);
+        let is_stored = setting.are_stores_readable
+            && [step].into_iter().chain(self.other).all(|it| rehearsal.is_all_stored(it));
+        let needs_reads =
+            !is_stored || is_loose || self.is_thorough || !setting.promises.is_empty() || setting.is_patient;
+        let mut judge = Judge::new(setting, observations, Memory::default());
+        judge.memory.depth = if needs_reads { Depth::Shown } else { Depth::Stored };
+        let alone = &judge.reference(&[setting.own()], judge.memory.depth)?.answers[0];
+        if !alone.is_success {
+            return Err(Stop::Unchecked("it has failed in its reference run".into()));
+        }
+        judge.memory.sent = alone.sent.concat();
+        Ok(judge)
+    }
+
     /// The scenes of the trial, and what the judge has learned by then.
     fn scenes(
         &self,
@@ -72,20 +94,9 @@ impl TrialSpec {
         observations: &Observations,
         hide: &dyn Fn(&str) -> String,
     ) -> Asked<(Vec<Named>, Memory)> {
-        let (rehearsal, step) = (&setting.rehearsal, setting.step);
         let kind =
             kinds::row(self.kind).ok_or_else(|| Stop::Unchecked("this version has no such trial".into()))?;
-        let is_loose = self.kind == TrialKind::PowerLoss && rehearsal.has_loose_ends(step);
-        let is_stored = setting.are_stores_readable
-            && [step].into_iter().chain(self.other).all(|it| rehearsal.is_all_stored(it));
-        let needs_reads = !is_stored || is_loose || self.is_thorough || !setting.promises.is_empty();
-        let mut judge = Judge::new(setting, observations, Memory::default());
-        judge.memory.depth = if needs_reads { Depth::Shown } else { Depth::Stored };
-        let alone = &judge.reference(&[step.into()], judge.memory.depth)?.answers[0];
-        if !alone.is_success {
-            return Err(Stop::Unchecked("it has failed in its reference run".into()));
-        }
-        judge.memory.sent = alone.sent.concat();
+        let mut judge = self.first_judge(setting, observations)?;
         let all = (kind.scenes)(&mut judge, self)?;
         judge.memory.aims = all.len();
         let own = all.into_iter().filter(|it| self.aims.include(it.is_likely));
@@ -116,42 +127,21 @@ pub struct Trial<'a, L> {
     spec: &'a TrialSpec,
     observations: Observations,
     memory: Memory,
-    /// How many of its scenes have been played.
-    pub tried: usize,
-}
-
-impl Setting {
-    /// Reads the stores, at the moment before the step.
-    pub async fn take_stock(&mut self, lab: &impl Lab) {
-        lab.with_trace(|trace| trace.take());
-        let player = Player {
-            lab,
-            rehearsal: &self.rehearsal,
-            promises: &self.promises,
-            step: self.step,
-            walk: Walk::default(),
-        };
-        self.before = player.stored().await;
-    }
+    /// Those of its scenes that have had their turn.
+    judged: Vec<Scene>,
 }
 
 impl<'a, L: Lab> Trial<'a, L> {
-    /// `walk` is what the user has before the step.
-    pub fn new(lab: &'a L, setting: &'a Setting, spec: &'a TrialSpec, walk: Walk) -> Self {
-        let player = Player {
-            lab,
-            rehearsal: &setting.rehearsal,
-            promises: &setting.promises,
-            step: setting.step,
-            walk,
-        };
+    /// At the moment to which [`Setting::set_the_stage`] has led.
+    pub fn new(lab: &'a L, setting: &'a Setting, spec: &'a TrialSpec, users: Users) -> Self {
+        let player = Player::new(lab, setting, users);
         Trial {
             player,
             setting,
             spec,
             observations: Observations::default(),
             memory: Memory::default(),
-            tried: 0,
+            judged: Vec::new(),
         }
     }
 
@@ -176,7 +166,7 @@ impl<'a, L: Lab> Trial<'a, L> {
             Err(ending) => return Ok(ending),
         };
         for named @ (at, own) in &scenes {
-            self.tried += 1;
+            self.judged.push(own.clone());
             let alarms = match answer(&self.player, &mut self.observations, |seen| {
                 spec.judge((setting, seen), named, &self.memory)
             })
@@ -205,9 +195,32 @@ impl<'a, L: Lab> Trial<'a, L> {
         Ok(Ending::Passed(self.aims()))
     }
 
+    /// How many of its aims it has taken.
+    pub fn tried(&self) -> usize {
+        self.judged.len()
+    }
+
     /// How many aims it has, also those that it leaves to another trial.
     pub fn aims(&self) -> usize {
         self.memory.aims
+    }
+
+    /// A clause for each scene that has hit a job or a callback, or has had another starting state.
+    pub fn events(&self) -> impl Iterator<Item = String> {
+        let (kind, machines) = (self.spec.kind, &self.setting.machines);
+        self.judged.iter().filter_map(move |scene| {
+            let seen = self.observations.of(&scene.at(self.memory.depth))?;
+            let machine = seen.caught.map(|it| &machines[seen.events[it].actor]);
+            Some(match kind {
+                TrialKind::JobCrash => format!("{} was killed inside a job", machine?),
+                TrialKind::JobOutage => format!("{} lost a server or a reply inside a job", machine?),
+                TrialKind::JobRace => format!("{} was held inside a job", machine?),
+                _ => format!(
+                    "a step was tried with {}",
+                    kinds::may_find_nothing(kind).then(|| kind.words(None))?
+                ),
+            })
+        })
     }
 
     /// Plays a scene in the run itself.

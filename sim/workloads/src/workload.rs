@@ -362,6 +362,9 @@ fn refuse_misfits(spec: &WorkloadSpec) -> Result<(), Mistake> {
         (Kind::Flows, _) => crate::flows::refuse_misfits(spec),
         _ if !spec.ignore.is_empty() => Err(Mistake::at("ignore", "`ignore` is for kind = \"flows\"")),
         _ if !spec.promises.is_empty() => Err(Mistake::at("promises", "`promises` is for kind = \"flows\"")),
+        _ if !spec.callbacks.is_empty() => {
+            Err(Mistake::at("callbacks", "`callbacks` is for kind = \"flows\""))
+        }
         (Kind::Driver, _) if spec.command.is_none() => {
             Err(Mistake::at("kind", "a driver needs a `command`, such as [\"pytest\", \"tests\"]"))
         }

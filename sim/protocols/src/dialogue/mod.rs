@@ -66,6 +66,10 @@ impl Dialogue {
         self.session.login.as_ref()
     }
 
+    pub(crate) fn protocol(&self) -> Option<Protocol> {
+        self.decoder.as_ref().map(|(protocol, _)| *protocol)
+    }
+
     pub(crate) fn awaits_a_reply(&self) -> bool {
         self.awaits_a_reply
     }

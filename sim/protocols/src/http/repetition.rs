@@ -4,23 +4,28 @@
 const KEYS: [&str; 5] =
     ["idempoten", "paypal-request-id", "repeatability-request-id", "deduplication", "clienttoken"];
 
-/// Calls with the same key have one effect. The key of a PUT or a DELETE is its first line.
-pub(crate) fn idempotency_key(request: &[u8]) -> Option<String> {
+/// Calls with the same key have one effect. The key of a PUT or a DELETE is its first line. `learned` has more names of
+/// keys, each as a request spells it before its separator, in small letters.
+pub(crate) fn idempotency_key(request: &[u8], learned: &[String]) -> Option<String> {
     let text = String::from_utf8_lossy(request).to_lowercase();
     if text.starts_with("put ") || text.starts_with("delete ") {
         return text.lines().next().map(str::to_owned);
     }
     // Its value alone: the line may be a whole body, with a time that differs in each try.
-    let value = |(at, _): (usize, &str)| {
-        let rest = text[at..].trim_start_matches(|it: char| it.is_alphanumeric() || "-_\" ".contains(it));
-        let rest = rest.strip_prefix([':', '=', '>'])?.trim_start_matches(' ');
+    let value = |rest: &str| {
+        let rest = rest.trim_start_matches(' ').strip_prefix([':', '=', '>'])?.trim_start_matches(' ');
         let word = match rest.strip_prefix('"') {
             Some(quoted) => quoted.split('"').next()?,
             None => rest.split(['\r', '\n', '&', ',', '}', '<']).next()?.trim(),
         };
         (!["", "null", "true", "false"].contains(&word) && !word.starts_with('{')).then(|| word.to_owned())
     };
-    KEYS.iter().find_map(|key| text.match_indices(key).find_map(value))
+    let is_in_a_name = |it: char| it.is_alphanumeric() || "-_\" ".contains(it);
+    let usual = |key: &&str| {
+        text.match_indices(key).find_map(|(at, _)| value(text[at..].trim_start_matches(is_in_a_name)))
+    };
+    let own = |key: &String| text.match_indices(key).find_map(|(at, _)| value(&text[at + key.len()..]));
+    KEYS.iter().find_map(usual).or_else(|| learned.iter().find_map(own))
 }
 
 #[cfg(test)]
@@ -34,10 +39,15 @@ mod tests {
             (r#"{"idempotency_key": null}"#, None),
             (r#"{"idempotent": true}"#, None),
             ("a=1&ClientToken=k-1&at=17", Some("k-1")),
+            (r#"{"href": "/a", "ref": 17}"#, Some("17")),
             ("PUT /a/1 HTTP/1.1\r\n", Some("put /a/1 http/1.1")),
             ("POST /idempotent HTTP/1.1\r\nhost: a\r\n", None),
         ] {
-            assert_eq!(super::idempotency_key(request.as_bytes()).as_deref(), key, "{request}");
+            assert_eq!(
+                super::idempotency_key(request.as_bytes(), &["\"ref\"".into()]).as_deref(),
+                key,
+                "{request}"
+            );
         }
     }
 }

@@ -7,6 +7,8 @@ pub(super) enum Role {
     Proxy,
     /// People look at it.
     Tool,
+    /// It stands in for a provider of mail.
+    MailCatcher,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -72,8 +74,9 @@ const SERVERS: &[Server] = &[
     server(Store::Other, "minio", "minio server", 9000, "/data"),
 ];
 const PROXIES: &str = "nginx nginx-unprivileged openresty httpd caddy traefik haproxy envoy varnish";
+const MAIL_CATCHERS: &str = "mailhog mailpit mailcatcher maildev smtp4dev inbucket mailcrab";
 const TOOLS: &str = "adminer phpmyadmin pgadmin4 pgweb mongo-express redisinsight redis-commander kafka-ui kibana \
-    grafana prometheus alertmanager loki jaeger all-in-one zipkin mailhog mailpit mailcatcher maildev flower \
+    grafana prometheus alertmanager loki jaeger all-in-one zipkin flower \
     portainer-ce pgbouncer swagger-ui logstash";
 
 fn has(list: &str, word: &str) -> bool {
@@ -106,6 +109,7 @@ pub(super) fn role_of(image: &str, server: Option<&Server>) -> Option<Role> {
     match short_name(image) {
         _ if server.is_some() => server.map(|server| Role::Store(server.store)),
         name if has(PROXIES, name) => Some(Role::Proxy),
+        name if has(MAIL_CATCHERS, name) => Some(Role::MailCatcher),
         name if has(TOOLS, name) || name.ends_with("exporter") => Some(Role::Tool),
         _ => None,
     }

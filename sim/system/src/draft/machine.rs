@@ -1,7 +1,7 @@
 //! The `[[machine]]` or the `[[job]]` of a service.
 
 use super::compose::{Condition, Restart};
-use super::known::Store;
+use super::known::{Role, Store};
 use super::part::Part;
 use super::stack::Stack;
 use super::text::{all_escaped, escaped, line, table};
@@ -131,6 +131,9 @@ impl Stack {
             );
             lines.extend([
                 list("aliases", aliases),
+                (part.role == Some(Role::MailCatcher)
+                    && all.iter().any(|it| it.role.is_none() && !it.is_job))
+                .then(|| line("external", true)),
                 part.ready(),
                 signal.map(|signal| line("stop_signal", signal)),
                 Some(part.stop_grace()),

@@ -71,7 +71,9 @@ impl Stack {
             }));
             tables = machines.iter().find_map(|part| part.answers()).unwrap_or_else(|| healthy(&machines));
         }
-        let mut tools = machines.iter().filter(|part| part.role == Some(Role::Tool) && tables.is_empty());
+        let mut tools = machines
+            .iter()
+            .filter(|part| matches!(part.role, Some(Role::Tool | Role::MailCatcher)) && tables.is_empty());
         if let Some((tool, (port, path))) = tools.find_map(|part| Some((part, part.http()?))) {
             self.note_the_guess(tool, port);
             return Checks::without_requests(availability(&tool.name, port, &path), &tool.name);

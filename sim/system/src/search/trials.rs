@@ -13,7 +13,7 @@ use seedstorm::plan::shortcuts::AIMS;
 use seedstorm::plan::{Kind, Knob, Past, TrialKind, WorldKnobs};
 use seedstorm::scenario::{Agenda, Item};
 pub(crate) use seedstorm_trials::Subject;
-use seedstorm_trials::{Aims, fingerprint, wishes};
+use seedstorm_trials::{Aims, Wish, fingerprint, wishes};
 
 /// The time that a step which may be tried has in a plan.
 pub(crate) const STEP_MS: u64 = 2500;
@@ -52,7 +52,7 @@ impl Faults {
     }
 
     /// A file whose `kinds` name any faults has to name the stops that it survives.
-    fn allows_trial(&self, how: TrialKind) -> bool {
+    pub(crate) fn allows_trial(&self, how: TrialKind) -> bool {
         let is_survived =
             |kind: Kind| kind.stop().is_none() || self.mix.groups.is_empty() || self.mix.survives(kind);
         how.like().is_none_or(|kind| !self.mix.without.contains(&kind) && is_survived(kind))
@@ -78,37 +78,36 @@ impl Target {
         let first_rounds = if technique == "races" { 3 } else { 2 };
         let of = |(place, it)| wishes(technique, it).into_iter().map(move |wish| (wish, place));
         let mut all = Vec::from_iter(subjects.iter().enumerate().flat_map(of));
-        all.retain(|((_, how, _), _)| self.system.faults.allows_trial(*how));
+        all.retain(|(wish, _)| self.system.faults.allows_trial(wish.kind));
         // A step that is far dearer than most is the last of its round, and one that can wait comes a round later.
         let mut costs = Vec::from_iter(subjects.iter().map(|it| it.cost));
         costs.sort_unstable();
         let is_dear = |place: usize| subjects[place].cost > DEAR * costs[costs.len() / 2];
-        all.sort_by_key(|((round, ..), place)| {
+        all.sort_by_key(|(Wish { round, .. }, place)| {
             let delay = usize::from(is_dear(*place)) + 3 * usize::from(subjects[*place].can_wait);
             (*round >= first_rounds, 2 * round + delay)
         });
-        let first = all.partition_point(|((round, ..), _)| *round < first_rounds);
-        let with = |count: usize, aims| {
-            let wished =
-                move |&((_, how, other), place)| Wished { place, how, other, aims, is_deferred: false };
-            all[..count].iter().map(wished)
+        let first = all.partition_point(|(wish, _)| wish.round < first_rounds);
+        let wished = |&(Wish { kind, rival, .. }, place): &(Wish<'a>, usize), aims, is_deferred| Wished {
+            place,
+            how: kind,
+            other: rival,
+            aims,
+            is_deferred,
         };
-        let first = match subjects.len() < MANY_STEPS {
-            true => with(first, Some(Aims::All)).collect(),
-            false => {
-                let is_distant = |it: &Wished<'_>| {
-                    it.other.is_some_and(|other| subjects[it.place].distant.contains(other))
-                };
-                let later =
-                    with(first, Some(Aims::Others)).filter(|it| it.how != TrialKind::Lag).map(|it| Wished {
-                        aims: if is_distant(&it) { Some(Aims::All) } else { it.aims },
-                        is_deferred: true,
-                        ..it
-                    });
-                with(first, Some(Aims::Likeliest)).filter(|it| !is_distant(it)).chain(later).collect()
-            }
-        };
-        [first, with(all.len(), None).collect()]
+        let (first, mut wanted) = (&all[..first], Vec::new());
+        if subjects.len() < MANY_STEPS {
+            wanted.extend(first.iter().map(|it| wished(it, Some(Aims::All), false)));
+        } else {
+            wanted.extend(
+                first.iter().filter(|it| it.0.is_likely).map(|it| wished(it, Some(Aims::Likeliest), false)),
+            );
+            let later = first.iter().filter(|it| it.0.kind != TrialKind::Lag);
+            wanted.extend(
+                later.map(|it| wished(it, Some(if it.0.is_likely { Aims::Others } else { Aims::All }), true)),
+            );
+        }
+        [wanted, all.iter().map(|it| wished(it, None, false)).collect()]
     }
 }
 

@@ -193,7 +193,7 @@ impl SystemScenario {
         }
         for (name, is_deferred) in tally.sites.1.iter().flat_map(|survey| self.search.names_of_trials(survey))
         {
-            // Only its own run counts the aims of a trial. A race holds each of its two requests once at least.
+            // Only its own run counts the aims of a trial. Most have two.
             if is_deferred { coverage.aims(name, [0, 2]) } else { coverage.trial(name, false) }
         }
     }

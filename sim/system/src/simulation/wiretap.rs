@@ -9,12 +9,14 @@ use seedstorm::guest;
 use seedstorm::plan::model::Deed;
 use seedstorm_protocols::sqlite;
 use seedstorm_protocols::trace::{Act, Listener, Peer, Trace, Write};
-use seedstorm_trials::{Aim, Fault};
+use seedstorm_trials::{Aim, Call, Fault};
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Arc, Weak};
 
 /// A program that tries again and again gets through after this.
 const OUTAGE_NS: u64 = 3_000_000_000;
+const MOST_CALLS: usize = 16;
 
 #[derive(Default)]
 pub(super) struct Wiretap {
@@ -31,6 +33,12 @@ pub(super) struct Wiretap {
     outage: Option<(Peer, u64)>,
     /// The connection whose next reply is lost.
     loses_its_reply: Option<u64>,
+    /// The machines whose writes are held unless they serve the user, and the connections that are held for that.
+    muted: (Vec<usize>, BTreeSet<u64>),
+    /// The last callback before the trap was sprung, and the first call to an external machine of each shape.
+    pub(super) calls: BTreeMap<Option<(usize, String)>, Call>,
+    /// By connection, those of them that have not been answered yet.
+    open_calls: BTreeMap<u64, Option<(usize, String)>>,
 }
 
 /// On the programs of `system`, from now on.
@@ -41,7 +49,8 @@ pub(super) fn install(world: &World, system: &Arc<System>, wiretap: &Arc<Mutex<W
         let [Some(from), Some(to)] = write.machines.map(|id| index(world, &own, id)) else {
             return Fate::Pass;
         };
-        if own.machines[from].is_external {
+        let is_a_callback = own.machines[from].is_external;
+        if is_a_callback && own.machines[to].is_external {
             return Fate::Pass;
         }
         let dialed = write.dialed.map(|it| match it {
@@ -50,14 +59,9 @@ pub(super) fn install(world: &World, system: &Arc<System>, wiretap: &Arc<Mutex<W
         });
         let (at_ns, connection, is_external) =
             (world.now_ns(), write.connection, own.machines[to].is_external);
-        tap.lock().hear_write(&Write {
-            at_ns,
-            connection,
-            machines: [from, to],
-            dialed,
-            is_external,
-            bytes: write.bytes,
-        })
+        let write =
+            Write { at_ns, connection, machines: [from, to], dialed, is_external, bytes: write.bytes };
+        tap.lock().hear_write(&write, is_a_callback)
     })));
     let (own, tap) = (system.clone(), wiretap.clone());
     guest::tap::set(Some(Box::new(move |id, deed, path| {
@@ -91,12 +95,44 @@ impl Wiretap {
     /// Ends an outage or a hold.
     pub(super) fn release(&mut self, world: &World) {
         (self.outage, self.hold, self.locked_out) = (None, None, None);
-        if let Some((place, (_, Fault::Hold))) = self.caught.zip(self.trap.as_ref()) {
+        let holds =
+            |it: &&(Aim, Fault)| matches!(it.1, Fault::Hold | Fault::Delay | Fault::Stall | Fault::Overlap);
+        if let Some((place, _)) = self.caught.zip(self.trap.as_ref().filter(holds)) {
             world.let_go(self.trace.events[place].connection);
         }
     }
 
-    fn hear_write(&mut self, write: &Write<'_>) -> Fate {
+    pub(super) fn mute(&mut self, world: &World, machines: Vec<usize>) {
+        let (_, held) = std::mem::replace(&mut self.muted, (machines, BTreeSet::new()));
+        held.into_iter().for_each(|connection| world.let_go(connection));
+    }
+
+    /// Keeps the bytes of a call between an external machine and another, if they may be sent again.
+    fn keep(&mut self, write: &Write<'_>, is_a_callback: bool, is_an_event: bool) {
+        let Some(Listener::Port(port)) = write.dialed else {
+            self.open_calls.remove(&write.connection);
+            return;
+        };
+        if let Some(event) = self.trace.events.last().filter(|_| is_an_event) {
+            let key = (!is_a_callback).then(|| (write.machines[1], event.shape().to_owned()));
+            self.open_calls
+                .retain(|connection, it| *connection != write.connection && (it.is_some() || key.is_some()));
+            let is_wanted = match key {
+                Some(_) => !self.calls.contains_key(&key) && self.calls.len() < MOST_CALLS,
+                None => self.caught.is_none(),
+            };
+            if is_wanted {
+                self.open_calls.insert(write.connection, key.clone());
+                self.calls.insert(key, Call { machines: write.machines, port, bytes: Vec::new() });
+            }
+        }
+        // A body may come apart from its head.
+        if let Some(call) = self.open_calls.get(&write.connection).and_then(|key| self.calls.get_mut(key)) {
+            call.bytes.extend(write.bytes);
+        }
+    }
+
+    fn hear_write(&mut self, write: &Write<'_>, is_a_callback: bool) -> Fate {
         let server = write.dialed.clone().map(|listener| Peer::Server(write.machines[1], listener));
         let is_away = self
             .outage
@@ -105,8 +141,18 @@ impl Wiretap {
         if is_away || server.is_none() && self.loses_its_reply == Some(write.connection) {
             return Fate::Break;
         }
-        match self.trace.hear_write(write).then(|| self.spring()).flatten() {
-            None => Fate::Pass,
+        let is_an_event =
+            if is_a_callback { self.trace.hear_callback(write) } else { self.trace.hear_write(write) };
+        if is_a_callback || write.is_external {
+            self.keep(write, is_a_callback, is_an_event);
+        }
+        let serves = self.trace.is_in_a_request() && self.trace.shared_machines.contains(&write.machines[0]);
+        match is_an_event.then(|| self.spring()).flatten() {
+            None if server.is_some() && !serves && self.muted.0.contains(&write.machines[0]) => {
+                self.muted.1.insert(write.connection);
+                Fate::Hold
+            }
+            None | Some(Fault::Repeat) => Fate::Pass,
             Some(Fault::LostReply) => {
                 self.loses_its_reply = Some(write.connection);
                 Fate::Pass
@@ -145,9 +191,7 @@ impl Wiretap {
     /// Gives the fault if the trap has waited for the last event.
     fn spring(&mut self) -> Option<Fault> {
         let ((aim, fault), events) = (self.trap.as_ref()?, &mut self.trace.events);
-        let is_due = events.last()?.shape() == aim.shape
-            && events.iter().filter(|it| it.shape() == aim.shape).count() == aim.nth;
-        is_due.then_some(())?;
+        aim.is_last_of(events).then_some(())?;
         self.caught = self.caught.or(Some(events.len() - 1));
         events.last_mut()?.is_lost = matches!(fault, Fault::Outage | Fault::Kill);
         Some(*fault)

@@ -1,9 +1,10 @@
 //! A key or a file that a read writes is a cache or a log, unless losing it changes a read.
 
-use crate::judge::{Judge, Memory, Observations, Setting};
+use crate::judge::{Judge, Memory, Observations};
 use crate::lab::{Asset, Lab};
 use crate::player::Player;
 use crate::rehearsal::{Effect, Part, Rehearsal};
+use crate::setting::Setting;
 use crate::trial::answer;
 use seedstorm_load::walk::Walk;
 use std::collections::BTreeSet;
@@ -43,8 +44,8 @@ pub(super) async fn find(lab: &impl Lab, all: &Rehearsal, walk: Walk) -> BTreeSe
         return BTreeSet::new();
     }
     let (step, mut observations) = (all.parts.len(), Observations::default());
-    let player = Player { lab, rehearsal: all, promises: &[], step, walk };
     let setting = Setting { rehearsal: all.clone(), step, now_ms: lab.date_ms(), ..Setting::default() };
+    let player = Player::new(lab, &setting, walk.into());
     let mut are_caches = async |assets: &[Asset]| {
         let question =
             |seen: &Observations| Judge::new(&setting, seen, Memory::default()).can_be_lost(&[], assets);

@@ -84,7 +84,11 @@ impl<L: Lab> Inquiry<'_, L> {
         let first = usize::from(self.answers[probe].1.cookies().is_empty());
         for count in first..=names.len() {
             let walk = self.anonymous(probe, &names[..count]);
-            if let Some(refusal) = Refusal::between(&self.answers[probe].0, &self.send(probe, &walk).await) {
+            // A write to something that is not there, or that breaks the server, says nothing about its sender.
+            let is_about_the_user =
+                |it: &Refusal| self.all.parts[probe].shows || !matches!(it.status, Some(404 | 410 | 500..));
+            let refusal = Refusal::between(&self.answers[probe].0, &self.send(probe, &walk).await);
+            if let Some(refusal) = refusal.filter(is_about_the_user) {
                 return Some((refusal, walk));
             }
         }

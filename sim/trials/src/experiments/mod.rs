@@ -5,11 +5,17 @@
 //! | `writes` | Does a step write? | The stores are read before it and after it. |
 //! | `credentials` | What logs the user in? | A request is sent without its cookies and tokens, and then after each candidate. |
 //! | `caches` | Is a key or a file data? | It is deleted in a fork, and the reads are compared. |
-//! | `casting` | What is each step good for? | None: it follows from the three. |
+//! | `second_user` | How does another user get in? | The sign-up and the login are sent again with other values. |
+//! | `repetitions` | By what does a mock know a repeated call? | The call is made again, with one value changed at a time. |
+//! | `schedules` | What runs by the clock? | A minute, an hour and a day pass in a fork. |
+//! | `casting` | What is each step good for? | None: it follows from the first three. |
 
 mod caches;
 mod casting;
 mod credentials;
+mod repetitions;
+mod schedules;
+mod second_user;
 mod writes;
 
 use crate::lab::{Lab, Whereabouts};
@@ -71,7 +77,8 @@ async fn visit(
 ) -> Result<Rehearsal, Whereabouts> {
     let (mut walk, mut all, mut answers) = (Walk::default(), Rehearsal::default(), Vec::new());
     let mut watch = Watch::begin(lab, known).await;
-    all.named_at_start = Some(lab.with_trace(|trace| trace.named_at_start.clone()));
+    (all.said_at_start, all.fronts) =
+        lab.with_trace(|trace| (Some(trace.said_at_start.clone()), trace.shared_machines.clone()));
     for (number, step) in lab.steps().iter().enumerate() {
         let (calls_before, before) = (lab.calls(), walk.clone());
         let mut reply = go_on(lab, number, &mut walk).await;
@@ -106,6 +113,7 @@ async fn visit(
             columns: answer.columns().into_iter().cloned().collect(),
             has_body: !answer.sent[1].is_empty(),
             sets_a_cookie: before.cookies() != walk.cookies(),
+            is_a_callback: lab.callbacks().contains(&step.name),
             cost,
             changes,
             late_changes: watch.changes(lab, &late, true).await,
@@ -118,12 +126,20 @@ async fn visit(
     let restless = idle(lab, &mut watch, &mut all).await;
     all.stores = watch.used_in(&all);
     casting::leave_out(&mut all, &answers, &restless);
-    casting::cast(&mut all, &answers);
-    all.credentials = credentials::find(lab, &all, (&answers, &walk)).await;
-    casting::cast(&mut all, &answers);
-    all.caches = caches::find(lab, &all, walk).await;
-    casting::cast(&mut all, &answers);
+    experiment(lab, &mut all, &answers, walk).await;
     Ok(all)
+}
+
+/// At the end of the visit, with what its user has there.
+async fn experiment(lab: &impl Lab, all: &mut Rehearsal, answers: &[(Answer, Walk)], walk: Walk) {
+    casting::cast(all, answers);
+    all.credentials = credentials::find(lab, all, (answers, &walk)).await;
+    casting::cast(all, answers);
+    all.second_user = second_user::find(lab, all, answers).await;
+    all.caches = caches::find(lab, all, walk).await;
+    casting::cast(all, answers);
+    all.key_names = repetitions::find(lab, all).await;
+    all.schedules = schedules::find(lab, all).await;
 }
 
 /// Gives the last step its late work, and then notes what needs no request. The result is what that has changed.

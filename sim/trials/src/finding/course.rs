@@ -16,6 +16,7 @@ impl Wording<'_> {
         let Some(caught) = seen.caught else { return Vec::new() };
         let (aimed, rival) = (&seen.events[caught], seen.answers.get(1));
         let last_ns = seen.answers.iter().map(|it| it.at_ns).fold(aimed.at_ns, u64::max);
+        let last_ns = if scene.is_once { u64::MAX } else { last_ns };
         let written = BTreeSet::from_iter(seen.events.iter().flat_map(|it| &it.statement.writes));
         let matters = |it: &&Event| {
             let is_needless = !self.setting.rehearsal.is_news(it) && !it.statement.commits
@@ -25,6 +26,7 @@ impl Wording<'_> {
                 && !is_needless
                 && (it.statement.is_first_write
                     || it.statement.commits
+                    || it.act == Act::Callback
                     || it.statement.reads.iter().chain(&it.statement.writes).any(|it| written.contains(it)))
         };
         let line = |is_rival: bool, text: &str| match (rival, clip(text, WIDTH / 2 - 1)) {
@@ -61,7 +63,7 @@ impl Wording<'_> {
             all.into_iter().take(most).chain(rest)
         };
         lines.extend(rival.map(|_| "[is held]".to_owned()).into_iter().chain(part(meanwhile, 2 * CONTEXT)));
-        let mark = if scene.is_a_race() { String::new() } else { format!("[{}] ", self.kind.words(None)) };
+        let mark = if rival.is_some() { String::new() } else { format!("[{}] ", self.kind.words(None)) };
         lines.push(line(false, &format!("{mark}{}", (self.hide)(aimed.shape()))));
         lines.into_iter().chain(part(after, CONTEXT)).collect()
     }
@@ -84,7 +86,9 @@ impl Wording<'_> {
             let (request, who) = (&scene.requests[place], format!("request {}", place + 1));
             let part = &self.setting.rehearsal.parts[request.step];
             let edit = match &request.body {
+                Some(_) if self.setting.prelude.pair.is_some() => " with a higher amount".to_owned(),
                 Some(_) => format!(" with {at}"),
+                None if request.is_second => " by the second user".to_owned(),
                 None if !request.replacements.is_empty() => " with a fresh value".to_owned(),
                 None => String::new(),
             };
@@ -106,10 +110,13 @@ impl Wording<'_> {
                 Some(Fault::Outage) => "loses its server before",
                 Some(Fault::LostReply) => "gets no reply to",
                 Some(Fault::Kill) => "is killed before",
+                Some(Fault::Repeat) => "sends this, and later once more:",
+                Some(Fault::Overlap) => "gets the callback once more, while it is held before",
+                Some(Fault::Delay) => "is held for some seconds before",
                 _ => "is held before",
             };
             say(aimed.at_ns, &machines[aimed.actor], format!("{what} {}", aimed.shape()), Tone::Fault);
-            if scene.is_a_race() {
+            if seen.released_ns > 0 {
                 say(seen.released_ns, &machines[aimed.actor], "goes on with it".into(), Tone::Fault);
             }
         }
@@ -119,6 +126,9 @@ impl Wording<'_> {
             }
             Some(Fault::Lag) => {
                 say(seen.answers[0].sent_ns, "replicas", "hear nothing for a while".into(), Tone::Fault)
+            }
+            _ if scene.is_once => {
+                say(seen.at_ns, "all machines", "have had hours for leases and retries".into(), Tone::Plain)
             }
             _ => {}
         }

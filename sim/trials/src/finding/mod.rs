@@ -3,9 +3,12 @@
 mod course;
 mod rows;
 
-use crate::judge::{Alarm, Flaw, Setting};
+use crate::judge::{Alarm, Flaw};
 use crate::kinds::checker;
 use crate::observation::Observation;
+use crate::player::CALLS;
+use crate::scene::Request;
+use crate::setting::Setting;
 use crate::state::{Change, Source};
 use reports::story::Line;
 use seedstorm_plan::TrialKind;
@@ -34,6 +37,8 @@ pub struct Finding {
     pub request: Option<String>,
     /// The error of its signature.
     pub error: Option<String>,
+    /// The log that has rows too many, if that is all of the stored damage. Every step has that from the same code.
+    pub log: Option<String>,
     /// What has led to a failure.
     pub story: Vec<Line>,
 }
@@ -78,7 +83,7 @@ impl Alarm {
         let Self { scene, flaw, damage } = self;
         let is_promise = damage.changes.iter().any(|it| it.place.0 == Source::Promise);
         match flaw {
-            Flaw::Lasting | Flaw::Lost if is_promise => {
+            Flaw::Lasting | Flaw::Lost | Flaw::NotOnce(_) if is_promise => {
                 ("lost-write", "makes a promised call too often, or too seldom".to_owned())
             }
             Flaw::Lasting if scene.is_a_race() => {
@@ -96,6 +101,17 @@ impl Alarm {
                 (checker, "is acknowledged, and the user's next step is refused".into())
             }
             Flaw::Stuck(what) => ("recovery", format!("leaves the system stuck: {what}")),
+            Flaw::NotOnce(words) => (checker, (*words).into()),
+            Flaw::PastTheCheck => {
+                (checker, "succeeds for both users, although the second is refused on the way if it comes later".into())
+            }
+            Flaw::FailedJob => ("failed-job", format!("is acknowledged, and the reads then say that its job has failed: {tables}")),
+            Flaw::OnlyIfRepeated => {
+                ("repeated-callback", format!("takes effect twice, although its sender was not seen to repeat a call: {tables}"))
+            }
+            Flaw::OnlyStored if damage.changes.iter().all(|it| it.place.1.starts_with(CALLS)) => {
+                ("hidden-damage", format!("makes a call too often or too seldom, which no read of the flow shows: {tables}"))
+            }
             Flaw::OnlyStored => (
                 "hidden-damage",
                 format!("leaves rows that differ, which no read of the flow shows: {tables}"),
@@ -136,21 +152,44 @@ impl Wording<'_> {
         self.setting.rehearsal.name(step)
     }
 
+    fn words_for(&self, request: &Request) -> String {
+        let whose = if request.is_second { " of the second user" } else { "" };
+        format!(
+            "{}{whose}{}",
+            self.name(request.step),
+            if request.overtakes { " before the job" } else { "" }
+        )
+    }
+
     pub(crate) fn finding(&self, at: &str, alarm: &Alarm, seen: &Observation) -> Finding {
         let (Alarm { scene, flaw, damage }, step) = (alarm, self.setting.step);
         let other = scene.requests.iter().find(|it| it.step != step).map(|it| self.name(it.step));
-        let cause = if scene.fault.is_none() { format!("`{at}`") } else { self.kind.words(other) };
+        let cause =
+            if self.kind == TrialKind::EdgeValues { format!("`{at}`") } else { self.kind.words(other) };
         let tables = Vec::from_iter(BTreeSet::from_iter(damage.changes.iter().map(|it| it.place.1.as_str())));
         let tables = clip(&tables.join(", "), 2 * WIDTH);
         let (checker, gist) = alarm.words(checker(self.kind), &tables);
         let gist = (self.hide)(&format!("`{}` {gist}", self.name(step)));
         let (mut text, mut story) = (format!("after {cause}, {gist}"), Vec::new());
-        if matches!(flaw, Flaw::OnlyStored | Flaw::RepairedByRetry | Flaw::RepairedInTime | Flaw::Gap) {
+        if matches!(
+            flaw,
+            Flaw::OnlyStored
+                | Flaw::RepairedByRetry
+                | Flaw::RepairedInTime
+                | Flaw::Gap
+                | Flaw::FailedJob
+                | Flaw::OnlyIfRepeated
+        ) {
             let rows = self.rows(&damage.changes);
             text += &format!(" ({})", Vec::from_iter(rows.iter().take(2).map(|line| line.trim())).join("; "));
         }
         if flaw.fails() {
-            let order = Vec::from_iter(damage.order.iter().map(|it| self.name(it.step))).join(", then ");
+            text.extend(
+                Some(&self.setting.prelude.words)
+                    .filter(|it| !it.is_empty())
+                    .map(|it| format!("\n{}", (self.hide)(it))),
+            );
+            let order = Vec::from_iter(damage.order.iter().map(|it| self.words_for(it))).join(", then ");
             let title = format!(
                 "Against the nearest reference run ({})",
                 if order.is_empty() { "nothing sent" } else { &order }
@@ -174,7 +213,24 @@ impl Wording<'_> {
         }
         let (request, error) = self.cause_of(alarm, seen, tables);
         let (fails, at, harm) = (flaw.fails(), at.to_owned(), alarm.harm());
-        Finding { checker, fails, at, harm, at_ns: seen.at_ns, text, request, error, story }
+        Finding {
+            checker,
+            fails,
+            at,
+            harm,
+            at_ns: seen.at_ns,
+            text,
+            request,
+            error,
+            log: self.log_of(alarm),
+            story,
+        }
+    }
+
+    fn log_of(&self, alarm: &Alarm) -> Option<String> {
+        let mut stored = alarm.damage.changes.iter().filter(|it| it.place.0 != Source::Read);
+        let log = stored.clone().find_map(Change::table).filter(|it| self.setting.rehearsal.is_a_log(it))?;
+        stored.all(|it| it.wanted.is_none() && it.table() == Some(log)).then(|| log.to_owned())
     }
 
     /// The request and the error of an alarm's signature.
@@ -202,9 +258,14 @@ impl Wording<'_> {
             Flaw::OnlyStored | Flaw::Gap | Flaw::RepairedByRetry | Flaw::RepairedInTime | Flaw::Volatile => {
                 (None, Some(tables))
             }
-            Flaw::BestEffort | Flaw::BothAccepted | Flaw::ServerError(_) | Flaw::Stale(_) => {
-                (Some(action), None)
-            }
+            // A kill and an outage find the same gap in a job.
+            Flaw::NotOnce(words) if other.is_none() => (Some(action), Some(format!("it {words}"))),
+            Flaw::FailedJob
+            | Flaw::OnlyIfRepeated
+            | Flaw::BestEffort
+            | Flaw::BothAccepted
+            | Flaw::ServerError(_)
+            | Flaw::Stale(_) => (Some(action), None),
             // Whoever reads and then writes a column loses its updates to every other writer.
             Flaw::Lasting | Flaw::Lost if scene.is_a_race() && is_an_update => {
                 let cells = Vec::from_iter(BTreeSet::from_iter(updated.concat())).join(", ");

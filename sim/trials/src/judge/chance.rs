@@ -124,7 +124,11 @@ impl Judge<'_> {
             for variation in variations.filter(|_| may_be_waits) {
                 let (_, again) = self.with_listed_ids(&scene.varied(variation))?;
                 let left = self.nearest(again, (orders, Depth::Shown), &is_shown)?;
-                if self.without_waits([seen, again], (damage, &left), orders)? {
+                // The requests have met in another way, which gives a total that loses updates another value too.
+                let masks = self.masks(Depth::Shown)?;
+                if left.changes.iter().all(|it| masks.is_above_all_others(it))
+                    && self.without_waits([seen, again], (damage, &left), orders)?
+                {
                     break;
                 }
             }

@@ -2,19 +2,18 @@
 //! clicks have two such values. They are found by changing one value at a time, until the second request takes effect.
 
 use super::{Asked, Judge};
+use crate::fields::{Field, fields};
 use crate::observation::Answer;
+use crate::rehearsal::Replacements;
 use crate::scene::Request;
 use crate::state::another;
 use seedstorm_protocols::pattern::is_random;
-use serde_json::Value;
 use std::collections::BTreeSet;
 
 /// Each costs a run.
 const MOST_TRIES: usize = 5;
 /// Headers of HTTP itself, whose values no client makes up for a request.
 const STANDARD: [&str; 7] = ["accept", "authorization", "content-", "if-", "origin", "referer", "user-agent"];
-
-type Replacements = Vec<(String, String)>;
 
 /// The likeliest first: all values that look drawn, each of those, other headers, and the texts in the body.
 fn candidates(answer: &Answer) -> Vec<Replacements> {
@@ -31,31 +30,15 @@ fn candidates(answer: &Answer) -> Vec<Replacements> {
     let drawn = Vec::from_iter(drawn.into_iter().map(|it| (it.to_owned(), another(it))));
     let mut others =
         Vec::from_iter(headers.iter().map(|(name, value)| (format!("{name}: "), value.clone(), "\r")));
-    match serde_json::from_str::<Value>(body) {
-        Ok(whole) => {
-            let mut ahead = vec![&whole];
-            while let Some(value) = ahead.pop().filter(|_| others.len() < 100) {
-                ahead.extend(
-                    value.as_object().into_iter().flat_map(|it| it.values().rev()).chain(value.get(0)),
-                );
-                others.extend(
-                    value
-                        .as_str()
-                        .filter(|it| !it.contains(['{', '"']))
-                        .map(|it| ("\"".to_owned(), it.to_owned(), "\"")),
-                );
-            }
-        }
-        Err(_) => {
-            let fields = body.split('&').filter_map(|it| it.split_once('='));
-            others.extend(fields.map(|(name, value)| (format!("{name}="), value.to_owned(), "")));
-        }
-    }
     others
         .retain(|(_, value, _)| !value.is_empty() && is_own(value) && drawn.iter().all(|it| it.0 != *value));
     let others = others.into_iter().map(|(before, value, after)| {
         (format!("{before}{value}{after}"), format!("{before}{}{after}", another(&value)))
     });
+    let is_typed =
+        |it: &Field| it.is_a_text() && is_own(&it.value) && drawn.iter().all(|own| own.0 != it.value);
+    let typed = fields(body).into_iter().filter(is_typed).map(|it| it.replacement(&another(&it.value)));
+    let others = Vec::from_iter(others.chain(typed));
     let together = (drawn.len() > 1).then(|| drawn.clone());
     together.into_iter().chain(drawn.into_iter().chain(others).map(|it| vec![it])).take(MOST_TRIES).collect()
 }

@@ -10,12 +10,14 @@
 //! | `replies`, `listings` | whether a request was acknowledged, and the ids that a failed one has left |
 //! | `fresh`, `batches` | a second request with values of its own, and a request that is several |
 //! | `repair`, `chance` | whether a retry or time repairs the damage, and whether it is only noise |
+//! | `jobs` | whether an acknowledged step is done once, whatever has happened to its jobs |
 //! | `grounds` | the stored rows behind the damage, which spare those two their restarts |
 
 mod batches;
 mod chance;
 mod fresh;
 mod grounds;
+mod jobs;
 mod listings;
 mod references;
 mod repair;
@@ -27,33 +29,10 @@ use crate::lab::Asset;
 use crate::observation::Observation;
 use crate::rehearsal::Rehearsal;
 use crate::scene::{Depth, Fault, Order, Request, Scene, Variation};
-use crate::state::{Change, Place, Source, State};
+use crate::setting::Setting;
+use crate::state::{Change, Place, Source};
 use references::Lesson;
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
-
-/// What is known before the first scene of a trial.
-#[derive(Default, Serialize, Deserialize)]
-pub struct Setting {
-    /// What the visit does without faults.
-    pub rehearsal: Rehearsal,
-    /// The step that is on trial.
-    pub step: usize,
-    /// What the stores hold before it.
-    pub before: State,
-    /// The date of the simulation.
-    pub now_ms: u64,
-    /// The names of the machines.
-    pub machines: Vec<String>,
-    /// The workload has several machines.
-    pub has_several_targets: bool,
-    /// All of every store can be read.
-    pub are_stores_readable: bool,
-    /// The workload's key of this name.
-    pub promises: Vec<String>,
-    /// The workload's key of this name.
-    pub ignore: Vec<String>,
-}
 
 /// Why there is no verdict yet.
 pub(crate) enum Stop {
@@ -88,7 +67,15 @@ pub(crate) enum Flaw {
     NotYetThere,
     /// A clause about what no longer works.
     Stuck(String),
+    /// A clause about what has become of a job.
+    NotOnce(&'static str),
+    /// Two users have both got what one whole visit after the other refuses.
+    PastTheCheck,
     // The others are warnings.
+    /// The reads say that a job has failed.
+    FailedJob,
+    /// A callback does damage if it comes twice, which its sender was not seen to do.
+    OnlyIfRepeated,
     OnlyStored,
     RepairedByRetry,
     /// The name of a read that lacks rows while a replica lags.
@@ -110,7 +97,15 @@ pub(crate) enum Flaw {
 
 impl Flaw {
     pub(crate) fn fails(&self) -> bool {
-        matches!(self, Flaw::Lasting | Flaw::Lost | Flaw::NotYetThere | Flaw::Stuck(_))
+        matches!(
+            self,
+            Flaw::Lasting
+                | Flaw::Lost
+                | Flaw::NotYetThere
+                | Flaw::Stuck(_)
+                | Flaw::NotOnce(_)
+                | Flaw::PastTheCheck
+        )
     }
 }
 
@@ -131,6 +126,8 @@ pub(crate) struct Memory {
     pub(crate) is_confirmed: bool,
     /// See [`crate::TrialSpec::is_scouting`].
     pub(crate) is_scouting: bool,
+    /// What an outage leaves too is judged in the trial of that.
+    pub(crate) trusts_outages: bool,
     /// How many the trial has.
     pub(crate) aims: usize,
     /// Clauses about what was not checked.
@@ -225,6 +222,16 @@ impl<'a> Judge<'a> {
         Ok(Some(alarm))
     }
 
+    /// For a scene without a fault, whose reads must be those of one of the `orders`.
+    pub(crate) fn judge_against(&mut self, scene: &Scene, orders: &[Order]) -> Asked<Option<Alarm>> {
+        let scene = scene.at(Depth::Shown);
+        let damage = self.damage(self.see(&scene)?, (orders, Depth::Shown), &is_shown)?;
+        if damage.changes.is_empty() {
+            return Ok(None);
+        }
+        self.confirm(Alarm { scene, flaw: Flaw::PastTheCheck, damage }, orders)
+    }
+
     /// Whether a power loss has undone the removal of SQLite's journal. That is how SQLite commits unless it is told
     /// otherwise, so it says nothing about the application.
     fn rests_on_an_unlink(&self, seen: &Observation) -> bool {
@@ -249,7 +256,7 @@ impl<'a> Judge<'a> {
             (_, Some((step, _))) => format!("`{}` is no longer answered", self.rehearsal().name(*step)),
             _ => return Ok(None),
         };
-        let usual = self.reference(&[self.setting.step.into()], Depth::Shown)?;
+        let usual = self.reference(&[self.setting.own()], Depth::Shown)?;
         Ok((usual.crash_loop.is_none() && usual.unserved.iter().all(|it| it.1.status.is_some()))
             .then_some(Flaw::Stuck(clause)))
     }

@@ -3,7 +3,7 @@
 use super::{Asked, Judge, Stop};
 use crate::observation::Observation;
 use crate::scene::{Depth, Order, Request, Scene, Variation};
-use crate::state::{Change, Masks};
+use crate::state::{Change, Masks, Place};
 use seedstorm_protocols::pattern::has_digit;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -37,6 +37,8 @@ pub(super) enum Lesson {
     Counting([usize; 2]),
     /// A run whose reads were repeated.
     Rereading(usize),
+    /// A column that only tells how a job has gone.
+    Retried(Place, String),
 }
 
 /// An observation with its place.
@@ -118,7 +120,9 @@ impl<'a> Judge<'a> {
             Some(Lesson::Rereading(place)) => {
                 seen(place).rereads.windows(2).for_each(|it| masks.learn_wholly([&it[0], &it[1]]))
             }
+            Some(Lesson::Retried(place, column)) => masks.leave_out(place, column),
             None => {
+                masks.are_times_free = self.setting.is_patient;
                 masks.note_sent(sent);
                 masks.ignore(&self.setting.ignore);
             }

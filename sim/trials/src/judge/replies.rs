@@ -80,7 +80,7 @@ impl Judge<'_> {
     }
 
     /// What a request changes, alone or after another: in the stores, or else in the reads.
-    pub(super) fn places_changed(
+    pub(crate) fn places_changed(
         &self,
         first: Option<&Request>,
         request: &Request,

@@ -49,7 +49,7 @@ impl Judge<'_> {
         let promises_later = fault != Fault::Hold
             && events.iter().any(|it| is_promised(it, &setting.promises, &setting.machines));
         let is_own = |it: &Event| {
-            it.act != Act::Receive
+            ![Act::Receive, Act::Callback].contains(&it.act)
                 && (it.at_ns <= seen.answers[0].at_ns || promises_later && rehearsal.is_news(it))
         };
         let has_tables = events.iter().any(|it| is_own(it) && !it.statement.writes.is_empty());
@@ -90,10 +90,9 @@ impl Judge<'_> {
             places.iter().filter(|it| is_needed(it) && !chosen.contains(it)).take(most),
         ));
         let aimed = |place: usize| {
-            let shape = events[place].shape().to_owned();
-            let aim = Aim { nth: events[..=place].iter().filter(|it| it.shape() == shape).count(), shape };
+            let aim = Aim::at(events, place);
             Aimed {
-                at: format!("{}: {} #{}", rehearsal.name(step), aim.shape, aim.nth),
+                at: format!("{}: {}", rehearsal.name(step), aim.words()),
                 scene: Scene {
                     requests: requests.clone(),
                     fault: Some(fault),
@@ -120,7 +119,7 @@ impl Judge<'_> {
 impl Rehearsal {
     /// Whether an event is the first write of a transaction, or the last one of all if the fault is a kill. Only the locks
     /// tell transactions apart, so without any, each write counts.
-    fn is_an_edge_in_sqlite(&self, events: &[Event], place: usize, fault: Fault) -> bool {
+    pub(super) fn is_an_edge_in_sqlite(&self, events: &[Event], place: usize, fault: Fault) -> bool {
         let is_own = |it: &&Event| {
             self.sqlite_of(it) == self.sqlite_of(&events[place])
                 && (it.act == Act::Lock || self.is_in_a_journal(it))

@@ -1,6 +1,6 @@
 //! Edge values in the fields of a step. Any answer will do, as long as the system goes on working.
 
-use super::{Kind, Aimed, once};
+use super::{Aimed, Kind, USUAL, once};
 use crate::judge::{Alarm, Asked, Flaw, Judge};
 use crate::observation::{Answer, Observation};
 use crate::scene::{Depth, Request, Scene, Variation};
@@ -14,6 +14,7 @@ pub(super) const KIND: Kind = Kind {
     turns: |step| once(step.has_body && step.can_be_interrupted(), 0),
     scenes,
     judge,
+    ..USUAL
 };
 
 /// Each has the step with an edge value, and then as it is.

@@ -1,6 +1,6 @@
 //! Replicas lag while a step and those up to the next write run. The reference run sends the same at the same pace.
 
-use super::{Kind, Aimed, once};
+use super::{Aimed, Kind, USUAL, once};
 use crate::judge::{Alarm, Asked, Flaw, Judge};
 use crate::scene::{Fault, Request, Scene, Variation};
 use crate::spec::TrialSpec;
@@ -11,6 +11,7 @@ pub(super) const KIND: Kind = Kind {
     turns: |step| once(step.has_replicas && !step.is_silent, 0),
     scenes,
     judge,
+    ..USUAL
 };
 
 fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {

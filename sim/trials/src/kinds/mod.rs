@@ -1,11 +1,15 @@
 //! The one table of the kinds of trial. Each row has a file of its name, which says when the kind has its turn, what its
-//! scenes are, and how they are judged. `aims` finds the statements for a fault, and `prediction` the likeliest of them.
+//! scenes are, and how they are judged. `aims` finds the statements of a request for a fault, `prediction` the
+//! likeliest of them, and `tail` those of its jobs.
 
 mod aims;
 mod prediction;
+mod tail;
 
+use crate::jobs::Jobs;
 use crate::judge::{Alarm, Asked, Judge};
 use crate::scene::Scene;
+use crate::setting::Prelude;
 use crate::spec::TrialSpec;
 use crate::subjects::Subject;
 use seedstorm_plan::TrialKind;
@@ -30,6 +34,14 @@ table! {
     PowerLoss => power_loss,
     Lag => lag,
     EdgeValues => edge_values,
+    JobCrash => job_crash,
+    JobOutage => job_outage,
+    JobRace => job_race,
+    Callback => callback,
+    SecondUser => second_user,
+    Interleaving => interleaving,
+    Brink => brink,
+    ColdCache => cold_cache,
 }
 
 /// One scene of a trial.
@@ -51,21 +63,69 @@ pub(crate) struct Kind {
     /// What a failure of it is called.
     pub(crate) checker: &'static str,
     turns: fn(&Subject) -> Vec<Turn<'_>>,
+    /// Whether the sweep of a long flow has this turn.
+    is_likely: fn(&Subject, Option<&String>) -> bool,
+    /// See [`crate::Setting::is_patient`].
+    pub(crate) is_patient: bool,
+    /// A second user signs in first.
+    pub(crate) has_two_users: bool,
+    pub(crate) prelude: Option<Planner>,
     pub(crate) scenes: fn(&mut Judge<'_>, &TrialSpec) -> Asked<Vec<Aimed>>,
     pub(crate) judge: fn(&mut Judge<'_>, &Scene) -> Asked<Vec<Alarm>>,
 }
 
-/// A trial of a step: its round, its kind, and the name of its rival.
-pub type Wish<'a> = (usize, TrialKind, Option<&'a String>);
+/// Finds the way to another starting state. There is no trial without one.
+type Planner = fn(&mut Judge<'_>) -> Asked<Option<Prelude>>;
+
+/// What a row has unless it says otherwise.
+const USUAL: Kind = Kind {
+    technique: "races",
+    checker: "serializability",
+    turns: |_| Vec::new(),
+    is_likely: |_, _| true,
+    is_patient: false,
+    has_two_users: false,
+    prelude: None,
+    scenes: |_, _| Ok(Vec::new()),
+    judge: by_its_state,
+};
+
+/// The same for a kind that is about what follows a request.
+const OF_JOBS: Kind = Kind {
+    is_likely: |step, _| step.jobs == Jobs::Heard,
+    is_patient: true,
+    judge: |judge, scene| judge.judge_as_done_once(scene).map(Vec::from_iter),
+    ..USUAL
+};
+
+/// A trial of a step.
+#[derive(Clone, Copy)]
+pub struct Wish<'a> {
+    /// The trials of the first rounds come first.
+    pub round: usize,
+    /// What happens to the step.
+    pub kind: TrialKind,
+    /// The name of its rival, if that is another step.
+    pub rival: Option<&'a String>,
+    /// The sweep of a long flow has it.
+    pub is_likely: bool,
+}
 
 /// The trials of a step that a technique draws.
 pub fn wishes<'a>(technique: &str, subject: &'a Subject) -> Vec<Wish<'a>> {
     let rows =
         ALL.iter().filter_map(|kind| Some((*kind, row(*kind).filter(|it| it.technique == technique)?)));
     rows.flat_map(|(kind, row)| {
-        (row.turns)(subject).into_iter().map(move |(round, rival)| (round, kind, rival))
+        let wish =
+            move |(round, rival)| Wish { round, kind, rival, is_likely: (row.is_likely)(subject, rival) };
+        (row.turns)(subject).into_iter().map(wish)
     })
     .collect()
+}
+
+/// Whether only a trial of this kind can tell if its step has what it needs, such as a job or a limit.
+pub fn may_find_nothing(kind: TrialKind) -> bool {
+    row(kind).is_some_and(|it| it.is_patient || it.has_two_users || it.prelude.is_some())
 }
 
 /// What a failure of this kind is called.

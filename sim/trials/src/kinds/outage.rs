@@ -1,7 +1,7 @@
 //! A server that a step calls goes away. That shows most of what a kill does, and needs no restart.
 
 use super::aims::Standing;
-use super::{Kind, by_its_state, once};
+use super::{Kind, USUAL, once};
 use crate::scene::Fault;
 
 pub(super) const KIND: Kind = Kind {
@@ -9,5 +9,5 @@ pub(super) const KIND: Kind = Kind {
     checker: "atomicity",
     turns: |step| once(step.calls && step.can_be_interrupted(), usize::from(step.is_one_transaction)),
     scenes: |judge, spec| judge.aimed_at_the_step(spec, Fault::Outage, Standing::is_between_effects),
-    judge: by_its_state,
+    ..USUAL
 };

@@ -1,6 +1,6 @@
 //! All machines lose power as soon as a step is acknowledged.
 
-use super::{Kind, Aimed, by_its_state, once};
+use super::{Aimed, Kind, USUAL, once};
 use crate::judge::{Asked, Judge};
 use crate::scene::{Depth, Fault, Scene};
 use crate::spec::TrialSpec;
@@ -13,7 +13,7 @@ pub(super) const KIND: Kind = Kind {
     checker: "lost-write",
     turns: |step| once(!step.is_login && !step.gives_a_credential, 0),
     scenes,
-    judge: by_its_state,
+    ..USUAL
 };
 
 fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {

@@ -6,7 +6,7 @@ use crate::scene::Fault;
 use seedstorm_protocols::trace::Event;
 use std::collections::BTreeSet;
 
-fn is_in_one_transaction(one: &Event, other: &Event) -> bool {
+pub(super) fn is_in_one_transaction(one: &Event, other: &Event) -> bool {
     (one.connection, one.statement.transaction) == (other.connection, other.statement.transaction)
 }
 
@@ -50,12 +50,6 @@ impl Rehearsal {
         };
         [one, other].into_iter().any(|it| !self.is_heard(it) || self.has_loose_ends(it))
             || disturbs(one, other) && disturbs(other, one)
-    }
-
-    /// Without those that every request writes.
-    fn tables_written<'e>(&self, event: &'e Event) -> Vec<&'e String> {
-        let is_data = |table: &&String| self.bookkeeping.iter().all(|(it, _)| it.name() != *table);
-        event.statement.writes.iter().filter(is_data).filter(|_| self.is_news(event)).collect()
     }
 
     /// Those of the `places` among the `events` of a request. There is one at least, unless there are no places.

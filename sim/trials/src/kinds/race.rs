@@ -1,6 +1,6 @@
 //! A step is held at a statement while it runs a second time, or while another step does.
 
-use super::{Kind, Aimed, Turn};
+use super::{Aimed, Kind, Turn, USUAL};
 use crate::judge::{Alarm, Asked, Flaw, Judge, allowed};
 use crate::observation::{Answer, Observation};
 use crate::rehearsal::Touch;
@@ -10,7 +10,15 @@ use crate::spec::TrialSpec;
 use seedstorm_protocols::pattern::{is_random, replace_words};
 use seedstorm_protocols::trace::Act;
 
-pub(super) const KIND: Kind = Kind { technique: "races", checker: "serializability", turns, scenes, judge };
+const MEETINGS: u64 = 4;
+
+pub(super) const KIND: Kind = Kind {
+    turns,
+    is_likely: |step, rival| rival.is_none_or(|it| !step.distant.contains(it)),
+    scenes,
+    judge,
+    ..USUAL
+};
 
 /// The first round has each step with itself, and each further one gives it two more rivals.
 fn turns(step: &Subject) -> Vec<Turn<'_>> {
@@ -21,31 +29,45 @@ fn turns(step: &Subject) -> Vec<Turn<'_>> {
 fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     let own = Request::from(judge.setting.step);
     let rival = Request { is_rival: judge.setting.has_several_targets, ..spec.other.unwrap_or(own.step).into() };
-    let answer = &judge.reference(std::slice::from_ref(&rival), judge.memory.depth)?.answers[0];
+    let mut all = between(judge, spec, [own.clone(), rival.clone()])?;
+    if let Some(fresh) = if spec.other.is_none() && !all.is_empty() { judge.fresh(&own)? } else { None } {
+        let more = between(judge, spec, [own, Request { is_rival: rival.is_rival, ..fresh }])?;
+        all.extend(more.into_iter().map(|it| Aimed { at: it.at + ", against fresh values", ..it }));
+    }
+    Ok(all)
+}
+
+/// The races of the pair of the prelude.
+pub(super) fn after_a_prelude(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
+    let Some([own, rival]) = judge.setting.prelude.pair.clone() else { return Ok(Vec::new()) };
+    between(judge, spec, [own, Request { is_rival: judge.setting.has_several_targets, ..rival }])
+}
+
+/// Of two different steps, each is held in turn.
+pub(super) fn between(judge: &mut Judge<'_>, spec: &TrialSpec, pair: [Request; 2]) -> Asked<Vec<Aimed>> {
+    let answer = &judge.reference(&pair[1..], judge.memory.depth)?.answers[0];
     // The rival needs a step that lies between the two.
     if !answer.is_success {
         return Ok(Vec::new());
     }
     judge.memory.sent += &answer.sent.concat();
-    let fresh = if spec.other.is_none() { judge.fresh(&own)? } else { None };
-    let fresh = fresh.map(|it| Request { is_rival: rival.is_rival, ..it });
-    judge.memory.sent.extend(fresh.iter().flat_map(|it| &it.replacements).map(|it| it.1.as_str()));
+    judge.memory.sent.extend(pair[1].replacements.iter().map(|it| it.1.as_str()));
+    let turned = (pair[0].step != pair[1].step).then(|| pair.iter().rev().cloned().collect());
     let mut all = Vec::new();
-    for (rival, remark) in [(rival, "")].into_iter().chain(fresh.map(|it| (it, ", against fresh values"))) {
-        let pair = vec![own.clone(), rival];
-        let turned = spec.other.map(|_| pair.iter().rev().cloned().collect());
-        let mut named = Vec::new();
-        for requests in [pair.clone()].into_iter().chain(turned) {
-            named.extend(judge.aimed(spec, (requests, Fault::Hold), |it| it.follows_a_check || it.begins || it.commits)?);
-        }
-        let scene = Scene { requests: pair, fault: Some(Fault::Hold), ..Scene::default() };
-        named.push(Aimed { at: "both at once".to_owned(), scene, is_likely: named.is_empty() || !judge.rehearsal().is_heard(own.step) });
-        all.extend(named.into_iter().map(|it| Aimed { at: it.at + remark, ..it }));
+    for requests in [pair.to_vec()].into_iter().chain(turned) {
+        all.extend(judge.aimed(spec, (requests, Fault::Hold), |it| it.follows_a_check || it.begins || it.commits)?);
     }
+    let is_likely = all.is_empty() || !judge.rehearsal().is_heard(pair[0].step);
+    let scene = Scene { requests: pair.into(), fault: Some(Fault::Hold), ..Scene::default() };
+    // With nothing to aim at, only chance has the two meet.
+    let salts = (1..MEETINGS).filter(|_| all.is_empty());
+    let more = Vec::from_iter(salts.map(|it| (format!("both at once #{}", it + 1), scene.varied(Variation::Reseeded(!it)))));
+    let aimless = [("both at once".to_owned(), scene)].into_iter().chain(more);
+    all.extend(aimless.map(|(at, scene)| Aimed { at, scene, is_likely }));
     Ok(all)
 }
 
-fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
+pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let (damage, scene) = (judge.judge(scene)?, scene.at(judge.memory.depth));
     let seen = judge.see(&scene)?;
     // A lock in memory cannot be heard, so nothing can aim at the gap between two sections that it guards.

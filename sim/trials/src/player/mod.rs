@@ -3,19 +3,23 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `user` | sending single steps |
+//! | `jobs` | waiting for what follows a request, and the faults that need that time |
 //! | `stored`, `reads` | the state at the end: what the stores hold, and what the application shows |
 
+mod jobs;
 mod reads;
 mod stored;
 pub(crate) mod user;
 
+pub(crate) use jobs::TICKS;
 pub(crate) use reads::MOST_READS;
-pub(crate) use stored::{covers, effect_of, is_promised};
+pub(crate) use stored::{CALLS, covers, effect_of, is_promised};
 
 use crate::lab::{Asset, Lab};
 use crate::observation::{Answer, Observation};
-use crate::rehearsal::Rehearsal;
+use crate::rehearsal::{PAUSE, Rehearsal};
 use crate::scene::{Depth, Fault, Request, Scene, Variation};
+use crate::setting::Setting;
 use futures::future::join;
 use rt::time::{Instant, sleep, sleep_until};
 use seedstorm_load::walk::Walk;
@@ -29,7 +33,9 @@ const QUIET: Duration = Duration::from_millis(400);
 /// For work in the background. All scenes are looked at after twice this time, so that the same timers have fired.
 const SETTLING: Duration = Duration::from_secs(8);
 const A_LITTLE_LATER: Duration = Duration::from_millis(2300);
-const A_DAY: Duration = Duration::from_secs(25 * 3600);
+pub(crate) const A_DAY: Duration = Duration::from_secs(25 * 3600);
+/// Longer than the period of most pollers, and shorter than most timeouts of a transaction.
+const DELAY: Duration = Duration::from_secs(6);
 const LAG: Duration = Duration::from_secs(2);
 /// How the clocks leap while a request is slowed down.
 const LEAPS: i32 = 40;
@@ -37,35 +43,94 @@ const FIRST_LEAP: Duration = Duration::from_micros(50);
 const LEAP: Duration = Duration::from_millis(130);
 const CRASH_LOOP: u64 = 4;
 
+/// What the users have before a step.
+#[derive(Clone, Default)]
+pub struct Users {
+    /// The one who has made the visit.
+    pub first: Walk,
+    pub(crate) second: Option<Walk>,
+}
+
+impl From<Walk> for Users {
+    fn from(first: Walk) -> Self {
+        Users { first, second: None }
+    }
+}
+
 /// The moment before a step.
 pub(crate) struct Player<'a, L> {
     pub(crate) lab: &'a L,
-    pub(crate) rehearsal: &'a Rehearsal,
-    pub(crate) promises: &'a [String],
+    setting: &'a Setting,
+    rehearsal: &'a Rehearsal,
     /// The number of all steps stands for the end of the visit.
-    pub(crate) step: usize,
-    pub(crate) walk: Walk,
+    step: usize,
+    walk: Walk,
+    second: Option<Walk>,
+    /// It plays the part of the second user, whose `walk` it has.
+    is_second: bool,
 }
 
 /// A request's answer, and what the user has after it.
 type Sent = (Answer, Walk);
 
-impl<L: Lab> Player<'_, L> {
+impl<'a, L: Lab> Player<'a, L> {
+    pub(crate) fn new(lab: &'a L, setting: &'a Setting, Users { first, second }: Users) -> Self {
+        let (rehearsal, step) = (&setting.rehearsal, setting.step);
+        Player { lab, setting, rehearsal, step, walk: first, second, is_second: false }
+    }
+
+    /// The same for the user who sends a request.
+    fn sender_of(&self, request: &Request) -> Self {
+        let walk = self.second.as_ref().filter(|_| request.is_second).unwrap_or(&self.walk).clone();
+        Player { walk, second: None, is_second: request.is_second, ..*self }
+    }
+
+    /// A step as this player's user sends it.
+    fn request(&self, step: usize) -> Request {
+        if self.is_second { self.rehearsal.of_the_second_user(step) } else { step.into() }
+    }
+
+    /// Sends requests one after the other, each with what the earlier ones have left its user.
+    pub(crate) async fn go_through(mut self, requests: &[Request]) -> Users {
+        for request in requests {
+            let mut sender = self.sender_of(request);
+            if request.is_second && self.second.is_none() {
+                sender.walk.drop_cookies();
+            }
+            let (_, walk) = sender.submit(request, sender.walk.clone()).await;
+            // The visit's own user keeps the ids of the visit, so that the step stays the same request.
+            self.second = if request.is_second { Some(walk) } else { self.second };
+            sleep(if self.rehearsal.parts[request.step].is_safe { PAUSE / 10 } else { PAUSE }).await;
+        }
+        Users { first: self.walk, second: self.second }
+    }
+
     pub(crate) async fn play(&self, scene: &Scene) -> Result<Observation, L::Halt> {
         let (lab, mut seen, first_starts) = (self.lab, Observation::default(), self.lab.starts());
         let walk = self.prepare(scene).await?;
         let (began, starts) = (Instant::now(), lab.starts());
         lab.with_trace(|trace| trace.take());
         lab.set_trap(scene.aim.clone().map(|aim| (aim, scene.fault.unwrap_or(Fault::Hold))));
+        self.take_turns(scene);
+        let send = async {
+            match self.setting.is_patient && !scene.is_a_race() {
+                true => self.send_and_await_jobs(scene, &walk, &mut seen).await,
+                false => Ok(self.send_all(scene, &walk, &mut seen).await),
+            }
+        };
         let sent = rt::select! {
-            sent = self.send_all(scene, &walk, &mut seen) => sent,
+            sent = send => sent?,
             never = self.attend_the_aim(scene) => never,
         };
+        if self.setting.is_patient && scene.is_a_race() {
+            self.await_jobs(scene, self.leaps(), &mut seen).await?;
+        }
         (seen.events, seen.caught) = (lab.with_trace(|trace| trace.events.clone()), lab.caught());
         lab.set_trap(None);
+        self.end_the_turns(scene).await;
         let mut walks;
         (seen.answers, walks) = sent.into_iter().unzip::<_, _, _, Vec<Walk>>();
-        let mut has_restarted = self.come_back(scene).await?;
+        let mut has_restarted = self.come_back(scene).await? || self.setting.is_patient;
         self.retry(scene, &mut walks, &mut seen).await;
         if scene.depth == Depth::Aged {
             if scene.variation != Variation::NoRestart {
@@ -76,7 +141,7 @@ impl<L: Lab> Player<'_, L> {
             self.retry(scene, &mut walks, &mut seen).await;
             has_restarted = true;
         }
-        if scene.depth > Depth::Stored {
+        if scene.depth > Depth::Stored && scene.variation != Variation::Frozen {
             sleep_until(began + 2 * SETTLING).await;
         }
         let last_ns = seen.answers.last().map_or(0, |it| it.at_ns);
@@ -86,8 +151,7 @@ impl<L: Lab> Player<'_, L> {
         // Reads may write, so they come last.
         seen.state = self.stored().await;
         if scene.depth > Depth::Stored {
-            walks.extend(walks.is_empty().then_some(walk));
-            self.read(scene, walks, has_restarted, &mut seen).await;
+            self.read_as_each_user(scene, (walk, walks), has_restarted, &mut seen).await;
         }
         let looping =
             lab.starts().into_iter().find(|(it, count)| *count >= starts.get(it).unwrap_or(&0) + CRASH_LOOP);
@@ -123,7 +187,7 @@ impl<L: Lab> Player<'_, L> {
     async fn submit(&self, request: &Request, mut walk: Walk) -> Sent {
         let mut answer = ask(self.lab, request, &mut walk).await;
         if answer.status.is_some_and(|status| status / 100 == 3) {
-            let page = self.load_the_next_page(request.step, &mut walk).await;
+            let page = self.sender_of(request).load_the_next_page(request.step, &mut walk).await;
             answer.is_unconfirmed = !page.is_success;
             answer.cells.extend(page.cells);
         }
@@ -140,7 +204,7 @@ impl<L: Lab> Player<'_, L> {
             .filter(|it| parts[step].leads_to_a_page && walk.values_for(&steps[*it]).is_some());
         match pages.filter(is_a_page).min_by_key(|it| (parts[*it].may_write(), *it < step, it.abs_diff(step)))
         {
-            Some(next) => ask(self.lab, &Request { is_unhurried: true, ..next.into() }, walk).await,
+            Some(next) => ask(self.lab, &Request { is_unhurried: true, ..self.request(next) }, walk).await,
             None => Answer::default(),
         }
     }
@@ -188,11 +252,18 @@ impl<L: Lab> Player<'_, L> {
                 return all;
             }
             (_, requests) => {
+                let mut second = self.second.clone().unwrap_or_default();
                 for request in requests {
                     if !all.is_empty() {
                         self.settle(Depth::Stored).await;
                     }
-                    all.push(self.submit(request, walk.clone()).await);
+                    let sent =
+                        self.submit(request, if request.is_second { &second } else { walk }.clone()).await;
+                    // That user may have several steps to take, each with the values of the last.
+                    if request.is_second && request.step != self.step {
+                        second.clone_from(&sent.1);
+                    }
+                    all.push(sent);
                     lab.release();
                 }
             }
@@ -212,25 +283,41 @@ impl<L: Lab> Player<'_, L> {
     /// The first is held until the second has ended, or waits too. Without an aim they are sent together.
     async fn race(&self, [first, second]: [&Request; 2], scene: &Scene, seen: &mut Observation) -> [Sent; 2] {
         let (lab, has_ended) = (self.lab, Cell::new(false));
-        let held = async { (self.submit(first, self.walk.clone()).await, has_ended.set(true)).0 };
+        let held = async { (self.submit(first, self.sender_of(first).walk).await, has_ended.set(true)).0 };
         let rival = async {
             until(|| scene.aim.is_none() || has_ended.get() || lab.caught().is_some()).await;
-            let mut sent = std::pin::pin!(self.submit(second, self.walk.clone()));
-            let early = rt::select! {
-                sent = &mut sent => Some(sent),
-                () = self.settle(Depth::Stored) => None,
-            };
-            if early.is_none() && scene.variation != Variation::None {
-                sleep(2 * QUIET).await;
-            }
-            seen.released_ns = lab.now_ns();
-            lab.release();
-            match early {
-                Some(sent) => sent,
-                None => sent.await,
-            }
+            self.submit_during_a_hold(second, self.sender_of(second).walk, (scene, Duration::ZERO), seen)
+                .await
         };
         join(held, rival).await.into()
+    }
+
+    /// The hold ends so long after the answer, or when the request waits too.
+    async fn submit_during_a_hold(
+        &self,
+        request: &Request,
+        walk: Walk,
+        (scene, longer): (&Scene, Duration),
+        seen: &mut Observation,
+    ) -> Sent {
+        let mut sent = std::pin::pin!(self.submit(request, walk));
+        let early = rt::select! {
+            sent = &mut sent => Some(sent),
+            () = self.settle(Depth::Stored) => None,
+        };
+        if early.is_none() && scene.variation != Variation::None {
+            sleep(2 * QUIET).await;
+        } else if early.is_some() && !longer.is_zero() {
+            sleep(longer).await;
+        }
+        if early.is_none() || scene.variation != Variation::Frozen {
+            seen.released_ns = self.lab.now_ns();
+            self.lab.release();
+        }
+        match early {
+            Some(sent) => sent,
+            None => sent.await,
+        }
     }
 
     /// Never returns.
@@ -242,12 +329,14 @@ impl<L: Lab> Player<'_, L> {
                 sleep(FIRST_LEAP.mul_f64(1.22_f64.powi(leap))).await;
                 lab.let_pass(LEAP);
             }
-        } else if scene.variation == Variation::Slow || scene.fault == Some(Fault::Kill) {
+        } else if scene.variation == Variation::Slow
+            || matches!(scene.fault, Some(Fault::Kill | Fault::Delay))
+        {
             until(|| lab.caught().is_some()).await;
             if let Some(place) = lab.caught().filter(|_| scene.fault == Some(Fault::Kill)) {
                 lab.kill(&lab.with_trace(|trace| trace.events[place].clone()));
             } else {
-                sleep(A_LITTLE_LATER).await;
+                sleep(if scene.fault == Some(Fault::Delay) { DELAY } else { A_LITTLE_LATER }).await;
                 lab.release();
             }
         }
@@ -290,7 +379,7 @@ impl<L: Lab> Player<'_, L> {
 
     async fn log_in(&self, walk: &mut Walk) {
         for step in self.rehearsal.login_before(self.step) {
-            insist(self.lab, &(*step).into(), walk, Instant::now() + self.lab.recovery()).await;
+            insist(self.lab, &self.request(*step), walk, Instant::now() + self.lab.recovery()).await;
             self.load_the_next_page(*step, walk).await;
         }
     }
@@ -300,7 +389,7 @@ impl<L: Lab> Player<'_, L> {
         for form in
             self.rehearsal.forms_of(step).into_iter().filter(|it| !self.rehearsal.parts[*it].redirects())
         {
-            self.lab.send(&form.into(), walk).await;
+            self.lab.send(&self.request(form), walk).await;
         }
     }
 
@@ -309,17 +398,18 @@ impl<L: Lab> Player<'_, L> {
         seen.retries.resize(scene.retries.len(), Answer::default());
         let open = scene.retries.iter().zip(&mut seen.retries).filter(|it| scene.insists || !it.1.is_success);
         for (place, answer) in open {
-            let (request, mut walk) = (&scene.requests[*place], self.walk.clone());
+            let (request, user) = (&scene.requests[*place], self.sender_of(&scene.requests[*place]));
+            let mut walk = user.walk.clone();
             for is_last in [false, true] {
                 (*answer, walks[*place]) = self.submit(request, walk.clone()).await;
                 let is_turned_away = self.rehearsal.is_turned_away(request.step, answer);
                 if is_last || answer.is_success && !is_turned_away && !scene.insists {
                     break;
                 }
-                if is_turned_away || self.is_probe_refused(&walk).await {
-                    self.log_in(&mut walk).await;
+                if is_turned_away || user.is_probe_refused(&walk).await {
+                    user.log_in(&mut walk).await;
                 }
-                self.reload_forms(request.step, &mut walk).await;
+                user.reload_forms(request.step, &mut walk).await;
             }
             self.settle(scene.depth).await;
         }

@@ -21,6 +21,8 @@ const LONGEST_REFUSAL: usize = 2000;
 /// A read that shows one of two things at random agrees with itself so often once in 8,000 times.
 const REREADS: usize = 14;
 
+const OF_THE_SECOND_USER: &str = " (second user)";
+
 /// What the rounds of one scene share.
 struct Reading {
     deadline: Instant,
@@ -43,18 +45,46 @@ impl<L: Lab> Player<'_, L> {
             return false;
         };
         let answer =
-            ask(self.lab, &Request { is_unhurried: true, ..known.probe.into() }, &mut walk.clone()).await;
+            ask(self.lab, &Request { is_unhurried: true, ..self.request(known.probe) }, &mut walk.clone())
+                .await;
         self.rehearsal.is_turned_away(known.probe, &answer)
     }
 
-    /// Each distinct read, the nearest first. One that needs a new id is sent for each request that has got one.
-    pub(super) async fn read(
+    /// The first user had `before` at the beginning, and each request has left its sender one of the `walks`.
+    pub(super) async fn read_as_each_user(
         &self,
         scene: &Scene,
-        mut walks: Vec<Walk>,
+        (before, walks): (Walk, Vec<Walk>),
         has_restarted: bool,
         seen: &mut Observation,
     ) {
+        let second =
+            self.second.as_ref().map(|_| self.sender_of(&Request { is_second: true, ..Request::default() }));
+        for (user, before) in [(self, &before)].into_iter().chain(second.iter().map(|it| (it, &it.walk))) {
+            let is_own = |it: &(&Request, &Walk)| {
+                it.0.is_second == user.is_second && (!user.is_second || it.0.step == self.step)
+            };
+            let (requests, mut walks): (Vec<_>, Vec<_>) = scene
+                .requests
+                .iter()
+                .zip(&walks)
+                .filter(is_own)
+                .map(|(it, walk)| (it.clone(), walk.clone()))
+                .unzip();
+            walks.extend(walks.is_empty().then(|| before.clone()));
+            let (mut own, listed) =
+                (Observation::default(), if user.is_second { Vec::new() } else { scene.listed.clone() });
+            user.read(&Scene { requests, listed, ..scene.clone() }, walks, has_restarted, &mut own).await;
+            seen.state.absorb(own.state);
+            seen.unserved.extend(own.unserved);
+            seen.is_logged_out |= own.is_logged_out;
+            seen.rereads.resize_with(own.rereads.len(), State::default);
+            seen.rereads.iter_mut().zip(own.rereads).for_each(|(all, own)| all.absorb(own));
+        }
+    }
+
+    /// Each distinct read, the nearest first. One that needs a new id is sent for each request that has got one.
+    async fn read(&self, scene: &Scene, mut walks: Vec<Walk>, has_restarted: bool, seen: &mut Observation) {
         let (parts, steps) = (&self.rehearsal.parts, self.lab.steps());
         // Only the probe may tell that the user is logged out, and it is not sent while it is on trial.
         if has_restarted && self.rehearsal.credentials.as_ref().is_some_and(|it| it.probe == self.step) {
@@ -72,7 +102,7 @@ impl<L: Lab> Player<'_, L> {
             && !next.redirects()
             && next.may_write()
         {
-            self.lab.send(&(self.step + 1).into(), &mut walks[0].clone()).await;
+            self.lab.send(&self.request(self.step + 1), &mut walks[0].clone()).await;
         }
         for (name, id) in &scene.listed {
             let (mut walk, giver) =
@@ -143,11 +173,13 @@ impl<L: Lab> Player<'_, L> {
             // A restart may have logged the user out, and so may any read.
             let mut logins = if self.rehearsal.login_before(self.step).is_empty() { 0 } else { MOST_LOGINS };
             for number in own.into_iter().take(MOST_READS) {
-                let (request, mut sender) = (Request { is_unhurried: true, ..number.into() }, walk.clone());
+                let (request, mut sender) =
+                    (Request { is_unhurried: true, ..self.request(number) }, walk.clone());
                 let mut may_log_in = logins > 0;
                 while let Some(reply) = insist(lab, &request, &mut sender, reading.deadline).await {
                     let (mut state, is_unserved) = (State::default(), is_unserved(&reply));
-                    add(&mut state, self.rehearsal.name(number), &reply);
+                    let whose = if self.is_second { OF_THE_SECOND_USER } else { "" };
+                    add(&mut state, &format!("{}{whose}", self.rehearsal.name(number)), &reply);
                     let is_short = reply.body.len() < LONGEST_REFUSAL;
                     let answer = (reply.failure.is_some()
                         || reply.location.is_some()

@@ -9,6 +9,8 @@ use seedstorm_protocols::trace::{Event, Peer};
 use serde_json::json;
 use std::collections::BTreeSet;
 
+/// With this begins the name of a table that counts the calls to an external machine.
+pub(crate) const CALLS: &str = "calls to ";
 /// The contents of so many files are compared, and the names of all.
 const MOST_CONTENTS: usize = 64;
 /// A hash is cut short, so that it does not look like a time or a token.
@@ -49,12 +51,12 @@ impl<L: Lab> Player<'_, L> {
         {
             let Some(effect) = effect_of(&event, lab.machines()) else { continue };
             if event.idempotency_key.clone().is_none_or(|key| keys.insert((key, effect.clone()))) {
-                let source = match is_promised(&event, self.promises, lab.machines()) {
+                let source = match is_promised(&event, &self.setting.promises, lab.machines()) {
                     true => Source::Promise,
                     false if event.idempotency_key.is_some() => Source::RepeatableCalls,
                     false => Source::Store,
                 };
-                state.add(source, &format!("calls to {effect}"), ["{}".to_owned()]);
+                state.add(source, &format!("{CALLS}{effect}"), ["{}".to_owned()]);
             }
         }
         state

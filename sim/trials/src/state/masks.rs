@@ -1,9 +1,9 @@
 //! The difference between two states, without what two runs of the same requests disagree on.
 
 use super::rows::{Row, flatten};
-use super::shapes::{is_a_token, steady};
+use super::shapes::{is_a_date, is_a_token, steady};
 use super::{Source, State, counters};
-use crate::rehearsal::Touch;
+use crate::rehearsal::{Touch, bare};
 use seedstorm_protocols::pattern::MASK;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -11,6 +11,10 @@ use std::rc::Rc;
 /// A row is paired with the nearest among so many others.
 const MOST_CANDIDATES: usize = 50;
 const EMPTY: [&str; 4] = ["null", "\"\"", "0", "false"];
+
+pub(crate) fn is_empty_value(value: &str) -> bool {
+    EMPTY.contains(&value)
+}
 
 /// A table, or a list inside its rows.
 pub(crate) type Place = (Source, String);
@@ -50,6 +54,12 @@ impl Change {
     /// Whether both states have the row, with the same columns.
     pub(crate) fn is_in_values(&self) -> bool {
         self.is_only_in(|_| true)
+    }
+
+    /// That of a stored row, as statements name it.
+    pub(crate) fn table(&self) -> Option<&str> {
+        let (_, rest) = self.place.1.split_once(": ").filter(|_| self.place.0 == Source::Store)?;
+        rest.split(' ').next().map(bare)
     }
 
     /// Those that differ, if both states have the row.
@@ -100,6 +110,8 @@ pub(super) fn place((source, table): (Source, &str), list: &str) -> Place {
 #[derive(Clone, Default)]
 pub(crate) struct Masks {
     now_s: f64,
+    /// A job that is retried ends hours later, so no new time is compared.
+    pub(crate) are_times_free: bool,
     sent: String,
     /// What the file does not want compared.
     ignored: Vec<String>,
@@ -125,19 +137,50 @@ impl Masks {
         self.sent.push_str(text);
     }
 
-    /// Whether both values are texts that nobody has drawn: a request has sent one, and the other too unless it was there.
-    pub(crate) fn is_typed(&self, values: [&str; 2]) -> bool {
-        let is_sent = |value: &str| {
-            let text = value.strip_prefix('"').and_then(|it| it.strip_suffix('"')).unwrap_or_default();
-            let is_a_field = |text: &str| {
-                let mut fields = self.sent.split(['&', '=']);
-                fields.any(|it| it == text)
+    /// Whether each column that differs has values that nobody has drawn: a request has sent one in a field of that name,
+    /// and the other too, unless the column had it before.
+    pub(crate) fn is_typed(&self, change: &Change) -> bool {
+        let sent = self.sent.replace("\": ", "\":").replace('}', ",");
+        let is_typed = |column: &String| {
+            let name = column.rsplit('.').next().unwrap_or(column);
+            let is_sent = |value: &String| {
+                let in_a_form = format!("{name}={}", value.trim_matches('"').replace(' ', "+"));
+                sent.contains(&format!("\"{name}\":{value},")) || sent.split('&').any(|it| it == in_a_form)
             };
-            !text.is_empty() && (self.sent.contains(value) || is_a_field(&text.replace(' ', "+")))
+            let values = Vec::from_iter(
+                [&change.got, &change.wanted].into_iter().flatten().filter_map(|it| it.get(column)),
+            );
+            values.iter().any(|it| is_sent(it))
+                && values
+                    .iter()
+                    .all(|it| is_sent(it) || !self.is_new(&change.place, &(column.clone(), (*it).clone())))
         };
-        let is_old =
-            |value: &str| self.old.values().flatten().any(|it| it.1 == value) || EMPTY.contains(&value);
-        values.into_iter().any(is_sent) && values.into_iter().all(|it| is_sent(it) || is_old(it))
+        change.got.is_some() && change.wanted.is_some() && change.columns().into_iter().all(is_typed)
+    }
+
+    /// Whether each number that differs is above the wanted one, and above all that its column had before. A time of
+    /// waiting may be, but no total that has lost an update.
+    pub(crate) fn is_above_all_others(&self, change: &Change) -> bool {
+        let number = |text: &String| {
+            let mut words = text.split(|it: char| !it.is_ascii_digit() && it != '.');
+            words.find_map(|it| it.parse::<f64>().ok()).unwrap_or_default()
+        };
+        let Some((got, wanted)) = change.got.as_ref().zip(change.wanted.as_ref()) else { return false };
+        change.columns().into_iter().all(|column| {
+            let old = self
+                .old
+                .get(&change.place)
+                .into_iter()
+                .flatten()
+                .filter(|it| it.0 == *column)
+                .map(|it| &it.1);
+            got.get(column)
+                .is_some_and(|got| old.chain(wanted.get(column)).all(|it| number(it) < number(got)))
+        })
+    }
+
+    pub(crate) fn leave_out(&mut self, place: &Place, column: &str) {
+        self.columns.entry(place.clone()).or_default().insert(column.to_owned(), Mask::Whole);
     }
 
     pub(crate) fn ignore(&mut self, names: &[String]) {
@@ -162,6 +205,14 @@ impl Masks {
                     (Some(Mask::Whole), _) => return None,
                     _ if self.is_ignored(&place.1, &cell.0) => return None,
                     (Some(_), value) if value != cell.1 || self.is_new(place, &cell) => MASK.to_owned(),
+                    (None, value)
+                        if self.are_times_free
+                            && is_a_date(&value)
+                            && !self.sent.contains(cell.1.trim_matches('"'))
+                            && self.is_new(place, &cell) =>
+                    {
+                        MASK.to_owned()
+                    }
                     // A token that should have been replaced is not like a new one.
                     (None, value)
                         if value != cell.1

@@ -12,6 +12,7 @@ const NEAR_DAYS: Range<f64> = -800.0..800.0;
 /// border that whole hours from the present stay clear of.
 const ROUNDING_S: f64 = 1800.0;
 const EARLY_S: f64 = 300.0;
+const LONGEST_DATE: usize = 40;
 /// The digits of a count, or of a date.
 const LONGEST_COUNT: usize = 8;
 
@@ -56,6 +57,11 @@ fn ends_with_the_present(text: &str, now_s: f64) -> bool {
 pub(crate) fn has_date(text: &str) -> bool {
     let numbers = Vec::from_iter(text.split(|it: char| !it.is_ascii_digit()).filter(|it| !it.is_empty()));
     numbers.len() > 1 && numbers.iter().any(|it| it.len() == 4 && it.starts_with("20"))
+}
+
+/// Whether what [`steady`] has left of a value is a time or a date, and little else.
+pub(super) fn is_a_date(value: &str) -> bool {
+    has_date(value) && value.len() <= LONGEST_DATE
 }
 
 /// The seconds since 1970 of a number near the run, or of a time in RFC 3339 or SQL without its zone.

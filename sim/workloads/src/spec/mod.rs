@@ -119,6 +119,9 @@ pub struct WorkloadSpec {
     /// For flows: calls that must be made as often as without faults, such as "payments" or "payments POST /charges".
     #[serde(default)]
     pub promises: Vec<String>,
+    /// For flows: the names of the steps that stand for calls from outside. Each must take effect once, however often it comes.
+    #[serde(default)]
+    pub callbacks: Vec<String>,
     /// For flows: reads, tables and columns that are not compared, as a finding names them, such as "GET /audit-log".
     #[serde(default)]
     pub ignore: Vec<String>,

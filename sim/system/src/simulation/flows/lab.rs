@@ -6,25 +6,32 @@ use crate::driver::{Driver, Halt, Host};
 use crate::simulation::context::Context;
 use crate::system::Load;
 use check::history::Outcome;
+use flate2::Compression;
+use flate2::bufread::{DeflateDecoder, DeflateEncoder};
+use rt::net::TcpStream;
 use rt::time::timeout;
 use seedstorm::plan::WorldKnobs;
 use seedstorm::plan::shortcuts::KEPT_DISKS;
 use seedstorm::stage::Memo;
 use seedstorm_protocols::trace::{Event, Trace};
-use seedstorm_trials::{Aim, Asset, Dumped, Fault, Lab, Request, Whereabouts, fingerprint};
+use seedstorm_trials::{Aim, Asset, Call, Dumped, Fault, Lab, Request, Whereabouts, fingerprint};
 use seedstorm_workloads::flows::{Reply, Step, Walk};
-use seedstorm_workloads::journal::{Call, Journal};
+use seedstorm_workloads::journal::{self, Journal};
 use seedstorm_workloads::{Run, Workload};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
+use std::io::Read;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 /// A request may be held, and then wait for a lock or for a server that is away.
 const PATIENCE: Duration = Duration::from_secs(40);
+const SILENCE: Duration = Duration::from_millis(100);
+const LONGEST_REPLY: usize = 64 << 10;
 /// A machine that starts is waited for so long, since it may need one that comes later.
 const HEAD_START: Duration = Duration::from_secs(8);
 
@@ -78,6 +85,19 @@ impl Lab for SimulatedLab<'_> {
         &self.machines
     }
 
+    fn callbacks(&self) -> &[String] {
+        &self.load.spec.callbacks
+    }
+
+    fn second_account(&self) -> Vec<(String, String)> {
+        let (env, outputs) = (self.load.spec.variables(), &self.context.notes().outputs);
+        let value = |name: &str| env.get(name).map(|it| outputs.fill(it));
+        ["USERNAME", "PASSWORD"]
+            .into_iter()
+            .filter_map(|it| value(it).zip(value(&format!("{it}_2"))))
+            .collect()
+    }
+
     fn hide(&self, text: &str) -> String {
         self.context.notes().outputs.secrets(&self.context.system).hide(text)
     }
@@ -111,14 +131,20 @@ impl Lab for SimulatedLab<'_> {
     }
 
     fn recall<T: DeserializeOwned>(&self, scene: &impl Serialize) -> Option<T> {
-        serde_json::from_slice(&Memo::shared()?.get(fingerprint(&(self.moment.get()?, scene)))?).ok()
+        let packed = Memo::shared()?.get(fingerprint(&(self.moment.get()?, scene)))?;
+        let mut bytes = Vec::new();
+        DeflateDecoder::new(&packed[..]).read_to_end(&mut bytes).ok()?;
+        serde_json::from_slice(&bytes).ok()
     }
 
+    /// Pages and statements repeat each other, so that they take about a tenth when they are compressed.
     fn note(&self, scene: &impl Serialize, seen: &impl Serialize) {
+        let mut packed = Vec::new();
         if let Some((memo, moment)) = Memo::shared().zip(self.moment.get())
             && let Ok(bytes) = serde_json::to_vec(seen)
+            && DeflateEncoder::new(&bytes[..], Compression::fast()).read_to_end(&mut packed).is_ok()
         {
-            memo.put(fingerprint(&(moment, scene)), &bytes);
+            memo.put(fingerprint(&(moment, scene)), &packed);
         }
     }
 
@@ -128,7 +154,8 @@ impl Lab for SimulatedLab<'_> {
         let (is_rival, edit) = (request.is_rival, request.edit());
         walk.values_for(&step)?;
         let send = async move {
-            let call = Call { f: step.name.clone(), key: Value::Null, value: Value::Null, node: None };
+            let call =
+                journal::Call { f: step.name.clone(), key: Value::Null, value: Value::Null, node: None };
             let id = history.invoke(1 + u32::from(is_rival), call);
             let reply = run.visitor(is_rival.into(), patience)?.take(&step, &mut own, &edit).await;
             let outcome = match reply.as_ref().map(|it| (&it.failure, it.status)) {
@@ -161,6 +188,36 @@ impl Lab for SimulatedLab<'_> {
 
     fn release(&self) {
         self.context.shared.wiretap.lock().release(self.context.stage.world());
+    }
+
+    fn mute(&self, machines: Option<&[usize]>) {
+        let machines = machines.map_or_else(|| self.own_machines(false), <[usize]>::to_vec);
+        self.context.shared.wiretap.lock().mute(self.context.stage.world(), machines);
+    }
+
+    fn callback(&self) -> Option<Call> {
+        self.context.shared.wiretap.lock().calls.get(&None).cloned()
+    }
+
+    fn calls_out(&self) -> Vec<Call> {
+        let tap = self.context.shared.wiretap.lock();
+        tap.calls.iter().filter(|(key, _)| key.is_some()).map(|(_, call)| call.clone()).collect()
+    }
+
+    async fn call(&self, Call { machines: [from, to], port, bytes }: Call) -> Vec<u8> {
+        let host = self.context.system.machines[to].host;
+        let call = async move {
+            let (mut stream, mut reply) = (TcpStream::connect((host, port)).await?, Vec::new());
+            stream.write_all(&bytes).await?;
+            // A reply has ended when nothing more of it comes.
+            while reply.len() < LONGEST_REPLY
+                && let Ok(Ok(1..)) =
+                    timeout(if reply.is_empty() { PATIENCE } else { SILENCE }, stream.read_buf(&mut reply))
+                        .await
+            {}
+            std::io::Result::Ok(reply)
+        };
+        self.context.on(self.context.machine(from), call).await.and_then(Result::ok).unwrap_or_default()
     }
 
     fn reseed(&self, salt: u64) {

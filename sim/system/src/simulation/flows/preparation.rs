@@ -10,6 +10,7 @@ use crate::simulation::wiretap;
 use crate::system::Load;
 use futures::{FutureExt, StreamExt};
 use rt::time::{Instant, sleep, sleep_until};
+use seedstorm::plan::TrialKind;
 use seedstorm::plan::model::Action;
 use seedstorm::plan::shortcuts::AIMS;
 use seedstorm_trials::{
@@ -85,6 +86,13 @@ impl Context {
         let lab = SimulatedLab { context: self, load, workload, run, machines, stores, moment };
         if lab.steps().is_empty() {
             return Ok((lab, Rehearsal::default()));
+        }
+        if let Some(name) =
+            load.spec.callbacks.iter().find(|name| lab.steps().iter().all(|it| it.name != **name))
+        {
+            return Err(mistake(format!(
+                "`callbacks` names {name:?}, which is no step. `seedstorm test --dry-run` shows their names"
+            )));
         }
         let is_aside = self.listener.is_none() && self.notes().troubles() == 0;
         lab.mark_the_moment(&());
@@ -229,6 +237,7 @@ impl SimulatedLab<'_> {
                         is_confirmed: stage.skips_control(),
                         is_thorough: thorough,
                         aims: knob.map(|it| CHOICES_OF_AIMS[it as usize - 1]).unwrap_or_default(),
+                        has_outages: self.context.system.faults.allows_trial(TrialKind::Outage),
                         is_scouting: stage.scouts(),
                     };
                     let setting = Setting { step: number, now_ms: self.date_ms(), ..setting };

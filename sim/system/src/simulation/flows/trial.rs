@@ -4,7 +4,9 @@ use super::lab::SimulatedLab;
 use crate::driver::{Driver, Found, Halt};
 use seedstorm::plan::shortcuts::AIMS;
 use seedstorm::scenario::Suspicion;
-use seedstorm_trials::{Ending, Finding, Lab, Setting, Trial, TrialSpec, checker, fingerprint};
+use seedstorm_trials::{
+    Ending, Finding, Lab, Setting, Trial, TrialSpec, Users, checker, fingerprint, may_find_nothing,
+};
 use seedstorm_workloads::flows::Walk;
 use std::path::Path;
 
@@ -20,10 +22,23 @@ impl SimulatedLab<'_> {
 
     /// Only the run that confirms a finding knows all of it, so only that asks whether `[[known]]` sets it aside.
     fn suspect(&self, finding: Finding) {
-        let (at, harm, found) = (finding.at.clone(), finding.harm, self.found(finding));
-        let (cause, checker) = (fingerprint(&(&found.signature, harm)), found.signature.checker.clone());
+        let (at, harm, log, found) =
+            (finding.at.clone(), finding.harm, finding.log.clone(), self.found(finding));
+        let checker = found.signature.checker.clone();
+        let cause =
+            log.map_or_else(|| fingerprint(&(&found.signature, harm)), |it| fingerprint(&(&checker, it)));
         let words = self.hide(found.evidence.lines().next().unwrap_or_default());
         self.context.shared.tally.lock().suspicions.push(Suspicion { at, cause, harm, checker, words });
+    }
+
+    fn keep_a_recording(&self, trial: &Trial<'_, Self>, step: usize, spec: &TrialSpec) -> Result<(), Halt> {
+        let Some(directory) = std::env::var_os(RECORDINGS) else { return Ok(()) };
+        let rival = spec.other.map(|it| format!("-{it}")).unwrap_or_default();
+        let (file, text) = (format!("{step}-{:?}{rival}.json", spec.kind), self.hide(&trial.recording()));
+        #[allow(clippy::disallowed_methods, reason = "it is a file of the host, and none of the run")]
+        rt::sim::outside(|| std::fs::write(Path::new(&directory).join(file), text)).map_err(|error| {
+            Halt::Inconclusive(format!("{RECORDINGS} names no directory that can be written to: {error}"))
+        })
     }
 
     /// The user has `walk` after the steps `before`. False if there was nothing to try.
@@ -33,43 +48,41 @@ impl SimulatedLab<'_> {
         spec: &TrialSpec,
         (walk, before): (Walk, &[usize]),
     ) -> Result<bool, Halt> {
-        setting.take_stock(self).await;
-        let (context, driver, name) =
-            (self.context, Driver::new(self.context), setting.rehearsal.name(setting.step));
-        let plan = context.stage.plan();
-        match plan.has(&AIMS) {
+        let (context, driver, plan) = (self.context, Driver::new(self.context), self.context.stage.plan());
+        let mark = |it: &Setting| match plan.has(&AIMS) {
             true => self.mark_the_moment(&(
                 before,
-                setting.step,
+                it.step,
+                it.is_patient,
                 plan.past().map(|it| it.branch_ms),
-                &setting.before,
+                &it.before,
             )),
             false => self.moment.set(None),
-        }
-        let mut trial = Trial::new(self, &setting, spec, walk.clone());
+        };
+        let mut users = Users::from(walk.clone());
+        let early = setting.set_the_stage((self, spec), &mut users, mark).await;
+        let (mut trial, name) =
+            (Trial::new(self, &setting, spec, users), setting.rehearsal.name(setting.step));
         let weigh = |finding: Finding| match finding.fails {
             true if spec.is_scouting => (self.suspect(finding), false).1,
             true => driver.unless_known(driver.violation(self.found(finding))).is_err(),
             false => (driver.warn(self.found(finding)), false).1,
         };
-        let ending = trial.hold(before, weigh).await;
+        let ending = match early {
+            Some(ending) => Ok(ending),
+            None => trial.hold(before, weigh).await,
+        };
         let (masks, omissions) = trial.limits();
-        context.notes().count(checker(spec.kind), trial.tried as u64, 0);
-        let judged = trial.tried.saturating_sub(usize::from(matches!(ending, Ok(Ending::Unchecked(_)))));
+        context.notes().count(checker(spec.kind), trial.tried() as u64, 0);
+        let judged = trial.tried().saturating_sub(usize::from(matches!(ending, Ok(Ending::Unchecked(_)))));
         context.shared.tally.lock().aims = [judged as u64, trial.aims() as u64];
         context.shared.tally.lock().masks.extend(masks);
+        trial.events().for_each(|it| *context.shared.tally.lock().points.entry(it).or_default() += 1);
         omissions.into_iter().for_each(|clause| context.omit(clause));
-        if let Some(directory) = std::env::var_os(RECORDINGS) {
-            let rival = spec.other.map(|it| format!("-{it}")).unwrap_or_default();
-            let (file, text) =
-                (format!("{}-{:?}{rival}.json", setting.step, spec.kind), self.hide(&trial.recording()));
-            #[allow(clippy::disallowed_methods, reason = "it is a file of the host, and none of the run")]
-            rt::sim::outside(|| std::fs::write(Path::new(&directory).join(file), text)).map_err(|error| {
-                Halt::Inconclusive(format!("{RECORDINGS} names no directory that can be written to: {error}"))
-            })?;
-        }
+        self.keep_a_recording(&trial, setting.step, spec)?;
         let omission = match ending? {
             Ending::Passed(1..) => return Ok(true),
+            Ending::Passed(0) if may_find_nothing(spec.kind) => return Ok(false),
             Ending::Passed(0) if spec.other.is_some() => {
                 "a race was left out, because its later step does not work so early".into()
             }

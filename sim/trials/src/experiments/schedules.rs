@@ -1,0 +1,49 @@
+//! What runs by the clock shows itself when the clocks leap.
+
+use crate::jobs::echoing;
+use crate::lab::Lab;
+use crate::player::{A_DAY, TICKS};
+use crate::rehearsal::{Rehearsal, Schedules, bare};
+use rt::time::sleep;
+use seedstorm_protocols::trace::Event;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// For a tick to say what it is about.
+const REST: Duration = Duration::from_millis(1500);
+
+fn names(events: &[Event]) -> BTreeSet<String> {
+    events.iter().flat_map(|it| it.statement.reads.iter().chain(&it.statement.writes)).cloned().collect()
+}
+
+/// At the end of the visit.
+pub(super) async fn find(lab: &impl Lab, all: &Rehearsal) -> Schedules {
+    let heard_after = async |leaps: &[Duration]| {
+        for leap in leaps {
+            lab.let_pass(*leap);
+            sleep(REST).await;
+        }
+        lab.with_trace(|trace| trace.take())
+    };
+    let listen = async {
+        lab.with_trace(|trace| trace.take());
+        let (hourly, daily) = (heard_after(&TICKS).await, heard_after(&[A_DAY]).await);
+        let changes = all.parts.iter().flat_map(|it| all.data_changes(it));
+        let data = BTreeSet::from_iter(changes.map(|(asset, _)| bare(asset.name())));
+        // A poller's statements are the same whether or not they find anything.
+        let changes_data = |it: &Event| {
+            all.is_news(it)
+                && (it.is_external || it.statement.writes.iter().any(|it| data.contains(bare(it))))
+        };
+        let names_data =
+            |it: &Event| names(std::slice::from_ref(it)).iter().any(|it| data.contains(bare(it)));
+        let (often, seldom) = (names(&hourly), names(&daily));
+        Schedules {
+            change_data: hourly.iter().chain(&daily).any(changes_data),
+            are_daily: seldom.difference(&often).any(|it| data.contains(bare(it))),
+            echoing: echoing(hourly.iter().chain(&daily).filter(|it| all.is_news(it) && names_data(it))),
+            named: &often | &seldom,
+        }
+    };
+    lab.fork(Box::pin(listen)).await.ok().flatten().unwrap_or_default()
+}

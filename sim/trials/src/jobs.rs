@@ -1,0 +1,119 @@
+//! What the rehearsal has heard of the work that follows a request. Pure.
+
+use crate::rehearsal::{Rehearsal, bare};
+use seedstorm_protocols::trace::{Act, Event, Peer};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Whether a step has jobs.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Jobs {
+    #[default]
+    None,
+    /// A poller or a schedule looks at what it changes.
+    Possible,
+    Heard,
+}
+
+/// Whether nobody calls a machine in these `events`, so that no request waits for it.
+pub(crate) fn is_a_worker(machine: usize, events: &[Event], fronts: &BTreeSet<usize>) -> bool {
+    let calls_it =
+        |it: &Event| matches!(it.peer, Peer::Server(called, _) if called == machine && it.actor != machine);
+    !fronts.contains(&machine) && !events.iter().any(calls_it)
+}
+
+/// The machines that send a statement which one with a lower index sends too.
+pub(crate) fn echoing<'e>(events: impl IntoIterator<Item = &'e Event>) -> BTreeSet<usize> {
+    let mut actors = BTreeMap::<_, BTreeSet<_>>::new();
+    for event in events.into_iter().filter(|it| it.act == Act::Send && !it.statement.is_opaque) {
+        actors.entry(event.shape()).or_default().insert(event.actor);
+    }
+    actors.into_values().flat_map(|it| it.into_iter().skip(1)).collect()
+}
+
+impl Rehearsal {
+    /// What has had an effect from a step up to the next that is no read, and was not part of a request.
+    fn tail(&self, step: usize) -> Vec<&Event> {
+        let own = BTreeSet::from_iter(self.data_changes(&self.parts[step]).map(|(it, _)| bare(it.name())));
+        let reads = self.parts[step + 1..].iter().take_while(|it| it.is_safe);
+        // A read that waits for a job hears it too.
+        let during = reads.clone().flat_map(|part| {
+            part.own.iter().filter(|it| {
+                !self.fronts.contains(&it.actor)
+                    || it.statement.writes.iter().any(|it| own.contains(bare(it)))
+            })
+        });
+        let first = &self.parts[step];
+        let early = first.own.iter().filter(|it| is_a_worker(it.actor, &first.own, &self.fronts));
+        let has_an_effect = |it: &&Event| {
+            self.is_news(it)
+                && (matches!(it.act, Act::Receive | Act::Callback)
+                    || !self.tables_written(it).is_empty()
+                    || it.statement.is_opaque
+                    || self.is_in_a_journal(it))
+        };
+        early
+            .chain(&first.late)
+            .chain(during)
+            .chain(reads.flat_map(|it| &it.late))
+            .filter(has_an_effect)
+            .collect()
+    }
+
+    pub(crate) fn jobs_of(&self, step: usize) -> Jobs {
+        let part = &self.parts[step];
+        let is_looked_at =
+            self.data_changes(part).any(|(it, _)| self.schedules.named.contains(bare(it.name())));
+        match () {
+            // What a read that waits has seen change is the job of an earlier step.
+            () if part.is_safe && !part.redirects() && part.late_changes.is_empty() => Jobs::None,
+            () if !self.tail(step).is_empty() || is_looked_at && self.schedules.change_data => Jobs::Heard,
+            () if is_looked_at => Jobs::Possible,
+            () => Jobs::None,
+        }
+    }
+
+    /// Whether an external machine may call back after a step. That may take longer than the visit waits.
+    pub(crate) fn may_be_called_back(&self, step: usize) -> Jobs {
+        let tail = self.tail(step);
+        let calls_out = self.parts[step].own.iter().chain(tail.iter().copied()).any(|it| it.is_external);
+        match () {
+            () if self.jobs_of(step) != Jobs::None && tail.iter().any(|it| it.act == Act::Callback) => {
+                Jobs::Heard
+            }
+            () if calls_out
+                && (self.schedules.change_data || self.events().any(|it| it.act == Act::Callback)) =>
+            {
+                Jobs::Possible
+            }
+            () => Jobs::None,
+        }
+    }
+
+    /// The replicas that have done for a step, or on a schedule, what another has done too. That may be a race, which
+    /// no reference run must have, so they wait for the other.
+    pub(crate) fn echoing_replicas(&self, step: usize, with_schedules: bool) -> Vec<usize> {
+        let tail = if step < self.parts.len() { self.tail(step) } else { Vec::new() };
+        let ticking = self.schedules.echoing.iter().filter(|_| with_schedules).copied();
+        BTreeSet::from_iter(echoing(tail).into_iter().chain(ticking)).into_iter().collect()
+    }
+
+    /// The later steps that can be sent right after a step, and touch what its jobs do.
+    pub(crate) fn rivals_of_its_jobs(&self, step: usize) -> Vec<usize> {
+        let (tail, part) = (self.tail(step), &self.parts[step]);
+        let named = tail.iter().flat_map(|it| &it.statement.writes).map(|it| bare(it));
+        let tables = BTreeSet::from_iter(named.chain(self.data_changes(part).map(|(it, _)| bare(it.name()))));
+        let is_given = |name: &usize| self.parts[..=step].iter().any(|it| it.gives.contains(name));
+        let is_a_rival = |other: &usize| {
+            let other_part = &self.parts[*other];
+            self.writes(*other)
+                && !other_part.is_safe
+                && other_part.needs.iter().all(is_given)
+                && (tables.is_empty()
+                    || self.data_changes(other_part).any(|(it, _)| tables.contains(bare(it.name()))))
+        };
+        let mut all = Vec::from_iter((step + 1..self.parts.len()).filter(is_a_rival));
+        all.sort_by_key(|it| !self.parts[*it].needs.iter().any(|name| part.gives.contains(name)));
+        all
+    }
+}

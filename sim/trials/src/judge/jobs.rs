@@ -1,0 +1,216 @@
+//! An acknowledged step must end as if it were done once, whatever happens to its jobs. No user retries it, and "not done"
+//! is not allowed. But an application may say that a job has failed, or that it has taken several attempts.
+
+use super::references::Lesson;
+use super::{Alarm, Asked, Damage, Flaw, Judge, Seen, is_shown, is_stored, overlaps};
+use crate::lab::Asset;
+use crate::rehearsal::{Touch, bare};
+use crate::scene::{Depth, Fault, Order, Request, Scene, Variation};
+use crate::state::{Change, is_empty_value};
+use seedstorm_protocols::pattern::MASK;
+use std::collections::BTreeSet;
+
+/// A count of attempts is higher by so many at most.
+const MOST_RETRIES: u64 = 3;
+
+/// The two values of a column. A row may lack it.
+fn values<'c>(change: &'c Change, column: &str) -> [Option<&'c str>; 2] {
+    [&change.got, &change.wanted].map(|row| row.as_ref()?.get(column).map(String::as_str))
+}
+
+fn is_a_word(value: &str) -> bool {
+    value == "true" || value.starts_with('"') && value != MASK && value.contains(char::is_alphabetic)
+}
+
+/// How the end of a scene compares with other moments in the life of its job.
+struct Course {
+    /// What a reference run changes.
+    usual: Vec<Change>,
+    /// The differences from the moment of the fault, and from the step alone.
+    since_the_fault: Vec<Change>,
+    from_the_step: Vec<Change>,
+    /// The values in the step's reply.
+    replied: BTreeSet<String>,
+}
+
+impl Course {
+    fn added(&self, change: &Change) -> impl Iterator<Item = &Change> {
+        self.usual.iter().filter(move |it| it.place == change.place && it.wanted.is_none())
+    }
+
+    /// Whether a column has a word that the application has come up with after the fault.
+    fn has_a_new_word(&self, change: &Change, column: &String) -> bool {
+        let is_new_to = |others: &Vec<Change>| {
+            let mut own = others.iter().filter(|it| (&it.place, &it.got) == (&change.place, &change.got));
+            own.any(|it| it.wanted.is_none() || it.columns().contains(column))
+        };
+        values(change, column)[0]
+            .is_some_and(|it| is_a_word(it) && !self.replied.contains(it.trim_matches('"')))
+            && [&self.since_the_fault, &self.from_the_step].into_iter().all(is_new_to)
+    }
+
+    /// Whether a row is one more, and unlike those that the job adds: a message about the failure, say.
+    fn is_a_new_row(&self, change: &Change) -> bool {
+        let is_unusual =
+            |column: &String| self.added(change).all(|it| values(it, column)[0] != values(change, column)[0]);
+        let mut columns = change.got.iter().filter(|_| change.wanted.is_none()).flat_map(|it| it.keys());
+        columns.any(|it| is_unusual(it) && self.has_a_new_word(change, it))
+    }
+}
+
+impl<'a> Judge<'a> {
+    pub(crate) fn judge_as_done_once(&mut self, scene: &Scene) -> Asked<Option<Alarm>> {
+        let scene = scene.at(Depth::Shown);
+        let seen = self.see(&scene)?;
+        let is_acknowledged = scene.requests.iter().zip(&seen.answers).any(|(it, answer)| {
+            it.step == self.setting.step
+                && answer.is_success
+                && (scene.is_a_race() || std::ptr::eq(answer, &seen.answers[0]))
+        });
+        if !is_acknowledged || scene.aim.is_some() && seen.caught.is_none() {
+            return Ok(None);
+        } else if let Some(flaw) = self.stuck(&scene, &seen)? {
+            return Ok(Some(Alarm::new(&scene, flaw)));
+        }
+        let orders = self.orders_of_jobs(&scene, seen)?;
+        let mut damage = self.damage(seen, (&orders, Depth::Shown), &is_shown)?;
+        let mut words = "leaves what no order of the step and its jobs does";
+        if !damage.changes.is_empty()
+            && matches!(scene.fault, Some(Fault::Hold | Fault::Repeat | Fault::Overlap))
+        {
+            words = "takes effect twice";
+        } else if !damage.changes.is_empty() {
+            let course = self.course_of(&scene, &damage)?;
+            let has_a_trace = self.leave_out_the_traces(&course, &damage);
+            damage =
+                self.nearest(seen, (&orders, Depth::Shown), &|it| is_shown(it) && !course.is_a_new_row(it))?;
+            let has_a_new_state =
+                |it: &Change| it.columns().into_iter().any(|column| course.has_a_new_word(it, column));
+            let has_gone_on =
+                |it: &Change| course.since_the_fault.iter().any(|own| overlaps(own, it) && own.got == it.got);
+            let is_unfinished = scene.aim.is_some() && !damage.changes.iter().any(has_gone_on);
+            if damage.changes.iter().any(has_a_new_state)
+                || has_a_trace && is_unfinished && !damage.changes.is_empty()
+            {
+                return Ok(Some(Alarm { scene, flaw: Flaw::FailedJob, damage }));
+            } else if scene.requests.len() == 1 {
+                words = if is_unfinished {
+                    "is acknowledged, and never finished"
+                } else {
+                    "is acknowledged, and not done exactly once"
+                };
+            }
+        }
+        if damage.changes.is_empty() {
+            return self.hidden_work(scene, &orders);
+        }
+        self.confirm(Alarm { scene, flaw: Flaw::NotOnce(words), damage }, &orders)
+    }
+
+    /// A job may come before a later request or after it, and that request may be refused.
+    fn orders_of_jobs(&self, scene: &Scene, seen: Seen<'_>) -> Asked<Vec<Order>> {
+        let own = Vec::from_iter(scene.requests.iter().filter(|it| !it.is_a_repetition).cloned());
+        let ([first, later], Some(Fault::Stall)) = (&own[..], scene.fault) else { return Ok(vec![own]) };
+        let at_once = Request { leaps: 0, ..later.clone() };
+        let mut all = vec![own.clone(), vec![first.clone(), Request { overtakes: true, ..at_once.clone() }]];
+        let turned = vec![at_once, first.clone()];
+        if first.step != later.step
+            && self.reference(&turned, Depth::Shown)?.answers.iter().all(|it| it.is_success)
+        {
+            all.push(turned);
+        }
+        if !seen.answers[1].is_like(&self.reference(&own, Depth::Shown)?.answers[1]) {
+            all.push(vec![first.clone()]);
+        }
+        Ok(all)
+    }
+
+    fn course_of(&self, scene: &Scene, damage: &Damage) -> Asked<Course> {
+        let (seen, alone) = (self.see(scene)?, self.reference(&scene.requests[..1], Depth::Shown)?);
+        let between = |one, other| {
+            Ok(self.difference(one, other, Depth::Shown)?.into_iter().filter(is_shown).collect())
+        };
+        let frozen = Scene { fault: Some(Fault::Stall), ..scene.varied(Variation::Frozen) };
+        Ok(Course {
+            usual: between(self.reference(&damage.order, Depth::Shown)?, self.reference(&[], Depth::Shown)?)?,
+            since_the_fault: if scene.aim.is_some() {
+                between(seen, self.see(&frozen)?)?
+            } else {
+                Vec::new()
+            },
+            from_the_step: between(seen, alone)?,
+            replied: seen
+                .answers
+                .iter()
+                .flat_map(|it| &it.cells)
+                .map(|it| it.1.trim_matches('"').to_owned())
+                .collect(),
+        })
+    }
+
+    /// Masks a word in a column that is usually empty, as the last error is, and a count of attempts in the record of the
+    /// job. True if the application has said anything about the fault.
+    fn leave_out_the_traces(&mut self, course: &Course, damage: &Damage) -> bool {
+        let (rehearsal, mut has_a_trace) = (self.rehearsal(), false);
+        let part = &rehearsal.parts[self.setting.step];
+        let is_the_queue = |(asset, touch): &(Asset, Touch)| {
+            *touch == Touch::Added
+                && (matches!(asset, Asset::Keys(..))
+                    || rehearsal.schedules.named.contains(bare(asset.name())))
+        };
+        let has_a_record = part.changes.iter().any(is_the_queue);
+        for change in &damage.changes {
+            let is_its_own = course.added(change).any(|it| it.got == change.wanted)
+                || rehearsal
+                    .read_of(change)
+                    .is_some_and(|it| rehearsal.parts[it].needs.iter().any(|it| part.gives.contains(it)));
+            for column in change.columns() {
+                let own = values(change, column);
+                let is_a_remark = own[1].is_none_or(is_empty_value) && course.has_a_new_word(change, column);
+                let numbers = own.map(|it| it.and_then(|it| it.parse::<u64>().ok()));
+                let counts = matches!(numbers, [Some(got), Some(usual @ ..=1)] if (usual + 1..=usual + MOST_RETRIES).contains(&got));
+                if is_a_remark || counts && has_a_record && is_its_own {
+                    self.learn(Depth::Shown, Lesson::Retried(change.place.clone(), column.clone()));
+                    self.memory.omissions.insert(format!(
+                        "`{}` is unchecked in {} {column}, which seems to tell of the attempts of its job",
+                        part.name, change.place.1
+                    ));
+                }
+                has_a_trace |= is_a_remark;
+            }
+            has_a_trace |= course.is_a_new_row(change);
+        }
+        has_a_trace
+    }
+
+    /// A warning if the step has made more or fewer rows or calls than usual. The rest of the stores is the queue's business.
+    fn hidden_work(&mut self, scene: Scene, orders: &[Order]) -> Asked<Option<Alarm>> {
+        let (rehearsal, seen) = (self.rehearsal(), self.see(&scene)?);
+        let usual = self.difference(
+            self.reference(&orders[0], Depth::Shown)?,
+            self.reference(&[], Depth::Shown)?,
+            Depth::Shown,
+        )?;
+        let changed =
+            rehearsal.parts.iter().flat_map(|it| rehearsal.data_changes(it)).map(|(asset, _)| asset);
+        let keys = BTreeSet::from_iter(
+            changed
+                .filter(|it| matches!(it, Asset::Keys(..)))
+                .map(|it| self.setting.machines[it.machine()].as_str()),
+        );
+        let is_work = |it: &Change| {
+            let is_in_keys = it.place.1.split_once(": ").is_some_and(|it| keys.contains(it.0));
+            is_stored(it)
+                && !is_in_keys
+                && it.got.is_some() != it.wanted.is_some()
+                && usual.iter().any(|own| own.place == it.place && own.wanted.is_none())
+        };
+        if self.nearest(seen, (orders, Depth::Shown), &is_work)?.changes.is_empty() {
+            return Ok(None);
+        }
+        let damage = self.damage(seen, (orders, Depth::Shown), &is_work)?;
+        let mut alarm = Alarm { scene, flaw: Flaw::OnlyStored, damage };
+        alarm.damage.changes = self.without_leftovers(&alarm)?;
+        Ok(Some(alarm).filter(|it| !it.damage.changes.is_empty()))
+    }
+}

@@ -1,0 +1,78 @@
+//! A call from outside comes twice, late, or before the reply that it belongs to. It is either heard from an external
+//! machine, or a step that the file names.
+
+use super::{Aimed, Kind, OF_JOBS, Turn};
+use crate::jobs::Jobs;
+use crate::judge::{Alarm, Asked, Flaw, Judge};
+use crate::observation::Observation;
+use crate::scene::{Depth, Fault, Request, Scene};
+use crate::spec::TrialSpec;
+use crate::subjects::Subject;
+use seedstorm_protocols::trace::Act;
+
+/// Of one step.
+const MOST_CALLBACKS: usize = 3;
+
+pub(super) const KIND: Kind = Kind {
+    checker: "idempotence",
+    turns,
+    is_likely: |step, _| step.is_a_callback || step.callbacks == Jobs::Heard,
+    scenes,
+    judge,
+    ..OF_JOBS
+};
+
+fn turns(step: &Subject) -> Vec<Turn<'_>> {
+    let rivals = [None].into_iter().chain(step.followers.iter().filter(|_| step.is_a_callback).map(Some));
+    rivals.enumerate().filter(|_| step.is_a_callback || step.callbacks != Jobs::None).collect()
+}
+
+fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
+    let own = judge.setting.own();
+    if judge.rehearsal().parts[own.step].is_a_callback {
+        return of_a_step(judge, spec);
+    }
+    let (tail, mut all) = (judge.tail()?, Vec::new());
+    let (events, holds) = (&tail.seen.events, tail.places_for(Fault::Overlap));
+    for place in tail.callbacks().take(MOST_CALLBACKS) {
+        let handler = holds.iter().copied().filter(|it| *it > place).take(2);
+        // To hold what follows a call is to hold its reply.
+        let call = events[..place].iter().rposition(|it| it.is_external && it.act == Act::Send);
+        let next = call.and_then(|call| {
+            (call + 1..place).find(|it| events[*it].actor == events[call].actor && events[*it].statement.does_work)
+        });
+        let faults = [Fault::LostReply, Fault::Repeat, Fault::Stall].map(|it| (it, place)).into_iter();
+        let faults = faults.chain(handler.map(|it| (Fault::Overlap, it))).chain(next.map(|it| (Fault::Delay, it)));
+        all.extend(faults.filter_map(|(fault, place)| tail.aimed(own.clone(), fault, place)));
+    }
+    Ok(all)
+}
+
+fn of_a_step(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
+    let own = judge.setting.own();
+    let again = Request { is_a_repetition: true, is_rival: judge.setting.has_several_targets, ..own.clone() };
+    let requests = [own.clone()].into_iter().chain(spec.other.map(Request::from)).chain([again.clone()]).collect();
+    let scene = Scene { requests, fault: Some(Fault::Repeat), ..Scene::default() };
+    let mut all = vec![Aimed { at: "once more".into(), scene, is_likely: true }];
+    if spec.other.is_none() {
+        all.extend(judge.aimed(spec, (vec![own, again], Fault::Hold), |it| it.begins || it.commits)?);
+    }
+    Ok(all.into_iter().map(|it| Aimed { scene: Scene { is_once: true, ..it.scene }, ..it }).collect())
+}
+
+/// It fails only if the external machine is known to repeat its calls: it does when it has got no reply.
+fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
+    let Some(mut alarm) = judge.judge_as_done_once(scene)? else { return Ok(Vec::new()) };
+    if alarm.flaw.fails() && scene.aim.is_some() && matches!(scene.fault, Some(Fault::Repeat | Fault::Overlap)) {
+        let (tail, seen) = (judge.tail()?, judge.see(&alarm.scene)?);
+        let count = |seen: &Observation| seen.events.iter().filter(|it| it.act == Act::Callback).count();
+        let last = seen.events[..=seen.caught.unwrap_or_default()].iter().rfind(|it| it.act == Act::Callback);
+        let place = tail.callbacks().find(|it| last.is_some_and(|last| last.shape() == tail.seen.events[*it].shape()));
+        let is_repeated = match place.and_then(|it| tail.aimed(judge.setting.own(), Fault::LostReply, it)) {
+            Some(lost) => count(&*judge.see(&lost.scene.at(Depth::Shown))?) > count(&tail.seen),
+            None => false,
+        };
+        alarm.flaw = if is_repeated { alarm.flaw } else { Flaw::OnlyIfRepeated };
+    }
+    Ok(vec![alarm])
+}

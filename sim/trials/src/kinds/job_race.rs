@@ -1,0 +1,39 @@
+//! A job is held while a later step runs, or while its lease ends and other workers and ticks have their turn.
+
+use super::{Aimed, Kind, OF_JOBS, Turn};
+use crate::jobs::Jobs;
+use crate::judge::{Asked, Judge};
+use crate::scene::{Depth, Fault, Request, Scene};
+use crate::spec::TrialSpec;
+use crate::subjects::Subject;
+
+pub(super) const KIND: Kind = Kind { turns, scenes, ..OF_JOBS };
+
+/// The first round has the job with time and with the step again, and each further one gives it another rival.
+fn turns(step: &Subject) -> Vec<Turn<'_>> {
+    let rivals = [None].into_iter().chain(step.followers.iter().map(Some));
+    rivals.enumerate().filter(|_| step.jobs != Jobs::None && !step.is_login).collect()
+}
+
+fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
+    let (own, mut all) = (judge.setting.own(), Vec::new());
+    if judge.tail()?.places_for(Fault::Stall).is_empty() {
+        return Ok(all);
+    }
+    if spec.other.is_none() {
+        let scene = Scene { requests: vec![own.clone()], fault: Some(Fault::Stall), is_once: true, ..Scene::default() };
+        let has_replicas = !judge.rehearsal().echoing_replicas(own.step, true).is_empty();
+        all.extend(has_replicas.then(|| Aimed { at: "all replicas at once".into(), scene, is_likely: true }));
+        all.extend(judge.aimed_at_its_jobs(spec, Fault::Delay, None)?);
+        all.extend(judge.aimed_at_its_jobs(spec, Fault::Stall, None)?);
+    }
+    let rival = Request::from(spec.other.unwrap_or(own.step));
+    let answer = judge.reference(&[own, rival.clone()], Depth::Shown)?.answers[1].clone();
+    if answer.is_success {
+        judge.memory.sent += &answer.sent.concat();
+        let (remark, is_likely) = if spec.other.is_none() { (", while the step is sent again", false) } else { ("", true) };
+        let races = judge.aimed_at_its_jobs(spec, Fault::Stall, Some(&rival))?.into_iter();
+        all.extend(races.map(|it| Aimed { at: it.at + remark, is_likely: it.is_likely && is_likely, ..it }));
+    }
+    Ok(all)
+}

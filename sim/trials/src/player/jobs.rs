@@ -1,0 +1,174 @@
+//! Waiting for what follows a request. Leases and retries take minutes or hours, so the clocks leap, and they leap alike
+//! in every scene of a trial.
+
+use super::user::until;
+use super::{A_DAY, A_LITTLE_LATER, Player, Sent};
+use crate::lab::Lab;
+use crate::observation::Observation;
+use crate::scene::{Depth, Fault, Scene, Variation};
+use futures::future::join;
+use rt::time::sleep;
+use seedstorm_load::walk::Walk;
+use std::collections::VecDeque;
+use std::time::Duration;
+
+/// Past a schedule for each minute, for each five, and for each hour.
+pub(crate) const TICKS: [Duration; 3] =
+    [Duration::from_secs(70), Duration::from_secs(360), Duration::from_secs(3660)];
+/// A timer fires only once in a leap, and Celery looks for the jobs of a dead worker only each tenth time.
+const LEASES: [Duration; 12] = [Duration::from_secs(900); 12];
+/// If nothing new is heard so long after a leap, nothing was due.
+const GLIMPSE: Duration = Duration::from_millis(700);
+
+impl<L: Lab> Player<'_, L> {
+    pub(super) fn leaps(&self) -> VecDeque<Duration> {
+        let day = self.rehearsal.schedules.are_daily.then_some(A_DAY);
+        TICKS.into_iter().chain(day).chain(LEASES).chain(day).collect()
+    }
+
+    /// The replicas that wait for another in this scene.
+    fn waiting_replicas(&self, scene: &Scene) -> Vec<usize> {
+        match scene.fault {
+            Some(Fault::Stall | Fault::Delay) => Vec::new(),
+            _ => self.rehearsal.echoing_replicas(self.step, self.setting.is_patient),
+        }
+    }
+
+    pub(super) fn take_turns(&self, scene: &Scene) {
+        self.lab.mute(Some(&self.waiting_replicas(scene)));
+    }
+
+    /// The replicas that have waited do what is left for them.
+    pub(super) async fn end_the_turns(&self, scene: &Scene) {
+        self.lab.mute(Some(&[]));
+        if !self.waiting_replicas(scene).is_empty() {
+            self.settle(Depth::Stored).await;
+        }
+    }
+
+    /// Gives jobs their time. It ends early if the scene has something to do as soon as its aim is held.
+    async fn rest(&self, is_urgent: bool) {
+        rt::select! {
+            () = self.settle(Depth::Shown) => {}
+            () = until(|| is_urgent && self.lab.caught().is_some()) => {}
+        }
+    }
+
+    async fn leap(&self, scene: &Scene, (time, is_urgent): (Duration, bool), seen: &mut Observation) {
+        let (lab, first) = (self.lab, self.lab.with_trace(|trace| trace.events.len()));
+        seen.leaps.push(first);
+        self.take_turns(scene);
+        lab.let_pass(time);
+        sleep(GLIMPSE).await;
+        // What has been said after earlier leaps too is the housekeeping of a schedule.
+        let earlier = seen.leaps[..seen.leaps.len() - 1].last_chunk::<2>().copied();
+        let has_news = lab.with_trace(|trace| {
+            let is_routine = |shape: &str| {
+                earlier.is_some_and(|[one, other]| {
+                    [one..other, other..first]
+                        .into_iter()
+                        .all(|range| trace.events[range].iter().any(|it| it.shape() == shape))
+                })
+            };
+            trace.events[first..].iter().any(|it| self.rehearsal.is_news(it) && !is_routine(it.shape()))
+        });
+        if has_news {
+            self.rest(is_urgent).await;
+        }
+        self.end_the_turns(scene).await;
+    }
+
+    /// Each request has the values that the earlier ones have given.
+    pub(super) async fn send_and_await_jobs(
+        &self,
+        scene: &Scene,
+        walk: &Walk,
+        seen: &mut Observation,
+    ) -> Result<Vec<Sent>, L::Halt> {
+        let (lab, mut leaps, mut all) = (self.lab, self.leaps(), Vec::<Sent>::new());
+        let waits_for_a_hold = scene.fault == Some(Fault::Stall) && scene.aim.is_some();
+        if scene.requests.iter().any(|it| it.overtakes) {
+            lab.mute(None);
+        }
+        for request in &scene.requests {
+            let is_later = !all.is_empty();
+            if is_later && !request.overtakes {
+                self.rest(waits_for_a_hold).await;
+                let is_due =
+                    |count| if waits_for_a_hold { lab.caught().is_some() } else { count >= request.leaps };
+                while !is_due(seen.leaps.len())
+                    && let Some(time) = leaps.pop_front()
+                {
+                    self.leap(scene, (time, waits_for_a_hold), seen).await;
+                }
+            }
+            let walk = all.last().map_or(walk, |it| &it.1).clone();
+            all.push(match is_later && waits_for_a_hold {
+                // The job of this request has its chance too.
+                true => self.submit_during_a_hold(request, walk, (scene, A_LITTLE_LATER), seen).await,
+                false => self.submit(request, walk).await,
+            });
+        }
+        if scene.requests.iter().any(|it| it.overtakes) {
+            lab.mute(Some(&[]));
+            self.take_turns(scene);
+        }
+        self.await_jobs(scene, leaps, seen).await?;
+        Ok(all)
+    }
+
+    /// Makes the `leaps` that are left, and does to the aim what is still to be done.
+    pub(super) async fn await_jobs(
+        &self,
+        scene: &Scene,
+        mut leaps: VecDeque<Duration>,
+        seen: &mut Observation,
+    ) -> Result<(), L::Halt> {
+        let (lab, is_urgent) =
+            (self.lab, scene.fault == Some(Fault::Overlap) || scene.variation == Variation::Frozen);
+        let is_long = scene.fault == Some(Fault::Stall) && scene.requests.len() == 1;
+        let (mut is_open, mut leaps_to_hold) = (scene.aim.is_some(), if is_long { TICKS.len() } else { 0 });
+        self.rest(is_urgent).await;
+        loop {
+            self.end_the_turns(scene).await;
+            if is_open && lab.caught().is_some() {
+                if scene.variation == Variation::Frozen {
+                    return Ok(());
+                }
+                is_open = leaps_to_hold > 0 && !leaps.is_empty();
+                leaps_to_hold = leaps_to_hold.saturating_sub(1);
+                if !is_open {
+                    self.let_go_on(scene, seen).await?;
+                }
+            }
+            let Some(time) = leaps.pop_front() else { return Ok(()) };
+            self.leap(scene, (time, is_urgent && is_open), seen).await;
+        }
+    }
+
+    /// After the aim has been caught.
+    async fn let_go_on(&self, scene: &Scene, seen: &mut Observation) -> Result<(), L::Halt> {
+        let lab = self.lab;
+        let release = |seen: &mut Observation| {
+            seen.released_ns = Some(seen.released_ns).filter(|it| *it > 0).unwrap_or(lab.now_ns());
+            lab.release();
+        };
+        let call_back_again = async {
+            if let Some(call) = lab.callback() {
+                lab.call(call).await;
+            }
+        };
+        match scene.fault {
+            Some(Fault::Repeat) => call_back_again.await,
+            Some(Fault::Overlap) => {
+                join(call_back_again, async { (sleep(2 * super::QUIET).await, release(seen)) }).await;
+            }
+            Some(Fault::Stall) => release(seen),
+            _ => {}
+        }
+        if !self.start(Depth::Shown).await? {
+            self.settle(Depth::Shown).await;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,59 @@
+//! Leads the run to the state from which the scenes of a trial start.
+
+use crate::judge::Observations;
+use crate::kinds;
+use crate::lab::Lab;
+use crate::player::{Player, Users};
+use crate::scene::Request;
+use crate::setting::Setting;
+use crate::spec::TrialSpec;
+use crate::trial::{Ending, answer};
+
+impl Setting {
+    /// `mark` is called at each moment from which scenes are played. There is no trial if this gives an ending.
+    pub async fn set_the_stage(
+        &mut self,
+        (lab, spec): (&impl Lab, &TrialSpec),
+        users: &mut Users,
+        mark: impl Fn(&Setting),
+    ) -> Option<Ending> {
+        let kind = kinds::row(spec.kind)?;
+        lab.with_trace(|trace| trace.key_names.clone_from(&self.rehearsal.key_names));
+        self.is_patient = kind.is_patient;
+        if kind.has_two_users {
+            let Some(second) = &self.rehearsal.second_user else { return Some(Ending::Passed(0)) };
+            let requests =
+                Vec::from_iter(second.steps.iter().map(|it| self.rehearsal.of_the_second_user(*it)));
+            self.go_through(lab, &requests, users).await;
+        }
+        self.take_stock(lab).await;
+        mark(self);
+        let (plan, player) = (kind.prelude?, Player::new(lab, self, users.clone()));
+        let question = |seen: &Observations| plan(&mut spec.first_judge(self, seen)?);
+        let prelude = match answer(&player, &mut Observations::default(), question).await {
+            Ok(Some(prelude)) => prelude,
+            Ok(None) => return Some(Ending::Passed(0)),
+            Err(ending) => return Some(ending),
+        };
+        if !prelude.requests.is_empty() || !prelude.lost.is_empty() {
+            self.go_through(lab, &prelude.requests, users).await;
+            for asset in &prelude.lost {
+                lab.lose(asset).await;
+            }
+            self.take_stock(lab).await;
+            mark(self);
+        }
+        self.prelude = prelude;
+        None
+    }
+
+    async fn go_through(&self, lab: &impl Lab, requests: &[Request], users: &mut Users) {
+        *users = Player::new(lab, self, users.clone()).go_through(requests).await;
+    }
+
+    /// Reads the stores.
+    async fn take_stock(&mut self, lab: &impl Lab) {
+        lab.with_trace(|trace| trace.take());
+        self.before = Player::new(lab, self, Users::default()).stored().await;
+    }
+}

@@ -1,0 +1,62 @@
+//! The moment before the first scene of a trial. Plain data.
+
+use crate::lab::Asset;
+use crate::rehearsal::Rehearsal;
+use crate::scene::{Order, Request};
+use crate::state::State;
+use serde::{Deserialize, Serialize};
+
+/// What is known before the first scene of a trial.
+#[derive(Default, Serialize, Deserialize)]
+pub struct Setting {
+    /// What the visit does without faults.
+    pub rehearsal: Rehearsal,
+    /// The step that is on trial.
+    pub step: usize,
+    /// What the stores hold before it.
+    pub before: State,
+    /// The date of the simulation.
+    pub now_ms: u64,
+    /// The names of the machines.
+    pub machines: Vec<String>,
+    /// The workload has several machines.
+    pub has_several_targets: bool,
+    /// All of every store can be read.
+    pub are_stores_readable: bool,
+    /// The workload's key of this name.
+    pub promises: Vec<String>,
+    /// The workload's key of this name.
+    pub ignore: Vec<String>,
+    /// Every scene waits for hours, in which jobs are retried.
+    #[serde(default)]
+    pub is_patient: bool,
+    /// What has been done for the trial before that.
+    #[serde(default)]
+    pub prelude: Prelude,
+}
+
+/// The way to another starting state, for the reference runs too. It never edits a row.
+#[derive(Default, Serialize, Deserialize)]
+pub struct Prelude {
+    pub(crate) requests: Order,
+    /// Keys of a cache that are deleted, as if they had expired.
+    pub(crate) lost: Vec<Asset>,
+    /// What then stands for the step, and for its rival.
+    pub(crate) pair: Option<[Request; 2]>,
+    /// A sentence about it, for a finding.
+    pub(crate) words: String,
+}
+
+impl Setting {
+    /// The step as it is on trial.
+    pub(crate) fn own(&self) -> Request {
+        self.prelude.pair.as_ref().map_or(self.step.into(), |[own, _]| own.clone())
+    }
+}
+
+impl Rehearsal {
+    pub(crate) fn of_the_second_user(&self, step: usize) -> Request {
+        let replacements = self.second_user.iter().flat_map(|it| it.identity.clone()).collect();
+        Request { replacements, is_second: true, ..step.into() }
+    }
+}

@@ -1,0 +1,75 @@
+"""Draws a specimen with more actors than one user: a worker, a schedule, a provider, or a second user."""
+
+import json
+import random
+import shutil
+from pathlib import Path
+
+from draw import HERE, WORDS, Spec
+
+# Each with the checkers that may report it.
+JOBS = {
+    "job lost": {"atomicity", "lost-write"},
+    "job twice": {"atomicity", "serializability", "lost-write"},
+    "error swallowed": {"atomicity"},
+    "left running": {"atomicity", "lost-write"},
+    "stale job": {"serializability"},
+    "two schedulers": {"serializability"},
+    "callback twice": {"idempotence", "atomicity", "serializability"},
+    "typed callback": {"idempotence"},
+    "call without a key": {"lost-write"},
+}
+USERS = {it: {"serializability"} for it in ("one seat", "voucher", "last item", "overdraft")}
+USERS["stale cache"] = {"serializability", "lost-write"}
+BUGS = JOBS | USERS
+NAMED = "queue busy total orders users note once order rename paid overview sign_up log_in".split()
+REDIS = "redis-server --dir ${data} --protected-mode no --appendonly yes --appendfsync always"
+
+
+def draw(seed: int) -> Spec:
+    """Each pair of seeds has the next bug: the even one without it, and the odd one with it."""
+    plot, names = list(BUGS)[seed // 2 % len(BUGS)], random.Random(seed // 2).sample(WORDS, len(NAMED))
+    about = {"plot": plot, "bug": plot if seed % 2 else None, "store": "redis", "style": plot}
+    return about | {"names": dict(zip(NAMED, names, strict=True))}
+
+
+def visit(plot: str, name: dict[str, str]) -> str:
+    def step(action: str, body: Spec | None = None, path: str = "", more: str = "") -> str:
+        sent = f"body = '{json.dumps(body)}'\n" * (body is not None)
+        return f'[[flow.step]]\nname = "{action}"\npath = "/{name[action]}{path}"\n{sent}{more}\n'
+
+    if plot == "stale cache":
+        return "[[flow]]\n" + step("overview") + step("order", {"amount": 30}) + step("overview")
+    if plot in USERS:
+        account, ticket = {"mail": "ann@example.test", "password": "open-sesame"}, 'headers.x-ticket = "${ticket}"'
+        steps = [step("sign_up", account), step("log_in", account, more='extract.ticket = "/ticket"')]
+        steps += [step("rename", {}, more=ticket)] * (plot == "voucher")
+        steps += [step("order", {"amount": 10 if plot == "overdraft" else 1}, more=ticket)]
+        return "[[flow]]\n" + "".join(steps) + step("overview", more=ticket)
+    steps = [step("order", {"amount": 30}, more='extract.order = "/id"')]
+    steps += [step("rename", {"title": "final"}, "/${order}")] * (plot == "stale job")
+    steps += [step("paid", {"order": "${order}"})] * (plot == "typed callback")
+    return "[[flow]]\n" + "".join(steps) + step("overview")
+
+
+def system(plot: str) -> str:
+    def machine(name: str, more: str) -> str:
+        command = f"/usr/bin/python3 -S -B {'users' if plot in USERS else 'jobs'}.py {name}"
+        return f'[[machine]]\nname = "{name}"\ncommand = "exec {command}"\nafter = ["db"]\n{more}\n'
+
+    text = f'[[machine]]\nname = "db"\ncommand = "exec {REDIS}"\nready.tcp = 6379\n' + machine("api", "ready.tcp = 8080")
+    if plot == "two schedulers":
+        text += machine("scheduler", 'count = 2\nready.log = "started"')
+    elif plot in JOBS and plot != "typed callback":
+        text += machine("worker", 'ready.log = "started"')
+    if plot in ("callback twice", "call without a key"):
+        text += machine("provider", "external = true\nready.tcp = 8080")
+    text += '[workload]\nkind = "flows"\nprotocol = "http"\nmachines = "api"\nport = 8080\nscenario = "visit.toml"\n'
+    return text + {"typed callback": 'callbacks = ["paid"]\n', "call without a key": 'promises = ["provider"]\n'}.get(plot, "")
+
+
+def write(spec: Spec, directory: Path) -> None:
+    shutil.copytree(HERE / "theatre", directory, dirs_exist_ok=True)
+    (directory / "specimen.json").write_text(json.dumps(spec, indent=1))
+    (directory / "visit.toml").write_text(visit(spec["plot"], spec["names"]))
+    (directory / "seedstorm.toml").write_text(system(spec["plot"]))
