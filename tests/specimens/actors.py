@@ -18,6 +18,7 @@ JOBS = {
     "callback twice": {"idempotence", "atomicity", "serializability"},
     "typed callback": {"idempotence"},
     "call without a key": {"lost-write"},
+    "never recounted": {"atomicity"},
 }
 USERS = {it: {"serializability"} for it in ("one seat", "voucher", "last item", "overdraft")}
 USERS["stale cache"] = {"serializability", "lost-write"}
@@ -60,7 +61,7 @@ def system(plot: str) -> str:
     text = f'[[machine]]\nname = "db"\ncommand = "exec {REDIS}"\nready.tcp = 6379\n' + machine("api", "ready.tcp = 8080")
     if plot == "two schedulers":
         text += machine("scheduler", 'count = 2\nready.log = "started"')
-    elif plot in JOBS and plot != "typed callback":
+    elif plot in JOBS and plot not in ("typed callback", "never recounted"):
         text += machine("worker", 'ready.log = "started"')
     if plot in ("callback twice", "call without a key"):
         text += machine("provider", "external = true\nready.tcp = 8080")

@@ -73,6 +73,10 @@ impl Rehearsal {
         }
     }
 
+    pub(crate) fn has_jobs(&self, step: usize) -> bool {
+        step < self.parts.len() && self.jobs_of(step) == Jobs::Heard
+    }
+
     /// Whether an external machine may call back after a step. That may take longer than the visit waits.
     pub(crate) fn may_be_called_back(&self, step: usize) -> Jobs {
         let tail = self.tail(step);

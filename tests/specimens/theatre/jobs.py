@@ -30,6 +30,10 @@ def edit(key: str, field: str, value: str = "") -> None:
 def order(body: Body) -> tuple[int, Body]:
     key = str(uuid.uuid4())
     row = {"id": key, "amount": amount(body), "title": "draft", "state": "queued", "attempts": 0}
+    if PLOT == "never recounted":
+        redis("HSET", ORDERS, key, json.dumps(row))
+        redis("INCRBY", TOTAL, row["amount"])
+        return 201, row
     script = "r('HSET', KEYS[1], ARGV[1], ARGV[2]); r('LPUSH', KEYS[2], ARGV[1])"
     atomically(script, [ORDERS, QUEUE], key, json.dumps(row))
     return 202, row
@@ -41,6 +45,8 @@ def rename(body: Body) -> tuple[int, Body]:
 
 
 def paid(body: Body) -> tuple[int, Body]:
+    if not redis("HEXISTS", ORDERS, body["order"]):
+        return 404, {}
     book(body["order"], not BUG or PLOT == "call without a key")
     return 200, {}
 
@@ -109,7 +115,15 @@ def provide() -> None:
     serve({"POST charges": charge})
 
 
+def recount() -> None:
+    """On the first start it finds no key, and so names none."""
+    for key in redis("KEYS", f"*{ORDERS}"):
+        redis("SET", TOTAL, sum(json.loads(it)["amount"] for it in redis("HVALS", key)))
+
+
 if sys.argv[1] == "api":
+    if PLOT == "never recounted" and not BUG:
+        insist(recount)
     handlers = {"order": order, "rename": rename, "paid": paid}
     serve({f"POST {NAME[name]}": it for name, it in handlers.items()} | {f"GET {NAME['overview']}": overview})
 elif sys.argv[1] == "provider":

@@ -1,5 +1,6 @@
 //! What each step is good for, by what the experiments have seen of it. Pure.
 
+use crate::jobs::is_a_worker;
 use crate::lab::Asset;
 use crate::observation::Answer;
 use crate::rehearsal::{Effect, Footprint, Part, Rehearsal};
@@ -9,6 +10,28 @@ use std::collections::BTreeSet;
 
 /// So many pages are put on trial for a change that none of them can be shown to make. Short replies come first.
 const MOST_SUSPECTS: usize = 2;
+
+/// What a worker changes while a read waits for it belongs to the last command.
+fn credit_the_jobs(all: &mut Rehearsal) {
+    let mut command = None;
+    for number in 0..all.parts.len() {
+        let part = &all.parts[number];
+        let may_write = |it: &&Event| {
+            let said = &it.statement;
+            !said.writes.is_empty() || said.is_opaque || said.calls_a_function || all.is_in_a_journal(it)
+        };
+        let mut writers = part.own.iter().filter(may_write).map(|it| it.actor).peekable();
+        if !part.is_safe || part.redirects() {
+            command = Some(number);
+        } else if let Some(command) = command
+            && writers.peek().is_some()
+            && writers.all(|it| is_a_worker(it, &part.own, &all.fronts))
+        {
+            let changes = std::mem::take(&mut all.parts[number].changes);
+            all.parts[command].late_changes.extend(changes);
+        }
+    }
+}
 
 /// Takes away the changes that happen without any request, and finds those that happen with every request.
 pub(super) fn leave_out(all: &mut Rehearsal, answers: &[(Answer, Walk)], restless: &Footprint) {
@@ -33,6 +56,7 @@ pub(super) fn leave_out(all: &mut Rehearsal, answers: &[(Answer, Walk)], restles
             suspects.drain(..).take(MOST_SUSPECTS).for_each(|it| all.parts[it].may_work_late = true);
         }
     }
+    credit_the_jobs(all);
     let working = Vec::from_iter(all.parts.iter().filter(|it| it.failure.is_none() && it.status.is_some()));
     let pages = Vec::from_iter(working.iter().copied().filter(|it| it.is_safe && !it.redirects()));
     let touches = Footprint::from_iter(working.iter().flat_map(|it| it.changes.iter().cloned()));

@@ -2,7 +2,7 @@
 
 use crate::jobs::echoing;
 use crate::lab::Lab;
-use crate::player::{A_DAY, TICKS};
+use crate::player::{A_DAY, AN_HOUR};
 use crate::rehearsal::{Rehearsal, Schedules, bare};
 use rt::time::sleep;
 use seedstorm_protocols::trace::Event;
@@ -18,16 +18,14 @@ fn names(events: &[Event]) -> BTreeSet<String> {
 
 /// At the end of the visit.
 pub(super) async fn find(lab: &impl Lab, all: &Rehearsal) -> Schedules {
-    let heard_after = async |leaps: &[Duration]| {
-        for leap in leaps {
-            lab.let_pass(*leap);
-            sleep(REST).await;
-        }
+    let heard_after = async |leap| {
+        lab.let_pass(leap);
+        sleep(REST).await;
         lab.with_trace(|trace| trace.take())
     };
     let listen = async {
         lab.with_trace(|trace| trace.take());
-        let (hourly, daily) = (heard_after(&TICKS).await, heard_after(&[A_DAY]).await);
+        let (hourly, daily) = (heard_after(AN_HOUR).await, heard_after(A_DAY).await);
         let changes = all.parts.iter().flat_map(|it| all.data_changes(it));
         let data = BTreeSet::from_iter(changes.map(|(asset, _)| bare(asset.name())));
         // A poller's statements are the same whether or not they find anything.

@@ -22,7 +22,10 @@ impl Wording<'_> {
             let is_needless = !self.setting.rehearsal.is_news(it) && !it.statement.commits
                 || it.file().is_some()
                     && (aimed.file().is_none() || !self.setting.rehearsal.is_in_a_data_file(it));
+            let is_routine =
+                || seen.events.iter().filter(|other| other.shape() == it.shape()).count() > CONTEXT;
             it.at_ns <= last_ns
+                && !(scene.is_once && is_routine())
                 && !is_needless
                 && (it.statement.is_first_write
                     || it.statement.commits

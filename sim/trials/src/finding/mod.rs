@@ -95,6 +95,7 @@ impl Alarm {
             Flaw::Lasting if !scene.is_a_power_loss() => {
                 (checker, "is half done, and a retry does not repair that".into())
             }
+            Flaw::Lasting if self.harm() == 1 => ("lost-write", "is acknowledged, and then not done as usual".into()),
             Flaw::Lasting => ("lost-write", "is acknowledged, and a part of it is then not there".into()),
             Flaw::Lost => ("lost-write", "is acknowledged, and then not there".into()),
             Flaw::NotYetThere => {
@@ -106,6 +107,12 @@ impl Alarm {
                 (checker, "succeeds for both users, although the second is refused on the way if it comes later".into())
             }
             Flaw::FailedJob => ("failed-job", format!("is acknowledged, and the reads then say that its job has failed: {tables}")),
+            Flaw::GapInTheQueue => (
+                "queue-gap",
+                "is acknowledged, and its job is lost, since the worker takes a job off its queue before it notes that. A queue \
+                 that does both at once has no such gap"
+                    .into(),
+            ),
             Flaw::OnlyIfRepeated => {
                 ("repeated-callback", format!("takes effect twice, although its sender was not seen to repeat a call: {tables}"))
             }
@@ -254,7 +261,7 @@ impl Wording<'_> {
             Flaw::Lost if scene.is_a_power_loss() && has_committed => {
                 (None, Some("a power loss takes what a store has committed".into()))
             }
-            Flaw::UnsyncedCommit => (None, None),
+            Flaw::UnsyncedCommit | Flaw::GapInTheQueue => (None, None),
             Flaw::OnlyStored | Flaw::Gap | Flaw::RepairedByRetry | Flaw::RepairedInTime | Flaw::Volatile => {
                 (None, Some(tables))
             }

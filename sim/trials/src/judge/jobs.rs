@@ -8,6 +8,7 @@ use crate::rehearsal::{Touch, bare};
 use crate::scene::{Depth, Fault, Order, Request, Scene, Variation};
 use crate::state::{Change, is_empty_value};
 use seedstorm_protocols::pattern::MASK;
+use seedstorm_protocols::trace::{Act, Event};
 use std::collections::BTreeSet;
 
 /// A count of attempts is higher by so many at most.
@@ -49,6 +50,10 @@ impl Course {
             && [&self.since_the_fault, &self.from_the_step].into_iter().all(is_new_to)
     }
 
+    fn has_a_new_state(&self, change: &Change) -> bool {
+        change.columns().into_iter().any(|column| self.has_a_new_word(change, column))
+    }
+
     /// Whether a row is one more, and unlike those that the job adds: a message about the failure, say.
     fn is_a_new_row(&self, change: &Change) -> bool {
         let is_unusual =
@@ -84,12 +89,10 @@ impl<'a> Judge<'a> {
             let has_a_trace = self.leave_out_the_traces(&course, &damage);
             damage =
                 self.nearest(seen, (&orders, Depth::Shown), &|it| is_shown(it) && !course.is_a_new_row(it))?;
-            let has_a_new_state =
-                |it: &Change| it.columns().into_iter().any(|column| course.has_a_new_word(it, column));
             let has_gone_on =
                 |it: &Change| course.since_the_fault.iter().any(|own| overlaps(own, it) && own.got == it.got);
             let is_unfinished = scene.aim.is_some() && !damage.changes.iter().any(has_gone_on);
-            if damage.changes.iter().any(has_a_new_state)
+            if damage.changes.iter().any(|it| course.has_a_new_state(it))
                 || has_a_trace && is_unfinished && !damage.changes.is_empty()
             {
                 return Ok(Some(Alarm { scene, flaw: Flaw::FailedJob, damage }));
@@ -103,8 +106,62 @@ impl<'a> Judge<'a> {
         }
         if damage.changes.is_empty() {
             return self.hidden_work(scene, &orders);
+        } else if self.is_in_the_gap_of_its_queue(&scene, &damage)? {
+            return Ok(Some(Alarm { scene, flaw: Flaw::GapInTheQueue, damage }));
         }
         self.confirm(Alarm { scene, flaw: Flaw::NotOnce(words), damage }, &orders)
+    }
+
+    /// For an alarm of a power loss, which may have caught a job at any moment.
+    pub(crate) fn unless_due_to_a_job(&mut self, alarm: Alarm) -> Asked<Option<Alarm>> {
+        if !self.rehearsal().has_jobs(self.setting.step) {
+            return Ok(Some(alarm));
+        }
+        Ok(match alarm.flaw {
+            Flaw::OnlyStored => {
+                self.hidden_work(alarm.scene.clone(), std::slice::from_ref(&alarm.scene.requests))?
+            }
+            Flaw::Lasting | Flaw::Lost if self.is_in_the_gap_of_its_queue(&alarm.scene, &alarm.damage)? => {
+                Some(Alarm { flaw: Flaw::GapInTheQueue, ..alarm })
+            }
+            Flaw::Lasting => {
+                let course = self.course_of(&alarm.scene, &alarm.damage)?;
+                let course = Course { since_the_fault: course.from_the_step.clone(), ..course };
+                self.leave_out_the_traces(&course, &alarm.damage);
+                let order = std::slice::from_ref(&alarm.damage.order);
+                let left = self.nearest(self.see(&alarm.scene)?, (order, Depth::Shown), &is_shown)?.changes;
+                let flaw = if left.iter().any(|it| course.has_a_new_state(it)) {
+                    Flaw::FailedJob
+                } else {
+                    Flaw::Lasting
+                };
+                (!left.is_empty()).then_some(Alarm { flaw, ..alarm })
+            }
+            _ => Some(alarm),
+        })
+    }
+
+    /// Whether a worker was hit between taking a job and noting that at the queue's server, as Celery does on Redis. Such a
+    /// note is the first that the worker writes, and it is gone when the job is done.
+    fn is_in_the_gap_of_its_queue(&self, scene: &Scene, damage: &Damage) -> Asked<bool> {
+        let (seen, usual) = (self.see(scene)?, self.reference(&scene.requests[..1], Depth::Shown)?);
+        let before = &seen.events[..seen.caught.unwrap_or(seen.events.len())];
+        let Some(taken) = before.iter().rposition(|it| it.act == Act::Receive) else { return Ok(false) };
+        let delivery = &before[taken];
+        let writes = |it: &&Event| {
+            it.actor == delivery.actor && self.rehearsal().is_news(it) && !it.statement.writes.is_empty()
+        };
+        let mut own = usual.events.iter().skip_while(|it| it.shape() != delivery.shape()).filter(writes);
+        let Some(note) = own.next().filter(|it| it.peer == delivery.peer) else { return Ok(false) };
+        let lasting = self.difference(usual, self.reference(&[], Depth::Shown)?, Depth::Shown)?;
+        let is_taken_back = |key: &String| {
+            own.clone().any(|it| it.statement.writes.contains(key))
+                && lasting.iter().all(|it| it.table() != Some(bare(key)))
+        };
+        // A power loss may take the last write on its way.
+        Ok(before[taken..].iter().filter(writes).count() <= usize::from(scene.is_a_power_loss())
+            && damage.changes.iter().all(|it| it.wanted.is_some())
+            && note.statement.writes.iter().all(is_taken_back))
     }
 
     /// A job may come before a later request or after it, and that request may be refused.

@@ -74,6 +74,8 @@ pub(crate) enum Flaw {
     // The others are warnings.
     /// The reads say that a job has failed.
     FailedJob,
+    /// A job is lost before its worker has noted that it has taken it.
+    GapInTheQueue,
     /// A callback does damage if it comes twice, which its sender was not seen to do.
     OnlyIfRepeated,
     OnlyStored,

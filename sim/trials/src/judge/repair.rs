@@ -11,6 +11,11 @@ use seedstorm_protocols::trace::Event;
 /// With these, HTTP says that the user may not try again as it is, or not yet.
 const NOT_NOW: [u16; 8] = [401, 403, 404, 410, 419, 423, 425, 429];
 
+/// What was repaired on the next day has that date.
+fn is_in_dates(change: &Change) -> bool {
+    change.is_only_in(|values| values.into_iter().all(|it| has_date(it) || it == MASK))
+}
+
 impl Judge<'_> {
     /// `shown` and `stored` are the damage before the retry, against the `first` orders.
     pub(super) fn try_a_retry(
@@ -146,6 +151,9 @@ impl Judge<'_> {
     /// The alarm with the stored rows that differ, unless it is noise. It only warns if time repairs it.
     pub(super) fn confirm(&mut self, mut alarm: Alarm, orders: &[Order]) -> Asked<Option<Alarm>> {
         let seen = self.see(&alarm.scene)?;
+        if self.is_only_late(&alarm, orders)? {
+            return Ok(None);
+        }
         if !self.memory.is_scouting {
             alarm.damage = self.without_chance(&alarm, orders)?;
         }
@@ -177,6 +185,18 @@ impl Judge<'_> {
         Ok(Some(Alarm { flaw: stuck.unwrap_or(Flaw::RepairedInTime), ..alarm }))
     }
 
+    /// Whether the damage is a job that a fault has hit by the way, and that is done when its lease has ended.
+    fn is_only_late(&self, Alarm { scene, damage, .. }: &Alarm, orders: &[Order]) -> Asked<bool> {
+        if self.setting.is_patient || scene.is_a_race() || !self.rehearsal().has_jobs(self.setting.step) {
+            return Ok(false);
+        }
+        let later = self.see(&scene.at(Depth::Aged).varied(Variation::NoRestart))?;
+        let is_left = |it: &Change| {
+            is_shown(it) && damage.changes.iter().any(|own| overlaps(own, it)) && !is_in_dates(it)
+        };
+        Ok(self.nearest(later, (orders, Depth::Shown), &is_left)?.changes.is_empty())
+    }
+
     fn lasts(&self, Alarm { scene, damage, .. }: &Alarm, seen: Seen<'_>, orders: &[Order]) -> Asked<bool> {
         let is_damaged = |it: &Change| damage.changes.iter().any(|own| overlaps(own, it));
         let counts = |it: &Change| is_shown(it) && is_damaged(it);
@@ -198,10 +218,7 @@ impl Judge<'_> {
         }
         let mut orders = orders.to_vec();
         orders.sort_by_key(|order| *order != damage.order);
-        // What was repaired on the next day has that date.
-        let is_left = |it: &Change| {
-            counts(it) && !it.is_only_in(|values| values.into_iter().all(|it| has_date(it) || it == MASK))
-        };
+        let is_left = |it: &Change| counts(it) && !is_in_dates(it);
         if !self.nearest(aged, (&orders, Depth::Aged), &is_left)?.changes.is_empty() {
             return Ok(true);
         }

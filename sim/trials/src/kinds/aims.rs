@@ -1,6 +1,7 @@
 //! The statements of a request at which a fault is aimed.
 
 use super::Aimed;
+use crate::jobs::is_a_worker;
 use crate::judge::{Asked, Judge};
 use crate::player::is_promised;
 use crate::rehearsal::Rehearsal;
@@ -48,8 +49,11 @@ impl Judge<'_> {
         let events = &seen.events;
         let promises_later = fault != Fault::Hold
             && events.iter().any(|it| is_promised(it, &setting.promises, &setting.machines));
+        // What a worker does has trials of its own, also if that is quicker than the reply.
+        let has_jobs = rehearsal.has_jobs(step);
         let is_own = |it: &Event| {
-            ![Act::Receive, Act::Callback].contains(&it.act)
+            !(has_jobs && is_a_worker(it.actor, events, &rehearsal.fronts))
+                && ![Act::Receive, Act::Callback].contains(&it.act)
                 && (it.at_ns <= seen.answers[0].at_ns || promises_later && rehearsal.is_news(it))
         };
         let has_tables = events.iter().any(|it| is_own(it) && !it.statement.writes.is_empty());

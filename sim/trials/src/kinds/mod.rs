@@ -27,6 +27,7 @@ macro_rules! table {
 }
 
 table! {
+    JobRace => job_race,
     Race => race,
     Outage => outage,
     LostReply => lost_reply,
@@ -36,7 +37,6 @@ table! {
     EdgeValues => edge_values,
     JobCrash => job_crash,
     JobOutage => job_outage,
-    JobRace => job_race,
     Callback => callback,
     SecondUser => second_user,
     Interleaving => interleaving,

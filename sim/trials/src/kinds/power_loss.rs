@@ -13,6 +13,10 @@ pub(super) const KIND: Kind = Kind {
     checker: "lost-write",
     turns: |step| once(!step.is_login && !step.gives_a_credential, 0),
     scenes,
+    judge: |judge, scene| {
+        let alarm = judge.judge(scene)?.map(|it| judge.unless_due_to_a_job(it)).transpose()?;
+        Ok(Vec::from_iter(alarm.flatten()))
+    },
     ..USUAL
 };
 

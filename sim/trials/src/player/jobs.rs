@@ -9,21 +9,28 @@ use crate::scene::{Depth, Fault, Scene, Variation};
 use futures::future::join;
 use rt::time::sleep;
 use seedstorm_load::walk::Walk;
+use seedstorm_protocols::trace::Event;
 use std::collections::VecDeque;
 use std::time::Duration;
 
-/// Past a schedule for each minute, for each five, and for each hour.
-pub(crate) const TICKS: [Duration; 3] =
-    [Duration::from_secs(70), Duration::from_secs(360), Duration::from_secs(3660)];
+/// Past most leases and schedules. A supervisor takes its workers for dead after such a leap, so there are only a few.
+pub(crate) const AN_HOUR: Duration = Duration::from_secs(3660);
 /// A timer fires only once in a leap, and Celery looks for the jobs of a dead worker only each tenth time.
-const LEASES: [Duration; 12] = [Duration::from_secs(900); 12];
+const HOP: Duration = Duration::from_secs(10);
+const HOPS: usize = 11;
+/// A stall lasts for so many leaps.
+const STALL: usize = 3;
 /// If nothing new is heard so long after a leap, nothing was due.
-const GLIMPSE: Duration = Duration::from_millis(700);
+const GLIMPSE: Duration = Duration::from_millis(300);
 
 impl<L: Lab> Player<'_, L> {
     pub(super) fn leaps(&self) -> VecDeque<Duration> {
-        let day = self.rehearsal.schedules.are_daily.then_some(A_DAY);
-        TICKS.into_iter().chain(day).chain(LEASES).chain(day).collect()
+        let schedules = &self.rehearsal.schedules;
+        let long = if schedules.are_daily { A_DAY } else { AN_HOUR };
+        let round = |hops| [long].into_iter().chain(std::iter::repeat_n(HOP, hops));
+        // A tick needs a round to begin. In the last, the results of a job that was done late expire like any others.
+        let first = (schedules.change_data || schedules.are_daily).then(|| round(1));
+        first.into_iter().flatten().chain(round(HOPS)).chain(round(2)).collect()
     }
 
     /// The replicas that wait for another in this scene.
@@ -62,6 +69,9 @@ impl<L: Lab> Player<'_, L> {
         sleep(GLIMPSE).await;
         // What has been said after earlier leaps too is the housekeeping of a schedule.
         let earlier = seen.leaps[..seen.leaps.len() - 1].last_chunk::<2>().copied();
+        let is_work = |it: &Event| {
+            self.rehearsal.is_news(it) && (it.file().is_none() || self.rehearsal.is_in_a_journal(it))
+        };
         let has_news = lab.with_trace(|trace| {
             let is_routine = |shape: &str| {
                 earlier.is_some_and(|[one, other]| {
@@ -70,7 +80,7 @@ impl<L: Lab> Player<'_, L> {
                         .all(|range| trace.events[range].iter().any(|it| it.shape() == shape))
                 })
             };
-            trace.events[first..].iter().any(|it| self.rehearsal.is_news(it) && !is_routine(it.shape()))
+            trace.events[first..].iter().any(|it| is_work(it) && !is_routine(it.shape()))
         });
         if has_news {
             self.rest(is_urgent).await;
@@ -127,7 +137,7 @@ impl<L: Lab> Player<'_, L> {
         let (lab, is_urgent) =
             (self.lab, scene.fault == Some(Fault::Overlap) || scene.variation == Variation::Frozen);
         let is_long = scene.fault == Some(Fault::Stall) && scene.requests.len() == 1;
-        let (mut is_open, mut leaps_to_hold) = (scene.aim.is_some(), if is_long { TICKS.len() } else { 0 });
+        let (mut is_open, mut leaps_to_hold) = (scene.aim.is_some(), if is_long { STALL } else { 0 });
         self.rest(is_urgent).await;
         loop {
             self.end_the_turns(scene).await;

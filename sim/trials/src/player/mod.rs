@@ -11,7 +11,7 @@ mod reads;
 mod stored;
 pub(crate) mod user;
 
-pub(crate) use jobs::TICKS;
+pub(crate) use jobs::AN_HOUR;
 pub(crate) use reads::MOST_READS;
 pub(crate) use stored::{CALLS, covers, effect_of, is_promised};
 
@@ -137,6 +137,9 @@ impl<'a, L: Lab> Player<'a, L> {
                 self.restart(false).await?;
             }
             lab.let_pass(A_DAY);
+            if self.rehearsal.has_jobs(self.step) {
+                self.await_jobs(&Scene::default(), self.leaps(), &mut Observation::default()).await?;
+            }
             sleep(2 * SETTLING).await;
             self.retry(scene, &mut walks, &mut seen).await;
             has_restarted = true;

@@ -215,3 +215,44 @@ proptest! {
         prop_assert!(of_body(page.as_bytes()).is_object());
     }
 }
+
+#[test]
+fn only_a_value_that_was_sent_for_its_own_column_cannot_have_been_drawn() {
+    let mut masks = Masks::new(&table(&[json!({ "title": "milk", "owner": "ann" })]), NOW_MS);
+    masks.note_sent(r#"{"title": "tea", "team": ["dee", "flo"], "reporter": "bob"}"#);
+    let is_typed = |column: &str, [got, wanted]: [&str; 2]| {
+        let [got, wanted] = [got, wanted].map(|it| table(&[json!({ "id": 1, column: it })]));
+        masks.is_typed(&masks.difference(&got, &wanted)[0])
+    };
+    assert!(is_typed("title", ["milk", "tea"]));
+    assert!(!is_typed("title", ["ann", "tea"]));
+    assert!(!is_typed("owner", ["dee", "flo"]));
+    assert!(!is_typed("owner", ["ann", "bob"]));
+}
+
+#[test]
+fn a_total_that_has_lost_updates_is_never_taken_for_a_time_of_waiting() {
+    let is_above = |before: u32, got: u32, wanted: u32| {
+        let [before, got, wanted] = [before, got, wanted].map(|it| table(&[json!({ "id": 1, "n": it })]));
+        let masks = Masks::new(&before, NOW_MS);
+        masks.is_above_all_others(&masks.difference(&got, &wanted)[0])
+    };
+    assert_eq!([is_above(0, 98, 196), is_above(200, 102, 4), is_above(3, 270, 2)], [false, false, true]);
+}
+
+#[test]
+fn a_job_that_ends_hours_later_may_have_other_times_but_keeps_the_old_ones() {
+    let mut masks = Masks::new(&table(&[json!({ "due": "2022-03-01T10:00:00Z" })]), NOW_MS);
+    masks.are_times_free = true;
+    assert!(!differ(
+        &masks,
+        &json!({ "at": "2022-01-01T00:00:09Z" }),
+        &json!({ "at": "2022-01-01T02:10:00Z" })
+    ));
+    assert!(differ(
+        &masks,
+        &json!({ "due": "2022-03-01T10:00:00Z" }),
+        &json!({ "due": "2022-04-01T10:00:00Z" })
+    ));
+    assert!(differ(&masks, &json!({ "at": null }), &json!({ "at": "2022-01-01T02:10:00Z" })));
+}
