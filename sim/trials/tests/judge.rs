@@ -67,3 +67,13 @@ fn there_is_no_verdict_without_the_observations_that_it_rests_on() {
     bug[2].as_array_mut().unwrap().pop();
     assert!(findings(bug).is_none());
 }
+
+#[test]
+fn a_job_that_is_done_twice_fails_and_a_count_of_its_attempts_does_not() {
+    assert_only_the_bug_fails(pair!("job-twice"), "atomicity", "total is 60, not 30");
+}
+
+#[test]
+fn two_users_who_both_get_the_one_seat_fail() {
+    assert_only_the_bug_fails(pair!("one-seat"), "serializability", "a race with a second user");
+}

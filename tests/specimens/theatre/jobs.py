@@ -100,10 +100,14 @@ def tick() -> None:
 
 def provide() -> None:
     charges: dict[str, Body] = {}
+    url = f"http://api:8080/{NAME['paid']}"
 
     def call_back(key: str) -> None:
         time.sleep(1)
-        insist(lambda: post(f"http://api:8080/{NAME['paid']}", {"order": key}))
+        if PLOT == "callback twice":
+            insist(lambda: post(url, {"order": key}))
+        else:
+            post(url, {"order": key})
 
     def charge(body: Body) -> tuple[int, Body]:
         key = body.get(NAME["once"], str(uuid.uuid4()))

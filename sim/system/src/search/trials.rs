@@ -13,7 +13,7 @@ use seedstorm::plan::shortcuts::AIMS;
 use seedstorm::plan::{Kind, Knob, Past, TrialKind, WorldKnobs};
 use seedstorm::scenario::{Agenda, Item};
 pub(crate) use seedstorm_trials::Subject;
-use seedstorm_trials::{Aims, Wish, fingerprint, wishes};
+use seedstorm_trials::{Aims, Wish, fingerprint, may_find_nothing, wishes};
 
 /// The time that a step which may be tried has in a plan.
 pub(crate) const STEP_MS: u64 = 2500;
@@ -165,14 +165,15 @@ impl Target {
 
 impl Search {
     /// All first trials with their turns: the sweep, and then the other aims. Each technique comes as often as it weighs.
-    /// In a long flow, each step has each kind of trial before any step has a rival.
+    /// In a long flow, each request has each kind of trial before any step has a rival, a job or a prelude.
     fn first_trials<'a>(&self, survey: &'a Survey) -> Vec<(&'static Technique, u64, Wished<'a>)> {
         let mut all = Vec::new();
         for technique in self.techniques().filter(|it| it.class == Class::Flows) {
             let [first, _] = self.target.trials(technique.name, &survey.subjects);
             let swept = first.iter().filter(|it| !it.is_deferred).count() as u64;
             all.extend((0_u64..).zip(first).map(|(turn, it)| {
-                let has_to_wait = it.aims == Some(Aims::Likeliest) && it.other.is_some();
+                let has_to_wait =
+                    it.aims == Some(Aims::Likeliest) && (it.other.is_some() || may_find_nothing(it.how));
                 let place = turn.checked_sub(swept).unwrap_or(turn) * 1000 / technique.weights[0];
                 ((turn >= swept, has_to_wait, place), (technique, turn, it))
             }));

@@ -35,6 +35,8 @@ pub(super) struct Wiretap {
     loses_its_reply: Option<u64>,
     /// The machines whose writes are held unless they serve the user, and the connections that are held for that.
     muted: (Vec<usize>, BTreeSet<u64>),
+    /// The machines that others have called, as a proxy calls the application.
+    called: BTreeSet<usize>,
     /// The last callback before the trap was sprung, and the first call to an external machine of each shape.
     pub(super) calls: BTreeMap<Option<(usize, String)>, Call>,
     /// By connection, those of them that have not been answered yet.
@@ -146,9 +148,12 @@ impl Wiretap {
         if is_a_callback || write.is_external {
             self.keep(write, is_a_callback, is_an_event);
         }
-        let serves = self.trace.is_in_a_request() && self.trace.shared_machines.contains(&write.machines[0]);
+        let [from, to] = write.machines;
+        self.called.extend((from != to).then_some(to));
+        let serves = self.trace.is_in_a_request()
+            && (self.trace.shared_machines.contains(&from) || self.called.contains(&from));
         match is_an_event.then(|| self.spring()).flatten() {
-            None if server.is_some() && !serves && self.muted.0.contains(&write.machines[0]) => {
+            None if server.is_some() && !serves && self.muted.0.contains(&from) => {
                 self.muted.1.insert(write.connection);
                 Fate::Hold
             }

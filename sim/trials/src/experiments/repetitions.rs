@@ -1,7 +1,7 @@
 //! A mock takes a call for a repetition if it gives the same receipt for it. The key is the value that, once it is changed,
 //! gets another receipt.
 
-use crate::fields::fields;
+use crate::fields::{Field, fields};
 use crate::lab::{Call, Lab};
 use crate::rehearsal::Rehearsal;
 use crate::state::another;
@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Of one call.
 const MOST_CANDIDATES: usize = 10;
+const LONGEST_AMOUNT: usize = 7;
 
 /// What precedes a value, and the request with another value there.
 fn candidates(request: &str) -> Vec<(String, String)> {
@@ -23,7 +24,9 @@ fn candidates(request: &str) -> Vec<(String, String)> {
         )
     });
     let is_json = body.starts_with(['{', '[']);
-    let in_the_body = fields(body).into_iter().filter_map(|field| {
+    // A mock may work out a fee from an amount.
+    let may_be_a_key = |it: &Field| it.value.len() > LONGEST_AMOUNT || it.value.parse::<f64>().is_err();
+    let in_the_body = fields(body).into_iter().filter(may_be_a_key).filter_map(|field| {
         let name = if is_json { format!("\"{}\"", field.name) } else { field.name.clone() };
         let (before, rest) = body.split_at(body.find(&name)? + name.len());
         Some((
@@ -62,7 +65,8 @@ async fn key_of(lab: &impl Lab, call: &Call) -> Option<String> {
             .await
             .is_some_and(|it| usual.difference(&it).any(|it| !is_in(request, &name, it)))
         {
-            return Some(name);
+            // Or else the receipt has the time in it.
+            return (receipt(lab, call, request).await? == usual).then_some(name);
         }
     }
     None

@@ -110,5 +110,6 @@ fn candidates(
             found.extend(identities.into_iter().map(|identity| SecondUser { steps: from(last), identity }));
         }
     }
+    found.retain(|it| !it.identity.is_empty());
     Some(found)
 }

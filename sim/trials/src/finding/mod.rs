@@ -17,6 +17,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 const WIDTH: usize = 92;
+const QUEUE_GAP: &str = "is acknowledged, and its job is lost, since the worker takes a job off its queue before it notes \
+    that. A queue that does both at once has no such gap";
 
 /// What a trial has found. It has no secrets.
 pub struct Finding {
@@ -107,12 +109,7 @@ impl Alarm {
                 (checker, "succeeds for both users, although the second is refused on the way if it comes later".into())
             }
             Flaw::FailedJob => ("failed-job", format!("is acknowledged, and the reads then say that its job has failed: {tables}")),
-            Flaw::GapInTheQueue => (
-                "queue-gap",
-                "is acknowledged, and its job is lost, since the worker takes a job off its queue before it notes that. A queue \
-                 that does both at once has no such gap"
-                    .into(),
-            ),
+            Flaw::GapInTheQueue => ("queue-gap", QUEUE_GAP.into()),
             Flaw::OnlyIfRepeated => {
                 ("repeated-callback", format!("takes effect twice, although its sender was not seen to repeat a call: {tables}"))
             }

@@ -2,12 +2,12 @@
 //! is not allowed. But an application may say that a job has failed, or that it has taken several attempts.
 
 use super::references::Lesson;
-use super::{Alarm, Asked, Damage, Flaw, Judge, Seen, is_shown, is_stored, overlaps};
+use super::{Alarm, Asked, Damage, Flaw, Judge, Seen, Stop, is_shown, is_stored, overlaps};
 use crate::lab::Asset;
 use crate::rehearsal::{Touch, bare};
 use crate::scene::{Depth, Fault, Order, Request, Scene, Variation};
-use crate::state::{Change, is_empty_value};
-use seedstorm_protocols::pattern::MASK;
+use crate::state::{Change, Source, is_empty_value};
+use seedstorm_protocols::pattern::{MASK, has_digit, replace_words};
 use seedstorm_protocols::trace::{Act, Event};
 use std::collections::BTreeSet;
 
@@ -17,6 +17,11 @@ const MOST_RETRIES: u64 = 3;
 /// The two values of a column. A row may lack it.
 fn values<'c>(change: &'c Change, column: &str) -> [Option<&'c str>; 2] {
     [&change.got, &change.wanted].map(|row| row.as_ref()?.get(column).map(String::as_str))
+}
+
+/// An id, a serial number or an amount says nothing about how a job has gone.
+fn without_digits(value: Option<&str>) -> Option<String> {
+    value.map(|it| replace_words(it, has_digit))
 }
 
 fn is_a_word(value: &str) -> bool {
@@ -45,8 +50,9 @@ impl Course {
             let mut own = others.iter().filter(|it| (&it.place, &it.got) == (&change.place, &change.got));
             own.any(|it| it.wanted.is_none() || it.columns().contains(column))
         };
-        values(change, column)[0]
-            .is_some_and(|it| is_a_word(it) && !self.replied.contains(it.trim_matches('"')))
+        let [got, wanted] = values(change, column);
+        without_digits(got) != without_digits(wanted)
+            && got.is_some_and(|it| is_a_word(it) && !self.replied.contains(it.trim_matches('"')))
             && [&self.since_the_fault, &self.from_the_step].into_iter().all(is_new_to)
     }
 
@@ -56,8 +62,10 @@ impl Course {
 
     /// Whether a row is one more, and unlike those that the job adds: a message about the failure, say.
     fn is_a_new_row(&self, change: &Change) -> bool {
-        let is_unusual =
-            |column: &String| self.added(change).all(|it| values(it, column)[0] != values(change, column)[0]);
+        let is_unusual = |column: &String| {
+            self.added(change)
+                .all(|it| without_digits(values(it, column)[0]) != without_digits(values(change, column)[0]))
+        };
         let mut columns = change.got.iter().filter(|_| change.wanted.is_none()).flat_map(|it| it.keys());
         columns.any(|it| is_unusual(it) && self.has_a_new_word(change, it))
     }
@@ -72,8 +80,13 @@ impl<'a> Judge<'a> {
                 && answer.is_success
                 && (scene.is_a_race() || std::ptr::eq(answer, &seen.answers[0]))
         });
-        if !is_acknowledged || scene.aim.is_some() && seen.caught.is_none() {
+        if scene.aim.is_some() && seen.caught.is_none() {
             return Ok(None);
+        } else if !is_acknowledged {
+            // A request may wait for its worker, through a broker.
+            let is_an_interruption =
+                matches!(scene.fault, Some(Fault::Kill | Fault::Outage | Fault::LostReply));
+            return if is_an_interruption { self.judge(&scene) } else { Ok(None) };
         } else if let Some(flaw) = self.stuck(&scene, &seen)? {
             return Ok(Some(Alarm::new(&scene, flaw)));
         }
@@ -92,9 +105,11 @@ impl<'a> Judge<'a> {
             let has_gone_on =
                 |it: &Change| course.since_the_fault.iter().any(|own| overlaps(own, it) && own.got == it.got);
             let is_unfinished = scene.aim.is_some() && !damage.changes.iter().any(has_gone_on);
-            if damage.changes.iter().any(|it| course.has_a_new_state(it))
-                || has_a_trace && is_unfinished && !damage.changes.is_empty()
-            {
+            let is_overdone =
+                damage.changes.iter().any(|it| it.place.0 == Source::Promise && it.wanted.is_none());
+            let is_told =
+                damage.changes.iter().any(|it| course.has_a_new_state(it)) || has_a_trace && is_unfinished;
+            if is_told && !is_overdone && !damage.changes.is_empty() {
                 return Ok(Some(Alarm { scene, flaw: Flaw::FailedJob, damage }));
             } else if scene.requests.len() == 1 {
                 words = if is_unfinished {
@@ -108,6 +123,10 @@ impl<'a> Judge<'a> {
             return self.hidden_work(scene, &orders);
         } else if self.is_in_the_gap_of_its_queue(&scene, &damage)? {
             return Ok(Some(Alarm { scene, flaw: Flaw::GapInTheQueue, damage }));
+        } else if self.has_lost_only_a_call(&scene, &seen)
+            && damage.changes.iter().all(|it| it.place.0 != Source::Promise && it.wanted.is_some())
+        {
+            return Ok(Some(Alarm { scene, flaw: Flaw::BestEffort, damage }));
         }
         self.confirm(Alarm { scene, flaw: Flaw::NotOnce(words), damage }, &orders)
     }
@@ -170,6 +189,9 @@ impl<'a> Judge<'a> {
         let ([first, later], Some(Fault::Stall)) = (&own[..], scene.fault) else { return Ok(vec![own]) };
         let at_once = Request { leaps: 0, ..later.clone() };
         let mut all = vec![own.clone(), vec![first.clone(), Request { overtakes: true, ..at_once.clone() }]];
+        if !self.reference(&all[1], Depth::Shown)?.answers[0].is_success {
+            return Err(Stop::Unchecked("it is not answered while its job waits".into()));
+        }
         let turned = vec![at_once, first.clone()];
         if first.step != later.step
             && self.reference(&turned, Depth::Shown)?.answers.iter().all(|it| it.is_success)
@@ -235,7 +257,13 @@ impl<'a> Judge<'a> {
                 }
                 has_a_trace |= is_a_remark;
             }
-            has_a_trace |= course.is_a_new_row(change);
+            if course.is_a_new_row(change) {
+                has_a_trace = true;
+                self.memory.omissions.insert(format!(
+                    "`{}` is unchecked in a new row of {}, which seems to tell of a fault in its job",
+                    part.name, change.place.1
+                ));
+            }
         }
         has_a_trace
     }

@@ -191,10 +191,11 @@ impl Judge<'_> {
             return Ok(false);
         }
         let later = self.see(&scene.at(Depth::Aged).varied(Variation::NoRestart))?;
-        let is_left = |it: &Change| {
-            is_shown(it) && damage.changes.iter().any(|own| overlaps(own, it)) && !is_in_dates(it)
-        };
-        Ok(self.nearest(later, (orders, Depth::Shown), &is_left)?.changes.is_empty())
+        let counts = |it: &Change| is_shown(it) && damage.changes.iter().any(|own| overlaps(own, it));
+        let since = self.difference(later, self.see(scene)?, Depth::Aged)?;
+        let has_changed = |it: &Change| since.iter().any(|own| overlaps(own, it));
+        let is_left = |it: &Change| counts(it) && !(is_in_dates(it) && has_changed(it));
+        Ok(!later.is_logged_out && self.nearest(later, (orders, Depth::Shown), &is_left)?.changes.is_empty())
     }
 
     fn lasts(&self, Alarm { scene, damage, .. }: &Alarm, seen: Seen<'_>, orders: &[Order]) -> Asked<bool> {

@@ -49,8 +49,8 @@ impl Judge<'_> {
         let events = &seen.events;
         let promises_later = fault != Fault::Hold
             && events.iter().any(|it| is_promised(it, &setting.promises, &setting.machines));
-        // What a worker does has trials of its own, also if that is quicker than the reply.
-        let has_jobs = rehearsal.has_jobs(step);
+        // A fault in a worker has trials of its own, which wait for leases.
+        let has_jobs = fault != Fault::Hold && rehearsal.has_jobs(step);
         let is_own = |it: &Event| {
             !(has_jobs && is_a_worker(it.actor, events, &rehearsal.fronts))
                 && ![Act::Receive, Act::Callback].contains(&it.act)

@@ -8,6 +8,7 @@ use crate::rehearsal::Touch;
 use crate::scene::{Order, Request};
 use crate::setting::Prelude;
 use crate::state::{Place, another};
+use seedstorm_template::secrets::is_secret;
 use std::collections::BTreeSet;
 
 const MOST_REPETITIONS: usize = 20;
@@ -106,7 +107,7 @@ fn prelude(judge: &mut Judge<'_>) -> Asked<Option<Prelude>> {
 fn with_a_higher_amount(judge: &Judge<'_>, series: &Series) -> Asked<Option<Prelude>> {
     let usual = judge.reference(std::slice::from_ref(&series.own), judge.memory.depth)?.answers[0].clone();
     let (body, all) = (&usual.sent[1], fields(&usual.sent[1]));
-    let numbers = all.iter().filter(|it| !usual.linked.contains(&it.value));
+    let numbers = all.iter().filter(|it| !usual.linked.contains(&it.value) && !is_secret(&it.name));
     let numbers = numbers.filter_map(|it| Some((it, u64::from(it.value.parse::<u32>().ok().filter(|it| *it > 0)?))));
     for (field, first) in numbers.take(MOST_NUMBERS) {
         let with = |amount| Series {

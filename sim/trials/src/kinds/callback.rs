@@ -2,13 +2,13 @@
 //! machine, or a step that the file names.
 
 use super::{Aimed, Kind, OF_JOBS, Turn};
-use crate::jobs::Jobs;
+use crate::jobs::{Jobs, is_a_worker};
 use crate::judge::{Alarm, Asked, Flaw, Judge};
 use crate::observation::Observation;
 use crate::scene::{Depth, Fault, Request, Scene};
 use crate::spec::TrialSpec;
 use crate::subjects::Subject;
-use seedstorm_protocols::trace::Act;
+use seedstorm_protocols::trace::{Act, Event};
 
 /// Of one step.
 const MOST_CALLBACKS: usize = 3;
@@ -18,7 +18,6 @@ pub(super) const KIND: Kind = Kind {
     turns,
     is_likely: |step, _| step.is_a_callback || step.callbacks == Jobs::Heard,
     scenes,
-    judge,
     ..OF_JOBS
 };
 
@@ -60,19 +59,33 @@ fn of_a_step(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     Ok(all.into_iter().map(|it| Aimed { scene: Scene { is_once: true, ..it.scene }, ..it }).collect())
 }
 
-/// It fails only if the external machine is known to repeat its calls: it does when it has got no reply.
-fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
-    let Some(mut alarm) = judge.judge_as_done_once(scene)? else { return Ok(Vec::new()) };
-    if alarm.flaw.fails() && scene.aim.is_some() && matches!(scene.fault, Some(Fault::Repeat | Fault::Overlap)) {
-        let (tail, seen) = (judge.tail()?, judge.see(&alarm.scene)?);
-        let count = |seen: &Observation| seen.events.iter().filter(|it| it.act == Act::Callback).count();
-        let last = seen.events[..=seen.caught.unwrap_or_default()].iter().rfind(|it| it.act == Act::Callback);
-        let place = tail.callbacks().find(|it| last.is_some_and(|last| last.shape() == tail.seen.events[*it].shape()));
-        let is_repeated = match place.and_then(|it| tail.aimed(judge.setting.own(), Fault::LostReply, it)) {
-            Some(lost) => count(&*judge.see(&lost.scene.at(Depth::Shown))?) > count(&tail.seen),
-            None => false,
-        };
-        alarm.flaw = if is_repeated { alarm.flaw } else { Flaw::OnlyIfRepeated };
+/// For any fault in what follows a request. What only the sender of a callback can cause or mend counts only if that is
+/// known to repeat its calls: it does when it has got no reply.
+pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
+    let Some(alarm) = judge.judge_as_done_once(scene)? else { return Ok(Vec::new()) };
+    let seen = judge.see(&alarm.scene)?;
+    let Some(caught) = seen.caught.filter(|_| alarm.flaw.fails()) else { return Ok(vec![alarm]) };
+    let Some(callback) = seen.events[..=caught].iter().rfind(|it| it.act == Act::Callback) else { return Ok(vec![alarm]) };
+    let is_doubled = matches!(scene.fault, Some(Fault::Repeat | Fault::Overlap));
+    let is_broken_off = matches!(scene.fault, Some(Fault::Kill | Fault::Outage | Fault::Stall))
+        && !is_a_worker(seen.events[caught].actor, &seen.events, &judge.rehearsal().fronts)
+        && scene.requests.len() == 1;
+    if !is_doubled && !is_broken_off || is_repeated(judge, callback)? {
+        return Ok(vec![alarm]);
+    } else if is_doubled {
+        return Ok(vec![Alarm { flaw: Flaw::OnlyIfRepeated, ..alarm }]);
     }
-    Ok(vec![alarm])
+    let name = judge.rehearsal().name(judge.setting.step);
+    judge.memory.omissions.insert(format!("`{name}` is unchecked where its callback fails, since the mock does not send that again"));
+    Ok(Vec::new())
+}
+
+fn is_repeated(judge: &Judge<'_>, callback: &Event) -> Asked<bool> {
+    let tail = judge.tail()?;
+    let count = |seen: &Observation| seen.events.iter().filter(|it| it.act == Act::Callback).count();
+    let place = tail.callbacks().find(|it| tail.seen.events[*it].shape() == callback.shape());
+    match place.and_then(|it| tail.aimed(judge.setting.own(), Fault::LostReply, it)) {
+        Some(lost) => Ok(count(&*judge.see(&lost.scene.at(Depth::Shown))?) > count(&tail.seen)),
+        None => Ok(false),
+    }
 }

@@ -48,7 +48,12 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let alone = Scene::reference(&own, depth);
     let [one, other] = [judge.see(&alone)?, judge.see(&alone.varied(Variation::OtherRandomness))?];
     let varies = |column: &String| one.answers[last].cells.symmetric_difference(&other.answers[last].cells).any(|it| it.0 == *column);
-    if !seen.answers[last + 1].cells.symmetric_difference(&one.answers[last].cells).all(|it| varies(&it.0)) {
+    let is_the_same = |other: &Answer| {
+        let own = &seen.answers[last + 1];
+        other.is_like(own) && own.cells.symmetric_difference(&other.cells).all(|it| varies(&it.0))
+    };
+    // If the step gets the same without the one that is refused, that was no check for it.
+    if !is_the_same(&one.answers[last]) || is_the_same(&judge.reference(&serial, depth)?.answers[last + 1]) {
         return Ok(Vec::new());
     }
     judge.judge_against(scene, &[serial]).map(Vec::from_iter)

@@ -91,12 +91,8 @@ const USUAL: Kind = Kind {
 };
 
 /// The same for a kind that is about what follows a request.
-const OF_JOBS: Kind = Kind {
-    is_likely: |step, _| step.jobs == Jobs::Heard,
-    is_patient: true,
-    judge: |judge, scene| judge.judge_as_done_once(scene).map(Vec::from_iter),
-    ..USUAL
-};
+const OF_JOBS: Kind =
+    Kind { is_likely: |step, _| step.jobs == Jobs::Heard, is_patient: true, judge: callback::judge, ..USUAL };
 
 /// A trial of a step.
 #[derive(Clone, Copy)]

@@ -61,7 +61,12 @@ pub(crate) fn has_date(text: &str) -> bool {
 
 /// Whether what [`steady`] has left of a value is a time or a date, and little else.
 pub(super) fn is_a_date(value: &str) -> bool {
-    has_date(value) && value.len() <= LONGEST_DATE
+    let numbers = Vec::from_iter(value.split(|it: char| !it.is_ascii_digit()).filter(|it| !it.is_empty()));
+    // An amount and a serial number have only two numbers, or a second long one.
+    has_date(value)
+        && value.len() <= LONGEST_DATE
+        && numbers.iter().filter(|it| it.len() > 2).count() == 1
+        && (numbers.len() > 2 || value.contains(", "))
 }
 
 /// The seconds since 1970 of a number near the run, or of a time in RFC 3339 or SQL without its zone.

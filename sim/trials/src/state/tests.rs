@@ -254,5 +254,8 @@ fn a_job_that_ends_hours_later_may_have_other_times_but_keeps_the_old_ones() {
         &json!({ "due": "2022-03-01T10:00:00Z" }),
         &json!({ "due": "2022-04-01T10:00:00Z" })
     ));
+    for (one, other) in [("2030.00", "2060.00"), ("INV-2022-0001", "INV-2022-0002")] {
+        assert!(differ(&masks, &json!({ "text": one }), &json!({ "text": other })), "{one}");
+    }
     assert!(differ(&masks, &json!({ "at": null }), &json!({ "at": "2022-01-01T02:10:00Z" })));
 }

@@ -31,6 +31,18 @@ impl SimulatedLab<'_> {
         self.context.shared.tally.lock().suspicions.push(Suspicion { at, cause, harm, checker, words });
     }
 
+    /// What a trial has covered. If it has ended as unchecked, its last aim was not judged.
+    fn count(&self, trial: &Trial<'_, Self>, spec: &TrialSpec, is_unchecked: bool) {
+        let context = self.context;
+        let (masks, omissions) = trial.limits();
+        context.notes().count(checker(spec.kind), trial.tried() as u64, 0);
+        let judged = trial.tried().saturating_sub(usize::from(is_unchecked));
+        context.shared.tally.lock().aims = [judged as u64, trial.aims() as u64];
+        context.shared.tally.lock().masks.extend(masks);
+        trial.events().for_each(|it| *context.shared.tally.lock().points.entry(it).or_default() += 1);
+        omissions.into_iter().for_each(|clause| context.omit(clause));
+    }
+
     fn keep_a_recording(&self, trial: &Trial<'_, Self>, step: usize, spec: &TrialSpec) -> Result<(), Halt> {
         let Some(directory) = std::env::var_os(RECORDINGS) else { return Ok(()) };
         let rival = spec.other.map(|it| format!("-{it}")).unwrap_or_default();
@@ -72,13 +84,7 @@ impl SimulatedLab<'_> {
             Some(ending) => Ok(ending),
             None => trial.hold(before, weigh).await,
         };
-        let (masks, omissions) = trial.limits();
-        context.notes().count(checker(spec.kind), trial.tried() as u64, 0);
-        let judged = trial.tried().saturating_sub(usize::from(matches!(ending, Ok(Ending::Unchecked(_)))));
-        context.shared.tally.lock().aims = [judged as u64, trial.aims() as u64];
-        context.shared.tally.lock().masks.extend(masks);
-        trial.events().for_each(|it| *context.shared.tally.lock().points.entry(it).or_default() += 1);
-        omissions.into_iter().for_each(|clause| context.omit(clause));
+        self.count(&trial, spec, matches!(ending, Ok(Ending::Unchecked(_))));
         self.keep_a_recording(&trial, setting.step, spec)?;
         let omission = match ending? {
             Ending::Passed(1..) => return Ok(true),
