@@ -67,7 +67,7 @@ impl Rehearsal {
         match () {
             // What a read that waits has seen change is the job of an earlier step.
             () if part.is_safe && !part.redirects() && part.late_changes.is_empty() => Jobs::None,
-            () if !self.tail(step).is_empty() || is_looked_at && self.schedules.change_data => Jobs::Heard,
+            () if !self.tail(step).is_empty() => Jobs::Heard,
             () if is_looked_at => Jobs::Possible,
             () => Jobs::None,
         }

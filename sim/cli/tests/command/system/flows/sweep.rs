@@ -41,13 +41,13 @@ fn one_aim_of_a_cause_is_confirmed_with_any_number_of_jobs_and_the_others_are_na
     let screen = sandbox.sweep("test --jobs 1", 1);
     for words in [
         "unconfirmed: seed 2 may have violated serializability: after a race with itself, `add-b`",
-        "had 6 of their 6 first trials",
+        "had 9 of their 9 first trials",
         "the same damage as seed 2, and were not confirmed again: 3.",
     ] {
         assert!(screen.contains(words), "{words}: {screen}");
     }
     let failed = sandbox.failed_seeds();
-    assert_eq!((failed.len(), sandbox.seeds().len()), (1, 7));
+    assert_eq!((failed.len(), sandbox.seeds().len()), (1, 10));
     assert!(!sandbox.path("out/failures/seed-3").exists());
     assert!(sandbox.line("replay out/failures/seed-2/case.toml", 1).contains(&failed[0].1));
     sandbox.line("replay --seed 3", 1);
@@ -59,7 +59,7 @@ fn one_aim_of_a_cause_is_confirmed_with_any_number_of_jobs_and_the_others_are_na
 #[test]
 fn the_next_campaign_begins_with_the_step_that_has_changed() {
     let sandbox = counters("-");
-    assert!(sandbox.line("test --dry-run", 0).contains("The sweep has 6 trials"));
+    assert!(sandbox.line("test --dry-run", 0).contains("The sweep has 9 trials"));
     sandbox.sweep("campaign --state state --jobs 1", 0);
     sandbox.write("before.json", sandbox.read("out/report.json"));
     sandbox.write("seedstorm.toml", FILE.replace("'-'", "'c'"));
@@ -90,5 +90,5 @@ fn shards_share_a_sweep() {
             .exits_with(0);
     }
     sandbox.line("merge part-1/report.json part-2/report.json --out out", 0);
-    assert_eq!(Vec::from_iter(sandbox.seeds().iter().map(|it| it.seed)), Vec::from_iter(0..7));
+    assert_eq!(Vec::from_iter(sandbox.seeds().iter().map(|it| it.seed)), Vec::from_iter(0..10));
 }
