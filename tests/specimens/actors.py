@@ -58,7 +58,8 @@ def system(plot: str) -> str:
         command = f"/usr/bin/python3 -S -B {'users' if plot in USERS else 'jobs'}.py {name}"
         return f'[[machine]]\nname = "{name}"\ncommand = "exec {command}"\nafter = ["db"]\n{more}\n'
 
-    text = f'[[machine]]\nname = "db"\ncommand = "exec {REDIS}"\nready.tcp = 6379\n' + machine("api", "ready.tcp = 8080")
+    text = f'[[machine]]\nname = "db"\ncommand = "exec {REDIS}"\nready.tcp = 6379\n'
+    text += machine("api", "ready.tcp = 8080")
     if plot == "two schedulers":
         text += machine("scheduler", 'count = 2\nready.log = "started"')
     elif plot in JOBS and plot not in ("typed callback", "never recounted"):
@@ -66,7 +67,8 @@ def system(plot: str) -> str:
     if plot in ("callback twice", "call without a key"):
         text += machine("provider", "external = true\nready.tcp = 8080")
     text += '[workload]\nkind = "flows"\nprotocol = "http"\nmachines = "api"\nport = 8080\nscenario = "visit.toml"\n'
-    return text + {"typed callback": 'callbacks = ["paid"]\n', "call without a key": 'promises = ["provider"]\n'}.get(plot, "")
+    more = {"typed callback": 'callbacks = ["paid"]\n', "call without a key": 'promises = ["provider"]\n'}
+    return text + more.get(plot, "")
 
 
 def write(spec: Spec, directory: Path) -> None:

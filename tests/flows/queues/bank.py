@@ -48,8 +48,11 @@ def celery() -> Programs:
 def rq() -> Programs:
     module = import_module("rq")
     queue = module.Queue(connection=redis())
-    worker = module.SimpleWorker([queue], connection=redis()) if "worker" in sys.argv else None
-    return (lambda *values: queue.enqueue("bank.book", *values, retry=module.Retry(5))), lambda: worker and worker.work()
+
+    def work() -> object:
+        return module.SimpleWorker([queue], connection=redis()).work()
+
+    return (lambda *values: queue.enqueue("bank.book", *values, retry=module.Retry(5))), work
 
 
 def procrastinate() -> Programs:

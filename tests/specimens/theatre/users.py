@@ -41,7 +41,8 @@ def take(body: Body) -> tuple[int, Body]:
     if not (redis("SISMEMBER", CARTS, body["user"]) if PLOT == "voucher" else left() >= amount(body)):
         return 409, {}
     script = """local had = tonumber(r('HGET', KEYS[2], ARGV[1]) or 0)
-        if (ARGV[4] == 'one each' and had > 0) or (r('GET', KEYS[1]) or 0) + ARGV[2] > tonumber(ARGV[3]) then return 0 end
+        if ARGV[4] == 'one each' and had > 0 then return 0 end
+        if (r('GET', KEYS[1]) or 0) + ARGV[2] > tonumber(ARGV[3]) then return 0 end
         r('INCRBY', KEYS[1], ARGV[2]); return r('HINCRBY', KEYS[2], ARGV[1], ARGV[2])"""
     rule = "one each" if SUPPLY == 1 else "any"
     is_taken = atomically(script, [STOCK, TAKEN], body["user"], amount(body), 10**12 if BUG else SUPPLY, rule)
@@ -69,7 +70,7 @@ def price(_: Body) -> tuple[int, object]:
     return 200, json.loads(text)
 
 
-routes = {f"POST {NAME['sign_up']}": sign_up, f"POST {NAME['log_in']}": log_in}
+routes: dict[str, Handler] = {f"POST {NAME['sign_up']}": sign_up, f"POST {NAME['log_in']}": log_in}
 routes |= {f"POST {NAME['rename']}": for_users(reserve), f"POST {NAME['order']}": for_users(take)}
 routes |= {f"GET {NAME['overview']}": for_users(overview)}
 serve({f"POST {NAME['order']}": set_the_price, f"GET {NAME['overview']}": price} if PLOT == "stale cache" else routes)
