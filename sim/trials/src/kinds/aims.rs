@@ -52,7 +52,8 @@ impl Judge<'_> {
         // A fault in a worker has trials of its own, which wait for leases.
         let has_jobs = fault != Fault::Hold && rehearsal.has_jobs(step);
         let is_own = |it: &Event| {
-            !(has_jobs && is_a_worker(it.actor, events, &rehearsal.fronts))
+            let is_of_a_job = has_jobs && is_a_worker(it.actor, events, &rehearsal.fronts);
+            !is_of_a_job
                 && ![Act::Receive, Act::Callback].contains(&it.act)
                 && (it.at_ns <= seen.answers[0].at_ns || promises_later && rehearsal.is_news(it))
         };
