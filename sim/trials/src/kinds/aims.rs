@@ -49,13 +49,16 @@ impl Judge<'_> {
         let events = &seen.events;
         let promises_later = fault != Fault::Hold
             && events.iter().any(|it| is_promised(it, &setting.promises, &setting.machines));
+        // Only the trials of jobs ask whether the sender of a callback repeats it.
+        let callback_ns = events.iter().find(|it| it.act == Act::Callback).map_or(u64::MAX, |it| it.at_ns);
         // A fault in a worker has trials of its own, which wait for leases.
         let has_jobs = fault != Fault::Hold && rehearsal.has_jobs(step);
         let is_own = |it: &Event| {
             let is_of_a_job = has_jobs && is_a_worker(it.actor, events, &rehearsal.fronts);
             !is_of_a_job
                 && ![Act::Receive, Act::Callback].contains(&it.act)
-                && (it.at_ns <= seen.answers[0].at_ns || promises_later && rehearsal.is_news(it))
+                && (it.at_ns <= seen.answers[0].at_ns
+                    || promises_later && rehearsal.is_news(it) && it.at_ns < callback_ns)
         };
         let has_tables = events.iter().any(|it| is_own(it) && !it.statement.writes.is_empty());
         let has_other_effects = events.iter().any(|it| it.is_external || rehearsal.is_in_a_data_file(it));
