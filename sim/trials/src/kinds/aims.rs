@@ -49,8 +49,7 @@ impl Judge<'_> {
         let events = &seen.events;
         let promises_later = fault != Fault::Hold
             && events.iter().any(|it| is_promised(it, &setting.promises, &setting.machines));
-        // Only the trials of jobs ask whether the sender of a callback repeats it.
-        let callback_ns = events.iter().find(|it| it.act == Act::Callback).map_or(u64::MAX, |it| it.at_ns);
+        let first_callback_ns = first_callback_ns(events);
         // A fault in a worker has trials of its own, which wait for leases.
         let has_jobs = fault != Fault::Hold && rehearsal.has_jobs(step);
         let is_own = |it: &Event| {
@@ -58,7 +57,7 @@ impl Judge<'_> {
             !is_of_a_job
                 && ![Act::Receive, Act::Callback].contains(&it.act)
                 && (it.at_ns <= seen.answers[0].at_ns
-                    || promises_later && rehearsal.is_news(it) && it.at_ns < callback_ns)
+                    || promises_later && rehearsal.is_news(it) && it.at_ns < first_callback_ns)
         };
         let has_tables = events.iter().any(|it| is_own(it) && !it.statement.writes.is_empty());
         let has_other_effects = events.iter().any(|it| it.is_external || rehearsal.is_in_a_data_file(it));
@@ -99,16 +98,9 @@ impl Judge<'_> {
         ));
         let aimed = |place: usize| {
             let aim = Aim::at(events, place);
-            Aimed {
-                at: format!("{}: {}", rehearsal.name(step), aim.words()),
-                scene: Scene {
-                    requests: requests.clone(),
-                    fault: Some(fault),
-                    aim: Some(aim),
-                    ..Scene::default()
-                },
-                is_likely: likely.contains(&place),
-            }
+            let at = format!("{}: {}", rehearsal.name(step), aim.words());
+            let scene = Scene { requests: requests.clone(), fault: Some(fault), ..Scene::default() };
+            Aimed { at, scene: Scene { aim: Some(aim), ..scene }, is_likely: likely.contains(&place) }
         };
         Ok(chosen.into_iter().map(aimed).collect())
     }
@@ -148,6 +140,11 @@ impl Rehearsal {
                 || spec.other.is_some()
                 || events[..place].iter().any(|it| it.act == Act::Lock))
     }
+}
+
+/// Only the trials of jobs ask whether the sender of a callback repeats it, so a request's aims end there.
+fn first_callback_ns(events: &[Event]) -> u64 {
+    events.iter().find(|it| it.act == Act::Callback).map_or(u64::MAX, |it| it.at_ns)
 }
 
 fn standing_of(

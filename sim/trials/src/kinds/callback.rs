@@ -65,10 +65,13 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let Some(alarm) = judge.judge_as_done_once(scene)? else { return Ok(Vec::new()) };
     let seen = judge.see(&alarm.scene)?;
     let Some(caught) = seen.caught.filter(|_| alarm.flaw.fails()) else { return Ok(vec![alarm]) };
-    let Some(callback) = seen.events[..=caught].iter().rfind(|it| it.act == Act::Callback) else { return Ok(vec![alarm]) };
+    // A server that is away for a worker is away for the handler of a later callback too.
+    let is_an_outage = scene.fault == Some(Fault::Outage);
+    let so_far = if is_an_outage { &seen.events[..] } else { &seen.events[..=caught] };
+    let Some(callback) = so_far.iter().rfind(|it| it.act == Act::Callback) else { return Ok(vec![alarm]) };
     let is_doubled = matches!(scene.fault, Some(Fault::Repeat | Fault::Overlap));
     let is_broken_off = matches!(scene.fault, Some(Fault::Kill | Fault::Outage | Fault::Stall))
-        && !is_a_worker(seen.events[caught].actor, &seen.events, &judge.rehearsal().fronts)
+        && (is_an_outage || !is_a_worker(seen.events[caught].actor, &seen.events, &judge.rehearsal().fronts))
         && scene.requests.len() == 1;
     if !is_doubled && !is_broken_off || is_repeated(judge, callback)? {
         return Ok(vec![alarm]);
