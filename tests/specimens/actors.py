@@ -22,7 +22,15 @@ JOBS = {
 }
 USERS = {it: {"serializability"} for it in ("one seat", "voucher", "last item", "overdraft")}
 USERS["stale cache"] = {"serializability", "lost-write"}
-BUGS = JOBS | USERS
+# Each with its checker, and the techniques and faults without which no other trial finds its bug first.
+CORNERS = {
+    "pending for ever": ("lost-write", ["races", "interruptions"]),
+    "overwritten edit": ("serializability", ["interruptions", "durability"]),
+    "job after a callback": ("atomicity", ["races", "durability", "crash"]),
+    "overpaid": ("atomicity", ["races", "durability"]),
+    "waiting time": ("serializability", ["interruptions", "durability"]),
+}
+BUGS = JOBS | USERS | {plot: {checker} for plot, (checker, _) in CORNERS.items()}
 NAMED = "queue busy total orders users note once order rename paid overview sign_up log_in".split()
 REDIS = "redis-server --dir ${data} --protected-mode no --appendonly yes --appendfsync always"
 
@@ -30,6 +38,7 @@ REDIS = "redis-server --dir ${data} --protected-mode no --appendonly yes --appen
 def draw(seed: int) -> Spec:
     """Each pair of seeds has the next bug: the even one without it, and the odd one with it."""
     plot, names = list(BUGS)[seed // 2 % len(BUGS)], random.Random(seed // 2).sample(WORDS, len(NAMED))
+    names = NAMED if plot in CORNERS else names
     about = {"plot": plot, "bug": plot if seed % 2 else None, "store": "redis", "style": plot}
     return about | {"names": dict(zip(NAMED, names, strict=True))}
 
@@ -39,6 +48,8 @@ def visit(plot: str, name: dict[str, str]) -> str:
         sent = f"body = '{json.dumps(body)}'\n" * (body is not None)
         return f'[[flow.step]]\nname = "{action}"\npath = "/{name[action]}{path}"\n{sent}{more}\n'
 
+    if plot in CORNERS:
+        return "[[flow]]\n" + step("order", {}) + step("rename", {}) * (plot == "overwritten edit") + step("overview")
     if plot == "stale cache":
         return "[[flow]]\n" + step("overview") + step("order", {"amount": 30}) + step("overview")
     if plot in USERS:
@@ -55,16 +66,18 @@ def visit(plot: str, name: dict[str, str]) -> str:
 
 def system(plot: str) -> str:
     def machine(name: str, more: str) -> str:
-        command = f"/usr/bin/python3 -S -B {'users' if plot in USERS else 'jobs'}.py {name}"
+        script = "users" if plot in USERS else "corners" if plot in CORNERS else "jobs"
+        command = f"/usr/bin/python3 -S -B {script}.py {name}"
         return f'[[machine]]\nname = "{name}"\ncommand = "exec {command}"\nafter = ["db"]\n{more}\n'
 
-    text = f'[[machine]]\nname = "db"\ncommand = "exec {REDIS}"\nready.tcp = 6379\n'
+    text = f"faults.without = {CORNERS[plot][1]}\n" if plot in CORNERS else ""
+    text += f'[[machine]]\nname = "db"\ncommand = "exec {REDIS}"\nready.tcp = 6379\n'
     text += machine("api", "ready.tcp = 8080")
     if plot == "two schedulers":
         text += machine("scheduler", 'count = 2\nready.log = "started"')
-    elif plot in JOBS and plot not in ("typed callback", "never recounted"):
+    elif plot not in (*USERS, "typed callback", "never recounted", "waiting time"):
         text += machine("worker", 'ready.log = "started"')
-    if plot in ("callback twice", "call without a key"):
+    if plot in ("callback twice", "call without a key", "job after a callback"):
         text += machine("provider", "external = true\nready.tcp = 8080")
     text += '[workload]\nkind = "flows"\nprotocol = "http"\nmachines = "api"\nport = 8080\nscenario = "visit.toml"\n'
     more = {"typed callback": 'callbacks = ["paid"]\n', "call without a key": 'promises = ["provider"]\n'}

@@ -130,6 +130,9 @@ pub(crate) struct Schedules {
     pub(crate) change_data: bool,
     /// Some name that data only once a day.
     pub(crate) are_daily: bool,
+    /// A program has ended while that time passed.
+    #[serde(default)]
+    pub(crate) is_unknown: bool,
     /// The replicas that look at that data on the same schedule as another.
     pub(crate) echoing: BTreeSet<usize>,
 }

@@ -139,6 +139,11 @@ impl Rehearsal {
                     .into(),
             );
         }
+        if self.schedules.is_unknown {
+            all.push(
+                "no schedule was looked for, because a program ended when the clocks leapt ahead".into(),
+            );
+        }
         if self.reads().count() > MOST_READS {
             all.push(format!(
                 "a trial sends only the {MOST_READS} distinct reads that are nearest to its step"

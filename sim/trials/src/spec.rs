@@ -40,6 +40,9 @@ pub struct TrialSpec {
     /// The campaign has trials with outages too.
     #[serde(default)]
     pub has_outages: bool,
+    /// The file leaves out lost replies.
+    #[serde(default)]
+    pub spares_replies: bool,
     /// It only suspects: it leaves out the dear experiments that tell damage from noise, and the restart and the day.
     #[serde(default)]
     pub is_scouting: bool,

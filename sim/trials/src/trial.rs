@@ -8,7 +8,7 @@ use crate::lab::Lab;
 use crate::observation::Observation;
 use crate::player::{Player, Users};
 use crate::recipe::Recipe;
-use crate::scene::{Depth, Scene};
+use crate::scene::{Depth, Fault, Scene};
 use crate::setting::Setting;
 use crate::spec::TrialSpec;
 use seedstorm_plan::TrialKind;
@@ -97,7 +97,8 @@ impl TrialSpec {
         let kind =
             kinds::row(self.kind).ok_or_else(|| Stop::Unchecked("this version has no such trial".into()))?;
         let mut judge = self.first_judge(setting, observations)?;
-        let all = (kind.scenes)(&mut judge, self)?;
+        let mut all = (kind.scenes)(&mut judge, self)?;
+        all.retain(|it| !self.spares_replies || it.scene.fault != Some(Fault::LostReply));
         judge.memory.aims = all.len();
         let own = all.into_iter().filter(|it| self.aims.include(it.is_likely));
         let mut scenes = Vec::from_iter(own.map(|it| (hide(&it.at), it.scene)));

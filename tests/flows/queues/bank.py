@@ -6,6 +6,7 @@
 import json
 import os
 import sys
+import time
 import uuid
 from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -41,7 +42,16 @@ Programs = tuple[Callable[[str, int], object], Callable[[], object]]
 
 def celery() -> Programs:
     app = import_module("celery").Celery("bank", broker=REDIS)
-    task = app.task(book, name="book", acks_late=True, autoretry_for=[Exception], ignore_result=True)
+
+    def book_in_the_end(key: str, cents: int) -> None:
+        """Celery drops a job whose retry it cannot publish, so `autoretry_for` does not help while Redis is away."""
+        while True:
+            try:
+                return book(key, cents)
+            except import_module("redis").RedisError:
+                time.sleep(1)
+
+    task = app.task(book_in_the_end, name="book", acks_late=True, ignore_result=True)
     return task.delay, lambda: app.worker_main("worker -P threads --without-gossip --without-mingle".split())
 
 

@@ -24,8 +24,13 @@ pub(crate) fn idempotency_key(request: &[u8], learned: &[String]) -> Option<Stri
     let usual = |key: &&str| {
         text.match_indices(key).find_map(|(at, _)| value(text[at..].trim_start_matches(is_in_a_name)))
     };
-    let own = |key: &String| text.match_indices(key).find_map(|(at, _)| value(&text[at + key.len()..]));
-    KEYS.iter().find_map(usual).or_else(|| learned.iter().find_map(own))
+    // The name of a form's field may be the end of another's.
+    let begins = |at: usize| !text[..at].ends_with(|it: char| it.is_alphanumeric() || "-_]".contains(it));
+    let own = |key: &String| {
+        let mut places = text.match_indices(key).filter(|(at, _)| key.starts_with('\n') || begins(*at));
+        places.find_map(|(at, _)| value(&text[at + key.len()..]))
+    };
+    learned.iter().find_map(own).or_else(|| KEYS.iter().find_map(usual))
 }
 
 #[cfg(test)]
@@ -40,11 +45,13 @@ mod tests {
             (r#"{"idempotent": true}"#, None),
             ("a=1&ClientToken=k-1&at=17", Some("k-1")),
             (r#"{"href": "/a", "ref": 17}"#, Some("17")),
+            ("customer_ref=c1&ref=k9", Some("k9")),
+            ("Idempotency-Key: try-2\r\n\r\nref=k9", Some("k9")),
             ("PUT /a/1 HTTP/1.1\r\n", Some("put /a/1 http/1.1")),
             ("POST /idempotent HTTP/1.1\r\nhost: a\r\n", None),
         ] {
             assert_eq!(
-                super::idempotency_key(request.as_bytes(), &["\"ref\"".into()]).as_deref(),
+                super::idempotency_key(request.as_bytes(), &["\"ref\"".into(), "ref".into()]).as_deref(),
                 key,
                 "{request}"
             );

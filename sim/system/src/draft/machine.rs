@@ -131,9 +131,8 @@ impl Stack {
             );
             lines.extend([
                 list("aliases", aliases),
-                (part.role == Some(Role::MailCatcher)
-                    && all.iter().any(|it| it.role.is_none() && !it.is_job))
-                .then(|| line("external", true)),
+                (part.role == Some(Role::MailCatcher) && all.iter().any(Part::is_application))
+                    .then(|| line("external", true)),
                 part.ready(),
                 signal.map(|signal| line("stop_signal", signal)),
                 Some(part.stop_grace()),

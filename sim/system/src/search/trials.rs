@@ -231,14 +231,12 @@ impl Search {
         Some(if had > 0 { (turn.technique, had + turn.number) } else { self.breadth_first(occasion, turn) })
     }
 
-    /// The name of each first trial, and whether all its aims come after the sweep.
-    pub(crate) fn names_of_trials(&self, survey: &Survey) -> Vec<(String, bool)> {
+    /// The name of each first trial, also of those that come after the sweep.
+    pub(crate) fn names_of_trials(&self, survey: &Survey) -> Vec<String> {
         let all =
             self.first_trials(survey).into_iter().map(|it| it.2).filter(|it| it.aims != Some(Aims::Others));
-        let name = |it: &Wished<'_>| {
-            trial_name(&survey.subjects[it.place].name, it.how, it.other.map(String::as_str))
-        };
-        all.map(|it| (name(&it), it.is_deferred)).collect()
+        all.map(|it| trial_name(&survey.subjects[it.place].name, it.how, it.other.map(String::as_str)))
+            .collect()
     }
 
     pub(crate) fn survey_of_its_agenda(&self) -> Option<u64> {

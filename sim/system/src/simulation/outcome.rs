@@ -191,11 +191,8 @@ impl SystemScenario {
                 }
             });
         }
-        for (name, is_deferred) in tally.sites.1.iter().flat_map(|survey| self.search.names_of_trials(survey))
-        {
-            // Only its own run counts the aims of a trial. Most have two.
-            if is_deferred { coverage.aims(name, [0, 2]) } else { coverage.trial(name, false) }
-        }
+        let names = tally.sites.1.iter().flat_map(|survey| self.search.names_of_trials(survey));
+        names.for_each(|name| coverage.trial(name, false));
     }
 
     /// For a run that has failed under what its system may never have promised to bear.

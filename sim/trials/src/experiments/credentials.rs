@@ -143,6 +143,15 @@ impl<L: Lab> Inquiry<'_, L> {
         let mut all = Vec::from_iter(
             (0..probe).filter(|it| parts[*it].effect != Effect::Failed && (gives(it) || !parts[*it].is_safe)),
         );
+        // Where no read needs the credential, it may be that of one comment, say, and the step that gives it makes data.
+        let (asked, path) = (&self.lab.steps()[probe], &self.answers[probe].0.sent[0]);
+        let is_in_the_path = |name: &usize| {
+            let value = self.answers[probe].1.value(asked, *name).filter(|_| asked.needs.contains(name));
+            value.is_some_and(|value| {
+                path.split('?').take(1).flat_map(|it| it.split('/')).any(|it| it == value)
+            })
+        };
+        all.retain(|it| parts[probe].shows || !parts[*it].gives.iter().any(is_in_the_path));
         all.sort_by_key(|it| !gives(it));
         let mut more = all.split_off(all.len().min(MOST_CANDIDATES));
         more.retain(has_a_password);

@@ -28,7 +28,12 @@ fn candidates(request: &str) -> Vec<(String, String)> {
     let may_be_a_key = |it: &Field| it.value.len() > LONGEST_AMOUNT || it.value.parse::<f64>().is_err();
     let in_the_body = fields(body).into_iter().filter(may_be_a_key).filter_map(|field| {
         let name = if is_json { format!("\"{}\"", field.name) } else { field.name.clone() };
-        let (before, rest) = body.split_at(body.find(&name)? + name.len());
+        let (before, rest) = body.split_at(
+            body.match_indices(&name)
+                .map(|it| it.0)
+                .find(|at| is_json || *at == 0 || body[..*at].ends_with('&'))?
+                + name.len(),
+        );
         Some((
             name,
             format!("{head}\r\n\r\n{before}{}", rest.replacen(&field.value, &another(&field.value), 1)),
@@ -81,7 +86,7 @@ fn is_in(request: &str, name: &str, word: &str) -> bool {
 
 /// By external machine, the names of its keys.
 pub(super) async fn find(lab: &impl Lab, all: &Rehearsal) -> BTreeMap<usize, Vec<String>> {
-    if !all.events().any(|it| it.is_external && it.statement.commits && it.idempotency_key.is_none()) {
+    if !all.events().any(|it| it.is_external && it.statement.commits) {
         return BTreeMap::new();
     }
     let ask = async {

@@ -40,8 +40,13 @@ pub(super) async fn find(lab: &impl Lab, all: &Rehearsal) -> Schedules {
             change_data: hourly.iter().chain(&daily).any(changes_data),
             are_daily: seldom.difference(&often).any(|it| data.contains(bare(it))),
             echoing: echoing(hourly.iter().chain(&daily).filter(|it| all.is_news(it) && names_data(it))),
+            is_unknown: false,
             named: &often | &seldom,
         }
     };
-    lab.fork(Box::pin(listen)).await.ok().flatten().unwrap_or_default()
+    lab.fork(Box::pin(listen))
+        .await
+        .ok()
+        .flatten()
+        .unwrap_or(Schedules { is_unknown: true, ..Schedules::default() })
 }

@@ -126,7 +126,11 @@ impl Judge<'_> {
                 let left = self.nearest(again, (orders, Depth::Shown), &is_shown)?;
                 // The requests have met in another way, which gives a total that loses updates another value too.
                 let masks = self.masks(Depth::Shown)?;
-                if left.changes.iter().all(|it| masks.is_above_all_others(it))
+                let usual = self.reference(&left.order, Depth::Shown)?;
+                let added = self.difference(usual, self.reference(&[], Depth::Shown)?, Depth::Shown)?;
+                let is_in_a_new_row =
+                    |it: &Change| added.iter().any(|own| own.wanted.is_none() && own.got == it.wanted);
+                if left.changes.iter().all(|it| masks.is_above_all_others(it, !is_in_a_new_row(it)))
                     && self.without_waits([seen, again], (damage, &left), orders)?
                 {
                     break;

@@ -75,6 +75,7 @@ impl<'a> Judge<'a> {
     pub(crate) fn judge_as_done_once(&mut self, scene: &Scene) -> Asked<Option<Alarm>> {
         let scene = scene.at(Depth::Shown);
         let seen = self.see(&scene)?;
+        self.forget_the_retries();
         let is_acknowledged = scene.requests.iter().zip(&seen.answers).any(|(it, answer)| {
             it.step == self.setting.step
                 && answer.is_success
@@ -105,8 +106,7 @@ impl<'a> Judge<'a> {
             let has_gone_on =
                 |it: &Change| course.since_the_fault.iter().any(|own| overlaps(own, it) && own.got == it.got);
             let is_unfinished = scene.aim.is_some() && !damage.changes.iter().any(has_gone_on);
-            let is_overdone =
-                damage.changes.iter().any(|it| it.place.0 == Source::Promise && it.wanted.is_none());
+            let is_overdone = damage.changes.iter().any(|it| it.wanted.is_none());
             let is_told =
                 damage.changes.iter().any(|it| course.has_a_new_state(it)) || has_a_trace && is_unfinished;
             if is_told && !is_overdone && !damage.changes.is_empty() {
@@ -144,8 +144,11 @@ impl<'a> Judge<'a> {
                 Some(Alarm { flaw: Flaw::GapInTheQueue, ..alarm })
             }
             Flaw::Lasting => {
-                let course = self.course_of(&alarm.scene, &alarm.damage)?;
-                let course = Course { since_the_fault: course.from_the_step.clone(), ..course };
+                // A state that the step has before its job begins is no news of a failure.
+                let waiting = self
+                    .see(&Scene::reference(&alarm.scene.requests, Depth::Shown).varied(Variation::Frozen))?;
+                let since_the_fault = self.difference(self.see(&alarm.scene)?, waiting, Depth::Shown)?;
+                let course = Course { since_the_fault, ..self.course_of(&alarm.scene, &alarm.damage)? };
                 self.leave_out_the_traces(&course, &alarm.damage);
                 let order = std::slice::from_ref(&alarm.damage.order);
                 let left = self.nearest(self.see(&alarm.scene)?, (order, Depth::Shown), &is_shown)?.changes;
@@ -193,7 +196,9 @@ impl<'a> Judge<'a> {
             return Err(Stop::Unchecked("it is not answered while its job waits".into()));
         }
         let turned = vec![at_once, first.clone()];
+        // Only two jobs can end in the other order than their requests.
         if first.step != later.step
+            && self.rehearsal().has_jobs(later.step)
             && self.reference(&turned, Depth::Shown)?.answers.iter().all(|it| it.is_success)
         {
             all.push(turned);

@@ -45,6 +45,12 @@ pub(super) enum Lesson {
 #[derive(Clone, Copy)]
 pub(crate) struct Seen<'a>(pub(super) usize, &'a Observation);
 
+impl<'a> Seen<'a> {
+    pub(crate) fn get(self) -> &'a Observation {
+        self.1
+    }
+}
+
 impl Deref for Seen<'_> {
     type Target = Observation;
 
@@ -152,6 +158,11 @@ impl<'a> Judge<'a> {
         if !lessons.contains(&lesson) {
             lessons.push(lesson);
         }
+    }
+
+    /// A column that has told of attempts in one scene may be damaged in the next.
+    pub(super) fn forget_the_retries(&mut self) {
+        self.memory.lessons[1].retain(|it| !matches!(it, Lesson::Retried(..)));
     }
 
     /// Runs an order once more, and masks what that changes.

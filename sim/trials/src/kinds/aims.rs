@@ -2,7 +2,7 @@
 
 use super::Aimed;
 use crate::jobs::is_a_worker;
-use crate::judge::{Asked, Judge};
+use crate::judge::{Asked, Judge, Seen};
 use crate::player::is_promised;
 use crate::rehearsal::Rehearsal;
 use crate::scene::{Aim, Fault, Order, Scene};
@@ -25,7 +25,7 @@ pub(super) struct Standing {
     pub(super) has_other_effects: bool,
 }
 
-impl Judge<'_> {
+impl<'a> Judge<'a> {
     /// How many of so many aims or values a trial takes.
     pub(super) fn most(&mut self, spec: &TrialSpec, count: usize) -> usize {
         let most = MOST_AIMS[usize::from(spec.is_thorough)];
@@ -44,21 +44,10 @@ impl Judge<'_> {
         (requests, fault): (Order, Fault),
         wanted: fn(Standing) -> bool,
     ) -> Asked<Vec<Aimed>> {
-        let (rehearsal, setting, step) = (self.rehearsal(), self.setting, requests[0].step);
+        let (rehearsal, step) = (self.rehearsal(), requests[0].step);
         let seen = self.reference(&requests[..1], self.memory.depth)?;
         let events = &seen.events;
-        let promises_later = fault != Fault::Hold
-            && events.iter().any(|it| is_promised(it, &setting.promises, &setting.machines));
-        let first_callback_ns = first_callback_ns(events);
-        // A fault in a worker has trials of its own, which wait for leases.
-        let has_jobs = fault != Fault::Hold && rehearsal.has_jobs(step);
-        let is_own = |it: &Event| {
-            let is_of_a_job = has_jobs && is_a_worker(it.actor, events, &rehearsal.fronts);
-            !is_of_a_job
-                && ![Act::Receive, Act::Callback].contains(&it.act)
-                && (it.at_ns <= seen.answers[0].at_ns
-                    || promises_later && rehearsal.is_news(it) && it.at_ns < first_callback_ns)
-        };
+        let is_own = self.window(spec, (step, fault), seen);
         let has_tables = events.iter().any(|it| is_own(it) && !it.statement.writes.is_empty());
         let has_other_effects = events.iter().any(|it| it.is_external || rehearsal.is_in_a_data_file(it));
         // Only the stores have shown that the step writes, so any function that it calls may do that.
@@ -103,6 +92,37 @@ impl Judge<'_> {
             Aimed { at, scene: Scene { aim: Some(aim), ..scene }, is_likely: likely.contains(&place) }
         };
         Ok(chosen.into_iter().map(aimed).collect())
+    }
+
+    /// Which events of its reference run count as those of a request.
+    fn window<'w>(
+        &self,
+        spec: &'w TrialSpec,
+        (step, fault): (usize, Fault),
+        seen: Seen<'w>,
+    ) -> impl Fn(&Event) -> bool + use<'w>
+    where
+        'a: 'w,
+    {
+        let (rehearsal, setting, events): (&'w Rehearsal, _, _) =
+            (self.rehearsal(), self.setting, &seen.get().events);
+        let promises_later = fault != Fault::Hold
+            && events.iter().any(|it| is_promised(it, &setting.promises, &setting.machines));
+        // A case of an earlier release may name any statement after the reply.
+        let is_named =
+            move |it: &Event| spec.at.as_ref().is_some_and(|at| at.contains(&format!(": {} #", it.shape())));
+        let first_callback_ns = first_callback_ns(events);
+        // A fault in a worker has trials of its own, which wait for leases.
+        let has_jobs = fault != Fault::Hold && rehearsal.has_jobs(step);
+        move |it: &Event| {
+            let is_of_a_job = has_jobs && is_a_worker(it.actor, events, &rehearsal.fronts) && !is_named(it);
+            !is_of_a_job
+                && ![Act::Receive, Act::Callback].contains(&it.act)
+                && (it.at_ns <= seen.answers[0].at_ns
+                    || promises_later
+                        && rehearsal.is_news(it)
+                        && (it.at_ns < first_callback_ns || is_named(it)))
+        }
     }
 
     /// The same for the step on trial alone.

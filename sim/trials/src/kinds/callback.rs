@@ -33,6 +33,9 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     }
     let (tail, mut all) = (judge.tail()?, Vec::new());
     let (events, holds) = (&tail.seen.events, tail.places_for(Fault::Overlap));
+    if tail.callbacks().count() > MOST_CALLBACKS {
+        judge.memory.omissions.insert(format!("only the first {MOST_CALLBACKS} callbacks of a step were tried"));
+    }
     for place in tail.callbacks().take(MOST_CALLBACKS) {
         let handler = holds.iter().copied().filter(|it| *it > place).take(2);
         // To hold what follows a call is to hold its reply.
@@ -66,12 +69,12 @@ pub(super) fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
     let seen = judge.see(&alarm.scene)?;
     let Some(caught) = seen.caught.filter(|_| alarm.flaw.fails()) else { return Ok(vec![alarm]) };
     // A server that is away for a worker is away for the handler of a later callback too.
-    let is_an_outage = scene.fault == Some(Fault::Outage);
-    let so_far = if is_an_outage { &seen.events[..] } else { &seen.events[..=caught] };
-    let Some(callback) = so_far.iter().rfind(|it| it.act == Act::Callback) else { return Ok(vec![alarm]) };
+    let is_a_callback = |it: &&Event| it.act == Act::Callback;
+    let next = seen.events[caught..].iter().find(is_a_callback).filter(|_| scene.fault == Some(Fault::Outage));
+    let Some(callback) = next.or(seen.events[..=caught].iter().rfind(is_a_callback)) else { return Ok(vec![alarm]) };
     let is_doubled = matches!(scene.fault, Some(Fault::Repeat | Fault::Overlap));
     let is_broken_off = matches!(scene.fault, Some(Fault::Kill | Fault::Outage | Fault::Stall))
-        && (is_an_outage || !is_a_worker(seen.events[caught].actor, &seen.events, &judge.rehearsal().fronts))
+        && (next.is_some() || !is_a_worker(seen.events[caught].actor, &seen.events, &judge.rehearsal().fronts))
         && scene.requests.len() == 1;
     if !is_doubled && !is_broken_off || is_repeated(judge, callback)? {
         return Ok(vec![alarm]);

@@ -73,6 +73,9 @@ impl<'a> Judge<'a> {
         let mut order = Vec::from_iter(0..places.len());
         order.sort_by_key(|it| (!changes_servers(it), *it != 1 && it + 1 != places.len()));
         let most = if spec.is_thorough { self.most(spec, places.len()) } else { MOST_AIMS };
+        if !spec.is_thorough && places.len() > most {
+            self.memory.omissions.insert(format!("a trial took only {most} of the statements of a job"));
+        }
         let aimed = order.into_iter().take(most).enumerate().filter_map(|(rank, it)| {
             let leaps = tail.seen.leaps.iter().filter(|before| **before <= places[it]).count();
             let mut aimed = tail.aimed(self.setting.own(), fault, places[it])?;

@@ -19,18 +19,19 @@ pub(crate) const AN_HOUR: Duration = Duration::from_secs(3660);
 const HOP: Duration = Duration::from_secs(10);
 const HOPS: usize = 11;
 /// A stall lasts for so many leaps.
-const STALL: usize = 3;
+const STALL: usize = 2;
 /// If nothing new is heard so long after a leap, nothing was due.
 const GLIMPSE: Duration = Duration::from_millis(300);
 
 impl<L: Lab> Player<'_, L> {
     pub(super) fn leaps(&self) -> VecDeque<Duration> {
         let schedules = &self.rehearsal.schedules;
-        let long = if schedules.are_daily { A_DAY } else { AN_HOUR };
-        let round = |hops| [long].into_iter().chain(std::iter::repeat_n(HOP, hops));
+        let round = |long, hops| [long].into_iter().chain(std::iter::repeat_n(HOP, hops));
         // A tick needs a round to begin. In the last, the results of a job that was done late expire like any others.
-        let first = (schedules.change_data || schedules.are_daily).then(|| round(1));
-        first.into_iter().flatten().chain(round(HOPS)).chain(round(2)).collect()
+        let hourly = (schedules.change_data || schedules.are_daily).then(|| round(AN_HOUR, 1));
+        let daily = schedules.are_daily.then(|| round(A_DAY, 1));
+        let last = round(if schedules.are_daily { A_DAY } else { AN_HOUR }, 2);
+        hourly.into_iter().chain(daily).flatten().chain(round(AN_HOUR, HOPS)).chain(last).collect()
     }
 
     /// The replicas that wait for another in this scene.
@@ -145,7 +146,7 @@ impl<L: Lab> Player<'_, L> {
                 if scene.variation == Variation::Frozen {
                     return Ok(());
                 }
-                is_open = leaps_to_hold > 0 && !leaps.is_empty();
+                is_open = leaps_to_hold > 0 && leaps.front().is_some_and(|it| *it < A_DAY);
                 leaps_to_hold = leaps_to_hold.saturating_sub(1);
                 if !is_open {
                     self.let_go_on(scene, seen).await?;

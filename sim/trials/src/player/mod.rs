@@ -111,7 +111,13 @@ impl<'a, L: Lab> Player<'a, L> {
         let (began, starts) = (Instant::now(), lab.starts());
         lab.with_trace(|trace| trace.take());
         lab.set_trap(scene.aim.clone().map(|aim| (aim, scene.fault.unwrap_or(Fault::Hold))));
-        self.take_turns(scene);
+        // To look at a step before its job, the job never begins.
+        let has_no_jobs = scene.variation == Variation::Frozen && scene.fault.is_none();
+        if has_no_jobs {
+            lab.mute(None)
+        } else {
+            self.take_turns(scene)
+        }
         let send = async {
             match self.setting.is_patient && !scene.is_a_race() {
                 true => self.send_and_await_jobs(scene, &walk, &mut seen).await,
@@ -127,7 +133,9 @@ impl<'a, L: Lab> Player<'a, L> {
         }
         (seen.events, seen.caught) = (lab.with_trace(|trace| trace.events.clone()), lab.caught());
         lab.set_trap(None);
-        self.end_the_turns(scene).await;
+        if !has_no_jobs {
+            self.end_the_turns(scene).await;
+        }
         let mut walks;
         (seen.answers, walks) = sent.into_iter().unzip::<_, _, _, Vec<Walk>>();
         let mut has_restarted = self.come_back(scene).await? || self.setting.is_patient;

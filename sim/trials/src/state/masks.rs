@@ -158,9 +158,9 @@ impl Masks {
         change.got.is_some() && change.wanted.is_some() && change.columns().into_iter().all(is_typed)
     }
 
-    /// Whether each number that differs is above the wanted one, and above all that its column had before. A time of
+    /// Whether each number that differs is above the wanted one, and in an old row above all that its column had. A time of
     /// waiting may be, but no total that has lost an update.
-    pub(crate) fn is_above_all_others(&self, change: &Change) -> bool {
+    pub(crate) fn is_above_all_others(&self, change: &Change, is_an_old_row: bool) -> bool {
         let number = |text: &String| {
             let mut words = text.split(|it: char| !it.is_ascii_digit() && it != '.');
             words.find_map(|it| it.parse::<f64>().ok()).unwrap_or_default()
@@ -172,7 +172,7 @@ impl Masks {
                 .get(&change.place)
                 .into_iter()
                 .flatten()
-                .filter(|it| it.0 == *column)
+                .filter(|it| is_an_old_row && it.0 == *column)
                 .map(|it| &it.1);
             got.get(column)
                 .is_some_and(|got| old.chain(wanted.get(column)).all(|it| number(it) < number(got)))

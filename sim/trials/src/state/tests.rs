@@ -235,7 +235,7 @@ fn a_total_that_has_lost_updates_is_never_taken_for_a_time_of_waiting() {
     let is_above = |before: u32, got: u32, wanted: u32| {
         let [before, got, wanted] = [before, got, wanted].map(|it| table(&[json!({ "id": 1, "n": it })]));
         let masks = Masks::new(&before, NOW_MS);
-        masks.is_above_all_others(&masks.difference(&got, &wanted)[0])
+        masks.is_above_all_others(&masks.difference(&got, &wanted)[0], true)
     };
     assert_eq!([is_above(0, 98, 196), is_above(200, 102, 4), is_above(3, 270, 2)], [false, false, true]);
 }

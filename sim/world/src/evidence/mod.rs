@@ -103,10 +103,8 @@ impl Evidence {
             *self.trials.entry(trial).or_default() |= has_run;
         }
         for (trial, [tried, all]) in other.aims {
-            let own = self.aims.entry(trial).or_insert([0, all]);
-            if tried > 0 || all == 0 {
-                *own = [(own[0] + tried).min(all), all];
-            }
+            let own = self.aims.entry(trial).or_default();
+            *own = [(own[0] + tried).min(all), all];
         }
         for (gap, is_met) in other.requirements {
             *self.requirements.entry(gap).or_default() |= is_met;

@@ -238,6 +238,8 @@ impl SimulatedLab<'_> {
                         is_thorough: thorough,
                         aims: knob.map(|it| CHOICES_OF_AIMS[it as usize - 1]).unwrap_or_default(),
                         has_outages: self.context.system.faults.allows_trial(TrialKind::Outage),
+                        spares_replies: how != TrialKind::LostReply
+                            && !self.context.system.faults.allows_trial(TrialKind::LostReply),
                         is_scouting: stage.scouts(),
                     };
                     let setting = Setting { step: number, now_ms: self.date_ms(), ..setting };

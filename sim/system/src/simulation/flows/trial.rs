@@ -2,6 +2,7 @@
 
 use super::lab::SimulatedLab;
 use crate::driver::{Driver, Found, Halt};
+use seedstorm::plan::TrialKind;
 use seedstorm::plan::shortcuts::AIMS;
 use seedstorm::scenario::Suspicion;
 use seedstorm_trials::{
@@ -88,6 +89,9 @@ impl SimulatedLab<'_> {
         self.keep_a_recording(&trial, setting.step, spec)?;
         let omission = match ending? {
             Ending::Passed(1..) => return Ok(true),
+            Ending::Passed(0) if spec.kind == TrialKind::SecondUser => {
+                format!("`{name}` was not tried with a second user, for whom it is refused")
+            }
             Ending::Passed(0) if may_find_nothing(spec.kind) => return Ok(false),
             Ending::Passed(0) if spec.other.is_some() => {
                 "a race was left out, because its later step does not work so early".into()
