@@ -22,11 +22,13 @@ def edit(*words: str) -> tuple[int, Body]:
 
 def start(_: Body) -> tuple[int, Body]:
     if PLOT == "waiting time":
-        began, number = time.time(), len(waits)
+        if BUG:
+            redis("SET", "doc", json.dumps({"count": json.loads(redis("GET", "doc") or "{}").get("count", 0) + 1}))
+        began = time.time()
         with lock:
             waited = int((time.time() - began) * 200) * 5
             time.sleep(0.04)
-            waits.append({"number": number if BUG else len(waits), "wait_ms": waited})
+            waits.append({"number": len(waits), "wait_ms": waited})
     elif PLOT == "job after a callback":
         post("http://provider:8080/charges", {})
     else:
