@@ -29,6 +29,10 @@ CORNERS = {
     "job after a callback": ("atomicity", ["races", "durability", "crash"]),
     "overpaid": ("atomicity", ["races", "durability"]),
     "waiting time": ("serializability", ["interruptions", "durability"]),
+    "early job": ("atomicity", ["interruptions", "durability"]),
+    "early callback": ("idempotence", ["interruptions", "durability"]),
+    "counted sleeps": ("serializability", ["interruptions", "durability"]),
+    "seeded twice": ("serializability", ["interruptions", "durability"]),
 }
 BUGS = JOBS | USERS | {plot: {checker} for plot, (checker, _) in CORNERS.items()}
 NAMED = "queue busy total orders users note once order rename paid overview sign_up log_in".split()
@@ -72,12 +76,12 @@ def system(plot: str) -> str:
 
     text = f"faults.without = {CORNERS[plot][1]}\n" if plot in CORNERS else ""
     text += f'[[machine]]\nname = "db"\ncommand = "exec {REDIS}"\nready.tcp = 6379\n'
-    text += machine("api", "ready.tcp = 8080")
-    if plot == "two schedulers":
+    text += machine("api", "ready.tcp = 8080" + "\ncount = 2" * (plot == "seeded twice"))
+    if plot in ("two schedulers", "counted sleeps"):
         text += machine("scheduler", 'count = 2\nready.log = "started"')
-    elif plot not in (*USERS, "typed callback", "never recounted", "waiting time"):
+    elif plot not in (*USERS, "typed callback", "never recounted", "waiting time", "seeded twice", "early callback"):
         text += machine("worker", 'ready.log = "started"')
-    if plot in ("callback twice", "call without a key", "job after a callback"):
+    if plot in ("callback twice", "call without a key", "job after a callback", "early callback"):
         text += machine("provider", "external = true\nready.tcp = 8080")
     text += '[workload]\nkind = "flows"\nprotocol = "http"\nmachines = "api"\nport = 8080\nscenario = "visit.toml"\n'
     more = {"typed callback": 'callbacks = ["paid"]\n', "call without a key": 'promises = ["provider"]\n'}

@@ -38,6 +38,8 @@ pub enum TrialKind {
     Brink,
     /// It races with a read that fills a cache.
     ColdCache,
+    /// Before it, the replicas of the application start on empty stores at the same moment.
+    JointStart,
 }
 
 #[doc(hidden)]
@@ -76,6 +78,7 @@ impl TrialKind {
             }
             Self::SecondUser => "a race with a second user",
             Self::Interleaving => "two visits that take turns",
+            Self::JointStart => "two instances that start at once",
             Self::Brink => "a race at the limit of what it may do",
             Self::ColdCache => return format!("a race with {} on a cold cache", other.unwrap_or("a read")),
         }

@@ -1,5 +1,6 @@
 //! What the rehearsal has heard of the work that follows a request. Pure.
 
+use crate::observation::Observation;
 use crate::rehearsal::{Rehearsal, bare};
 use seedstorm_protocols::trace::{Act, Event, Peer};
 use serde::{Deserialize, Serialize};
@@ -71,6 +72,15 @@ impl Rehearsal {
             () if is_looked_at => Jobs::Possible,
             () => Jobs::None,
         }
+    }
+
+    /// Whether the aim of a scene was in its first request, and neither in a job nor before a callback.
+    pub(crate) fn has_hit_the_request(&self, seen: &Observation) -> bool {
+        let is_in_it = |it: &Event| {
+            it.at_ns <= seen.answers[0].at_ns && !is_a_worker(it.actor, &seen.events, &self.fronts)
+        };
+        seen.caught.is_some_and(|place| is_in_it(&seen.events[place]))
+            && seen.events.iter().all(|it| it.act != Act::Callback)
     }
 
     pub(crate) fn has_jobs(&self, step: usize) -> bool {

@@ -67,6 +67,8 @@ pub trait Lab {
     fn recovery(&self) -> Duration;
     /// What the system file calls the machines.
     fn machines(&self) -> &[String];
+    /// The machines of the application that have another like them. There are none if a job prepares the stores.
+    fn replicas(&self) -> BTreeSet<usize>;
     /// The names of the steps that the file calls callbacks.
     fn callbacks(&self) -> &[String];
     /// The user's name and password, each with that of a second user, as far as the file has them.
@@ -127,6 +129,9 @@ pub trait Lab {
     fn lag_replicas(&self) -> impl FnOnce();
     /// Starts what is down, the stores first. True if the application was started, which is dear and may be left out.
     async fn start(&self, with_the_application: bool) -> Result<bool, Self::Halt>;
+    /// Empties all disks, and starts one machine after the other. If it `may_overtake`, a replica does not wait for one
+    /// that is held.
+    async fn start_anew(&self, may_overtake: bool) -> Result<(), Self::Halt>;
     /// Stops the application in an orderly way, and leaves it down. Its stores may be restarted too.
     async fn stop(&self, with_stores: bool) -> Result<(), Self::Halt>;
     /// By machine, how often its program was started.

@@ -138,6 +138,9 @@ pub(crate) struct Observation {
     pub(crate) events: Vec<Event>,
     pub(crate) caught: Option<usize>,
     pub(crate) released_ns: u64,
+    /// When a first start was over.
+    #[serde(default)]
+    pub(crate) ready_ns: u64,
     /// For each leap of the clocks, how many events came before it.
     #[serde(default)]
     pub(crate) leaps: Vec<usize>,

@@ -19,11 +19,12 @@ impl Setting {
     ) -> Option<Ending> {
         let kind = kinds::row(spec.kind)?;
         lab.with_trace(|trace| trace.key_names.clone_from(&self.rehearsal.key_names));
-        self.is_patient = kind.is_patient;
+        (self.is_patient, self.starts_anew) = (kind.is_patient, kind.starts_anew);
         if kind.has_two_users {
-            let Some(second) = &self.rehearsal.second_user else { return Some(Ending::Passed(0)) };
-            let requests =
-                Vec::from_iter(second.steps.iter().map(|it| self.rehearsal.of_the_second_user(*it)));
+            let requests = self.rehearsal.second_sign_in();
+            if requests.is_empty() {
+                return Some(Ending::Passed(0));
+            }
             self.go_through(lab, &requests, users).await;
         }
         self.take_stock(lab).await;

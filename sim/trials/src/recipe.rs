@@ -2,8 +2,10 @@
 //! script that carries this out belongs to `seedstorm export`.
 
 use crate::judge::{Alarm, Damage, Observations};
+use crate::kinds::row;
 use crate::lab::Lab;
 use crate::observation::Observation;
+use crate::player::name_of_a_read;
 use crate::player::user::pause_of_a_poll;
 use crate::rehearsal::{Effect, Rehearsal};
 use crate::scene::{Depth, Fault, Order, Request, Scene};
@@ -17,6 +19,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The requests that differ from their steps have numbers from here on.
 const FIRST_VARIANT: usize = 10_000;
+
+/// A step, and whether the second user sends it.
+type Read = (usize, bool);
 
 /// All of a reproducer but the bytes of its requests.
 pub struct Recipe {
@@ -36,9 +41,7 @@ impl Recipe {
         observations: &Observations,
         (lab, before): (&impl Lab, &[usize]),
     ) -> Option<Self> {
-        matches!(scene.fault?, Fault::Hold | Fault::Outage | Fault::LostReply | Fault::Kill).then_some(())?;
-        (!scene.is_once && setting.prelude.pair.is_none() && setting.prelude.lost.is_empty()).then_some(())?;
-        seen.caught.is_none_or(|place| seen.events[place].act != Act::Lock).then_some(())?;
+        let fault = fault_for_real(setting, scene, seen)?;
         let rehearsal = &setting.rehearsal;
         let (reads, is_decisive) = signs_of((scene, damage, seen), rehearsal, observations, lab);
         let mut requests = BTreeMap::new();
@@ -55,20 +58,36 @@ impl Recipe {
         };
         let [own, order] =
             [&scene.requests, &damage.order].map(|it| Vec::from_iter(it.iter().map(&mut number)));
+        let sign_in =
+            row(kind).filter(|it| it.has_two_users).map(|_| rehearsal.second_sign_in()).unwrap_or_default();
+        let prelude = Vec::from_iter(sign_in.iter().chain(&setting.prelude.requests).map(&mut number));
         let pages = scene.requests.iter().filter_map(|it| page_after(rehearsal, it.step));
-        before.iter().chain(reads.keys()).copied().chain(pages).for_each(|step| _ = number(&step.into()));
+        before
+            .iter()
+            .chain(reads.keys().map(|it| &it.0))
+            .copied()
+            .chain(pages)
+            .for_each(|step| _ = number(&step.into()));
         let caught = seen.caught.map(|place| &seen.events[place]);
         let machine = caught.map(|it| setting.machines[it.actor].clone());
-        let aim = scene.aim.as_ref().zip(caught).map(|(aim, event)| {
+        let aim = seen.caught.zip(caught).map(|(place, event)| {
             let port = if let Peer::Server(_, Listener::Port(port)) = event.peer { Some(port) } else { None };
-            json!({ "machine": machine, "shape": aim.shape, "nth": aim.nth, "port": port })
+            // The script hears only one machine.
+            let nth = seen.events[..=place]
+                .iter()
+                .filter(|it| (it.actor, it.shape()) == (event.actor, event.shape()))
+                .count();
+            json!({ "machine": machine, "shape": event.shape(), "nth": nth, "port": port })
         });
-        let read = |(step, signs)| json!({ "step": step, "signs": signs, "is_sent": seen.state.has_read(rehearsal.name(step)) });
+        let read = |(read @ (step, is_second), signs): (Read, Vec<Value>)| json!({ "step": step, "is_second": is_second, "signs": signs, "is_sent": seen.state.has_read(&name(rehearsal, read)) });
         let plan = json!({
             "how": kind,
+            "fault": fault,
+            "has_jobs": setting.is_patient,
             "aim": aim,
-            "steps": BTreeMap::from_iter(requests.iter().map(|(number, it)| (*number, about(rehearsal, it.step, &requests, lab)))),
+            "steps": BTreeMap::from_iter(requests.iter().map(|(number, it)| (*number, about(setting, it, &requests, lab)))),
             "before": before,
+            "prelude": prelude,
             "login": Vec::from_iter(rehearsal.login_before(setting.step).iter().filter(|it| requests.contains_key(it))),
             "requests": own,
             "acknowledged": Vec::from_iter(seen.answers.iter().map(|it| it.status.filter(|_| it.is_success))),
@@ -81,29 +100,56 @@ impl Recipe {
     }
 }
 
+/// What the script calls the fault of a scene. It can wait for no hour, delete no key, and empty no disk.
+fn fault_for_real(setting: &Setting, scene: &Scene, seen: &Observation) -> Option<&'static str> {
+    let can_be_found =
+        seen.caught.is_none_or(|place| ![Act::Lock, Act::Callback].contains(&seen.events[place].act))
+            && scene.aim.as_ref().is_none_or(|it| it.then.is_none());
+    (can_be_found && setting.prelude.lost.is_empty() && !setting.starts_anew).then_some(())?;
+    Some(match (scene.fault, &scene.aim) {
+        (Some(Fault::Hold), _) => "race",
+        (Some(Fault::Outage), _) => "outage",
+        (Some(Fault::LostReply), _) => "lost_reply",
+        (Some(Fault::Kill), _) => "crash",
+        (Some(Fault::Delay), _) => "hold",
+        (Some(Fault::Stall), Some(_)) if scene.requests.len() == 2 => "hold",
+        (Some(Fault::Repeat), None) => "none",
+        (None, _) if scene.requests.iter().any(|it| it.is_second) => "none",
+        _ => return None,
+    })
+}
+
+fn name(rehearsal: &Rehearsal, (step, is_second): Read) -> String {
+    name_of_a_read(rehearsal.name(step), is_second)
+}
+
+fn read_of(rehearsal: &Rehearsal, change: &Change) -> Option<Read> {
+    rehearsal.read_of(change).map(|step| (step, change.place.1.starts_with(&name(rehearsal, (step, true)))))
+}
+
 /// By read, the values that show the damage, and whether they tell it from every order that is allowed.
 fn signs_of(
     (scene, damage, seen): (&Scene, &Damage, &Observation),
     rehearsal: &Rehearsal,
     observations: &Observations,
     lab: &impl Lab,
-) -> (BTreeMap<usize, Vec<Value>>, bool) {
+) -> (BTreeMap<Read, Vec<Value>>, bool) {
     let count =
-        |seen: &Observation, (step, text): &(usize, String)| seen.state.count(rehearsal.name(*step), text);
+        |seen: &Observation, (read, text): &(Read, String)| seen.state.count(&name(rehearsal, *read), text);
     let usual = |order: &Order| observations.of(&Scene::reference(order, Depth::Shown));
     // Each allowed order needs a value of its own that tells it from the damage.
     let (mut signs, mut is_decisive) =
         (BTreeSet::new(), !damage.from_each.is_empty() && scene.listed.is_empty());
     for (order, changes) in &damage.from_each {
         let tells =
-            |sign: &(usize, String)| usual(order).is_some_and(|it| count(&it, sign) != count(seen, sign));
+            |sign: &(Read, String)| usual(order).is_some_and(|it| count(&it, sign) != count(seen, sign));
         let own = Vec::from_iter(changes.iter().flat_map(|it| values_in(rehearsal, it, lab)).filter(tells));
         is_decisive &= !own.is_empty();
         signs.extend(own);
     }
-    let damaged = damage.changes.iter().filter_map(|it| rehearsal.read_of(it));
+    let damaged = damage.changes.iter().filter_map(|it| read_of(rehearsal, it));
     let mut reads = BTreeMap::from_iter(
-        damaged.chain(seen.unserved.iter().map(|it| it.0)).map(|step| (step, Vec::new())),
+        damaged.chain(seen.unserved.iter().map(|it| (it.0, false))).map(|read| (read, Vec::new())),
     );
     for sign in &signs {
         let usual = usual(&damage.order).map(|it| count(&it, sign));
@@ -116,10 +162,13 @@ fn signs_of(
 }
 
 /// What the script knows of a step. It has only the requests that are `needed`.
-fn about(rehearsal: &Rehearsal, step: usize, needed: &BTreeMap<usize, Request>, lab: &impl Lab) -> Value {
+fn about(setting: &Setting, request: &Request, needed: &BTreeMap<usize, Request>, lab: &impl Lab) -> Value {
+    let (rehearsal, step) = (&setting.rehearsal, request.step);
     let part = &rehearsal.parts[step];
     json!({
-        "name": part.name,
+        "name": name(rehearsal, (step, request.is_second)),
+        "is_second": request.is_second,
+        "leads_up": request.is_second && step != setting.step,
         "status": part.status.filter(|_| part.failure.is_none()),
         "writes": rehearsal.writes(step) || part.effect == Effect::LogsIn,
         "poll_pause_s": pause_of_a_poll(lab.steps(), step).unwrap_or_default().as_secs_f64(),
@@ -132,11 +181,11 @@ fn page_after(rehearsal: &Rehearsal, step: usize) -> Option<usize> {
     rehearsal.reads().find(|it| rehearsal.parts[step].redirects() && *it > step && !rehearsal.writes(*it))
 }
 
-/// The values that differ, each with the step that reads it.
-fn values_in(rehearsal: &Rehearsal, change: &Change, lab: &impl Lab) -> Vec<(usize, String)> {
-    let (Some(step), columns) = (rehearsal.read_of(change), change.columns()) else { return Vec::new() };
+/// The values that differ, each with its read.
+fn values_in(rehearsal: &Rehearsal, change: &Change, lab: &impl Lab) -> Vec<(Read, String)> {
+    let (Some(read), columns) = (read_of(rehearsal, change), change.columns()) else { return Vec::new() };
     let cells = change.got.iter().chain(&change.wanted).flatten();
     let cells = cells.filter(|(column, _)| columns.is_empty() || columns.contains(column));
     let cells = cells.filter(|(column, it)| !is_secret(column) && lab.hide(it) == **it);
-    cells.map(|(_, it)| (step, serde_json::from_str(it).unwrap_or_else(|_| it.clone()))).collect()
+    cells.map(|(_, it)| (read, serde_json::from_str(it).unwrap_or_else(|_| it.clone()))).collect()
 }

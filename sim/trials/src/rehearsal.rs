@@ -130,6 +130,9 @@ pub(crate) struct Schedules {
     pub(crate) change_data: bool,
     /// Some name that data only once a day.
     pub(crate) are_daily: bool,
+    /// Some name that data after no leap, but within a minute that passes by itself.
+    #[serde(default)]
+    pub(crate) need_real_time: bool,
     /// A program has ended while that time passed.
     #[serde(default)]
     pub(crate) is_unknown: bool,
@@ -154,6 +157,8 @@ pub struct Rehearsal {
     pub(crate) second_user: Option<SecondUser>,
     /// The machines that the user's requests go to.
     pub(crate) fronts: BTreeSet<usize>,
+    /// As [`crate::Lab::replicas`].
+    pub(crate) replicas: BTreeSet<usize>,
     pub(crate) schedules: Schedules,
     /// As [`seedstorm_protocols::trace::Trace::key_names`].
     pub(crate) key_names: BTreeMap<usize, Vec<String>>,

@@ -30,6 +30,9 @@ pub struct Setting {
     /// Every scene waits for hours, in which jobs are retried.
     #[serde(default)]
     pub is_patient: bool,
+    /// Every scene begins with a first start, on empty disks.
+    #[serde(default)]
+    pub starts_anew: bool,
     /// What has been done for the trial before that.
     #[serde(default)]
     pub prelude: Prelude,
@@ -48,6 +51,11 @@ pub struct Prelude {
 }
 
 impl Setting {
+    /// Whether its scenes last so long that no times can be compared, and that the reads add little to their cost.
+    pub(crate) fn is_long(&self) -> bool {
+        self.is_patient || self.starts_anew
+    }
+
     /// The step as it is on trial.
     pub(crate) fn own(&self) -> Request {
         self.prelude.pair.as_ref().map_or(self.step.into(), |[own, _]| own.clone())
@@ -55,6 +63,11 @@ impl Setting {
 }
 
 impl Rehearsal {
+    /// The requests with which the second user gets credentials.
+    pub(crate) fn second_sign_in(&self) -> Order {
+        self.second_user.iter().flat_map(|it| &it.steps).map(|it| self.of_the_second_user(*it)).collect()
+    }
+
     pub(crate) fn of_the_second_user(&self, step: usize) -> Request {
         let replacements = self.second_user.iter().flat_map(|it| it.identity.clone()).collect();
         Request { replacements, is_second: true, ..step.into() }

@@ -58,6 +58,8 @@ pub struct Subject {
     pub(crate) may_run_out: bool,
     /// It updates a table that it reads, as a step does that takes from a stock.
     pub(crate) updates_what_it_reads: bool,
+    /// It is the first on trial, and the application has replicas.
+    pub(crate) is_first_on_replicas: bool,
 }
 
 /// Requests on one route are the same action if they change the same things with the same statements.
@@ -137,6 +139,7 @@ impl Rehearsal {
                 && self.data_changes(part).any(|(asset, _)| !sessions.contains(asset))
         };
         let is_any_data_seen = (0..self.parts.len()).any(changes_data);
+        let tried = self.tried();
         let subject = |step: usize| {
             let part = &self.parts[step];
             let is_on_disk = part.own.iter().any(|it| self.is_in_a_data_file(it));
@@ -168,10 +171,11 @@ impl Rehearsal {
                 calls,
                 is_one_transaction: commits.count() == 1 && !is_on_disk,
                 has_replicas: !self.stores.replicas.is_empty(),
+                is_first_on_replicas: tried.first() == Some(&step) && !self.replicas.is_empty(),
                 ..self.company_of(step)
             }
         };
-        self.tried().into_iter().map(subject).collect()
+        tried.iter().copied().map(subject).collect()
     }
 
     /// The fields of a subject that say whom it meets: other steps, jobs, callbacks and users.

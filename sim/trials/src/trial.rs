@@ -55,7 +55,11 @@ pub(crate) async fn answer<L: Lab, T>(
         }
         let played = lab.fork(async { Box::pin(player.play(&scene)).await.ok() }).await;
         let Some(seen) = played.map_err(Ending::NoFork)?.flatten() else {
-            return Err(Ending::Trouble(scene, None));
+            // A system may need something on its disks that no set-up puts there.
+            return Err(match is_a_reference && player.setting.starts_anew {
+                true => Ending::Unchecked("the system does not start again from empty disks".into()),
+                false => Ending::Trouble(scene, None),
+            });
         };
         if is_a_reference && !seen.has_a_start {
             lab.note(&scene, &seen);
@@ -76,7 +80,7 @@ impl TrialSpec {
         let is_stored = setting.are_stores_readable
             && [step].into_iter().chain(self.other).all(|it| rehearsal.is_all_stored(it));
         let needs_reads =
-            !is_stored || is_loose || self.is_thorough || !setting.promises.is_empty() || setting.is_patient;
+            !is_stored || is_loose || self.is_thorough || !setting.promises.is_empty() || setting.is_long();
         let mut judge = Judge::new(setting, observations, Memory::default());
         judge.memory.depth = if needs_reads { Depth::Shown } else { Depth::Stored };
         let alone = &judge.reference(&[setting.own()], judge.memory.depth)?.answers[0];
@@ -180,6 +184,8 @@ impl<'a, L: Lab> Trial<'a, L> {
                 }
                 Err(ending) => return Ok(ending),
             };
+            // The other aims of a job mostly show the same, and are dear. A run that refutes this one goes on to them.
+            let is_enough = spec.is_scouting && setting.is_long() && alarms.iter().any(|it| it.flaw.fails());
             for alarm in alarms {
                 if self
                     .observations
@@ -191,6 +197,9 @@ impl<'a, L: Lab> Trial<'a, L> {
                         Recipe::of((setting, spec.kind), (&alarm, &seen), &self.observations, (lab, before));
                     return Ok(Ending::Failed(at.clone(), wording.finding(at, &alarm, &seen).into(), recipe));
                 }
+            }
+            if is_enough {
+                break;
             }
         }
         Ok(Ending::Passed(self.aims()))

@@ -11,6 +11,7 @@ EDIT = """local doc = cjson.decode(r('GET', KEYS[1]) or '{}'); doc[ARGV[1]] = AR
     r('SET', KEYS[1], cjson.encode(doc)); if ARGV[3] then r('LPUSH', KEYS[2], 1) end"""
 PAY = """if ARGV[1] == 'anyway' or r('LREM', KEYS[3], 1, 1) == 1 then local count = r('RPUSH', KEYS[1], 30)
     r('SET', KEYS[2], cjson.encode({state = count > 1 and 'overpaid' or 'paid'})) end"""
+EMPTY = '{"cents": 0}' if PLOT == "early callback" else "{}"
 lock = threading.Lock()
 waits = [{"number": 0, "wait_ms": 90000}]
 
@@ -31,6 +32,16 @@ def start(_: Body) -> tuple[int, Body]:
             waits.append({"number": len(waits), "wait_ms": waited})
     elif PLOT == "job after a callback":
         post("http://provider:8080/charges", {})
+    elif PLOT == "early callback":
+        post("http://provider:8080/charges", {})
+        redis("SET", "charge", 1)
+    elif PLOT == "early job" and BUG:
+        redis("LPUSH", "jobs", 1)
+        edit("state", "pending")
+    elif PLOT == "counted sleeps":
+        redis("LPUSH", "busy", 1)
+    elif PLOT == "seeded twice":
+        edit("state", "paid")
     else:
         edit("title" if PLOT == "overwritten edit" else "state", "pending", "with a job")
     return 202, {}
@@ -41,9 +52,18 @@ def charge(_: Body) -> tuple[int, Body]:
     return 200, {}
 
 
+def paid(_: Body) -> tuple[int, Body]:
+    """The bug of the early callback changes only a number, as a slow request would change a duration."""
+    if PLOT != "early callback":
+        return edit("state", "charged", "with a job")
+    if not BUG or redis("EXISTS", "charge"):
+        redis("SET", "doc", json.dumps({"cents": 30}))
+    return 200, {}
+
+
 def show(_: Body) -> tuple[int, object]:
     ledger = [{"cents": int(it)} for it in redis("LRANGE", "ledger", 0, -1)]
-    return 200, {"doc": json.loads(redis("GET", "doc") or "{}"), "ledger": ledger, "waits": waits}
+    return 200, {"doc": json.loads(redis("GET", "doc") or EMPTY), "ledger": ledger, "waits": waits}
 
 
 def work() -> None:
@@ -52,11 +72,12 @@ def work() -> None:
             time.sleep(0.5)
             edit("state", "paid")
     elif redis("LINDEX", "busy", 0) or redis("BLMOVE", "jobs", "busy", "RIGHT", "LEFT", 5):
+        time.sleep(0.5 if PLOT == "early job" else 0)
         if PLOT == "overpaid":
             atomically(PAY, ["ledger", "doc", "busy"], "anyway" if BUG else "once")
         elif PLOT == "overwritten edit" and BUG:
             redis("SET", "doc", json.dumps(json.loads(redis("GET", "doc")) | {"state": "paid"}))
-        else:
+        elif PLOT != "early job" or redis("EXISTS", "doc"):
             try:
                 edit("state", "paid")
             except OSError:
@@ -65,13 +86,29 @@ def work() -> None:
         insist(lambda: redis("LREM", "busy", 1, 1))
 
 
+def tick() -> None:
+    for _ in range(100):
+        time.sleep(0.5)
+        redis("GET", "stop")
+    if redis("LLEN", "busy"):
+        atomically(PAY, ["ledger", "doc", "busy"], "anyway" if BUG else "once")
+        if BUG:
+            redis("DEL", "busy")
+
+
+def seed() -> None:
+    if not redis("LLEN", "ledger"):
+        atomically("if ARGV[1] == '1' or r('LLEN', KEYS[1]) == 0 then r('RPUSH', KEYS[1], 5) end", ["ledger"], int(BUG))
+
+
 if sys.argv[1] == "api":
-    routes: dict[str, Handler] = {"POST order": start, "GET overview": show}
+    if PLOT == "seeded twice":
+        insist(seed)
+    routes: dict[str, Handler] = {"POST order": start, "POST paid": paid, "GET overview": show}
     routes["POST rename"] = lambda _: edit("title", "final")
-    routes["POST paid"] = lambda _: edit("state", "charged", "with a job")
     serve(routes)
 elif sys.argv[1] == "provider":
     serve({"POST charges": charge})
 print("started", flush=True)
 while True:
-    insist(work)
+    insist(tick if sys.argv[1] == "scheduler" else work)

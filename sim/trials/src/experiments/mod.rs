@@ -7,7 +7,7 @@
 //! | `caches` | Is a key or a file data? | It is deleted in a fork, and the reads are compared. |
 //! | `second_user` | How does another user get in? | The sign-up and the login are sent again with other values. |
 //! | `repetitions` | By what does a mock know a repeated call? | The call is made again, with one value changed at a time. |
-//! | `schedules` | What runs by the clock? | An hour and a day pass in a fork. |
+//! | `schedules` | What runs by the clock? | An hour, a day and a real minute pass in a fork. |
 //! | `casting` | What is each step good for? | None: it follows from the first three. |
 
 mod caches;
@@ -124,7 +124,7 @@ async fn visit(
         answers.push((answer, before));
     }
     let restless = idle(lab, &mut watch, &mut all).await;
-    all.stores = watch.used_in(&all);
+    (all.stores, all.replicas) = (watch.used_in(&all), lab.replicas());
     casting::leave_out(&mut all, &answers, &restless);
     experiment(lab, &mut all, &answers, walk).await;
     Ok(all)

@@ -1,8 +1,8 @@
-//! What runs by the clock shows itself when the clocks leap.
+//! What runs by the clock shows itself when the clocks leap. What counts its own short sleeps needs a real minute.
 
 use crate::jobs::echoing;
 use crate::lab::Lab;
-use crate::player::{A_DAY, AN_HOUR};
+use crate::player::{A_DAY, A_MINUTE, AN_HOUR};
 use crate::rehearsal::{Rehearsal, Schedules, bare};
 use rt::time::sleep;
 use seedstorm_protocols::trace::Event;
@@ -26,6 +26,9 @@ pub(super) async fn find(lab: &impl Lab, all: &Rehearsal) -> Schedules {
     let listen = async {
         lab.with_trace(|trace| trace.take());
         let (hourly, daily) = (heard_after(AN_HOUR).await, heard_after(A_DAY).await);
+        // A program that counts its sleeps also polls.
+        sleep(if all.background.is_empty() { Duration::ZERO } else { A_MINUTE }).await;
+        let counted = lab.with_trace(|trace| trace.take());
         let changes = all.parts.iter().flat_map(|it| all.data_changes(it));
         let data = BTreeSet::from_iter(changes.map(|(asset, _)| bare(asset.name())));
         // A poller's statements are the same whether or not they find anything.
@@ -35,13 +38,16 @@ pub(super) async fn find(lab: &impl Lab, all: &Rehearsal) -> Schedules {
         };
         let names_data =
             |it: &Event| names(std::slice::from_ref(it)).iter().any(|it| data.contains(bare(it)));
-        let (often, seldom) = (names(&hourly), names(&daily));
+        let (often, seldom, heard) =
+            (names(&hourly), names(&daily), || hourly.iter().chain(&daily).chain(&counted));
+        let (leapt, named) = (&often | &seldom, &(&often | &seldom) | &names(&counted));
         Schedules {
-            change_data: hourly.iter().chain(&daily).any(changes_data),
+            change_data: heard().any(changes_data),
             are_daily: seldom.difference(&often).any(|it| data.contains(bare(it))),
-            echoing: echoing(hourly.iter().chain(&daily).filter(|it| all.is_news(it) && names_data(it))),
+            need_real_time: named.difference(&leapt).any(|it| data.contains(bare(it))),
+            echoing: echoing(heard().filter(|it| all.is_news(it) && names_data(it))),
             is_unknown: false,
-            named: &often | &seldom,
+            named,
         }
     };
     lab.fork(Box::pin(listen))

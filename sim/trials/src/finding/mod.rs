@@ -3,7 +3,7 @@
 mod course;
 mod rows;
 
-use crate::judge::{Alarm, Flaw};
+use crate::judge::{Alarm, Flaw, NEVER_FINISHED};
 use crate::kinds::checker;
 use crate::observation::Observation;
 use crate::player::CALLS;
@@ -76,8 +76,9 @@ impl Alarm {
             (Some(_), Some(_)) => 2,
             (Some(_), None) => 1,
         };
-        let shown = self.damage.changes.iter().filter(|it| it.place.0.is_shown());
-        shown.map(of).reduce(|all, next| all | next).unwrap_or(8)
+        let has_shown = self.damage.changes.iter().any(|it| it.place.0.is_shown());
+        let counted = self.damage.changes.iter().filter(|it| it.place.0.is_shown() == has_shown);
+        counted.map(of).reduce(|all, next| all | next).unwrap_or(8)
     }
 
     /// Its checker, and what that says of the step.
@@ -104,6 +105,8 @@ impl Alarm {
                 (checker, "is acknowledged, and the user's next step is refused".into())
             }
             Flaw::Stuck(what) => ("recovery", format!("leaves the system stuck: {what}")),
+            // A hold that loses a job has outlasted a timeout, and has raced with nothing.
+            Flaw::NotOnce(NEVER_FINISHED) if checker == "serializability" => ("atomicity", NEVER_FINISHED.into()),
             Flaw::NotOnce(words) => (checker, (*words).into()),
             Flaw::PastTheCheck => {
                 (checker, "succeeds for both users, although the second is refused on the way if it comes later".into())
@@ -168,8 +171,13 @@ impl Wording<'_> {
     pub(crate) fn finding(&self, at: &str, alarm: &Alarm, seen: &Observation) -> Finding {
         let (Alarm { scene, flaw, damage }, step) = (alarm, self.setting.step);
         let other = scene.requests.iter().find(|it| it.step != step).map(|it| self.name(it.step));
-        let cause =
-            if self.kind == TrialKind::EdgeValues { format!("`{at}`") } else { self.kind.words(other) };
+        let cause = match self.kind {
+            TrialKind::EdgeValues => format!("`{at}`"),
+            TrialKind::JobRace if self.setting.rehearsal.has_hit_the_request(seen) => {
+                "a job that overtakes its request".into()
+            }
+            kind => kind.words(other),
+        };
         let tables = Vec::from_iter(BTreeSet::from_iter(damage.changes.iter().map(|it| it.place.1.as_str())));
         let tables = clip(&tables.join(", "), 2 * WIDTH);
         let (checker, gist) = alarm.words(checker(self.kind), &tables);
@@ -226,15 +234,9 @@ impl Wording<'_> {
             text,
             request,
             error,
-            log: self.log_of(alarm),
+            log: damage.log(&self.setting.rehearsal).map(str::to_owned),
             story,
         }
-    }
-
-    fn log_of(&self, alarm: &Alarm) -> Option<String> {
-        let mut stored = alarm.damage.changes.iter().filter(|it| it.place.0 != Source::Read);
-        let log = stored.clone().find_map(Change::table).filter(|it| self.setting.rehearsal.is_a_log(it))?;
-        stored.all(|it| it.wanted.is_none() && it.table() == Some(log)).then(|| log.to_owned())
     }
 
     /// The request and the error of an alarm's signature.

@@ -61,6 +61,9 @@ impl Judge<'_> {
             }
             let (mut one, other, is_slow) =
                 (self.see(&usual)?, self.see(&varied)?, varied.variation == Variation::Slow);
+            if is_slow && self.setting.is_patient && self.has_the_same_damage(other, one, &damage)? {
+                continue;
+            }
             let earlier = if is_slow { None } else { last_restarted.replace(other) };
             // A restart also takes away what was only in memory, so then only another restarted run is its equal.
             if self.difference(one, other, Depth::Shown)?.iter().any(|it| is_shown(it) && !it.is_in_values())
@@ -85,6 +88,25 @@ impl Judge<'_> {
             damage.changes.clear();
         }
         Ok(damage)
+    }
+
+    /// Whether a `slow` run has one of the damaged values. A delay that lets a job or a callback overtake its request does
+    /// the same damage however long it is, while a duration is another each time.
+    fn has_the_same_damage(&self, slow: Seen<'_>, usual: Seen<'_>, damage: &Damage) -> Asked<bool> {
+        let is_damaged = |it: &Change, own: &Change| {
+            let value = |change: &'_ Change, column: &String| {
+                change.got.as_ref().and_then(|row| row.get(column).cloned())
+            };
+            it.place == own.place
+                && it
+                    .columns()
+                    .intersection(&own.columns())
+                    .any(|column| value(it, column) == value(own, column))
+        };
+        Ok(self
+            .difference(slow, usual, Depth::Shown)?
+            .iter()
+            .any(|it| damage.changes.iter().any(|own| is_damaged(it, own))))
     }
 
     /// For a warning, which is worth the dear experiments only if a race has changed nothing but values.

@@ -3,10 +3,19 @@
 
 use super::{Asked, Damage, Judge, Seen, is_stored};
 use crate::lab::Asset;
-use crate::rehearsal::bare;
+use crate::rehearsal::{Rehearsal, bare};
 use crate::scene::{Depth, Scene};
-use crate::state::Change;
+use crate::state::{Change, Source};
 use std::collections::BTreeSet;
+
+impl Damage {
+    /// The log that has rows too many, if that is all of the stored damage.
+    pub(crate) fn log(&self, rehearsal: &Rehearsal) -> Option<&str> {
+        let mut stored = self.changes.iter().filter(|it| it.place.0 != Source::Read);
+        let log = stored.clone().find_map(Change::table).filter(|it| rehearsal.is_a_log(it))?;
+        stored.all(|it| it.wanted.is_none() && it.table() == Some(log)).then_some(log)
+    }
+}
 
 impl Judge<'_> {
     /// The stored rows that differ too, and those of the `damage` in a read that is heard to read one of their tables.
@@ -27,10 +36,18 @@ impl Judge<'_> {
     /// have sent for their columns. No other stored value may differ, since that may have decided the rest.
     pub(super) fn is_beyond_chance(&self, seen: Seen<'_>, damage: &Damage) -> Asked<bool> {
         let ((stored, shown), masks) = (self.grounds(seen, damage)?, self.masks(Depth::Stored)?);
-        let is_a_row = |it: &Change| it.got.is_some() != it.wanted.is_some();
         let is_typed = |it: &Change| masks.is_typed(it);
-        Ok(stored.iter().all(|it| is_a_row(it) || is_typed(it))
-            && shown.iter().any(|it| is_a_row(it) || stored.iter().any(is_typed)))
+        Ok(stored.iter().all(|it| it.is_a_row() || is_typed(it))
+            && shown.iter().any(|it| it.is_a_row() || stored.iter().any(is_typed)))
+    }
+
+    /// Whether all of the damage is rows too many in a log, and a read is heard to read that.
+    pub(super) fn is_in_a_log_that_is_read(&self, damage: &Damage) -> bool {
+        let rehearsal = self.rehearsal();
+        let mut read =
+            rehearsal.reads().flat_map(|it| &rehearsal.parts[it].own).flat_map(|it| &it.statement.reads);
+        damage.log(rehearsal).is_some_and(|log| read.any(|it| bare(it) == log))
+            && damage.changes.iter().all(is_stored)
     }
 
     /// Whether the damage is in tables that no restart touches.
@@ -65,9 +82,7 @@ impl Judge<'_> {
                 && rehearsal.bookkeeping.iter().all(|(own, _)| own != *it)
         };
         let tables = BTreeSet::from_iter(changed.filter(is_data).map(|it| bare(it.name())));
-        let is_a_row = |it: &Change| {
-            it.got.is_some() != it.wanted.is_some() && it.table().is_some_and(|it| tables.contains(it))
-        };
+        let is_a_row = |it: &Change| it.is_a_row() && it.table().is_some_and(|it| tables.contains(it));
         damage.from_each.iter().all(|(_, changes)| changes.iter().any(is_a_row))
     }
 }

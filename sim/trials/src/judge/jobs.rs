@@ -11,6 +11,7 @@ use seedstorm_protocols::pattern::{MASK, has_digit, replace_words};
 use seedstorm_protocols::trace::{Act, Event};
 use std::collections::BTreeSet;
 
+pub(crate) const NEVER_FINISHED: &str = "is acknowledged, and never finished";
 /// A count of attempts is higher by so many at most.
 const MOST_RETRIES: u64 = 3;
 
@@ -112,11 +113,8 @@ impl<'a> Judge<'a> {
             if is_told && !is_overdone && !damage.changes.is_empty() {
                 return Ok(Some(Alarm { scene, flaw: Flaw::FailedJob, damage }));
             } else if scene.requests.len() == 1 {
-                words = if is_unfinished {
-                    "is acknowledged, and never finished"
-                } else {
-                    "is acknowledged, and not done exactly once"
-                };
+                words =
+                    if is_unfinished { NEVER_FINISHED } else { "is acknowledged, and not done exactly once" };
             }
         }
         if damage.changes.is_empty() {
@@ -144,11 +142,7 @@ impl<'a> Judge<'a> {
                 Some(Alarm { flaw: Flaw::GapInTheQueue, ..alarm })
             }
             Flaw::Lasting => {
-                // A state that the step has before its job begins is no news of a failure.
-                let waiting = self
-                    .see(&Scene::reference(&alarm.scene.requests, Depth::Shown).varied(Variation::Frozen))?;
-                let since_the_fault = self.difference(self.see(&alarm.scene)?, waiting, Depth::Shown)?;
-                let course = Course { since_the_fault, ..self.course_of(&alarm.scene, &alarm.damage)? };
+                let course = self.course_of(&alarm.scene, &alarm.damage)?;
                 self.leave_out_the_traces(&course, &alarm.damage);
                 let order = std::slice::from_ref(&alarm.damage.order);
                 let left = self.nearest(self.see(&alarm.scene)?, (order, Depth::Shown), &is_shown)?.changes;
@@ -170,6 +164,9 @@ impl<'a> Judge<'a> {
         let before = &seen.events[..seen.caught.unwrap_or(seen.events.len())];
         let Some(taken) = before.iter().rposition(|it| it.act == Act::Receive) else { return Ok(false) };
         let delivery = &before[taken];
+        if self.rehearsal().has_hit_the_request(&seen) {
+            return Ok(false);
+        }
         let writes = |it: &&Event| {
             it.actor == delivery.actor && self.rehearsal().is_news(it) && !it.statement.writes.is_empty()
         };
@@ -214,13 +211,16 @@ impl<'a> Judge<'a> {
         let between = |one, other| {
             Ok(self.difference(one, other, Depth::Shown)?.into_iter().filter(is_shown).collect())
         };
-        let frozen = Scene { fault: Some(Fault::Stall), ..scene.varied(Variation::Frozen) };
+        // A state that the step has before its job begins is no news of a failure.
+        let frozen = match scene.is_a_power_loss() || self.rehearsal().has_hit_the_request(&seen) {
+            true => Some(Scene::reference(&scene.requests, Depth::Shown)),
+            false => scene.aim.as_ref().map(|_| Scene { fault: Some(Fault::Stall), ..scene.clone() }),
+        };
         Ok(Course {
             usual: between(self.reference(&damage.order, Depth::Shown)?, self.reference(&[], Depth::Shown)?)?,
-            since_the_fault: if scene.aim.is_some() {
-                between(seen, self.see(&frozen)?)?
-            } else {
-                Vec::new()
+            since_the_fault: match frozen {
+                Some(frozen) => between(seen, self.see(&frozen.varied(Variation::Frozen))?)?,
+                None => Vec::new(),
             },
             from_the_step: between(seen, alone)?,
             replied: seen
@@ -292,7 +292,7 @@ impl<'a> Judge<'a> {
             let is_in_keys = it.place.1.split_once(": ").is_some_and(|it| keys.contains(it.0));
             is_stored(it)
                 && !is_in_keys
-                && it.got.is_some() != it.wanted.is_some()
+                && it.is_a_row()
                 && usual.iter().any(|own| own.place == it.place && own.wanted.is_none())
         };
         if self.nearest(seen, (orders, Depth::Shown), &is_work)?.changes.is_empty() {

@@ -23,6 +23,7 @@ mod references;
 mod repair;
 mod replies;
 
+pub(crate) use jobs::NEVER_FINISHED;
 pub(crate) use references::{Damage, Observations, Seen};
 
 use crate::lab::Asset;
@@ -211,6 +212,9 @@ impl<'a> Judge<'a> {
         let is_hidden = !marks.is_empty() && marks.is_subset(&self.memory.hidden) && !damage.order.is_empty();
         if is_hidden || !self.memory.judged.insert((orders.clone(), damage.changes.clone())) {
             return Ok(None);
+        } else if self.memory.is_scouting && scene.is_a_race() && self.is_in_a_log_that_is_read(&damage) {
+            // Most races of such an application end so. They are one cause, and its confirmation sends the reads.
+            return Ok(Some(Alarm { scene: first, flaw: Flaw::Lasting, damage }));
         }
         let Some(mut alarm) = self.ask_the_reads(&scene.at(Depth::Shown), &in_doubt, &orders, &damage)?
         else {
@@ -219,6 +223,9 @@ impl<'a> Judge<'a> {
         if alarm.flaw == Flaw::OnlyStored {
             self.memory.hidden.extend(marks);
             alarm.damage.changes = self.without_leftovers(&alarm)?;
+            if self.is_only_late(&alarm, &orders, &is_stored)? {
+                return Ok(None);
+            }
             return Ok(Some(alarm).filter(|it| !it.damage.changes.is_empty()));
         }
         Ok(Some(alarm))
@@ -232,6 +239,19 @@ impl<'a> Judge<'a> {
             return Ok(None);
         }
         self.confirm(Alarm { scene, flaw: Flaw::PastTheCheck, damage }, orders)
+    }
+
+    /// Only whole rows count. Which instance has made a row, and with which id, is up to chance.
+    pub(crate) fn judge_a_joint_start(&mut self, scene: &Scene) -> Asked<Option<Alarm>> {
+        let (scene, orders) = (scene.at(Depth::Shown), [scene.requests.clone()]);
+        let (seen, allowed) = (self.see(&scene)?, (&orders[..], Depth::Shown));
+        let damage = self.damage(seen, allowed, &|it| is_shown(it) && it.is_a_row())?;
+        if !damage.changes.is_empty() {
+            let flaw = Flaw::NotOnce("meets other data than if one had started after the other");
+            return self.confirm(Alarm { scene, flaw, damage }, &orders);
+        }
+        let damage = self.damage(seen, allowed, &|it| is_stored(it) && it.is_a_row())?;
+        Ok((!damage.changes.is_empty()).then_some(Alarm { scene, flaw: Flaw::OnlyStored, damage }))
     }
 
     /// Whether a power loss has undone the removal of SQLite's journal. That is how SQLite commits unless it is told
@@ -352,7 +372,7 @@ impl<'a> Judge<'a> {
             || self.without_noise_of_reads(lost, &orders, &damage)?.changes.is_empty())
     }
 
-    /// The changes that are worth a warning. Those of sessions, bookkeeping and caches are not.
+    /// The changes that are worth a warning. Tombstones are not, nor are those of sessions, bookkeeping and caches.
     fn without_leftovers(&mut self, alarm: &Alarm) -> Asked<Vec<Change>> {
         let (rehearsal, machines) = (self.rehearsal(), &self.setting.machines);
         let holds = |asset: &Asset, change: &Change| {
@@ -363,7 +383,9 @@ impl<'a> Judge<'a> {
         let usual = rehearsal.bookkeeping.iter().map(|(asset, _)| asset);
         let incidental = Vec::from_iter(usual.chain(&rehearsal.caches).chain(rehearsal.sessions()));
         let mut changes = alarm.damage.changes.clone();
-        changes.retain(|change| !incidental.iter().any(|asset| holds(asset, change)));
+        changes.retain(|change| {
+            !change.is_a_tombstone() && !incidental.iter().any(|asset| holds(asset, change))
+        });
         let changed = rehearsal.parts.iter().flat_map(|it| rehearsal.footprint(it)).map(|(asset, _)| asset);
         for keys in BTreeSet::from_iter(changed.filter(|it| matches!(it, Asset::Keys(..)))) {
             if changes.iter().any(|it| holds(keys, it))

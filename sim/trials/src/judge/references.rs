@@ -128,7 +128,7 @@ impl<'a> Judge<'a> {
             }
             Some(Lesson::Retried(place, column)) => masks.leave_out(place, column),
             None => {
-                masks.are_times_free = self.setting.is_patient;
+                masks.are_times_free = self.setting.is_long();
                 masks.note_sent(sent);
                 masks.ignore(&self.setting.ignore);
             }

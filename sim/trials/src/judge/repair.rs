@@ -1,5 +1,6 @@
 //! Whether damage lasts: after a retry, and after a restart and a day.
 
+use super::references::Filter;
 use super::{Alarm, Asked, Damage, Flaw, Judge, Seen, allowed, is_shown, is_stored, overlaps};
 use crate::observation::Observation;
 use crate::player::is_promised;
@@ -151,7 +152,7 @@ impl Judge<'_> {
     /// The alarm with the stored rows that differ, unless it is noise. It only warns if time repairs it.
     pub(super) fn confirm(&mut self, mut alarm: Alarm, orders: &[Order]) -> Asked<Option<Alarm>> {
         let seen = self.see(&alarm.scene)?;
-        if self.is_only_late(&alarm, orders)? {
+        if self.is_only_late(&alarm, orders, &is_shown)? {
             return Ok(None);
         }
         if !self.memory.is_scouting {
@@ -186,12 +187,21 @@ impl Judge<'_> {
     }
 
     /// Whether the damage is a job that a fault has hit by the way, and that is done when its lease has ended.
-    fn is_only_late(&self, Alarm { scene, damage, .. }: &Alarm, orders: &[Order]) -> Asked<bool> {
-        if self.setting.is_patient || scene.is_a_race() || !self.rehearsal().has_jobs(self.setting.step) {
+    pub(super) fn is_only_late(
+        &self,
+        Alarm { scene, damage, .. }: &Alarm,
+        orders: &[Order],
+        matters: Filter<'_>,
+    ) -> Asked<bool> {
+        if damage.changes.is_empty()
+            || self.setting.is_patient
+            || scene.is_a_race()
+            || !self.rehearsal().has_jobs(self.setting.step)
+        {
             return Ok(false);
         }
         let later = self.see(&scene.at(Depth::Aged).varied(Variation::NoRestart))?;
-        let counts = |it: &Change| is_shown(it) && damage.changes.iter().any(|own| overlaps(own, it));
+        let counts = |it: &Change| matters(it) && damage.changes.iter().any(|own| overlaps(own, it));
         let since = self.difference(later, self.see(scene)?, Depth::Aged)?;
         let has_changed = |it: &Change| since.iter().any(|own| overlaps(own, it));
         let is_left = |it: &Change| counts(it) && !(is_in_dates(it) && has_changed(it));

@@ -1,4 +1,5 @@
-//! A job is held while a later step runs, or while its lease ends and other workers and ticks have their turn.
+//! A job is held while a later step runs, or while its lease ends and other workers and ticks have their turn. Or the
+//! request is held, and its job overtakes it.
 
 use super::{Aimed, Kind, OF_JOBS, Turn};
 use crate::jobs::Jobs;
@@ -6,6 +7,9 @@ use crate::judge::{Asked, Judge};
 use crate::scene::{Depth, Fault, Request, Scene};
 use crate::spec::TrialSpec;
 use crate::subjects::Subject;
+
+/// Of the commits of a request.
+const MOST_COMMITS: usize = 3;
 
 pub(super) const KIND: Kind = Kind { turns, scenes, ..OF_JOBS };
 
@@ -17,13 +21,15 @@ fn turns(step: &Subject) -> Vec<Turn<'_>> {
 
 fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
     let (own, mut all) = (judge.setting.own(), Vec::new());
-    if judge.tail()?.places_for(Fault::Stall).is_empty() {
+    let tail = judge.tail()?;
+    if tail.places_for(Fault::Stall).is_empty() {
         return Ok(all);
     }
     if spec.other.is_none() {
         let scene = Scene { requests: vec![own.clone()], fault: Some(Fault::Stall), is_once: true, ..Scene::default() };
         let has_replicas = !judge.rehearsal().echoing_replicas(own.step, true).is_empty();
         all.extend(has_replicas.then(|| Aimed { at: "all replicas at once".into(), scene, is_likely: true }));
+        all.extend(tail.late_commits().filter_map(|it| tail.aimed(own.clone(), Fault::Delay, it)).take(MOST_COMMITS));
         all.extend(judge.aimed_at_its_jobs(spec, Fault::Delay, None)?);
         all.extend(judge.aimed_at_its_jobs(spec, Fault::Stall, None)?);
     }

@@ -42,6 +42,7 @@ table! {
     Interleaving => interleaving,
     Brink => brink,
     ColdCache => cold_cache,
+    JointStart => joint_start,
 }
 
 /// One scene of a trial.
@@ -67,6 +68,8 @@ pub(crate) struct Kind {
     is_likely: fn(&Subject, Option<&String>) -> bool,
     /// See [`crate::Setting::is_patient`].
     pub(crate) is_patient: bool,
+    /// See [`crate::Setting::starts_anew`].
+    pub(crate) starts_anew: bool,
     /// A second user signs in first.
     pub(crate) has_two_users: bool,
     pub(crate) prelude: Option<Planner>,
@@ -84,6 +87,7 @@ const USUAL: Kind = Kind {
     turns: |_| Vec::new(),
     is_likely: |_, _| true,
     is_patient: false,
+    starts_anew: false,
     has_two_users: false,
     prelude: None,
     scenes: |_, _| Ok(Vec::new()),
@@ -121,7 +125,7 @@ pub fn wishes<'a>(technique: &str, subject: &'a Subject) -> Vec<Wish<'a>> {
 
 /// Whether only a trial of this kind can tell if its step has what it needs, such as a job or a limit.
 pub fn may_find_nothing(kind: TrialKind) -> bool {
-    row(kind).is_some_and(|it| it.is_patient || it.has_two_users || it.prelude.is_some())
+    row(kind).is_some_and(|it| it.is_patient || it.starts_anew || it.has_two_users || it.prelude.is_some())
 }
 
 /// What a failure of this kind is called.

@@ -99,6 +99,13 @@ impl Tail<'_> {
         (0..events.len()).filter(|it| events[*it].act == Act::Callback && self.is_news(&events[*it]))
     }
 
+    /// The commits of the request itself that follow another, which may have set off the job already.
+    pub(super) fn late_commits(&self) -> impl Iterator<Item = usize> {
+        let is_a_commit = |it: &Event| it.act == Act::Send && it.statement.commits && !it.is_external;
+        let own = (0..self.seen.events.len()).filter(|it| self.places.binary_search(it).is_err());
+        own.filter(move |it| is_a_commit(&self.seen.events[*it])).skip(1)
+    }
+
     /// Whether it is a statement with which the step changes more than bookkeeping.
     fn writes(&self, event: &Event) -> bool {
         let is_data = |table: &String| self.rehearsal.bookkeeping.iter().all(|(it, _)| it.name() != table);

@@ -7,7 +7,7 @@ use crate::lab::Lab;
 use crate::observation::Observation;
 use crate::scene::{Depth, Fault, Scene, Variation};
 use futures::future::join;
-use rt::time::sleep;
+use rt::time::{sleep, timeout};
 use seedstorm_load::walk::Walk;
 use seedstorm_protocols::trace::Event;
 use std::collections::VecDeque;
@@ -15,6 +15,8 @@ use std::time::Duration;
 
 /// Past most leases and schedules. A supervisor takes its workers for dead after such a leap, so there are only a few.
 pub(crate) const AN_HOUR: Duration = Duration::from_secs(3660);
+/// Of all "leaps", this one passes by itself.
+pub(crate) const A_MINUTE: Duration = Duration::from_secs(62);
 /// A timer fires only once in a leap, and Celery looks for the jobs of a dead worker only each tenth time.
 const HOP: Duration = Duration::from_secs(10);
 const HOPS: usize = 11;
@@ -31,7 +33,9 @@ impl<L: Lab> Player<'_, L> {
         let hourly = (schedules.change_data || schedules.are_daily).then(|| round(AN_HOUR, 1));
         let daily = schedules.are_daily.then(|| round(A_DAY, 1));
         let last = round(if schedules.are_daily { A_DAY } else { AN_HOUR }, 2);
-        hourly.into_iter().chain(daily).flatten().chain(round(AN_HOUR, HOPS)).chain(last).collect()
+        let (first, minute) =
+            (hourly.into_iter().chain(daily).flatten(), schedules.need_real_time.then_some(A_MINUTE));
+        minute.into_iter().chain(first).chain(round(AN_HOUR, HOPS)).chain(minute).chain(last).collect()
     }
 
     /// The replicas that wait for another in this scene.
@@ -66,7 +70,13 @@ impl<L: Lab> Player<'_, L> {
         let (lab, first) = (self.lab, self.lab.with_trace(|trace| trace.events.len()));
         seen.leaps.push(first);
         self.take_turns(scene);
-        lab.let_pass(time);
+        if time == A_MINUTE {
+            // A hold of some seconds ends by itself, and any other aim is attended to at once.
+            let was_free = lab.caught().is_none() && scene.fault != Some(Fault::Delay);
+            let _ = timeout(time, until(|| was_free && lab.caught().is_some())).await;
+        } else {
+            lab.let_pass(time);
+        }
         sleep(GLIMPSE).await;
         // What has been said after earlier leaps too is the housekeeping of a schedule.
         let earlier = seen.leaps[..seen.leaps.len() - 1].last_chunk::<2>().copied();
@@ -135,6 +145,9 @@ impl<L: Lab> Player<'_, L> {
         mut leaps: VecDeque<Duration>,
         seen: &mut Observation,
     ) -> Result<(), L::Halt> {
+        if scene.variation == Variation::Frozen && scene.fault.is_none() {
+            return Ok(());
+        }
         let (lab, is_urgent) =
             (self.lab, scene.fault == Some(Fault::Overlap) || scene.variation == Variation::Frozen);
         let is_long = scene.fault == Some(Fault::Stall) && scene.requests.len() == 1;

@@ -11,8 +11,8 @@ mod reads;
 mod stored;
 pub(crate) mod user;
 
-pub(crate) use jobs::AN_HOUR;
-pub(crate) use reads::MOST_READS;
+pub(crate) use jobs::{A_MINUTE, AN_HOUR};
+pub(crate) use reads::{MOST_READS, name_of_a_read};
 pub(crate) use stored::{CALLS, covers, effect_of, is_promised};
 
 use crate::lab::{Asset, Lab};
@@ -26,7 +26,7 @@ use seedstorm_load::walk::Walk;
 use seedstorm_protocols::sqlite::JOURNAL;
 use std::cell::Cell;
 use std::time::Duration;
-use user::{ask, insist, until};
+use user::{ask, go_on, insist, until};
 
 /// A request that says nothing for so long waits for a lock, and a system that does is at rest.
 const QUIET: Duration = Duration::from_millis(400);
@@ -60,7 +60,7 @@ impl From<Walk> for Users {
 /// The moment before a step.
 pub(crate) struct Player<'a, L> {
     pub(crate) lab: &'a L,
-    setting: &'a Setting,
+    pub(crate) setting: &'a Setting,
     rehearsal: &'a Rehearsal,
     /// The number of all steps stands for the end of the visit.
     step: usize,
@@ -107,7 +107,7 @@ impl<'a, L: Lab> Player<'a, L> {
 
     pub(crate) async fn play(&self, scene: &Scene) -> Result<Observation, L::Halt> {
         let (lab, mut seen, first_starts) = (self.lab, Observation::default(), self.lab.starts());
-        let walk = self.prepare(scene).await?;
+        let mut walk = self.prepare(scene).await?;
         let (began, starts) = (Instant::now(), lab.starts());
         lab.with_trace(|trace| trace.take());
         lab.set_trap(scene.aim.clone().map(|aim| (aim, scene.fault.unwrap_or(Fault::Hold))));
@@ -119,6 +119,9 @@ impl<'a, L: Lab> Player<'a, L> {
             self.take_turns(scene)
         }
         let send = async {
+            if self.setting.starts_anew {
+                walk = self.start_anew(scene, &mut seen).await?;
+            }
             match self.setting.is_patient && !scene.is_a_race() {
                 true => self.send_and_await_jobs(scene, &walk, &mut seen).await,
                 false => Ok(self.send_all(scene, &walk, &mut seen).await),
@@ -194,6 +197,18 @@ impl<'a, L: Lab> Player<'a, L> {
         Ok(walk)
     }
 
+    /// The first start, and the way from there to the step.
+    async fn start_anew(&self, scene: &Scene, seen: &mut Observation) -> Result<Walk, L::Halt> {
+        let mut walk = Walk::default();
+        self.lab.start_anew(scene.fault.is_some()).await?;
+        self.settle(Depth::Shown).await;
+        seen.ready_ns = self.lab.now_ns();
+        for step in 0..self.step {
+            go_on(self.lab, step, &mut walk).await;
+        }
+        Ok(walk)
+    }
+
     /// Sends a request, and then loads the page that it redirects to. Only that page says whether it has worked.
     async fn submit(&self, request: &Request, mut walk: Walk) -> Sent {
         let mut answer = ask(self.lab, request, &mut walk).await;
@@ -242,13 +257,13 @@ impl<'a, L: Lab> Player<'a, L> {
             (Some(Fault::Lag), requests) => {
                 let (catch_up, mut walk) =
                     ((scene.variation != Variation::NoLag).then(|| lab.lag_replicas()), walk.clone());
-                let go_on = async {
+                let visit = async {
                     for request in requests {
                         all.push((ask(lab, request, &mut walk).await, walk.clone()));
                         sleep(lab.steps()[request.step].think.min(LAG / 2)).await;
                     }
                 };
-                join(go_on, async {
+                join(visit, async {
                     sleep(LAG).await;
                     catch_up.map(|it| it())
                 })

@@ -21,7 +21,10 @@ const LONGEST_REFUSAL: usize = 2000;
 /// A read that shows one of two things at random agrees with itself so often once in 8,000 times.
 const REREADS: usize = 14;
 
-const OF_THE_SECOND_USER: &str = " (second user)";
+/// What a state calls the replies to a step.
+pub(crate) fn name_of_a_read(step: &str, is_second: bool) -> String {
+    format!("{step}{}", if is_second { " (second user)" } else { "" })
+}
 
 /// What the rounds of one scene share.
 struct Reading {
@@ -178,8 +181,7 @@ impl<L: Lab> Player<'_, L> {
                 let mut may_log_in = logins > 0;
                 while let Some(reply) = insist(lab, &request, &mut sender, reading.deadline).await {
                     let (mut state, is_unserved) = (State::default(), is_unserved(&reply));
-                    let whose = if self.is_second { OF_THE_SECOND_USER } else { "" };
-                    add(&mut state, &format!("{}{whose}", self.rehearsal.name(number)), &reply);
+                    add(&mut state, &name_of_a_read(self.rehearsal.name(number), self.is_second), &reply);
                     let is_short = reply.body.len() < LONGEST_REFUSAL;
                     let answer = (reply.failure.is_some()
                         || reply.location.is_some()

@@ -62,6 +62,22 @@ impl Change {
         rest.split(' ').next().map(bare)
     }
 
+    /// Whether only one of the states has the row.
+    pub(crate) fn is_a_row(&self) -> bool {
+        self.got.is_some() != self.wanted.is_some()
+    }
+
+    /// Whether it is a row too many that has nothing but ids and times, with no value where its data would be. Such a row
+    /// marks an operation as cancelled.
+    pub(crate) fn is_a_tombstone(&self) -> bool {
+        let values =
+            Vec::from_iter(self.got.iter().filter(|_| self.wanted.is_none()).flat_map(|it| it.values()));
+        values.iter().any(|it| is_empty_value(it))
+            && values
+                .iter()
+                .all(|it| is_empty_value(it) || it.trim_matches('"') == MASK || it.starts_with("about "))
+    }
+
     /// Those that differ, if both states have the row.
     pub(crate) fn columns(&self) -> BTreeSet<&String> {
         self.got.iter().zip(&self.wanted).flat_map(|(got, wanted)| differing(got, wanted)).collect()

@@ -20,6 +20,15 @@ fn differ(masks: &Masks, one: &Value, other: &Value) -> bool {
 }
 
 #[test]
+fn a_row_too_many_is_a_tombstone_only_if_it_has_empty_columns_and_no_data() {
+    let (masks, id) = (Masks::new(&table(&[]), NOW_MS), "0f8fad5b-d9cb-469f-a165-70867728950e");
+    let is_one = |row: Value| masks.difference(&table(&[row]), &table(&[]))[0].is_a_tombstone();
+    assert!(is_one(json!({ "id": id, "item": null, "amount": 0, "at": "2022-01-01T00:00:01Z" })));
+    assert!(!is_one(json!({ "id": id, "item": null, "amount": 3 })));
+    assert!(!is_one(json!({ "order": id, "user": id })));
+}
+
+#[test]
 fn times_and_tokens_are_masked_unasked() {
     let masks = Masks::new(&table(&[json!({ "id": 1 })]), NOW_MS);
     for (one, other) in [

@@ -4,14 +4,14 @@ use super::stores::Stores;
 use crate::driver::patience::until;
 use crate::driver::{Driver, Halt, Host};
 use crate::simulation::context::Context;
+use crate::spec::OnExit;
 use crate::system::Load;
 use check::history::Outcome;
 use flate2::Compression;
 use flate2::bufread::{DeflateDecoder, DeflateEncoder};
 use rt::net::TcpStream;
-use rt::time::timeout;
+use rt::time::{sleep, timeout};
 use seedstorm::plan::WorldKnobs;
-use seedstorm::plan::shortcuts::KEPT_DISKS;
 use seedstorm::stage::Memo;
 use seedstorm_protocols::trace::{Event, Trace};
 use seedstorm_trials::{Aim, Asset, Call, Dumped, Fault, Lab, Request, Whereabouts, fingerprint};
@@ -22,7 +22,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
 use std::sync::Arc;
 use std::time::Duration;
@@ -34,6 +34,8 @@ const SILENCE: Duration = Duration::from_millis(100);
 const LONGEST_REPLY: usize = 64 << 10;
 /// A machine that starts is waited for so long, since it may need one that comes later.
 const HEAD_START: Duration = Duration::from_secs(8);
+/// A program may open its port first, and fill its stores afterwards.
+const AFTER_READY: Duration = Duration::from_secs(1);
 
 pub(super) struct SimulatedLab<'a> {
     pub(super) context: &'a Context,
@@ -50,9 +52,8 @@ impl SimulatedLab<'_> {
     /// Two runs with the same past that have made as many system calls in as much time are taken to be in the same state,
     /// if `more` is the same too. One may reuse the starts of programs, so nothing is shared in which a program starts.
     pub(super) fn mark_the_moment(&self, more: &impl Serialize) {
-        let (stage, plan) = (&self.context.stage, self.context.stage.plan());
-        let past =
-            (self.load.index, stage.seed_in_force(), plan.has(&KEPT_DISKS), self.now_ns(), self.calls());
+        let stage = &self.context.stage;
+        let past = (self.load.index, stage.seed_in_force(), self.now_ns(), self.calls());
         self.moment.set((!stage.is_varied()).then(|| fingerprint(&(past, more))));
     }
 
@@ -83,6 +84,16 @@ impl Lab for SimulatedLab<'_> {
 
     fn machines(&self) -> &[String] {
         &self.machines
+    }
+
+    fn replicas(&self) -> BTreeSet<usize> {
+        let (system, all) = (&self.context.system, self.own_machines(false));
+        let has_a_job =
+            !system.jobs.is_empty() || system.machines.iter().any(|it| it.on_exit == OnExit::Done);
+        let has_a_peer = |it: &usize| {
+            all.iter().any(|other| other != it && system.machines[*other].group == system.machines[*it].group)
+        };
+        all.iter().copied().filter(|it| !has_a_job && has_a_peer(it)).collect()
     }
 
     fn callbacks(&self) -> &[String] {
@@ -275,6 +286,33 @@ impl Lab for SimulatedLab<'_> {
             Driver::new(context).wait_until_all_are_ready().await?;
         }
         Ok(has_started)
+    }
+
+    async fn start_anew(&self, may_overtake: bool) -> Result<(), Halt> {
+        let (context, application, mut order) =
+            (self.context, self.own_machines(false), self.own_machines(true));
+        let (world, driver, machines) =
+            (context.stage.world(), Driver::new(context), &context.system.machines);
+        self.cut_power();
+        order.iter().for_each(|it| world.wipe_disk(context.machine(*it)));
+        order.sort_by_key(|it| application.contains(it));
+        let ready = async |machine| {
+            let _ = timeout(HEAD_START, driver.wait_until_ready(machine)).await;
+            sleep(AFTER_READY).await;
+        };
+        for group in order.chunk_by(|one, other| machines[*one].group == machines[*other].group) {
+            for machine in group {
+                world.start(context.machine(*machine));
+                rt::select! {
+                    () = ready(*machine) => {}
+                    () = until(|| may_overtake && self.caught().is_some()) => {}
+                }
+            }
+            for machine in group {
+                ready(*machine).await;
+            }
+        }
+        driver.wait_until_all_are_ready().await
     }
 
     async fn stop(&self, with_stores: bool) -> Result<(), Halt> {

@@ -66,7 +66,7 @@ impl SimulatedLab<'_> {
             true => self.mark_the_moment(&(
                 before,
                 it.step,
-                it.is_patient,
+                [it.is_patient, it.starts_anew],
                 plan.past().map(|it| it.branch_ms),
                 &it.before,
             )),
@@ -97,6 +97,9 @@ impl SimulatedLab<'_> {
                 "a race was left out, because its later step does not work so early".into()
             }
             Ending::Passed(0) => format!("`{name}` has nothing to aim at for {}", spec.kind.words(None)),
+            Ending::Unchecked(why) if setting.starts_anew => {
+                format!("no two instances were started at once: {why}")
+            }
             Ending::Unchecked(why) => format!("`{name}` is unchecked: {why}"),
             Ending::NoFork(why) => return Err(Halt::Inconclusive(why)),
             Ending::Failed(at, finding, recipe) => {

@@ -6,6 +6,8 @@ write to it, and lets one statement go wrong. It may kill the process that you n
   sudo python3 reproduce.py http://127.0.0.1:8080 --pid "$(docker inspect -f '{{.State.Pid}}' CONTAINER)"
   python3 reproduce.py http://127.0.0.1:8080 --calm      the control, on another empty instance
 
+After a fault in a job, it waits for leases and retries. Give --wait more seconds than those take in your application.
+
 Exit codes: 0 the damage is not there; 1 it is reproduced; 2 this run cannot tell.
 """
 
@@ -28,13 +30,14 @@ def end_without_an_answer(kind: type[BaseException], error: BaseException, trace
 
 sys.excepthook = end_without_an_answer
 
-from tracer import Aim, Tracer
+from tracer import OUTAGE_S, Aim, Tracer
 from visit import HERE, PATIENCE_S, Json, Reply, Visitor
 
 # For work that the application does after its reply.
 PAUSE_S = 0.3
 SETTLING_S = 2.0
 RESTART_S = 300
+HOLD_S = 6.0
 
 Sent = tuple[Reply, Visitor]
 
@@ -49,13 +52,24 @@ def tell(visitor: Visitor, step: int, reply: Reply, note: str = "") -> None:
 
 
 class Trial:
-    def __init__(self, plan: Json, url: str) -> None:
+    def __init__(self, plan: Json, url: str, wait_s: float) -> None:
         values = {int(number): value for number, value in plan["values"].items()}
         self.plan, self.visitor = plan, Visitor(url, plan["steps"], values)
+        self.second: Visitor | None = None
+        self.wait_s = wait_s if plan["has_jobs"] else SETTLING_S
+
+    def about(self, step: int) -> Json:
+        return self.plan["steps"][str(step)]
+
+    def sender(self, is_second: bool) -> Visitor:
+        """A copy. The second user begins with the first one's ids, and without cookies."""
+        if not is_second:
+            return self.visitor.twin()
+        return (self.second or Visitor(self.visitor.url, self.visitor.steps, self.visitor.values)).twin()
 
     def prepare(self) -> None:
         for step in self.plan["before"]:
-            about, reply = self.plan["steps"][str(step)], self.visitor.send(step) or Reply()
+            about, reply = self.about(step), self.visitor.send(step) or Reply()
             if about["writes"]:
                 tell(self.visitor, step, reply)
                 time.sleep(PAUSE_S)
@@ -65,26 +79,46 @@ class Trial:
                     f"`{about['name']}` got {reply.status or 'no reply'}, and {about['status']} in the simulation. Is "
                     f"the instance empty? Do its secrets have asterisks in steps or in plan.json? {reply.text[:300]!r}"
                 )
+        for step, (reply, _) in zip(self.plan["prelude"], self.in_turn(self.plan["prelude"]), strict=True):
+            if self.about(step)["writes"] and reply.status != self.about(step)["status"]:
+                give_up(f"`{self.visitor.name(step)}` got {reply.status or 'no reply'} on the way to the trial")
 
     def submit(self, step: int, visitor: Visitor, note: str = "") -> Sent:
         """It also loads the page that follows a redirect, as a browser does."""
         reply = visitor.send(step) or Reply()
         tell(visitor, step, reply, note)
-        if (page := self.plan["steps"][str(step)]["next_page"]) is not None and (reply.status or 0) // 100 == 3:
+        if (page := self.about(step)["next_page"]) is not None and (reply.status or 0) // 100 == 3:
             visitor.send(page)
         return reply, visitor
 
     def in_turn(self, steps: list[int]) -> list[Sent]:
-        return [self.submit(step, self.visitor.twin()) for step in steps]
+        sent: list[Sent] = []
+        for step in steps:
+            about, follows_a_job = self.about(step), bool(sent) and self.plan["has_jobs"]
+            time.sleep(SETTLING_S if follows_a_job else 0)
+            sent.append(self.submit(step, sent[-1][1].twin() if follows_a_job else self.sender(about["is_second"])))
+            self.second = sent[-1][1] if about["leads_up"] else self.second
+        return sent
+
+    def hold(self, tracer: Tracer) -> list[Sent]:
+        """A job or a request is held for some seconds, in which any second request is sent."""
+        first, *later = self.plan["requests"]
+        with ThreadPoolExecutor() as pool:
+            sent = [pool.submit(self.submit, first, self.sender(False))]
+            if tracer.has_struck.wait(self.wait_s):
+                sent += [pool.submit(lambda it: self.submit(it, sent[0].result()[1].twin()), it) for it in later]
+                time.sleep(HOLD_S)
+            tracer.may_go_on.set()
+            return [it.result() for it in sent]
 
     def race(self, tracer: Tracer | None) -> list[Sent]:
         """The first is held until the second has ended, or waits too. Without an aim they are sent together."""
         with ThreadPoolExecutor() as pool:
             first, second = self.plan["requests"]
-            held = pool.submit(self.submit, first, self.visitor.twin(), " (the first)")
+            held = pool.submit(self.submit, first, self.sender(False), " (the first)")
             while tracer and not held.done() and not tracer.has_struck.wait(0.01):
                 pass
-            rival = pool.submit(self.submit, second, self.visitor.twin(), " (the second)")
+            rival = pool.submit(self.submit, second, self.sender(self.about(second)["is_second"]), " (the second)")
             wait([rival], SETTLING_S)
             if tracer:
                 tracer.may_go_on.set()
@@ -93,24 +127,30 @@ class Trial:
     def with_the_fault(self, tracer: Tracer | None) -> list[Sent]:
         if tracer:
             tracer.is_armed.set()
-        sent = self.race(tracer) if self.plan["how"] == "race" else self.in_turn(self.plan["requests"])
+        fault = self.plan["fault"]
+        if fault == "hold" and tracer:
+            sent = self.hold(tracer)
+        else:
+            sent = self.race(tracer) if fault == "race" else self.in_turn(self.plan["requests"])
         if tracer:
-            if not tracer.has_struck.wait(SETTLING_S):
+            if not tracer.has_struck.wait(self.wait_s):
                 machine = self.plan["aim"]["machine"]
                 give_up(f"that process has not come to `{tracer.aim.shape}`. Is it that of {machine}?")
+            time.sleep(OUTAGE_S if fault == "outage" and self.plan["has_jobs"] else 0)
             tracer.is_done.set()
             print(f"The fault ({self.plan['how']}) came at: {tracer.caught}")
-        if self.plan["how"] == "crash":
-            print("The application is killed. Start it again, with its data.", flush=True)
+        if fault == "crash":
+            print("That process is killed. Start it again, with its data.", flush=True)
         for (_, visitor), step in zip(sent, self.plan["requests"], strict=True):
             self.come_back(visitor, step)
         return sent
 
     def come_back(self, visitor: Visitor, step: int) -> None:
         """Waits until the application serves, and takes away the messages that a page shows only once."""
-        began, page = time.monotonic(), self.plan["steps"][str(step)]["next_page"]
-        time.sleep(2 * SETTLING_S if self.plan["how"] == "outage" else 0)
-        while self.plan["how"] != "race" and visitor.twin().exchange(0, "GET", "/", {}, b"").status in (None, 502, 503):
+        began, page = time.monotonic(), self.about(step)["next_page"]
+        fault = self.plan["fault"]
+        time.sleep(2 * SETTLING_S if fault == "outage" else 0)
+        while fault != "race" and visitor.twin().exchange(0, "GET", "/", {}, b"").status in (None, 502, 503):
             if time.monotonic() - began > RESTART_S:
                 give_up("the application has not come back")
             time.sleep(PAUSE_S)
@@ -119,7 +159,7 @@ class Trial:
 
     def retry(self, step: int) -> Sent:
         """As a user would, who logs in again and reloads the form if the first retry fails."""
-        about, visitor = self.plan["steps"][str(step)], self.visitor.twin()
+        about, visitor = self.about(step), self.sender(self.about(step)["is_second"])
         sent = self.submit(step, visitor.twin(), " (again)")
         if sent[0].status != about["status"]:
             for earlier in self.plan["login"] * (sent[0].status in (302, 303, 401, 403, 419)) + about["forms"]:
@@ -133,17 +173,20 @@ class Trial:
         replies = []
         for visitor in distinct.values():
             reply = visitor.twin().send(step) or Reply()
-            if reply.status in (302, 303, 401, 403, 419) and self.plan["how"] == "crash":
+            if reply.status in (302, 303, 401, 403, 419) and self.plan["fault"] == "crash":
                 for earlier in self.plan["login"]:
                     visitor.send(earlier)
                 reply = visitor.twin().send(step) or Reply()
             replies.append(reply)
         return replies
 
-    def shows_the_damage(self, visitors: list[Visitor]) -> bool:
+    def shows_the_damage(self, steps: list[int], sent: list[Sent]) -> bool:
         is_the_same, votes = True, []
         for read in self.plan["reads"]:
-            replies, file = self.read(read["step"], visitors), HERE / f"reply-{read['step']}.txt"
+            pairs = [(self.about(step), visitor) for step, (_, visitor) in zip(steps, sent, strict=True)]
+            own = [it for about, it in pairs if about["is_second"] == read["is_second"] and not about["leads_up"]]
+            replies = self.read(read["step"], own or [self.sender(read["is_second"])])
+            file = HERE / f"reply-{read['step']}{'-second-user' * read['is_second']}.txt"
             file.unlink(missing_ok=True)
             file.write_text("\n".join(reply.text for reply in replies))
             print(f"\n{self.visitor.name(read['step'])}, saved as {file.name}")
@@ -170,6 +213,7 @@ def main() -> int:
     parser.add_argument("url", help="where the application listens, such as http://127.0.0.1:8080")
     parser.add_argument("--pid", type=int, help="the first process of the machine that the fault hits")
     parser.add_argument("--calm", action="store_true", help="send the same requests in turn, without the fault")
+    parser.add_argument("--wait", type=float, default=60, metavar="SECONDS", help="for jobs to be retried [60]")
     arguments = parser.parse_args()
     if not arguments.url.startswith(("http://", "https://")):
         parser.error("the URL has to begin with http:// or https://")
@@ -178,18 +222,20 @@ def main() -> int:
     if (aim := plan["aim"]) and not arguments.calm:
         if (arguments.pid or 0) < 2:
             parser.error(f"--pid has to name the first process of {aim['machine']}")
-        tracer = Tracer(arguments.pid, Aim(plan["how"], aim["shape"], aim["nth"], aim["port"]))
+        tracer = Tracer(arguments.pid, Aim(plan["fault"], aim["shape"], aim["nth"], aim["port"]))
         tracer.start()
         if not tracer.is_attached.wait(PATIENCE_S) or tracer.error:
             give_up(f"cannot trace process {arguments.pid}: {tracer.error}. That usually needs root")
-    trial = Trial(plan, arguments.url)
+    trial = Trial(plan, arguments.url, arguments.wait)
     trial.prepare()
     sent = trial.in_turn(plan["usual"]) if arguments.calm else trial.with_the_fault(tracer)
     statuses = [reply.status for reply, _ in sent]
     for place in [] if arguments.calm else plan["retries"]:
         sent[place] = trial.retry(plan["requests"][place])
-    time.sleep(SETTLING_S)
-    is_damaged = trial.shows_the_damage([visitor for _, visitor in sent] or [trial.visitor])
+    if plan["has_jobs"]:
+        print(f"Waiting {trial.wait_s:g} s for jobs. If a lease takes longer, raise --wait.", flush=True)
+    time.sleep(trial.wait_s)
+    is_damaged = trial.shows_the_damage(plan["usual" if arguments.calm else "requests"], sent)
     print()
     if not plan["is_decisive"]:
         give_up("no single value tells the damage from a correct result. Compare the saved replies with the finding")

@@ -257,7 +257,7 @@ class Tracer(threading.Thread):
 
     def strike_at_a_statement(self, thread: int, name: str, connection: socket.socket, data: bytes) -> None:
         self.skip(thread, data)
-        if self.aim.how == "race":
+        if self.aim.how in ("race", "hold"):
             # `dup` of a socket would make it blocking, for the program too.
             self.held_data = (name, socket.socket(fileno=os.dup(connection.fileno())), bytearray(data))
         elif self.aim.how == "crash":
