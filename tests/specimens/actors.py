@@ -31,9 +31,11 @@ CORNERS = {
     "waiting time": ("serializability", ["interruptions", "durability"]),
     "early job": ("atomicity", ["interruptions", "durability"]),
     "early callback": ("idempotence", ["interruptions", "durability"]),
+    "migrated twice": ("serializability", ["interruptions", "durability"]),
     "counted sleeps": ("serializability", ["interruptions", "durability"]),
     "seeded twice": ("serializability", ["interruptions", "durability"]),
 }
+STARTS = ("seeded twice", "migrated twice")
 BUGS = JOBS | USERS | {plot: {checker} for plot, (checker, _) in CORNERS.items()}
 NAMED = "queue busy total orders users note once order rename paid overview sign_up log_in".split()
 REDIS = "redis-server --dir ${data} --protected-mode no --appendonly yes --appendfsync always"
@@ -76,10 +78,10 @@ def system(plot: str) -> str:
 
     text = f"faults.without = {CORNERS[plot][1]}\n" if plot in CORNERS else ""
     text += f'[[machine]]\nname = "db"\ncommand = "exec {REDIS}"\nready.tcp = 6379\n'
-    text += machine("api", "ready.tcp = 8080" + "\ncount = 2" * (plot == "seeded twice"))
+    text += machine("api", "ready.tcp = 8080" + "\ncount = 2" * (plot in STARTS))
     if plot in ("two schedulers", "counted sleeps"):
         text += machine("scheduler", 'count = 2\nready.log = "started"')
-    elif plot not in (*USERS, "typed callback", "never recounted", "waiting time", "seeded twice", "early callback"):
+    elif plot not in (*USERS, "typed callback", "never recounted", "waiting time", *STARTS, "early callback"):
         text += machine("worker", 'ready.log = "started"')
     if plot in ("callback twice", "call without a key", "job after a callback", "early callback"):
         text += machine("provider", "external = true\nready.tcp = 8080")

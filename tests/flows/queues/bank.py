@@ -3,6 +3,8 @@
 `api` and `worker` are the two programs.
 """
 
+import asyncio
+import contextlib
 import json
 import os
 import sys
@@ -84,6 +86,49 @@ def procrastinate() -> Programs:
     return (lambda key, cents: task.defer(key=key, cents=cents)), app.run_worker
 
 
+def rabbitmq() -> Programs:
+    pika = import_module("pika")
+
+    def channel() -> Any:
+        opened = pika.BlockingConnection(pika.ConnectionParameters("broker")).channel()
+        opened.queue_declare("jobs", durable=True)
+        return opened
+
+    def publish(*values: object) -> object:
+        with (opened := channel()).connection:
+            opened.confirm_delivery()
+            opened.basic_publish("", "jobs", json.dumps(values), pika.BasicProperties(delivery_mode=2))
+        return True
+
+    def work() -> None:
+        for delivery, _, body in (opened := channel()).consume("jobs"):
+            book(*json.loads(body))
+            opened.basic_ack(delivery.delivery_tag)
+
+    return publish, work
+
+
+def jetstream() -> Programs:
+    nats = import_module("nats")
+
+    async def publish(values: tuple[object, ...]) -> object:
+        async with await nats.connect("broker", allow_reconnect=False) as link:
+            return await link.jetstream().publish("jobs", json.dumps(values).encode())
+
+    async def work() -> None:
+        streams = (await nats.connect("broker", max_reconnect_attempts=-1)).jetstream()
+        await streams.add_stream(name="jobs", subjects=["jobs"], retention="workqueue")
+        jobs = await streams.pull_subscribe("jobs", "bank")
+        print("started", flush=True)
+        while True:
+            with contextlib.suppress(TimeoutError):
+                for job in await jobs.fetch():
+                    book(*json.loads(job.data))
+                    await job.ack()
+
+    return (lambda *values: asyncio.run(publish(values))), lambda: asyncio.run(work())
+
+
 class Api(BaseHTTPRequestHandler):
     def answer(self, status: int, work: Callable[[], object]) -> None:
         try:
@@ -106,7 +151,7 @@ class Api(BaseHTTPRequestHandler):
 
 
 if __name__ == "__main__":
-    enqueue, work = {"celery": celery, "rq": rq, "procrastinate": procrastinate}[QUEUE]()
+    enqueue, work = {it.__name__: it for it in (celery, rq, procrastinate, rabbitmq, jetstream)}[QUEUE]()
     if "api" in sys.argv:
         ThreadingHTTPServer(("0.0.0.0", 8080), Api).serve_forever()
     elif "worker" in sys.argv:

@@ -11,6 +11,9 @@ EDIT = """local doc = cjson.decode(r('GET', KEYS[1]) or '{}'); doc[ARGV[1]] = AR
     r('SET', KEYS[1], cjson.encode(doc)); if ARGV[3] then r('LPUSH', KEYS[2], 1) end"""
 PAY = """if ARGV[1] == 'anyway' or r('LREM', KEYS[3], 1, 1) == 1 then local count = r('RPUSH', KEYS[1], 30)
     r('SET', KEYS[2], cjson.encode({state = count > 1 and 'overpaid' or 'paid'})) end"""
+SEED = "if ARGV[1] == '1' or r('LLEN', KEYS[1]) == 0 then r('RPUSH', KEYS[1], 5) end"
+MIGRATE = """if ARGV[1] == '1' or r('LLEN', KEYS[1]) == 0 then
+    r('RPUSH', KEYS[1], 100 * (r('LPOP', KEYS[1]) or 5)) end"""
 EMPTY = '{"cents": 0}' if PLOT == "early callback" else "{}"
 lock = threading.Lock()
 waits = [{"number": 0, "wait_ms": 90000}]
@@ -40,7 +43,7 @@ def start(_: Body) -> tuple[int, Body]:
         edit("state", "pending")
     elif PLOT == "counted sleeps":
         redis("LPUSH", "busy", 1)
-    elif PLOT == "seeded twice":
+    elif PLOT in ("seeded twice", "migrated twice"):
         edit("state", "paid")
     else:
         edit("title" if PLOT == "overwritten edit" else "state", "pending", "with a job")
@@ -75,6 +78,10 @@ def work() -> None:
         time.sleep(0.5 if PLOT == "early job" else 0)
         if PLOT == "overpaid":
             atomically(PAY, ["ledger", "doc", "busy"], "anyway" if BUG else "once")
+        elif PLOT == "overwritten edit" and not BUG:
+            began = time.time()
+            edit("state", "paid")
+            edit("is_slow", str(int(time.time() - began > 0.5)))
         elif PLOT == "overwritten edit" and BUG:
             redis("SET", "doc", json.dumps(json.loads(redis("GET", "doc")) | {"state": "paid"}))
         elif PLOT != "early job" or redis("EXISTS", "doc"):
@@ -98,11 +105,11 @@ def tick() -> None:
 
 def seed() -> None:
     if not redis("LLEN", "ledger"):
-        atomically("if ARGV[1] == '1' or r('LLEN', KEYS[1]) == 0 then r('RPUSH', KEYS[1], 5) end", ["ledger"], int(BUG))
+        atomically(SEED if PLOT == "seeded twice" else MIGRATE, ["ledger"], int(BUG))
 
 
 if sys.argv[1] == "api":
-    if PLOT == "seeded twice":
+    if PLOT in ("seeded twice", "migrated twice"):
         insist(seed)
     routes: dict[str, Handler] = {"POST order": start, "POST paid": paid, "GET overview": show}
     routes["POST rename"] = lambda _: edit("title", "final")

@@ -5,11 +5,12 @@
 //! These experiments do, and they are dear, so they are made only before a trial fails.
 
 use super::references::Lesson;
-use super::{Alarm, Asked, Damage, Judge, Seen, is_shown, overlaps};
+use super::{Alarm, Asked, Damage, Flaw, Judge, NEVER_FINISHED, Seen, is_shown, overlaps};
 use crate::rehearsal::Rehearsal;
 use crate::scene::{Depth, Order, Scene, Variation};
 use crate::state::{Change, Source};
 use seedstorm_protocols::pattern::has_digit;
+use seedstorm_protocols::trace::Act;
 
 /// A number with fewer digits has few values to choose from.
 const CODE_DIGITS: usize = 4;
@@ -38,14 +39,19 @@ impl Judge<'_> {
         let is_in = |damage: &Damage, holds: fn(&str) -> bool| {
             damage.changes.iter().all(|it| it.is_only_in(|values| values.into_iter().all(holds)))
         };
+        // If nothing has happened since the fault, nothing was timed or drawn.
+        let has_gone_on = alarm.flaw != Flaw::NotOnce(NEVER_FINISHED);
+        let may_be_overtaken = self.setting.is_patient
+            && (self.rehearsal().has_hit_the_request(&seen)
+                || seen.events.iter().any(|it| it.act == Act::Callback));
         // How long a step has taken may be stored or shown.
-        let has_numbers =
-            damage.changes.iter().any(|it| it.is_only_in(|values| values.into_iter().any(has_digit)));
+        let has_numbers = has_gone_on
+            && damage.changes.iter().any(|it| it.is_only_in(|values| values.into_iter().any(has_digit)));
         let slow = scene.aim.clone().map(Some).into_iter().chain([None]).filter(|_| has_numbers);
         let slow = slow.map(|aim| Scene { aim, ..usual.varied(Variation::Slow) });
         // Two requests that race draw their numbers in some serial order, unless they draw several times.
         let restarts = match () {
-            () if self.is_beyond_chance(seen, &damage)? => 0,
+            () if !has_gone_on || self.is_beyond_chance(seen, &damage)? => 0,
             () if scene.is_a_race() && is_in(&damage, |it| it.len() < CODE_DIGITS && has_digit(it)) => 0,
             () if is_in(&damage, |it| it.parse::<f64>().is_ok()) => 2 - u64::from(scene.is_a_race()),
             () => MOST_RESTARTS,
@@ -61,7 +67,7 @@ impl Judge<'_> {
             }
             let (mut one, other, is_slow) =
                 (self.see(&usual)?, self.see(&varied)?, varied.variation == Variation::Slow);
-            if is_slow && self.setting.is_patient && self.has_the_same_damage(other, one, &damage)? {
+            if is_slow && may_be_overtaken && self.has_the_same_damage(other, one, &damage)? {
                 continue;
             }
             let earlier = if is_slow { None } else { last_restarted.replace(other) };

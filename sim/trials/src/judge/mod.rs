@@ -11,7 +11,8 @@
 //! | `fresh`, `batches` | a second request with values of its own, and a request that is several |
 //! | `repair`, `chance` | whether a retry or time repairs the damage, and whether it is only noise |
 //! | `jobs` | whether an acknowledged step is done once, whatever has happened to its jobs |
-//! | `grounds` | the stored rows behind the damage, which spare those two their restarts |
+//! | `start` | whether replicas that start at once leave what they do in turn |
+//! | `grounds` | the stored rows behind the damage, which spare `repair` and `chance` their restarts |
 
 mod batches;
 mod chance;
@@ -22,6 +23,7 @@ mod listings;
 mod references;
 mod repair;
 mod replies;
+mod start;
 
 pub(crate) use jobs::NEVER_FINISHED;
 pub(crate) use references::{Damage, Observations, Seen};
@@ -241,19 +243,6 @@ impl<'a> Judge<'a> {
         self.confirm(Alarm { scene, flaw: Flaw::PastTheCheck, damage }, orders)
     }
 
-    /// Only whole rows count. Which instance has made a row, and with which id, is up to chance.
-    pub(crate) fn judge_a_joint_start(&mut self, scene: &Scene) -> Asked<Option<Alarm>> {
-        let (scene, orders) = (scene.at(Depth::Shown), [scene.requests.clone()]);
-        let (seen, allowed) = (self.see(&scene)?, (&orders[..], Depth::Shown));
-        let damage = self.damage(seen, allowed, &|it| is_shown(it) && it.is_a_row())?;
-        if !damage.changes.is_empty() {
-            let flaw = Flaw::NotOnce("meets other data than if one had started after the other");
-            return self.confirm(Alarm { scene, flaw, damage }, &orders);
-        }
-        let damage = self.damage(seen, allowed, &|it| is_stored(it) && it.is_a_row())?;
-        Ok((!damage.changes.is_empty()).then_some(Alarm { scene, flaw: Flaw::OnlyStored, damage }))
-    }
-
     /// Whether a power loss has undone the removal of SQLite's journal. That is how SQLite commits unless it is told
     /// otherwise, so it says nothing about the application.
     fn rests_on_an_unlink(&self, seen: &Observation) -> bool {
@@ -383,9 +372,13 @@ impl<'a> Judge<'a> {
         let usual = rehearsal.bookkeeping.iter().map(|(asset, _)| asset);
         let incidental = Vec::from_iter(usual.chain(&rehearsal.caches).chain(rehearsal.sessions()));
         let mut changes = alarm.damage.changes.clone();
-        changes.retain(|change| {
-            !change.is_a_tombstone() && !incidental.iter().any(|asset| holds(asset, change))
-        });
+        changes.retain(|change| !incidental.iter().any(|asset| holds(asset, change)));
+        if changes.iter().any(Change::is_blank) {
+            let (done, idle) =
+                (self.reference(&alarm.scene.requests, Depth::Shown)?, self.reference(&[], Depth::Shown)?);
+            let usual = self.difference(done, idle, Depth::Shown)?;
+            changes.retain(|change| !usual.iter().any(|it| change.is_a_tombstone_of(it)));
+        }
         let changed = rehearsal.parts.iter().flat_map(|it| rehearsal.footprint(it)).map(|(asset, _)| asset);
         for keys in BTreeSet::from_iter(changed.filter(|it| matches!(it, Asset::Keys(..)))) {
             if changes.iter().any(|it| holds(keys, it))

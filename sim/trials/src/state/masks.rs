@@ -16,6 +16,11 @@ pub(crate) fn is_empty_value(value: &str) -> bool {
     EMPTY.contains(&value)
 }
 
+/// Whether a value is neither empty, nor masked, nor a time.
+fn is_data(value: &str) -> bool {
+    !is_empty_value(value) && value.trim_matches('"') != MASK && !value.starts_with("about ")
+}
+
 /// A table, or a list inside its rows.
 pub(crate) type Place = (Source, String);
 
@@ -67,15 +72,15 @@ impl Change {
         self.got.is_some() != self.wanted.is_some()
     }
 
-    /// Whether it is a row too many that has nothing but ids and times, with no value where its data would be. Such a row
-    /// marks an operation as cancelled.
-    pub(crate) fn is_a_tombstone(&self) -> bool {
-        let values =
-            Vec::from_iter(self.got.iter().filter(|_| self.wanted.is_none()).flat_map(|it| it.values()));
-        values.iter().any(|it| is_empty_value(it))
-            && values
-                .iter()
-                .all(|it| is_empty_value(it) || it.trim_matches('"') == MASK || it.starts_with("about "))
+    /// Whether it is a row too many that has nothing but new ids, times and empty values.
+    pub(crate) fn is_blank(&self) -> bool {
+        self.wanted.is_none() && self.got.iter().flat_map(|it| it.values()).all(|it| !is_data(it))
+    }
+
+    /// Whether it is blank where the row that a step `usually` adds has data. Such a row marks the step as cancelled.
+    pub(crate) fn is_a_tombstone_of(&self, usually: &Change) -> bool {
+        let has_data = usually.got.iter().flat_map(|it| it.values()).any(|it| is_data(it));
+        self.is_blank() && self.place == usually.place && usually.wanted.is_none() && has_data
     }
 
     /// Those that differ, if both states have the row.

@@ -51,6 +51,15 @@ def tell(visitor: Visitor, step: int, reply: Reply, note: str = "") -> None:
     print(f"{visitor.name(step)}{note} => {reply.status or 'no reply'}", flush=True)
 
 
+def await_a_restart(tracer: Tracer) -> None:
+    """No request tells whether a worker is back."""
+    began = time.monotonic()
+    while not tracer.has_a_successor():
+        if time.monotonic() - began > RESTART_S:
+            give_up("no process with the command line of the killed one has started")
+        time.sleep(PAUSE_S)
+
+
 class Trial:
     def __init__(self, plan: Json, url: str, wait_s: float) -> None:
         values = {int(number): value for number, value in plan["values"].items()}
@@ -141,6 +150,8 @@ class Trial:
             print(f"The fault ({self.plan['how']}) came at: {tracer.caught}")
         if fault == "crash":
             print("That process is killed. Start it again, with its data.", flush=True)
+        if tracer and fault == "crash" and self.plan["has_jobs"]:
+            await_a_restart(tracer)
         for (_, visitor), step in zip(sent, self.plan["requests"], strict=True):
             self.come_back(visitor, step)
         return sent

@@ -58,6 +58,14 @@ def threads_of(process: int) -> Iterator[int]:
                 yield from threads_of(int(child))
 
 
+def command_lines() -> dict[int, bytes]:
+    found = {}
+    for file in Path("/proc").glob("[0-9]*/cmdline"):
+        with contextlib.suppress(OSError):
+            found[int(file.parent.name)] = file.read_bytes()
+    return found
+
+
 def process_of(thread: int) -> int:
     return int(Path(f"/proc/{thread}/status").read_text().split("Tgid:")[1].split()[0])
 
@@ -144,6 +152,7 @@ class Tracer(threading.Thread):
         )
         self.error: OSError | None = None
         self.caught = ""
+        self.earlier = command_lines()
         self.prepared: dict[str, dict[bytes, bytes]] = {}
         # By thread, the result of a call that was skipped.
         self.results: dict[int, int] = {}
@@ -168,6 +177,11 @@ class Tracer(threading.Thread):
         with contextlib.suppress(ChildProcessError):
             while not self.error and (self.results or not self.is_done.is_set() or self.is_holding()):
                 self.serve()
+
+    def has_a_successor(self) -> bool:
+        """Whether a new process has the command line of the traced one."""
+        own = self.earlier.get(self.process)
+        return any(line == own and it not in self.earlier for it, line in command_lines().items())
 
     def is_holding(self) -> bool:
         return self.held_thread is not None or self.held_data is not None
