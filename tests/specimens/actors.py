@@ -31,6 +31,7 @@ CORNERS = {
     "waiting time": ("serializability", ["interruptions", "durability"]),
     "early job": ("atomicity", ["interruptions", "durability"]),
     "early callback": ("idempotence", ["interruptions", "durability"]),
+    "no janitor": ("atomicity", ["races", "durability", "reset_connections"]),
     "migrated twice": ("serializability", ["interruptions", "durability"]),
     "counted sleeps": ("serializability", ["interruptions", "durability"]),
     "seeded twice": ("serializability", ["interruptions", "durability"]),

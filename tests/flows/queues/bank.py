@@ -91,7 +91,8 @@ def rabbitmq() -> Programs:
 
     def channel() -> Any:
         opened = pika.BlockingConnection(pika.ConnectionParameters("broker")).channel()
-        opened.queue_declare("jobs", durable=True)
+        # A classic queue confirms a message before it has synced that.
+        opened.queue_declare("jobs", durable=True, arguments={"x-queue-type": "quorum"})
         return opened
 
     def publish(*values: object) -> object:

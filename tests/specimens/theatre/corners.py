@@ -69,8 +69,20 @@ def show(_: Body) -> tuple[int, object]:
     return 200, {"doc": json.loads(redis("GET", "doc") or EMPTY), "ledger": ledger, "waits": waits}
 
 
+def work_and_clean_up() -> None:
+    """Only each hundredth turn looks for the job of a dead worker, and gives it up."""
+    for _ in range(100):
+        if redis("BLMOVE", "jobs", "busy", "RIGHT", "LEFT", 5):
+            edit("state", "paid")
+            redis("DEL", "busy")
+    if not BUG and redis("DEL", "busy") and json.loads(redis("GET", "doc"))["state"] != "paid":
+        edit("state", "abandoned")
+
+
 def work() -> None:
-    if PLOT == "pending for ever" and BUG:
+    if PLOT == "no janitor":
+        work_and_clean_up()
+    elif PLOT == "pending for ever" and BUG:
         if redis("BRPOP", "jobs", 5):
             time.sleep(0.5)
             edit("state", "paid")

@@ -157,6 +157,24 @@ impl<'a> Judge<'a> {
         })
     }
 
+    /// Whether a damaged column has a third word in the end, as when a janitor has marked the job of a dead worker.
+    pub(super) fn is_given_up_later(&self, alarm: &Alarm) -> Asked<bool> {
+        let Some(later) = self.after_all_leases(alarm)? else { return Ok(false) };
+        let since = self.difference(later, self.see(&alarm.scene)?, Depth::Aged)?;
+        let damage = Vec::from_iter(alarm.damage.changes.iter().filter(|it| is_shown(it)));
+        let has_a_third = |now: &Change, own: &Change| {
+            now.columns().intersection(&own.columns()).any(|column| {
+                let word = values(now, column)[0].filter(|it| is_a_word(it));
+                word.is_some()
+                    && values(own, column).into_iter().all(|it| without_digits(it) != without_digits(word))
+            })
+        };
+        Ok(damage.iter().all(|it| it.wanted.is_some())
+            && since
+                .iter()
+                .any(|now| damage.iter().any(|own| now.place == own.place && has_a_third(now, own))))
+    }
+
     /// Whether a worker was hit between taking a job and noting that at the queue's server, as Celery does on Redis. Such a
     /// note is the first that the worker writes, and it is gone when the job is done.
     fn is_in_the_gap_of_its_queue(&self, scene: &Scene, damage: &Damage) -> Asked<bool> {

@@ -373,7 +373,7 @@ impl<'a> Judge<'a> {
         let incidental = Vec::from_iter(usual.chain(&rehearsal.caches).chain(rehearsal.sessions()));
         let mut changes = alarm.damage.changes.clone();
         changes.retain(|change| !incidental.iter().any(|asset| holds(asset, change)));
-        if changes.iter().any(Change::is_blank) {
+        if changes.iter().any(|it| it.wanted.is_none()) {
             let (done, idle) =
                 (self.reference(&alarm.scene.requests, Depth::Shown)?, self.reference(&[], Depth::Shown)?);
             let usual = self.difference(done, idle, Depth::Shown)?;

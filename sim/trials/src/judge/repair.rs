@@ -1,7 +1,9 @@
 //! Whether damage lasts: after a retry, and after a restart and a day.
 
 use super::references::Filter;
-use super::{Alarm, Asked, Damage, Flaw, Judge, Seen, allowed, is_shown, is_stored, overlaps};
+use super::{
+    Alarm, Asked, Damage, Flaw, Judge, NEVER_FINISHED, Seen, allowed, is_shown, is_stored, overlaps,
+};
 use crate::observation::Observation;
 use crate::player::is_promised;
 use crate::scene::{Depth, Fault, Order, Request, Scene, Variation};
@@ -154,6 +156,8 @@ impl Judge<'_> {
         let seen = self.see(&alarm.scene)?;
         if self.is_only_late(&alarm, orders, &is_shown)? {
             return Ok(None);
+        } else if self.is_given_up_later(&alarm)? {
+            return Ok(Some(Alarm { flaw: Flaw::FailedJob, ..alarm }));
         }
         if !self.memory.is_scouting {
             alarm.damage = self.without_chance(&alarm, orders)?;
@@ -186,26 +190,29 @@ impl Judge<'_> {
         Ok(Some(Alarm { flaw: stuck.unwrap_or(Flaw::RepairedInTime), ..alarm }))
     }
 
-    /// Whether the damage is a job that a fault has hit by the way, and that is done when its lease has ended.
-    pub(super) fn is_only_late(
-        &self,
-        Alarm { scene, damage, .. }: &Alarm,
-        orders: &[Order],
-        matters: Filter<'_>,
-    ) -> Asked<bool> {
-        if damage.changes.is_empty()
-            || self.setting.is_patient
-            || scene.is_a_race()
-            || !self.rehearsal().has_jobs(self.setting.step)
-        {
-            return Ok(false);
+    /// The scene of an alarm a day later, if its damage may be a job that still waits for the end of a lease.
+    pub(super) fn after_all_leases(&self, Alarm { scene, flaw, damage }: &Alarm) -> Asked<Option<Seen<'_>>> {
+        let may_wait = match self.setting.is_patient {
+            true => *flaw == Flaw::NotOnce(NEVER_FINISHED),
+            false => !scene.is_a_race() && self.rehearsal().has_jobs(self.setting.step),
+        };
+        if !may_wait || damage.changes.is_empty() {
+            return Ok(None);
         }
-        let later = self.see(&scene.at(Depth::Aged).varied(Variation::NoRestart))?;
+        Ok(Some(self.see(&scene.at(Depth::Aged).varied(Variation::NoRestart))?)
+            .filter(|it| !it.is_logged_out))
+    }
+
+    /// Whether the damage is a job that is done by then.
+    pub(super) fn is_only_late(&self, alarm: &Alarm, orders: &[Order], matters: Filter<'_>) -> Asked<bool> {
+        let (Some(later), Alarm { scene, damage, .. }) = (self.after_all_leases(alarm)?, alarm) else {
+            return Ok(false);
+        };
         let counts = |it: &Change| matters(it) && damage.changes.iter().any(|own| overlaps(own, it));
         let since = self.difference(later, self.see(scene)?, Depth::Aged)?;
         let has_changed = |it: &Change| since.iter().any(|own| overlaps(own, it));
         let is_left = |it: &Change| counts(it) && !(is_in_dates(it) && has_changed(it));
-        Ok(!later.is_logged_out && self.nearest(later, (orders, Depth::Shown), &is_left)?.changes.is_empty())
+        Ok(self.nearest(later, (orders, Depth::Shown), &is_left)?.changes.is_empty())
     }
 
     fn lasts(&self, Alarm { scene, damage, .. }: &Alarm, seen: Seen<'_>, orders: &[Order]) -> Asked<bool> {

@@ -20,6 +20,8 @@ pub(crate) const A_MINUTE: Duration = Duration::from_secs(62);
 /// A timer fires only once in a leap, and Celery looks for the jobs of a dead worker only each tenth time.
 const HOP: Duration = Duration::from_secs(10);
 const HOPS: usize = 11;
+/// Pulp looks for them each hundredth time. Only a job that seems lost gets so many hops.
+const MANY_HOPS: usize = 110;
 /// A stall lasts for so many leaps.
 const STALL: usize = 2;
 /// If nothing new is heard so long after a leap, nothing was due.
@@ -168,6 +170,15 @@ impl<L: Lab> Player<'_, L> {
             let Some(time) = leaps.pop_front() else { return Ok(()) };
             self.leap(scene, (time, is_urgent && is_open), seen).await;
         }
+    }
+
+    /// At the end of a day, if the step has jobs.
+    pub(super) async fn await_janitors(&self) -> Result<(), L::Halt> {
+        if self.setting.is_patient || self.rehearsal.has_jobs(self.step) {
+            let leaps = self.leaps().into_iter().chain([HOP; MANY_HOPS]).collect();
+            self.await_jobs(&Scene::default(), leaps, &mut Observation::default()).await?;
+        }
+        Ok(())
     }
 
     /// After the aim has been caught.

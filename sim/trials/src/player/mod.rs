@@ -148,9 +148,7 @@ impl<'a, L: Lab> Player<'a, L> {
                 self.restart(false).await?;
             }
             lab.let_pass(A_DAY);
-            if self.rehearsal.has_jobs(self.step) {
-                self.await_jobs(&Scene::default(), self.leaps(), &mut Observation::default()).await?;
-            }
+            self.await_janitors().await?;
             sleep(2 * SETTLING).await;
             self.retry(scene, &mut walks, &mut seen).await;
             has_restarted = true;

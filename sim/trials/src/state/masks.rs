@@ -16,11 +16,6 @@ pub(crate) fn is_empty_value(value: &str) -> bool {
     EMPTY.contains(&value)
 }
 
-/// Whether a value is neither empty, nor masked, nor a time.
-fn is_data(value: &str) -> bool {
-    !is_empty_value(value) && value.trim_matches('"') != MASK && !value.starts_with("about ")
-}
-
 /// A table, or a list inside its rows.
 pub(crate) type Place = (Source, String);
 
@@ -72,15 +67,17 @@ impl Change {
         self.got.is_some() != self.wanted.is_some()
     }
 
-    /// Whether it is a row too many that has nothing but new ids, times and empty values.
-    pub(crate) fn is_blank(&self) -> bool {
-        self.wanted.is_none() && self.got.iter().flat_map(|it| it.values()).all(|it| !is_data(it))
-    }
-
-    /// Whether it is blank where the row that a step `usually` adds has data. Such a row marks the step as cancelled.
+    /// Whether it is a row too many that is like the one which a step `usually` adds, but without its amount. Such a row
+    /// marks the step as cancelled.
     pub(crate) fn is_a_tombstone_of(&self, usually: &Change) -> bool {
-        let has_data = usually.got.iter().flat_map(|it| it.values()).any(|it| is_data(it));
-        self.is_blank() && self.place == usually.place && usually.wanted.is_none() && has_data
+        let rows = self.got.as_ref().zip(usually.got.as_ref()).filter(|_| self.place == usually.place);
+        let Some((own, usual)) = rows.filter(|_| self.wanted.is_none() && usually.wanted.is_none()) else {
+            return false;
+        };
+        let is_emptied = |column: &String| own.get(column).is_some_and(|it| is_empty_value(it));
+        let was_an_amount =
+            |column: &String| usual.get(column).is_some_and(|it| it.parse::<f64>().is_ok_and(|it| it != 0.0));
+        differing(own, usual).all(is_emptied) && differing(own, usual).any(was_an_amount)
     }
 
     /// Those that differ, if both states have the row.

@@ -20,12 +20,13 @@ fn differ(masks: &Masks, one: &Value, other: &Value) -> bool {
 }
 
 #[test]
-fn a_row_too_many_is_a_tombstone_only_if_it_lacks_the_data_of_a_usual_one() {
+fn a_row_too_many_is_a_tombstone_only_if_it_lacks_the_amount_of_a_usual_one() {
     let (masks, id) = (Masks::new(&table(&[]), NOW_MS), "0f8fad5b-d9cb-469f-a165-70867728950e");
     let added = |row: Value| masks.difference(&table(&[row]), &table(&[])).remove(0);
     let is_one = |row, usual| added(row).is_a_tombstone_of(&added(usual));
     let at = "2022-01-01T00:00:01Z";
     assert!(is_one(json!({ "id": id, "amount": 0, "at": at }), json!({ "id": id, "amount": 3, "at": at })));
+    assert!(is_one(json!({ "item": "lamp", "amount": 0 }), json!({ "item": "lamp", "amount": 3 })));
     assert!(!is_one(json!({ "id": id, "amount": 3 }), json!({ "id": id, "amount": 3 })));
     assert!(!is_one(json!({ "order": id, "sent_at": null }), json!({ "order": id, "sent_at": at })));
 }
