@@ -171,6 +171,8 @@ pub(crate) enum Variation {
     Slow,
     /// The application is restarted first, and seeds its random generators from this number.
     RestartedBefore(u64),
+    /// A day and an hour pass first.
+    ADayLater,
     /// The replicas keep up.
     NoLag,
     /// A day passes without a restart.

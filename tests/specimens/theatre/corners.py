@@ -66,7 +66,8 @@ def paid(_: Body) -> tuple[int, Body]:
 
 def show(_: Body) -> tuple[int, object]:
     ledger = [{"cents": int(it)} for it in redis("LRANGE", "ledger", 0, -1)]
-    return 200, {"doc": json.loads(redis("GET", "doc") or EMPTY), "ledger": ledger, "waits": waits}
+    ended = time.strftime("%A at %I %p", time.gmtime(int(redis("GET", "ended") or 0)))
+    return 200, {"doc": json.loads(redis("GET", "doc") or EMPTY), "ledger": ledger, "waits": waits, "ended": ended}
 
 
 def work_and_clean_up() -> None:
@@ -94,6 +95,7 @@ def work() -> None:
             began = time.time()
             edit("state", "paid")
             edit("is_slow", str(int(time.time() - began > 0.5)))
+            redis("SET", "ended", int(time.time()))
         elif PLOT == "overwritten edit" and BUG:
             redis("SET", "doc", json.dumps(json.loads(redis("GET", "doc")) | {"state": "paid"}))
         elif PLOT != "early job" or redis("EXISTS", "doc"):

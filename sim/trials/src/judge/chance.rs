@@ -5,7 +5,7 @@
 //! These experiments do, and they are dear, so they are made only before a trial fails.
 
 use super::references::Lesson;
-use super::{Alarm, Asked, Damage, Flaw, Judge, NEVER_FINISHED, Seen, is_shown, overlaps};
+use super::{Alarm, Asked, Damage, Flaw, Judge, NEVER_FINISHED, Seen, is_shown, is_stored, overlaps};
 use crate::rehearsal::Rehearsal;
 use crate::scene::{Depth, Order, Scene, Variation};
 use crate::state::{Change, Source};
@@ -36,11 +36,11 @@ impl Judge<'_> {
         let (scene, seen) = (&alarm.scene, self.see(&alarm.scene)?);
         let mut damage = self.without_noise_of_reads(seen, orders, &alarm.damage)?;
         let usual = Scene::reference(&damage.order, Depth::Shown);
+        // If nothing has happened since the fault, nothing was timed or drawn.
+        let has_gone_on = alarm.flaw != Flaw::NotOnce(NEVER_FINISHED);
         let is_in = |damage: &Damage, holds: fn(&str) -> bool| {
             damage.changes.iter().all(|it| it.is_only_in(|values| values.into_iter().all(holds)))
         };
-        // If nothing has happened since the fault, nothing was timed or drawn.
-        let has_gone_on = alarm.flaw != Flaw::NotOnce(NEVER_FINISHED);
         let may_be_overtaken = self.setting.is_patient
             && (self.rehearsal().has_hit_the_request(&seen)
                 || seen.events.iter().any(|it| it.act == Act::Callback));
@@ -94,6 +94,20 @@ impl Judge<'_> {
             damage.changes.clear();
         }
         Ok(damage)
+    }
+
+    /// A job that ends hours later may show another day, in any format and language. That is what a run on the next day
+    /// shows differently, if it stores the same values.
+    pub(super) fn learn_the_calendar(&mut self, order: &Order) -> Asked<()> {
+        let usual = &Scene::reference(order, Depth::Shown);
+        let (today, later) = (self.see(usual)?, self.see(&usual.varied(Variation::ADayLater))?);
+        let changes = self.difference(later, today, Depth::Shown)?;
+        if later.answers[0].is_like(&today.answers[0])
+            && !changes.iter().any(|it| is_stored(it) && it.is_in_values())
+        {
+            self.learn(Depth::Shown, Lesson::Timing([today.0, later.0]));
+        }
+        Ok(())
     }
 
     /// Whether a `slow` run has one of the damaged values. A delay that lets a job or a callback overtake its request does

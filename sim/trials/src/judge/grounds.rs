@@ -46,7 +46,10 @@ impl Judge<'_> {
         let rehearsal = self.rehearsal();
         let mut read =
             rehearsal.reads().flat_map(|it| &rehearsal.parts[it].own).flat_map(|it| &it.statement.reads);
-        damage.log(rehearsal).is_some_and(|log| read.any(|it| bare(it) == log))
+        // A list inside a row has a place of its own.
+        let has_a_row =
+            |log| damage.changes.iter().any(|it| it.place.1.rsplit(": ").next().map(bare) == Some(log));
+        damage.log(rehearsal).is_some_and(|log| has_a_row(log) && read.any(|it| bare(it) == log))
             && damage.changes.iter().all(is_stored)
     }
 

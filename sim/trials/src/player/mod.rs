@@ -185,12 +185,18 @@ impl<'a, L: Lab> Player<'a, L> {
                 lab.reseed(salt);
                 lab.start_afresh();
                 self.restart(false).await?;
-                if self.is_probe_refused(&walk).await {
-                    self.log_in(&mut walk).await;
-                    self.reload_forms(self.step, &mut walk).await;
-                }
+            }
+            Variation::ADayLater => {
+                lab.let_pass(A_DAY);
+                self.settle(Depth::Shown).await;
             }
             _ => {}
+        }
+        let may_be_logged_out =
+            matches!(scene.variation, Variation::RestartedBefore(_) | Variation::ADayLater);
+        if may_be_logged_out && self.is_probe_refused(&walk).await {
+            self.log_in(&mut walk).await;
+            self.reload_forms(self.step, &mut walk).await;
         }
         Ok(walk)
     }
