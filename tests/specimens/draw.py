@@ -22,7 +22,7 @@ BUGS = {
     "key stored first": {"atomicity"},
     "sent again": {"atomicity"},
     # Its late write is a job, which is lost too if it is held until its connection times out.
-    "acknowledged early": {"lost-write", "atomicity", "serializability"},
+    "acknowledged early": {"lost-write", "atomicity"},
 }
 NAMED = """accounts settings entries notes clicks sessions audit id label balance colour made account quota amount took
     text click ticket word tip cache log file function counter log_in create add note overview history error door

@@ -54,6 +54,21 @@ impl SimulatedLab<'_> {
         })
     }
 
+    /// Only the first trials of a step share their reference runs.
+    fn mark_the_setting(&self, setting: &Setting, before: &[usize]) {
+        let (plan, manner) = (self.context.stage.plan(), [setting.is_patient, setting.starts_anew]);
+        match plan.has(&AIMS) {
+            true => self.mark_the_moment(&(
+                before,
+                setting.step,
+                manner,
+                plan.past().map(|it| it.branch_ms),
+                &setting.before,
+            )),
+            false => self.moment.set(None),
+        }
+    }
+
     /// The user has `walk` after the steps `before`. False if there was nothing to try.
     pub(super) async fn hold_a_trial(
         &self,
@@ -61,17 +76,8 @@ impl SimulatedLab<'_> {
         spec: &TrialSpec,
         (walk, before): (Walk, &[usize]),
     ) -> Result<bool, Halt> {
-        let (context, driver, plan) = (self.context, Driver::new(self.context), self.context.stage.plan());
-        let mark = |it: &Setting| match plan.has(&AIMS) {
-            true => self.mark_the_moment(&(
-                before,
-                it.step,
-                [it.is_patient, it.starts_anew],
-                plan.past().map(|it| it.branch_ms),
-                &it.before,
-            )),
-            false => self.moment.set(None),
-        };
+        let (context, driver) = (self.context, Driver::new(self.context));
+        let mark = |it: &Setting| self.mark_the_setting(it, before);
         let mut users = Users::from(walk.clone());
         let early = setting.set_the_stage((self, spec), &mut users, mark).await;
         let (mut trial, name) =
