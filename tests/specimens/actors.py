@@ -33,6 +33,7 @@ CORNERS = {
     "early callback": ("idempotence", ["interruptions", "durability"]),
     "no janitor": ("atomicity", ["races", "durability", "reset_connections"]),
     "migrated twice": ("serializability", ["interruptions", "durability"]),
+    "total of the day": ("atomicity", ["races", "durability", "reset_connections"]),
     "counted sleeps": ("serializability", ["interruptions", "durability"]),
     "seeded twice": ("serializability", ["interruptions", "durability"]),
 }

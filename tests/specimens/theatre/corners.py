@@ -14,6 +14,7 @@ PAY = """if ARGV[1] == 'anyway' or r('LREM', KEYS[3], 1, 1) == 1 then local coun
 SEED = "if ARGV[1] == '1' or r('LLEN', KEYS[1]) == 0 then r('RPUSH', KEYS[1], 5) end"
 MIGRATE = """if ARGV[1] == '1' or r('LLEN', KEYS[1]) == 0 then
     r('RPUSH', KEYS[1], 100 * (r('LPOP', KEYS[1]) or 5)) end"""
+SELL = "if ARGV[1] == '1' or r('LREM', KEYS[2], 1, 1) == 1 then r('RPUSH', KEYS[1], ARGV[2]) end"
 EMPTY = '{"cents": 0}' if PLOT == "early callback" else "{}"
 lock = threading.Lock()
 waits = [{"number": 0, "wait_ms": 90000}]
@@ -66,6 +67,9 @@ def paid(_: Body) -> tuple[int, Body]:
 
 def show(_: Body) -> tuple[int, object]:
     ledger = [{"cents": int(it)} for it in redis("LRANGE", "ledger", 0, -1)]
+    if PLOT == "total of the day":
+        ages = [time.time() - int(it) for it in redis("LRANGE", "sales", 0, -1)]
+        return 200, {"today": 30 * sum(it < 86400 for it in ages)}
     ended = time.strftime("%A at %I %p", time.gmtime(int(redis("GET", "ended") or 0)))
     return 200, {"doc": json.loads(redis("GET", "doc") or EMPTY), "ledger": ledger, "waits": waits, "ended": ended}
 
@@ -91,6 +95,8 @@ def work() -> None:
         time.sleep(0.5 if PLOT == "early job" else 0)
         if PLOT == "overpaid":
             atomically(PAY, ["ledger", "doc", "busy"], "anyway" if BUG else "once")
+        elif PLOT == "total of the day":
+            atomically(SELL, ["sales", "busy"], int(BUG), int(time.time()))
         elif PLOT == "overwritten edit" and not BUG:
             began = time.time()
             edit("state", "paid")
@@ -123,6 +129,8 @@ def seed() -> None:
 
 
 if sys.argv[1] == "api":
+    if PLOT == "total of the day":
+        insist(lambda: atomically("if r('LLEN', KEYS[1]) == 0 then " + SELL + " end", ["sales"], 1, int(time.time())))
     if PLOT in ("seeded twice", "migrated twice"):
         insist(seed)
     routes: dict[str, Handler] = {"POST order": start, "POST paid": paid, "GET overview": show}

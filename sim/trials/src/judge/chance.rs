@@ -97,12 +97,19 @@ impl Judge<'_> {
     }
 
     /// A job that ends hours later may show another day, in any format and language. That is what a run on the next day
-    /// shows differently, if it stores the same values.
-    pub(super) fn learn_the_calendar(&mut self, order: &Order) -> Asked<()> {
+    /// shows differently, if it stores the same values. But a number may be a total of the day, so that counts as long as
+    /// the stores of the scene that was `seen` differ too.
+    pub(super) fn learn_the_calendar(&mut self, seen: Seen<'_>, order: &Order) -> Asked<()> {
         let usual = &Scene::reference(order, Depth::Shown);
         let (today, later) = (self.see(usual)?, self.see(&usual.varied(Variation::ADayLater))?);
         let changes = self.difference(later, today, Depth::Shown)?;
+        let has_a_number = |it: &Change| {
+            it.is_in_values() && !it.is_only_in(|values| values.iter().any(|it| it.parse::<f64>().is_err()))
+        };
+        let may_be_a_total = changes.iter().any(|it| is_shown(it) && has_a_number(it))
+            && self.difference(seen, today, Depth::Shown)?.iter().any(is_stored);
         if later.answers[0].is_like(&today.answers[0])
+            && !may_be_a_total
             && !changes.iter().any(|it| is_stored(it) && it.is_in_values())
         {
             self.learn(Depth::Shown, Lesson::Timing([today.0, later.0]));

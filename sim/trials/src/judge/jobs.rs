@@ -95,7 +95,7 @@ impl<'a> Judge<'a> {
         let orders = self.orders_of_jobs(&scene, seen)?;
         let mut damage = self.damage(seen, (&orders, Depth::Shown), &is_shown)?;
         if damage.changes.iter().any(Change::is_in_values) {
-            self.learn_the_calendar(&damage.order)?;
+            self.learn_the_calendar(seen, &damage.order)?;
             damage = self.nearest(seen, (&orders, Depth::Shown), &is_shown)?;
         }
         let mut words = "leaves what no order of the step and its jobs does";

@@ -29,6 +29,9 @@ fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
         let scene = Scene { requests: vec![own.clone()], fault: Some(Fault::Stall), is_once: true, ..Scene::default() };
         let has_replicas = !judge.rehearsal().echoing_replicas(own.step, true).is_empty();
         all.extend(has_replicas.then(|| Aimed { at: "all replicas at once".into(), scene, is_likely: true }));
+        if tail.late_commits().count() > MOST_COMMITS {
+            judge.memory.omissions.insert(format!("a job overtook its request at only {MOST_COMMITS} of that request's commits"));
+        }
         all.extend(tail.late_commits().filter_map(|it| tail.aimed(own.clone(), Fault::Delay, it)).take(MOST_COMMITS));
         all.extend(judge.aimed_at_its_jobs(spec, Fault::Delay, None)?);
         all.extend(judge.aimed_at_its_jobs(spec, Fault::Stall, None)?);

@@ -31,6 +31,9 @@ fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
     };
     let places = Vec::from_iter((0..start.len()).filter(|it| shapes.insert(start[*it].shape()) && is_done_once(&start[*it])));
     let count = places.len().min(MOST_AIMS);
+    if count < places.len() {
+        judge.memory.omissions.insert(format!("two instances were started at once at only {count} of the writes of their start"));
+    }
     let aimed = |number: usize| {
         let aim = Aim::at(start, places[number * (places.len() - 1) / (count - 1).max(1)]);
         let (at, is_likely) = (aim.words(), number == 0 || number + 1 == count);
