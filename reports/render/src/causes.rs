@@ -1,6 +1,7 @@
 //! One cause, one entry: failures that have the same signature, need the same kinds of faults, and
 //! part from a run that holds at the same kind of fault. A power loss is a crash too, and a program that ends with the
 //! same words has the same cause, whatever the faults were.
+//! The trials of a flow have one cause if they damage the same thing, unless different lines do that.
 //!
 //! Known is what the smallest cases say ([`SmallestCase`]). A seed without one belongs to the first cause whose law it
 //! breaks and whose faults its own plan has, too, if it is of the age that the cause needs. A guess: two bugs may look alike.
@@ -9,9 +10,10 @@ pub use crate::fault_kinds::{counts_as, is_alike, stands_for};
 use crate::marks::{Age, Needs, Topic};
 use crate::model::{SeedResult, SeedVerdict, SimulationReport, SmallestCase};
 pub use crate::record::LAST_WORDS;
-use crate::record::{Offer, Signature};
+use crate::record::{Damage, Offer, Signature};
 use crate::story::Story;
 use crate::totals::failing;
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 /// Above an entry that nothing could narrow.
@@ -30,23 +32,75 @@ pub struct Cause<'a> {
 }
 
 /// What made the seeds of a campaign fail: laws that were broken before faults of the harness, each in the order of
-/// their first seeds.
+/// their first seeds. The damage that trials have found follows the other laws, the worst first.
 pub fn causes(simulation: &SimulationReport) -> Vec<Cause<'_>> {
     let mut seeds: Vec<(usize, &SeedResult)> = failing(simulation).into_iter().enumerate().collect();
     seeds.sort_by_key(|(_, seed)| (seed.smallest.is_none(), seed.artifacts.is_empty()));
-    let mut causes: Vec<(usize, bool, Cause<'_>)> = Vec::new();
+    // Of the trials of one cause, the worst stands for it.
+    seeds.sort_by_cached_key(|(_, seed)| seed.damage().map(|it| Reverse(it.rank)));
+    let mut causes: Vec<(usize, bool, Vec<Damage>, Cause<'_>)> = Vec::new();
     for (place, seed) in seeds {
-        match causes.iter_mut().find(|(_, is_exact, cause)| cause.explains(seed, *is_exact)) {
-            Some((first, _, cause)) => {
-                *first = place.min(*first);
-                cause.add(seed);
+        let damage = seed.damage();
+        let fits = |(_, is_exact, known, cause): &&mut (_, bool, Vec<Damage>, Cause<'_>)| match (
+            &damage,
+            known.first(),
+        ) {
+            (Some(own), Some(first)) if own.is_minor() || first.is_minor() => {
+                let is_a_side_effect = !first.is_minor() && known.iter().any(|it| has_a_line_of(it, own));
+                (is_a_side_effect || own.what == first.what) && is_one_checker(seed, cause.shown)
             }
-            None => causes.push((place, has_said_why(seed), Cause { shown: seed, others: Vec::new() })),
+            (Some(own), Some(_)) => {
+                cause.explains(seed, *is_exact)
+                    || is_one_checker(seed, cause.shown) && known.iter().any(|it| is_the_same(it, own))
+            }
+            _ => cause.explains(seed, *is_exact),
+        };
+        match causes.iter_mut().find(fits) {
+            Some((first, _, known, cause)) => {
+                *first = place.min(*first);
+                if known.first().zip(damage.as_ref()).is_some_and(|(first, own)| own.rank < first.rank) {
+                    cause.others.push(seed);
+                } else {
+                    cause.add(seed);
+                }
+                known.extend(damage);
+            }
+            None => {
+                let cause = Cause { shown: seed, others: Vec::new() };
+                causes.push((place, has_said_why(seed), Vec::from_iter(damage), cause));
+            }
         }
     }
     causes.iter_mut().for_each(|(.., cause)| cause.others.sort_by_key(|seed| seed.seed));
-    causes.sort_by_key(|(first, ..)| *first);
+    causes.sort_by_key(|(first, _, known, cause)| {
+        (cause.shown.verdict != SeedVerdict::Violated, known.first().map(|it| Reverse(it.rank)), *first)
+    });
     causes.into_iter().map(|(.., cause)| cause).collect()
+}
+
+impl SeedResult {
+    /// What its trial of a flow has found.
+    #[doc(hidden)]
+    pub fn damage(&self) -> Option<Damage> {
+        self.record().violations().next()?.clues.damage.as_deref().cloned()
+    }
+}
+
+fn is_one_checker(one: &SeedResult, other: &SeedResult) -> bool {
+    one.violations.first().map(|it| &it.judge) == other.violations.first().map(|it| &it.judge)
+}
+
+/// With its callers, since a line of a framework serves many requests.
+fn has_a_line_of(one: &Damage, other: &Damage) -> bool {
+    one.sources.iter().any(|own| other.sources.iter().any(|it| it.frames == own.frames))
+}
+
+/// One line in common is enough: two writes may rest on the same stale read.
+fn is_the_same(one: &Damage, other: &Damage) -> bool {
+    let lines = |it: &Damage| Vec::from_iter(it.sources.iter().flat_map(|it| it.frames.first()).cloned());
+    let [own, others] = [one, other].map(lines);
+    one.what == other.what
+        && (own.is_empty() || others.is_empty() || own.iter().any(|it| others.contains(it)))
 }
 
 impl<'a> Cause<'a> {
@@ -77,11 +131,18 @@ impl<'a> Cause<'a> {
     }
 
     pub(crate) fn needs_text(&self) -> Option<&'static str> {
-        self.needs().map(Needs::sentence)
+        self.needs().filter(|_| self.shown.damage().is_none()).map(Needs::sentence)
     }
 
     /// Sentences on what it needs, and on how it was found.
     pub(crate) fn circumstances(&self) -> Vec<String> {
+        if self.shown.damage().is_some() {
+            let steps = BTreeSet::from_iter(self.others.iter().filter_map(|it| Some(it.damage()?.step)));
+            let steps = crate::coverage::quoted(&steps, 8);
+            return Vec::from_iter(
+                (!steps.is_empty()).then(|| format!("Other steps with this cause: {steps}.")),
+            );
+        }
         let origin = self.shown.record().origin.map(|it| it.sentence());
         self.needs_text().map(str::to_owned).into_iter().chain(origin).collect()
     }
@@ -131,6 +192,9 @@ impl<'a> Cause<'a> {
         let offers = self.shown.record().offers;
         let Some(first) = offers.first() else { return self.entry_of_marks() };
         let text = |offers: Vec<Offer>| Vec::from_iter(offers.iter().map(Offer::to_string)).join("\n\n");
+        if let Some(all) = self.offers_by_its_damage(first) {
+            return Some(text(all));
+        }
         let after = |kind| {
             offers.iter().map(move |it| Offer { signature: self.narrowed(&it.signature, kind), ..it.clone() })
         };
@@ -139,6 +203,19 @@ impl<'a> Cause<'a> {
             Some(kinds) => text(kinds.into_iter().flat_map(after).collect()),
             None => format!("{TOO_WIDE}\n{}", text(offers)),
         })
+    }
+
+    /// Where no one signature stands for all of its trials, or the signature has the pattern of a key in it.
+    fn offers_by_its_damage(&self, Offer { signature, .. }: &Offer) -> Option<Vec<Offer>> {
+        let has_several = self.others.iter().any(|it| it.law != self.shown.law);
+        (self.shown.damage()?.is_minor() || has_several || signature.to_string().contains('?'))
+            .then_some(())?;
+        let signature =
+            Signature { workload: signature.workload.clone(), ..Signature::of(&signature.checker) };
+        let all =
+            std::iter::once(&self.shown).chain(&self.others).filter_map(|it| Some(it.damage()?.label()));
+        let offer = |label| Offer { signature: signature.clone(), evidence: Some(label), ..Offer::default() };
+        Some(BTreeSet::from_iter(all).into_iter().map(offer).collect())
     }
 
     /// From the text that an earlier release, or a program, has given to [`SeedResult::offer_entry`].
@@ -244,7 +321,9 @@ fn operations(seed: &SeedResult) -> BTreeSet<String> {
 
 /// How seeds of a cause fail, as far as that is known: the faults that one has say little of those that it needs.
 pub(crate) fn likeness<'a>(mut seeds: impl Iterator<Item = &'a SeedResult>) -> &'static str {
-    match seeds.all(|seed| seed.smallest.is_some() || has_said_why(seed) || seed.violations.is_empty()) {
+    match seeds.all(|seed| {
+        seed.smallest.is_some() || has_said_why(seed) || seed.violations.is_empty() || seed.damage().is_some()
+    }) {
         true => "the same way",
         false => "the same check, perhaps for another cause",
     }

@@ -7,7 +7,7 @@ use crate::by_request::{decisive, found_text};
 use crate::causes::{Cause, causes};
 use crate::format::clip;
 use crate::model::{CodePlace, LoadReport, SeedResult, SeedVerdict, SimulationReport, StepBreakdown};
-use crate::record::{CaseOutcome, Warning};
+use crate::record::{CaseOutcome, Damage, Warning};
 use crate::totals::Campaign;
 use crate::verdict::{Half, HalfVerdict};
 
@@ -140,9 +140,15 @@ fn of_seed(seed: &SeedResult) -> Vec<Located<'_>> {
         let text = seed.harness_fault.as_deref().unwrap_or("no reason given");
         return vec![Located { seed: Some(seed), ..Located::error(HARNESS_FAULT, text, saved()) }];
     }
-    let violations = seed.violations.iter().map(|it| Located {
+    // The fix must not be cut off, and the statements make no sense in a proportional font.
+    let brief = seed.damage().map(|it| Damage { statements: Vec::new(), ..it }.to_string());
+    let violations = seed.violations.iter().enumerate().map(|(place, it)| Located {
         seed: Some(seed),
-        ..Located::error(&it.judge, &it.evidence, it.place.clone().or_else(saved))
+        ..Located::error(
+            &it.judge,
+            brief.as_ref().filter(|_| place == 0).unwrap_or(&it.evidence),
+            it.place.clone().or_else(saved),
+        )
     });
     violations.collect()
 }

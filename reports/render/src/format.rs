@@ -155,6 +155,12 @@ pub(crate) fn inert(text: &str) -> String {
     out
 }
 
+/// The pieces of a sentence, each with whether it stands between backticks. A text with an odd one has no code.
+pub(crate) fn code_spans(text: &str) -> impl Iterator<Item = (bool, &str)> {
+    let is_paired = text.matches('`').count().is_multiple_of(2);
+    [false, true].into_iter().cycle().zip(text.split(move |it| it == '`' && is_paired))
+}
+
 /// First letter in upper case.
 pub(crate) fn capital(text: &str) -> String {
     let mut letters = text.chars();

@@ -14,6 +14,7 @@
 //! | [`marks`] | facts about runs that the model has no field for |
 //! | `known` | what all formats say of findings that are set aside, and of ages and notes |
 //! | `warnings`, `overview` | what is suspicious and not proven; the list that a report opens with |
+//! | `coverage`, `digest` | how much of a flow was tried; the warnings and notes that its report shows unasked |
 //! | `by_request` | what all formats say of a step's requests, limits and errors |
 //! | `repeats` | what counts of a rate that was driven several times |
 //! | [`knee`] | where a load bends, by three rules |
@@ -68,7 +69,9 @@ pub mod terminal;
 
 mod by_request;
 mod changes;
+mod coverage;
 pub mod cycle;
+mod digest;
 pub mod extremes;
 mod fault_kinds;
 mod findings;

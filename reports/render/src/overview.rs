@@ -1,4 +1,4 @@
-//! What every form lists right below the verdict: the causes, the kept cases and the warnings.
+//! What every form lists right below the verdict: the causes, the kept cases, and the warnings unless a digest has them.
 
 use crate::causes::causes;
 use crate::model::{SeedResult, SimulationReport};
@@ -24,8 +24,19 @@ pub(crate) fn overview(simulation: &SimulationReport) -> Vec<Item> {
     let item = |text, verdict| Item { text, verdict, seed: None, evidence: None, replay: None };
     for (number, cause) in (1..).zip(causes(simulation)) {
         let Some(title) = cause.title() else { continue };
-        let text = format!("cause {number}: {title} ({})", cause.seeds_text());
-        items.push(Item { seed: Some(cause.shown.seed), ..item(text, Some(HalfVerdict::Violated)) });
+        let damage = cause.shown.damage();
+        let text = match &damage {
+            Some(it) => {
+                format!("cause {number}{}: {}", if it.is_minor() { " (minor)" } else { "" }, it.headline)
+            }
+            None => format!("cause {number}: {title} ({})", cause.seeds_text()),
+        };
+        let evidence = damage.and_then(|it| it.line().map(|line| format!("at {line}")));
+        items.push(Item {
+            seed: Some(cause.shown.seed),
+            evidence,
+            ..item(text, Some(HalfVerdict::Violated))
+        });
     }
     for (signature, seed) in overshadowed(simulation) {
         let text = format!("also found, after another violation: {signature} (seed {})", seed.seed);
@@ -49,7 +60,7 @@ pub(crate) fn overview(simulation: &SimulationReport) -> Vec<Item> {
             ..item(case.text(), Some(verdict))
         });
     }
-    for seen in simulation.warnings() {
+    for seen in if simulation.digest().is_some() { Vec::new() } else { simulation.warnings() } {
         let (text, replay) = (format!("warning {}", seen.text()), seen.seed.map(|seed| seed.replay.clone()));
         items.push(Item { replay, ..item(text, record.denies_warnings.then_some(HalfVerdict::Violated)) });
     }

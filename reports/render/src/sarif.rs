@@ -5,7 +5,8 @@
 
 use crate::findings::{Located, by_cause, of_load};
 use crate::json::JsonError;
-use crate::model::{Report, StepBreakdown};
+use crate::model::{CodePlace, Report, SeedResult, StepBreakdown};
+use crate::record::{Frame, Source};
 use crate::verdict::Verdict;
 use serde_json::{Value, json};
 
@@ -79,6 +80,16 @@ fn result(finding: &Located<'_>, names: &[&str], source: &str) -> Value {
     result["locations"] = json!([{ "physicalLocation": place }]);
     if let Some(signature) = &finding.signature {
         result["partialFingerprints"] = json!({ "signature/v1": signature });
+    }
+    let damage = finding.seed.filter(|_| !finding.is_warning).and_then(SeedResult::damage);
+    let related =
+        Vec::from_iter(damage.iter().flat_map(|it| &it.sources).filter_map(|Source { role, frames }| {
+            let CodePlace { file, line } = frames.iter().find_map(Frame::place)?;
+            let place = json!({ "artifactLocation": { "uri": uri(&file) }, "region": { "startLine": line } });
+            Some(json!({ "physicalLocation": place, "message": { "text": role } }))
+        }));
+    if !related.is_empty() {
+        result["relatedLocations"] = related.into();
     }
     if let Some(seed) = finding.seed {
         result["properties"] = json!({ "seed": seed.seed, "replay": seed.replay });

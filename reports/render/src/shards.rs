@@ -176,7 +176,7 @@ fn merge_records(simulation: &mut SimulationReport, parts: &[Part]) {
     );
     simulation.amend(|record| {
         // It has come with the first shard's expectations, and must not count twice.
-        record.search = Default::default();
+        (record.search, record.grid) = Default::default();
         parts.iter().for_each(|part| record.merge(part.simulation.record()));
         record.warnings.extend(
             (!differing.is_empty()).then(|| Warning { signature: Signature::of("shards-differ"), text }),

@@ -1,7 +1,7 @@
 //! What a report is about and the build that it comes from. What the run did not record is left out.
 
 use crate::format::{duration, plural};
-use crate::model::{BuildInfo, Report};
+use crate::model::{BuildInfo, Report, SimulationReport};
 
 impl BuildInfo {
     /// The commit; `None` for a program built outside a git checkout.
@@ -28,11 +28,20 @@ impl BuildInfo {
     }
 }
 
+impl SimulationReport {
+    /// A file without a `name` has that of its first machine, which is often a database.
+    pub(crate) fn subject(&self) -> String {
+        Some(self.record().grid.application)
+            .filter(|it| !it.is_empty())
+            .unwrap_or_else(|| self.scenario.clone())
+    }
+}
+
 impl Report {
-    /// The scenario, or else the target of the load.
-    pub(crate) fn subject(&self) -> Option<&str> {
-        let scenario = self.simulation.iter().map(|simulation| simulation.scenario.as_str());
-        scenario.chain(self.load.iter().map(|load| load.target.as_str())).find(|name| !name.is_empty())
+    /// The application or the scenario, or else the target of the load.
+    pub(crate) fn subject(&self) -> Option<String> {
+        let scenario = self.simulation.iter().map(SimulationReport::subject);
+        scenario.chain(self.load.iter().map(|load| load.target.clone())).find(|name| !name.is_empty())
     }
 
     /// `commit 4f0c2d9, release build, linux x86_64, 8 CPUs, took 4.2 s`.
@@ -64,7 +73,7 @@ mod tests {
     fn what_was_not_recorded_is_left_out() {
         let mut report = crate::sample::report();
         let all = "commit 4f0c2d9 (dirty), release build, features sim, linux x86_64, 8 CPUs, took 4 min 7 s";
-        assert_eq!((report.subject(), report.build_line().as_str()), (Some("cluster"), all));
+        assert_eq!((report.subject().as_deref(), report.build_line().as_str()), (Some("cluster"), all));
         report.build = BuildInfo { commit: "unknown".to_owned(), ..BuildInfo::default() };
         assert_eq!(report.build_line(), "took 4 min 7 s");
         report.build.commit = "file-06776fec".to_owned();

@@ -136,6 +136,13 @@ impl KnownCase {
         let (before, since) = (self.state, self.since.clone());
         let news = match (kept.outcome, &kept.result) {
             (CaseOutcome::Fixed, _) => self.became(CaseState::Fixed, commit),
+            // To rename a machine mends no bug.
+            (CaseOutcome::Outdated, _) if before == CaseState::Fails => {
+                kept.outcome = CaseOutcome::Unproven;
+                kept.reason +=
+                    &format!("; it has failed since {since}, so make it fit the system, or delete it");
+                return None;
+            }
             (CaseOutcome::Outdated, _) => self.became(CaseState::Outdated, commit),
             (_, Some(result)) if result.verdict != SeedVerdict::Held => self.ran(result, commit),
             _ => return None,

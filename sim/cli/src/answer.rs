@@ -17,7 +17,7 @@ pub(crate) struct Answer {
     pub(crate) summary: String,
     /// Why the command could not do its work.
     pub(crate) error: Option<String>,
-    /// What has failed or has had no result, one entry for each cause.
+    /// What has failed or has had no result, one entry for each cause, the worst first.
     pub(crate) causes: Vec<Cause>,
     /// What is suspicious, and not proven.
     pub(crate) warnings: Vec<Warning>,
@@ -42,6 +42,12 @@ pub(crate) struct Cause {
     pub(crate) checker: Option<String>,
     /// One line that it is known by.
     pub(crate) title: String,
+    /// Of a flow, the damage in one sentence.
+    pub(crate) headline: Option<String>,
+    /// Of a flow, the lines of the application that cause it, as far as they are known. The deciding one is first.
+    pub(crate) sources: Vec<Source>,
+    /// Of a flow, what usually mends it.
+    pub(crate) fix: Option<String>,
     /// What shows it, or why there is no result.
     pub(crate) evidence: String,
     /// The events that lead to it, in order of time.
@@ -53,6 +59,16 @@ pub(crate) struct Cause {
     pub(crate) replay: String,
     /// The TOML that would set it aside in the system file.
     pub(crate) known_entry: Option<String>,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Source {
+    /// The part that its statement has in the damage, such as `The write`.
+    pub(crate) role: String,
+    /// From the root of the repository if it is there, and else as the program has it.
+    pub(crate) file: String,
+    pub(crate) line: u32,
+    pub(crate) function: String,
 }
 
 #[derive(Serialize, JsonSchema)]

@@ -1,6 +1,7 @@
 //! A tap on the changes that programs are about to make to their disks. It may have the calling thread wait. Another
 //! tap sees the locks that they try to take, and may refuse one.
 
+use crate::abi::Result;
 use crate::tasks::Thread;
 use crate::trigger::Deed;
 use kernel::machine::MachineId;
@@ -40,11 +41,13 @@ impl Thread {
         })
     }
 
-    pub(crate) async fn pass_the_tap(&self, deed: Deed, paths: impl FnOnce() -> Vec<PathBuf>) {
+    pub(crate) async fn pass_the_tap(&self, deed: Deed, paths: impl FnOnce() -> Vec<PathBuf>) -> Result<()> {
         let hold =
             TAP.with_borrow(|tap| Some(tap.as_ref()?(self.system.machine, deed.on_disk(), &paths().pop()?)));
+        self.obey().await?;
         while hold.as_ref().is_some_and(|hold| hold.strong_count() > 0) {
             self.system.clock.sleep(GLANCE_NS).await;
         }
+        Ok(())
     }
 }

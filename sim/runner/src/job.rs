@@ -2,7 +2,7 @@
 
 use crate::progress::{SeedsBar, timed_bar};
 pub use crate::progress::{bar, endless_bar};
-use crate::report_files::{finish, prepare};
+use crate::report_files::{finish_after, prepare};
 use reports::model::{DetectionScore, Report, SeedResult, SeedVerdict, SimulationReport};
 use reports::record::Swept;
 use reports::verdict::Verdict;
@@ -42,7 +42,8 @@ impl JobOptions {
     pub fn run(self, add: impl FnOnce(&mut Report) -> bool) -> anyhow::Result<u8> {
         prepare(&self.out)?;
         let mut report = simulate(&self.sweep, self.shrink, &self.cancel).with_score(self.score);
-        let has_all = add(&mut report) & finish(&report, &self.out, self.baseline.as_ref());
+        let is_lost = !add(&mut report);
+        let has_all = finish_after(&report, &self.out, self.baseline.as_ref(), is_lost);
         Ok(Verdict::of(&report).exit_code_after(!has_all))
     }
 }

@@ -1,6 +1,6 @@
 //! `merge`: one report from the shards of a campaign.
 
-use crate::report_files::{finish, read, read_score};
+use crate::report_files::{finish_after, read, read_score};
 use crate::stale::remove_derived;
 use clap::Args;
 use reports::model::{Report, SeedResult};
@@ -49,8 +49,8 @@ impl MergeCommand {
         let score = self.score.as_deref().map(read_score).transpose()?;
         let (report, is_copied) = self.merged()?;
         let report = report.with_score(score);
-        let is_written = finish(&report, &self.out, before.as_ref());
-        Ok(Verdict::of(&report).exit_code_after(!(is_copied && is_written)))
+        let has_all = finish_after(&report, &self.out, before.as_ref(), !is_copied);
+        Ok(Verdict::of(&report).exit_code_after(!has_all))
     }
 
     /// One report, with its failures' files in `--out`; false if some of them could not be copied.

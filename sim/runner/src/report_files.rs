@@ -21,13 +21,18 @@ pub fn prepare(out: &Path) -> anyhow::Result<()> {
 /// Writes a report in place of an earlier one and its failures, and shows it. If it cannot be written it is still shown,
 /// with an error, and the result is false.
 pub fn finish(report: &Report, out: &Path, before: Option<&Report>) -> bool {
+    finish_after(report, out, before, false)
+}
+
+/// The same where a part of the results may be lost already. The screen has the exit code that follows from that.
+pub(crate) fn finish_after(report: &Report, out: &Path, before: Option<&Report>, is_lost: bool) -> bool {
     crate::stale::remove_failures(report, out);
     let page = write(report, out, before);
     if let Err(error) = &page {
         eprintln!("error: {error:#}");
     }
-    show(report, page.as_deref().ok());
-    page.is_ok()
+    show_after(report, page.as_deref().ok(), is_lost || page.is_err());
+    page.is_ok() && !is_lost
 }
 
 /// Reads a `report.json`.
@@ -88,9 +93,13 @@ pub(crate) fn has_colour() -> bool {
 
 /// Prints one screen, and in a GitHub workflow the annotations that it shows beside the code.
 pub fn show(report: &Report, page: Option<&Path>) {
+    show_after(report, page, false);
+}
+
+pub(crate) fn show_after(report: &Report, page: Option<&Path>, is_lost: bool) {
     let options =
         terminal::Options { colour: has_colour(), page: page.map(|page| page.display().to_string()) };
-    print!("{}", terminal::screen(report, &options));
+    print!("{}", terminal::screen_after(report, &[], &options, is_lost));
     if std::env::var("GITHUB_ACTIONS").is_ok_and(|value| value == "true") {
         print!("{}", reports::annotations::lines(report));
     }

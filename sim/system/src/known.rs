@@ -141,7 +141,7 @@ mod tests {
         fn an_offered_entry_is_read_as_it_was_meant(text in r#"a(\$\{v\}|\$\{env:X\}|[$\{\}"'\\#\t\x1b\x7f é])*"#) {
             let [error, function, request, log] = [(); 4].map(|()| Some(text.clone()));
             let signature = Signature { error, function, request, ..Signature::of(&text) };
-            let offer = Offer { signature, log, is_wide: false };
+            let offer = Offer { signature, log, ..Offer::default() };
             let Known { signature, log, .. } = read(&offer.to_string()).unwrap().known.remove(0);
             prop_assert_eq!((signature, log), (offer.signature, offer.log));
         }

@@ -24,6 +24,9 @@ pub(crate) const USUAL_USER: u32 = 1000;
 /// A valid `seedstorm.toml`. Machines go by their index.
 pub struct System {
     pub(crate) name: String,
+    /// What a report calls it: its `name`, or else that of its directory.
+    #[cfg_attr(not(feature = "sim"), allow(dead_code))]
+    pub(crate) application: String,
     /// Those that its workloads have read, the file that it extends, and last the file itself.
     pub(crate) files: Vec<PathBuf>,
     pub(crate) variables: Vec<HostVariable>,

@@ -1,6 +1,7 @@
 //! What trials need of a simulation. Machines go by their indices.
 
 use crate::scene::{Aim, Fault, Request};
+use reports::record::Frame;
 use seedstorm_load::walk::{Reply, Step, Walk};
 use seedstorm_protocols::trace::{Account, Event, Trace};
 use serde::de::DeserializeOwned;
@@ -53,6 +54,20 @@ pub struct Call {
     pub bytes: Vec<u8>,
 }
 
+/// An event of a scene at which the stack of its program is wanted.
+#[derive(Clone)]
+pub struct Sample {
+    /// It is the first like `event` from this place on.
+    pub place: usize,
+    /// As an earlier fork has heard it.
+    pub event: Event,
+    /// The event is made to fail, for the traceback that the program then prints. If not, its runtime is asked.
+    pub provokes: bool,
+}
+
+/// The frames of the application, the innermost first, each with whether it is in a package that was installed.
+pub type Stack = Vec<(Frame, bool)>;
+
 /// A running system that can be copied, overheard and broken.
 #[allow(async_fn_in_trait, reason = "a simulation has one thread, so no future needs to be `Send`")]
 pub trait Lab {
@@ -90,6 +105,8 @@ pub trait Lab {
         &self,
         play: impl Future<Output = T>,
     ) -> Result<Option<T>, String>;
+    /// Plays a scene in a copy, up to an event. It is empty if the program does not show its stack.
+    async fn stack_at(&self, sample: Sample, play: impl Future<Output = ()>) -> Stack;
     /// What an experiment has shown, if another run has [noted](Lab::note) that at the same moment.
     fn recall<T: DeserializeOwned>(&self, experiment: &impl Serialize) -> Option<T>;
     /// Keeps what an experiment has shown in which no program has started. It may be forgotten at any time.
@@ -123,7 +140,7 @@ pub trait Lab {
     fn let_pass(&self, time: Duration);
     /// Kills the machine that is about to do this.
     fn kill(&self, event: &Event);
-    /// All machines but the external ones lose power.
+    /// All machines lose power. An external one does only if it shares a volume with them, and starts again at once.
     fn cut_power(&self);
     /// The replicas hear nothing from the other stores until what this gives is called.
     fn lag_replicas(&self) -> impl FnOnce();

@@ -12,7 +12,7 @@
 //! | `kinds` | one file and one row for each kind of trial |
 //! | `state`, `judge` | what an application holds and shows, and whether a scene has damaged that. Both are pure |
 //! | `spec`, `trial` | what a plan says of a trial, and playing the scenes that the judge asks for |
-//! | `finding`, `recipe` | damage in words, and as a plan for real processes |
+//! | `finding`, `recipe` | damage in words and lines of source, and as a plan for real processes |
 
 mod experiments;
 mod fields;
@@ -35,9 +35,9 @@ mod subjects;
 mod trial;
 
 pub use experiments::{rehearse, rehearse_aside};
-pub use finding::Finding;
-pub use kinds::{Wish, checker, may_find_nothing, wishes};
-pub use lab::{Asset, Call, Dumped, Lab, Whereabouts};
+pub use finding::{Finding, unmasked};
+pub use kinds::{Column, Wish, checker, columns, may_find_nothing, title, wishes};
+pub use lab::{Asset, Call, Dumped, Lab, Sample, Stack, Whereabouts};
 pub use player::Users;
 pub use player::user::{go_on, pause_after};
 pub use recipe::Recipe;

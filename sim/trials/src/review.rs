@@ -118,20 +118,29 @@ impl Rehearsal {
         })
     }
 
+    /// The steps that may write and are not on trial, each with a clause that says why.
+    pub fn left_out(&self) -> Vec<(String, String)> {
+        let tried = self.tried();
+        let why = |part: &Part| match part.effect {
+            _ if part.is_safe && !part.may_write() => None,
+            Effect::None => Some("it changes nothing, and counts as a read".to_owned()),
+            Effect::LogsIn => Some("it only logs in".to_owned()),
+            Effect::Failed => Some("it fails without any fault, or was not sent".to_owned()),
+            _ if tried.len() >= MOST_SUBJECTS => Some(format!("only {MOST_SUBJECTS} steps are")),
+            _ => Some(format!("{MOST_OF_AN_ACTION} earlier steps do the same")),
+        };
+        let others = self.parts.iter().enumerate().filter(|it| !tried.contains(&it.0));
+        others.filter_map(|(_, part)| Some((part.name.clone(), why(part)?))).collect()
+    }
+
     fn omissions(&self) -> Vec<String> {
-        let untried = self.parts.iter().filter_map(|part| {
-            let why = match part.effect {
-                Effect::None if !part.is_safe => "changes nothing, and counts as a read",
-                Effect::LogsIn if self.stores.replicas.is_empty() => "logs in, and is not put on trial",
-                Effect::LogsIn => "logs in, and is tried only with lagging replicas",
-                _ => return None,
-            };
-            Some(format!("`{}` {why}", part.name))
-        });
-        let mut all = Vec::from_iter(untried);
-        if self.tried().len() < self.parts.iter().filter(|it| it.may_write()).count() {
-            all.push(format!("only {MOST_OF_AN_ACTION} steps that do the same, and {MOST_SUBJECTS} in all, are put on trial"));
-        }
+        let is_a_read = |it: &&Part| it.effect == Effect::None && !it.is_safe;
+        let reads = self
+            .parts
+            .iter()
+            .filter(is_a_read)
+            .map(|it| format!("`{}` changes nothing, and counts as a read", it.name));
+        let mut all = Vec::from_iter(reads);
         if self.credentials.is_some() && self.second_user.is_none() && self.counts()[0] > 0 {
             all.push(
                 "no second user was tried: add a sign-up to the visit, or name two accounts in the workload's `env`, as \

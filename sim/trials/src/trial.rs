@@ -1,7 +1,7 @@
 //! A trial plays the scenes that the judge asks for, each in a fork. The first that fails is then played in the run
 //! itself, where timelines and debuggers see it.
 
-use crate::finding::{Finding, Wording};
+use crate::finding::{Finding, Wording, unmasked};
 use crate::judge::{Alarm, Asked, Judge, Memory, Observations, Stop};
 use crate::kinds;
 use crate::lab::Lab;
@@ -11,6 +11,7 @@ use crate::recipe::Recipe;
 use crate::scene::{Depth, Fault, Scene};
 use crate::setting::Setting;
 use crate::spec::TrialSpec;
+use reports::record::Damage;
 use seedstorm_plan::TrialKind;
 use serde::Deserialize;
 use std::collections::BTreeSet;
@@ -192,10 +193,13 @@ impl<'a, L: Lab> Trial<'a, L> {
                     .of(&alarm.scene)
                     .is_some_and(|seen| weigh(wording.finding(at, &alarm, &seen)))
                 {
+                    let sources = Box::pin(wording.sources(&self.player, &alarm, &self.observations)).await;
                     let seen = self.player.play(&alarm.scene).await?;
+                    let mut finding = wording.finding(at, &alarm, &seen);
+                    finding.damage = finding.damage.map(|it| Damage { sources, ..it });
                     let recipe =
                         Recipe::of((setting, spec.kind), (&alarm, &seen), &self.observations, (lab, before));
-                    return Ok(Ending::Failed(at.clone(), wording.finding(at, &alarm, &seen).into(), recipe));
+                    return Ok(Ending::Failed(at.clone(), finding.into(), recipe));
                 }
             }
             if is_enough {
@@ -258,7 +262,10 @@ impl<'a, L: Lab> Trial<'a, L> {
             omissions
                 .push(format!("`{name}` is unchecked in {places}, on which its reference runs disagree"));
         }
-        (masks.iter().flat_map(|it| it.names()).collect(), omissions)
+        (
+            masks.iter().flat_map(|it| it.names()).map(|it| unmasked(&it)).collect(),
+            omissions.iter().map(|it| unmasked(it)).collect(),
+        )
     }
 
     /// All that the judge has seen, as a [`Recording`] in JSON.

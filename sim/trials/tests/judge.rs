@@ -27,8 +27,9 @@ fn assert_only_the_bug_fails([bug, twin]: [Value; 2], checker: &str, words: &str
         [bug, twin].map(|it| findings(it).expect("the judge asks for new scenes: run recordings/renew"));
     let failure = bug.iter().find(|it| it.fails).expect("the bug is missed");
     assert_eq!(failure.checker, checker);
-    assert!(failure.text.contains(words), "{}", failure.text);
-    assert_eq!(Vec::from_iter(twin.iter().map(|it| &it.text)), Vec::<&String>::new());
+    let text = format!("{}\n{}", failure.sentence, failure.text());
+    assert!(text.contains(words), "{text}");
+    assert_eq!(Vec::from_iter(twin.iter().map(|it| &it.sentence)), Vec::<&String>::new());
 }
 
 #[test]

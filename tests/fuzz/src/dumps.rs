@@ -1,7 +1,7 @@
 //! What programs print when they crash, and when they are asked for their stacks.
 
 use crate::Target;
-use seedstorm_story::dumps::{Language, Process, error_of, reason, stacks_of};
+use seedstorm_story::dumps::{Language, Process, calls_in_dump, calls_of_error, error_of, reason, stacks_of};
 
 const SEEDS: [&str; 5] = [
     "panic: a\n\ngoroutine 1 [IO wait]:\ninternal/poll.runtime_pollWait(0x7f, 0x72)\n\t/a.go:1\nmain.f()\n\t/b/c.go:2\n",
@@ -22,6 +22,10 @@ fn read(bytes: &[u8]) {
     let lines = Vec::from_iter(text.lines());
     assert!(error_of(&lines).is_none_or(|error| error.lines.iter().all(|index| *index < lines.len())));
     assert!(reason(&lines, 0, true, |_| false).is_none_or(|words| text.contains(words)));
+    for language in [Language::Go, Language::Java, Language::Python] {
+        assert!(calls_in_dump(language, &text, (1, 1)).iter().all(|it| text.contains(&it.file)));
+    }
+    assert!(calls_of_error(&text, &["error"]).len() <= text.len());
     let process = |language| Process { dump: Some((language, text.to_string())), ..Process::default() };
     let stacks = stacks_of(&[Language::Go, Language::Java, Language::Python].map(process), 0);
     for thread in stacks.iter().flat_map(|stacks| &stacks.own_threads) {

@@ -84,7 +84,7 @@ impl Output {
         if !self.quiet {
             let page = self.page.as_ref().filter(|_| written.is_ok()).map(|path| path.display().to_string());
             let screen = Screen { colour: std::io::stdout().is_terminal(), page };
-            print!("{}", terminal::screen_by_request(report, breakdowns, &screen));
+            print!("{}", terminal::screen_after(report, breakdowns, &screen, is_lost || written.is_err()));
             if let Some(simulated) = &self.simulated {
                 print!("{}", simulated.screen(report));
             }

@@ -36,6 +36,7 @@ pub(super) fn panel(report: &Report, verdict: &Verdict, has_timeline: bool, has_
             @for remark in remarks(&report.build, report.load.is_some()) { p.remark { (remark) } }
             nav aria-label="Sections" {
                 @if let Some(simulation) = &report.simulation {
+                    @if !simulation.record().grid.is_empty() { a href="#covered" { "What was covered" } }
                     a href="#simulation" { "Simulation" }
                     @if !failing(simulation).is_empty() { a href="#violations" { "Failures" } }
                     @if has_timeline { a href="#timeline" { "Timeline" } }

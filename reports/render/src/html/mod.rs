@@ -9,6 +9,7 @@
 //! | `header` | both verdicts, build, interruption |
 //! | `simulation`, `seeds`, `faults`, `violations`, `window` | the campaign |
 //! | `record` | the list of causes, kept cases and warnings; what was checked |
+//! | `damage`, `grid` | what a trial of a flow has found, and which trials have run |
 //! | `story` | the lines of a story, here and on the page of a run |
 //! | `timeline` | a failing seed's timeline: link, frame, table of faults |
 //! | `load`, `over_time`, `percentiles`, `knee`, `steps`, `consistency`, `under_load` | the load run |
@@ -27,10 +28,12 @@
 
 mod consistency;
 mod cycle;
+mod damage;
 mod errors;
 mod faults;
 mod gauges;
 mod glossary;
+mod grid;
 mod header;
 mod heat;
 pub mod history;

@@ -61,6 +61,11 @@ pub(super) fn seed_badge(seed: &crate::model::SeedResult) -> Markup {
     badge(Tone::of(verdict), verdict.label())
 }
 
+/// A sentence in which backticks mark code.
+pub(super) fn prose(text: &str) -> Markup {
+    html! { @for (is_code, text) in crate::format::code_spans(text) { @if is_code { code { (text) } } @else { (text) } } }
+}
+
 /// A word in a tone.
 pub(super) fn badge(tone: Tone, word: &str) -> Markup {
     html! { span class={ "badge " (tone.class()) } { (sign(tone)) (word) } }

@@ -1,6 +1,6 @@
 //! What the records of a campaign say: its causes, kept cases and warnings, what was checked, and which processes ended.
 
-use super::parts::{Tone, command, sign, table};
+use super::parts::{Tone, command, prose, sign, table};
 use super::violations::linked;
 use crate::format::{capital, count, duration, plural};
 use crate::model::SimulationReport;
@@ -21,7 +21,7 @@ pub(super) fn overview_panel(simulation: &SimulationReport) -> Markup {
                             (sign(item.verdict.map_or(Tone::Warn, Tone::of)))
                             div {
                                 @match item.seed.filter(|seed| linked.contains(seed)) {
-                                    Some(seed) => a href={ "#seed-" (seed) } { (capital(&item.text)) },
+                                    Some(seed) => a href={ "#seed-" (seed) } { (prose(&capital(&item.text))) },
                                     None => (capital(&item.text)),
                                 }
                                 @if let Some(evidence) = &item.evidence { p.evidence { (evidence) } }

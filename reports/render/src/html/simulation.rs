@@ -1,9 +1,10 @@
 //! The campaign: its totals, then the panels on failures, seeds and faults.
 
 use super::header::section_title;
-use super::parts::{Tone, sign, tile};
+use super::parts::{Tone, command, prose, sign, tile};
 use super::timeline::{Embedded, Exists};
-use super::{faults, record, search, seeds, violations};
+use super::{faults, grid, record, search, seeds, violations};
+use crate::digest::{Brief, Digest};
 use crate::extremes::Extremes;
 use crate::format::{capital, count, duration, list, percent, plural, rate};
 use crate::model::SimulationReport;
@@ -17,40 +18,62 @@ pub(super) fn section(
     embedded: Option<Embedded<'_>>,
     exists: Exists<'_>,
 ) -> Markup {
-    let campaign = Campaign::of(simulation);
+    let (campaign, has_trials) = (Campaign::of(simulation), !simulation.record().grid.is_empty());
+    let failures = violations::panel(simulation, embedded, exists);
+    let details = html! {
+        p.lead {
+            "Scenario " strong { (simulation.scenario) }
+            @if !simulation.profile.is_empty() { " with fault profile " strong { (simulation.profile) } }
+            ": " (plural(simulation.ran(), "seed")) " starting at " (simulation.first_seed) ", run by "
+            (plural(simulation.jobs as u64, "worker")) " in " (duration(simulation.elapsed_seconds)) "."
+            @if simulation.ran() < simulation.seeds_requested {
+                " " (count(simulation.seeds_requested)) " seeds were requested."
+            }
+            @if let Some(ages) = simulation.ages_text() { " " (capital(&ages)) "." }
+        }
+        (figures(simulation, &campaign))
+        @if !has_trials { (remarks(simulation)) (failures) }
+        (seeds::panel(simulation, &campaign))
+        (search::panel(simulation, &campaign))
+        (record::checks_panel(simulation))
+        (faults::panel(&campaign, &Extremes::of(simulation)))
+    };
     html! {
+        // The report of a flow is about the application, so the counts of the campaign come last, and folded.
+        @if has_trials { (failures) (grid::section(simulation)) (remarks(simulation)) }
         section id="simulation" {
             (section_title("Simulation", half.verdict))
-            p.lead {
-                "Scenario " strong { (simulation.scenario) }
-                @if !simulation.profile.is_empty() { " with fault profile " strong { (simulation.profile) } }
-                ": " (plural(simulation.ran(), "seed")) " starting at " (simulation.first_seed) ", run by "
-                (plural(simulation.jobs as u64, "worker")) " in " (duration(simulation.elapsed_seconds)) "."
-                @if simulation.ran() < simulation.seeds_requested {
-                    " " (count(simulation.seeds_requested)) " seeds were requested."
-                }
-                @if let Some(ages) = simulation.ages_text() { " " (capital(&ages)) "." }
-            }
-            (figures(simulation, &campaign))
-            (remarks(simulation))
-            (violations::panel(simulation, embedded, exists))
-            (seeds::panel(simulation, &campaign))
-            (search::panel(simulation, &campaign))
-            (record::checks_panel(simulation))
-            (faults::panel(&campaign, &Extremes::of(simulation)))
+            @if has_trials { details { summary { "Seeds, techniques and faults" } (details) } } @else { (details) }
         }
     }
 }
 
 fn remarks(simulation: &SimulationReport) -> Markup {
-    let remarks = simulation.remarks();
+    let (remarks, digest) = (simulation.remarks(), simulation.digest());
+    let tone = |is_warning| sign(if is_warning { Tone::Warn } else { Tone::Quiet });
+    let notes = html! { @for remark in &remarks { li { (tone(remark.is_warning)) span { (remark.text) } } } };
+    let Some(Digest { briefs, rest }) = digest.filter(|it| !it.briefs.is_empty() || it.rest.is_some()) else {
+        return html! { @if !remarks.is_empty() { div.panel id="notes" { h3 { "Notes" } ul.notes { (notes) } } } };
+    };
     html! {
-        @if !remarks.is_empty() {
-            div.panel id="notes" {
-                h3 { "Notes" }
-                ul.notes {
-                    @for remark in &remarks {
-                        li { (sign(if remark.is_warning { Tone::Warn } else { Tone::Quiet })) span { (remark.text) } }
+        div.panel id="notes" {
+            h3 { "Warnings and notes" }
+            ul.notes {
+                @for Brief { text, next, is_warning } in &briefs {
+                    li { (tone(*is_warning)) div {
+                        (prose(&capital(text)))
+                        @if let Some((next, replay)) = next { div.remark { (prose(next)) ". " code.whole-line { (replay) } } }
+                    } }
+                }
+            }
+            @if let Some(rest) = rest {
+                details.rest {
+                    summary { "All of them, with " (rest) }
+                    ul.notes {
+                        @for seen in simulation.warnings() {
+                            li { (tone(true)) div { (seen.text()) (command("Replay", seen.seed.map_or("", |it| &it.replay))) } }
+                        }
+                        (notes)
                     }
                 }
             }

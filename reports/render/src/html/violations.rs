@@ -1,14 +1,14 @@
 //! Failures, a card for each cause: the evidence, the story, the timeline, the commands that replay it, and, collapsed, the other
 //! seeds that fail the same way.
 
-use super::parts::{Tone, command, seed_badge};
+use super::parts::{Tone, command, prose, seed_badge};
 use super::timeline::{self, Embedded, Exists};
-use super::{storm, story, window};
+use super::{damage, storm, story, window};
 use crate::causes::{Cause, causes};
 use crate::format::{capital, instant, list, plural};
 use crate::known::{KEEP, PASTE};
 use crate::model::{SeedResult, SeedVerdict, SimulationReport, ViolationReport};
-use crate::record::Obstacle;
+use crate::record::{Damage, Obstacle};
 use maud::{Markup, html};
 use std::collections::BTreeSet;
 
@@ -23,9 +23,10 @@ pub(super) fn linked(simulation: &SimulationReport) -> Vec<u64> {
     causes.iter().take(MOST_CARDS).flat_map(|cause| cause.seeds().into_iter().take(1 + MOST_OTHERS)).collect()
 }
 
-/// The failure whose timeline is shown in its card.
+/// The failure whose timeline is shown in its card. That of a trial says less than its statements do.
 pub(super) fn embedded<'a>(simulation: &'a SimulationReport, exists: Exists<'_>) -> Option<Embedded<'a>> {
-    Embedded::find(simulation, MOST_CARDS, exists)
+    let is_of_a_trial = |it: &Embedded<'_>| causes(simulation)[it.cause].shown.damage().is_some();
+    Embedded::find(simulation, MOST_CARDS, exists).filter(|it| !is_of_a_trial(it))
 }
 
 pub(super) fn panel(
@@ -43,7 +44,10 @@ pub(super) fn panel(
             h3 { "Failures" }
             div.cards {
                 @for (index, cause) in causes.iter().take(MOST_CARDS).enumerate() {
-                    (card(cause, simulation,  embedded.filter(|embedded| embedded.cause == index), exists))
+                    @match cause.shown.damage() {
+                        Some(own) => (card_of_a_trial((index + 1, cause, &own), simulation, exists)),
+                        None => (card(cause, simulation, embedded.filter(|embedded| embedded.cause == index), exists)),
+                    }
                 }
             }
             @if !rest.is_empty() {
@@ -113,6 +117,35 @@ fn card(
             }
             @if !seed.event_hash.is_empty() {
                 p.remark { (plural(seed.events, "event")) ", hash " code { (seed.event_hash) } }
+            }
+            @if let Some(text) = cause.others_text(5) { (alike(&text, &cause.others, exists)) }
+        }
+    }
+}
+
+fn card_of_a_trial(
+    (number, cause, own): (usize, &Cause<'_>, &Damage),
+    simulation: &SimulationReport,
+    exists: Exists<'_>,
+) -> Markup {
+    let seed = cause.shown;
+    html! {
+        article.panel.card.bad id={ "seed-" (seed.seed) } {
+            p.remark {
+                "Cause " (number) @if own.is_minor() { ", minor" }
+                @if let Some(first) = seed.violations.first() { " · " (first.judge) } " · step " code { (own.step) }
+            }
+            h4.headline { (prose(&own.headline)) }
+            (damage::body(own))
+            @for text in cause.circumstances() { p.remark { (prose(&text)) } }
+            (command("Replay", seed.smallest.as_ref().map_or(&seed.replay, |it| &it.replay)))
+            @if let Some(line) = cause.keep_command(simulation) { (command(KEEP, &line)) }
+            @if let Some(entry) = cause.entry() { (command(PASTE, &entry)) }
+            details {
+                summary { "Requests, timeline and saved files" }
+                @if let Some(told) = cause.story() { (story::story(&told, None)) }
+                @if let Some(case) = &seed.smallest { (command("Explain the failure", &case.explain)) }
+                ul.files { @for path in &seed.artifacts { li { (artifact(path, exists)) } } }
             }
             @if let Some(text) = cause.others_text(5) { (alike(&text, &cause.others, exists)) }
         }

@@ -55,6 +55,7 @@ fn cause(cause: &Cause<'_>) -> Option<Value> {
     Some(json!({
         "signature": cause.signature()?,
         "title": cause.title(),
+        "damage": shown.damage(),
         "seeds": cause.seeds(),
         "evidence": shown.violations.first().map(|first| &first.evidence),
         "needs": cause.needs().map(|needs| needs.word()),

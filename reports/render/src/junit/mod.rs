@@ -104,6 +104,7 @@ fn simulation_suite(report: &Report, simulation: &SimulationReport, half: &Half)
         let is_all_known = simulation.held_with(Topic::CutShort) == simulation.ran();
         let name = if simulation.record().count(CaseOutcome::Unproven) > 0
             || has_gaps
+            || !simulation.record().grid.is_empty()
             || is_cut_short
             || is_all_known
         {

@@ -1,9 +1,11 @@
 //! What all forms say of `[[known]]` entries, and of a campaign beside its verdict.
 
-use crate::format::{count, list, plural};
+use crate::coverage::quoted;
+use crate::format::{capital, count, list, plural};
 use crate::marks::{Age, Topic};
 use crate::model::{Judged, SeedResult, SeedVerdict, SimulationReport};
-use std::collections::BTreeMap;
+use crate::record::Damage;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What stands above an entry to paste.
 pub(crate) const PASTE: &str = "To set it aside, add this to the system file";
@@ -16,6 +18,27 @@ pub(crate) struct Remark {
     pub text: String,
     /// Somebody should do something about it.
     pub is_warning: bool,
+    /// And not about how the campaign has run.
+    pub is_about_the_system: bool,
+}
+
+/// Clauses that differ only in the step that they begin with become one.
+fn folded(clauses: BTreeMap<&str, u64>) -> Vec<(String, u64)> {
+    let mut all = Vec::<(&str, Vec<String>, u64)>::new();
+    for (clause, runs) in clauses {
+        let named = clause.strip_prefix('`').and_then(|it| it.split_once("` "));
+        let (step, rest) = named.map_or((None, clause), |(step, rest)| (Some(step.to_owned()), rest));
+        match all.iter_mut().find(|it| it.0 == rest && step.is_some() && !it.1.is_empty()) {
+            Some((_, steps, most)) => (steps.extend(step), *most = runs.max(*most)).0,
+            None => all.push((rest, Vec::from_iter(step), runs)),
+        }
+    }
+    let clause = |rest: &str, steps: &[String]| match steps.len() {
+        0 => rest.to_owned(),
+        1 => format!("{} {rest}", quoted(steps, 1)),
+        _ => format!("each of {} {rest}", quoted(steps, usize::MAX)),
+    };
+    all.into_iter().map(|(rest, steps, runs)| (clause(rest, &steps), runs)).collect()
 }
 
 impl SeedResult {
@@ -88,30 +111,49 @@ impl SimulationReport {
                     "A known entry matched no run; remove it if its bug is fixed: {name}. Reason: {reason}"
                 ),
             };
-            Remark { text, is_warning: !runs.contains_key(name) && self.shard.is_none() }
+            Remark {
+                text,
+                is_warning: !runs.contains_key(name) && self.shard.is_none(),
+                is_about_the_system: true,
+            }
         };
         let cut_short = self.runs_with(Topic::CutShort, |seed| seed.verdict == SeedVerdict::Held);
         let cut_short = cut_short
             .into_iter()
             .map(|(why, runs)| format!("What went wrong earlier cut {} short: {why}.", plural(runs, "run")));
-        let counted = |topic, words: &'static str| {
-            let all = self.runs_with(topic, |_| true).into_iter();
-            all.map(move |(what, runs)| {
-                format!("{words} {}: {}.", plural(runs, "run"), what.trim_end_matches('.'))
+        let record = self.record();
+        let trials = BTreeSet::from_iter(record.grid.cells.iter().flat_map(|it| &it.seeds));
+        let of_trials = self.runs_with(Topic::Omission, |seed| trials.contains(&seed.seed));
+        let counted = |topic, words: &'static str, are_of_trials: bool| {
+            let mut clauses = self.runs_with(topic, |_| true);
+            clauses.retain(|it, _| of_trials.contains_key(it) == are_of_trials);
+            // All trials of a flow share most omissions, so their counts say nothing.
+            folded(clauses).into_iter().map(move |(what, runs)| match what.trim_end_matches('.') {
+                what if are_of_trials => format!("{}.", capital(what)),
+                what => format!("{words} {}: {what}.", plural(runs, "run")),
             })
         };
-        let others =
-            cut_short.chain(counted(Topic::Excused, "Not counted in")).chain(counted(Topic::Omission, "In"));
-        let search = self.record().search;
+        let others = cut_short.chain(counted(Topic::Excused, "Not counted in", false));
+        let others = others.chain(counted(Topic::Omission, "In", true));
+        let search = &record.search;
         let untried = Some(search.untried()).filter(|names| !names.is_empty() && self.shard.is_none());
         let untried = untried.map(|names| format!("Techniques not tried yet: {}.", list(&names, 4)));
-        let others = others.chain(self.expected.notes().map(str::to_owned)).chain(untried);
+        let of_the_campaign =
+            counted(Topic::Omission, "In", false).chain(self.expected.notes().map(str::to_owned));
+        let of_the_campaign = of_the_campaign.chain(untried).map(|it| (it, false));
+        let others = others.map(|it| (it, true)).chain(of_the_campaign);
         // One that has only accepted warnings is named among what was not counted.
         let covered = self.runs_with(Topic::Covered, |_| true);
         let is_used = |name: &str| covered.keys().any(|it| it.lines().next() == Some(name));
         let entries = self.known_entries().filter(|(name, _)| runs.contains_key(name) || !is_used(name));
         let entries = entries.map(entry).chain(self.wide_entries());
-        entries.chain(others.map(|text| Remark { text, is_warning: false })).collect()
+        entries
+            .chain(others.map(|(text, is_about_the_system)| Remark {
+                text,
+                is_warning: false,
+                is_about_the_system,
+            }))
+            .collect()
     }
 
     /// An entry that has set aside several signatures may hide a second bug.
@@ -122,14 +164,17 @@ impl SimulationReport {
         {
             covered.entry(entry).or_default().push(signature);
         }
-        covered.into_iter().filter(|(_, all)| all.len() > 1).map(|(entry, all)| Remark {
-            text: format!(
-                "The known entry {entry} covers what may be {} bugs: {}.",
-                all.len(),
-                list(&all, 5)
-            ),
-            is_warning: true,
-        })
+        covered.into_iter().filter(|(entry, all)| all.len() > 1 && !entry.contains(Damage::LABEL)).map(
+            |(entry, all)| Remark {
+                text: format!(
+                    "The known entry {entry} covers what may be {} bugs: {}.",
+                    all.len(),
+                    list(&all, 5)
+                ),
+                is_warning: true,
+                is_about_the_system: true,
+            },
+        )
     }
 }
 

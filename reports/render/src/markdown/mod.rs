@@ -5,6 +5,7 @@
 //! and HTML cannot act on it.
 
 mod account;
+mod flows;
 mod load;
 pub(crate) mod text;
 
@@ -20,7 +21,7 @@ use crate::overview::{Item, overview};
 use crate::totals::{Campaign, highest_carried, is_closed_loop};
 use crate::verdict::{HalfVerdict, Verdict};
 pub use account::account;
-use text::{cell, fenced};
+use text::{cell, fenced, prose};
 
 /// Causes of failures that are spelled out.
 const MOST_SEEDS: usize = 20;
@@ -57,28 +58,26 @@ fn verdicts(report: &Report, before: Option<&Report>) -> String {
     if report.interrupted {
         out += "**The run was interrupted.** The results cover only what ran.\n\n";
     }
-    let simulation =
-        report.simulation.as_ref().map(|run| ("simulation", run.scenario.as_str(), &verdict.simulation));
+    let simulation = report.simulation.as_ref().map(|run| ("simulation", run.subject(), &verdict.simulation));
     // The heading of the load's section names its target.
-    let load = report.load.as_ref().map(|_| ("load", "", &verdict.load));
+    let load = report.load.as_ref().map(|_| ("load", String::new(), &verdict.load));
     for (name, scenario, half) in simulation.into_iter().chain(load) {
-        let of = if scenario.is_empty() { String::new() } else { format!(" ({})", cell(scenario)) };
+        let of = if scenario.is_empty() { String::new() } else { format!(" ({})", cell(&scenario)) };
         out += &format!("- {name}{of} **{}**: {}\n", half.verdict.label(), cell(&half.sentence));
     }
     out.extend(report.simulation.as_ref().map(overview_lines));
-    if let Some(simulation) =
-        report.simulation.as_ref().filter(|_| verdict.simulation.verdict == HalfVerdict::Held)
-    {
-        out += &proven(simulation);
-    }
-    if let Some(simulation) = &report.simulation {
+    let has_trials = report.simulation.as_ref().is_some_and(|it| !it.record().grid.is_empty());
+    if let Some(simulation) = report.simulation.as_ref().filter(|_| has_trials) {
+        out += &flows::covered(simulation);
+    } else if let Some(simulation) = &report.simulation {
+        out.extend((verdict.simulation.verdict == HalfVerdict::Held).then(|| proven(simulation)));
         let remarks = simulation.remarks().into_iter().map(|remark| remark.text);
         out.extend(
             simulation.ages_text().into_iter().chain(remarks).map(|text| format!("- {}\n", cell(&text))),
         );
     }
     let comparable = before.filter(|before| is_comparable(report, before));
-    out += &figures(report, comparable);
+    out.extend((!has_trials || report.load.is_some()).then(|| figures(report, comparable)));
     if before.is_some() && comparable.is_none() {
         out += "\nThe baseline ran a different scenario or different faults, so nothing is compared.\n";
     }
@@ -96,9 +95,10 @@ fn verdicts(report: &Report, before: Option<&Report>) -> String {
 
 fn overview_lines(simulation: &SimulationReport) -> String {
     let items = overview(simulation);
+    let text = if simulation.record().grid.is_empty() { cell } else { prose };
     let line = |item: &Item| {
         let parts = [&item.text].into_iter().chain(&item.evidence).chain(&item.replay);
-        format!("- {}\n", Vec::from_iter(parts.map(|part| cell(&clip(part, MOST_LETTERS)))).join("\n  - "))
+        format!("- {}\n", Vec::from_iter(parts.map(|part| text(&clip(part, MOST_LETTERS)))).join("\n  - "))
     };
     let rest = items.len().saturating_sub(MOST_NAMES);
     let rest = (rest > 0).then(|| format!("- and {rest} more, listed in the HTML report\n"));
@@ -242,8 +242,10 @@ fn failing_seeds(simulation: &SimulationReport) -> String {
             let more = plural((causes.len() - MOST_OPEN) as u64, "more failure");
             out += &format!("\n<details>\n<summary>{more}</summary>\n");
         }
-        out += &failing_seed(cause);
-        out.extend(cause.circumstances().iter().map(|text| format!("\n{text}\n")));
+        out += &failing_seed(cause, number + 1);
+        let sentence =
+            |text: &String| if cause.shown.damage().is_some() { prose(text) } else { text.clone() };
+        out.extend(cause.circumstances().iter().map(|text| format!("\n{}\n", sentence(text))));
         out += &cause.others_text(100).map_or_else(String::new, |text| format!("\n{text}.\n"));
         out.extend(cause.keep_command(simulation).map(|it| format!("\n{KEEP}:\n\n{}", fenced("sh", &it))));
         out.extend(cause.entry().map(|entry| format!("\n{PASTE}:\n\n{}", fenced("toml", &entry))));
@@ -281,7 +283,7 @@ fn saved(paths: &[String]) -> Vec<String> {
     paths.iter().map(|path| format!("saved: {path}")).collect()
 }
 
-fn failing_seed(cause: &Cause<'_>) -> String {
+fn failing_seed(cause: &Cause<'_>, number: usize) -> String {
     let seed = cause.shown;
     let mut text = violation_lines(&seed.violations);
     let fault = seed.harness_fault.iter().map(|reason| clip(reason, MOST_LETTERS));
@@ -293,7 +295,10 @@ fn failing_seed(cause: &Cause<'_>) -> String {
     let smallest = seed.smallest.iter().flat_map(|case| [&case.explain, &case.replay]);
     let commands: Vec<&str> =
         smallest.chain([&seed.replay]).map(String::as_str).filter(|command| !command.is_empty()).collect();
-    let mut out = format!("\n**Seed {}**\n\n{}", seed.seed, fenced("text", &text.join("\n")));
+    let mut out = match seed.damage() {
+        Some(damage) => flows::damage(number, &damage),
+        None => format!("\n**Seed {}**\n\n{}", seed.seed, fenced("text", &text.join("\n"))),
+    };
     out.extend(cause.story().as_ref().map(account::story));
     if !commands.is_empty() {
         out += &format!("\n{}", fenced("sh", &commands.join("\n")));

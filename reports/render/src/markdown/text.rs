@@ -36,3 +36,10 @@ pub(super) fn code(text: &str) -> String {
     let (fence, space) = ("`".repeat(longest + 1), if longest > 0 || text.is_empty() { " " } else { "" });
     format!("{fence}{space}{text}{space}{fence}")
 }
+
+/// A sentence in which backticks mark code.
+pub(super) fn prose(text: &str) -> String {
+    // Outside a table, a bar needs no escape.
+    let piece = |(is_code, text)| if is_code { code(text).replace("\\|", "|") } else { cell(text) };
+    crate::format::code_spans(text).map(piece).collect()
+}

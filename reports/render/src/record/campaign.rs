@@ -1,6 +1,6 @@
 //! The facts of a campaign that belong to none of its seeds.
 
-use super::{SearchRecord, Warning};
+use super::{Grid, SearchRecord, Warning};
 use crate::model::SeedResult;
 use serde::{Deserialize, Serialize};
 
@@ -21,6 +21,15 @@ pub struct CampaignRecord {
     /// What each technique has had.
     #[serde(skip_serializing_if = "SearchRecord::is_empty")]
     pub search: SearchRecord,
+    /// What it has tried of its flows.
+    #[serde(skip_serializing_if = "Grid::is_empty")]
+    pub grid: Grid,
+    /// It has no verdict unless its sweep is finished.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub requires_the_sweep: bool,
+    /// No warning or note is folded away.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub shows_all_notes: bool,
 }
 
 impl CampaignRecord {
@@ -33,6 +42,9 @@ impl CampaignRecord {
         self.warnings.sort();
         self.warnings.dedup();
         self.search.merge(other.search);
+        self.grid.merge(other.grid);
+        self.requires_the_sweep |= other.requires_the_sweep;
+        self.shows_all_notes |= other.shows_all_notes;
         self.denies_warnings |= other.denies_warnings;
         self.cases_directory = self.cases_directory.take().or(other.cases_directory);
         self.system_file = self.system_file.take().or(other.system_file);

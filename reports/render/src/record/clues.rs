@@ -23,12 +23,16 @@ pub struct Clues {
     /// The load under which the system has not recovered.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub curve: Option<Box<super::Curve>>,
+    /// What a trial of a flow has found.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub damage: Option<Box<super::Damage>>,
 }
 
 impl Clues {
     /// Those that may quote a program.
     pub fn texts_mut(&mut self) -> impl Iterator<Item = &mut String> {
-        self.gist.iter_mut().chain(&mut self.output).chain(self.lines.iter_mut().map(|line| &mut line.text))
+        let (lines, damage) = (self.lines.iter_mut().map(|line| &mut line.text), self.damage.iter_mut());
+        self.gist.iter_mut().chain(&mut self.output).chain(lines).chain(damage.flat_map(|it| it.texts_mut()))
     }
 
     pub(super) fn is_empty(&self) -> bool {

@@ -7,6 +7,7 @@
 //! | `run` | the record of one run, and its verdict |
 //! | `signature`, `offer` | what tells one cause from another, and its `[[known]]` entry |
 //! | `clues` | what a story needs to know of a finding |
+//! | `damage`, `grid` | what a trial of a flow has found, and which trials have run |
 //! | `traffic` | offered and delivered load |
 //! | `campaign` | what belongs to no seed: kept cases, and how strict the campaign is |
 //! | `search` | the techniques of a seed, and what each has had in a campaign |
@@ -15,6 +16,8 @@
 mod campaign;
 mod clues;
 mod compat;
+mod damage;
+mod grid;
 mod offer;
 mod run;
 mod search;
@@ -26,6 +29,8 @@ mod traffic;
 pub use campaign::{CampaignRecord, CaseOutcome, KeptCase};
 pub use clues::Clues;
 pub use compat::LAST_WORDS;
+pub use damage::{Damage, Difference, Frame, Source, Statement};
+pub use grid::{Cell, Grid, Outcome};
 pub use offer::{Offer, quoted};
 pub use run::{
     AbnormalEnd, Check, DIFFERENCE, Excuse, Finding, NoResult, Obstacle, PlannedFault, RunRecord, Warning,

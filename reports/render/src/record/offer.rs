@@ -13,6 +13,9 @@ pub struct Offer {
     /// The last words of a program that does not become ready. They narrow an entry, and vary too much for a signature.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub log: Option<String>,
+    /// A part of the evidence, where the signatures of a cause differ.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub evidence: Option<String>,
     /// Other bugs may have the same signature, so a report adds the fault that decides.
     pub is_wide: bool,
 }
@@ -26,8 +29,9 @@ impl fmt::Display for Offer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("[[known]]")?;
         let keys = [("checker", &*self.signature.checker)].into_iter().chain(self.signature.parts());
-        let mut keys =
-            keys.chain(self.log.as_deref().map(|log| ("log", log))).chain([("reason", Self::REASON)]);
+        let texts = [("log", &self.log), ("evidence", &self.evidence)];
+        let texts = texts.into_iter().filter_map(|(key, text)| Some((key, text.as_deref()?)));
+        let mut keys = keys.chain(texts).chain([("reason", Self::REASON)]);
         // A system file fills in what follows a plain dollar sign.
         keys.try_for_each(|(key, text)| write!(f, "\n{key} = {}", quoted(&text.replace('$', "${$}"))))
     }

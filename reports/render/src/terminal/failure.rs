@@ -27,7 +27,7 @@ pub fn story(story: &Story, colour: bool) -> String {
     story_lines(story, Paint { on: colour }).into_iter().map(|line| line + "\n").collect()
 }
 
-fn story_lines(story: &Story, paint: Paint) -> Vec<String> {
+pub(super) fn story_lines(story: &Story, paint: Paint) -> Vec<String> {
     let mut lines = Vec::new();
     for (head, line) in heads(&story.lines).into_iter().zip(&story.lines) {
         let taken = head.chars().count();
@@ -66,7 +66,13 @@ pub(super) fn one_cause(cause: &Cause<'_>, simulation: &SimulationReport, paint:
         lines.push(String::new());
         lines.extend(story.page.map(|page| format!("    all its events: {}", plain(&page))));
     }
-    lines.extend(cause.circumstances().iter().map(|text| format!("    {text}")));
+    lines.extend(commands(cause, simulation, paint));
+    lines
+}
+
+/// Those that replay a cause, keep it, and set it aside.
+pub(super) fn commands(cause: &Cause<'_>, simulation: &SimulationReport, paint: Paint) -> Vec<String> {
+    let mut lines = Vec::from_iter(cause.circumstances().iter().map(|text| format!("    {}", plain(text))));
     let commands = cause.shown.smallest.iter().map(|case| &case.replay).chain([&cause.shown.replay]);
     let commands = commands.filter(|command| !command.is_empty());
     lines.extend(commands.map(|command| format!("    {}", paint.bold(command))));

@@ -14,6 +14,7 @@ use crate::totals::Campaign;
 use crate::verdict::{Half, HalfVerdict, Verdict};
 
 mod failure;
+mod flows;
 mod paint;
 mod requests;
 mod steps;
@@ -49,18 +50,35 @@ pub fn screen(report: &Report, options: &Options) -> String {
 
 /// The same with the figures of each request and limit.
 pub fn screen_by_request(report: &Report, breakdowns: &[StepBreakdown], options: &Options) -> String {
+    screen_after(report, breakdowns, options, false)
+}
+
+/// The same where a part of the results may be lost, as for [`Verdict::exit_code_after`].
+#[doc(hidden)]
+pub fn screen_after(
+    report: &Report,
+    breakdowns: &[StepBreakdown],
+    options: &Options,
+    is_lost: bool,
+) -> String {
     let verdict = Verdict::of(report);
     let paint = Paint { on: options.colour };
     let mut lines = heading(report, &verdict, paint);
     if let Some(simulation) = &report.simulation {
         lines.extend(overview_lines(simulation, paint));
-        lines.extend(simulation_lines(simulation, paint));
+        let has_trials = !simulation.record().grid.is_empty();
+        lines.extend(if has_trials {
+            flows::lines(simulation, paint)
+        } else {
+            simulation_lines(simulation, paint)
+        });
+        lines.extend(failure_lines(simulation, paint));
     }
     if let Some(load) = &report.load {
         lines.extend(steps::lines(load, breakdowns, paint));
     }
     lines.push(String::new());
-    lines.push(last_line(report, &verdict, options, paint));
+    lines.push(last_line(report, verdict.exit_code_after(is_lost), options, paint));
     lines.join("\n") + "\n"
 }
 
@@ -155,10 +173,15 @@ fn simulation_lines(simulation: &SimulationReport, paint: Paint) -> Vec<String> 
         lines.push(format!("  {}", paint.colour(Colour::Yellow, &clip(&text, WIDTH - 2))));
     }
     lines.extend(simulation.remarks().iter().flat_map(|remark| remark_lines(remark, paint)));
-    let causes = causes(simulation);
-    let mut rest = Vec::new();
+    lines
+}
+
+fn failure_lines(simulation: &SimulationReport, paint: Paint) -> Vec<String> {
+    let (causes, mut lines, mut rest) = (causes(simulation), Vec::new(), Vec::new());
     for (number, cause) in causes.iter().enumerate() {
-        if number < MOST_CAUSES || number < MOST_NAMED_CAUSES && cause.story().is_some() {
+        if let Some(damage) = cause.shown.damage().filter(|_| number < MOST_NAMED_CAUSES) {
+            lines.extend(flows::cause((number + 1, cause, &damage), simulation, paint));
+        } else if number < MOST_CAUSES || number < MOST_NAMED_CAUSES && cause.story().is_some() {
             lines.extend(failure::one_cause(cause, simulation, paint));
         } else if cause.shown.law.is_empty() || cause.title().is_some() || number >= MOST_NAMED_CAUSES {
             rest.extend(cause.seeds());
@@ -173,7 +196,7 @@ fn simulation_lines(simulation: &SimulationReport, paint: Paint) -> Vec<String> 
     lines
 }
 
-fn remark_lines(Remark { text, is_warning }: &Remark, paint: Paint) -> Vec<String> {
+fn remark_lines(Remark { text, is_warning, .. }: &Remark, paint: Paint) -> Vec<String> {
     let line = |(index, line): (usize, String)| {
         let line = if *is_warning { paint.colour(Colour::Yellow, &line) } else { line };
         format!("{}{line}", if index == 0 { "  " } else { "    " })
@@ -242,8 +265,8 @@ fn fault_line(campaign: &Campaign) -> String {
     )
 }
 
-fn last_line(report: &Report, verdict: &Verdict, options: &Options, paint: Paint) -> String {
-    let mut parts = vec![format!("exit code {}", verdict.exit_code())];
+fn last_line(report: &Report, exit_code: u8, options: &Options, paint: Paint) -> String {
+    let mut parts = vec![format!("exit code {exit_code}")];
     parts.extend(options.page.as_ref().map(|page| format!("page: {}", plain(page))));
     let next =
         report.simulation.as_ref().and_then(|simulation| causes(simulation).first().map(Cause::next_command));

@@ -1,6 +1,7 @@
 //! From the records of runs to the verdict of their campaign. Pure, and the only place that decides it.
 
 use super::{Half, HalfVerdict, half, sentence};
+use crate::causes::causes;
 use crate::format::{count, list, plural};
 use crate::marks::Topic;
 use crate::model::{SeedResult, SeedVerdict, SimulationReport};
@@ -23,6 +24,10 @@ pub fn of_run(run: &SeedResult, denies_warnings: bool) -> HalfVerdict {
 pub(super) fn judge_simulation(simulation: &SimulationReport, interrupted: bool, was_stopped: bool) -> Half {
     let ((mut verdict, mut parts), record) =
         (judge_seeds(simulation, interrupted, was_stopped), simulation.record());
+    let grid = Some(&record.grid).filter(|it| !it.is_empty());
+    if let Some(grid) = grid.filter(|it| it.tried_steps() > 0) {
+        parts.insert(0, grid.clause());
+    }
     let mut add = |part: String, own: HalfVerdict| {
         // The reason for the verdict comes first.
         if own != HalfVerdict::Held && own.rank() < verdict.rank() {
@@ -32,6 +37,20 @@ pub(super) fn judge_simulation(simulation: &SimulationReport, interrupted: bool,
             parts.push(part);
         }
     };
+    // What a shard has not tried, another may have.
+    match grid.filter(|_| simulation.shard.is_none()) {
+        Some(grid) if grid.steps.is_empty() => {
+            add("no step of the flow writes, so none was tried".to_owned(), HalfVerdict::Vacuous)
+        }
+        Some(grid) if grid.tried_steps() == 0 => {
+            let next = if grid.trials().next().is_some() { ": run more seeds, or for longer" } else { "" };
+            add(format!("no step of the flow was put on trial{next}"), HalfVerdict::Vacuous)
+        }
+        Some(grid) if record.requires_the_sweep && grid.rest_of_the_sweep() > 0 => {
+            add("the sweep is not finished, which --require-sweep asks for".to_owned(), HalfVerdict::Vacuous)
+        }
+        _ => {}
+    }
     for (outcome, words, own) in [
         (CaseOutcome::Fails, "failed", HalfVerdict::Violated),
         (CaseOutcome::Unproven, "showed nothing", HalfVerdict::Vacuous),
@@ -76,15 +95,21 @@ fn judge_seeds(
         return (verdict, parts);
     }
     let held = campaign.held;
-    parts.push(match (held == ran, ran) {
-        (true, 1) => "the seed passed".to_owned(),
-        (true, _) => format!("all {} seeds passed", count(ran)),
-        (false, _) => format!("{} of {} seeds passed", count(held), count(ran)),
+    // A flow is measured in trials and causes.
+    let has_trials = !simulation.record().grid.is_empty();
+    parts.extend(match (held == ran, ran) {
+        _ if has_trials => campaign.violated.is_empty().then(|| "nothing failed".to_owned()),
+        (true, 1) => Some("the seed passed".to_owned()),
+        (true, _) => Some(format!("all {} seeds passed", count(ran))),
+        (false, _) => Some(format!("{} of {} seeds passed", count(held), count(ran))),
     });
     if campaign.known > 0 {
         parts.push(format!("{} set aside as known", count(campaign.known)));
     }
-    if !campaign.violated.is_empty() {
+    if has_trials && !campaign.violated.is_empty() {
+        let causes = causes(simulation).into_iter().filter(|it| it.shown.verdict == SeedVerdict::Violated);
+        parts.push(format!("{} found", plural(causes.count() as u64, "cause")));
+    } else if !campaign.violated.is_empty() {
         let number = count(campaign.violated.len() as u64);
         parts.push(format!("{number} failed ({})", list(&campaign.violated, 5)));
     }

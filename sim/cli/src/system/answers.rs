@@ -1,6 +1,6 @@
 //! The results of the runner's commands, as `--json` has them.
 
-use crate::answer::{Answer, Cause, KeptCase, Warning};
+use crate::answer::{Answer, Cause, KeptCase, Source, Warning};
 use reports::causes::causes;
 use reports::model::{Report, SeedResult, SeedVerdict};
 use reports::record::{self, CaseOutcome, RunRecord, Signature};
@@ -111,7 +111,15 @@ fn of_run(run: &SeedResult, story: Option<Story>) -> Cause {
     let evidence = first.map(|it| it.evidence.clone()).or(run.harness_fault.clone()).unwrap_or_default();
     let story = story.map(|it| terminal::story(&it, false)).unwrap_or_default();
     let title = record.violations().next().map(|it| it.signature.to_string());
+    let damage = run.damage();
+    let source = |record::Source { role, frames }: &record::Source| {
+        let record::Frame { file, line, function, .. } = frames.first()?.clone();
+        Some(Source { role: role.clone(), file, line, function })
+    };
     Cause {
+        sources: damage.iter().flat_map(|it| &it.sources).filter_map(source).collect(),
+        headline: damage.as_ref().map(|it| it.headline.clone()),
+        fix: damage.map(|it| it.fix),
         checker: first.map(|it| it.judge.clone()),
         title: title.unwrap_or_else(|| evidence.lines().next().unwrap_or_default().to_owned()),
         evidence,

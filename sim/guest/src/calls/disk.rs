@@ -66,7 +66,7 @@ impl Thread {
         if self.process.is_spared() {
             return Ok(None);
         }
-        self.pass_the_tap(deed, &paths).await;
+        self.pass_the_tap(deed, &paths).await?;
         self.reach_site(deed, paths).await
     }
 

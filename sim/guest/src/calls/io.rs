@@ -180,8 +180,12 @@ impl Thread {
         mut write: impl FnMut(&[u8]) -> Result<usize>,
     ) -> Result<usize> {
         let (waits, mut done) = (description.blocks() && flags & MSG_DONTWAIT == 0, 0);
+        let garbled = self.garbled(description, bytes);
+        let bytes = garbled.as_deref().unwrap_or(bytes);
         loop {
-            match self.when_ready(description, WRITABLE, flags, || write(&bytes[done..])).await {
+            let written = self.when_ready(description, WRITABLE, flags, || write(&bytes[done..])).await;
+            self.obey().await?;
+            match written {
                 Ok(count) => done += count,
                 Err(Stop::Errno(_) | Stop::Interrupted { .. }) if done > 0 => break,
                 Err(stop) => {

@@ -124,7 +124,9 @@ impl Thread {
             return self.memory().put_record(request, describe(lock));
         }
         let is_a_try = kind == Some(LockKind::Exclusive) && matches!(command, F_SETLK | F_OFD_SETLK);
-        fail_if(is_a_try && self.is_refused_a_lock(range.start, &|| description.file.name()), EAGAIN)?;
+        let is_refused = is_a_try && self.is_refused_a_lock(range.start, &|| description.file.name());
+        self.obey().await?;
+        fail_if(is_refused, EAGAIN)?;
         let mut waiting = None;
         let attempt = || {
             let file = self.lockable(&description)?;

@@ -19,6 +19,8 @@ use std::rc::Rc;
 const TEMPORARY: [&str; 3] = ["/tmp", "/var/tmp", "/dev/shm"];
 /// The longest guard below the stack of a thread.
 const GUARD_BYTES: u64 = 64 << 10;
+/// Allocators align their arenas at least so. What is left of a full one looks like a guard below the next.
+const ARENA_ALIGNMENT: u64 = 4 << 20;
 
 /// Something that a program can use up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -65,6 +67,7 @@ fn data_bytes(process: &Process) -> u64 {
     let is_stack = |it: &Region| {
         let below = regions.at(it.range.start.saturating_sub(1));
         below.is_some_and(|guard| guard.protection == libc::PROT_NONE && guard.len() <= GUARD_BYTES)
+            && !it.range.start.is_multiple_of(ARENA_ALIGNMENT)
     };
     regions.iter().filter(|it| it.is_data() && !is_stack(it)).map(Region::len).sum()
 }

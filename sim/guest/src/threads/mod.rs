@@ -6,10 +6,14 @@
 //! | `native` | its frames of machine code |
 //! | `places` | the innermost function of its program's own |
 //! | `runtimes` | Go, the JVM and CPython, and how each is made to print its own stacks |
+//! | `caller`, `php` | the stack of the one thread that a tap has heard |
 //!
 //! [`look`] only reads. [`ask`] ends programs, so it is for a run whose future nobody needs.
 
+#[doc(hidden)]
+pub mod caller;
 mod native;
+mod php;
 mod places;
 mod runtimes;
 mod sockets;

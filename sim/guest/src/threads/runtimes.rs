@@ -74,30 +74,43 @@ fn file_name(region: &Region) -> Option<&str> {
     region.backing.as_ref()?.name.file_name()?.to_str()
 }
 
-/// The mappings of code, with the functions of their files. Libraries other than Python's are left out, unread.
+/// The mappings of code, with the functions of their files. Libraries other than interpreters are left out, unread.
 fn programs(space: &Space) -> Vec<(Region, Arc<Functions>)> {
     let regions = space.regions();
     let code = regions.iter().filter(|region| region.protection & PROT_EXEC != 0);
-    let wanted = code
-        .filter(|it| file_name(it).is_some_and(|name| !name.contains(".so") || name.contains("libpython")));
+    let is_wanted =
+        |name: &str| !name.contains(".so") || name.contains("libpython") || name.contains("libphp");
+    let wanted = code.filter(|it| file_name(it).is_some_and(is_wanted));
     let read = |it: &Region| Some((it.clone(), Functions::of(it.backing.as_ref()?.blob.as_ref()?).ok()?));
     wanted.filter_map(read).collect()
 }
 
-fn address_of(space: &Space, symbol: &str) -> Option<u64> {
+/// The file that has this function, and how far it lies from where it was linked.
+fn program_with(space: &Space, symbol: &str) -> Option<(Arc<Functions>, u64)> {
     programs(space).into_iter().find_map(|(region, functions)| {
         let function = functions.named(symbol)?;
         let within = function.bytes.start.checked_sub(region.offset).filter(|it| *it < region.len())?;
-        Some(region.range.start + within)
+        let shift = (region.range.start + within).wrapping_sub(function.address);
+        Some((functions, shift))
     })
 }
 
+/// That of a symbol in the file that has this `function`.
+pub(super) fn address_of_data(space: &Space, function: &str, symbol: &str) -> Option<u64> {
+    let (functions, shift) = program_with(space, function)?;
+    Some(functions.address_of(symbol)?.wrapping_add(shift))
+}
+
+fn address_of(space: &Space, function: &str) -> Option<u64> {
+    address_of_data(space, function, function)
+}
+
 pub(super) fn python_of(space: &Space) -> Option<Python> {
-    programs(space).into_iter().find_map(|(region, functions)| {
-        let function = functions.named(PYTHON_DUMPS)?;
-        let within = function.bytes.start.checked_sub(region.offset).filter(|it| *it < region.len())?;
-        Python::new(&functions, (region.range.start + within).wrapping_sub(function.address))
-    })
+    program_with(space, PYTHON_DUMPS).and_then(|(functions, shift)| Python::new(&functions, shift))
+}
+
+pub(super) fn go_module(space: &Space) -> Option<String> {
+    programs(space).into_iter().find_map(|(_, functions)| functions.go_module.clone())
 }
 
 impl Runtime {
@@ -127,7 +140,7 @@ fn call_instead(process: &Rc<Process>, symbol: &str) -> Option<()> {
     Some(())
 }
 
-fn provoke(process: &Rc<Process>, runtime: Runtime, pen: Pen) -> Option<()> {
+fn provoke(process: &Rc<Process>, thread: Option<&Thread>, runtime: Runtime, pen: Pen) -> Option<()> {
     let write = move |bytes: &[u8]| {
         pen.write(bytes);
         Ok(())
@@ -144,7 +157,16 @@ fn provoke(process: &Rc<Process>, runtime: Runtime, pen: Pen) -> Option<()> {
         Runtime::Python => return call_instead(process, PYTHON_DUMPS),
     };
     matches!(process.disposition(signal), Disposition::Handle(_))
-        .then(|| process.signal(SignalInfo::of_kernel(signal), None))
+        .then(|| process.signal(SignalInfo::of_kernel(signal), thread))
+}
+
+/// Has a thread of Go print the stacks as soon as its call returns, its own goroutine first.
+pub(super) fn print_in_place(thread: &Thread) -> Dump {
+    let dump = Dump::default();
+    if provoke(&thread.process, Some(thread), Runtime::Go, Pen(dump.clone())).is_none() {
+        dump.0.lock().is_whole = true;
+    }
+    dump
 }
 
 /// Has a process print its stacks while the simulation goes on. One of Go or of Python ends with that. Its machine is
@@ -154,7 +176,7 @@ pub fn ask(world: &World, machine: MachineId, pid: i32, runtime: Runtime) -> Dum
     let (pen, failed) = (Pen(dump.clone()), dump.clone());
     let attempt = move || {
         let system = kernel::with_current(|world| system_of(world, machine))??;
-        provoke(&system.process(pid).ok()?, runtime, pen)
+        provoke(&system.process(pid).ok()?, None, runtime, pen)
     };
     world.resume(machine);
     // A thread is a task of the machine on which it is started.

@@ -77,18 +77,16 @@ impl Masks {
         hidden + &text[end..]
     }
 
-    /// Those that are `found`, and wherever a known one begins a word. In order, and apart.
+    /// Those that are `found`, and wherever a known one is. A binary record has letters right before it. In order, and apart.
     fn places(&self, text: &str, mut found: Vec<Range<usize>>) -> Vec<Range<usize>> {
-        let (mut is_in_word, mut end) = (false, 0);
-        for (at, letter) in text.char_indices().take_while(|_| !self.known.is_empty()) {
-            if !is_in_word
-                && at >= end
+        let mut end = 0;
+        for (at, _) in text.char_indices().take_while(|_| !self.known.is_empty()) {
+            if at >= end
                 && let Some(length) = self.longest_at(&text[at..])
             {
                 end = at + length;
                 found.push(at..end);
             }
-            is_in_word = letter.is_alphanumeric();
         }
         merged(found)
     }

@@ -4,11 +4,12 @@ use super::any_scenario;
 use super::kept::Kept;
 use super::payloads::Payloads;
 use super::seeds::Seeds;
+use super::trials::Trials;
 use super::warnings::Warnings;
 use crate::job;
 use crate::memory::{self, CampaignState};
 use crate::queue::{self, Queued};
-use crate::report_files::{finish, prepare, read, read_score};
+use crate::report_files::{finish_after, prepare, read, read_score};
 use anyhow::ensure;
 use clap::Args;
 use reports::verdict::Verdict;
@@ -68,6 +69,8 @@ pub struct Campaign<const FILE: bool> {
     kept: Kept,
     #[command(flatten)]
     warnings: Warnings,
+    #[command(flatten)]
+    trials: Trials<FILE>,
 }
 
 impl<const FILE: bool> Campaign<FILE> {
@@ -125,20 +128,20 @@ impl<const FILE: bool> Campaign<FILE> {
         let mut report = report.with_score(score);
         self.kept.add_to(&mut report, cases);
         self.warnings.add_to(&mut report);
-        let mut has_all = finish(&report, &self.out, before.as_ref());
-        if let Some(memory) = &mut memory {
-            let mut saved = memory.add(&report, &options.scenario);
-            if saved.is_ok() && !self.no_bisect {
-                // A build takes as long as it takes.
-                options.lasts = None;
-                saved = memory.bisect_with(self.build.as_deref(), &options, |line| println!("{line}"));
-            }
-            match saved {
-                Ok(()) => println!("all campaigns: {}", memory.page().display()),
-                Err(error) => {
-                    eprintln!("error: {error:#}");
-                    has_all = false;
-                }
+        self.trials.add_to(&mut report);
+        let has_worked =
+            |done: anyhow::Result<()>| done.inspect_err(|error| eprintln!("error: {error:#}")).is_ok();
+        let is_saved = memory.as_mut().is_none_or(|it| has_worked(it.add(&report, &options.scenario)));
+        let mut has_all = finish_after(&report, &self.out, before.as_ref(), !is_saved);
+        if let Some(memory) = memory.as_mut().filter(|_| is_saved) {
+            // A build takes as long as it takes.
+            options.lasts = None;
+            let told = |line: &str| println!("{line}");
+            if self.no_bisect || has_worked(memory.bisect_with(self.build.as_deref(), &options, told)) {
+                println!("all campaigns: {}", memory.page().display());
+            } else {
+                has_all = false;
+                println!("after that error, the exit code is {}", Verdict::of(&report).exit_code_after(true));
             }
         }
         Ok(Verdict::of(&report).exit_code_after(!has_all))

@@ -25,6 +25,7 @@ mod seeds;
 mod shrink;
 mod sweep;
 mod test;
+mod trials;
 mod unreached;
 mod warnings;
 

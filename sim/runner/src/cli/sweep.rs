@@ -3,9 +3,10 @@
 use super::kept::Kept;
 use super::payloads::Payloads;
 use super::seeds::{Seeds, shard};
+use super::trials::Trials;
 use super::warnings::Warnings;
 use crate::job;
-use crate::report_files::{prepare, show, write_json};
+use crate::report_files::{prepare, show_after, write_json};
 use anyhow::{bail, ensure};
 use clap::Args;
 use reports::bundle::DATA;
@@ -48,6 +49,8 @@ pub struct Sweep<const FILE: bool> {
     kept: Kept,
     #[command(flatten)]
     warnings: Warnings,
+    #[command(flatten)]
+    trials: Trials<FILE>,
 }
 
 impl<const FILE: bool> Sweep<FILE> {
@@ -74,11 +77,12 @@ impl<const FILE: bool> Sweep<FILE> {
         let mut report = job::simulate(&options, !self.no_shrink, &cancel);
         self.kept.add_to(&mut report, cases);
         self.warnings.add_to(&mut report);
+        self.trials.add_to(&mut report);
         let written = self.write(&report);
         if let Err(error) = &written {
             eprintln!("error: {error:#}");
         }
-        show(&report, None);
+        show_after(&report, None, written.is_err());
         Ok(Verdict::of(&report).exit_code_after(written.is_err()))
     }
 

@@ -4,10 +4,11 @@ use super::job::Job;
 use super::kept::{Kept, has_failure};
 use super::seeds::shard;
 use super::sweep::cut;
+use super::trials::Trials;
 use super::unreached::Measurement;
 use super::warnings::Warnings;
 use crate::job::{JobOptions, simulate_until, swept_in};
-use crate::report_files::{finish, prepare};
+use crate::report_files::{finish_after, prepare};
 use clap::Args;
 use reports::model::{Report, SeedVerdict};
 use reports::verdict::Verdict;
@@ -37,6 +38,8 @@ pub struct Test<const FILE: bool> {
     kept: Kept,
     #[command(flatten)]
     warnings: Warnings,
+    #[command(flatten)]
+    trials: Trials<FILE>,
 }
 
 impl<const FILE: bool> Test<FILE> {
@@ -75,8 +78,9 @@ impl<const FILE: bool> Test<FILE> {
         let mut report = report.with_score(score);
         self.kept.add_to(&mut report, cases);
         self.warnings.add_to(&mut report);
+        self.trials.add_to(&mut report);
         let measured = measurement.map(|it| it.finish(&mut report, &out)).transpose();
-        let is_written = finish(&report, &out, baseline.as_ref());
+        let is_written = finish_after(&report, &out, baseline.as_ref(), measured.is_err());
         measured?;
         Ok((Verdict::of(&report).exit_code_after(!is_written), report, out))
     }

@@ -1,6 +1,6 @@
 //! The lines of a log that hold the error of a crash, however much follows them.
 
-use super::frame::{Frame, Owner, own_frame, short};
+use super::frame::{Frame, Owner, own_frame, short, source};
 use super::{go, java, python};
 
 /// Of a message.
@@ -151,10 +151,18 @@ fn node_frame(text: &str, line: usize) -> Option<Frame<'_>> {
         () if file.starts_with("node:") || !file.contains('/') => Owner::Runtime,
         () => Owner::Program,
     };
-    Some(Frame { function, place: short(file.trim_end_matches(')')).to_owned(), owner, line })
+    let whole =
+        file.split(')').next().unwrap_or(file).trim_start_matches("async ").trim_start_matches("file://");
+    let source = whole.rsplit_once(':').and_then(|(without_its_column, _)| source(without_its_column));
+    Some(Frame { function, place: short(file.trim_end_matches(')')).to_owned(), source, owner, line })
 }
 
-fn is_call(line: &str) -> bool {
+/// A frame of Java or of Node.
+pub(super) fn call(text: &str, line: usize) -> Option<Frame<'_>> {
+    java::frame(text, line).or_else(|| node_frame(text, line))
+}
+
+pub(super) fn is_call(line: &str) -> bool {
     is_indented(line) && line.trim_start().starts_with("at ")
 }
 
@@ -165,7 +173,7 @@ fn of_exception(lines: &[&str], at: usize) -> Option<Error> {
     let is_end = |next: &usize| is_indented(lines[*next]) && lines[*next].trim_start().starts_with("... ");
     let first = (at + 1..lines.len()).take(MOST_LINES).find(|next| is_call(lines[*next]) || is_end(next))?;
     let calls = (first..lines.len()).take_while(|next| is_call(lines[*next]));
-    let frame = |it: usize| java::frame(lines[it], it).or_else(|| node_frame(lines[it], it));
+    let frame = |it: usize| call(lines[it], it);
     Some(Error::new(ErrorKind::Exception, at).with(at..first).at(&Vec::from_iter(calls.filter_map(frame)), 1))
 }
 

@@ -16,6 +16,8 @@ pub(super) struct Frame<'a> {
     pub(super) function: &'a str,
     /// `stock/main.go:88`.
     pub(super) place: String,
+    /// Its whole path, and its number there.
+    pub(super) source: Option<(&'a str, u32)>,
     pub(super) owner: Owner,
     /// The index of its first line.
     pub(super) line: usize,
@@ -36,6 +38,11 @@ pub(super) fn own_frame(frames: &[Frame<'_>]) -> Option<usize> {
 /// A file with its directory. What comes before that differs from host to host.
 pub(super) fn short(path: &str) -> &str {
     path.rmatch_indices('/').nth(1).map_or(path, |(at, _)| &path[at + 1..])
+}
+
+/// The parts of `/app/main.go:88`.
+pub(super) fn source(place: &str) -> Option<(&str, u32)> {
+    place.rsplit_once(':').and_then(|(file, line)| Some((file, line.parse().ok()?)))
 }
 
 /// `0x1f`, or `31`.

@@ -1,6 +1,6 @@
 //! The tracebacks of Go's runtime.
 
-use super::frame::{Frame, Owner, number, own_frame, short};
+use super::frame::{Frame, Owner, number, own_frame, short, source};
 use super::threads::{Entry, Process, Wait, WaitKind};
 
 /// The directories at the top of the standard library.
@@ -30,12 +30,12 @@ fn owner(function: &str, file: &str) -> Owner {
 /// Those that begin at this line. Each has two lines.
 pub(super) fn frames<'a>(lines: &[&'a str], first: usize) -> Vec<Frame<'a>> {
     let (mut frames, mut at) = (Vec::new(), first);
-    while let (Some(call), Some(source)) = (lines.get(at), lines.get(at + 1)) {
+    while let (Some(call), Some(next)) = (lines.get(at), lines.get(at + 1)) {
         if call.starts_with("...") {
             at += 1;
             continue;
         }
-        let place = source.strip_prefix([' ', '\t']).and_then(|it| it.split_whitespace().next());
+        let place = next.strip_prefix([' ', '\t']).and_then(|it| it.split_whitespace().next());
         let function = call.rsplit_once('(').map(|(function, _)| function);
         let Some((function, place)) = function.zip(place).filter(|_| !call.starts_with("created by ")) else {
             break;
@@ -43,6 +43,7 @@ pub(super) fn frames<'a>(lines: &[&'a str], first: usize) -> Vec<Frame<'a>> {
         frames.push(Frame {
             function,
             place: short(place).to_owned(),
+            source: source(place),
             owner: owner(function, place),
             line: at,
         });

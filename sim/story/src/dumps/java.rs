@@ -1,6 +1,6 @@
 //! The stack traces of the JVM, and the dump of all threads that it prints at `SIGQUIT`.
 
-use super::frame::{Frame, Owner, number};
+use super::frame::{Frame, Owner, number, source};
 use super::threads::{Entry, Process, Wait, WaitKind};
 use std::collections::BTreeMap;
 
@@ -12,10 +12,10 @@ pub(super) fn frame(text: &str, line: usize) -> Option<Frame<'_>> {
     let (function, rest) = call.split_once('(').filter(|(function, _)| !function.contains(' '))?;
     // The class of a lambda is made by the runtime, and has no source.
     let function = function.rsplit('/').next().filter(|_| !function.contains("$$Lambda"))?;
-    let place = rest.split_once(')')?.0.rsplit('/').next()?.to_owned();
+    let place = rest.split_once(')')?.0.rsplit('/').next()?;
     let owner =
         if RUNTIME.iter().any(|it| function.starts_with(it)) { Owner::Runtime } else { Owner::Program };
-    Some(Frame { function, place, owner, line })
+    Some(Frame { function, place: place.to_owned(), source: source(place), owner, line })
 }
 
 /// A thread of a dump.
@@ -54,6 +54,12 @@ impl<'a> Section<'a> {
         let parked = self.objects("parking to wait for").filter(|(_, class)| class.contains("Lock$"));
         self.objects("waiting to lock").chain(parked).next()
     }
+}
+
+/// Those of the thread with this id.
+pub(super) fn frames_of<'a>(lines: &'a [&'a str], id: u64) -> Vec<Frame<'a>> {
+    let section = (0..lines.len()).filter_map(|at| Section::at(&lines[at..])).find(|it| it.id == id);
+    section.iter().flat_map(|it| it.lines).filter_map(|it| frame(it, 0)).collect()
 }
 
 /// Who holds the lock that each thread of a deadlock waits for. Only this part knows it of `java.util.concurrent`.

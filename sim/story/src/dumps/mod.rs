@@ -8,9 +8,11 @@
 //! | `function` | its place, likewise |
 //! | `memory` | whether a program has given up, or died of a memory fault |
 //! | `threads` | the threads of hung processes: folded, ordered and bounded |
+//! | `calls` | the stack of one thread, or of one error |
 //! | `go`, `java`, `python` | the stacks of each runtime |
 //! | `frame` | a frame, and whose code it is |
 
+mod calls;
 mod errors;
 mod frame;
 mod function;
@@ -23,6 +25,8 @@ mod reason;
 mod tests;
 mod threads;
 
+#[doc(hidden)]
+pub use calls::{Call, calls_in_dump, calls_of_error};
 pub use errors::{Error, ErrorKind, error_of, opens_an_error};
 #[doc(hidden)]
 pub use function::{crashed_function, steady_function};

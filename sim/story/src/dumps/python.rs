@@ -14,7 +14,9 @@ pub(super) fn frame(text: &str, line: usize) -> Option<Frame<'_>> {
         () if RUNTIME.iter().any(|part| file.contains(part)) => Owner::Runtime,
         () => Owner::Program,
     };
-    Some(Frame { function, place: format!("{}:{}", short(file), number.trim_end_matches(',')), owner, line })
+    let number = number.trim_end_matches(',');
+    let source = number.parse().ok().map(|number| (file, number));
+    Some(Frame { function, place: format!("{}:{number}", short(file)), source, owner, line })
 }
 
 /// Those that begin at this line, where each has only one.
@@ -23,7 +25,7 @@ pub(super) fn frames<'a>(lines: &[&'a str], first: usize) -> Vec<Frame<'a>> {
 }
 
 /// The `pthread_t` in `Thread 0x00007f3 (most recent call first):`.
-fn header(line: &str) -> Option<u64> {
+pub(super) fn header(line: &str) -> Option<u64> {
     let rest = line.strip_prefix("Thread ").or_else(|| line.strip_prefix("Current thread "))?;
     number(rest.strip_suffix("(most recent call first):")?.split(' ').next()?)
 }

@@ -185,6 +185,9 @@ fn whatever_is_printed_the_results_lie_within_it() {
             assert!(error.lines.contains(&error.headline) && error.lines.is_sorted(), "{text}");
             assert!(error.lines.iter().all(|index| *index < lines.len()), "{text}");
         }
+        let dumped = DUMPS.map(|(it, _)| calls_in_dump(it, &text, (1, 1))).concat();
+        assert!(dumped.iter().all(|it| text.contains(&it.file)), "{text}");
+        assert!(calls_of_error(&text, &["error"]).len() <= text.len());
         assert!(reason(&lines, below(9), true, |_| false).is_none_or(|words| text.contains(words)));
         for thread in
             stacks_of(&DUMPS.map(|(it, _)| process(it, &text)), 0).iter().flat_map(|it| &it.own_threads)

@@ -72,27 +72,34 @@ impl<'a> Plot<'a> {
 
     /// Follows a byte until it is lost, overwritten or removed, or else says that it is still there.
     pub(super) fn tell_fate(&mut self, spot: &Spot<'a>, name: Option<&str>) {
-        let (mut path, mut paths, mut link) = (spot.path, vec![spot.path], None);
+        let (mut path, mut paths, mut link) = (spot.path.to_owned(), vec![spot.path.to_owned()], None);
         for (id, what) in self.after(spot.write, self.seen_ns) {
             let is_its = file_of(what).is_some_and(|(file, _)| file == spot.file);
             let ends_it = match what {
                 What::Renames { to, .. } if is_its => {
-                    paths.push(to);
-                    path = to;
+                    paths.push(to.clone());
+                    path.clone_from(to);
                     self.add(id, Weight::Step);
                     false
                 }
+                // The file moves with each directory above it.
+                What::Renames { from, to, .. } if path.starts_with(&format!("{from}/")) => {
+                    path.replace_range(..from.len(), to);
+                    paths.push(path.clone());
+                    self.add(id, Weight::Odd);
+                    false
+                }
                 // Without a name to look for, the file that replaces it may have the value too.
-                What::Renames { to, .. } if to == path && name.is_none() => false,
-                What::Renames { to, .. } => to == path,
+                What::Renames { to, .. } if *to == path && name.is_none() => false,
+                What::Renames { to, .. } => *to == path,
                 What::Creates { path: second, .. } if is_its => {
-                    paths.push(second);
-                    link = Some(second.as_str());
+                    paths.push(second.clone());
+                    link = Some(second.clone());
                     false
                 }
                 // The file lives on under its other name.
                 What::Removes { path: removed, .. } if is_its && link.is_some() => {
-                    path = link.take().filter(|_| removed == path).unwrap_or(path);
+                    path = link.take().filter(|_| *removed == path).unwrap_or(path);
                     false
                 }
                 What::Removes { .. } => is_its,
@@ -102,9 +109,9 @@ impl<'a> Plot<'a> {
                 }
                 What::LosesName { path: lost, .. } => {
                     // Of a rename that is undone, the name that the program will open tells more than the earlier one.
-                    let is_its_name = |(_, what): (Id, &What)| matches!(what, What::LosesName { path: lost, .. } if lost == path);
+                    let is_its_name = |(_, what): (Id, &What)| matches!(what, What::LosesName { path: lost, .. } if *lost == path);
                     let is_told_later =
-                        paths.contains(&lost.as_str()) && self.after(id, self.run.at(id)).any(is_its_name);
+                        paths.contains(lost) && self.after(id, self.run.at(id)).any(is_its_name);
                     !is_told_later && paths.iter().any(|it| it == lost || it.starts_with(&format!("{lost}/")))
                 }
                 _ => spot.is_lost_with(what),

@@ -70,7 +70,12 @@ impl Found {
     pub(super) fn offer(&self) -> Offer {
         let is_narrow =
             self.signature.is_exact() || self.last_words.is_some() || self.origin == Origin::Assertion;
-        Offer { signature: self.signature.clone(), log: self.last_words.clone(), is_wide: !is_narrow }
+        Offer {
+            signature: self.signature.clone(),
+            log: self.last_words.clone(),
+            evidence: None,
+            is_wide: !is_narrow,
+        }
     }
 
     pub(super) fn recorded(self, excuse: Option<Excuse>) -> Finding {
@@ -126,7 +131,13 @@ impl<H: Host> Driver<'_, H> {
             if self.phase() == Phase::WarmUp && found.checker() == "recovery" {
                 self.host.note_mistake();
             }
-            return Halt::Inconclusive(format!("without any fault, {}", found.evidence));
+            let exits =
+                self.false_starts().filter(|_| WAITS.contains(&found.checker())).map(|it| it + "\nSo ");
+            return Halt::Inconclusive(format!(
+                "{}without any fault, {}",
+                exits.unwrap_or_default(),
+                found.evidence
+            ));
         } else if !H::CAN_RUN_CONTROL {
             return Halt::Inconclusive(found.evidence);
         }

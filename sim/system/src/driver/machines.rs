@@ -99,8 +99,11 @@ impl<H: Host> Driver<'_, H> {
         notes.leaders.depose(index, self.host.now_ns());
         let (name, was_daemon) = (&machine.name, notes.daemons.remove(&index) == Some(deaths));
 
-        let how =
-            if was_daemon { format!("its daemon is gone{}", notes.last_lines(name)) } else { end.ending };
+        let how = if was_daemon {
+            format!("its daemon is gone{}", notes.last_lines(name))
+        } else {
+            end.ending.clone()
+        };
         let was_up = notes.was_up;
         drop(notes);
         let ending = Some((end.summary.clone(), end.has_crashed));
@@ -108,8 +111,16 @@ impl<H: Host> Driver<'_, H> {
         let is_supervised = !end.has_crashed
             && (machine.on_exit == OnExit::Restart
                 || machine.on_exit == OnExit::RestartOnFailure && !end.is_success);
+        let hopeless = || is_supervised.then(|| self.note_a_false_start(index, &end).err())?;
+        if let Some(halt) =
+            self.lacks_its_upgrade(index, &end).or_else(|| hopeless().inspect(|_| self.host.note_mistake()))
+        {
+            self.notes().halt(halt);
+            return Next::Leave;
+        }
         let excuse = end
             .excuse
+            .clone()
             .or(is_damaged.then_some(Excuse::Damaged))
             .or(is_supervised.then_some(Excuse::Supervised));
         if let Some(excuse) = excuse {
@@ -228,7 +239,7 @@ impl<H: Host> Driver<'_, H> {
                 Ok(_) => {
                     let deaths = self.host.deaths(index);
                     self.notes().banners.note_ready(index, deaths);
-                    self.notes().roster.were_ready.insert(index);
+                    self.notes().roster.note_ready(index);
                     self.tell_status();
                     return None;
                 }

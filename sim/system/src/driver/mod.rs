@@ -5,7 +5,7 @@
 //! |---|---|
 //! | `phases` | one run: start, warm-up, faults, recovery, final checks |
 //! | `findings`, `warnings`, `conclusion` | what is wrong, what is only suspicious, and the record that a run ends with |
-//! | `ends` | every process that ends badly, and where in its code |
+//! | `ends`, `false_starts` | every process that ends badly, and where in its code; a program that exits at each start |
 //! | `host`, `notes` | what a host has to do; what the parts of a run share |
 //! | `machines`, `probes`, `leaders` | the programs, questions to them, and who leads |
 //! | `jobs`, `starts` | what runs once before the workload; what goes with each start of a program |
@@ -28,6 +28,7 @@ mod clients;
 mod conclusion;
 mod ends;
 mod expiry;
+mod false_starts;
 mod final_reads;
 mod findings;
 mod host;

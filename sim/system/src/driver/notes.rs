@@ -3,6 +3,7 @@
 use super::aside::Aside;
 use super::banners::Banners;
 use super::ends::Ends;
+use super::false_starts::FalseStarts;
 use super::findings::{Control, Found};
 use super::leaders::Leaders;
 use super::log::{Life, Log};
@@ -44,6 +45,8 @@ pub(crate) struct Notes {
     pub(crate) phase: Phase,
     /// What has ended the run from the side, in order.
     pub(super) halts: Vec<Halt>,
+    /// It is a copy in which a program is made to end, and that is no finding.
+    pub(crate) is_spoilt: bool,
     /// All machines have been ready once.
     pub(crate) was_up: bool,
     /// It gets the findings that count only at the conclusion.
@@ -56,6 +59,8 @@ pub(crate) struct Notes {
     /// The invariants that have held at least once.
     pub(super) have_held: BTreeSet<String>,
     pub(super) ends: Ends,
+    /// By the index of a machine.
+    pub(super) false_starts: BTreeMap<usize, FalseStarts>,
     /// The system has had its time to become ready or to serve, perhaps without any fault.
     pub(crate) has_waited_in_vain: bool,
     /// The last machine that has not become ready in its time.
@@ -83,7 +88,7 @@ pub(crate) struct Notes {
 
     pub(crate) aside: Aside,
     /// A text that evidence may have, and another one in its place that the `evidence` of an entry matches too.
-    pub(super) synonyms: BTreeSet<[String; 2]>,
+    pub(crate) synonyms: BTreeSet<[String; 2]>,
 
     /// Starts of the user's own clients.
     pub(super) client_runs: u64,
@@ -153,7 +158,7 @@ impl Notes {
 
     /// Ends the run from any task. What follows from a mistake in the file is not held against the system.
     pub(crate) fn halt(&mut self, halt: Halt) {
-        if matches!(self.halts.first(), None | Some(Halt::Violation(_))) {
+        if !self.is_spoilt && matches!(self.halts.first(), None | Some(Halt::Violation(_))) {
             self.halts.push(halt);
         }
     }

@@ -58,7 +58,9 @@ impl<H: Host> Driver<'_, H> {
         let answer = timeout(PATIENCE, self.host.observe(talk)).await.ok().flatten();
         let mut machines = self.system.machines.iter();
         let index = machines.position(|machine| machine.host == address.ip());
-        let has_served = index.is_some_and(|index| self.notes().roster.were_ready.contains(&index));
+        // The port of a program that keeps exiting is not to blame either.
+        let has_served = self.false_starts().is_some()
+            || index.is_some_and(|index| self.notes().roster.were_ready.contains(&index));
         let others =
             index.filter(|_| !has_served).map(|index| self.host.open_ports(index)).unwrap_or_default();
         explain(address, answer, has_served, &others)

@@ -36,6 +36,8 @@ pub(crate) struct Roster {
     pub(super) additions: BTreeMap<usize, Addition>,
     /// Their first start is over.
     pub(super) were_ready: BTreeSet<usize>,
+    /// So is that of their next version.
+    pub(super) were_ready_upgraded: BTreeSet<usize>,
     /// The standings, for built-in clients.
     pub(crate) members: Members,
     /// How many upgrades and operations are under way, and whether others may join them.
@@ -90,6 +92,11 @@ impl Roster {
             .filter(is_alike)
             .filter(|it| *it != index && !self.is_out(system, *it))
             .collect()
+    }
+
+    pub(super) fn note_ready(&mut self, index: usize) {
+        self.were_ready.insert(index);
+        self.were_ready_upgraded.extend(self.upgraded.get(&index));
     }
 
     pub(super) fn install(&mut self, index: usize, is_next: bool) {

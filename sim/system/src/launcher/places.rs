@@ -105,6 +105,16 @@ impl Places {
         moved.unwrap_or_else(|| path.into())
     }
 
+    /// Where the host has this path of a machine, if that is one of the places.
+    pub(crate) fn on_host(&self, path: &Path) -> Option<PathBuf> {
+        let share = self
+            .shares
+            .iter()
+            .filter(|it| path.starts_with(&it.place))
+            .max_by_key(|it| it.place.iter().count())?;
+        Some(share.on_host.join(path.strip_prefix(&share.place).ok()?))
+    }
+
     /// A word, a value or the contents of a file, with the paths that a machine has.
     pub(crate) fn text(&self, text: &str) -> String {
         moved(text, &self.moves)

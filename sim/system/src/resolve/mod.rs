@@ -80,6 +80,11 @@ pub(crate) fn system(
     let invariants = each("invariant", &spec.invariant, |it| scope.invariants(it, &machines, &loads))?;
     let mut system = System {
         name: spec.name.clone().unwrap_or_else(|| members[scope.own_machines()[0]].group.clone()),
+        application: spec
+            .name
+            .clone()
+            .or_else(|| Some(directory.file_name()?.to_str()?.to_owned()))
+            .unwrap_or_default(),
         files: Vec::new(),
         variables: Vec::new(),
         pins: Pins::new(),

@@ -8,13 +8,14 @@
 //! | `hand`, `draw` | how choices are dealt, and those that all techniques make |
 //! | `target`, `clues`, `triggers` | what the file says |
 //! | `survey`, `aims` | what a run has shown, and which call site gets which fault next |
-//! | `trials` | which step of a flow gets which trial next |
+//! | `trials`, `grid` | which step of a flow gets which trial next, and all that it could get |
 //! | `pasts`, `shortcuts` | what comes before the faults; which work a seed is spared |
 
 mod aims;
 mod clues;
 mod draft;
 mod draw;
+mod grid;
 mod hand;
 mod pasts;
 mod schedule;
@@ -42,7 +43,7 @@ use seedstorm::scenario::Choice;
 use seedstorm::{Plan, Strategy};
 pub(crate) use survey::{Site, Survey};
 use target::Target;
-pub(crate) use trials::{CHOICES_OF_AIMS, ON_TRIAL, STEP_MS, Subject, trial_name};
+pub(crate) use trials::{CHOICES_OF_AIMS, ON_TRIAL, STEP_MS, Subject};
 pub(crate) use triggers::{spell_out, triggers};
 
 const SURVEY: &str = "survey";

@@ -7,6 +7,7 @@ use super::target::Target;
 use super::{Occasion, Search, Survey};
 use crate::system::Faults;
 use crate::techniques::{Class, Technique};
+use reports::record::Cell;
 use seedstorm::Plan;
 use seedstorm::plan::model::{Action, Step};
 use seedstorm::plan::shortcuts::AIMS;
@@ -41,10 +42,6 @@ const CALLS_OF_A_START: u64 = 100;
 const DEAR: u64 = 8;
 /// Runs leave a snapshot at so many steps of a flow at most.
 const MOST_SNAPSHOTS: u64 = 32;
-
-pub(crate) fn trial_name(step: &str, how: TrialKind, other: Option<&str>) -> String {
-    format!("{step}: {}", how.words(other))
-}
 
 impl Faults {
     pub(crate) fn has_trials(&self) -> bool {
@@ -231,12 +228,17 @@ impl Search {
         Some(if had > 0 { (turn.technique, had + turn.number) } else { self.breadth_first(occasion, turn) })
     }
 
-    /// The name of each first trial, also of those that come after the sweep.
-    pub(crate) fn names_of_trials(&self, survey: &Survey) -> Vec<String> {
-        let all =
-            self.first_trials(survey).into_iter().map(|it| it.2).filter(|it| it.aims != Some(Aims::Others));
-        all.map(|it| trial_name(&survey.subjects[it.place].name, it.how, it.other.map(String::as_str)))
-            .collect()
+    /// The first trials, also those that come after the sweep.
+    pub(super) fn cells(&self, survey: &Survey) -> Vec<Cell> {
+        self.first_trials(survey).iter().map(|it| self.cell(&it.2, survey)).collect()
+    }
+
+    fn cell(&self, wished: &Wished<'_>, survey: &Survey) -> Cell {
+        let own = &survey.subjects[wished.place];
+        Cell {
+            is_of_the_sweep: !wished.is_deferred,
+            ..self.target.system.cell((own.load, &own.name), wished.how, wished.other)
+        }
     }
 
     pub(crate) fn survey_of_its_agenda(&self) -> Option<u64> {
@@ -257,12 +259,17 @@ impl Search {
             let aims =
                 (1 + u64::from(it.other.is_some())) * if it.aims == Some(Aims::Likeliest) { 1 } else { 3 };
             let fingerprint = fingerprint(&(&traces, it.how, it.other, it.aims));
-            Item { seed, step: it.place, traces, fingerprint, is_of_the_sweep: !it.is_deferred, aims }
+            Item {
+                seed,
+                step: it.place,
+                traces,
+                fingerprint,
+                is_of_the_sweep: !it.is_deferred,
+                aims,
+                cell: self.cell(&it, survey),
+            }
         };
-        let has_more = system.loads.len() > system.flows().count()
-            || !system.invariants.is_empty()
-            || system.tests.is_some()
-            || self.target.surveys() > 1;
+        let has_more = system.checks_more_than_flows() || self.target.surveys() > 1;
         Agenda { items: trials.into_iter().zip(seeds).map(item).collect(), has_more }
     }
 }

@@ -104,12 +104,12 @@ pub(super) struct Tally {
     pub(super) subjects: Vec<Subject>,
     /// In a dry run: the wall time of the rehearsals, and how many steps they have had.
     pub(super) rehearsed: (std::time::Duration, usize),
-    /// The name of this run's trial, what that has masked, and the aim at which it has failed.
-    pub(super) trial: Option<String>,
+    /// The steps that may write and are not on trial, if the campaign has trials.
+    pub(super) left_out: Option<Vec<(String, String)>>,
+    /// This run's trial, what that has masked, and the aim at which it has failed.
+    pub(super) trial: Option<reports::record::Cell>,
     pub(super) masks: BTreeSet<String>,
     pub(super) failed_at: Option<String>,
-    /// How many aims it has tried, and how many it has.
-    pub(super) aims: [u64; 2],
     pub(super) suspicions: Vec<seedstorm::scenario::Suspicion>,
     pub(super) watched: Option<Watched>,
     /// For the report, a sentence about each that the run has taken.

@@ -118,7 +118,7 @@ impl Sight {
     }
 }
 
-fn language(runtime: Runtime) -> Language {
+pub(super) fn language(runtime: Runtime) -> Language {
     match runtime {
         Runtime::Go => Language::Go,
         Runtime::Java => Language::Java,

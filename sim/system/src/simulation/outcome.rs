@@ -5,11 +5,11 @@ use super::hangs::Hang;
 use super::rate::RATE;
 use super::{CLIENT_COUNT, SystemScenario, history};
 use crate::driver::{Control, Leeway, Notes};
-use crate::search::Subject;
+use crate::search::{Subject, Survey};
 use parking_lot::Mutex;
 use reports::marks::known_entry;
 use reports::model::SeedResult;
-use reports::record::{Excuse, Finding, NoResult, Obstacle, RunRecord, Signature};
+use reports::record::{Cell, Excuse, Finding, Grid, NoResult, Obstacle, RunRecord, Signature};
 use seedstorm::Plan;
 use seedstorm::plan::model::Action;
 use seedstorm::plan::shortcuts::{KEEP_STARTS, KEPT_DISKS, NEW_RANDOMNESS};
@@ -191,8 +191,12 @@ impl SystemScenario {
                 }
             });
         }
-        let names = tally.sites.1.iter().flat_map(|survey| self.search.names_of_trials(survey));
-        names.for_each(|name| coverage.trial(name, false));
+        if let Some(left_out) = tally.left_out.take().filter(|_| self.search.target.is_survey(plan.seed)) {
+            let survey = Survey { subjects: tally.subjects.clone(), ..Survey::default() };
+            coverage.grid(Grid { left_out: left_out.into_iter().collect(), ..self.search.grid(&survey) });
+        }
+        let own = tally.trial.take().map(|it| Cell { seeds: [plan.seed].into(), ..it });
+        coverage.grid(Grid { cells: Vec::from_iter(own), ..Grid::default() });
     }
 
     /// For a run that has failed under what its system may never have promised to bear.
@@ -215,8 +219,6 @@ impl Tally {
         result.reached.clear();
         self.points.into_iter().for_each(|(name, reached)| coverage.point(result, name, reached));
         self.requirements.into_iter().for_each(|(gap, is_met)| coverage.require(gap, is_met));
-        self.trial.iter().for_each(|name| coverage.aims(name.clone(), self.aims));
-        self.trial.into_iter().for_each(|name| coverage.trial(name, true));
         self.suspicions.into_iter().for_each(|it| coverage.suspect(it));
         self.masks.into_iter().for_each(|name| coverage.mask(name));
         if self.has_a_mistake {

@@ -74,7 +74,7 @@ impl Context {
     /// The sites of this run that faults have hit, by their keys; and all that they could hit, if it is a survey.
     pub(super) fn sites(&self, scenario: &SystemScenario) -> (Vec<String>, Option<Survey>) {
         let (plan, placed) = (self.stage.plan(), self.stage.machines());
-        if self.errand() == Errand::Faults {
+        if self.errand() == Errand::Faults && !plan.is_a_trial() {
             scenario.search.omissions().into_iter().for_each(|clause| self.omit(clause));
         }
         let names = &scenario.search.target.own;

@@ -6,10 +6,11 @@ use rt::sim::World;
 use rt::sim::machine::MachineId;
 use rt::sim::net::tap::{Dialed, Fate};
 use seedstorm::guest;
+use seedstorm::guest::threads::caller::{self, Order};
 use seedstorm::plan::model::Deed;
 use seedstorm_protocols::sqlite;
-use seedstorm_protocols::trace::{Act, Listener, Peer, Trace, Write};
-use seedstorm_trials::{Aim, Call, Fault};
+use seedstorm_protocols::trace::{Act, Event, Listener, Peer, Trace, Write};
+use seedstorm_trials::{Aim, Call, Fault, Sample};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Arc, Weak};
@@ -24,6 +25,9 @@ pub(super) struct Wiretap {
     pub(super) trap: Option<(Aim, Fault)>,
     /// The place among the events of the statement that the trap has caught.
     pub(super) caught: Option<usize>,
+    /// The event whose stack is wanted, and whether its scene has begun.
+    pub(super) sample: Option<(Sample, bool)>,
+    pub(super) sampled_machine: Option<MachineId>,
     /// Keeps a thread from changing its file.
     hold: Option<Arc<()>>,
     /// The machine and the thread that find their lock taken. A thread that is held there would keep all others of its
@@ -152,6 +156,11 @@ impl Wiretap {
         self.called.extend((from != to).then_some(to));
         let serves = self.trace.is_in_a_request()
             && (self.trace.shared_machines.contains(&from) || self.called.contains(&from));
+        // A delivery is an event too, and the statement to garble may be the next.
+        if !is_an_event && self.sample.as_ref().is_some_and(|it| it.0.provokes && it.0.event.file().is_none())
+        {
+            self.attend_the_sample();
+        }
         match is_an_event.then(|| self.spring()).flatten() {
             None if server.is_some() && !serves && self.muted.0.contains(&from) => {
                 self.muted.1.insert(write.connection);
@@ -193,8 +202,26 @@ impl Wiretap {
         self.locked_out == own
     }
 
+    /// Has the program show its stack if the last event is the sample, or if the next is and has to be garbled.
+    pub(super) fn attend_the_sample(&mut self) {
+        let Some((Sample { place, event, provokes }, true)) = &self.sample else { return };
+        let (events, garbles) = (&self.trace.events, *provokes && event.file().is_none());
+        let is_it = |it: &Event| (it.actor, it.shape()) == (event.actor, event.shape());
+        if garbles && events.len() >= *place {
+            let keyword = event.shape().split(' ').next().unwrap_or_default().to_owned();
+            caller::garble(self.sampled_machine.map(|it| (it, keyword)));
+        } else if events.len() > *place && events.last().is_some_and(is_it) {
+            caller::order(if *provokes { Order::Fail } else { Order::Stop });
+            self.trap = None;
+        } else {
+            return;
+        }
+        self.sample = None;
+    }
+
     /// Gives the fault if the trap has waited for the last event.
     fn spring(&mut self) -> Option<Fault> {
+        self.attend_the_sample();
         let ((aim, fault), events) = (self.trap.as_ref()?, &mut self.trace.events);
         aim.is_last_of(events).then_some(())?;
         self.caught = self.caught.or(Some(events.len() - 1));

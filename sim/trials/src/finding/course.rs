@@ -1,74 +1,158 @@
 //! The course of a scene in words: the statements of its requests side by side, and the lines of its story.
 
-use super::{WIDTH, Wording, clip};
+use super::{WIDTH, Wording, clip, unmasked};
+use crate::judge::Alarm;
 use crate::observation::{Answer, Observation};
+use crate::rehearsal::bare;
 use crate::scene::{Fault, Scene};
+use crate::state::Change;
+use reports::record::Statement;
 use reports::story::{Line, Tone};
+use seedstorm_protocols::sqlite;
 use seedstorm_protocols::trace::{Act, Cause, Event};
 use std::collections::BTreeSet;
 
 /// So many statements before the one that was aimed at, and twice as many after it.
 const CONTEXT: usize = 7;
 
+impl Observation {
+    /// Whether an event belongs to the second request. While both run, connections tell them apart.
+    pub(super) fn is_of_the_rival(&self, event: &Event) -> bool {
+        let Some((caught, rival)) = self.caught.zip(self.answers.get(1)) else { return false };
+        (rival.sent_ns..=rival.at_ns).contains(&event.at_ns)
+            && !std::ptr::eq(event, &self.events[caught])
+            && (event.at_ns < self.released_ns
+                || event.connection != self.events[caught].connection
+                || event.at_ns > self.answers[0].at_ns)
+    }
+}
+
+/// A transaction that writes to SQLite, whose statements cannot be heard. Both are places among the events.
+#[derive(Clone, Copy)]
+pub(super) struct Transaction {
+    lock: usize,
+    /// What its first write does at once: it opens the journal, while a log is only written at the commit.
+    pub(super) write: usize,
+}
+
 impl Wording<'_> {
-    /// Those that write, and those that read what is written. While both requests run, connections tell them apart.
-    pub(super) fn statements(&self, scene: &Scene, seen: &Observation) -> Vec<String> {
+    /// Those of the first request, or of its rival.
+    pub(super) fn transactions(&self, seen: &Observation, of_the_rival: bool) -> Vec<Transaction> {
+        let (mut all, mut lock) = (Vec::new(), None);
+        let own = seen.events.iter().enumerate().filter(|it| seen.is_of_the_rival(it.1) == of_the_rival);
+        for (place, event) in own {
+            if event.act == Act::Lock {
+                lock = Some(place);
+            } else if let Some(lock) = lock.take_if(|_| self.setting.rehearsal.is_in_a_journal(event)) {
+                let is_a_log = event.file().is_some_and(|it| it.ends_with(sqlite::LOG));
+                all.push(Transaction { lock, write: if is_a_log { lock } else { place } });
+            }
+        }
+        all
+    }
+
+    /// Those of the first request, up to the one that was aimed at. Empty if the aim is not in SQLite.
+    pub(super) fn transactions_until_the_aim(&self, seen: &Observation) -> Vec<Transaction> {
+        let caught = seen.caught.filter(|it| self.setting.rehearsal.sqlite_of(&seen.events[*it]).is_some());
+        let Some(caught) = caught else { return Vec::new() };
+        let mut all = self.transactions(seen, false);
+        let later = all.split_off(all.partition_point(|it| it.lock < caught));
+        if seen.events[caught].act == Act::Lock {
+            // A lock that was refused is tried again, and its statement may then fail without a write.
+            let is_a_lock =
+                |it: &usize| seen.events[*it].act == Act::Lock && !seen.is_of_the_rival(&seen.events[*it]);
+            let again = (caught + 1..seen.events.len()).find(is_a_lock).unwrap_or(caught);
+            let own = later.first().filter(|it| it.lock <= again);
+            all.push(own.copied().unwrap_or(Transaction { lock: caught, write: caught }));
+        }
+        all
+    }
+
+    /// In place of the changes of its files, a transaction of SQLite has one line.
+    fn statement(&self, seen: &Observation, place: usize) -> Option<String> {
+        let event = &seen.events[place];
+        let Some(database) = self.setting.rehearsal.sqlite_of(event) else { return Some(self.shape(event)) };
+        let until = self.transactions_until_the_aim(seen);
+        let number = match until.last() {
+            Some(_) if seen.caught == Some(place) => until.len(),
+            None if seen.caught == Some(place) => return Some(self.shape(event)),
+            Some(aimed) if aimed.write == place => return None,
+            _ => {
+                1 + self
+                    .transactions(seen, seen.is_of_the_rival(event))
+                    .iter()
+                    .position(|it| it.write == place)?
+            }
+        };
+        Some(format!("transaction {number} writes to {}", database.rsplit('/').next()?))
+    }
+
+    fn shape(&self, event: &Event) -> String {
+        unmasked(&(self.hide)(event.shape()))
+    }
+
+    /// Those that write, and those that read what is written. If they are many, only those about the damaged tables.
+    pub(super) fn statements(
+        &self,
+        Alarm { scene, damage, .. }: &Alarm,
+        seen: &Observation,
+    ) -> Vec<Statement> {
         let Some(caught) = seen.caught else { return Vec::new() };
-        let (aimed, rival) = (&seen.events[caught], seen.answers.get(1));
+        let (aimed, rehearsal) = (&seen.events[caught], &self.setting.rehearsal);
         let last_ns = seen.answers.iter().map(|it| it.at_ns).fold(aimed.at_ns, u64::max);
         let last_ns = if scene.is_once { u64::MAX } else { last_ns };
-        let written = BTreeSet::from_iter(seen.events.iter().flat_map(|it| &it.statement.writes));
-        let matters = |it: &&Event| {
-            let is_needless = !self.setting.rehearsal.is_news(it) && !it.statement.commits
-                || it.file().is_some()
-                    && (aimed.file().is_none() || !self.setting.rehearsal.is_in_a_data_file(it));
+        let written =
+            BTreeSet::from_iter(seen.events.iter().flat_map(|it| &it.statement.writes).map(|it| bare(it)));
+        let damaged = &BTreeSet::from_iter(damage.changes.iter().filter_map(Change::table)) & &written;
+        let is_narrowed = seen.events.len() > 4 * CONTEXT && !damaged.is_empty();
+        let is_in_a_plain_file = aimed.file().is_some() && rehearsal.sqlite_of(aimed).is_none();
+        let matters = |place: &usize| {
+            let it = &seen.events[*place];
+            if rehearsal.sqlite_of(it).is_some() {
+                return it.at_ns <= last_ns;
+            }
+            let is_needless = !rehearsal.is_news(it) && !it.statement.commits
+                || it.file().is_some() && (!is_in_a_plain_file || !rehearsal.is_in_a_data_file(it));
             let is_routine =
                 || seen.events.iter().filter(|other| other.shape() == it.shape()).count() > CONTEXT;
+            let mut tables = it.statement.reads.iter().chain(&it.statement.writes);
             it.at_ns <= last_ns
                 && !(scene.is_once && is_routine())
                 && !is_needless
-                && (it.statement.is_first_write
+                && (it.statement.is_first_write && !is_narrowed
                     || it.statement.commits
                     || it.act == Act::Callback
-                    || it.statement.reads.iter().chain(&it.statement.writes).any(|it| written.contains(it)))
+                    || tables.any(|it| if is_narrowed { &damaged } else { &written }.contains(bare(it))))
         };
-        let line = |is_rival: bool, text: &str| match (rival, clip(text, WIDTH / 2 - 1)) {
-            (None, _) => clip(text, WIDTH),
-            (_, text) if is_rival => format!("{:half$}{text}", "", half = WIDTH / 2),
-            (_, text) => text,
+        let line = |is_rival, text: &str| Statement {
+            request: usize::from(is_rival),
+            text: clip(text, 2 * WIDTH),
+            is_marked: false,
         };
-        let said = |it: &Event| {
-            let is_during = rival.is_some_and(|rival| (rival.sent_ns..=rival.at_ns).contains(&it.at_ns));
-            line(
-                is_during
-                    && (it.at_ns < seen.released_ns
-                        || it.connection != aimed.connection
-                        || it.at_ns > seen.answers[0].at_ns),
-                &(self.hide)(it.shape()),
-            )
-        };
-        let mut before = Vec::from_iter(seen.events[..caught].iter().filter(matters).map(said));
-        before.dedup();
-        let names = Vec::from_iter(
-            scene
-                .requests
-                .iter()
-                .map(|it| format!("{:half$}", clip(self.name(it.step), WIDTH / 2 - 1), half = WIDTH / 2)),
-        );
-        let mut lines = Vec::from_iter(rival.map(|_| names.concat()));
-        lines.extend(before.drain(before.len().saturating_sub(CONTEXT)..));
-        let (meanwhile, after): (Vec<&Event>, Vec<_>) =
-            seen.events[caught + 1..].iter().filter(matters).partition(|it| it.at_ns < seen.released_ns);
-        let part = |all: Vec<&Event>, most| {
-            let mut all = Vec::from_iter(all.into_iter().map(said));
+        let said = |all: Vec<usize>| {
+            let own = |it| Some(line(seen.is_of_the_rival(&seen.events[it]), &self.statement(seen, it)?));
+            let mut all = Vec::from_iter(all.into_iter().filter_map(own));
             all.dedup();
-            let rest = (all.len() > most).then(|| format!("… and {} more", all.len() - most));
+            all
+        };
+        let part = |all: Vec<Statement>, most: usize| {
+            let rest =
+                all.get(most).map(|it| line(it.request > 0, &format!("… and {} more", all.len() - most)));
             all.into_iter().take(most).chain(rest)
         };
-        lines.extend(rival.map(|_| "[is held]".to_owned()).into_iter().chain(part(meanwhile, 2 * CONTEXT)));
-        let mark = if rival.is_some() { String::new() } else { format!("[{}] ", self.kind.words(None)) };
-        lines.push(line(false, &format!("{mark}{}", (self.hide)(aimed.shape()))));
-        lines.into_iter().chain(part(after, CONTEXT)).collect()
+        let mut lines = said((0..caught).filter(matters).collect());
+        lines.drain(..lines.len().saturating_sub(CONTEXT));
+        let (meanwhile, after): (Vec<_>, Vec<_>) = (caught + 1..seen.events.len())
+            .filter(matters)
+            .partition(|it| seen.events[*it].at_ns < seen.released_ns);
+        let (is_held, marked) =
+            (seen.answers.len() > 1, |text: &str| Statement { is_marked: true, ..line(false, text) });
+        lines.extend(
+            is_held.then(|| marked("[is held]")).into_iter().chain(part(said(meanwhile), 2 * CONTEXT)),
+        );
+        let mark = if is_held { String::new() } else { format!("[{}] ", self.kind.words(None)) };
+        lines.push(marked(&format!("{mark}{}", self.statement(seen, caught).unwrap_or_default())));
+        lines.into_iter().chain(part(said(after), CONTEXT)).collect()
     }
 
     pub(super) fn story(&self, at: &str, scene: &Scene, seen: &Observation, end: String) -> Vec<Line> {
@@ -105,7 +189,7 @@ impl Wording<'_> {
                 say(
                     delivery.at_ns,
                     &machines[delivery.actor],
-                    format!("gets {}", delivery.shape()),
+                    format!("gets {}", self.shape(delivery)),
                     Tone::Plain,
                 );
             }
@@ -118,7 +202,7 @@ impl Wording<'_> {
                 Some(Fault::Delay) => "is held for some seconds before",
                 _ => "is held before",
             };
-            say(aimed.at_ns, &machines[aimed.actor], format!("{what} {}", aimed.shape()), Tone::Fault);
+            say(aimed.at_ns, &machines[aimed.actor], format!("{what} {}", self.shape(aimed)), Tone::Fault);
             if seen.released_ns > 0 {
                 say(seen.released_ns, &machines[aimed.actor], "goes on with it".into(), Tone::Fault);
             }

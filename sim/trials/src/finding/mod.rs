@@ -1,7 +1,17 @@
-//! An alarm in words. `rows` has the rows that differ, and `course` the statements and the story.
+//! An alarm in words.
+//!
+//! | module | what it holds |
+//! |---|---|
+//! | `weight` | what matters most in the damage, how bad that is, and the usual fix |
+//! | `headline` | the damage in one sentence |
+//! | `rows`, `course` | the rows that differ; the statements, and the story |
+//! | `sources` | the lines of the application that send the deciding statements |
 
 mod course;
+mod headline;
 mod rows;
+mod sources;
+mod weight;
 
 use crate::judge::{Alarm, Flaw, NEVER_FINISHED};
 use crate::kinds::checker;
@@ -10,6 +20,7 @@ use crate::player::CALLS;
 use crate::scene::Request;
 use crate::setting::Setting;
 use crate::state::{Change, Source};
+use reports::record::{Damage, Difference};
 use reports::story::Line;
 use seedstorm_plan::TrialKind;
 use seedstorm_protocols::trace::{Act, Event, Peer};
@@ -33,14 +44,14 @@ pub struct Finding {
     pub harm: u8,
     /// When it was seen.
     pub at_ns: u64,
-    /// One sentence, and for a failure the rows and the statements.
-    pub text: String,
+    /// The kind of trial, the step, and what is wrong with that. It is all that a warning says.
+    pub sentence: String,
+    /// That of a failure.
+    pub damage: Option<Damage>,
     /// The request of its signature. One defect fails many trials, and should be one cause.
     pub request: Option<String>,
     /// The error of its signature.
     pub error: Option<String>,
-    /// The log that has rows too many, if that is all of the stored damage. Every step has that from the same code.
-    pub log: Option<String>,
     /// What has led to a failure.
     pub story: Vec<Line>,
 }
@@ -57,6 +68,23 @@ fn clip(text: &str, width: usize) -> String {
     if text.chars().count() > width { text.chars().take(width - 1).chain(['…']).collect() } else { text }
 }
 
+/// A shape or a name without the mark that stands for values: `cart:*` for a key, and `…` in a statement.
+pub fn unmasked(text: &str) -> String {
+    let mut before = ' ';
+    let plain = |letter: char| {
+        let is_in_a_name = before.is_alphanumeric() || ":/_-.|{#".contains(before);
+        before = letter;
+        if letter != '?' {
+            letter
+        } else if is_in_a_name {
+            '*'
+        } else {
+            '…'
+        }
+    };
+    text.chars().map(plain).collect()
+}
+
 /// Each as `db: orders total`, also if the change is in a document that it holds. None if a whole row differs.
 fn updated_columns(change: &Change) -> Vec<String> {
     let Some((machine, rest)) = change.place.1.split_once(": ") else { return Vec::new() };
@@ -66,6 +94,13 @@ fn updated_columns(change: &Change) -> Vec<String> {
     };
     let column = |path: &str| format!("{machine}: {table} {}", path.split(['.', '[']).next().unwrap_or(path));
     paths.into_iter().map(column).collect()
+}
+
+impl Finding {
+    /// All of it, as the evidence of a violation or a warning.
+    pub fn text(&self) -> String {
+        self.damage.as_ref().map_or_else(|| self.sentence.clone(), Damage::to_string)
+    }
 }
 
 impl Alarm {
@@ -181,8 +216,9 @@ impl Wording<'_> {
         let tables = Vec::from_iter(BTreeSet::from_iter(damage.changes.iter().map(|it| it.place.1.as_str())));
         let tables = clip(&tables.join(", "), 2 * WIDTH);
         let (checker, gist) = alarm.words(checker(self.kind), &tables);
-        let gist = (self.hide)(&format!("`{}` {gist}", self.name(step)));
-        let (mut text, mut story) = (format!("after {cause}, {gist}"), Vec::new());
+        let gist = unmasked(&(self.hide)(&format!("`{}` {gist}", self.name(step))));
+        let mut sentence = format!("after {cause}, {gist}");
+        let changes = self.by_weight(&damage.changes, seen);
         if matches!(
             flaw,
             Flaw::OnlyStored
@@ -192,50 +228,50 @@ impl Wording<'_> {
                 | Flaw::FailedJob
                 | Flaw::OnlyIfRepeated
         ) {
-            let rows = self.rows(&damage.changes);
-            text += &format!(" ({})", Vec::from_iter(rows.iter().take(2).map(|line| line.trim())).join("; "));
-        }
-        if flaw.fails() {
-            text.extend(
-                Some(&self.setting.prelude.words)
-                    .filter(|it| !it.is_empty())
-                    .map(|it| format!("\n{}", (self.hide)(it))),
+            sentence.extend(
+                self.differences(&changes[..changes.len().min(1)])
+                    .first()
+                    .map(|it: &Difference| format!(" ({})", it.words())),
             );
-            let order = Vec::from_iter(damage.order.iter().map(|it| self.words_for(it))).join(", then ");
-            let title = format!(
-                "Against the nearest reference run ({})",
-                if order.is_empty() { "nothing sent" } else { &order }
-            );
-            for (title, lines) in
-                [(title, self.rows(&damage.changes)), ("Statements".to_owned(), self.statements(scene, seen))]
-            {
-                text.extend(lines.first().map(|_| format!("\n{title}:")));
-                text.extend(lines.iter().map(|line| format!("\n  | {}", line.trim_end())));
-            }
-            if scene.is_a_power_loss() {
-                let advice = self.durability_advice(&seen.events).filter(|_| *flaw == Flaw::Lost);
-                text.extend(
-                    advice
-                        .into_iter()
-                        .chain(self.unsynced(&seen.events))
-                        .map(|it| format!("\n{}", (self.hide)(&it))),
-                );
-            }
-            story = self.story(at, scene, seen, format!("{checker}: {gist}"));
         }
-        let (request, error) = self.cause_of(alarm, seen, tables);
-        let (fails, at, harm) = (flaw.fails(), at.to_owned(), alarm.harm());
-        Finding {
-            checker,
-            fails,
-            at,
-            harm,
-            at_ns: seen.at_ns,
-            text,
-            request,
-            error,
-            log: damage.log(&self.setting.rehearsal).map(str::to_owned),
-            story,
+        let (fails, (request, error)) = (flaw.fails(), self.cause_of(alarm, seen, tables));
+        let story =
+            if fails { self.story(at, scene, seen, format!("{checker}: {gist}")) } else { Vec::new() };
+        let damage = fails.then(|| self.damage(at, alarm, seen, &changes));
+        let (at, harm) = (at.to_owned(), alarm.harm());
+        Finding { checker, fails, at, harm, at_ns: seen.at_ns, sentence, damage, request, error, story }
+    }
+
+    /// Without its sources. The weightiest of the `changes` is the first.
+    fn damage(&self, at: &str, alarm: &Alarm, seen: &Observation, changes: &[&Change]) -> Damage {
+        let log = self.only_log(changes);
+        let lead = log.or(changes.first().copied());
+        let (rank, why) = match log {
+            Some(_) => (0, "It is only in a table that steps append to, and that none builds on.".to_owned()),
+            None => self.rank(alarm, seen, lead),
+        };
+        let mut remarks =
+            Vec::from_iter(Some(self.setting.prelude.words.clone()).filter(|it| !it.is_empty()));
+        if alarm.scene.is_a_power_loss() {
+            remarks.extend(self.durability_advice(&seen.events).filter(|_| alarm.flaw == Flaw::Lost));
+            remarks.extend(self.unsynced(&seen.events));
+        }
+        let order = Vec::from_iter(alarm.damage.order.iter().map(|it| self.words_for(it))).join(", then ");
+        let mut requests = Vec::from_iter(self.requests(alarm, seen).iter().map(|it| it.replace('`', "")));
+        requests.truncate(2);
+        Damage {
+            headline: self.headline(at, alarm, seen, lead),
+            step: self.name(self.setting.step).to_owned(),
+            what: self.what(alarm, lead, log.is_some()),
+            rank,
+            why,
+            sources: Vec::new(),
+            requests,
+            statements: self.statements(alarm, seen),
+            reference: if order.is_empty() { "nothing sent".to_owned() } else { order },
+            differences: self.differences(changes),
+            remarks: remarks.iter().map(|it| (self.hide)(it)).collect(),
+            fix: self.fix(alarm, seen, lead).to_owned(),
         }
     }
 
@@ -284,26 +320,30 @@ impl Wording<'_> {
         }
     }
 
-    /// The last change of a file that no sync has followed.
-    fn unsynced(&self, events: &[Event]) -> Option<String> {
+    /// The place of the last change of a file that no sync has followed.
+    fn unsynced_change(&self, events: &[Event]) -> Option<usize> {
         let rehearsal = &self.setting.rehearsal;
-        let own =
-            events.iter().filter(|it| rehearsal.is_in_a_data_file(it) && !rehearsal.is_in_a_journal(it));
-        let changes = Vec::from_iter(own.filter_map(|it| Some((it.act, Path::new(it.file()?)))));
-        changes.iter().enumerate().rev().find_map(|(place, (act, path))| {
-            let is_synced = |path: Option<&Path>| {
-                changes[place..].iter().any(|it| it.0 == Act::Sync && Some(it.1) == path)
+        (0..events.len()).rfind(|place| {
+            let event = &events[*place];
+            let path = event.file().map(Path::new);
+            let is_synced = |path| {
+                events[*place..].iter().any(|it| it.act == Act::Sync && it.file().map(Path::new) == path)
             };
-            match act {
-                Act::Write if !is_synced(Some(path)) => {
-                    Some(format!("{} was written, and not synced.", path.display()))
+            rehearsal.is_in_a_data_file(event)
+                && !rehearsal.is_in_a_journal(event)
+                && match event.act {
+                    Act::Write => !is_synced(path),
+                    Act::Rename => !is_synced(path.and_then(Path::parent)),
+                    _ => false,
                 }
-                Act::Rename if !is_synced(path.parent()) => Some(format!(
-                    "A file was renamed to {}, and its directory was not synced.",
-                    path.display()
-                )),
-                _ => None,
-            }
+        })
+    }
+
+    fn unsynced(&self, events: &[Event]) -> Option<String> {
+        let event = &events[self.unsynced_change(events)?];
+        Some(match (event.act, event.file()?) {
+            (Act::Write, path) => format!("{path} was written, and not synced."),
+            (_, path) => format!("A file was renamed to {path}, and its directory was not synced."),
         })
     }
 

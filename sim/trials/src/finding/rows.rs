@@ -1,69 +1,88 @@
 //! The rows that differ, in words.
 
-use super::{WIDTH, Wording, clip};
+use super::{WIDTH, Wording, clip, unmasked};
 use crate::state::Change;
-use seedstorm_template::secrets::is_secret;
+use reports::record::Difference;
+use seedstorm_protocols::pattern::MASK;
+use seedstorm_template::secrets::{self, is_secret};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Of the reads, and of the stores.
 const MOST_CHANGES: usize = 5;
+/// Of one row.
+const MOST_COLUMNS: usize = 3;
+
+type Row = BTreeMap<String, String>;
+
+/// A column named `key` is mostly a name, as is a `sort_key`. An `api_key` is a secret by more than its last word.
+fn holds_a_secret(column: &str) -> bool {
+    let name = column.rsplit('.').next().unwrap_or(column);
+    is_secret(column) && (!name.ends_with("key") || name != "key" && is_secret(&name.replace(['_', '-'], "")))
+}
 
 impl Wording<'_> {
-    pub(super) fn rows(&self, changes: &[Change]) -> Vec<String> {
-        let value = |row: &BTreeMap<String, String>, column: &str| match row.get(column) {
-            Some(_) if is_secret(column) && !column.ends_with("key") => "***".to_owned(),
-            value => (self.hide)(value.map_or("absent", String::as_str)),
+    fn value(&self, row: &Row, column: &str) -> String {
+        match row.get(column).map(String::as_str) {
+            Some(_) if holds_a_secret(column) => secrets::MASK.to_owned(),
+            Some(MASK) => "a new value".to_owned(),
+            value => (self.hide)(value.unwrap_or("absent")),
+        }
+    }
+
+    /// Some values that a row is known by.
+    pub(super) fn telling(&self, row: &Row, without: &BTreeSet<&String>, most: usize) -> String {
+        let is_telling = |(column, value): &(&String, &String)| {
+            !without.contains(column)
+                && !value.contains('*')
+                && !(column.starts_with('(') && value.starts_with('2'))
+                && !["null", "\"\"", "false", "0"].contains(&value.as_str())
         };
-        let telling = |row: &BTreeMap<String, String>, without: &BTreeSet<&String>| {
-            let is_telling = |(column, value): &(&String, &String)| {
-                !without.contains(column)
-                    && !value.contains('*')
-                    && !["null", "\"\"", "false", "0"].contains(&value.as_str())
-            };
-            let mut cells = Vec::from_iter(row.iter().filter(is_telling));
-            cells.sort_by_key(|(column, _)| {
-                (!["id", "name", "title"].contains(&column.as_str()), column.len())
-            });
-            Vec::from_iter(cells.into_iter().take(5).map(|(column, _)| {
-                format!("{column} {}", clip(&value(row, column), WIDTH / 3)).trim().to_owned()
-            }))
-            .join(", ")
-        };
-        let lines = |change: &Change| {
-            let (table, columns) = (&change.place.1, change.columns());
-            let head = |what: &str, row| {
-                clip(format!("{table}: {what}{}", telling(row, &columns)).trim_end_matches([':', ' ']), WIDTH)
-            };
-            match (&change.got, &change.wanted) {
-                (Some(got), Some(wanted)) => {
-                    let cell = |column: &&String| {
-                        let [got, wanted] = [got, wanted].map(|row| value(row, column));
-                        let same =
-                            got.chars().zip(wanted.chars()).take_while(|(one, other)| one == other).count();
-                        let [got, wanted] = [got, wanted].map(|text| match same.checked_sub(WIDTH / 6) {
-                            Some(skipped @ 1..) => clip(
-                                &String::from_iter(['…'].into_iter().chain(text.chars().skip(skipped))),
-                                WIDTH / 3,
-                            ),
-                            _ => clip(&text, WIDTH / 3),
-                        });
-                        let column = if column.is_empty() { "its content" } else { column };
-                        if got == wanted {
-                            format!("    {column} differs")
-                        } else {
-                            format!("    {column} is {got}, not {wanted}")
-                        }
-                    };
-                    [head("", got)].into_iter().chain(columns.iter().take(3).map(cell)).collect()
-                }
-                (Some(got), None) => vec![head("one more: ", got)],
-                (None, wanted) => wanted.iter().map(|row| head("one less: ", row)).collect(),
+        let mut cells = Vec::from_iter(row.iter().filter(is_telling));
+        cells.sort_by_key(|(column, _)| (!["id", "name", "title"].contains(&column.as_str()), column.len()));
+        let cell =
+            |(column, _): (&String, _)| format!("{column} {}", clip(&self.value(row, column), WIDTH / 3));
+        Vec::from_iter(cells.into_iter().take(most).map(|it| cell(it).trim().to_owned())).join(", ")
+    }
+
+    /// Found and expected. A long beginning that both have is left out.
+    pub(super) fn values(&self, rows: [&Row; 2], column: &str) -> [String; 2] {
+        let [got, wanted] = rows.map(|row| self.value(row, column));
+        let same = got.chars().zip(wanted.chars()).take_while(|(one, other)| one == other).count();
+        [got, wanted].map(|text| match same.checked_sub(WIDTH / 6) {
+            Some(skipped @ 1..) => {
+                clip(&String::from_iter(['…'].into_iter().chain(text.chars().skip(skipped))), WIDTH / 3)
             }
+            _ => clip(&text, WIDTH / 3),
+        })
+    }
+
+    /// Those of the stores, and then those that users see.
+    pub(super) fn differences(&self, changes: &[&Change]) -> Vec<Difference> {
+        let of = |change: &Change| {
+            let columns = change.columns();
+            let row = change.got.iter().chain(&change.wanted).map(|it| self.telling(it, &columns, 5)).next();
+            let own = Difference {
+                place: unmasked(&change.place.1),
+                row: row.unwrap_or_default(),
+                ..Difference::default()
+            };
+            let Some((got, wanted)) = change.got.as_ref().zip(change.wanted.as_ref()) else {
+                let [found, expected] =
+                    [&change.got, &change.wanted].map(|it| it.as_ref().map(|_| own.row.clone()));
+                return vec![Difference { found, expected, ..own }];
+            };
+            let cell = |column: &&String| {
+                let [found, expected] = self.values([got, wanted], column).map(Some);
+                let column = if column.is_empty() { "its content" } else { column }.to_owned();
+                Difference { column, found, expected, ..own.clone() }
+            };
+            columns.iter().take(MOST_COLUMNS).map(cell).collect()
         };
         let (shown, stored): (Vec<_>, Vec<_>) = changes.iter().partition(|it| it.place.0.is_shown());
         let section = |all: Vec<&Change>| {
             let rest = (all.len() > MOST_CHANGES).then(|| format!("… and {} more", all.len() - MOST_CHANGES));
-            Vec::from_iter(all.into_iter().take(MOST_CHANGES).flat_map(lines).chain(rest))
+            let rest = rest.map(|row| Difference { row, ..Difference::default() });
+            Vec::from_iter(all.into_iter().take(MOST_CHANGES).flat_map(of).chain(rest))
         };
         [section(stored), section(shown)].concat()
     }

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 impl Damage {
     /// The log that has rows too many, if that is all of the stored damage.
-    pub(crate) fn log(&self, rehearsal: &Rehearsal) -> Option<&str> {
+    fn log(&self, rehearsal: &Rehearsal) -> Option<&str> {
         let mut stored = self.changes.iter().filter(|it| it.place.0 != Source::Read);
         let log = stored.clone().find_map(Change::table).filter(|it| rehearsal.is_a_log(it))?;
         stored.all(|it| it.wanted.is_none() && it.table() == Some(log)).then_some(log)

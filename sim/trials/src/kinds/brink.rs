@@ -17,6 +17,8 @@ const MOST_NUMBERS: usize = 2;
 const HIGHEST_FACTOR: u64 = 1 << 16;
 
 pub(super) const KIND: Kind = Kind {
+    title: "race at a limit",
+    lack: "the step has no limit that a repetition reaches",
     turns: |step| once(step.may_run_out && !step.is_silent && !step.is_login, 2),
     is_likely: |step, _| step.updates_what_it_reads,
     prelude: Some(prelude),

@@ -14,6 +14,8 @@ use seedstorm_protocols::trace::{Act, Event};
 const MOST_CALLBACKS: usize = 3;
 
 pub(super) const KIND: Kind = Kind {
+    title: "callback",
+    lack: "no `external` machine calls back after the step",
     checker: "idempotence",
     turns,
     is_likely: |step, _| step.is_a_callback || step.callbacks == Jobs::Heard,

@@ -7,6 +7,8 @@ use crate::scene::Request;
 use crate::setting::Prelude;
 
 pub(super) const KIND: Kind = Kind {
+    title: "cold cache",
+    lack: "no read fills a cache with the step's data",
     turns: |step| step.caching.iter().zip(1..).filter(|_| !step.is_login).map(|(read, round)| (round, Some(read))).collect(),
     prelude: Some(prelude),
     scenes: |judge, spec| {

@@ -7,6 +7,8 @@ use crate::scene::{Depth, Fault, Scene};
 use crate::spec::{Aims, TrialSpec};
 
 pub(super) const KIND: Kind = Kind {
+    title: "crash",
+    lack: "the step was not heard to write before its reply",
     technique: "interruptions",
     checker: "atomicity",
     turns: |step| once(step.can_be_interrupted(), usize::from(step.calls)),

@@ -9,6 +9,8 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
 pub(super) const KIND: Kind = Kind {
+    title: "edge values",
+    lack: "the step has no body, or was not heard to write",
     technique: "edge_values",
     checker: "edge-values",
     turns: |step| once(step.has_body && step.can_be_interrupted(), 0),

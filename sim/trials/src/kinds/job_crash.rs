@@ -5,6 +5,8 @@ use crate::jobs::Jobs;
 use crate::scene::Fault;
 
 pub(super) const KIND: Kind = Kind {
+    title: "crash of a job",
+    lack: "no job follows the step",
     technique: "interruptions",
     checker: "atomicity",
     turns: |step| once(step.jobs != Jobs::None && !step.is_login, 0),

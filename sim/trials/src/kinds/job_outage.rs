@@ -7,6 +7,8 @@ use crate::scene::Fault;
 use crate::spec::TrialSpec;
 
 pub(super) const KIND: Kind = Kind {
+    title: "outage of a job",
+    lack: "no job follows the step",
     technique: "interruptions",
     checker: "atomicity",
     turns: |step| once(step.jobs != Jobs::None && !step.is_login, 1),

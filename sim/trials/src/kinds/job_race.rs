@@ -11,7 +11,13 @@ use crate::subjects::Subject;
 /// Of the commits of a request.
 const MOST_COMMITS: usize = 3;
 
-pub(super) const KIND: Kind = Kind { turns, scenes, ..OF_JOBS };
+pub(super) const KIND: Kind = Kind {
+    title: "race of a job",
+    lack: "no job follows the step",
+    turns,
+    scenes,
+    ..OF_JOBS
+};
 
 /// The first round has the job with time and with the step again, and each further one gives it another rival.
 fn turns(step: &Subject) -> Vec<Turn<'_>> {

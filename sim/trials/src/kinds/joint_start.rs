@@ -11,6 +11,8 @@ use std::collections::BTreeSet;
 const MOST_AIMS: usize = 5;
 
 pub(super) const KIND: Kind = Kind {
+    title: "joint start",
+    lack: "it takes replicas that fill their own stores, and only the first step has it",
     turns: |step| once(step.is_first_on_replicas, 2),
     starts_anew: true,
     scenes,

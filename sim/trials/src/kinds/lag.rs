@@ -6,6 +6,8 @@ use crate::scene::{Fault, Request, Scene, Variation};
 use crate::spec::TrialSpec;
 
 pub(super) const KIND: Kind = Kind {
+    title: "lag",
+    lack: "the step reads from no replica",
     technique: "durability",
     checker: "lost-write",
     turns: |step| once(step.has_replicas && !step.is_silent, 0),

@@ -61,6 +61,9 @@ type Turn<'a> = (usize, Option<&'a String>);
 pub(crate) struct Kind {
     /// The technique of the search that draws it.
     technique: &'static str,
+    /// What a report calls it, and a clause about a step that cannot have it.
+    title: &'static str,
+    lack: &'static str,
     /// What a failure of it is called.
     pub(crate) checker: &'static str,
     turns: fn(&Subject) -> Vec<Turn<'_>>,
@@ -83,6 +86,8 @@ type Planner = fn(&mut Judge<'_>) -> Asked<Option<Prelude>>;
 /// What a row has unless it says otherwise.
 const USUAL: Kind = Kind {
     technique: "races",
+    title: "",
+    lack: "",
     checker: "serializability",
     turns: |_| Vec::new(),
     is_likely: |_, _| true,
@@ -121,6 +126,31 @@ pub fn wishes<'a>(technique: &str, subject: &'a Subject) -> Vec<Wish<'a>> {
         (row.turns)(subject).into_iter().map(wish)
     })
     .collect()
+}
+
+/// A kind of trial in the grid of a report.
+pub struct Column {
+    /// What happens to the step.
+    pub kind: TrialKind,
+    /// That of the search which draws it.
+    pub technique: &'static str,
+    /// Why a step cannot have it.
+    pub lack: &'static str,
+}
+
+/// All kinds, in the order of [`TrialKind`].
+pub fn columns() -> Vec<Column> {
+    let column = |kind: &TrialKind| {
+        row(*kind).map(|it| Column { kind: *kind, technique: it.technique, lack: it.lack })
+    };
+    let mut all = Vec::from_iter(ALL.iter().filter_map(column));
+    all.sort_by_key(|it| it.kind);
+    all
+}
+
+/// What a report calls a kind.
+pub fn title(kind: TrialKind) -> &'static str {
+    row(kind).map_or("", |it| it.title)
 }
 
 /// Whether only a trial of this kind can tell if its step has what it needs, such as a job or a limit.

@@ -5,6 +5,8 @@ use super::{Kind, USUAL, once};
 use crate::scene::Fault;
 
 pub(super) const KIND: Kind = Kind {
+    title: "outage",
+    lack: "the step writes to no server",
     technique: "interruptions",
     checker: "atomicity",
     turns: |step| once(step.calls && step.can_be_interrupted(), usize::from(step.is_one_transaction)),

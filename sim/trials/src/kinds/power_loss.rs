@@ -9,6 +9,8 @@ use crate::spec::TrialSpec;
 const POWER_LOSSES: u64 = 4;
 
 pub(super) const KIND: Kind = Kind {
+    title: "power loss",
+    lack: "the step gets a credential, which may be lost",
     technique: "durability",
     checker: "lost-write",
     turns: |step| once(!step.is_login && !step.gives_a_credential, 0),

@@ -13,6 +13,8 @@ use seedstorm_protocols::trace::Act;
 const MEETINGS: u64 = 4;
 
 pub(super) const KIND: Kind = Kind {
+    title: "race",
+    lack: "the step only logs in",
     turns,
     is_likely: |step, rival| rival.is_none_or(|it| !step.distant.contains(it)),
     scenes,

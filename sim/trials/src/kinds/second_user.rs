@@ -8,6 +8,8 @@ use crate::setting::Prelude;
 use std::collections::BTreeSet;
 
 pub(super) const KIND: Kind = Kind {
+    title: "second user",
+    lack: "no second user can sign in before the step",
     turns: |step| once(step.has_a_second_user && !step.is_silent && !step.is_login, 1),
     has_two_users: true,
     prelude: Some(prelude),

@@ -8,6 +8,8 @@ use seedstorm_protocols::pattern::MASK;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+/// In place of a masked value that has to be unique.
+pub(crate) const REPEATED: &str = "the same in two rows";
 /// A row is paired with the nearest among so many others.
 const MOST_CANDIDATES: usize = 50;
 const EMPTY: [&str; 4] = ["null", "\"\"", "0", "false"];
@@ -208,7 +210,12 @@ impl Masks {
     /// A name stands for all that is inside it.
     fn is_ignored(&self, table: &str, column: &str) -> bool {
         let is_inside = |rest: &str| rest.is_empty() || rest.starts_with([' ', '.', '[']);
-        self.ignored.iter().any(|name| format!("{table} {column}").strip_prefix(name).is_some_and(is_inside))
+        // A report has `*` where the pattern of a key has `?`.
+        let plain = |text: &str| text.replace('?', MASK);
+        let fits = |name: &String| {
+            plain(&format!("{table} {column}")).strip_prefix(&plain(name)).is_some_and(is_inside)
+        };
+        self.ignored.iter().any(fits)
     }
 
     fn is_new(&self, place: &Place, cell: &(String, String)) -> bool {
@@ -367,7 +374,7 @@ impl Masks {
             };
             let row = |value: &str| Some(Row::from([((*column).clone(), value.to_owned())]));
             if BTreeSet::from_iter(own).len() < BTreeSet::from_iter(usual).len() {
-                found.push(Change::new(place, row("the same in two rows"), row("distinct")));
+                found.push(Change::new(place, row(REPEATED), row("distinct")));
                 continue;
             }
             for (own, usual) in own.iter().zip(usual).filter(|(own, usual)| own != usual) {

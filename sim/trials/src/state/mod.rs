@@ -15,7 +15,7 @@ mod shapes;
 mod tests;
 
 pub(crate) use counters::split as split_number;
-pub(crate) use masks::{Change, Masks, Place, is_empty_value, touches};
+pub(crate) use masks::{Change, Masks, Place, REPEATED, is_empty_value, touches};
 pub(crate) use rows::{Cells, cells_of, count_results, count_rows, of_body};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -92,6 +92,11 @@ impl State {
             && self.0.get(&source).is_some_and(|tables| {
                 !tables.contains_key(table) && tables.contains_key(&format!("{machine}: {UNREADABLE}"))
             })
+    }
+
+    /// How many rows a table has.
+    pub(crate) fn size(&self, (source, table): &Place) -> usize {
+        self.rows((*source, table)).len()
     }
 
     pub(crate) fn has_read(&self, read: &str) -> bool {

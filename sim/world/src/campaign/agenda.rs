@@ -6,7 +6,7 @@ use crate::Strategy;
 use crate::scenario::{Agenda, Item};
 use crate::stuck::Patience;
 use parking_lot::Mutex;
-use reports::record::Swept;
+use reports::record::{Cell, Outcome, Swept};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 
@@ -160,7 +160,14 @@ impl Campaign<'_> {
         let (mut swept, earlier) = (Swept::default(), self.wishes.earlier.clone().unwrap_or_default());
         for item in &items {
             item.traces.iter().for_each(|trace| swept.add_trace(*trace));
-            swept.set_passed(item.fingerprint, is_own(item.seed) && earlier.has_passed(item.fingerprint));
+            let has_passed = is_own(item.seed) && earlier.has_passed(item.fingerprint);
+            swept.set_passed(item.fingerprint, has_passed);
+            if has_passed && self.wishes.next_seed > 0 {
+                self.loose_evidence
+                    .lock()
+                    .grid
+                    .add(Cell { outcome: Outcome::PassedEarlier, ..item.cell.clone() });
+            }
         }
         if self.wishes.earlier.is_some() && !items.is_empty() {
             let changed =

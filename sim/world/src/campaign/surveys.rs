@@ -83,7 +83,7 @@ impl Surveys {
                     }
                     Err(reason) => reason.map(|_| Evidence::default())?,
                 };
-                (told.sites, told.trials) = (found.sites, found.trials);
+                (told.sites, told.grid) = (found.sites, found.grid);
                 let findings = found.survey.unwrap_or_default();
                 self.keep(survey, findings.clone());
                 findings

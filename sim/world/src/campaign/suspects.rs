@@ -12,7 +12,7 @@ use crate::plan::model::Action;
 use crate::plan::shortcuts::{KEPT_DISKS, REUSE_STARTS};
 use crate::scenario::Suspicion;
 use reports::model::SeedVerdict;
-use reports::record::{NoResult, Obstacle};
+use reports::record::{Grid, NoResult, Obstacle, Outcome};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
@@ -66,6 +66,20 @@ impl Suspects {
         }
         chosen
     }
+
+    /// A trial has not passed if it has seen damage, even where its own seed was not run again.
+    pub(super) fn settle(&self, grid: &mut Grid) {
+        for (seed, suspicion) in
+            self.open.iter().flat_map(|(seed, all)| all.iter().map(move |it| (*seed, it)))
+        {
+            match self.confirmed.get(&suspicion.cause) {
+                Some(first) => {
+                    grid.settle(seed, Outcome::Failed, &format!("the same damage as seed {first}"))
+                }
+                None => grid.settle(seed, Outcome::Unconfirmed, &suspicion.words),
+            }
+        }
+    }
 }
 
 fn aim_of(plan: &Plan) -> Option<String> {
@@ -89,7 +103,7 @@ impl Campaign<'_> {
     /// Holds back the result of a scout that has suspected something.
     pub(super) fn unless_suspect(&self, (job, took): (usize, Duration), plan: Plan, answer: Answer) -> Fate {
         let (seed, suspicions) = (plan.seed, &answer.evidence.suspicions);
-        self.count_aims(seed, answer.evidence.aims.values().map(|it| it[0]).sum());
+        self.count_aims(seed, answer.evidence.grid.aims()[0]);
         self.note_a_trial(seed, answer.result.verdict == SeedVerdict::Held && suspicions.is_empty());
         if suspicions.is_empty() {
             return Fate::Ran((plan, answer).into());
@@ -197,13 +211,13 @@ impl Campaign<'_> {
             suspects.open.insert(seed, others);
             self.has_failed.store(true, Ordering::Relaxed);
         } else if answer.result.verdict == SeedVerdict::Held
-            && !answer.evidence.aims.values().any(|[tried, all]| tried == all && *all > 0)
+            && !answer.evidence.grid.cells.iter().any(|it| it.aims[0] == it.aims[1] && it.aims[1] > 0)
         {
             suspects.open.insert(seed, others);
             leave_open(&mut answer);
         }
         // The scout has counted them.
-        answer.evidence.aims.clear();
+        answer.evidence.grid.cells.iter_mut().for_each(|it| it.aims[0] = 0);
         drop(suspects);
         self.note_a_trial(seed, answer.result.verdict == SeedVerdict::Held);
         answer.evidence.add(scout.evidence);

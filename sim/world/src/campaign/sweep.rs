@@ -12,6 +12,7 @@ use crate::{Plan, Strategy};
 use reports::model::{
     BuildInfo, MemoryUse, Report, SCHEMA_VERSION, SeedResult, SeedVerdict, SimulationReport,
 };
+use reports::record::Outcome;
 use reports::shards::{KEPT_SEEDS, Shard};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -132,13 +133,10 @@ impl Campaign<'_> {
             report.expected.add_note("No seed has ended in the time of --for. Give the campaign more.");
         }
         // Their names have words of requests and logs.
-        let untried = evidence
-            .trials
-            .iter()
-            .chain(&evidence.sites)
-            .filter(|(_, was_hit)| !**was_hit && scenario.program.payloads);
+        let untried = evidence.sites.iter().filter(|(_, was_hit)| !**was_hit && scenario.program.payloads);
         report.amend(|record| {
             record.warnings.extend(stragglers.warning(|seed| scenario.replay_line(seed, build)));
+            record.grid = if evidence.grid.is_empty() { Default::default() } else { evidence.grid.clone() };
             record.search = self.search.lock().clone();
             record.search.swept = self.progress.lock().swept.clone();
             record.search.untried_sites = untried.map(|(name, _)| name.clone()).take(LISTED_SITES).collect();
@@ -167,6 +165,11 @@ impl Campaign<'_> {
         let most = options.lasts.map_or(options.seeds, |_| u64::MAX);
         let take = |plan: &Plan, Answer { result, evidence, .. }| {
             all_evidence.add(evidence);
+            match result.verdict {
+                SeedVerdict::Violated => all_evidence.grid.settle(result.seed, Outcome::Failed, ""),
+                _ if result.is_set_aside() => all_evidence.grid.settle(result.seed, Outcome::SetAside, ""),
+                _ => {}
+            }
             let own = resident_bytes(std::process::id());
             memory.own_peak_bytes = memory.own_peak_bytes.max(own);
             memory.own_last_bytes = own;
@@ -179,6 +182,7 @@ impl Campaign<'_> {
             None => self.run_seeds(patience, most, take),
         }
         all_evidence.add(std::mem::take(&mut self.loose_evidence.lock()));
+        self.suspects.lock().settle(&mut all_evidence.grid);
         self.crew.add_to(&mut memory);
         self.crew.note_on_memory().iter().for_each(|note| report.expected.add_note(note));
         if let avoided @ 1.. = self.avoided.load(Ordering::Relaxed) {

@@ -7,6 +7,7 @@ mod points;
 
 use parking_lot::{Mutex, MutexGuard};
 pub use points::TESTS;
+use reports::record::Grid;
 use reports::shards::Shard;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -51,14 +52,11 @@ pub(crate) struct Evidence {
     /// The call sites of stock programs that faults could aim at, and whether one has hit each.
     #[serde(default)]
     pub(crate) sites: BTreeMap<String, bool>,
-    /// The first trials of flows, and whether each has run; the columns that they have masked.
+    /// The first trials of flows, and the columns that they have masked.
     #[serde(default)]
-    pub(crate) trials: BTreeMap<String, bool>,
+    pub(crate) grid: Grid,
     #[serde(default)]
     pub(crate) masks: BTreeSet<String>,
-    /// By the name of a trial: how many of its aims were tried, and how many it has.
-    #[serde(default)]
-    pub(crate) aims: BTreeMap<String, [u64; 2]>,
     /// Those of one run. The sum has none.
     #[serde(default)]
     pub(crate) suspicions: Vec<crate::scenario::Suspicion>,
@@ -99,13 +97,7 @@ impl Evidence {
         self.declared.extend(other.declared);
         self.notes.extend(other.notes);
         self.masks.extend(other.masks);
-        for (trial, has_run) in other.trials {
-            *self.trials.entry(trial).or_default() |= has_run;
-        }
-        for (trial, [tried, all]) in other.aims {
-            let own = self.aims.entry(trial).or_default();
-            *own = [(own[0] + tried).min(all), all];
-        }
+        self.grid.merge(other.grid);
         for (gap, is_met) in other.requirements {
             *self.requirements.entry(gap).or_default() |= is_met;
         }
@@ -124,11 +116,11 @@ impl Evidence {
 
     /// How far the trials of flows have come, and what they have not compared.
     pub(crate) fn of_trials(&self, quotes: bool) -> Vec<String> {
-        let (all, run) = (self.trials.len(), self.trials.values().filter(|has_run| **has_run).count());
+        let [run, all] = self.grid.progress();
         let rest = if run < all { " More seeds, or --for, go on to the rest." } else { "" };
         let count =
             (all > 0).then(|| format!("The flow's steps had {run} of their {all} first trials.{rest}"));
-        let [tried, all] = [0, 1].map(|place| self.aims.values().map(|it| it[place]).sum::<u64>());
+        let [tried, all] = self.grid.aims();
         let rest =
             if tried < all { ", the likeliest first. More seeds, or --for, go on to the others" } else { "" };
         let aims = (tried > 0).then(|| format!("Trials tried {tried} of their {all} aims{rest}."));

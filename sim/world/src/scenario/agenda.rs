@@ -25,6 +25,8 @@ pub struct Item {
     pub is_of_the_sweep: bool,
     /// About how many it takes.
     pub aims: u64,
+    /// Its place in the report.
+    pub cell: reports::record::Cell,
 }
 
 /// Damage that a trial has seen, and that may yet turn out to be noise, or to pass.

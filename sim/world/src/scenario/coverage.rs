@@ -37,14 +37,9 @@ impl Coverage {
 
 #[doc(hidden)]
 impl Coverage {
-    /// A trial that a flow is to have, and whether it has run.
-    pub fn trial(&self, name: String, has_run: bool) {
-        *self.0.evidence().trials.entry(name).or_default() |= has_run;
-    }
-
-    /// How many aims of a trial this run has tried, and how many there are.
-    pub fn aims(&self, trial: String, counts: [u64; 2]) {
-        self.0.evidence().aims.insert(trial, counts);
+    /// The trials that flows are to have, or the one that this run has held.
+    pub fn grid(&self, grid: reports::record::Grid) {
+        self.0.evidence().grid.merge(grid);
     }
 
     /// Damage that a [scout](crate::Stage::scouts) has seen. The campaign has it confirmed by another run.

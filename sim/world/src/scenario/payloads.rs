@@ -8,7 +8,7 @@ use super::{Outcome, Program};
 use reports::causes::LAST_WORDS;
 use reports::marks::is_entry;
 use reports::model::ViolationReport;
-use reports::record::{Obstacle, RunRecord, Signature};
+use reports::record::{Damage, Obstacle, RunRecord, Signature};
 use reports::recording::{MomentKind, What};
 
 /// Keeps payloads out unless it is empty or `0`.
@@ -51,7 +51,12 @@ fn leave_out_of_record(record: &mut RunRecord) {
     for finding in &mut record.findings {
         conceal(&mut finding.signature);
         (finding.clues.gist, finding.clues.output) = Default::default();
-        leave_out_of_violation(&mut finding.violation);
+        if let Some(damage) = &mut finding.clues.damage {
+            leave_out_of_damage(damage);
+            finding.violation.evidence = damage.to_string();
+        } else {
+            leave_out_of_violation(&mut finding.violation);
+        }
     }
     for warning in &mut record.warnings {
         conceal(&mut warning.signature);
@@ -61,6 +66,14 @@ fn leave_out_of_record(record: &mut RunRecord) {
         record.no_result.iter_mut().filter(|it| !matches!(it.kind, Obstacle::Stuck | Obstacle::OutOfTime));
     quoting.for_each(|it| it.reason = first_clause(&it.reason));
     record.offers.clear();
+}
+
+/// What is left has the step, the places in the source, and the rank.
+fn leave_out_of_damage(damage: &mut Damage) {
+    let Damage { step, what, rank, mut sources, .. } = std::mem::take(damage);
+    sources.iter_mut().flat_map(|it| &mut it.frames).for_each(|it| it.text.clear());
+    let (headline, fix) = (format!("`{step}` does damage{LEFT_OUT}"), LEFT_OUT.trim().to_owned());
+    *damage = Damage { headline, step, what: hashed(&what), rank, sources, fix, ..Damage::default() };
 }
 
 /// Causes are told apart by a program's last words, for which a hash does as well.

@@ -203,3 +203,20 @@ fn a_commit_that_renames_a_call_site_is_not_blamed() {
     let screen = night("\"old\"", 1);
     assert!(screen.contains("already fails at") && !screen.contains("first bad commit"), "{screen}");
 }
+
+#[test]
+fn a_failing_case_that_no_longer_fits_leaves_no_pass() {
+    let sandbox = Sandbox::with_a_kept_case();
+    sandbox.write("state/cases/lost.toml", sandbox.read("cases/lost.toml"));
+    assert_eq!(sandbox.outcomes("campaign --state state --no-bisect", 1), [Fails]);
+    sandbox.write("seedstorm.toml", SYSTEM.replace("\"db\"", "\"store\""));
+    assert_eq!(sandbox.outcomes("campaign --state state --no-bisect", 2), [Unproven]);
+}
+
+#[test]
+fn the_last_line_has_the_exit_code_of_a_report_that_cannot_be_written() {
+    let sandbox = Sandbox::with_a_kept_case();
+    sandbox.write("out/junit.xml/taken", "");
+    let screen = sandbox.line(&format!("test --seeds 1 --faults calm {FLAGS}"), 2);
+    assert!(screen.contains("exit code 2") && !screen.contains("exit code 0"), "{screen}");
+}

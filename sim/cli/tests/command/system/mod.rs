@@ -73,7 +73,9 @@ impl Sandbox {
     fn test(&self, file: &str, seeds: u32, code: i32) -> String {
         self.write("seedstorm.toml", file);
         let screen = self.line(
-            &format!("test --seeds {seeds} --jobs 1 --no-shrink --fail-fast --seed-wall-limit 1h --out out"),
+            &format!(
+                "test --seeds {seeds} --jobs 1 --no-shrink --fail-fast --seed-wall-limit 1h --all-notes --out out"
+            ),
             code,
         );
         Vec::from_iter(screen.split_whitespace()).join(" ")

@@ -217,3 +217,9 @@ fn a_step_that_never_works_is_given_up_early_if_no_fault_is_to_blame() {
     let screen = sandbox.operate("mend", "store", 0);
     assert!(screen.contains("times without any other fault") && screen.contains("code 3"), "{screen}");
 }
+
+#[test]
+fn a_next_version_whose_program_is_missing_is_a_mistake_of_the_file() {
+    let file = versions("command = './box-v2 --serve'", "kinds = ['upgrade']");
+    Sandbox::new().assert_says(&file, 2, 2, &["the `upgrade` of box"]);
+}

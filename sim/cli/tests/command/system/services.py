@@ -39,6 +39,8 @@ def ask():
         line.settimeout(0.25)
         line.sendto(b"job", (addresses[0], 50051))
         return bool(line.recv(16))
+    if "counts_failures" in HABITS and next(numbers) > 40:
+        os._exit(1)
     if "keeps_failures" in HABITS:
         kept.append(bytearray(b"x") * 100_000)
     return False
@@ -51,6 +53,8 @@ def ask_again():
 def render():
     if "descriptors" in HABITS or "pool" in HABITS and len(kept) < 400:
         kept.append(os.open(__file__, os.O_RDONLY))
+    if "memory" in HABITS:
+        kept.append(b"x" * (100 << 10))
     if "files" in HABITS:
         os.close(tempfile.mkstemp()[0])
     return True
@@ -67,6 +71,8 @@ class Handler(BaseHTTPRequestHandler):
             works = False
         self.wfile.write(b"HTTP/1.1 %d X\r\nContent-Length: 0\r\n\r\n" % (200 if works else 503))
         busy.discard(self)
+
+    do_POST = do_GET
 
 
 def front():

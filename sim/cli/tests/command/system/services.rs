@@ -132,6 +132,22 @@ fn other_leaks_warn_and_a_pool_does_not() {
 }
 
 #[test]
+fn memory_leaks_in_the_arena_of_a_thread_and_under_any_method() {
+    for request in ["'GET /page'", "{ method = 'POST', path = '/page' }"] {
+        let found =
+            warnings(&service("memory", request, "").record_of("back", &format!("[{REPETITION}]"), 0));
+        assert!(found.starts_with("leak: front leaks memory"), "{request}: {found}");
+    }
+}
+
+#[test]
+fn a_program_that_ends_after_many_outages_fails() {
+    let outages = "[{ kind = 'repetition', nodes = ['back'], at_ms = 0, for_ms = 2000 }]";
+    let record = service("counts_failures", "'GET /'", "").record_of("back", outages, 1);
+    assert_eq!(record.findings[0].signature.checker, "no-stop");
+}
+
+#[test]
 fn a_name_has_to_be_looked_up_again() {
     let faults = "[{ kind = 'new_address', node = 'back', at_ms = 500, for_ms = 300 }]";
     service("", "'GET /'", "").record_of("back", faults, 0);

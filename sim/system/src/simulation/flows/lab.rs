@@ -14,7 +14,9 @@ use rt::time::{sleep, timeout};
 use seedstorm::plan::WorldKnobs;
 use seedstorm::stage::Memo;
 use seedstorm_protocols::trace::{Event, Trace};
-use seedstorm_trials::{Aim, Asset, Call, Dumped, Fault, Lab, Request, Whereabouts, fingerprint};
+use seedstorm_trials::{
+    Aim, Asset, Call, Dumped, Fault, Lab, Request, Sample, Stack, Whereabouts, fingerprint,
+};
 use seedstorm_workloads::flows::{Reply, Step, Walk};
 use seedstorm_workloads::journal::{self, Journal};
 use seedstorm_workloads::{Run, Workload};
@@ -141,6 +143,10 @@ impl Lab for SimulatedLab<'_> {
         Ok(self.context.detour(watched).await?.flatten().map(|it| it.0))
     }
 
+    async fn stack_at(&self, sample: Sample, play: impl Future<Output = ()>) -> Stack {
+        self.take_the_stack(sample, play).await
+    }
+
     fn recall<T: DeserializeOwned>(&self, scene: &impl Serialize) -> Option<T> {
         let packed = Memo::shared()?.get(fingerprint(&(self.moment.get()?, scene)))?;
         let mut bytes = Vec::new();
@@ -190,7 +196,11 @@ impl Lab for SimulatedLab<'_> {
     }
 
     fn set_trap(&self, trap: Option<(Aim, Fault)>) {
-        self.context.shared.wiretap.lock().trap = trap;
+        let tap = &mut *self.context.shared.wiretap.lock();
+        tap.trap = trap;
+        // A scene sets its trap when its events begin.
+        tap.sample.iter_mut().for_each(|it| it.1 = true);
+        tap.attend_the_sample();
     }
 
     fn caught(&self) -> Option<usize> {
@@ -251,9 +261,11 @@ impl Lab for SimulatedLab<'_> {
     }
 
     fn cut_power(&self) {
-        for machine in self.own_machines(true) {
-            self.context.stage.world().power_loss(self.context.machine(machine));
-        }
+        let (world, own) = (self.context.stage.world(), self.own_machines(true));
+        let mut all = world.on_the_same_power(own.iter().map(|it| self.context.machine(*it)).collect());
+        let sharers = Vec::from_iter(all.split_off(own.len()).into_iter().filter(|it| world.is_running(*it)));
+        all.iter().chain(&sharers).for_each(|it| _ = world.power_loss(*it));
+        sharers.into_iter().for_each(|it| world.start(it));
     }
 
     fn lag_replicas(&self) -> impl FnOnce() {

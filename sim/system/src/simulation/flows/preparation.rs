@@ -2,7 +2,7 @@
 
 use super::lab::SimulatedLab;
 use crate::driver::{Driver, Halt, Host};
-use crate::search::{CHOICES_OF_AIMS, LULL_CALLS, ON_TRIAL, STEP_MS, trial_name};
+use crate::search::{CHOICES_OF_AIMS, LULL_CALLS, ON_TRIAL, STEP_MS};
 use crate::simulation::context::Context;
 use crate::simulation::dry_run::{advice, wall_time};
 use crate::simulation::operator::Order;
@@ -22,8 +22,6 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
-
-const NO_TRIAL: &str = "no step of the flow was put on trial: run more seeds";
 
 fn as_a_clause(sentence: &str) -> String {
     let mut letters = sentence.trim_end_matches('.').chars();
@@ -84,7 +82,16 @@ impl Context {
         let machines = self.system.machines.iter().map(|it| it.name.clone()).collect();
         let (stores, moment) = Default::default();
         let lab = SimulatedLab { context: self, load, workload, run, machines, stores, moment };
+        // A plan of `--faults` has neither knob, and its campaign has no trials.
+        let is_searched = [ON_TRIAL, LULL_CALLS].iter().any(|knob| self.knobs.contains_key(knob.name));
+        let leave_out = |steps: Vec<(String, String)>| {
+            let mut tally = self.shared.tally.lock();
+            let named = steps.into_iter().map(|(step, why)| (self.system.row(load.index, &step), why));
+            (is_searched && self.system.faults.has_trials())
+                .then(|| tally.left_out.get_or_insert_default().extend(named))
+        };
         if lab.steps().is_empty() {
+            (!self.system.checks_more_than_flows()).then(|| leave_out(Vec::new()));
             return Ok((lab, Rehearsal::default()));
         }
         if let Some(name) =
@@ -115,13 +122,8 @@ impl Context {
         }
         let ignored = load.spec.ignore.iter().map(|name| format!("the workload ignores {name}"));
         omissions.into_iter().chain(ignored).for_each(|clause| self.omit(clause));
-        let subjects = rehearsal.subjects(load.index);
-        // A plan of `--faults` has neither knob, and its campaign has no trials.
-        let is_searched = [ON_TRIAL, LULL_CALLS].iter().any(|knob| self.knobs.contains_key(knob.name));
-        if is_searched && !subjects.is_empty() && self.system.faults.has_trials() {
-            self.require(NO_TRIAL, false);
-        }
-        self.shared.tally.lock().subjects.extend(subjects);
+        leave_out(rehearsal.left_out());
+        self.shared.tally.lock().subjects.extend(rehearsal.subjects(load.index));
         Ok((lab, rehearsal))
     }
 
@@ -152,7 +154,6 @@ impl Context {
                 })
                 .await;
             let was_tried = !matches!(ended, Ok(false));
-            self.require(NO_TRIAL, was_tried);
             drop((order.map(|order| order.answer.send(was_tried)), orders));
             ended
         };
@@ -220,7 +221,8 @@ impl SimulatedLab<'_> {
                         break;
                     }
                     self.context.shared.tally.lock().trial =
-                        Some(trial_name(&step, how, other.as_deref())).filter(|_| !thorough);
+                        Some(self.context.system.cell((self.load.index, &step), how, other.as_ref()))
+                            .filter(|_| !thorough);
                     for step in rival.and_then(|it| rehearsal.way_to(it, number)).unwrap_or_default() {
                         self.send(&step.into(), &mut walk).await;
                         before.push(step);

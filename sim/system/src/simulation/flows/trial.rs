@@ -2,11 +2,13 @@
 
 use super::lab::SimulatedLab;
 use crate::driver::{Driver, Found, Halt};
+use reports::record::{Frame, Outcome};
 use seedstorm::plan::TrialKind;
 use seedstorm::plan::shortcuts::AIMS;
 use seedstorm::scenario::Suspicion;
 use seedstorm_trials::{
-    Ending, Finding, Lab, Setting, Trial, TrialSpec, Users, checker, fingerprint, may_find_nothing,
+    Ending, Finding, Lab, Setting, Trial, TrialSpec, Users, checker, columns, fingerprint, may_find_nothing,
+    unmasked,
 };
 use seedstorm_workloads::flows::Walk;
 use std::path::Path;
@@ -15,21 +17,35 @@ use std::path::Path;
 const RECORDINGS: &str = "SEEDSTORM_RECORD_TRIALS";
 
 impl SimulatedLab<'_> {
-    fn found(&self, Finding { checker, at_ns, text, request, error, story, .. }: Finding) -> Found {
-        let mut found = Found::new(checker, at_ns, text);
-        (found.signature.request, found.signature.error, found.clues.lines) = (request, error, story);
+    fn found(&self, finding: Finding) -> Found {
+        let mut found = Found::new(finding.checker, finding.at_ns, finding.text());
+        let Finding { sentence, damage, request, error, story, .. } = finding;
+        // An entry of an earlier release may quote the sentence.
+        self.context.notes().synonyms.extend(damage.iter().map(|it| [it.label(), sentence.clone()]));
+        found.place =
+            damage.iter().flat_map(|it| &it.sources).flat_map(|it| &it.frames).find_map(Frame::place);
+        (found.signature.request, found.signature.error) = (request, error);
+        (found.clues.lines, found.clues.damage) = (story, damage.map(Box::new));
         found.about(&self.context.system, self.load)
     }
 
     /// Only the run that confirms a finding knows all of it, so only that asks whether `[[known]]` sets it aside.
     fn suspect(&self, finding: Finding) {
-        let (at, harm, log, found) =
-            (finding.at.clone(), finding.harm, finding.log.clone(), self.found(finding));
-        let checker = found.signature.checker.clone();
-        let cause =
-            log.map_or_else(|| fingerprint(&(&found.signature, harm)), |it| fingerprint(&(&checker, it)));
-        let words = self.hide(found.evidence.lines().next().unwrap_or_default());
+        let (at, kinds, damage) =
+            (finding.at.clone(), finding.harm, finding.damage.clone().unwrap_or_default());
+        let signature = self.found(finding).signature;
+        let cause = match damage.is_minor() {
+            true => fingerprint(&(&signature.checker, &damage.what)),
+            false => fingerprint(&(&signature, kinds)),
+        };
+        let (checker, words, harm) = (signature.checker, self.hide(&damage.headline), damage.rank);
         self.context.shared.tally.lock().suspicions.push(Suspicion { at, cause, harm, checker, words });
+    }
+
+    /// For the grid of the report.
+    fn settle(&self, outcome: Outcome, why: &str) {
+        let mut tally = self.context.shared.tally.lock();
+        tally.trial.iter_mut().for_each(|it| (it.outcome, it.why) = (outcome, why.to_owned()));
     }
 
     /// What a trial has covered. If it has ended as unchecked, its last aim was not judged.
@@ -38,7 +54,13 @@ impl SimulatedLab<'_> {
         let (masks, omissions) = trial.limits();
         context.notes().count(checker(spec.kind), trial.tried() as u64, 0);
         let judged = trial.tried().saturating_sub(usize::from(is_unchecked));
-        context.shared.tally.lock().aims = [judged as u64, trial.aims() as u64];
+        context
+            .shared
+            .tally
+            .lock()
+            .trial
+            .iter_mut()
+            .for_each(|it| it.aims = [judged as u64, trial.aims() as u64]);
         context.shared.tally.lock().masks.extend(masks);
         trial.events().for_each(|it| *context.shared.tally.lock().points.entry(it).or_default() += 1);
         omissions.into_iter().for_each(|clause| context.omit(clause));
@@ -93,21 +115,27 @@ impl SimulatedLab<'_> {
         };
         self.count(&trial, spec, matches!(ending, Ok(Ending::Unchecked(_))));
         self.keep_a_recording(&trial, setting.step, spec)?;
-        let omission = match ending? {
+        self.settle(Outcome::Passed, "");
+        let why: String = match ending? {
             Ending::Passed(1..) => return Ok(true),
             Ending::Passed(0) if spec.kind == TrialKind::SecondUser => {
-                format!("`{name}` was not tried with a second user, for whom it is refused")
+                "the step is refused for a second user".into()
             }
-            Ending::Passed(0) if may_find_nothing(spec.kind) => return Ok(false),
-            Ending::Passed(0) if spec.other.is_some() => {
-                "a race was left out, because its later step does not work so early".into()
+            Ending::Passed(0) if spec.other.is_some() => "the other step does not work so early".into(),
+            Ending::Passed(0) => {
+                let lack = columns().into_iter().find(|it| it.kind == spec.kind && may_find_nothing(it.kind));
+                lack.map_or("the step has nothing to aim at", |it| it.lack).into()
             }
-            Ending::Passed(0) => format!("`{name}` has nothing to aim at for {}", spec.kind.words(None)),
-            Ending::Unchecked(why) if setting.starts_anew => {
-                format!("no two instances were started at once: {why}")
+            Ending::Unchecked(why) => {
+                context.omit(match setting.starts_anew {
+                    true => format!("no two instances were started at once: {why}"),
+                    false => format!("`{name}` is unchecked: {why}"),
+                });
+                format!("the step is unchecked, since {why}")
             }
-            Ending::Unchecked(why) => format!("`{name}` is unchecked: {why}"),
-            Ending::NoFork(why) => return Err(Halt::Inconclusive(why)),
+            Ending::NoFork(why) => {
+                return Err((self.settle(Outcome::NotReached, &why), Halt::Inconclusive(why)).1);
+            }
             Ending::Failed(at, finding, recipe) => {
                 let found = self.found(*finding);
                 context.shared.tally.lock().failed_at = Some(at);
@@ -116,20 +144,22 @@ impl SimulatedLab<'_> {
             }
             Ending::Trouble(scene, at) => {
                 let other = spec.other.map(|it| setting.rehearsal.name(it));
-                let what =
-                    at.map_or("a reference run".into(), |at| format!("{} ({at})", spec.kind.words(other)));
+                let what = at.map_or("a reference run".into(), |at| {
+                    format!("{} ({})", spec.kind.words(other), unmasked(&at))
+                });
                 context.notes().occasion = Some(format!("That was in a trial of `{name}`, with {what}."));
                 let troubles = context.notes().troubles();
                 trial.play(&scene).await?;
                 let why = "a copy of the run has not come to its end, perhaps for lack of memory or time";
                 return if context.notes().troubles() == troubles {
+                    self.settle(Outcome::NotReached, why);
                     Err(Halt::Inconclusive(why.into()))
                 } else {
                     Ok(true)
                 };
             }
         };
-        context.omit(omission);
+        self.settle(Outcome::NotPossible, &why);
         Ok(false)
     }
 }

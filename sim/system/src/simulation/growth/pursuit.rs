@@ -8,6 +8,8 @@ use seedstorm::guest::inspect::usage;
 use seedstorm_workloads::Wish;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 /// Of the first window.
@@ -22,6 +24,8 @@ const MOST_BYTES: u64 = 100 << 20;
 const QUIET: Duration = Duration::from_secs(150);
 /// With no more room than this, a limit is reached.
 const LEAST_ROOM: u64 = 3;
+/// No data is so many times as large as the request that has brought it.
+const MOST_OVERHEAD: u64 = 200;
 const MOST_LEADS: usize = 3;
 
 #[derive(Serialize, Deserialize)]
@@ -41,6 +45,10 @@ pub(super) struct Pursuit<'a> {
     first: Census,
     /// They have levelled off, or have grown along with a leak.
     settled: BTreeSet<Key>,
+    /// Of all requests so far.
+    sent_bytes: Arc<AtomicU64>,
+    /// The requests may bring data.
+    may_write: bool,
 }
 
 /// What is known of a count that grows.
@@ -69,15 +77,22 @@ fn name(resource: Resource) -> &'static str {
 }
 
 impl<'a> Pursuit<'a> {
-    pub(super) async fn new(mut repeater: Repeater<'a>) -> Self {
-        Pursuit { first: repeater.census().await, repeater, leaks: Vec::new(), settled: BTreeSet::new() }
+    pub(super) async fn new(mut repeater: Repeater<'a>, sent_bytes: Arc<AtomicU64>) -> Self {
+        let (first, (leaks, settled, may_write)) = (repeater.census().await, Default::default());
+        Pursuit { first, repeater, leaks, settled, sent_bytes, may_write }
     }
 
     pub(super) async fn search_all(&mut self, widest: Wish<'_>, counts_memory: bool) {
         // The reads of a flow need what its other steps make.
         self.repeater.send_many(widest, REQUESTS).await;
         if self.repeater.outage.is_none() && widest == Wish::Any {
-            self.search(widest, false).await;
+            self.may_write = true;
+            self.search(widest, counts_memory).await;
+            self.may_write = false;
+            // What is too little for a write may still be a leak of a read.
+            let leaks = &self.leaks;
+            self.settled
+                .retain(|key| key.0 != Resource::Memory || leaks.iter().any(|it| it.machine == key.1));
         }
         self.search(Wish::Read, counts_memory).await;
         // A quick leak is at its limit before it has left a trail.
@@ -96,11 +111,15 @@ impl<'a> Pursuit<'a> {
 
     /// Adds a count after so many more repetitions. False if there were fewer.
     async fn extend(&mut self, trail: &mut Trail, wish: Wish<'_>, times: u64) -> bool {
+        let bytes = self.sent_bytes.load(Ordering::Relaxed);
         let is_whole = self.repeater.repeat(wish, times).await;
         let census = self.repeater.census().await;
         // A program that has ended holds nothing.
         if !self.repeater.has_trouble() {
             trail.add(self.repeater.repetitions(), census, is_whole);
+        }
+        if self.may_write {
+            trail.excuse_memory(MOST_OVERHEAD * (self.sent_bytes.load(Ordering::Relaxed) - bytes));
         }
         is_whole
     }

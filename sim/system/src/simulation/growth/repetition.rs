@@ -5,8 +5,11 @@ use super::repeater::{Outage, Repeater};
 use crate::driver::{Driver, Found};
 use crate::simulation::arrivals::Hush;
 use crate::simulation::context::Context;
+use rt::sim::net::tap::Fate;
 use seedstorm_workloads::Client;
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 /// A run may take so many times its limit of wall time.
 const WALL_TIMES: u32 = 5;
@@ -51,8 +54,8 @@ impl Context {
             let why = if has_trouble { "a program ended" } else { "requests began to fail" };
             self.omit(format!("a search for leaks ended early, because {why}"));
         }
-        // The usual checkers see it when it happens in the run itself. Other techniques have the outages.
-        if has_trouble && outage.is_none() {
+        // The usual checkers see it when it happens in the run itself. No other technique has so many outages.
+        if has_trouble || is_broken && outage.is_some() {
             self.stage.world().allow_wall_time(WALL_TIMES);
             Box::pin(self.look_for_leaks(outage)).await;
         }
@@ -63,12 +66,20 @@ impl Context {
         let (load, run, widest) = self.unchecked_requests()?;
         let (context, rate) = (self.clone(), self.rate_of(load));
         let outage = outage.map(|(machines, length, kills)| (machines.to_vec(), length, kills));
-        // Data takes memory, so that counts only while nobody writes.
+        // Data takes memory, so that counts only while nobody else writes.
         let others_write =
             self.system.tests.is_some() || self.system.loads.iter().any(|it| it.client.is_some());
+        let (client, sent_bytes) = (self.client_machine(load, 1), Arc::<AtomicU64>::default());
+        let counter = sent_bytes.clone();
+        self.stage.world().set_tap(Some(Arc::new(move |_, write| {
+            let is_a_request = write.machines[0] == client && write.dialed.is_some();
+            counter.fetch_add(if is_a_request { write.bytes.len() as u64 } else { 0 }, Ordering::Relaxed);
+            Fate::Pass
+        })));
         let search = async move {
             let outage = outage.as_ref().map(|(machines, length, kills)| (&machines[..], *length, *kills));
-            let mut pursuit = Pursuit::new(Repeater::new(&context, outage, Client::new(&run, 1), rate)).await;
+            let mut pursuit =
+                Pursuit::new(Repeater::new(&context, outage, Client::new(&run, 1), rate), sent_bytes).await;
             pursuit.search_all(widest, !others_write).await;
             let Pursuit { repeater, leaks, .. } = pursuit;
             let is_broken = repeater.is_broken() && leaks.iter().all(|it| !it.is_at_its_limit);
@@ -76,7 +87,8 @@ impl Context {
             Report { leaks, repetitions: repeater.repetitions(), is_broken, has_trouble }
         };
         let before = std::mem::replace(&mut *self.shared.hush.lock(), Hush::All);
-        let report = self.on(self.client_machine(load, 1), search).await;
+        let report = self.on(client, search).await;
+        self.stage.world().set_tap(None);
         *self.shared.hush.lock() = before;
         report
     }

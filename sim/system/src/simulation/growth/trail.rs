@@ -65,6 +65,12 @@ impl Trail {
         self.leads = self.leads.iter().copied().filter(goes_on).collect();
     }
 
+    /// Memory is no lead if it has grown by no more than this in the last window.
+    pub(super) fn excuse_memory(&mut self, bytes: u64) {
+        let goes_on = |key: &Key| key.0 != Resource::Memory || self.step(*key, 0)[0] > bytes;
+        self.leads = self.leads.iter().copied().filter(goes_on).collect();
+    }
+
     /// `fewest` things are more than a pool is expected to hold.
     pub(super) fn is_evident(&self, key: Key, fewest: u64) -> bool {
         let ([last, last_times], [earlier, earlier_times]) = (self.step(key, 0), self.step(key, 1));

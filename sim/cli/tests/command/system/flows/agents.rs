@@ -45,7 +45,9 @@ fn a_cause_is_read_minimized_fixed_and_kept() {
     let cause = &found["causes"][0];
     assert_eq!([&found["verdict"], &cause["checker"]], ["FAIL", "atomicity"]);
     assert!(cause["story"].to_string().contains("is killed before"), "{found:#}");
-    assert!(found["notes"].to_string().contains("first trials"), "{found:#}");
+    assert!(found["summary"].to_string().contains("trials ran"), "{found:#}");
+    assert!(cause["headline"].to_string().contains("`POST /articles`"), "{found:#}");
+    assert_eq!(cause["sources"][0]["file"], "shop.py");
     assert!(cause["known_entry"].as_str().unwrap().contains("[[known]]"));
 
     std::fs::create_dir(sandbox.path("cases")).unwrap();

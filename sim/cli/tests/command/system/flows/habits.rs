@@ -43,7 +43,7 @@ fn a_recording_whose_login_fails_with_a_redirect_is_a_mistake() {
 #[test]
 fn a_reply_with_nothing_but_errors_is_no_success() {
     let sandbox = visit(&[("POST", "/graphql", 200), ("GET", "/rows", 200)]);
-    sandbox.assert_says(&file("races", ""), 2, 0, &["failing-requests", "only `errors`", "no-flow"]);
+    sandbox.assert_says(&file("races", ""), 2, 2, &["failing-requests", "only `errors`", "no-flow"]);
 }
 
 #[test]
@@ -69,45 +69,45 @@ fn a_poll_takes_as_long_as_it_did_in_the_recording() {
 #[test]
 fn a_link_that_writes_and_redirects_is_put_on_trial() {
     let steps = [("GET", "/take?zipcode=1&author=2", 302), ("GET", "/rows", 200)];
-    visit(&steps).assert_says(&file("races", ""), 2, 1, &["`GET /take` leaves what no serial order does"]);
+    visit(&steps).assert_says(&file("races", ""), 2, 1, &["Two `GET /take` at once"]);
 }
 
 #[test]
 fn such_a_link_hides_no_damage_in_the_column_that_it_writes() {
     let steps = [("POST", "/renew", 200), ("GET", "/extend", 302), ("GET", "/rows", 200)];
-    visit(&steps).assert_says(&file("races", ""), 4, 1, &["`POST /renew` leaves what no serial order does"]);
+    visit(&steps).assert_says(&file("races", ""), 4, 1, &["Two `POST /renew` at once"]);
     let steps = [("POST", "/renew", 200), ("GET", "/reset", 302), ("GET", "/rows", 200)];
-    visit(&steps).assert_says(&file("races", ""), 4, 1, &["`POST /renew` leaves what no serial order does"]);
+    visit(&steps).assert_says(&file("races", ""), 4, 1, &["Two `POST /renew` at once"]);
 }
 
 #[test]
 fn such_links_are_tried_even_if_most_reads_are_of_their_kind() {
     let steps = [("GET", "/take/a", 302), ("GET", "/take/b", 302), ("GET", "/rows", 200)];
-    visit(&steps).assert_says(&file("races", ""), 4, 1, &["leaves what no serial order does"]);
+    visit(&steps).assert_says(&file("races", ""), 4, 1, &["cause 1 (serializability): Two `GET /take/"]);
 }
 
 #[test]
 fn a_page_that_only_sounds_like_a_command_still_shows_damage() {
     let steps = [("POST", "/renew", 200), ("GET", "/change-log?csrf=1", 200)];
-    visit(&steps).assert_says(&file("races", ""), 4, 1, &["`POST /renew` leaves what no serial order does"]);
+    visit(&steps).assert_says(&file("races", ""), 4, 1, &["Two `POST /renew` at once"]);
 }
 
 #[test]
 fn such_a_link_alone_is_no_flow() {
     let words = ["no-flow", "the only step that reads also writes"];
-    visit(&[("GET", "/take", 302)]).assert_says(&file("races", ""), 2, 0, &words);
+    visit(&[("GET", "/take", 302)]).assert_says(&file("races", ""), 2, 2, &words);
 }
 
 #[test]
 fn such_a_link_still_shows_the_damage_of_another_step() {
     let steps = [("POST", "/renew", 200), ("GET", "/visit", 302)];
-    visit(&steps).assert_says(&file("races", ""), 2, 1, &["a race changes api: row value", "GET /visit"]);
+    visit(&steps).assert_says(&file("races", ""), 2, 1, &["Damaged: row.value.", "GET /visit"]);
 }
 
 #[test]
 fn a_link_that_only_looks_like_a_login_is_put_on_trial() {
     let steps = [("GET", "/take/sessions/login?code=1", 302), ("GET", "/rows", 200)];
-    visit(&steps).assert_says(&file("races", ""), 2, 1, &["leaves what no serial order does"]);
+    visit(&steps).assert_says(&file("races", ""), 2, 1, &["cause 1 (serializability): Two `GET /take/"]);
 }
 
 #[test]
@@ -115,7 +115,7 @@ fn a_request_that_answers_with_events_is_put_on_trial() {
     let sandbox = visit(&[("POST", "/renew", 200), ("GET", "/rows", 200)]);
     sandbox
         .write("happy.har", sandbox.read("happy.har").replacen("application/json", "text/event-stream", 1));
-    sandbox.assert_says(&file("races", ""), 2, 1, &["`POST /renew` leaves what no serial order does"]);
+    sandbox.assert_says(&file("races", ""), 2, 1, &["Two `POST /renew` at once"]);
 }
 
 #[test]
@@ -137,19 +137,14 @@ fn a_wait_without_a_match_has_still_been_answered() {
 #[test]
 fn a_lost_update_of_a_date_is_found_in_a_large_table_and_by_the_second_of_two_masked_reads() {
     let steps = [("POST", "/renew", 200), ("GET", "/rows?key=other", 200), ("GET", "/rows?key=own", 200)];
-    let words = ["`POST /renew` leaves what no serial order does", "only its rows were counted"];
+    let words = ["Two `POST /renew` at once", "only its rows were counted"];
     visit(&steps).assert_says(&file("races", "env.ROWS = '10001'"), 2, 1, &words);
 }
 
 #[test]
 fn a_link_with_a_token_against_forgery_is_put_on_trial() {
     let steps = [("GET", "/?action=renew_loan&csrf=1", 200), ("GET", "/rows", 200)];
-    visit(&steps).assert_says(
-        &file("races", ""),
-        2,
-        1,
-        &["`GET / (renew_loan)` leaves what no serial order does"],
-    );
+    visit(&steps).assert_says(&file("races", ""), 2, 1, &["Two `GET /` (renew_loan) at once"]);
 }
 
 #[test]
@@ -172,7 +167,7 @@ fn a_database_that_syncs_nothing_is_no_default() {
 #[test]
 fn a_hidden_row_that_blocks_the_retry_fails() {
     let sandbox = visit(&[("POST", "/book", 200), ("GET", "/rows", 200)]);
-    sandbox.assert_says(&file("interruptions", ""), 2, 1, &["`POST /book` is half done"]);
+    sandbox.assert_says(&file("interruptions", ""), 2, 1, &["during `POST /book`", "and a retry gets"]);
 }
 
 #[test]

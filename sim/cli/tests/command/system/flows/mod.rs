@@ -1,6 +1,7 @@
 //! `kind = "flows"`, on the shop of `tests/flows` with SQLite.
 
 mod agents;
+mod findings;
 mod habits;
 mod real;
 mod sweep;
@@ -25,7 +26,7 @@ fn with(bug: &str, technique: &str) -> String {
 #[test]
 fn a_correct_application_passes_with_its_worker_ids_and_times() {
     let screen = shop().test(FILE, 24, 0);
-    assert!(screen.contains("The flow's steps had 23 of their"), "{screen}");
+    assert!(screen.contains("23 of "), "{screen}");
     assert!(!screen.contains("damage") && !screen.contains("open-sesame"), "{screen}");
 }
 
@@ -36,9 +37,8 @@ fn a_race_is_shown_minimized_replayed_and_then_fixed() {
     let screen =
         sandbox.line("test --seeds 14 --jobs 1 --fail-fast --no-shrink --seed-wall-limit 1h --out out", 1);
     for words in [
-        "serializability: a race changes api: stock amount",
-        "after a race with itself, `deliver`",
-        "amount is 8, not 13",
+        "cause 1 (serializability): Two `POST /deliveries` at once leave `stock.amount` at 8",
+        "shop.py:",
         "[is held]",
     ] {
         assert!(screen.contains(words), "{words}: {screen}");
@@ -50,7 +50,7 @@ fn a_race_is_shown_minimized_replayed_and_then_fixed() {
     sandbox.line(&format!("shrink {failure}/case.toml --for 1h"), 0);
     let smallest = seedstorm::Plan::from_toml(&sandbox.read(&format!("{failure}/smallest.toml"))).unwrap();
     assert_eq!(smallest.steps_before_its_trial(), ["sign-up", "create-article"]);
-    assert!(sandbox.line(&format!("replay {failure}/smallest.toml"), 1).contains("amount is 8, not 13"));
+    assert!(sandbox.line(&format!("replay {failure}/smallest.toml"), 1).contains("`stock.amount` at 8"));
     sandbox.write("seedstorm.toml", with("none", "races"));
     sandbox.line(&format!("replay {failure}/smallest.toml"), 0);
 }
@@ -61,7 +61,7 @@ fn a_step_that_a_retry_cannot_complete_fails() {
         &with("half", "interruptions"),
         4,
         1,
-        &["atomicity", "`create-article` is half done", "409"],
+        &["atomicity", "during `POST /articles`", "and a retry gets 409"],
     );
 }
 
@@ -71,7 +71,7 @@ fn a_step_that_is_acknowledged_too_early_is_a_lost_write() {
         &with("early", "durability"),
         6,
         1,
-        &["lost-write", "`deliver` is acknowledged, and then not there"],
+        &["lost-write", "A power loss right after the reply to `POST /deliveries`"],
     );
 }
 
@@ -135,9 +135,5 @@ assert ask("GET", "/articles", None, token)[0]["amount"] == 8
     let suite =
         "command = [\"/usr/bin/python3\", \"/suite/run.py\"]\nmounts = { \"/suite/run.py\" = \"suite.py\" }";
     let screen = sandbox.test(&with("race", "races").replace("scenario = \"visit.toml\"", suite), 8, 1);
-    assert!(
-        screen.contains("`POST /deliveries` leaves what no serial order does")
-            && !screen.contains("open-sesame"),
-        "{screen}"
-    );
+    assert!(screen.contains("Two `POST /deliveries` at once") && !screen.contains("open-sesame"), "{screen}");
 }

@@ -2,6 +2,7 @@
 
 use crate::{Outcome, Sandbox};
 use reports::model::SeedVerdict;
+use reports::record::Outcome as Tried;
 
 const FILE: &str = "faults.without = ['interruptions', 'durability', 'edge_values']\n\
     [[machine]]\nname = 'api'\ncommand = ['/usr/bin/python3', '-S', '-B', 'counters.py']\nready.tcp = 8080\nenv.RACY = '-'\n\
@@ -40,9 +41,9 @@ fn one_aim_of_a_cause_is_confirmed_with_any_number_of_jobs_and_the_others_are_na
     let sandbox = counters("bc");
     let screen = sandbox.sweep("test --jobs 1", 1);
     for words in [
-        "unconfirmed: seed 2 may have violated serializability: after a race with itself, `add-b`",
-        "had 9 of their 9 first trials",
-        "the same damage as seed 2, and were not confirmed again: 3.",
+        "unconfirmed: seed 2 may have violated serializability: Two `POST /b` at once",
+        "all 9 trials ran, on all 3 steps that write",
+        "it fails in `add-b`, `add-c`",
     ] {
         assert!(screen.contains(words), "{words}: {screen}");
     }
@@ -79,6 +80,22 @@ fn each_seed_of_a_known_cause_is_set_aside_by_its_own_confirmation() {
     );
     sandbox.sweep("test --jobs 1", 0);
     assert_eq!(sandbox.seeds().iter().filter(|it| it.is_set_aside()).count(), 2);
+}
+
+#[test]
+fn a_verdict_says_how_much_was_tried_and_needs_a_trial_or_if_asked_the_whole_sweep() {
+    let sandbox = counters("-");
+    assert!(sandbox.sweep("test --seeds 1", 2).contains("no step of the flow was put on trial"));
+    let screen = sandbox.sweep("test --seeds 3 --jobs 1", 0);
+    assert!(screen.contains("2 of 9 trials ran, on 2 of 3 steps that write"), "{screen}");
+    let cells = sandbox.report("out/report.json").simulation.unwrap().record().grid.cells;
+    let count = |outcome| cells.iter().filter(|it| it.outcome == outcome).count();
+    assert_eq!([Tried::Passed, Tried::NotReached].map(count), [2, 7]);
+    assert!(cells.iter().all(|it| it.outcome != Tried::NotPossible || !it.why.is_empty()), "{cells:?}");
+    assert!(
+        sandbox.sweep("test --seeds 3 --jobs 1 --require-sweep", 2).contains("the sweep is not finished")
+    );
+    sandbox.sweep("test --jobs 1 --require-sweep", 0);
 }
 
 #[test]

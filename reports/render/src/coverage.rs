@@ -1,0 +1,111 @@
+//! What all forms say of a [`Grid`]: how much of a flow was tried, and what was not.
+
+use crate::format::{count, list, plural};
+use crate::record::{Cell, Grid, Outcome};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Steps that a sentence names.
+const MOST_NAMED: usize = 4;
+
+pub(crate) fn quoted<'a>(names: impl IntoIterator<Item = &'a String>, most: usize) -> String {
+    list(&Vec::from_iter(names.into_iter().map(|it| format!("`{it}`"))), most)
+}
+
+impl Grid {
+    /// How many steps have had a trial.
+    pub(crate) fn tried_steps(&self) -> usize {
+        BTreeSet::from_iter(self.trials().filter(|it| it.outcome.was_tried()).map(|it| &it.step)).len()
+    }
+
+    /// How many trials of the sweep have not run.
+    pub(crate) fn rest_of_the_sweep(&self) -> usize {
+        self.trials().filter(|it| it.is_of_the_sweep && !it.outcome.was_tried()).count()
+    }
+
+    /// For the verdict: `133 of 155 trials ran, on 14 of 14 steps, which is the whole sweep`.
+    pub(crate) fn clause(&self) -> String {
+        let ([run, all], steps) = (self.progress(), self.steps.len() as u64);
+        let trials =
+            if run == all { format!("all {}", count(all as u64)) } else { format!("{run} of {all}") };
+        let steps = match self.tried_steps() as u64 {
+            1 if steps == 1 => "the one step that writes".to_owned(),
+            tried if tried == steps => format!("all {steps} steps that write"),
+            tried => format!("{tried} of {steps} steps that write"),
+        };
+        let sweep = match self.rest_of_the_sweep() {
+            0 if run == all => String::new(),
+            0 => ", which is the whole sweep".to_owned(),
+            rest => format!(", and {rest} of the sweep did not"),
+        };
+        format!("{trials} trials ran, on {steps}{sweep}")
+    }
+
+    pub(crate) fn of_kind<'a>(&'a self, kind: &'a str) -> impl Iterator<Item = &'a Cell> + Clone {
+        self.cells.iter().filter(move |it| it.kind == kind)
+    }
+
+    /// The kinds that some step can have.
+    pub(crate) fn columns(&self) -> Vec<&String> {
+        self.kinds.iter().filter(|kind| self.trials().any(|it| it.kind == **kind)).collect()
+    }
+
+    /// `3 failed, 11 passed`.
+    pub(crate) fn tally<'a>(cells: impl Iterator<Item = &'a Cell>) -> String {
+        let mut counts = BTreeMap::<_, u64>::new();
+        cells.for_each(|it| *counts.entry(it.outcome).or_default() += 1);
+        Vec::from_iter(counts.iter().rev().map(|(outcome, it)| format!("{it} {}", outcome.words())))
+            .join(", ")
+    }
+
+    /// The other kinds, each with the reason that most steps have.
+    pub(crate) fn impossible(&self) -> Vec<(&String, &str)> {
+        let columns = self.columns();
+        let why = |kind: &str| {
+            let mut counts = BTreeMap::<_, usize>::new();
+            self.cells
+                .iter()
+                .filter(|it| it.kind == kind)
+                .for_each(|it| *counts.entry(&*it.why).or_default() += 1);
+            counts.into_iter().max_by_key(|it| it.1).map(|it| it.0)
+        };
+        self.kinds.iter().filter(|it| !columns.contains(it)).filter_map(|it| Some((it, why(it)?))).collect()
+    }
+
+    /// A sentence for each reason for which steps are not on trial.
+    pub(crate) fn left_out_sentences(&self, most: usize) -> Vec<String> {
+        let mut by_reason = BTreeMap::<_, Vec<_>>::new();
+        self.left_out.iter().for_each(|(step, why)| by_reason.entry(why).or_default().push(step));
+        by_reason
+            .into_iter()
+            .map(|(why, steps)| format!("Not on trial ({why}): {}.", quoted(steps, most)))
+            .collect()
+    }
+
+    /// Its short form: a title, and then each kind with what came of its trials.
+    pub(crate) fn short(&self) -> (String, Vec<(String, String)>) {
+        let ([run, all], [tried, aims]) = (self.progress(), self.aims());
+        let title = format!(
+            "{} of {}, {run} of {}, {tried} of their {}",
+            self.tried_steps(),
+            plural(self.steps.len() as u64, "step"),
+            plural(all as u64, "trial"),
+            plural(aims, "aim")
+        );
+        let line = |kind: &String| {
+            let failed = BTreeSet::from_iter(
+                self.of_kind(kind).filter(|it| it.outcome == Outcome::Failed).map(|it| &it.step),
+            );
+            let failed =
+                (!failed.is_empty()).then(|| format!("; it fails in {}", quoted(failed, MOST_NAMED)));
+            (kind.clone(), Grid::tally(self.of_kind(kind)) + &failed.unwrap_or_default())
+        };
+        let mut lines = Vec::from_iter(self.columns().into_iter().map(line));
+        let impossible = Vec::from_iter(self.impossible().into_iter().map(|it| it.0));
+        lines.extend(
+            (!impossible.is_empty()).then(|| ("not possible".to_owned(), list(&impossible, usize::MAX))),
+        );
+        let left_out = quoted(self.left_out.keys(), MOST_NAMED);
+        lines.extend((!left_out.is_empty()).then(|| ("not on trial".to_owned(), left_out)));
+        (title, lines)
+    }
+}

@@ -1,0 +1,138 @@
+//! What a campaign has tried of a flow: each step with each kind of trial.
+
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Empty for a campaign without trials.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Grid {
+    /// What the report calls the application.
+    pub application: String,
+    /// The steps that are on trial, in the order of the flow.
+    pub steps: Vec<String>,
+    /// All kinds of trial.
+    pub kinds: Vec<String>,
+    /// By step and kind, there is one, or one for each rival.
+    pub cells: Vec<Cell>,
+    /// The steps that may write and are not on trial, each with a clause that says why.
+    pub left_out: BTreeMap<String, String>,
+}
+
+/// One trial.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Cell {
+    /// Its row.
+    pub step: String,
+    /// Its column.
+    pub kind: String,
+    /// The other step of a race.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rival: Option<String>,
+    /// What came of it.
+    pub outcome: Outcome,
+    /// A clause that explains that, where it needs one.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub why: String,
+    /// How many of its aims were tried, and how many it has.
+    pub aims: [u64; 2],
+    /// If not, it is less likely to find anything, and comes after the sweep.
+    pub is_of_the_sweep: bool,
+    /// Those that have run it.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub seeds: BTreeSet<u64>,
+}
+
+/// What came of a trial. Of several runs, the latest in this order counts.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Outcome {
+    /// The campaign has not come to it.
+    #[default]
+    NotReached,
+    /// The step lacks what it needs, or the file leaves it out.
+    NotPossible,
+    /// It has passed in an earlier campaign with the same state, and its steps have not changed since.
+    PassedEarlier,
+    /// None of the aims that it has tried has failed.
+    Passed,
+    /// `[[known]]` entries cover what it finds.
+    SetAside,
+    /// It has seen damage that no run has confirmed or refuted.
+    Unconfirmed,
+    /// It has found a cause, or the same damage as a trial that has.
+    Failed,
+}
+
+impl Outcome {
+    /// As a report has it.
+    pub fn words(self) -> &'static str {
+        match self {
+            Self::NotReached => "not reached",
+            Self::NotPossible => "not possible",
+            Self::PassedEarlier => "passed earlier",
+            Self::Passed => "passed",
+            Self::SetAside => "set aside",
+            Self::Unconfirmed => "unconfirmed",
+            Self::Failed => "failed",
+        }
+    }
+
+    /// Whether the trial has run.
+    pub fn was_tried(self) -> bool {
+        self > Self::NotPossible
+    }
+}
+
+impl Grid {
+    /// Whether the campaign has no trials.
+    pub fn is_empty(&self) -> bool {
+        self.kinds.is_empty()
+    }
+
+    /// Takes in what another run or shard knows.
+    pub fn merge(&mut self, other: Grid) {
+        if self.is_empty() && !other.is_empty() {
+            // Its cells give the order, whichever run has ended first.
+            let earlier = std::mem::replace(self, other);
+            return self.merge(earlier);
+        }
+        other.cells.into_iter().for_each(|cell| self.add(cell));
+    }
+
+    /// Takes in what one run knows of a trial.
+    pub fn add(&mut self, cell: Cell) {
+        let is_it = |it: &&mut Cell| (&it.step, &it.kind, &it.rival) == (&cell.step, &cell.kind, &cell.rival);
+        let Some(own) = self.cells.iter_mut().find(is_it) else { return self.cells.push(cell) };
+        let all = own.aims[1].max(cell.aims[1]);
+        own.aims = [(own.aims[0] + cell.aims[0]).min(all), all];
+        own.is_of_the_sweep |= cell.is_of_the_sweep;
+        own.seeds.extend(cell.seeds);
+        if cell.outcome > own.outcome || cell.outcome == own.outcome && own.why.is_empty() {
+            (own.outcome, own.why) = (cell.outcome, cell.why);
+        }
+    }
+
+    /// What the campaign has made of the trial of a seed.
+    pub fn settle(&mut self, seed: u64, outcome: Outcome, why: &str) {
+        for cell in self.cells.iter_mut().filter(|it| it.seeds.contains(&seed) && it.outcome < outcome) {
+            (cell.outcome, cell.why) = (outcome, why.to_owned());
+        }
+    }
+
+    /// Those that are possible, as far as that is known.
+    pub fn trials(&self) -> impl Iterator<Item = &Cell> + Clone {
+        self.cells.iter().filter(|it| it.outcome != Outcome::NotPossible)
+    }
+
+    /// How many of them have run, and how many there are.
+    pub fn progress(&self) -> [usize; 2] {
+        [self.trials().filter(|it| it.outcome.was_tried()).count(), self.trials().count()]
+    }
+
+    /// The same for the aims of those that have run.
+    pub fn aims(&self) -> [u64; 2] {
+        [0, 1].map(|place| self.trials().map(|it| it.aims[place]).sum())
+    }
+}

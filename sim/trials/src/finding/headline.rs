@@ -1,0 +1,238 @@
+//! The damage in one sentence, with the user's own requests and values.
+
+use super::{Wording, clip, unmasked};
+use crate::judge::{Alarm, Flaw};
+use crate::observation::Observation;
+use crate::scene::Fault;
+use crate::state::{Change, REPEATED, Source};
+use seedstorm_plan::TrialKind;
+use seedstorm_protocols::pattern::is_random;
+use seedstorm_protocols::trace::Peer;
+use seedstorm_template::secrets::MASK;
+use std::collections::BTreeSet;
+
+const LONGEST_PATH: usize = 60;
+/// Of an id or a token in a path.
+const SHOWN_LETTERS: usize = 9;
+
+/// What requests do: `make`, `2 rows in payments`, and `1` if that is what they should.
+struct Effect {
+    verb: &'static str,
+    found: String,
+    expected: Option<String>,
+}
+
+fn counted(count: usize, [one, many]: [&str; 2]) -> String {
+    format!("{count} {}", if count == 1 { one } else { many })
+}
+
+/// Whether it is in a store of keys and values.
+fn is_a_key(change: &Change) -> bool {
+    change.got.iter().chain(&change.wanted).all(|it| it.keys().eq(["key", "value"]))
+}
+
+impl Wording<'_> {
+    /// `POST /orders/7/pay` in backticks, and its operation if other steps have the same route.
+    pub(super) fn request(&self, step: usize, sent: &str) -> String {
+        let parts = &self.setting.rehearsal.parts;
+        let (part, route) =
+            (&parts[step], |path: &str| path.split('?').next().unwrap_or_default().to_owned());
+        let path = (self.hide)(&route(if sent.is_empty() { &part.path } else { sent }));
+        let piece =
+            |it: &str| if it.len() >= 16 && is_random(it) { clip(it, SHOWN_LETTERS) } else { it.to_owned() };
+        let path =
+            clip(&Vec::from_iter(path.split('/').map(piece)).join("/"), LONGEST_PATH).replace('`', "'");
+        let is_shared = parts
+            .iter()
+            .filter(|it| it.method == part.method && route(&it.path) == route(&part.path))
+            .count()
+            > 1;
+        // A recorded step is named by its route, and by its operation if the importer has found one.
+        let operation = match part.name.strip_prefix(&format!("{} /", part.method)) {
+            Some(rest) => rest.split_once(' ').map(|it| format!(" {}", it.1)),
+            None => is_shared.then(|| format!(" ({})", part.name)),
+        };
+        format!("`{} {path}`{}", part.method, operation.unwrap_or_default())
+    }
+
+    pub(super) fn requests(&self, alarm: &Alarm, seen: &Observation) -> Vec<String> {
+        alarm
+            .scene
+            .requests
+            .iter()
+            .zip(&seen.answers)
+            .map(|(it, answer)| self.request(it.step, &answer.sent[0]))
+            .collect()
+    }
+
+    /// What has happened, and whether that is a plural.
+    fn occasion(&self, at: &str, alarm: &Alarm, seen: &Observation) -> (String, bool) {
+        let (scene, all, machines) = (&alarm.scene, self.requests(alarm, seen), &self.setting.machines);
+        let place = scene.requests.iter().position(|it| it.step == self.setting.step).unwrap_or(0);
+        let (own, aimed) = (&all[place], seen.caught.map(|it| &seen.events[it]));
+        let actor = aimed.map_or("a program".to_owned(), |it| format!("`{}`", machines[it.actor]));
+        let server = match aimed.map(|it| &it.peer) {
+            Some(Peer::Server(server, _)) => format!("`{}`", machines[*server]),
+            _ => "a server".to_owned(),
+        };
+        let is_in_a_job = self.setting.is_patient && !self.setting.rehearsal.has_hit_the_request(seen);
+        let during = if is_in_a_job { format!("in the job of {own}") } else { format!("during {own}") };
+        let one = match (self.kind, scene.fault, &all[..]) {
+            (TrialKind::EdgeValues, ..) => format!("{own} with `{at}`"),
+            (TrialKind::JointStart, ..) => return ("Two instances that start at once".to_owned(), true),
+            (TrialKind::Interleaving, ..) => {
+                return (format!("Two users who both get as far as {own}"), true);
+            }
+            (TrialKind::SecondUser, ..) => return (format!("Two users who send {own} at once"), true),
+            (_, Some(Fault::Hold), [first, second]) => {
+                let is_twice = scene.requests[0].step == scene.requests[1].step;
+                return (
+                    if is_twice {
+                        format!("Two {own} at once")
+                    } else {
+                        format!("{first} and {second} at once")
+                    },
+                    true,
+                );
+            }
+            (_, Some(Fault::Repeat | Fault::Overlap), _) if aimed.is_some() => {
+                format!("A callback after {own} that comes twice")
+            }
+            (_, Some(Fault::Repeat), _) => format!("A second delivery of {own}"),
+            (_, Some(Fault::Outage), _) => format!("An outage of {server} {during}"),
+            (_, Some(Fault::LostReply), _) => format!("A lost reply from {server} {during}"),
+            (_, Some(Fault::Kill), _) => format!("A crash of {actor} {during}"),
+            (_, Some(Fault::PowerLoss(_)), _) => format!("A power loss right after the reply to {own}"),
+            (_, Some(Fault::Lag), _) => format!("A replica that lags after {own}"),
+            (_, _, [first, second]) => format!("{second}, while the job of {first} runs,"),
+            _ if aimed.is_none() => format!("The job of {own}, on all replicas at once,"),
+            _ if is_in_a_job => format!("A pause of {actor} {during}"),
+            _ => format!("A job that overtakes {own}"),
+        };
+        match seen.retries.iter().any(|it| it.is_success) {
+            true => (format!("{one} and a retry"), true),
+            false => (one, false),
+        }
+    }
+
+    /// A row or a call too many or too few.
+    fn effect_on_rows(&self, lead: &Change, alarm: &Alarm, seen: &Observation) -> Effect {
+        let rows = || alarm.damage.changes.iter().filter(|it| it.place == lead.place && it.is_a_row());
+        let (more, less) =
+            (rows().filter(|it| it.got.is_some()).count(), rows().filter(|it| it.wanted.is_some()).count());
+        let (found, before) = (seen.state.size(&lead.place), self.setting.before.size(&lead.place));
+        let expected = (found + less).saturating_sub(more);
+        let effect =
+            |verb, found, expected: usize| Effect { verb, found, expected: Some(expected.to_string()) };
+        let table = unmasked(lead.table().unwrap_or_default());
+        let nouns = if table.contains(['*', ':']) { ["key", "keys"] } else { ["row", "rows"] };
+        match lead.call().and_then(|it| it.split_once(' ')) {
+            Some((_, "a mail")) => effect("send", counted(found, ["mail", "mails"]), expected),
+            Some((machine, shape)) => effect(
+                "make",
+                format!("{} of `{}` to `{machine}`", counted(found, ["call", "calls"]), unmasked(shape)),
+                expected,
+            ),
+            None if lead.place.0 == Source::Read || lead.is_nested() => {
+                let (count, how) =
+                    if lead.got.is_some() { (more, "too many in") } else { (less, "missing from") };
+                let row = lead
+                    .got
+                    .iter()
+                    .chain(&lead.wanted)
+                    .map(|it| self.telling(it, &BTreeSet::new(), 2))
+                    .next();
+                let row = row.filter(|it| !it.is_empty()).map(|it| format!(" ({it})")).unwrap_or_default();
+                let found =
+                    format!("{} {how} {}{row}", counted(count, ["entry", "entries"]), self.place(lead));
+                Effect { verb: "leave", found, expected: None }
+            }
+            None if is_a_key(lead) && !table.contains('*') && found + expected == 1 => {
+                let state = if found == 0 { "missing" } else { "behind" };
+                Effect { verb: "leave", found: format!("the key `{table}` {state}"), expected: None }
+            }
+            None if found.min(expected) >= before && alarm.scene.is_a_race() => {
+                effect("make", format!("{} in `{table}`", counted(found - before, nouns)), expected - before)
+            }
+            None if found.min(expected) >= before => {
+                let nouns = nouns.map(|it| format!("new {it}"));
+                effect(
+                    "leave",
+                    format!("{} in `{table}`", counted(found - before, [&nouns[0], &nouns[1]])),
+                    expected - before,
+                )
+            }
+            None => effect("leave", format!("{} in `{table}`", counted(found, nouns)), expected),
+        }
+    }
+
+    /// A read, or a list inside the rows of a table.
+    fn place(&self, change: &Change) -> String {
+        match self.setting.rehearsal.read_of(change) {
+            Some(read) => format!("the reply to `{}`", self.name(read)),
+            None => format!(
+                "`{}`",
+                unmasked(change.place.1.split_once(": ").map_or(&change.place.1, |it| it.1))
+                    .replace(' ', ".")
+            ),
+        }
+    }
+
+    fn effect(&self, lead: &Change, alarm: &Alarm, seen: &Observation) -> Effect {
+        let (Some(got), Some(wanted), Some(column)) = (&lead.got, &lead.wanted, lead.column()) else {
+            return self.effect_on_rows(lead, alarm, seen);
+        };
+        let [found, expected] = self.values([got, wanted], column);
+        let name = column.trim_matches(['(', ')']);
+        let cell = match lead.table().filter(|_| !lead.is_nested()) {
+            Some(table) if name.is_empty() || is_a_key(lead) && name == "value" => {
+                format!("`{}`", unmasked(table))
+            }
+            Some(table) => format!("`{}.{name}`", unmasked(table)),
+            None if name.is_empty() => format!("a value in {}", self.place(lead)),
+            None => format!("`{name}` in {}", self.place(lead)),
+        };
+        match found == expected || found == MASK {
+            _ if found == REPEATED => {
+                Effect { verb: "give", found: format!("two rows the same {cell}"), expected: None }
+            }
+            true => Effect { verb: "leave", found: format!("{cell} wrong"), expected: None },
+            false => Effect { verb: "leave", found: format!("{cell} at {found}"), expected: Some(expected) },
+        }
+    }
+
+    pub(super) fn headline(
+        &self,
+        at: &str,
+        alarm: &Alarm,
+        seen: &Observation,
+        lead: Option<&Change>,
+    ) -> String {
+        let (occasion, is_plural) = self.occasion(at, alarm, seen);
+        let plain = |found| Effect { verb: "leave", found, expected: None };
+        let Effect { verb, found, expected } = match (&alarm.flaw, lead) {
+            (Flaw::Stuck(what), _) => plain(format!("the system stuck: {}", unmasked(what))),
+            (_, Some(lead)) => self.effect(lead, alarm, seen),
+            (Flaw::NotYetThere, _) => {
+                Effect { verb: "make", ..plain("the user's next step fail".to_owned()) }
+            }
+            _ => plain("a state that no run without that leaves".to_owned()),
+        };
+        let is_serial = alarm.scene.is_a_race() || self.kind == TrialKind::Interleaving;
+        let usual = expected.map(|expected| match alarm.damage.order.len() {
+            2.. if is_serial => format!("; one after the other {verb}s {expected}"),
+            _ => format!(" instead of {expected}"),
+        });
+        let refusal = seen.retries.iter().find(|it| !it.is_success && !is_serial).map(|it| match it.status {
+            Some(..400) => ", and a retry is refused".to_owned(),
+            Some(status) => format!(", and a retry gets {status}"),
+            None => ", and a retry gets no answer".to_owned(),
+        });
+        let ending = if is_plural { "" } else { "s" };
+        format!(
+            "{occasion} {verb}{ending} {found}{}{}.",
+            usual.unwrap_or_default(),
+            refusal.unwrap_or_default()
+        )
+    }
+}

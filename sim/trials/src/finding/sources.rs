@@ -1,0 +1,337 @@
+//! The lines of the application that send the deciding statements.
+//!
+//! A fork plays the scene up to a statement, and the lab takes the stack there. Which frame is *the* line follows from
+//! the stacks of other statements: a helper that sends them all, and a dispatcher that calls all handlers, are in those too.
+
+use super::Wording;
+use crate::judge::{Alarm, Observations};
+use crate::lab::{Lab, Sample, Stack};
+use crate::observation::Observation;
+use crate::player::{Player, effect_of};
+use crate::rehearsal::bare;
+use crate::scene::{Depth, Fault, Scene};
+use crate::state::Change;
+use reports::record::{Frame, Source};
+use seedstorm_protocols::trace::{Act, Event};
+use std::collections::BTreeSet;
+
+/// With the line itself.
+const MOST_FRAMES: usize = 4;
+const MOST_SIBLINGS: usize = 2;
+const MOST_STRANGERS: usize = 3;
+/// They start a server, and are in every stack.
+const ENTRY_POINTS: [&str; 2] = ["<module>", "main.main"];
+
+/// The part that a statement has in the damage, and its place among the events.
+type Wanted = (&'static str, usize);
+
+fn directory(frame: &Frame) -> &str {
+    frame.file.rsplit_once('/').map_or("", |it| it.0)
+}
+
+fn is_named_after(frame: &Frame, table: &str) -> bool {
+    let letters = |text: &str| text.to_lowercase().replace(['_', '-'], "");
+    let name = frame.file.rsplit('/').next().unwrap_or_default();
+    letters(&format!("{name} {}", frame.function)).contains(letters(table).trim_end_matches('s'))
+}
+
+/// The line of a stack, and its callers. `siblings` are of the same request, and the `stranger` is of another step.
+fn choose(stack: &Stack, (siblings, stranger): (&[&Stack], &Stack), table: Option<&str>) -> Vec<Frame> {
+    let is_in = |other: &Stack, frame: &Frame| {
+        other.iter().any(|it| (&it.0.file, it.0.line) == (&frame.file, frame.line))
+    };
+    let is_shared = |frame: &Frame| is_in(stranger, frame) || siblings.iter().any(|it| is_in(it, frame));
+    let among = |takes_installed: bool| {
+        let own =
+            stack.iter().filter(|it| (takes_installed || !it.1) && !ENTRY_POINTS.contains(&&*it.0.function));
+        let own = Vec::from_iter(own.map(|it| &it.0));
+        // One line may send several statements.
+        let mut first = own
+            .iter()
+            .position(|it| !is_shared(it))
+            .or_else(|| own.iter().position(|it| !is_in(stranger, it)))?;
+        // A library that was copied into the repository has further frames beside its shared ones.
+        let beside = |frame: &Frame| {
+            BTreeSet::from_iter(
+                own[..first].iter().filter(|it| directory(it) == directory(frame)).map(|it| &it.file),
+            )
+        };
+        let is_a_library =
+            Some(beside(own[first])).is_some_and(|it| it.len() > 1 && it.contains(&own[first].file));
+        let is_telling = |frame: &Frame| table.is_some_and(|it| is_named_after(frame, it));
+        let beyond = (first..own.len()).find(|it| beside(own[*it]).is_empty() || is_telling(own[*it]));
+        first = beyond
+            .filter(|it| (is_a_library || is_telling(own[*it])) && !is_in(stranger, own[*it]))
+            .unwrap_or(first);
+        let frames = own[first..].iter().filter(|it| !is_in(stranger, it)).take(MOST_FRAMES);
+        Some(frames.map(|it| (*it).clone()).collect())
+    };
+    among(false).or_else(|| among(true)).unwrap_or_default()
+}
+
+impl Wording<'_> {
+    fn changes(&self, event: &Event, lead: &Change) -> bool {
+        match lead.call() {
+            Some(call) => effect_of(event, &self.setting.machines).is_some_and(|it| it == call),
+            None => event.statement.writes.iter().any(|it| Some(bare(it)) == lead.table()),
+        }
+    }
+
+    fn deciding(
+        &self,
+        alarm: &Alarm,
+        seen: &Observation,
+        lead: Option<&Change>,
+        all: &Observations,
+    ) -> Vec<Wanted> {
+        let events = &seen.events;
+        let is_own = |it: &usize| !seen.is_of_the_rival(&events[*it]) && events[*it].act == Act::Send;
+        let writes = Vec::from_iter(
+            (0..events.len())
+                .filter(is_own)
+                .filter(|it| lead.is_some_and(|lead| self.changes(&events[*it], lead))),
+        );
+        let is_one = BTreeSet::from_iter(writes.iter().map(|it| events[*it].shape())).len() == 1;
+        let only = writes.first().filter(|_| is_one).map(|it| ("The write", *it));
+        let Some(caught) = seen.caught else {
+            return match alarm.scene.is_a_power_loss() {
+                true => Vec::from_iter(
+                    self.unsynced_change(events).map(|it| ("The write that is not synced", it)),
+                ),
+                false => Vec::from_iter(only),
+            };
+        };
+        let is_with_it = |it: &usize| {
+            let [own, aimed] =
+                [*it, caught].map(|it| (events[it].connection, events[it].statement.transaction));
+            own == aimed
+        };
+        // A commit is often the framework's, so the first write of its transaction stands for it.
+        let is_a_commit = events[caught].act == Act::Send && !events[caught].statement.does_work;
+        let first =
+            (0..caught).filter(is_with_it).find(|it| is_a_commit && !events[*it].statement.writes.is_empty());
+        let mut unheard = self.transactions_until_the_aim(seen);
+        let first = first.or(unheard.pop().map(|it| it.write));
+        let aim = first.or(Some(caught).filter(|it| !is_a_commit && events[*it].act != Act::Callback));
+        if alarm.scene.is_a_race() {
+            let write = writes.iter().min_by_key(|it| (**it != caught, **it < caught && !is_with_it(it)));
+            let write = write
+                .map(|it| ("The write", *it))
+                .or(aim.map(|it| ("The write that the other request overtakes", it)));
+            let read = self.stale_read(alarm, seen, lead, all).map(|it| ("The read that goes stale", it));
+            return write.into_iter().chain(read).collect();
+        }
+        let is_done = |it: &&usize| match alarm.scene.fault {
+            Some(Fault::Kill | Fault::Outage) => **it < caught && !(is_a_commit && is_with_it(it)),
+            Some(Fault::LostReply) => **it <= caught,
+            _ => true,
+        };
+        let done = writes.iter().find(is_done).filter(|_| lead.is_some_and(|it| it.got.is_some()));
+        let role = if matches!(alarm.scene.fault, Some(Fault::Kill | Fault::Outage | Fault::LostReply)) {
+            "Where it breaks off"
+        } else {
+            "Where it is held"
+        };
+        let aim = aim.filter(|it| Some(it) != done).map(|it| (role, it));
+        let stays =
+            unheard.first().filter(|_| unheard.len() == 1).map(|it| ("The write that stays", it.write));
+        done.map(|it| ("The write", *it)).or(stays).into_iter().chain(aim).collect()
+    }
+
+    /// A read of the held request, of a table that its rival then writes.
+    fn stale_read(
+        &self,
+        alarm: &Alarm,
+        seen: &Observation,
+        lead: Option<&Change>,
+        all: &Observations,
+    ) -> Option<usize> {
+        let (events, caught) = (&seen.events, seen.caught?);
+        let of_the_rival = events.iter().filter(|it| seen.is_of_the_rival(it));
+        let written = BTreeSet::from_iter(of_the_rival.flat_map(|it| &it.statement.writes));
+        let is_stale = |it: &usize| {
+            events[*it].statement.writes.is_empty()
+                && events[*it].statement.reads.iter().any(|it| written.contains(it))
+        };
+        let reads = Vec::from_iter((0..caught).filter(is_stale));
+        let is_of_the_damage = |it: &&usize| {
+            events[**it].statement.reads.iter().any(|it| Some(bare(it)) == lead.and_then(Change::table))
+        };
+        let only = |own: Vec<&usize>| {
+            own.last()
+                .filter(|last| own.iter().all(|it| events[**it].shape() == events[***last].shape()))
+                .map(|it| **it)
+        };
+        // After its rival, the request takes another course. The read before that is the check.
+        let turned = Vec::from_iter(alarm.scene.requests.iter().rev().cloned());
+        let check = [Depth::Shown, Depth::Stored]
+            .into_iter()
+            .find_map(|it| all.of(&Scene::reference(&turned, it)))
+            .and_then(|serial| {
+                let is_said = |it: &Event| {
+                    it.act == Act::Send && it.statement.does_work && self.setting.rehearsal.is_news(it)
+                };
+                let second = serial.get().answers.get(1)?;
+                let mut later = serial
+                    .get()
+                    .events
+                    .iter()
+                    .filter(|it| (second.sent_ns..=second.at_ns).contains(&it.at_ns) && is_said(it));
+                let mut own = (0..events.len())
+                    .filter(|it| is_said(&events[*it]) && !seen.is_of_the_rival(&events[*it]))
+                    .peekable();
+                let mut last = None;
+                while let Some(place) =
+                    own.next_if(|it| later.next().is_some_and(|other| other.shape() == events[*it].shape()))
+                {
+                    last = Some(place);
+                }
+                last.filter(|it| own.peek().is_some() && reads.contains(it))
+            });
+        let of_the_damage = || only(reads.iter().filter(is_of_the_damage).collect());
+        check.or_else(of_the_damage).or_else(|| only(reads.iter().collect()))
+    }
+
+    /// Other statements of the same request, the nearest writes first.
+    fn siblings(&self, seen: &Observation, wanted: &[Wanted]) -> Vec<usize> {
+        let (events, first) = (&seen.events, wanted[0].1);
+        let mut shapes = BTreeSet::from_iter(wanted.iter().map(|it| events[it.1].shape()));
+        let unheard = Vec::from_iter(self.transactions(seen, false).iter().map(|it| it.write));
+        let is_a_sibling = |it: &usize| {
+            let own = &events[*it];
+            (unheard.contains(it)
+                || own.act == Act::Send && own.statement.does_work && self.setting.rehearsal.is_news(own))
+                && own.actor == events[first].actor
+                && !seen.is_of_the_rival(own)
+                && wanted.iter().all(|own| own.1 != *it)
+        };
+        let mut all = Vec::from_iter((0..events.len()).filter(is_a_sibling));
+        all.sort_by_key(|it| (events[*it].statement.writes.is_empty(), it.abs_diff(first)));
+        all.retain(|it| unheard.contains(it) || shapes.insert(events[*it].shape()));
+        all.into_iter().take(MOST_SIBLINGS).collect()
+    }
+
+    /// Other steps that can be sent now, each with a statement unlike any of the scene. One may be refused before that.
+    fn strangers(&self, seen: &Observation, like: &Event) -> Vec<(Scene, &Event)> {
+        let (rehearsal, step) = (&self.setting.rehearsal, self.setting.step);
+        let is_given = |name: &usize| rehearsal.parts[..step].iter().any(|it| it.gives.contains(name));
+        let is_unlike = |it: &&Event| match it.act {
+            _ if it.actor != like.actor || it.peer != like.peer && it.file().is_none() => false,
+            Act::Send => it.statement.does_work && seen.events.iter().all(|own| own.shape() != it.shape()),
+            act => act == like.act && it.file().is_some() == like.file().is_some(),
+        };
+        let others =
+            (0..rehearsal.parts.len()).filter(|it| rehearsal.action_name(*it) != rehearsal.action_name(step));
+        let sendable = others.filter(|it| {
+            rehearsal.parts[*it].failure.is_none() && rehearsal.parts[*it].needs.iter().all(is_given)
+        });
+        let mut all = Vec::from_iter(
+            sendable.filter_map(|it| Some((it, rehearsal.parts[it].own.iter().find(is_unlike)?))),
+        );
+        all.sort_by_key(|(it, _)| (rehearsal.writes(*it), *it < step, it.abs_diff(step)));
+        all.into_iter()
+            .take(MOST_STRANGERS)
+            .map(|(it, event)| (Scene::reference(&[it.into()], Depth::Stored), event))
+            .collect()
+    }
+
+    /// For a failure, before the run itself has played its scene. There are none where no line is known.
+    pub(crate) async fn sources<L: Lab>(
+        &self,
+        player: &Player<'_, L>,
+        alarm: &Alarm,
+        all: &Observations,
+    ) -> Vec<Source> {
+        let Some(seen) = all.of(&alarm.scene).map(|it| it.get()) else { return Vec::new() };
+        let changes = self.by_weight(&alarm.damage.changes, seen);
+        let lead = self.only_log(&changes).or(changes.first().copied());
+        let wanted = self.deciding(alarm, seen, lead, all);
+        let take = async |scene: &Scene, place: usize, event: &Event, provokes: bool| {
+            let play = Box::pin(async { drop(player.play(scene).await) });
+            player.lab.stack_at(Sample { place, event: event.clone(), provokes }, play).await
+        };
+        let (mut stacks, mut provokes) = (Vec::new(), false);
+        for (_, place) in &wanted {
+            let mut stack = take(&alarm.scene, *place, &seen.events[*place], provokes).await;
+            if stack.is_empty() && stacks.is_empty() {
+                provokes = true;
+                stack = take(&alarm.scene, *place, &seen.events[*place], provokes).await;
+            }
+            stacks.push(stack);
+        }
+        if stacks.iter().all(Vec::is_empty) {
+            return Vec::new();
+        }
+        let mut stranger = Stack::new();
+        for place in self.siblings(seen, &wanted) {
+            stacks.push(take(&alarm.scene, place, &seen.events[place], provokes).await);
+        }
+        for (scene, event) in self.strangers(seen, &seen.events[wanted[0].1]) {
+            if stranger.is_empty() {
+                stranger = take(&scene, 0, event, provokes).await;
+            }
+        }
+        let source = |(index, (role, _)): (usize, &Wanted)| {
+            let siblings =
+                Vec::from_iter(stacks.iter().enumerate().filter(|it| it.0 != index).map(|it| it.1));
+            let frames = choose(&stacks[index], (&siblings, &stranger), lead.and_then(Change::table));
+            (!frames.is_empty()).then(|| Source { role: (*role).to_owned(), frames })
+        };
+        wanted.iter().enumerate().filter_map(source).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each frame is a file, a line and a function. One in `site` is installed.
+    fn stack(text: &str) -> Stack {
+        let frame = |text: &str| {
+            let parts = Vec::from_iter(text.split(':'));
+            let (file, line, function) =
+                (parts[0].to_owned(), parts[1].parse().unwrap(), parts[2].to_owned());
+            (Frame { file, line, function, ..Frame::default() }, text.starts_with("site"))
+        };
+        text.split_whitespace().map(frame).collect()
+    }
+
+    fn line(own: &str, sibling: &str, stranger: &str) -> Option<String> {
+        choose(&stack(own), (&[&stack(sibling)], &stack(stranger)), Some("tasks"))
+            .first()
+            .map(Frame::to_string)
+    }
+
+    #[test]
+    fn a_helper_and_a_dispatcher_are_not_the_line() {
+        let (own, stranger) = ("a:1:run a:20:pay a:90:route", "a:1:run a:50:list a:90:route");
+        assert_eq!(line(own, "a:1:run a:19:pay a:90:route", "").unwrap(), "a:20 in pay");
+        assert_eq!(line(own, own, stranger).unwrap(), "a:20 in pay");
+        assert_eq!(line("a:90:route", "a:20:pay a:90:route", stranger), None);
+        assert_eq!(line("a:99:<module>", "", ""), None);
+    }
+
+    #[test]
+    fn a_copied_library_is_passed_if_its_files_are_shared_or_a_frame_is_about_the_table() {
+        let sibling = "lib/db:1:run lib/table:7:update app/user:3:touch";
+        assert_eq!(
+            line("lib/db:1:run lib/table:5:insert app/TaskModel:9:create", sibling, "").unwrap(),
+            "app/TaskModel:9 in create"
+        );
+        assert_eq!(
+            line("lib/db:1:run lib/table:5:insert app/views:9:post", sibling, "").unwrap(),
+            "lib/table:5 in insert"
+        );
+        let own = "lib/db:1:run lib/table:7:update lib/table:9:save app/views:9:post";
+        assert_eq!(line(own, sibling, "").unwrap(), "app/views:9 in post");
+    }
+
+    #[test]
+    fn an_installed_application_counts_if_no_other_line_does() {
+        assert_eq!(
+            line("site/a:5:save main:2:serve", "", "site/a:9:get main:2:serve").unwrap(),
+            "site/a:5 in save"
+        );
+        assert_eq!(line("site/a:5:save views:2:pay", "", "site/a:9:get").unwrap(), "views:2 in pay");
+    }
+}
