@@ -35,6 +35,12 @@ fn is_named_after(frame: &Frame, table: &str) -> bool {
     letters(&format!("{name} {}", frame.function)).contains(letters(table).trim_end_matches('s'))
 }
 
+/// Whether it is named like the function of a driver that it wraps.
+fn only_passes_it_on(frame: &Frame) -> bool {
+    let name = frame.function.rsplit(['.', ':']).next().unwrap_or_default().to_lowercase();
+    ["exec", "execute", "query", "queryrow"].contains(&name.trim_end_matches("context"))
+}
+
 /// The line of a stack, and its callers. `siblings` are of the same request, and the `stranger` is of another step.
 fn choose(stack: &Stack, (siblings, stranger): (&[&Stack], &Stack), table: Option<&str>) -> Vec<Frame> {
     let is_in = |other: &Stack, frame: &Frame| {
@@ -63,6 +69,10 @@ fn choose(stack: &Stack, (siblings, stranger): (&[&Stack], &Stack), table: Optio
         first = beyond
             .filter(|it| (is_a_library || is_telling(own[*it])) && !is_in(stranger, own[*it]))
             .unwrap_or(first);
+        let is_passed = |it: &usize| {
+            only_passes_it_on(own[*it]) && own.get(it + 1).is_some_and(|it| !is_in(stranger, it))
+        };
+        first += (first..own.len()).take_while(is_passed).count();
         let frames = own[first..].iter().filter(|it| !is_in(stranger, it)).take(MOST_FRAMES);
         Some(frames.map(|it| (*it).clone()).collect())
     };
@@ -308,6 +318,8 @@ mod tests {
         assert_eq!(line(own, "a:1:run a:19:pay a:90:route", "").unwrap(), "a:20 in pay");
         assert_eq!(line(own, own, stranger).unwrap(), "a:20 in pay");
         assert_eq!(line("a:90:route", "a:20:pay a:90:route", stranger), None);
+        assert_eq!(line("db:5:DB.ExecContext a:20:pay", "", "").unwrap(), "a:20 in pay");
+        assert_eq!(line("db:5:execute a:90:route", "", stranger).unwrap(), "db:5 in execute");
         assert_eq!(line("a:99:<module>", "", ""), None);
     }
 
