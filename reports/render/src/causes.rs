@@ -50,8 +50,12 @@ pub fn causes(simulation: &SimulationReport) -> Vec<Cause<'_>> {
                 (is_a_side_effect || own.what == first.what) && is_one_checker(seed, cause.shown)
             }
             (Some(own), Some(_)) => {
-                cause.explains(seed, *is_exact)
-                    || is_one_checker(seed, cause.shown) && known.iter().any(|it| is_the_same(it, own))
+                let is_here = known.iter().any(|it| shares_a_line(it, own) == Some(true));
+                let is_elsewhere = !is_here && known.iter().any(|it| shares_a_line(it, own).is_some());
+                let is_alike = |it: &Damage| it.what == own.what && (is_here || it.step == own.step);
+                let has_one_step = known.iter().any(|it| it.step == own.step);
+                cause.explains(seed, *is_exact) && (has_one_step || !is_elsewhere)
+                    || is_one_checker(seed, cause.shown) && !is_elsewhere && known.iter().any(is_alike)
             }
             _ => cause.explains(seed, *is_exact),
         };
@@ -95,12 +99,11 @@ fn has_a_line_of(one: &Damage, other: &Damage) -> bool {
     one.sources.iter().any(|own| other.sources.iter().any(|it| it.frames == own.frames))
 }
 
-/// One line in common is enough: two writes may rest on the same stale read.
-fn is_the_same(one: &Damage, other: &Damage) -> bool {
+/// One is enough: two writes may rest on the same stale read. `None` if the lines of either are unknown.
+fn shares_a_line(one: &Damage, other: &Damage) -> Option<bool> {
     let lines = |it: &Damage| Vec::from_iter(it.sources.iter().flat_map(|it| it.frames.first()).cloned());
     let [own, others] = [one, other].map(lines);
-    one.what == other.what
-        && (own.is_empty() || others.is_empty() || own.iter().any(|it| others.contains(it)))
+    (!own.is_empty() && !others.is_empty()).then(|| own.iter().any(|it| others.contains(it)))
 }
 
 impl<'a> Cause<'a> {
@@ -205,10 +208,12 @@ impl<'a> Cause<'a> {
         })
     }
 
-    /// Where no one signature stands for all of its trials, or the signature has the pattern of a key in it.
+    /// Where no one signature stands for all of its trials and for no others, or if it has the pattern of a key in it.
     fn offers_by_its_damage(&self, Offer { signature, .. }: &Offer) -> Option<Vec<Offer>> {
         let has_several = self.others.iter().any(|it| it.law != self.shown.law);
-        (self.shown.damage()?.is_minor() || has_several || signature.to_string().contains('?'))
+        let damage = self.shown.damage()?;
+        let is_too_wide = signature.request.is_none() && damage.line().is_some();
+        (damage.is_minor() || has_several || is_too_wide || signature.to_string().contains('?'))
             .then_some(())?;
         let signature =
             Signature { workload: signature.workload.clone(), ..Signature::of(&signature.checker) };

@@ -14,7 +14,7 @@ use crate::spec::TrialSpec;
 use reports::record::Damage;
 use seedstorm_plan::TrialKind;
 use serde::Deserialize;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// One page may have hundreds of lists that differ for one reason.
 const MOST_NAMED: usize = 5;
@@ -171,6 +171,7 @@ impl<'a, L: Lab> Trial<'a, L> {
             Ok((scenes, memory)) => (self.memory = memory, scenes).1,
             Err(ending) => return Ok(ending),
         };
+        let mut stacks = BTreeMap::<String, Option<_>>::new();
         for named @ (at, own) in &scenes {
             self.judged.push(own.clone());
             let alarms = match answer(&self.player, &mut self.observations, |seen| {
@@ -188,12 +189,28 @@ impl<'a, L: Lab> Trial<'a, L> {
             // The other aims of a job mostly show the same, and are dear. A run that refutes this one goes on to them.
             let is_enough = spec.is_scouting && setting.is_long() && alarms.iter().any(|it| it.flaw.fails());
             for alarm in alarms {
-                if self
-                    .observations
-                    .of(&alarm.scene)
-                    .is_some_and(|seen| weigh(wording.finding(at, &alarm, &seen)))
-                {
-                    let sources = Box::pin(wording.sources(&self.player, &alarm, &self.observations)).await;
+                let Some(mut finding) =
+                    self.observations.of(&alarm.scene).map(|seen| wording.finding(at, &alarm, &seen))
+                else {
+                    continue;
+                };
+                if let Some(damage) = &mut finding.damage {
+                    let (seen, is_open) = ((&self.player, &self.observations), finding.request.is_none());
+                    // A scout needs a stack only to tell two defects apart whose signature names no step.
+                    if !spec.is_scouting {
+                        damage.sources = Box::pin(wording.sources(seen, &alarm)).await;
+                    } else if is_open && !damage.is_minor() {
+                        if !stacks.contains_key(&damage.what) {
+                            stacks.insert(
+                                damage.what.clone(),
+                                Box::pin(wording.first_stack(seen, &alarm)).await,
+                            );
+                        }
+                        damage.sources.extend(stacks[&damage.what].clone());
+                    }
+                }
+                let sources = finding.damage.as_ref().map(|it| it.sources.clone()).unwrap_or_default();
+                if weigh(finding) {
                     let seen = self.player.play(&alarm.scene).await?;
                     let mut finding = wording.finding(at, &alarm, &seen);
                     finding.damage = finding.damage.map(|it| Damage { sources, ..it });

@@ -95,9 +95,14 @@ impl Damage {
     /// How the line of the evidence begins by which a `[[known]]` entry can set a whole cause aside.
     pub const LABEL: &str = "Damaged: ";
 
-    /// That line.
+    /// That line. It names the function, or else the step, so that it fits no other defect with the same damage.
     pub fn label(&self) -> String {
-        format!("{}{}.", Self::LABEL, self.what)
+        let place = match self.line().filter(|it| !it.function.is_empty()) {
+            _ if self.is_minor() => String::new(),
+            Some(line) => format!(", in {}", line.function),
+            None => format!(", after `{}`", self.step),
+        };
+        format!("{}{}{place}.", Self::LABEL, self.what)
     }
 
     /// Whether all of it is in a log.

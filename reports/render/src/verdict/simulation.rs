@@ -38,7 +38,10 @@ pub(super) fn judge_simulation(simulation: &SimulationReport, interrupted: bool,
         }
     };
     // What a shard has not tried, another may have.
-    match grid.filter(|_| simulation.shard.is_none()) {
+    match grid.filter(|_| simulation.shard.is_none_or(|it| it.of == 1)) {
+        None if record.requires_the_sweep && simulation.shard.is_none() => {
+            add("no sweep has run, which --require-sweep asks for".to_owned(), HalfVerdict::Vacuous)
+        }
         Some(grid) if grid.steps.is_empty() => {
             add("no step of the flow writes, so none was tried".to_owned(), HalfVerdict::Vacuous)
         }

@@ -3,9 +3,11 @@
 
 use super::machines::ProgramEnd;
 use super::{Driver, Halt, Host, Phase};
+use crate::system::Wait;
 
-/// Equal exits after which nothing will change: if all other machines are known to be ready, and if not.
-const ENOUGH: [u32; 2] = [3, 8];
+/// Equal exits after which nothing will change: if they are the very same, if their numbers differ, as times or progress
+/// do, and if another machine may still be at work on what the program needs.
+const ENOUGH: [u32; 3] = [3, 8, 30];
 /// In the error of a program that may only have come too early.
 const WAITING: [&str; 9] = [
     "connect",
@@ -44,12 +46,21 @@ impl<H: Host> Driver<'_, H> {
         let others = Vec::from_iter(notes.starts.begun.iter().copied().filter(|it| *it != index));
         let is_settled = notes.starts.running_jobs.is_empty()
             && others.iter().all(|it| notes.roster.were_ready.contains(it));
+        let is_beside_it = |it: &usize| {
+            let is_awaited = machines[index]
+                .after
+                .iter()
+                .any(|wait| matches!(wait, Wait::Ready(own) | Wait::Port(own, _) if own == it));
+            !is_awaited && !notes.false_starts.contains_key(it)
+        };
+        let has_company = others.iter().any(is_beside_it);
         let own = notes.false_starts.entry(index).or_default();
         let letters = end.ending.replace(|it: char| !it.is_alphabetic() && it != ' ', "").to_lowercase();
         let count = if is_settled && letters == own.letters { own.count + 1 } else { 1 };
         let may_wait = !others.is_empty() && WAITING.iter().any(|it| letters.contains(it));
+        let enough = ENOUGH[if has_company { 2 } else { usize::from(own.ending != end.ending) }];
         *own = FalseStarts { count, letters, ending: end.ending.clone() };
-        if may_wait || count < ENOUGH[usize::from(others.iter().any(|it| machines[*it].ready.is_none()))] {
+        if may_wait || count < enough {
             return Ok(());
         }
         let name = &machines[index].name;

@@ -41,7 +41,17 @@ fn only_passes_it_on(frame: &Frame) -> bool {
     ["exec", "execute", "query", "queryrow"].contains(&name.trim_end_matches("context"))
 }
 
-/// The line of a stack, and its callers. `siblings` are of the same request, and the `stranger` is of another step.
+async fn take<L: Lab>(
+    player: &Player<'_, L>,
+    scene: &Scene,
+    (place, event): (usize, &Event),
+    provokes: bool,
+) -> Stack {
+    let play = Box::pin(async { drop(player.play(scene).await) });
+    player.lab.stack_at(Sample { place, event: event.clone(), provokes }, play).await
+}
+
+/// The line of a stack, and its callers. `siblings` are of the same request, and the `stranger` has the frames of other steps.
 fn choose(stack: &Stack, (siblings, stranger): (&[&Stack], &Stack), table: Option<&str>) -> Vec<Frame> {
     let is_in = |other: &Stack, frame: &Frame| {
         other.iter().any(|it| (&it.0.file, it.0.line) == (&frame.file, frame.line))
@@ -222,13 +232,14 @@ impl Wording<'_> {
     }
 
     /// Other steps that can be sent now, each with a statement unlike any of the scene. One may be refused before that.
-    fn strangers(&self, seen: &Observation, like: &Event) -> Vec<(Scene, &Event)> {
+    fn strangers(&self, seen: &Observation, like: &Event, writes: bool) -> Vec<(Scene, &Event)> {
         let (rehearsal, step) = (&self.setting.rehearsal, self.setting.step);
         let is_given = |name: &usize| rehearsal.parts[..step].iter().any(|it| it.gives.contains(name));
         let is_unlike = |it: &&Event| match it.act {
             _ if it.actor != like.actor || it.peer != like.peer && it.file().is_none() => false,
+            Act::Send if writes == it.statement.writes.is_empty() => false,
             Act::Send => it.statement.does_work && seen.events.iter().all(|own| own.shape() != it.shape()),
-            act => act == like.act && it.file().is_some() == like.file().is_some(),
+            act => writes && act == like.act && it.file().is_some() == like.file().is_some(),
         };
         let others =
             (0..rehearsal.parts.len()).filter(|it| rehearsal.action_name(*it) != rehearsal.action_name(step));
@@ -238,34 +249,61 @@ impl Wording<'_> {
         let mut all = Vec::from_iter(
             sendable.filter_map(|it| Some((it, rehearsal.parts[it].own.iter().find(is_unlike)?))),
         );
-        all.sort_by_key(|(it, _)| (rehearsal.writes(*it), *it < step, it.abs_diff(step)));
+        all.sort_by_key(|(it, _)| (rehearsal.writes(*it) != writes, *it < step, it.abs_diff(step)));
         all.into_iter()
             .take(MOST_STRANGERS)
             .map(|(it, event)| (Scene::reference(&[it.into()], Depth::Stored), event))
             .collect()
     }
 
+    /// The statements that matter in a failure.
+    fn wanted<'o>(
+        &self,
+        alarm: &'o Alarm,
+        all: &'o Observations,
+    ) -> Option<(&'o Observation, Option<&'o Change>, Vec<Wanted>)> {
+        let seen = all.of(&alarm.scene)?.get();
+        let changes = self.by_weight(&alarm.damage.changes, seen);
+        let lead = self.only_log(&changes).or(changes.first().copied());
+        Some((seen, lead, self.deciding(alarm, seen, lead, all)))
+    }
+
+    /// All of the application's frames at the deciding statement, which takes one copy of the run, or two.
+    pub(crate) async fn first_stack<L: Lab>(
+        &self,
+        (player, all): (&Player<'_, L>, &Observations),
+        alarm: &Alarm,
+    ) -> Option<Source> {
+        let (seen, _, wanted) = self.wanted(alarm, all)?;
+        let place = wanted.first()?.1;
+        for provokes in [false, true] {
+            let stack = take(player, &alarm.scene, (place, &seen.events[place]), provokes).await;
+            if !stack.is_empty() {
+                return Some(Source {
+                    role: String::new(),
+                    frames: stack.into_iter().map(|it| it.0).collect(),
+                });
+            }
+        }
+        None
+    }
+
     /// For a failure, before the run itself has played its scene. There are none where no line is known.
     pub(crate) async fn sources<L: Lab>(
         &self,
-        player: &Player<'_, L>,
+        (player, all): (&Player<'_, L>, &Observations),
         alarm: &Alarm,
-        all: &Observations,
     ) -> Vec<Source> {
-        let Some(seen) = all.of(&alarm.scene).map(|it| it.get()) else { return Vec::new() };
-        let changes = self.by_weight(&alarm.damage.changes, seen);
-        let lead = self.only_log(&changes).or(changes.first().copied());
-        let wanted = self.deciding(alarm, seen, lead, all);
-        let take = async |scene: &Scene, place: usize, event: &Event, provokes: bool| {
-            let play = Box::pin(async { drop(player.play(scene).await) });
-            player.lab.stack_at(Sample { place, event: event.clone(), provokes }, play).await
+        let Some((seen, lead, wanted)) = self.wanted(alarm, all) else { return Vec::new() };
+        let own = async |place: usize, provokes| {
+            take(player, &alarm.scene, (place, &seen.events[place]), provokes).await
         };
         let (mut stacks, mut provokes) = (Vec::new(), false);
         for (_, place) in &wanted {
-            let mut stack = take(&alarm.scene, *place, &seen.events[*place], provokes).await;
+            let mut stack = own(*place, provokes).await;
             if stack.is_empty() && stacks.is_empty() {
                 provokes = true;
-                stack = take(&alarm.scene, *place, &seen.events[*place], provokes).await;
+                stack = own(*place, provokes).await;
             }
             stacks.push(stack);
         }
@@ -274,11 +312,22 @@ impl Wording<'_> {
         }
         let mut stranger = Stack::new();
         for place in self.siblings(seen, &wanted) {
-            stacks.push(take(&alarm.scene, place, &seen.events[place], provokes).await);
+            stacks.push(own(place, provokes).await);
         }
-        for (scene, event) in self.strangers(seen, &seen.events[wanted[0].1]) {
-            if stranger.is_empty() {
-                stranger = take(&scene, 0, event, provokes).await;
+        // An error that is thrown anew has the line of its handler, whichever statement has failed.
+        if provokes
+            && (1..stacks.len()).any(|it| !stacks[it].is_empty() && stacks[..it].contains(&stacks[it]))
+        {
+            return Vec::new();
+        }
+        // Reads and writes may have helpers of their own.
+        for writes in [false, true] {
+            for (scene, event) in self.strangers(seen, &seen.events[wanted[0].1], writes) {
+                let stack = take(player, &scene, (0, event), provokes).await;
+                stranger.extend(stack.iter().cloned());
+                if !stack.is_empty() {
+                    break;
+                }
             }
         }
         let source = |(index, (role, _)): (usize, &Wanted)| {

@@ -33,12 +33,13 @@ impl Change {
         self.place.1.ends_with("[]")
     }
 
+    fn is_masked(&self, column: &str) -> bool {
+        self.got.iter().chain(&self.wanted).any(|row| row.get(column).is_none_or(|it| it.contains(MASK)))
+    }
+
     /// The one of those that differ that says most.
     pub(super) fn column(&self) -> Option<&String> {
-        let is_masked = |it: &String| {
-            self.got.iter().chain(&self.wanted).any(|row| row.get(it).is_none_or(|it| it.contains(MASK)))
-        };
-        self.columns().into_iter().min_by_key(|it| (is_masked(it), it.matches('.').count()))
+        self.columns().into_iter().min_by_key(|it| (self.is_masked(it), it.matches('.').count()))
     }
 }
 
@@ -98,6 +99,8 @@ impl Wording<'_> {
                 (_, Some(table)) if rehearsal.is_beside_the_point(table) => 6,
                 (_, Some(table)) if rehearsal.is_only_appended_to(table) => 5,
                 (_, Some(_)) => 2,
+                // A revision or a token says less than the entry that is missing beside it.
+                _ if change.column().is_some_and(|it| change.is_masked(it)) => 5,
                 _ => 4,
             };
             let written = seen

@@ -6,7 +6,7 @@ use crate::launcher::Places;
 use crate::system::{Machine, System};
 use reports::record::Frame;
 use seedstorm_story::dumps::Call;
-use seedstorm_template::secrets::cut;
+use seedstorm_template::secrets::{MASK, cut, find};
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -52,11 +52,11 @@ impl<'a> Repository<'a> {
         Repository { system, places, machine: &system.machines[machine], root }
     }
 
-    /// An application may be installed as a package. Then that is called like the system or the machine.
+    /// An application may be installed as a package. Then that is called like the system.
     fn is_the_application(&self, inner: &str) -> bool {
         let letters = |text: &str| text.to_lowercase().replace(['_', '-', '@'], "");
         let package = letters(inner.split('/').next().unwrap_or_default());
-        let names = [&self.system.name, &self.system.application, &self.machine.group].map(|it| letters(it));
+        let names = [&self.system.name, &self.system.application].map(|it| letters(it));
         !inner.starts_with(NEVER_OWN)
             && names.iter().any(|it| it.len() >= SHORTEST_NAME && package.starts_with(it))
     }
@@ -129,6 +129,7 @@ impl<'a> Repository<'a> {
                 None => self.search(&path, |other| has_its_function(other, &call)),
             });
         let text = text.or_else(|| fs::read(own.as_ref()?).ok()).and_then(|it| line_of(&it, call.line));
+        let text = text.map(|it| find::replace(&it, find::in_text(&it), MASK));
         let file = own.as_deref().and_then(|it| it.strip_prefix(self.root).ok()?.to_str());
         // Code without a file was made at run time, mostly by a library. Go has told by its module whose a frame is.
         (file.is_some() || !is_of_a_class && (text.is_some() || call.file.ends_with(".go"))).then_some(())?;

@@ -36,7 +36,7 @@ impl SimulatedLab<'_> {
         let signature = self.found(finding).signature;
         let cause = match damage.is_minor() {
             true => fingerprint(&(&signature.checker, &damage.what)),
-            false => fingerprint(&(&signature, kinds)),
+            false => fingerprint(&(&signature, kinds, &damage.sources)),
         };
         let (checker, words, harm) = (signature.checker, self.hide(&damage.headline), damage.rank);
         self.context.shared.tally.lock().suspicions.push(Suspicion { at, cause, harm, checker, words });
@@ -115,7 +115,10 @@ impl SimulatedLab<'_> {
         };
         self.count(&trial, spec, matches!(ending, Ok(Ending::Unchecked(_))));
         self.keep_a_recording(&trial, setting.step, spec)?;
-        self.settle(Outcome::Passed, "");
+        self.settle(
+            if matches!(ending, Err(Halt::Inconclusive(_))) { Outcome::NotReached } else { Outcome::Passed },
+            "",
+        );
         let why: String = match ending? {
             Ending::Passed(1..) => return Ok(true),
             Ending::Passed(0) if spec.kind == TrialKind::SecondUser => {

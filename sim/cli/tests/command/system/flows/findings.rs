@@ -7,6 +7,10 @@ use serde_json::Value;
 const FILE: &str = include_str!("../../../../../../tests/flows/lines/python.toml");
 const TILL: &str = include_str!("../../../../../../tests/flows/lines/till.py");
 const TEST: &str = "test --jobs 1 --no-shrink --seed-wall-limit 1h --out out";
+const WITHDRAWAL: &str = r#"def transfer(body):
+    cents = query("SELECT cents FROM wallet")[0]
+    query("UPDATE wallet SET cents = ?", cents - 7, *dict(password="hunter2Xk29fjq8Zp").get("none", []))
+    return 200"#;
 
 fn line_of(words: &str) -> u32 {
     1 + TILL.lines().position(|it| it.contains(words)).unwrap() as u32
@@ -41,9 +45,26 @@ fn each_defect_is_one_cause_at_its_line_and_its_entry_sets_it_aside() {
     assert_eq!(place["physicalLocation"]["artifactLocation"]["uri"], "till.py");
     assert_eq!(place["physicalLocation"]["region"]["startLine"], line_of("INSERT INTO payments"));
 
-    let entries = Vec::from_iter(causes.iter().map(|it| it.known_entry().unwrap()));
+    let entries = Vec::from_iter(causes.iter().map(|it| it.entry().unwrap()));
     sandbox.write("seedstorm.toml", format!("{file}\n{}", entries[1..].join("\n")));
     assert!(sandbox.line(TEST, 1).contains("1 cause found"));
+}
+
+#[test]
+fn two_defects_with_the_same_damage_are_two_causes_and_the_entry_of_one_leaves_the_other() {
+    let (sandbox, file) = (Sandbox::new(), format!("faults.kinds = ['races']\n{FILE}"));
+    let step = |path| format!("[[flow.step]]\npath = '{path}'\nbody = '{{\"cents\": 30}}'\n");
+    let till = TILL.replace("def transfer(body: Any) -> int:", WITHDRAWAL);
+    sandbox.write("seedstorm.toml", &file);
+    sandbox.write("till.py", till);
+    let steps = ["/deposits", "/transfers"].map(step).concat();
+    sandbox.write("visit.toml", format!("[[flow]]\n{steps}[[flow.step]]\npath = '/statement'"));
+    let line = format!("{TEST} --seeds 3");
+    let screen = sandbox.line(&line, 1);
+    assert!(screen.contains("2 causes found") && !screen.contains("hunter2"), "{screen}");
+    let entry = causes(&sandbox.report("out/report.json").simulation.unwrap())[0].entry().unwrap();
+    sandbox.write("seedstorm.toml", format!("{file}\n{entry}"));
+    assert!(sandbox.line(&line, 1).contains("1 cause found"));
 }
 
 #[test]

@@ -101,7 +101,7 @@ fn such_a_link_alone_is_no_flow() {
 #[test]
 fn such_a_link_still_shows_the_damage_of_another_step() {
     let steps = [("POST", "/renew", 200), ("GET", "/visit", 302)];
-    visit(&steps).assert_says(&file("races", ""), 2, 1, &["Damaged: row.value.", "GET /visit"]);
+    visit(&steps).assert_says(&file("races", ""), 2, 1, &["Damaged: row.value", "GET /visit"]);
 }
 
 #[test]

@@ -96,6 +96,7 @@ fn a_verdict_says_how_much_was_tried_and_needs_a_trial_or_if_asked_the_whole_swe
         sandbox.sweep("test --seeds 3 --jobs 1 --require-sweep", 2).contains("the sweep is not finished")
     );
     sandbox.sweep("test --jobs 1 --require-sweep", 0);
+    assert!(sandbox.sweep("test --seeds 1 --faults calm --require-sweep", 2).contains("no sweep has run"));
 }
 
 #[test]
