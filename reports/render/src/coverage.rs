@@ -25,8 +25,11 @@ impl Grid {
     /// For the verdict: `133 of 155 trials ran, on 14 of 14 steps, which is the whole sweep`.
     pub(crate) fn clause(&self) -> String {
         let ([run, all], steps) = (self.progress(), self.steps.len() as u64);
-        let trials =
-            if run == all { format!("all {}", count(all as u64)) } else { format!("{run} of {all}") };
+        let trials = match (run == all, all) {
+            (true, 1) => "the one trial".to_owned(),
+            (true, _) => format!("all {} trials", count(all as u64)),
+            (false, _) => format!("{run} of {all} trials"),
+        };
         let steps = match self.tried_steps() as u64 {
             1 if steps == 1 => "the one step that writes".to_owned(),
             tried if tried == steps => format!("all {steps} steps that write"),
@@ -37,7 +40,7 @@ impl Grid {
             0 => ", which is the whole sweep".to_owned(),
             rest => format!(", and {rest} of the sweep did not"),
         };
-        format!("{trials} trials ran, on {steps}{sweep}")
+        format!("{trials} ran, on {steps}{sweep}")
     }
 
     pub(crate) fn of_kind<'a>(&'a self, kind: &'a str) -> impl Iterator<Item = &'a Cell> + Clone {

@@ -24,7 +24,7 @@ pub(super) fn lines(simulation: &SimulationReport, paint: Paint) -> Vec<String> 
         vec![String::new(), format!("{}  {}", paint.bold("Covered"), clip(&plain(&title), WIDTH - 9))];
     let width = kinds.iter().map(|it| it.0.len()).max().unwrap_or(0);
     for (kind, text) in &kinds {
-        let rows = wrap(text, WIDTH - width - 4, 2).into_iter().zip([kind, ""]);
+        let rows = wrap(text, WIDTH - width - 4, 3).into_iter().zip([kind, "", ""]);
         lines.extend(rows.map(|(row, kind)| format!("  {kind:width$}  {row}")));
     }
     let notes = match simulation.digest() {

@@ -77,6 +77,30 @@ pub(super) fn judge_simulation(simulation: &SimulationReport, interrupted: bool,
     half(verdict, sentence(&parts))
 }
 
+/// How many seeds have passed, and how many have failed.
+fn outcomes(simulation: &SimulationReport, campaign: &Campaign) -> Vec<String> {
+    let (held, ran, mut parts) = (campaign.held, simulation.ran(), Vec::new());
+    // A flow is measured in trials and causes.
+    let has_trials = !simulation.record().grid.is_empty();
+    parts.extend(match (held == ran, ran) {
+        _ if has_trials => campaign.violated.is_empty().then(|| "nothing failed".to_owned()),
+        (true, 1) => Some("the seed passed".to_owned()),
+        (true, _) => Some(format!("all {} seeds passed", count(ran))),
+        (false, _) => Some(format!("{} of {} seeds passed", count(held), count(ran))),
+    });
+    if campaign.known > 0 {
+        parts.push(format!("{} set aside as known", count(campaign.known)));
+    }
+    if has_trials && !campaign.violated.is_empty() {
+        let causes = causes(simulation).into_iter().filter(|it| it.shown.verdict == SeedVerdict::Violated);
+        parts.push(format!("{} found", plural(causes.count() as u64, "cause")));
+    } else if !campaign.violated.is_empty() {
+        let number = count(campaign.violated.len() as u64);
+        parts.push(format!("{number} failed ({})", list(&campaign.violated, 5)));
+    }
+    parts
+}
+
 /// `was_stopped` tells what the number of seeds does not, of a campaign that was to run for a time.
 fn judge_seeds(
     simulation: &SimulationReport,
@@ -97,25 +121,7 @@ fn judge_seeds(
         let verdict = if interrupted { HalfVerdict::NotRun } else { HalfVerdict::HarnessFault };
         return (verdict, parts);
     }
-    let held = campaign.held;
-    // A flow is measured in trials and causes.
-    let has_trials = !simulation.record().grid.is_empty();
-    parts.extend(match (held == ran, ran) {
-        _ if has_trials => campaign.violated.is_empty().then(|| "nothing failed".to_owned()),
-        (true, 1) => Some("the seed passed".to_owned()),
-        (true, _) => Some(format!("all {} seeds passed", count(ran))),
-        (false, _) => Some(format!("{} of {} seeds passed", count(held), count(ran))),
-    });
-    if campaign.known > 0 {
-        parts.push(format!("{} set aside as known", count(campaign.known)));
-    }
-    if has_trials && !campaign.violated.is_empty() {
-        let causes = causes(simulation).into_iter().filter(|it| it.shown.verdict == SeedVerdict::Violated);
-        parts.push(format!("{} found", plural(causes.count() as u64, "cause")));
-    } else if !campaign.violated.is_empty() {
-        let number = count(campaign.violated.len() as u64);
-        parts.push(format!("{number} failed ({})", list(&campaign.violated, 5)));
-    }
+    parts.extend(outcomes(simulation, &campaign));
     let is_undecided =
         simulation.seeds.iter().filter(|seed| seed.is_undecided()).count() == campaign.harness_faults.len();
     if !campaign.harness_faults.is_empty() {

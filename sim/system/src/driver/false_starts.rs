@@ -58,7 +58,9 @@ impl<H: Host> Driver<'_, H> {
         let letters = end.ending.replace(|it: char| !it.is_alphabetic() && it != ' ', "").to_lowercase();
         let count = if is_settled && letters == own.letters { own.count + 1 } else { 1 };
         let may_wait = !others.is_empty() && WAITING.iter().any(|it| letters.contains(it));
-        let enough = ENOUGH[if has_company { 2 } else { usize::from(own.ending != end.ending) }];
+        // The first line has the id of the process.
+        let is_the_same = own.ending.lines().skip(1).eq(end.ending.lines().skip(1));
+        let enough = ENOUGH[if has_company { 2 } else { usize::from(!is_the_same) }];
         *own = FalseStarts { count, letters, ending: end.ending.clone() };
         if may_wait || count < enough {
             return Ok(());

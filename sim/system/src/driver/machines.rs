@@ -68,8 +68,7 @@ impl<H: Host> Driver<'_, H> {
 
     pub(crate) fn after_exit(&self, index: usize, end: ProgramEnd) -> Next {
         let (machine, deaths) = (&self.system.machines[index], self.host.deaths(index));
-        let (is_job, is_damaged) = (machine.on_exit == OnExit::Done, self.host.is_damaged(index));
-        let mut notes = self.notes();
+        let (is_job, mut notes) = (machine.on_exit == OnExit::Done, self.notes());
         let is_leaving = notes.roster.standing(self.system, index) != Standing::Member;
         if is_leaving && !end.has_crashed && !end.has_company {
             return Next::Leave;
@@ -94,6 +93,13 @@ impl<H: Host> Driver<'_, H> {
                 (false, _) => Next::Watch,
             };
         }
+        drop(notes);
+        self.after_an_unexpected_exit(index, end)
+    }
+
+    fn after_an_unexpected_exit(&self, index: usize, end: ProgramEnd) -> Next {
+        let (machine, deaths) = (&self.system.machines[index], self.host.deaths(index));
+        let (is_damaged, mut notes) = (self.host.is_damaged(index), self.notes());
         notes.announced.remove(&index);
         notes.banners.note_exit(index);
         notes.leaders.depose(index, self.host.now_ns());

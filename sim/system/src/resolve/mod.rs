@@ -80,11 +80,7 @@ pub(crate) fn system(
     let invariants = each("invariant", &spec.invariant, |it| scope.invariants(it, &machines, &loads))?;
     let mut system = System {
         name: spec.name.clone().unwrap_or_else(|| members[scope.own_machines()[0]].group.clone()),
-        application: spec
-            .name
-            .clone()
-            .or_else(|| Some(directory.file_name()?.to_str()?.to_owned()))
-            .unwrap_or_default(),
+        application: spec.name.clone().unwrap_or_else(|| name_of(directory)),
         files: Vec::new(),
         variables: Vec::new(),
         pins: Pins::new(),
@@ -120,4 +116,8 @@ pub(crate) fn system(
 fn differences(spec: &FileSpec) -> Vec<String> {
     let all = spec.left_out.0.iter().cloned().chain(seedstorm_image::doubts());
     all.map(|it| it.replace(char::is_control, " ")).collect()
+}
+
+fn name_of(directory: &Path) -> String {
+    directory.file_name().unwrap_or_default().to_string_lossy().into_owned()
 }

@@ -271,7 +271,7 @@ impl Wording<'_> {
             reference: if order.is_empty() { "nothing sent".to_owned() } else { order },
             differences: self.differences(changes),
             remarks: remarks.iter().map(|it| (self.hide)(it)).collect(),
-            fix: self.fix(alarm, seen, lead).to_owned(),
+            fix: self.in_terms_of_its_store(self.fix(alarm, seen, lead), seen, lead),
         }
     }
 

@@ -1,7 +1,7 @@
 //! The rows that differ, in words.
 
 use super::{WIDTH, Wording, clip, unmasked};
-use crate::state::Change;
+use crate::state::{Change, Source};
 use reports::record::Difference;
 use seedstorm_protocols::pattern::MASK;
 use seedstorm_template::secrets::{self, is_secret};
@@ -62,7 +62,10 @@ impl Wording<'_> {
             let columns = change.columns();
             let row = change.got.iter().chain(&change.wanted).map(|it| self.telling(it, &columns, 5)).next();
             let own = Difference {
-                place: unmasked(&change.place.1),
+                place: match change.place.0 {
+                    Source::Read => format!("the reply to {}", unmasked(&change.place.1)),
+                    _ => unmasked(&change.place.1),
+                },
                 row: row.unwrap_or_default(),
                 ..Difference::default()
             };

@@ -35,10 +35,11 @@ fn is_named_after(frame: &Frame, table: &str) -> bool {
     letters(&format!("{name} {}", frame.function)).contains(letters(table).trim_end_matches('s'))
 }
 
-/// Whether it is named like the function of a driver that it wraps.
+/// Whether it is named like the function of a driver that it wraps, or is a hook that calls the one it overrides.
 fn only_passes_it_on(frame: &Frame) -> bool {
     let name = frame.function.rsplit(['.', ':']).next().unwrap_or_default().to_lowercase();
     ["exec", "execute", "query", "queryrow"].contains(&name.trim_end_matches("context"))
+        || frame.text.contains(&format!("super().{name}("))
 }
 
 async fn take<L: Lab>(
@@ -241,8 +242,15 @@ impl Wording<'_> {
             Act::Send => it.statement.does_work && seen.events.iter().all(|own| own.shape() != it.shape()),
             act => writes && act == like.act && it.file().is_some() == like.file().is_some(),
         };
-        let others =
-            (0..rehearsal.parts.len()).filter(|it| rehearsal.action_name(*it) != rehearsal.action_name(step));
+        // Steps that send much the same to one route have one handler.
+        let request = |it: usize| (&rehearsal.parts[it].method, rehearsal.parts[it].path.split('?').next());
+        let tables =
+            |it: usize| BTreeSet::from_iter(rehearsal.data_changes(&rehearsal.parts[it]).map(|it| &it.0));
+        let is_alike = |it: usize| {
+            rehearsal.action_name(it) == rehearsal.action_name(step)
+                || request(it) == request(step) && tables(it) == tables(step)
+        };
+        let others = (0..rehearsal.parts.len()).filter(|it| !is_alike(*it));
         let sendable = others.filter(|it| {
             rehearsal.parts[*it].failure.is_none() && rehearsal.parts[*it].needs.iter().all(is_given)
         });

@@ -9,6 +9,7 @@ use crate::scene::Fault;
 use crate::state::{Change, Source};
 use seedstorm_plan::TrialKind;
 use seedstorm_protocols::pattern::MASK;
+use seedstorm_protocols::trace::Event;
 use std::collections::BTreeSet;
 
 const FEWEST_APPENDERS: usize = 3;
@@ -177,6 +178,43 @@ impl Wording<'_> {
         (rank, format!("Users see it, and it lasts.{}", more.unwrap_or_default()))
     }
 
+    /// Only servers of SQL lock a row.
+    pub(super) fn in_terms_of_its_store(
+        &self,
+        fix: &str,
+        seen: &Observation,
+        lead: Option<&Change>,
+    ) -> String {
+        let is_in_sqlite =
+            seen.caught.is_some_and(|it| self.setting.rehearsal.sqlite_of(&seen.events[it]).is_some());
+        match lead {
+            _ if is_in_sqlite => fix.replace("`SELECT … FOR UPDATE`", "in SQLite, with `BEGIN IMMEDIATE`"),
+            Some(lead)
+                if fix.contains("FOR UPDATE")
+                    && seen.events.iter().any(|it| self.is_a_command_on(it, lead)) =>
+            {
+                "make the read and the write one step: one command, a script, or `WATCH` and `MULTI`."
+                    .to_owned()
+            }
+            _ => fix.to_owned(),
+        }
+    }
+
+    /// As those of Redis are: a word and the key.
+    fn is_a_command_on(&self, event: &Event, lead: &Change) -> bool {
+        let key = event.shape().split_once(' ').map(|it| it.1);
+        !event.statement.writes.is_empty() && key.is_some() && key == lead.table()
+    }
+
+    /// Whether no one transaction can hold all that the step does.
+    fn has_several_effects(&self, seen: &Observation, changes: &[Change]) -> bool {
+        let rehearsal = &self.setting.rehearsal;
+        let written = seen.events.iter().filter(|it| it.statement.commits && rehearsal.is_news(it));
+        BTreeSet::from_iter(written.map(|it| &it.peer)).len() > 1
+            || changes.iter().any(|it| it.call().is_some())
+            || rehearsal.has_jobs(self.setting.step)
+    }
+
     pub(super) fn fix(
         &self,
         Alarm { scene, flaw, damage }: &Alarm,
@@ -188,10 +226,6 @@ impl Wording<'_> {
         let removes =
             |step: usize| rehearsal.data_changes(&rehearsal.parts[step]).any(|it| it.1 == Touch::Removed);
         let has_two_steps = scene.requests.iter().any(|it| it.step != self.setting.step);
-        let written = seen.events.iter().filter(|it| it.statement.commits && rehearsal.is_news(it));
-        let has_several_stores = BTreeSet::from_iter(written.map(|it| &it.peer)).len() > 1
-            || damage.changes.iter().any(|it| it.call().is_some())
-            || rehearsal.has_jobs(self.setting.step);
         let has_rows = lead.is_some_and(|it| it.table().is_some());
         match (self.kind, flaw) {
             (_, Flaw::Stuck(_)) if scene.fault.is_none() => {
@@ -244,10 +278,10 @@ impl Wording<'_> {
             {
                 "make the writes one transaction, with an idempotency key or a unique constraint that stops a second attempt."
             }
-            _ if has_several_stores => {
+            _ if self.has_several_effects(seen, &damage.changes) => {
                 "note the second effect in the first transaction (an outbox), and carry it out from there."
             }
-            _ => "make the writes one transaction, and report its failure.",
+            _ => "make the writes one transaction.",
         }
     }
 }

@@ -39,7 +39,7 @@ def ask():
         line.settimeout(0.25)
         line.sendto(b"job", (addresses[0], 50051))
         return bool(line.recv(16))
-    if "counts_failures" in HABITS and next(numbers) > 40:
+    if "counts_failures" in HABITS and next(numbers) > 12:
         os._exit(1)
     if "keeps_failures" in HABITS:
         kept.append(bytearray(b"x") * 100_000)

@@ -16,6 +16,15 @@ use std::path::Path;
 /// A directory that gets all observations of each trial, for the tests of the judge.
 const RECORDINGS: &str = "SEEDSTORM_RECORD_TRIALS";
 
+/// Why a trial has had nothing to try.
+fn lack(spec: &TrialSpec) -> &'static str {
+    match columns().into_iter().find(|it| it.kind == spec.kind && may_find_nothing(it.kind)) {
+        _ if spec.kind == TrialKind::SecondUser => "the step is refused for a second user",
+        _ if spec.other.is_some() => "the other step does not work so early",
+        column => column.map_or("the step has nothing to aim at", |it| it.lack),
+    }
+}
+
 impl SimulatedLab<'_> {
     fn found(&self, finding: Finding) -> Found {
         let mut found = Found::new(finding.checker, finding.at_ns, finding.text());
@@ -121,14 +130,7 @@ impl SimulatedLab<'_> {
         );
         let why: String = match ending? {
             Ending::Passed(1..) => return Ok(true),
-            Ending::Passed(0) if spec.kind == TrialKind::SecondUser => {
-                "the step is refused for a second user".into()
-            }
-            Ending::Passed(0) if spec.other.is_some() => "the other step does not work so early".into(),
-            Ending::Passed(0) => {
-                let lack = columns().into_iter().find(|it| it.kind == spec.kind && may_find_nothing(it.kind));
-                lack.map_or("the step has nothing to aim at", |it| it.lack).into()
-            }
+            Ending::Passed(0) => lack(spec).into(),
             Ending::Unchecked(why) => {
                 context.omit(match setting.starts_anew {
                     true => format!("no two instances were started at once: {why}"),

@@ -31,8 +31,8 @@ fn each_defect_is_one_cause_at_its_line_and_its_entry_sets_it_aside() {
         Vec::from_iter(damage.sources.iter().map(|it| it.frames[0].line))
     };
     assert_eq!(all.len(), 3, "{screen}");
-    assert_eq!(lines("/deposits"), ["UPDATE wallet", "cents FROM wallet"].map(line_of));
-    assert_eq!(lines("/payments"), ["INSERT INTO payments", "SELECT 1"].map(line_of));
+    assert_eq!(lines("/deposits"), [line_of("UPDATE wallet")]);
+    assert_eq!(lines("/payments"), [line_of("INSERT INTO payments")]);
     assert_eq!(lines("/transfers"), ["UPDATE checking", "UPDATE savings"].map(line_of));
 
     let doubled = "make 2 rows in";
@@ -47,7 +47,8 @@ fn each_defect_is_one_cause_at_its_line_and_its_entry_sets_it_aside() {
 
     let entries = Vec::from_iter(causes.iter().map(|it| it.entry().unwrap()));
     sandbox.write("seedstorm.toml", format!("{file}\n{}", entries[1..].join("\n")));
-    assert!(sandbox.line(TEST, 1).contains("1 cause found"));
+    let screen = sandbox.line(TEST, 1);
+    assert!(screen.contains("cause 1:") && !screen.contains("cause 2:"), "{screen}");
 }
 
 #[test]

@@ -95,7 +95,7 @@ fn a_page_that_only_sounds_like_a_command_still_shows_damage() {
 #[test]
 fn such_a_link_alone_is_no_flow() {
     let words = ["no-flow", "the only step that reads also writes"];
-    visit(&[("GET", "/take", 302)]).assert_says(&file("races", ""), 2, 2, &words);
+    visit(&[("GET", "/take", 302)]).assert_says(&file("races", ""), 2, 0, &words);
 }
 
 #[test]

@@ -26,7 +26,7 @@ fn with(bug: &str, technique: &str) -> String {
 #[test]
 fn a_correct_application_passes_with_its_worker_ids_and_times() {
     let screen = shop().test(FILE, 24, 0);
-    assert!(screen.contains("23 of "), "{screen}");
+    assert!(screen.contains("trials ran, on all 7 steps that write"), "{screen}");
     assert!(!screen.contains("damage") && !screen.contains("open-sesame"), "{screen}");
 }
 

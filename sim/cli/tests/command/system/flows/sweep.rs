@@ -24,7 +24,7 @@ impl Sandbox {
     /// Both streams, with their lines joined.
     #[track_caller]
     fn sweep(&self, line: &str, code: i32) -> String {
-        let line = format!("{line} --no-shrink --seed-wall-limit 1h --out out");
+        let line = format!("{line} --no-shrink --all-notes --seed-wall-limit 1h --out out");
         let outcome = Outcome::of(&mut self.command(&Vec::from_iter(line.split(' '))));
         let screen = outcome.stderr.clone() + &outcome.exits_with(code);
         Vec::from_iter(screen.split_whitespace()).join(" ")
@@ -42,7 +42,7 @@ fn one_aim_of_a_cause_is_confirmed_with_any_number_of_jobs_and_the_others_are_na
     let screen = sandbox.sweep("test --jobs 1", 1);
     for words in [
         "unconfirmed: seed 2 may have violated serializability: Two `POST /b` at once",
-        "all 9 trials ran, on all 3 steps that write",
+        "All 6 trials ran, on all 3 steps that write",
         "it fails in `add-b`, `add-c`",
     ] {
         assert!(screen.contains(words), "{words}: {screen}");
@@ -85,18 +85,18 @@ fn each_seed_of_a_known_cause_is_set_aside_by_its_own_confirmation() {
 #[test]
 fn a_verdict_says_how_much_was_tried_and_needs_a_trial_or_if_asked_the_whole_sweep() {
     let sandbox = counters("-");
-    assert!(sandbox.sweep("test --seeds 1", 2).contains("no step of the flow was put on trial"));
+    assert!(sandbox.sweep("test --seeds 1", 2).contains("No step of the flow was put on trial"));
     let screen = sandbox.sweep("test --seeds 3 --jobs 1", 0);
     assert!(screen.contains("2 of 9 trials ran, on 2 of 3 steps that write"), "{screen}");
     let cells = sandbox.report("out/report.json").simulation.unwrap().record().grid.cells;
     let count = |outcome| cells.iter().filter(|it| it.outcome == outcome).count();
     assert_eq!([Tried::Passed, Tried::NotReached].map(count), [2, 7]);
     assert!(cells.iter().all(|it| it.outcome != Tried::NotPossible || !it.why.is_empty()), "{cells:?}");
-    assert!(
-        sandbox.sweep("test --seeds 3 --jobs 1 --require-sweep", 2).contains("the sweep is not finished")
-    );
+    assert!(sandbox.sweep("test --seeds 3 --jobs 1 --require-sweep", 2).contains("sweep is not finished"));
     sandbox.sweep("test --jobs 1 --require-sweep", 0);
-    assert!(sandbox.sweep("test --seeds 1 --faults calm --require-sweep", 2).contains("no sweep has run"));
+    assert!(
+        sandbox.sweep("test --seeds 1 --faults calm --require-sweep", 2).contains("sweep has run, which")
+    );
 }
 
 #[test]
