@@ -32,9 +32,10 @@ impl Wording<'_> {
     /// Some values that a row is known by.
     pub(super) fn telling(&self, row: &Row, without: &BTreeSet<&String>, most: usize) -> String {
         let is_telling = |(column, value): &(&String, &String)| {
+            let is_a_success = column.starts_with('(') && value.starts_with('2');
             !without.contains(column)
+                && !is_a_success
                 && !value.contains('*')
-                && !(column.starts_with('(') && value.starts_with('2'))
                 && !["null", "\"\"", "false", "0"].contains(&value.as_str())
         };
         let mut cells = Vec::from_iter(row.iter().filter(is_telling));
