@@ -49,7 +49,9 @@ impl Wording<'_> {
             > 1;
         // A recorded step is named by its route, and by its operation if the importer has found one.
         let operation = match part.name.strip_prefix(&format!("{} /", part.method)) {
-            Some(rest) => rest.split_once(' ').map(|it| format!(" {}", it.1)),
+            Some(rest) => {
+                rest.split(" #").next().and_then(|it| it.split_once(' ')).map(|it| format!(" {}", it.1))
+            }
             None => is_shared.then(|| format!(" ({})", part.name)),
         };
         format!("`{} {path}`{}", part.method, operation.unwrap_or_default())
