@@ -6,7 +6,7 @@ use crate::observation::Observation;
 use crate::player::CALLS;
 use crate::rehearsal::{Effect, Rehearsal, Touch, bare};
 use crate::scene::Fault;
-use crate::state::{Change, Source};
+use crate::state::{Change, REPEATED, Source};
 use seedstorm_plan::TrialKind;
 use seedstorm_protocols::pattern::MASK;
 use seedstorm_protocols::trace::Event;
@@ -171,8 +171,12 @@ impl Wording<'_> {
             !alarm.scene.is_a_race() && seen.retries.iter().any(|it| !it.is_success),
             lead.and_then(Change::table).is_some_and(builds_on),
         ];
-        let is_a_value = lead.is_some_and(|it| it.wanted.is_some());
-        let rank = holds.into_iter().chain([is_a_value, true]).fold(0, |rank, it| 2 * rank + u8::from(it));
+        // Two rows with one position or number have lost nothing, and nothing was done twice.
+        let is_a_tie =
+            lead.and_then(|it| it.got.as_ref()).is_some_and(|it| it.values().any(|it| it == REPEATED));
+        let is_a_value = lead.is_some_and(|it| it.wanted.is_some()) && !is_a_tie;
+        let rank =
+            1 + holds.into_iter().chain([is_a_value, !is_a_tie]).fold(0, |rank, it| 2 * rank + u8::from(it));
         let evidence = Vec::from_iter(EVIDENCE.into_iter().zip(holds).filter(|it| it.1).map(|it| it.0));
         let more = (!evidence.is_empty()).then(|| format!(" What makes it worse: {}.", evidence.join("; ")));
         (rank, format!("Users see it, and it lasts.{}", more.unwrap_or_default()))
