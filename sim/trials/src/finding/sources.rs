@@ -232,14 +232,15 @@ impl Wording<'_> {
         all.into_iter().take(MOST_SIBLINGS).collect()
     }
 
-    /// Other steps that can be sent now, each with a statement unlike any of the scene. One may be refused before that.
+    /// Other steps that can be sent now, if possible with a statement unlike any of the scene. One may be refused before that.
     fn strangers(&self, seen: &Observation, like: &Event, writes: bool) -> Vec<(Scene, &Event)> {
         let (rehearsal, step) = (&self.setting.rehearsal, self.setting.step);
         let is_given = |name: &usize| rehearsal.parts[..step].iter().any(|it| it.gives.contains(name));
-        let is_unlike = |it: &&Event| match it.act {
+        let is_new = |it: &Event| seen.events.iter().all(|own| own.shape() != it.shape());
+        let fits = |it: &&Event| match it.act {
             _ if it.actor != like.actor || it.peer != like.peer && it.file().is_none() => false,
             Act::Send if writes == it.statement.writes.is_empty() => false,
-            Act::Send => it.statement.does_work && seen.events.iter().all(|own| own.shape() != it.shape()),
+            Act::Send => it.statement.does_work && (writes || is_new(it)),
             act => writes && act == like.act && it.file().is_some() == like.file().is_some(),
         };
         // Steps that send much the same to one route have one handler.
@@ -254,10 +255,12 @@ impl Wording<'_> {
         let sendable = others.filter(|it| {
             rehearsal.parts[*it].failure.is_none() && rehearsal.parts[*it].needs.iter().all(is_given)
         });
-        let mut all = Vec::from_iter(
-            sendable.filter_map(|it| Some((it, rehearsal.parts[it].own.iter().find(is_unlike)?))),
-        );
-        all.sort_by_key(|(it, _)| (rehearsal.writes(*it) != writes, *it < step, it.abs_diff(step)));
+        let mut all = Vec::from_iter(sendable.filter_map(|it| {
+            Some((it, rehearsal.parts[it].own.iter().filter(fits).min_by_key(|it| !is_new(it))?))
+        }));
+        all.sort_by_key(|(it, event)| {
+            (!is_new(event), rehearsal.writes(*it) != writes, *it < step, it.abs_diff(step))
+        });
         all.into_iter()
             .take(MOST_STRANGERS)
             .map(|(it, event)| (Scene::reference(&[it.into()], Depth::Stored), event))
