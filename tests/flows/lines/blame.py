@@ -7,7 +7,8 @@ from pathlib import Path
 ROUTES = ("/deposits", "/payments", "/transfers")
 
 language, report = sys.argv[1:]
-causes = [cause["damage"] for cause in json.loads(Path(report).read_text())["causes"] if cause.get("damage")]
+simulation = json.loads(Path(report).read_text())["simulation"]
+causes = [cause["damage"] for cause in simulation["causes"] if cause.get("damage")]
 missed = [route for route in ROUTES if not any(route in cause["headline"] for cause in causes)]
 lines = [(cause["headline"], source["frames"][0]) for cause in causes for source in cause["sources"]]
 wrong = [line for headline, line in lines if line["text"].rpartition("blame: ")[2] not in headline or not line["text"]]
