@@ -7,7 +7,8 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 /// Programs that tests look up in `PATH`, and their packages in Debian.
-const IN_PATH: [(&str, &str); 3] = [("curl", "curl"), ("gdb", "gdb"), ("kill", "procps")];
+const IN_PATH: [(&str, &str); 4] =
+    [("chromium", "chromium"), ("curl", "curl"), ("gdb", "gdb"), ("kill", "procps")];
 
 /// The same for tests that set `PATH` themselves, so that their results do not depend on the caller's.
 const IN_USR_BIN: [(&str, &str); 10] = [

@@ -10,7 +10,7 @@ runs:
       shell: bash
       run: |
         apt-get update
-        apt-get install --yes --no-install-recommends gdb iproute2 procps python3-venv
+        apt-get install --yes --no-install-recommends chromium gdb iproute2 procps python3-venv
         rustup component add rustfmt clippy
         # The runner's user has made the checkout, and root works in it.
         git config --system --add safe.directory '*'

@@ -25,6 +25,7 @@ pub struct File {
     pub values: Texts,
     #[serde(default)]
     pub data: Vec<Data>,
+    pub recording: Option<Recording>,
     /// Limits, as `--slo` takes them.
     pub slo: Option<Spanned<String>>,
     #[serde(default)]
@@ -37,6 +38,16 @@ pub struct File {
     pub verify: Vec<Entry>,
     #[serde(default)]
     pub teardown: Vec<Entry>,
+}
+
+/// Says that the flows were recorded, so that their steps have a browser's habits.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Recording {
+    /// Where the requests went.
+    pub origin: Option<String>,
+    /// When, in RFC 3339.
+    pub date: Option<Spanned<String>>,
 }
 
 /// A file whose columns are values.
@@ -109,6 +120,17 @@ pub struct Entry {
     pub placeholders_in_names: bool,
     pub basic_auth: Option<BasicAuth>,
     pub follow_redirects: Option<bool>,
+    /// Of a step: whose cookies it has, from 1.
+    pub user: Option<Spanned<u64>>,
+    /// It is a message on a WebSocket, whose handshake has its path and its headers.
+    #[serde(default)]
+    pub websocket: bool,
+    /// Of such a message: a trial sends it again whenever it opens that socket.
+    #[serde(default)]
+    pub opening: bool,
+    /// Of a recorded step: a reply with nothing but errors is no failure.
+    #[serde(default)]
+    pub allow_errors: bool,
     /// Of a flow's first steps: sent once for each user.
     #[serde(default)]
     pub once: bool,

@@ -3,7 +3,7 @@
 //! A replay has another host, scheme and clock than the application expects. So `Domain` and `Secure` are ignored, and
 //! a cookie lasts until the server removes it.
 
-use chrono::DateTime;
+use chrono::{Month, NaiveDate};
 use std::collections::BTreeMap;
 
 /// As many as a browser keeps for a site. A service that names each anew would fill the memory.
@@ -15,9 +15,23 @@ const LONG_AGO_S: i64 = 1_000_000_000;
 #[derive(Clone, Default)]
 pub struct SiteCookies(BTreeMap<(String, String), String>);
 
+/// By RFC 6265, 5.1.1: each word is taken for the first part of a date that it can be, and a zone is ignored.
 #[inline]
 fn seconds(date: &str) -> Option<i64> {
-    Some(DateTime::parse_from_rfc2822(&date.replace('-', " ")).ok()?.timestamp())
+    let (mut time, mut day, mut month, mut year) = (None, None, None, None);
+    for word in date.split(|it: char| !it.is_ascii_alphanumeric() && it != ':') {
+        let digits = &word[..word.find(|it: char| !it.is_ascii_digit()).unwrap_or(word.len())];
+        match word.split(':').map(str::parse::<u32>).collect::<Vec<_>>()[..] {
+            [Ok(hour), Ok(minute), Ok(second)] => time = time.or(Some((hour, minute, second))),
+            _ if day.is_none() && (1..=2).contains(&digits.len()) => day = digits.parse::<u32>().ok(),
+            _ if (2..=4).contains(&digits.len()) => year = year.or(digits.parse::<i32>().ok()),
+            _ => month = month.or(word.get(..3).and_then(|it| it.parse::<Month>().ok())),
+        }
+    }
+    let ((hour, minute, second), year) = (time?, year?);
+    let year = year + [2000, 1900, 0][usize::from(year >= 70) + usize::from(year >= 100)];
+    let date = NaiveDate::from_ymd_opt(year, month?.number_from_month(), day?)?;
+    Some(date.and_hms_opt(hour, minute, second)?.and_utc().timestamp())
 }
 
 impl SiteCookies {

@@ -3,7 +3,7 @@
 use clap::Command;
 
 const GROUPS: [(&str, &[&str]); 5] = [
-    ("Everyday commands", &["init", "test", "replay", "load", "docs"]),
+    ("Everyday commands", &["init", "record", "test", "replay", "load", "docs"]),
     ("Look into a failure", &["shrink", "explain", "shell", "debug", "export", "renew"]),
     ("Longer campaigns", &["campaign", "merge", "crash-points", "check-determinism"]),
     ("Other tools", &["exec", "check", "scenario", "plan", "list"]),

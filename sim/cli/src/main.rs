@@ -50,8 +50,9 @@ const PANICKED: &str = "harness fault: Seedstorm itself has panicked, which says
 
 const EXAMPLES: &str = "\
 Examples:
-  seedstorm init && seedstorm test --for 10m        your Compose stack, with a recorded visit
-  seedstorm docs flows                              how to record that visit
+  seedstorm init                                    describes your Compose stack
+  seedstorm record                                  serves it, while you click through it
+  seedstorm test --for 10m                          finds the bugs in that visit
   seedstorm docs skill                              the same, for a coding agent
   seedstorm load http://127.0.0.1:8080/ --rps 500   500 requests/s against your service
   seedstorm exec --seed 7 -- python3 race.py        any Linux program, the same run every time

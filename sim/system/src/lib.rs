@@ -11,6 +11,7 @@
 //! | `known` | findings that are set aside, and the entries that reports offer |
 //! | `redaction` | the secrets that an export keeps back |
 //! | [`draft`] | a first file, for `seedstorm init` |
+//! | `visit` | what `seedstorm record` does to a file, and to the secrets of its visit |
 //! | `driver` | one run of a system, from its start to its verdict, on either of the next two hosts |
 //! | `simulation` | simulated machines, and a system as a scenario; with the feature `sim` |
 //! | `real` | real processes under load; with the feature `real` |
@@ -50,8 +51,13 @@ mod simulation;
 mod spec;
 mod system;
 mod techniques;
+#[doc(hidden)]
+pub mod visit;
 
 pub use file::{FILE_NAME, FileError};
+#[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+#[doc(hidden)]
+pub use simulation::relay;
 #[cfg(all(feature = "sim", target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 pub use simulation::{FailedStart, Reproducer, SystemScenario, branch};
 pub use spec::schema;

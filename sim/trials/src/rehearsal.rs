@@ -66,6 +66,8 @@ pub(crate) struct Part {
     pub(crate) failure: Option<String>,
     /// Its status is that of a success, and it is a reply of GraphQL with nothing but errors.
     pub(crate) has_only_errors: bool,
+    #[serde(default)]
+    pub(crate) is_unanswered: bool,
     pub(crate) has_body: bool,
     /// Those of its reply.
     #[serde(default)]

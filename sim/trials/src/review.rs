@@ -101,6 +101,24 @@ impl Rehearsal {
         ]
     }
 
+    /// The steps that write only tables which no later read looks at, or after which nothing is read.
+    pub fn unshown(&self) -> Vec<&str> {
+        let is_shown = |step: &usize| {
+            let written =
+                BTreeSet::from_iter(self.parts[*step].own.iter().flat_map(|it| self.tables_written(it)));
+            let shows = |read: usize| {
+                let mut tables = self.parts[read].own.iter().flat_map(|it| &it.statement.reads);
+                written.is_empty() || tables.any(|it| written.contains(it))
+            };
+            self.reads().filter(|it| it > step).any(shows)
+        };
+        self.tried()
+            .into_iter()
+            .filter(|it| self.writes(*it) && !is_shown(it))
+            .map(|it| self.name(it))
+            .collect()
+    }
+
     fn lack(&self) -> Option<&'static str> {
         let is_tried = self.parts.iter().any(|it| it.may_write() && it.failure.is_none());
         Some(match (self.reads().count(), self.counts()[1]) {
@@ -124,6 +142,9 @@ impl Rehearsal {
         let why = |part: &Part| match part.effect {
             _ if part.is_safe && !part.may_write() => None,
             Effect::None => Some("it changes nothing, and counts as a read".to_owned()),
+            _ if part.is_unanswered => {
+                Some("the server does not answer it, so it promises nothing".to_owned())
+            }
             Effect::LogsIn => Some("it only logs in".to_owned()),
             Effect::Failed => Some("it fails without any fault, or was not sent".to_owned()),
             _ if tried.len() >= MOST_SUBJECTS => Some(format!("only {MOST_SUBJECTS} steps are")),

@@ -121,7 +121,10 @@ impl Rehearsal {
         };
         let all = 0..self.parts.len();
         let mut tried = Vec::from_iter(
-            all.clone().filter(|it| self.parts[*it].may_write()).filter(is_rare).take(MOST_SUBJECTS),
+            all.clone()
+                .filter(|it| self.parts[*it].may_write() && !self.parts[*it].is_unanswered)
+                .filter(is_rare)
+                .take(MOST_SUBJECTS),
         );
         tried.extend(
             all.filter(|it| self.parts[*it].effect == Effect::LogsIn && !self.stores.replicas.is_empty()),

@@ -100,7 +100,8 @@ impl Workload {
         if ![Protocol::Http, Protocol::Grpc].contains(&self.settings.protocol) {
             return refuse("a scenario needs protocol = \"http\" or \"grpc\"");
         }
-        let script = Script::read(&path, &spec.variables(), &self.plain_headers(spec)?)
+        let ports = Vec::from_iter(self.ports.iter().map(|it| it.published));
+        let script = Script::read_for(&path, &ports, &spec.variables(), &self.plain_headers(spec)?)
             .map_err(|it| Mistake::at("scenario", it))?;
         if let Some(name) = script.unset_variables().first() {
             return refuse(&format!("the scenario uses {name}; add env.{name} = \"${{env:{name}}}\" here"));

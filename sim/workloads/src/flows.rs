@@ -5,6 +5,7 @@ use crate::spec::{Mistake, Protocol, WorkloadSpec};
 use seedstorm_load::Script;
 pub use seedstorm_load::connection::Failure;
 pub use seedstorm_load::walk::{Blank, Edit, Reply, Step, Walk};
+use std::num::NonZeroU16;
 
 const MOST_STEPS: usize = 2000;
 
@@ -14,6 +15,47 @@ pub enum Origin<'a> {
     Traffic(&'a [(u64, bool, Vec<u8>)]),
     /// The path of an OpenAPI document that is served, and its text.
     Document(&'a str, &'a str),
+}
+
+/// A port of this host at which a visit reaches the system.
+#[derive(Clone)]
+pub struct Port {
+    /// As a browser knows it.
+    pub published: u16,
+    /// The machine or the group that it leads to. `None` for those of the workload.
+    pub machine: Option<String>,
+    /// The port there.
+    pub own: u16,
+}
+
+/// The workload's own is the first.
+pub(crate) fn ports(spec: &WorkloadSpec) -> Result<Vec<Port>, Mistake> {
+    let port = |(published, server): (&String, &String)| {
+        let (machine, own) = server.rsplit_once(':')?;
+        let [published, own] = [published, own].map(|it| it.parse::<NonZeroU16>().ok().map(NonZeroU16::get));
+        let is_a_target =
+            spec.machines.iter().all(|all| all.0.iter().any(|it| it == machine)) && own == spec.port;
+        Some(Port { published: published?, machine: (!is_a_target).then(|| machine.to_owned()), own: own? })
+    };
+    let all = spec.ports.iter().map(port).collect::<Option<Vec<_>>>();
+    let mut all = all.ok_or_else(|| {
+        Mistake::at(
+            "ports",
+            "expected ports of this host with where they lead, such as { 8080 = \"web:80\" }",
+        )
+    })?;
+    if let Some(own) =
+        spec.port.filter(|own| all.iter().all(|it| it.machine.is_some() && it.published != *own))
+    {
+        all.push(Port { published: own, machine: None, own });
+    }
+    all.sort_by_key(|it| (it.machine.is_some(), it.published != it.own, it.published));
+    match all.first() {
+        Some(Port { machine: Some(_), .. }) => {
+            Err(Mistake::at("ports", "none of them leads to the workload's `machines` and `port`; add one"))
+        }
+        _ => Ok(all),
+    }
 }
 
 pub(crate) fn refuse_misfits(spec: &WorkloadSpec) -> Result<(), Mistake> {
@@ -52,6 +94,11 @@ impl Workload {
     /// Empty unless it is a flows workload.
     pub fn flow(&self) -> &[Step] {
         &self.flow
+    }
+
+    /// Where a visit reaches the system, its own first.
+    pub fn ports(&self) -> &[Port] {
+        &self.ports
     }
 
     /// What its `scenario` has become.

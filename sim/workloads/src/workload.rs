@@ -42,6 +42,7 @@ pub struct Workload {
     /// Its load scenario, and what the requests of that call every machine.
     pub(crate) script: Option<Script>,
     pub(crate) host_header: Option<String>,
+    pub(crate) ports: Vec<crate::flows::Port>,
     /// Those of a flows workload. Each is one of `listed`.
     pub(crate) flow: Vec<seedstorm_load::walk::Step>,
     pub(crate) files: Vec<PathBuf>,
@@ -156,6 +157,7 @@ impl Workload {
             values: BTreeMap::new(),
             script: None,
             host_header: None,
+            ports: crate::flows::ports(spec)?,
             flow: Vec::new(),
             files: Vec::new(),
         };
@@ -361,6 +363,7 @@ fn refuse_misfits(spec: &WorkloadSpec) -> Result<(), Mistake> {
         }
         (Kind::Flows, _) => crate::flows::refuse_misfits(spec),
         _ if !spec.ignore.is_empty() => Err(Mistake::at("ignore", "`ignore` is for kind = \"flows\"")),
+        _ if !spec.ports.is_empty() => Err(Mistake::at("ports", "`ports` is for kind = \"flows\"")),
         _ if !spec.promises.is_empty() => Err(Mistake::at("promises", "`promises` is for kind = \"flows\"")),
         _ if !spec.callbacks.is_empty() => {
             Err(Mistake::at("callbacks", "`callbacks` is for kind = \"flows\""))

@@ -21,7 +21,7 @@
 //! | `http1`, `http2`, `grpc`, `websocket` | one attempt at a request, in each protocol |
 
 use futures::future::{BoxFuture, Either, select};
-use std::future::{poll_fn, ready};
+use std::future::poll_fn;
 use std::pin::{Pin, pin};
 use std::task::Poll;
 use std::time::{Duration, Instant};
@@ -249,9 +249,6 @@ fn ask_by_library<'a>(
     match target.protocol {
         Protocol::Http => Box::pin(http2::ask(seat, target, request, progress)),
         Protocol::Grpc => Box::pin(grpc::ask(seat, target, request, progress)),
-        Protocol::WebSocket if target.network().is_some() => {
-            Box::pin(ready(Err(Problem::new(Failure::Invalid, "only a load test speaks WebSocket"))))
-        }
         Protocol::WebSocket => Box::pin(websocket::ask(socket, target, request, progress)),
     }
 }

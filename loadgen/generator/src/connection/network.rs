@@ -11,7 +11,7 @@ pub trait Socket: AsyncRead + AsyncWrite + Send + Sync + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Sync + Unpin> Socket for T {}
 
 /// What connections use in place of tokio; see [`Client::on`](super::Client::on). On it, no request that may have
-/// arrived is sent again, and there are no WebSockets.
+/// arrived is sent again.
 pub trait Network: Send + Sync {
     /// Connects to a name or an address.
     fn dial(&self, host: &str, port: u16) -> BoxFuture<'static, io::Result<Box<dyn Socket>>>;

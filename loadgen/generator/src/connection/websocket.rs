@@ -9,10 +9,10 @@ use super::request::{Parts, without_secrets};
 use super::stream::Stream;
 use super::{BODY_BYTES_MAX, Progress};
 use bytes::Bytes;
+use futures::future::{AbortHandle, Abortable};
 use futures::stream::{SplitSink, SplitStream};
 use futures::{FutureExt, SinkExt, StreamExt};
 use tokio::sync::broadcast::{self, error::RecvError};
-use tokio::task::JoinHandle;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest;
 use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
 use tokio_tungstenite::tungstenite::{Error, Message, Utf8Bytes};
@@ -23,7 +23,8 @@ const WAITING_MAX: usize = 64;
 /// tungstenite's default is 128 KiB for each socket, which it fills with zeros for every read.
 const READ_BYTES: usize = 8 << 10;
 /// Headers that are about the message, or that the handshake sets itself.
-const LEFT_OUT: [&str; 5] = [
+const LEFT_OUT: [&str; 6] = [
+    "prefer",
     "content-length",
     "content-type",
     "sec-websocket-key",
@@ -40,7 +41,7 @@ pub(super) struct Socket {
     sink: SplitSink<WebSocketStream<Stream>, Message>,
     messages: broadcast::Receiver<Result<Bytes, Problem>>,
     /// Reads between requests too, or pings would go unanswered.
-    listener: JoinHandle<()>,
+    listener: AbortHandle,
 }
 
 /// One attempt.
@@ -57,7 +58,7 @@ pub(super) async fn ask(
     }
     let only_waits = parts.body.is_empty();
     let usable = kept.take().filter(|socket| {
-        let is_open = if only_waits { socket.can_receive() } else { !socket.listener.is_finished() };
+        let is_open = if only_waits { socket.can_receive() } else { !socket.listener.is_aborted() };
         is_open && socket.opened_with == opened_with
     });
     let mut socket = match usable {
@@ -72,6 +73,10 @@ pub(super) async fn ask(
         // What came before the message cannot be the answer to it.
         socket.messages = socket.messages.resubscribe();
         socket.sink.send(message(&parts)).await.map_err(problem)?;
+    }
+    if fields::values(parts.lines, "prefer").any(|value| is(value, "respond-async")) {
+        *kept = Some(socket);
+        return Ok(Answer::new(202, ""));
     }
     let body = loop {
         match socket.messages.recv().await {
@@ -91,7 +96,7 @@ pub(super) async fn ask(
 impl Socket {
     pub(super) fn can_receive(&self) -> bool {
         // The last that a listener leaves behind is why it ended.
-        !self.listener.is_finished() || self.messages.len() > 1
+        !self.listener.is_aborted() || self.messages.len() > 1
     }
 
     /// The socket, or the answer with which the server refused it.
@@ -133,7 +138,12 @@ impl Socket {
         };
         let (sink, source) = socket.split();
         let (sender, messages) = broadcast::channel(WAITING_MAX);
-        let listener = tokio::spawn(listen(source, sender));
+        let (listener, registration) = AbortHandle::new_pair();
+        let task = Abortable::new(listen(source, sender, listener.clone()), registration).map(drop);
+        match target.network() {
+            Some(network) => network.spawn(task.boxed()),
+            None => drop(tokio::spawn(task)),
+        }
         let lines = fields::written(response.headers()).into();
         Ok(Ok(Self { opened_with, lines, sink, messages, listener }))
     }
@@ -151,6 +161,7 @@ impl Drop for Socket {
 async fn listen(
     mut source: SplitStream<WebSocketStream<Stream>>,
     messages: broadcast::Sender<Result<Bytes, Problem>>,
+    own: AbortHandle,
 ) {
     let end = loop {
         match source.next().await.unwrap_or(Err(Error::ConnectionClosed)) {
@@ -173,6 +184,7 @@ async fn listen(
         }
     };
     let _heard = messages.send(Err(end));
+    own.abort();
 }
 
 fn is_for_handshake(name: &[u8]) -> bool {

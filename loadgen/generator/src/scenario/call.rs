@@ -42,6 +42,7 @@ pub(super) struct Setting<'a> {
     pub(super) names: &'a Names,
     /// Where the files are that it names.
     pub(super) folder: &'a Path,
+    pub(super) is_recorded: bool,
 }
 
 /// A request that can be sent again and again.
@@ -72,7 +73,12 @@ pub(super) struct Call {
     pub(super) wait: Option<Wait>,
     /// The values that it needs, by the numbers of their names.
     pub(super) uses: Vec<usize>,
-    /// Of an imported step: whose cookies it has. Its `origin` and `referer` may be relative to where it goes.
+    /// It is a message on a WebSocket of the server that its path leads to.
+    pub(super) is_on_a_socket: bool,
+    pub(super) is_opening: bool,
+    /// The name of a field has what looks like a placeholder, and is sent as it stands.
+    pub(super) has_an_unfilled_name: bool,
+    /// Of a recorded step: whose cookies it has. Its `origin` and `referer` may be relative to where it goes.
     pub(super) recorded_user: Option<usize>,
 }
 
@@ -107,7 +113,11 @@ impl Call {
             Ok([names.template(&auth.user)?, password.unwrap_or(Template::literal(String::new()))])
         });
         let (link, path) = path(&entry.path, names)?;
-        let (body, expected) = (Body::new(entry, setting)?, Expected::new(entry, names, when == When::Flow)?);
+        let (body, mut expected) =
+            (Body::new(entry, setting)?, Expected::new(entry, names, when == When::Flow)?);
+        let is_recorded = when == When::Flow && setting.is_recorded;
+        expected.needs_data = is_recorded && !entry.allow_errors;
+        let user = (is_recorded || entry.user.is_some()).then(|| bounded(entry.user.as_ref())).transpose()?;
         let (method, path_shown) = (method(entry, body.is_some())?, shown_path(entry.path.get_ref()));
         let mut call = Self {
             name: name(entry).unwrap_or_else(|| format!("{method} {path_shown}")),
@@ -130,7 +140,10 @@ impl Call {
             conditions: Condition::all(entry, names, &is_known)?,
             wait: Wait::new(entry)?,
             uses: Vec::new(),
-            recorded_user: None,
+            is_on_a_socket: entry.websocket,
+            is_opening: entry.opening,
+            has_an_unfilled_name: has_an_unfilled_name(entry),
+            recorded_user: user.map(|it| it as usize - 1),
         };
         let drawn = call.templates().map(|text| names.drawn_bytes(text)).fold(0, u64::saturating_add);
         Template::check_size(drawn).map_err(|reason| Fault::at(&entry.path, reason))?;
@@ -164,6 +177,12 @@ impl Call {
         let headers = Vec::from_iter(self.headers.iter().filter(|(name, _)| *name != "referer"));
         BuildHasherDefault::<DefaultHasher>::new()
             .hash_one(format!("{:?}", (headers, &self.basic_auth, &self.recorded_user)))
+    }
+
+    pub(super) fn is_unanswered(&self) -> bool {
+        let is_async = |it: &Header| it.value.typed().any(|it| it == "respond-async");
+        (self.is_on_a_socket || self.path_shown.starts_with("ws"))
+            && self.headers.get("prefer").is_some_and(is_async)
     }
 
     /// Every text of it.
@@ -223,6 +242,9 @@ impl Call {
         if let Some(body) = &self.body {
             body.add_to(&mut message, content_type.as_deref(), context);
         }
+        if self.is_on_a_socket {
+            router.open_a_socket(&mut message).map_err(|reason| Refusal::new(Failure::Invalid, reason))?;
+        }
         Ok(message)
     }
 }
@@ -247,6 +269,12 @@ fn path(written: &Spanned<String>, names: &Names) -> Result<(Option<Template>, T
         ));
     }
     Ok(((!link.is_empty()).then(|| names.parse(link, written)).transpose()?, path))
+}
+
+fn has_an_unfilled_name(entry: &Entry) -> bool {
+    let parts = entry.multipart.iter().flatten().map(|it| it.name.get_ref());
+    !entry.placeholders_in_names
+        && entry.form.iter().flat_map(Texts::keys).chain(parts).any(|it| it.contains("${"))
 }
 
 fn name(entry: &Entry) -> Option<String> {
@@ -293,6 +321,8 @@ fn check_step_keys(entry: &Entry, when: When) -> Result<(), Fault> {
         ("if", !entry.only_if.is_empty()),
         ("unless", !entry.unless.is_empty()),
         ("wait", entry.wait.is_some()),
+        ("user", entry.user.is_some()),
+        ("opening", entry.opening),
     ];
     match keys.into_iter().find(|(_, is_given)| *is_given && when != When::Flow) {
         Some((key, _)) => {

@@ -5,6 +5,7 @@ use super::file::{Entry, Fault};
 use super::names::Names;
 use crate::browsing::{Jar, Reader, Refusal};
 use crate::connection::{Answer, Failure, grpc_status};
+use seedstorm_load_inputs::has_only_errors;
 use seedstorm_template::{Context, Place, Template};
 use serde_json::Value;
 use toml::Spanned;
@@ -20,6 +21,8 @@ pub(super) struct Expected {
     /// The number of a name, and where its value is.
     pub(super) extract: Vec<(usize, Extraction)>,
     pub(super) reader: Reader,
+    /// A success with nothing but errors is none.
+    pub(super) needs_data: bool,
 }
 
 #[derive(Debug)]
@@ -60,7 +63,7 @@ impl Expected {
             unknown: patterns(entry.unknown.as_ref())?,
             checks_the_body: contains.is_some() || !json.is_empty(),
         };
-        Ok(Self { statuses, contains, json, extract, reader })
+        Ok(Self { statuses, contains, json, extract, reader, needs_data: false })
     }
 
     pub(super) fn templates(&self) -> impl Iterator<Item = &Template> {
@@ -111,6 +114,12 @@ impl Expected {
             text
         };
         let response = Response::new(answer, jar);
+        let is_json = || {
+            answer.headers("content-type").all(|it| it.ends_with(b"json") || it.starts_with(b"application/"))
+        };
+        if self.needs_data && answer.status < 300 && is_json() && response.text().is_ok_and(has_only_errors) {
+            return Err(Refusal::new(Failure::Unexpected, "its reply has only `errors`"));
+        }
         if let Some(text) = &self.contains
             && !response.text()?.contains(&written(text))
         {

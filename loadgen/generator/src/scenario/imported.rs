@@ -15,13 +15,13 @@ fn invalid(name: &str, reason: impl Display) -> LoadError {
 
 impl Scenario {
     /// Reads a scenario file, or anything that can be imported.
-    pub(super) fn read_any(path: &Path, variables: &Variables) -> Result<Self, LoadError> {
+    pub(super) fn read_any(path: &Path, ports: &[u16], variables: &Variables) -> Result<Self, LoadError> {
         let name = path.display().to_string();
         let is_named =
             |endings: &[&str]| path.extension().is_some_and(|own| endings.iter().any(|it| own == *it));
         match read_input(path) {
             Ok(text) if is_importable(&text) || is_named(&["har", "json"]) => {
-                Self::import(&name, &text, path.parent(), variables)
+                Self::import(&name, &text, (path.parent(), ports), variables)
             }
             Err(error) if !is_named(&["toml"]) => {
                 Err(LoadError::Scenario(format!("cannot read {name}: {error:#}")))
@@ -34,17 +34,19 @@ impl Scenario {
     pub(super) fn import(
         name: &str,
         text: &str,
-        folder: Option<&Path>,
+        (folder, ports): (Option<&Path>, &[u16]),
         variables: &Variables,
     ) -> Result<Self, LoadError> {
-        let replay = Replay::of_text(text, folder, variables).map_err(|error| invalid(name, error))?;
+        let replay =
+            Replay::of_text(text, (folder, ports), variables).map_err(|error| invalid(name, error))?;
         Self::of_replay(name, replay, folder, variables)
     }
 
     pub(super) fn of_traffic(traffic: &[(u64, bool, Vec<u8>)]) -> Result<Self, LoadError> {
         let name = "the recorded traffic";
-        let replay =
-            overheard::traffic(traffic).and_then(Replay::of_traffic).map_err(|error| invalid(name, error))?;
+        let replay = overheard::traffic(traffic, None)
+            .and_then(Replay::of_traffic)
+            .map_err(|error| invalid(name, error))?;
         Self::of_replay(name, replay, None, &Variables::new())
     }
 
@@ -55,11 +57,8 @@ impl Scenario {
         variables: &Variables,
     ) -> Result<Self, LoadError> {
         let value = |name: &str| variables.get(name).or(replay.provenance.values.get(name)).cloned();
-        let mut scenario = Self::parse_with(&replay.text, folder.unwrap_or(Path::new("")), &value)
+        let scenario = Self::parse_with(&replay.text, folder.unwrap_or(Path::new("")), &value)
             .map_err(|fault| invalid(name, fault.in_step(&replay.text)))?;
-        for (call, user) in scenario.load.iter_mut().zip(replay.users) {
-            call.recorded_user = Some(user);
-        }
         Ok(Self { provenance: replay.provenance, ..scenario })
     }
 }

@@ -21,7 +21,7 @@ use seedstorm_load_inputs::import::Provenance;
 use seedstorm_load_inputs::scenario_file as file;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 use toml::Spanned;
 
 mod body;
@@ -49,6 +49,7 @@ pub use builder::{Request, ScenarioBuilder};
 pub use extraction::Extractor;
 pub use flow::Logins;
 pub(crate) use mix::Mix;
+pub use overheard::Capture;
 pub use script::{Script, ScriptRun, Setback, Visitor};
 pub(crate) use session::Session;
 pub use source::ScenarioSource;
@@ -166,7 +167,8 @@ impl Scenario {
     fn parse_with(text: &str, folder: &Path, environment: Environment<'_>) -> Result<Self, Fault> {
         let file = File::parse(text)?;
         let names = Names::new(&file, text, folder, environment)?;
-        let setting = Setting { headers: &file.headers, names: &names, folder };
+        let setting =
+            Setting { headers: &file.headers, names: &names, folder, is_recorded: file.recording.is_some() };
         let mut known = (0..names.bindings.len()).map(|name| !names.is_extracted(name)).collect();
         let setup = order::in_order(&file.setup, When::Around, &setting, &mut known)?;
         let set_up = known.clone();
@@ -195,9 +197,23 @@ impl Scenario {
             sums,
             slo,
             files,
-            provenance: Provenance::default(),
+            provenance: provenance(&file)?,
         })
     }
+}
+
+fn provenance(file: &File) -> Result<Provenance, Fault> {
+    let Some(file::Recording { origin, date }) = &file.recording else { return Ok(Provenance::default()) };
+    let in_ms = |date: &Spanned<String>| {
+        let time = humantime::parse_rfc3339_weak(date.get_ref());
+        let time = time.map_err(|_| Fault::at(date, "expected a time such as \"2030-01-31T12:00:00Z\""))?;
+        Ok(time.duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as u64)
+    };
+    Ok(Provenance {
+        origin: origin.clone(),
+        recorded_at_ms: date.as_ref().map(in_ms).transpose()?,
+        ..Provenance::default()
+    })
 }
 
 /// The longest time to think, by name.

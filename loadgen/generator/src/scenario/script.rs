@@ -81,7 +81,18 @@ impl Script {
         variables: &BTreeMap<String, String>,
         headers: &HeaderMap,
     ) -> Result<Self, LoadError> {
-        Ok(Self::new(Scenario::read_any(path, variables)?, headers))
+        Self::read_for(path, &[], variables, headers)
+    }
+
+    /// As [`Script::read`], for a system to which these ports of this host lead, the first to its target.
+    #[doc(hidden)]
+    pub fn read_for(
+        path: &Path,
+        ports: &[u16],
+        variables: &BTreeMap<String, String>,
+        headers: &HeaderMap,
+    ) -> Result<Self, LoadError> {
+        Ok(Self::new(Scenario::read_any(path, ports, variables)?, headers))
     }
 
     /// As [`Script::read`], for a recording or a document that is in no file. Errors call it `name`.
@@ -92,7 +103,7 @@ impl Script {
         variables: &BTreeMap<String, String>,
         headers: &HeaderMap,
     ) -> Result<Self, LoadError> {
-        Ok(Self::new(Scenario::import(name, text, None, variables)?, headers))
+        Ok(Self::new(Scenario::import(name, text, (None, &[]), variables)?, headers))
     }
 
     /// One flow from chunks of HTTP/1.1 in the order in which they were written, each with the id of its connection and
@@ -204,6 +215,14 @@ impl Visitor {
         let session = Session::new(run.scenario.clone(), router, &run.seed.to_string(), &run.token, run.seed);
         let session = session.sharing(run.commons.clone());
         Self { run, session, connections: Connections::new(timeout), network }
+    }
+
+    /// Requests for these ports of this host go to the `host:port` beside each.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_ports(mut self, ports: Vec<(u16, String)>) -> Self {
+        self.session.router.ports = ports;
+        self
     }
 
     /// Sends the setup. Another call, of any visitor, goes on with the request that has failed.

@@ -23,6 +23,8 @@ pub(super) const AROUND: u64 = 1 << 63;
 const SHOWN: usize = 300;
 /// Bytes that are searched for secrets first: more than is shown, so that no secret is cut in two and missed.
 const SEARCHED_BYTES: usize = 16 << 10;
+const UNFILLED_NAME: &str =
+    ". The name of a field was sent as it stands; add `placeholders_in_names = true` to fill it in";
 
 /// The oldest first.
 type Kept = VecDeque<(Instant, String)>;
@@ -325,13 +327,14 @@ impl Session {
             "{} {}: {refusal}: {}",
             call.method,
             call.path_shown,
-            self.quote((message, answer), jar, visit)
+            self.quote(call, (message, answer), jar, visit)
         )
     }
 
     /// The beginning of a response, without secrets.
     pub(super) fn quote(
         &self,
+        call: &Call,
         (message, answer): (&Message<'_>, &Answer),
         jar: &Jar,
         visit: &Visit<'_>,
@@ -345,8 +348,12 @@ impl Session {
         let values = visit.secrets().chain(jar.cookies().map(|(_, value)| value));
         values.for_each(|value| secrets.note_header("", value));
         secrets.note_header("token", &self.token);
-        let body = secrets.hide(&body);
-        body.chars().filter(|letter| !letter.is_control()).take(SHOWN).collect()
+        let (body, hint) = (secrets.hide(&body), call.has_an_unfilled_name.then_some(UNFILLED_NAME));
+        body.chars()
+            .filter(|letter| !letter.is_control())
+            .take(SHOWN)
+            .chain(hint.into_iter().flat_map(str::chars))
+            .collect()
     }
 
     /// The request that brings a value of this name, if there is none yet that is old enough for `call`.

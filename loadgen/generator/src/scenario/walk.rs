@@ -1,6 +1,7 @@
 //! A scenario one request at a time, for a caller that wants each reply and chooses the order itself.
 
 use super::call::Call;
+use super::names::Binding;
 use super::script::{Script, Visitor};
 use super::visit::{Memory, Visit};
 use super::{Scenario, Session};
@@ -37,6 +38,8 @@ pub struct Step {
     pub gives: Vec<usize>,
     /// Tells it from steps with other headers, or of another user.
     pub sender: u64,
+    /// It is a message that the server does not answer, so its success acknowledges nothing.
+    pub is_unanswered: bool,
     /// The pause after it.
     pub think: Duration,
     /// Among the setup and then the load.
@@ -109,6 +112,21 @@ impl Scenario {
         }
     }
 
+    /// What has to be said on a new socket before a step. A page may have opened it again and again, so the latest counts.
+    fn openings(&self, step: &Step) -> Vec<&Call> {
+        let (own, first) =
+            (self.call(step.call), step.flow.checked_sub(1).map_or(0, |it| self.flows[it].steps.start));
+        let is_alike = |it: &&Call| {
+            it.is_on_a_socket && (&it.path_shown, it.recorded_user) == (&own.path_shown, own.recorded_user)
+        };
+        let earlier = (self.setup.len() + first..step.call).rev().map(|it| self.call(it)).filter(is_alike);
+        let mut all = Vec::from_iter(
+            earlier.skip_while(|it| !it.is_opening && !own.is_opening).take_while(|it| it.is_opening),
+        );
+        all.reverse();
+        all
+    }
+
     fn call(&self, number: usize) -> &Call {
         self.setup.get(number).unwrap_or_else(|| &self.load[number - self.setup.len()])
     }
@@ -138,6 +156,7 @@ impl Script {
                     needs: uses.iter().copied().filter(|name| scenario.names.is_extracted(*name)).collect(),
                     sender: scenario.call(call).sender() ^ flow as u64,
                     gives: expected.extracted().collect(),
+                    is_unanswered: scenario.call(call).is_unanswered(),
                     think: *think.start(),
                     call,
                     flow,
@@ -193,7 +212,19 @@ impl Walk {
         let counter = if step.flow == COMMON { self.lap * count + step.repetition } else { self.lap };
         let mut visit =
             session.visit(counter, (self.lap << 40) | ((step.call as u64) << 20) | step.repetition);
-        self.drawn.get(&step.flow).into_iter().for_each(|memory| visit.recall(memory));
+        match self.drawn.get(&step.flow) {
+            Some(memory) => visit.recall(memory),
+            // Trials send steps in other orders, and each has to name the row that an earlier one would have made.
+            None if session.scenario.call(step.call).recorded_user.is_some() => {
+                let (names, mut first) =
+                    (&session.scenario.names, session.visit(self.lap, (self.lap << 40) | (1 << 39)));
+                let drawn =
+                    (0..names.bindings.len()).filter(|it| matches!(names.bindings[*it], Binding::Drawn(_)));
+                session.settle(&Vec::from_iter(drawn), Duration::ZERO, &mut first);
+                visit.recall(&first.memory());
+            }
+            None => {}
+        }
         for name in 0..session.scenario.names.bindings.len() {
             self.value(step, name).into_iter().for_each(|value| visit.set(name, value.clone()));
         }
@@ -260,6 +291,13 @@ impl Visitor {
         let mut reply = Reply { sent: sent(&message), headers, ..Reply::default() };
         let mut jar = walk.jars.get(&step.flow).or(walk.jars.get(&COMMON)).cloned().unwrap_or_default();
         let mut exchange = Exchange { router: &session.router, connections, jar: &mut jar };
+        if call.is_on_a_socket && !exchange.connections.can_receive(&message.address.target) {
+            for opening in scenario.openings(step) {
+                let Ok(mut message) = session.message(opening, &mut visit) else { continue };
+                // If the socket is broken, the step itself shows that.
+                exchange.fetch(&mut message, Redirects::Never, Instant::now()).await;
+            }
+        }
         let Fetched { answer, diverted_by } = match &call.wait {
             Some(wait) => {
                 let matches = |answer: &Answer, jar: &Jar| {
@@ -286,7 +324,7 @@ impl Visitor {
                     .first()
                     .filter(|_| !call.expected.statuses.contains(&answer.status));
                 let wanted = wanted.map(|status| format!(", where {status} is expected")).unwrap_or_default();
-                let quoted = session.quote((&message, &answer), &jar, &visit);
+                let quoted = session.quote(call, (&message, &answer), &jar, &visit);
                 (refusal.failure, format!("{refusal}{wanted}: {quoted}"))
             })
         });

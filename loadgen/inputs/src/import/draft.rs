@@ -1,6 +1,7 @@
 //! The requests of a draft, and the TOML that they are written as.
 
 use super::text::Text;
+use chrono::{DateTime, Datelike};
 use data_encoding::BASE64;
 use http::{HeaderName, HeaderValue};
 use serde_json::Value;
@@ -15,7 +16,7 @@ const COMMENT_MAX: usize = 300;
 pub(super) const FORM: &str = "application/x-www-form-urlencoded";
 pub(super) const JSON: &str = "application/json";
 
-/// What a draft is for.
+/// What a draft is for. Both have the same steps and links. They differ in what counts as a secret, and in their advice.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Purpose {
     /// Somebody reviews it, and many users then send it.
@@ -61,6 +62,10 @@ pub struct Draft {
     pub(super) steps: Vec<Step>,
     /// The steps are sent in order, not by weight.
     pub(super) is_flow: bool,
+    /// Its steps have a browser's habits.
+    pub(super) is_recorded: bool,
+    /// What each user draws for a value that the recorded client has made up.
+    pub(super) values: BTreeMap<String, String>,
     /// Where each variable's value was found.
     pub(super) variables: BTreeMap<String, String>,
     pub(super) left_out: Vec<String>,
@@ -83,10 +88,21 @@ pub(super) struct Step {
     pub(super) weight: Option<u64>,
     pub(super) statuses: Vec<u16>,
     pub(super) follows_redirects: Option<bool>,
-    /// Whose cookies it has in a replay.
+    /// Whose cookies it has, from 0.
     pub(super) user: usize,
+    pub(super) message: Option<Message>,
+    pub(super) allows_errors: bool,
     pub(super) extract: BTreeMap<String, Extraction>,
     pub(super) think_ms: u64,
+}
+
+/// What makes a request a message on a WebSocket.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Message {
+    /// It greets the server or subscribes, so the socket is of no use without it.
+    pub(super) is_opening: bool,
+    /// A pointer and a value by which its answer is told from other messages.
+    pub(super) answer: Option<(String, Text)>,
 }
 
 #[derive(Debug)]
@@ -135,6 +151,7 @@ impl Step {
     pub(super) fn texts(&mut self) -> Vec<&mut Text> {
         let mut all = vec![&mut self.path];
         all.extend(self.headers.values_mut());
+        all.extend(self.message.iter_mut().flat_map(|it| &mut it.answer).map(|it| &mut it.1));
         all.extend(self.basic_auth.iter_mut().flat_map(|(user, password)| [user, password]));
         match &mut self.body {
             Some(Body::Text(text)) => all.push(text),
@@ -147,10 +164,12 @@ impl Step {
 
     fn lines(&self, shared: &BTreeMap<&str, &Text>) -> Vec<String> {
         let mut lines = Vec::new();
-        if self.method != "GET" || self.body.is_some() {
+        if self.message.is_none() && (self.method != "GET" || self.body.is_some()) {
             lines.push(format!("method = {}", quoted(&self.method)));
         }
         lines.push(format!("path = {}", quoted(&self.path)));
+        lines.extend(self.message.iter().flat_map(Message::lines));
+        lines.extend((self.user > 0).then(|| format!("user = {}", self.user + 1)));
         let own = self.headers.iter().filter(|(name, _)| !shared.contains_key(name.as_str()));
         lines.extend(own.map(|(name, value)| format!("headers.{} = {}", key(name), quoted(value))));
         if let Some((user, password)) = &self.basic_auth {
@@ -191,10 +210,31 @@ impl Step {
             [status] => lines.push(format!("status = {status}")),
             several => lines.push(format!("status = {several:?}")),
         }
+        lines.extend(self.allows_errors.then(|| "allow_errors = true".to_owned()));
         lines.extend(self.extract.iter().map(|(name, place)| format!("extract.{name} = {}", place.value())));
         lines.extend(self.weight.map(|weight| format!("weight = {weight}")));
         lines.extend((self.think_ms > 0).then(|| format!("think = \"{}ms\"", self.think_ms)));
         lines
+    }
+}
+
+impl Message {
+    fn lines(&self) -> impl Iterator<Item = String> {
+        let opening = self.is_opening.then(|| "opening = true".to_owned());
+        let answer = self
+            .answer
+            .iter()
+            .map(|(at, value)| format!("json.{} = {}\nwait = \"10s\"", key(at), value.as_a_check()));
+        ["websocket = true".to_owned()].into_iter().chain(opening).chain(answer)
+    }
+}
+
+impl Text {
+    /// `json` compares a string without placeholders only with strings, and numbers are the usual ids of messages.
+    fn as_a_check(&self) -> String {
+        let text = self.to_string();
+        let number = text.parse::<i64>().ok().map(|it| it.to_string());
+        number.unwrap_or_else(|| quoted(&text.trim_matches('"')))
     }
 }
 
@@ -255,11 +295,25 @@ impl Draft {
         let url = shell_word(&format!("URL{}", self.base));
         let flags: String = self.flags.iter().map(|flag| format!(" {}", shell_word(flag))).collect();
         let mut out = comment(&format!("Drafted from {}.", self.source));
-        out += "# Review it, then run it with the URL of a test instance, such as http://127.0.0.1:8080:\n";
-        out += &comment(&format!("  {command} {url} --scenario FILE --rps 10{flags}"));
+        if !command.is_empty() {
+            out +=
+                "# Review it, then run it with the URL of a test instance, such as http://127.0.0.1:8080:\n";
+            out += &comment(&format!("  {command} {url} --scenario FILE --rps 10{flags}"));
+        }
         if !self.variables.is_empty() {
             out += "# It reads these environment variables:\n";
             out.extend(self.variables.iter().map(|(name, place)| comment(&format!("  {name}: {place}"))));
+        }
+        if self.is_recorded {
+            let Provenance { origin, recorded_at_ms, .. } = &self.provenance;
+            let date = recorded_at_ms.and_then(|ms| DateTime::from_timestamp((ms / 1000).cast_signed(), 0));
+            out += "\n[recording]\n";
+            out.extend(origin.iter().map(|it| format!("origin = {}\n", quoted(it))));
+            out.extend(date.filter(|it| it.year() < 10_000).map(|it| format!("date = \"{it:?}\"\n")));
+        }
+        if !self.values.is_empty() {
+            out += "\n# The recorded client made these up, so each user draws its own.\n[values]\n";
+            out.extend(self.values.iter().map(|(name, value)| format!("{name} = \"${{{value}}}\"\n")));
         }
         let shared = self.shared_headers();
         if !shared.is_empty() {

@@ -1,23 +1,20 @@
 //! The requests of a HAR file, as browsers and proxies save one.
 
 use super::draft::{Body, FORM, Part, Purpose};
-use super::recording::{Exchange, Payload, Recording, Response, header, is_garbled};
+use super::recording::{Exchange, Payload, Recording, Response, header, is_garbled, is_text};
 use super::text::component;
-use super::{Draft, ImportError, Selection};
+use super::{Draft, ImportError, Selection, websocket};
 use chrono::{DateTime, FixedOffset};
 use data_encoding::BASE64_MIME;
 use seedstorm_openapi::{VALUES_MAX, has_too_many_values, items};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Headers that belong to the recorded browser, its cache, its cookies or the recorded site's address.
-const DROPPED: [&str; 17] = [
+/// Headers that belong to the recorded browser, or to its cache.
+const DROPPED: [&str; 14] = [
     ":",
     "sec-",
     "proxy-",
-    "cookie",
-    "origin",
-    "referer",
     "if-none-match",
     "if-modified-since",
     "cache-control",
@@ -32,6 +29,11 @@ const DROPPED: [&str; 17] = [
 ];
 /// A replay would give up on an answer that streams for longer.
 const LONGEST_STREAM_MS: i64 = 30_000;
+/// A read that takes longer has waited for news.
+const LONG_POLL_MS: f64 = 20_000.0;
+/// So has one that still runs when a write begins so much later. In a simulation, no work takes that long.
+const WOKEN_MS: i64 = 250;
+const WAITING: &str = "subscriptions, long polls and tunnels";
 const ASSET_KINDS: [&str; 6] = ["image", "script", "stylesheet", "font", "media", "manifest"];
 const ASSET_TYPES: [&str; 7] = ["image/", "font", "audio/", "video/", "text/css", "javascript", "/wasm"];
 const ASSET_ENDINGS: [&str; 15] = [
@@ -58,9 +60,7 @@ pub(super) fn draft(text: &str, selection: &Selection, purpose: Purpose) -> Resu
         har["log"]["entries"].as_array().ok_or_else(|| invalid("it has no `log.entries`".to_owned()))?;
     let mut recording = recording(entries, selection, purpose)?;
     recording.left_out.extend(earlier_cookies(&in_order(entries)));
-    if purpose == Purpose::Replay {
-        recording.restore_bearer_tokens();
-    }
+    recording.restore_bearer_tokens();
     let mut draft = recording.draft("a HAR file", selection)?;
     for step in &mut draft.steps {
         let files = match &step.body {
@@ -72,8 +72,6 @@ pub(super) fn draft(text: &str, selection: &Selection, purpose: Purpose) -> Resu
             |file: &String| format!("The recording lacks the bytes of {file}; put it beside this file.");
         step.comments.extend(files.into_iter().map(advice));
     }
-    // One request needs a flow too, for its cookie jar.
-    draft.is_flow = true;
     Ok(draft)
 }
 
@@ -97,8 +95,21 @@ pub(super) fn recording(
     // Converters and editors write requests only, with no response or with an empty one.
     let has_responses = entries.iter().any(|entry| number(&entry["response"]["status"]) > 0.0);
     let last_ms = entries.iter().filter_map(start_ms).max();
+    let writes_ms = BTreeSet::from_iter(
+        entries.iter().filter(|it| it["request"]["method"] != "GET").filter_map(start_ms),
+    );
+    let of_workers = BTreeSet::from_iter(entries.iter().filter(|it| !is_via_a_worker(it)).map(request_line));
     for (place, entry) in in_order(entries) {
         let request = &entry["request"];
+        if is_via_a_worker(entry) && of_workers.contains(&request_line(entry)) {
+            continue;
+        } else if was_woken(entry, &writes_ms) {
+            *skipped.entry(WAITING).or_default() += 1;
+            continue;
+        } else if let Some(messages) = websocket::messages(entry) {
+            recording.exchanges.extend(messages);
+            continue;
+        }
         let broken = |reason: &str| ImportError::Invalid(format!("entry {place}: {reason}; export it again"));
         // Nobody reviews a replay, in which the later steps would fail for no visible reason.
         if purpose == Purpose::Replay
@@ -109,6 +120,10 @@ pub(super) fn recording(
         match exchange(entry, (has_responses, last_ms), selection, purpose) {
             Ok(mut exchange) => {
                 exchange.body = payload(request, &exchange.headers, place).map_err(broken)?;
+                // Proxies unpack a body, and keep its header.
+                if matches!(exchange.body, Some(Payload::Text(_) | Payload::Multipart(_))) {
+                    exchange.headers.retain(|(name, _)| name != "content-encoding");
+                }
                 let is_lacking = exchange.body.is_none() && body_length(request, &exchange.headers) > 0;
                 if is_lacking && purpose == Purpose::Replay {
                     let method = exchange.method;
@@ -128,19 +143,43 @@ pub(super) fn recording(
             Err(reason) => *skipped.entry(reason).or_default() += 1,
         }
     }
-    // An export without credentials has none of these headers. So this client has ignored its cookies.
-    let has = |name, headers: &[(String, String)]| header(headers, name).is_some();
-    let mut all = recording.exchanges.iter();
-    recording.shows_cookies |= all.clone().any(|it| has("authorization", &it.headers))
-        && all.any(|it| it.response.as_ref().is_some_and(|it| has("set-cookie", &it.headers)));
+    settle(&mut recording);
     recording.left_out.extend(skipped.into_iter().map(|(reason, count)| format!("{reason} ({count})")));
-    if let (Some(first), Purpose::Replay) = (without_a_reply.first(), purpose) {
+    if let Some(first) = without_a_reply.first() {
         recording.left_out.push(format!(
             "the ids and tokens in replies whose bodies were not recorded ({}), from entry {first} on",
             without_a_reply.len()
         ));
     }
     Ok(recording)
+}
+
+/// What only all exchanges together tell. The messages of a socket lie between the requests.
+fn settle(recording: &mut Recording) {
+    if recording.exchanges.iter().all(|it| it.span_ms.is_some()) {
+        recording.exchanges.sort_by_key(|it| it.span_ms.as_ref().map(|it| it.start));
+    }
+    // An export without credentials has none of these headers. So this client has ignored its cookies.
+    let has = |name, headers: &[(String, String)]| header(headers, name).is_some();
+    let mut all = recording.exchanges.iter();
+    recording.shows_cookies |= all.clone().any(|it| has("authorization", &it.headers))
+        && all.any(|it| it.response.as_ref().is_some_and(|it| has("set-cookie", &it.headers)));
+}
+
+/// Whether it is an overheard read that has waited for one of the writes which began at these times.
+fn was_woken(entry: &Value, writes_ms: &BTreeSet<i64>) -> bool {
+    let start = start_ms(entry).filter(|_| entry["_hasEnded"] == true && entry["request"]["method"] == "GET");
+    let next = start.and_then(|start| Some(writes_ms.range(start + WOKEN_MS..).next()? - start));
+    next.is_some_and(|it| it <= number(&entry["time"]) as i64)
+}
+
+/// Chrome lists a request that a service worker passes on twice: as that of the page, and as that of the worker.
+fn is_via_a_worker(entry: &Value) -> bool {
+    entry["response"]["_fetchedViaServiceWorker"] == true
+}
+
+fn request_line(entry: &Value) -> [&str; 2] {
+    ["method", "url"].map(|key| text(&entry["request"][key]))
 }
 
 /// A browser drops the body of a reply when the page is left at once, and all of them if told to.
@@ -152,29 +191,30 @@ fn lacks_its_body(response: &Value) -> bool {
         && number(&content["size"]) != 0.0
 }
 
-fn text(value: &Value) -> &str {
+pub(super) fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
 /// Some converters write numbers as strings.
-fn number(value: &Value) -> f64 {
+pub(super) fn number(value: &Value) -> f64 {
     value.as_f64().or_else(|| text(value).parse().ok()).unwrap_or(0.0)
 }
 
-fn headers(message: &Value) -> Vec<(String, String)> {
+pub(super) fn headers(message: &Value) -> Vec<(String, String)> {
     let pair = |it: &Value| (text(&it["name"]).to_ascii_lowercase(), text(&it["value"]).to_owned());
     items(&message["headers"]).iter().map(pair).collect()
 }
 
-fn start_ms(entry: &Value) -> Option<i64> {
+pub(super) fn start_ms(entry: &Value) -> Option<i64> {
     Some(text(&entry["startedDateTime"]).parse::<DateTime<FixedOffset>>().ok()?.timestamp_millis())
 }
 
 /// Whether a streamed answer was over before the last request began. A subscription lasts as long as its page.
 fn has_ended(entry: &Value, last_ms: Option<i64>) -> bool {
     let took_ms = number(&entry["time"]) as i64;
-    took_ms < LONGEST_STREAM_MS
-        && start_ms(entry).zip(last_ms).is_some_and(|(start, last)| start.saturating_add(took_ms) <= last)
+    let is_earlier =
+        start_ms(entry).zip(last_ms).is_some_and(|(start, last)| start.saturating_add(took_ms) <= last);
+    took_ms < LONGEST_STREAM_MS && (is_earlier || entry["_hasEnded"] == true)
 }
 
 /// The error names the kind of request that is left out.
@@ -197,26 +237,23 @@ fn exchange(
     let (is_replay, is_read) = (purpose == Purpose::Replay, exchange.method == "GET");
     if !selection.assets && is_read && is_asset(entry, exchange.url.path()) {
         return Err(if is_replay { "static assets" } else { "static assets, which --assets keeps" });
-    } else if is_replay && (status == 429 || is_read && status >= 500) {
+    } else if status == 429 || is_read && status >= 500 {
         return Err("requests that were rate-limited, and reads that got a server error");
     } else if header(&exchange.headers, "access-control-request-method").is_some() {
         return Err("CORS preflights");
     } else if status == 101
         || exchange.method == "CONNECT"
         || text(&response["content"]["mimeType"]).contains("event-stream")
-            && (is_read || !is_replay || !has_ended(entry, last_ms))
+            && (is_read || !has_ended(entry, last_ms))
+        || is_read && entry["_hasEnded"] == true && number(&entry["time"]) > LONG_POLL_MS
     {
-        return Err("WebSockets, tunnels and event streams");
+        return Err(WAITING);
     } else if status < 200
         && (has_responses && !response["status"].is_null() || response["_error"].is_string())
     {
         return Err("requests that got no response");
     }
-    let is_checked =
-        |name: &str| ["cookie", "origin", "referer"].contains(&name) || name == "if-none-match" && !is_read;
-    exchange.headers.retain(|(name, _)| {
-        is_replay && is_checked(name) || name != "te" && !DROPPED.iter().any(|start| name.starts_with(start))
-    });
+    exchange.headers.retain(|(name, _)| name == "if-none-match" && !is_read || is_kept(name));
     let data = &request["postData"];
     if header(&exchange.headers, "content-type").is_none() && !text(&data["mimeType"]).is_empty() {
         exchange.headers.push(("content-type".to_owned(), text(&data["mimeType"]).to_owned()));
@@ -237,6 +274,10 @@ fn exchange(
         body: body.unwrap_or_default(),
     });
     Ok(exchange)
+}
+
+pub(super) fn is_kept(header: &str) -> bool {
+    header != "te" && !DROPPED.iter().any(|start| header.starts_with(start))
 }
 
 /// Whether a response of this media type is a part of a page, such as an image, which no draft asks for.
@@ -267,6 +308,15 @@ fn declared_base64(holder: &Value, value: &str) -> Result<Option<Vec<u8>>, &'sta
         .map_err(|_| "its `postData` is not valid Base64")
 }
 
+/// Charles writes binary data in Base64 without saying so. `length` is that of the body as it was sent, or 0.
+fn binary(text: &str, content_type: &str, length: usize) -> Option<Vec<u8>> {
+    let is_mixed = text.contains(char::is_uppercase)
+        && text.contains(char::is_lowercase)
+        && text.contains(|it: char| it.is_numeric() || "+/=".contains(it));
+    let is_binary = !is_text(content_type) && text.len() != length && is_mixed && text.trim_end().len() >= 12;
+    is_binary.then(|| BASE64_MIME.decode(text.as_bytes()).ok())?
+}
+
 fn body_length(request: &Value, headers: &[(String, String)]) -> usize {
     let length = header(headers, "content-length").and_then(|it| it.parse().ok());
     length.unwrap_or(number(&request["bodySize"]) as usize)
@@ -282,8 +332,13 @@ fn payload(
     let (parameters, body) = (items(&data["params"]), text(&data["text"]));
     let length = body_length(request, headers);
     // Some tools do not say that they have encoded a body, but its length does.
-    let undeclared =
-        || BASE64_MIME.decode(body.as_bytes()).ok().filter(|bytes| length > 0 && bytes.len() == length);
+    let undeclared = || {
+        BASE64_MIME
+            .decode(body.as_bytes())
+            .ok()
+            .filter(|it| it.len() == length)
+            .or_else(|| binary(body, content_type, length))
+    };
     Ok(if !body.is_empty() {
         Some(match declared_base64(data, body)?.or_else(undeclared) {
             Some(bytes) => Payload::of_bytes(bytes, content_type),
@@ -298,9 +353,11 @@ fn payload(
         let part = |it: &Value| {
             let (name, value) = (text(&it["name"]), text(&it["value"]));
             let (filename, content_type) = (it["fileName"].as_str(), it["contentType"].as_str());
-            declared_base64(it, value).map(|bytes| match bytes {
-                Some(bytes) => Part::exact(name, bytes, filename, content_type),
-                None => Part::recorded(name, value, filename, content_type),
+            declared_base64(it, value).map(|bytes| {
+                match bytes.or_else(|| binary(value, content_type.filter(|_| filename.is_some())?, 0)) {
+                    Some(bytes) => Part::exact(name, bytes, filename, content_type),
+                    None => Part::recorded(name, value, filename, content_type),
+                }
             })
         };
         Some(Payload::Multipart(parameters.iter().map(part).collect::<Result<_, _>>()?))

@@ -12,7 +12,8 @@
 //! | `recording` | from requests that were really sent to those of a draft |
 //! | `curl`, `har` | such requests, from command lines and from a browser's archive |
 //! | `postman` | such requests, from a collection |
-//! | `traffic` | such requests, from what a test suite sent |
+//! | `traffic` | such requests, from what a browser or a test suite was seen to send |
+//! | `websocket` | the messages on a socket, as such requests |
 //! | `replay` | any of these as one flow that runs unedited |
 //! | `source` | reads files, within limits |
 
@@ -29,6 +30,7 @@ mod secrets;
 mod source;
 mod text;
 mod traffic;
+mod websocket;
 
 pub use curl::from_curl;
 pub use draft::{Draft, Provenance};

@@ -63,20 +63,18 @@ impl Format {
 pub struct Replay {
     /// As a scenario file.
     pub text: String,
-    /// Who sends each step.
-    pub users: Vec<usize>,
     /// What is known of its source.
     pub provenance: Provenance,
 }
 
 impl Replay {
-    /// The files that the text names are in `folder`.
+    /// The files that the text names are in `folder`. `ports` of this host lead to the system, the first to its target.
     pub fn of_text(
         text: &str,
-        folder: Option<&Path>,
+        (folder, ports): (Option<&Path>, &[u16]),
         variables: &BTreeMap<String, String>,
     ) -> Result<Self, ImportError> {
-        let (text, all) = (text.trim_start_matches('\u{feff}'), Selection::default());
+        let (text, all) = (text.trim_start_matches('\u{feff}'), Selection::of_ports(ports));
         let mut read = |name: &str| match folder {
             Some(folder) => read_beside(folder, name).map_err(|error| format!("{error:#}")),
             None => Err("a served document's other files are not fetched; download them all".to_owned()),
@@ -90,15 +88,15 @@ impl Replay {
         Ok(Self::new(draft, folder, variables))
     }
 
-    /// From what a test suite has sent.
+    /// From what a browser or a test suite has sent.
     pub fn of_traffic(traffic: Traffic) -> Result<Self, ImportError> {
         Ok(Self::new(traffic::draft(traffic)?, None, &BTreeMap::new()))
     }
 
     fn new(mut draft: Draft, folder: Option<&Path>, variables: &BTreeMap<String, String>) -> Self {
-        draft.is_flow = true;
+        (draft.is_flow, draft.is_recorded) = (true, true);
         replace_missing_files(&mut draft, folder);
-        let mut provenance = std::mem::take(&mut draft.provenance);
+        let (text, mut provenance) = (draft.to_toml(""), std::mem::take(&mut draft.provenance));
         for (name, given) in
             variables.iter().filter(|(name, it)| draft.variables.contains_key(*name) && !it.is_empty())
         {
@@ -110,11 +108,7 @@ impl Replay {
         }
         provenance.omissions =
             draft.left_out.iter().map(|what| format!("Left out: {}.", one_line(what))).collect();
-        Self {
-            text: draft.to_toml(""),
-            users: draft.steps.iter().map(|step| step.user).collect(),
-            provenance,
-        }
+        Self { text, provenance }
     }
 }
 

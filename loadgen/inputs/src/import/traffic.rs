@@ -1,4 +1,4 @@
-//! The requests that a test suite was seen to send, read like the entries of a HAR file.
+//! The requests that a browser or a test suite was seen to send, read like the entries of a HAR file.
 
 use super::draft::Purpose;
 use super::recording::REQUESTS_MAX;
@@ -13,11 +13,15 @@ pub struct Traffic {
     pub incomplete: usize,
     /// How many connections carried another protocol.
     pub foreign: usize,
+    /// The ports of this host at which a browser has reached the system, the first that of the target. Without any, the
+    /// times of the entries only give their order.
+    pub ports: Vec<u16>,
 }
 
-pub(super) fn draft(Traffic { entries, incomplete, foreign }: Traffic) -> Result<Draft, ImportError> {
+pub(super) fn draft(Traffic { entries, incomplete, foreign, ports }: Traffic) -> Result<Draft, ImportError> {
     let mut recording = har::recording(&entries, &Selection::default(), Purpose::Replay)?;
     recording.shows_cookies = true;
+    recording.exchanges.iter_mut().filter(|_| ports.is_empty()).for_each(|it| it.span_ms = None);
     let classes = [
         ("connections with something other than plain HTTP/1.1".to_owned(), foreign),
         ("requests that were incomplete, too long or unanswered".to_owned(), incomplete),
@@ -30,5 +34,5 @@ pub(super) fn draft(Traffic { entries, incomplete, foreign }: Traffic) -> Result
         .left_out
         .extend(classes.iter().filter(|it| it.1 > 0).map(|(what, count)| format!("{what} ({count})")));
     recording.exchanges.truncate(REQUESTS_MAX);
-    recording.draft("a test suite", &Selection::default())
+    recording.draft(if ports.is_empty() { "a test suite" } else { "a visit" }, &Selection::of_ports(&ports))
 }

@@ -7,6 +7,9 @@ use super::help;
 #[derive(clap::Subcommand)]
 #[cfg_attr(not(stock_programs), allow(dead_code, reason = "no command is run"))]
 pub(crate) enum SystemCommand {
+    /// Serve the simulated system on this host, and record your visit to it
+    #[command(after_help = help::RECORD)]
+    Record(flags::Record),
     /// Run the system of a seedstorm.toml under seeded faults, and check it
     #[command(after_help = help::TEST)]
     Test(flags::Test),
@@ -60,6 +63,7 @@ pub(crate) enum SystemCommand {
 /// Without the simulation each takes any arguments, and then says how to get one.
 #[cfg(not(stock_programs))]
 mod flags {
+    pub(super) type Record = Anything;
     pub(super) type Test = Anything;
     pub(super) type Replay = Anything;
     pub(super) type Shrink = Anything;

@@ -5,6 +5,7 @@ use clap::Args;
 use seedstorm_runner::cli::flags as shared;
 use std::path::PathBuf;
 
+pub(super) type Record = super::record::Record;
 pub(super) type Replay = OnCase<shared::Replay<true>>;
 pub(super) type Renew = OnCase<shared::RenewCase>;
 pub(super) type Explain = OnCase<shared::ExplainCase>;

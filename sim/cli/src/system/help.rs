@@ -1,5 +1,14 @@
 //! The examples and exit codes of each command.
 
+pub(super) const RECORD: &str = "\
+Examples:
+  seedstorm record                           click in your browser, and end with Ctrl-C
+  seedstorm record -- npx playwright test    any suite or script; SEEDSTORM_URL has the address
+  seedstorm record --port 18080              if the usual port is taken
+  seedstorm record --out checkout.toml       another visit
+
+Exit codes: 0 the visit repeats; 2 wrong usage, an error, or a step that does not repeat.";
+
 pub(super) const TEST: &str = "\
 Examples:
   seedstorm test                             100 seeds of ./seedstorm.toml, or the sweep of its flow

@@ -15,6 +15,8 @@ mod help;
 #[cfg(target_os = "linux")]
 mod locate;
 #[cfg(stock_programs)]
+mod record;
+#[cfg(stock_programs)]
 mod runner;
 #[cfg(stock_programs)]
 mod shell;

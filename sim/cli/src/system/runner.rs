@@ -17,6 +17,7 @@ use std::sync::Arc;
 impl SystemCommand {
     pub(crate) fn run(self) -> anyhow::Result<u8> {
         match self {
+            Self::Record(record) => record.run(),
             Self::Test(test) => test.json.of(|| {
                 let (program, scenario) = open(test.named.or(test.file).as_ref(), None, false, None)?;
                 if test.dry_run {

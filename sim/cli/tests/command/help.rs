@@ -2,8 +2,9 @@
 
 use crate::Sandbox;
 
-const SUBCOMMANDS: [&str; 22] = [
+const SUBCOMMANDS: [&str; 23] = [
     "init",
+    "record",
     "test",
     "replay",
     "load",

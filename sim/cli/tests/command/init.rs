@@ -152,8 +152,8 @@ fn services_keep_their_keys_and_what_is_left_out_is_named() {
         "{}",
         draft.screen
     );
-    assert!(draft.screen.contains("to check more: record a visit"), "{}", draft.screen);
-    draft.assert_notes(&["1. Start the stack", "2. Log in", "3. Export the HAR"]);
+    assert!(draft.screen.contains("to check more: run `seedstorm record`"), "{}", draft.screen);
+    draft.assert_notes(&["run `seedstorm record`"]);
 
     let draft = sandbox.init(&["--profile", "tools", "-p", "other"], &[]);
     assert_eq!(draft.names("machine"), ["db", "debug", "web"]);
@@ -356,7 +356,7 @@ fn a_draft_passes_a_stack_that_counts_on_restart_and_fails_one_that_serves_no_mo
     ];
     let sandbox = Sandbox::with(&files);
     for (restart, stubborn, code, verdict) in [
-        ("always", "", 0, "All 6 seeds passed"),
+        ("always", "", 0, "nothing failed"),
         ("no", "", 1, "no-stop"),
         ("always", "yes", 1, "`GET /orders` was not served"),
     ] {

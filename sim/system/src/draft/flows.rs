@@ -1,6 +1,7 @@
 //! The `flows` workload of a draft: from a recording, else from an OpenAPI document, else without a scenario.
 
 use super::forms::STAND_IN;
+use super::known::Role;
 use super::part::Part;
 use super::recordings::{self, Format, Target};
 use super::stack::Stack;
@@ -12,11 +13,7 @@ use seedstorm_load::Script;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-const HOW_TO_RECORD: &str = "record a visit, which takes a minute:
-  1. Start the stack with empty data. In your browser's developer tools, open Network and turn on \"Preserve log\".
-  2. Log in, create, change and delete a few things, and look at their lists.
-  3. Export the HAR with sensitive data beside the Compose file, and run `seedstorm init --force`.
-Your own HTTP tests can take the place of a recording";
+const HOW_TO_RECORD: &str = "run `seedstorm record`, and click through your application for a minute";
 
 /// What the workload sends, and to whom.
 pub(super) struct Flow<'a> {
@@ -33,6 +30,21 @@ impl<'a> Flow<'a> {
     fn of(target: Target<'a>, name: String, script: Script) -> Self {
         Self { target, scenario: Some((name, script)) }
     }
+}
+
+/// The `ports` of a workload. They are left out if they say no more than its `port`.
+fn published(target: Target<'_>, parts: &[Part]) -> BTreeMap<String, String> {
+    let serving = parts.iter().filter(|it| !it.is_job && !matches!(it.role, Some(Role::Store(_))));
+    let all = serving.flat_map(|part| {
+        part.service.by_host_port.iter().map(|(host, own)| (*host, format!("{}:{own}", part.name)))
+    });
+    let (all, own) = (BTreeMap::from_iter(all), format!("{}:{}", target.part.name, target.port));
+    let is_plain = all.iter().all(|(port, server)| (*port, server) == (target.port, &own));
+    let has_its_own = all.values().any(|it| *it == own) || !all.contains_key(&target.port);
+    all.into_iter()
+        .filter(|_| !is_plain && has_its_own)
+        .map(|(port, server)| (port.to_string(), server))
+        .collect()
 }
 
 impl Stack {
@@ -136,6 +148,7 @@ impl Stack {
         });
         tables += "[[workload]]\nkind = \"flows\"\nprotocol = \"http\"\n";
         tables.extend([line("machines", &*part.name), line("port", i64::from(port))]);
+        tables += &table("ports", &published(flow.target, parts));
         tables.extend(is_encrypted.then(|| line("tls", true)));
         let path = part.http().map_or("/".to_owned(), |(_, path)| path);
         tables.extend(flow.is_a_guess().then(|| any_answer(&path)));

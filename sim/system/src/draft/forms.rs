@@ -149,7 +149,13 @@ fn numbered(text: &str, number: usize) -> String {
 }
 
 /// One of the form of `secret`, which no other `number` gives. It needs no escapes in a URL, but for its padding.
-pub(super) fn stand_in(secret: &str, number: usize) -> String {
+pub(crate) fn stand_in(secret: &str, number: usize) -> String {
+    // Before a key, a word or two say what kind of key it is.
+    let words = Vec::from_iter(secret.split(' '));
+    if (2..=3).contains(&words.len()) && words.last().is_some_and(|it| it.len() >= 2 * KEY_BYTES) {
+        let word = |it: &str| if it.len() < KEY_BYTES { it.to_owned() } else { stand_in(it, number) };
+        return Vec::from_iter(secret.split(' ').map(word)).join(" ");
+    }
     let is_key = |rest: &str| rest.len() >= KEY_BYTES && is_mixed(rest) && is_made_of(rest, "+/=");
     let tagged = secret.rsplit_once(['_', ':']).filter(|(tag, rest)| {
         is_key(rest)

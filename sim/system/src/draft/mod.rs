@@ -39,6 +39,7 @@ mod text;
 mod workloads;
 
 use crate::FileError;
+pub(crate) use forms::stand_in;
 pub use options::{Images, Options};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

@@ -28,6 +28,8 @@ pub(crate) enum Errand {
     /// Of a step of the workload with this index. The others would disturb its state, and do not run.
     Trial(usize),
     DryRun,
+    /// The system only runs, for somebody outside the simulation.
+    Serve,
 }
 
 /// Machines go by their index in the system. A host passes what they print to [`Notes::hear`], and the end of a program

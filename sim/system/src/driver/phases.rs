@@ -60,6 +60,7 @@ impl<'a, H: Host> Driver<'a, H> {
         match self.host.errand() {
             Errand::Faults => {}
             Errand::Trial(index) => return self.put_on_trial(&self.system.loads[index]).await,
+            Errand::Serve => std::future::pending().await,
             Errand::DryRun => return self.try_the_workloads().await,
         }
         let tests = self.host.test_commands().await?;

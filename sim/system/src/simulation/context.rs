@@ -64,6 +64,8 @@ pub(super) struct Shared {
     /// By machine, how often its program was started.
     pub(super) program_starts: Mutex<BTreeMap<usize, u64>>,
     pub(super) kept_disks: OnceLock<KeptDisks>,
+    /// Set if its only clients are outside the simulation.
+    pub(super) is_served: OnceLock<()>,
     /// Machines that are switched on, and whose programs do not start.
     pub(super) held_down: Mutex<BTreeSet<usize>>,
     /// By the index of a machine, its latest start; `None` unless somebody wants them.

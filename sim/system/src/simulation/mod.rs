@@ -19,6 +19,7 @@
 //! | `hangs` | the threads of a system that does not answer |
 //! | `assertions`, `test_commands` | the checks of `[antithesis]` |
 //! | [`branch`] | commands on the machines of a run, from one of its moments on |
+//! | [`relay`] | a system that serves connections from outside, at the pace of the wall clock |
 //! | `inventory`, `alone`, `reproducer` | what an export says of a system; a failed start or trial, without the simulation |
 
 mod alone;
@@ -46,6 +47,7 @@ mod machines;
 mod operator;
 mod outcome;
 mod rate;
+pub mod relay;
 mod reproducer;
 mod restarts;
 mod sifting;

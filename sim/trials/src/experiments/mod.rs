@@ -109,6 +109,7 @@ async fn visit(
             status: answer.status,
             failure: failure.map(|it| it.1),
             has_only_errors,
+            is_unanswered: step.is_unanswered,
             leads_to_a_page: answer.location.is_some(),
             columns: answer.columns().into_iter().cloned().collect(),
             has_body: !answer.sent[1].is_empty(),

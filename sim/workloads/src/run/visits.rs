@@ -3,6 +3,7 @@
 use super::Run;
 use super::session::Session;
 use crate::Target;
+use crate::flows::Port;
 use crate::protocol::{Failure, Link, Reason, Sign, in_keys};
 use seedstorm_load::{Setback, Visitor, connection};
 use std::time::Duration;
@@ -24,7 +25,22 @@ impl Run {
         let recorded = recorded.filter(is_local).filter(|_| engine.server_name.is_none()).map(str::to_owned);
         address.host =
             workload.host_header.clone().or(recorded).unwrap_or_else(|| format!("{name}:{}", settings.port));
-        Ok(Some(Visitor::new(script, (client, network), address, timeout)))
+        let machines = self.machines();
+        let server = |Port { published, machine, own }: &Port| {
+            // The machines of a group have numbers behind its name.
+            let is_meant = |it: &&Target| {
+                machine.as_ref().is_some_and(|name| it.name == *name || it.name == format!("{name}-1"))
+            };
+            let name = machines
+                .iter()
+                .find(is_meant)
+                .map(|it| &it.name)
+                .or(machine.as_ref())
+                .unwrap_or(&target.name);
+            (*published, format!("{name}:{own}"))
+        };
+        let ports = workload.ports.iter().map(server).collect();
+        Ok(Some(Visitor::new(script, (client, network), address, timeout).with_ports(ports)))
     }
 
     /// New connections for its scenario, to one of its members by number.

@@ -116,6 +116,9 @@ pub struct WorkloadSpec {
     pub requests: Option<Vec<RequestSpec>>,
     /// For flows and availability: a HAR file, a load scenario, curl commands, a Postman collection or OpenAPI.
     pub scenario: Option<String>,
+    /// For flows: the ports of this host at which a visit reaches the system, such as { 8080 = "web:80" }.
+    #[serde(default)]
+    pub ports: BTreeMap<String, String>,
     /// For flows: calls that must be made as often as without faults, such as "payments" or "payments POST /charges".
     #[serde(default)]
     pub promises: Vec<String>,

@@ -52,20 +52,21 @@ fn visit() -> Value {
 fn a_visit_becomes_a_flow_with_extractions() {
     let draft = draft(&["--har", name(&file(visit().to_string()))]).expect("a draft");
     let pattern = r"value='([^']*)'[^>]*?\sname='csrf'";
-    let expected = json!([
+    let mut expected = json!([
         {"name": "GET /login", "path": "/login", "extract": {"csrf": {"pattern": pattern}}, "think": "2400ms"},
         {
-            "name": "POST /login", "method": "POST", "path": "/login", "follow_redirects": true,
+            "name": "POST /login", "method": "POST", "path": "/login", "status": 302,
             "form": {"csrf": "${csrf}", "user": "ann", "password": "${env:PASSWORD}"},
-            "extract": {"token_value": "/token"},
         },
+        {"name": "GET /me", "path": "/me", "extract": {"token_value": "/token"}},
         {
-            "name": "POST /orders", "method": "POST", "path": "/orders", "body": "{\"count\": 7}",
+            "name": "POST /orders", "method": "POST", "path": "/orders", "body": "{\"count\": 7}", "user": 2,
             "headers": {"authorization": "Bearer ${token_value}"}, "extract": {"orders_id": "/id"},
         },
-        {"name": "GET /orders/{orders_id}", "path": "/orders/${orders_id}?page=7"},
-        {"name": "GET /missing", "path": "/missing", "status": 404},
+        {"name": "GET /orders/{orders_id}", "path": "/orders/${orders_id}?page=7", "user": 2},
+        {"name": "GET /missing", "path": "/missing", "status": 404, "user": 2},
     ]);
+    [0, 2, 3, 4, 5].into_iter().for_each(|it| expected[it]["follow_redirects"] = false.into());
     assert_eq!(table(&draft)["flow"][0]["step"], expected, "{}", text(&draft));
     assert!(!text(&draft).contains("s3cret"));
     assert!(super::preview(&draft).contains("\n\ncsrf=EXTRACTED&password=PASSWORD&user=ann\n"));

@@ -3,6 +3,7 @@
 mod curl;
 mod generated;
 mod har;
+mod links;
 mod openapi;
 mod postman;
 mod replay;

@@ -35,7 +35,7 @@ impl Network for Loopback {
     }
 }
 
-fn send(script: &Script, url: &str) -> Result<(), Setback> {
+pub(super) fn send(script: &Script, url: &str) -> Result<(), Setback> {
     let client =
         Client::new(Wire::default(), &ClientOptions::default()).expect("a client").on(Arc::new(Loopback));
     let address = client.address(&url.parse().expect("a URL")).expect("an address");
@@ -52,7 +52,7 @@ pub(super) fn read(text: &str, variables: &[(&str, &str)]) -> Result<Script, Str
     Script::read(file(text).path(), &variables, &HeaderMap::new()).map_err(|error| error.to_string())
 }
 
-fn har(entries: &[Value]) -> String {
+pub(super) fn har(entries: &[Value]) -> String {
     json!({"log": {"entries": entries}}).to_string()
 }
 

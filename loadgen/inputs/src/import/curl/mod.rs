@@ -57,6 +57,7 @@ pub(super) fn draft(text: &str, selection: &Selection, purpose: Purpose) -> Resu
         let exchange = request::exchange(&options, &mut recording).map_err(invalid)?;
         recording.exchanges.push(exchange);
     }
+    recording.stands_alone = commands.len() == 1 && purpose == Purpose::Load;
     for list in [&mut recording.flags, &mut recording.left_out] {
         *list = BTreeSet::from_iter(list.drain(..)).into_iter().collect();
     }

@@ -60,7 +60,6 @@ pub(super) fn draft(
         used.extend(text.placeholders().map(str::to_owned));
     }
     draft.steps.iter_mut().for_each(|step| step.extract.retain(|name, _| used.contains(name)));
-    draft.is_flow = true;
     Ok(draft)
 }
 
@@ -117,8 +116,7 @@ impl Runner {
         } else if number > REQUESTS_MAX {
             return Err(format!("more than {REQUESTS_MAX} requests; export one folder"));
         }
-        let mut exchange =
-            self.exchange(&item["request"], auth).map_err(|reason| format!("{place}: {reason}"))?;
+        let mut exchange = self.exchange(item, auth).map_err(|reason| format!("{place}: {reason}"))?;
         let status = after.status.filter(|status| *status >= 300);
         exchange.response =
             status.map(|status| Response { status, headers: Vec::new(), body: String::new() });

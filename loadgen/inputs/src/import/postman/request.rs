@@ -4,20 +4,30 @@ use super::{Runner, enabled};
 use crate::import::draft::{FORM, JSON, Part};
 use crate::import::recording::{Exchange, Payload, header};
 use crate::import::text::{component, plain};
+use regex::Regex;
 use seedstorm_openapi::items;
 use serde_json::Value;
+use std::sync::LazyLock;
+
+/// Postman does not send the body that is left over in the tab of such a request.
+const WITHOUT_A_BODY: [&str; 5] = ["GET", "HEAD", "COPY", "PURGE", "UNLOCK"];
+
+/// A string, which stays, or a comment.
+static JSON_COMMENT: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r#"("(?:[^"\\]|\\.)*")|//.*|(?s:/\*.*?\*/)"#).expect("a valid pattern"));
 
 /// The text of a URL that may be given in parts.
-fn url(url: &Value) -> String {
+fn url(url: &Value, pairs: &[(String, String)]) -> String {
     let joined = |key: &str, separator| match &url[key] {
         Value::Array(all) => all.iter().map(plain).collect::<Vec<_>>().join(separator),
         other => plain(other),
     };
     let whole = url.as_str().or(url["raw"].as_str().filter(|_| url["host"].is_null())).map_or_else(
         || {
-            let pairs: Vec<_> = enabled(&url["query"])
-                .map(|it| format!("{}={}", plain(&it["key"]), plain(&it["value"])))
-                .collect();
+            let escaped = |text: &str| text.replace('&', "%26").replace('#', "%23");
+            let pairs = Vec::from_iter(
+                pairs.iter().map(|(name, value)| format!("{}={}", escaped(name), escaped(value))),
+            );
             let scheme = url["protocol"].as_str().map(|it| format!("{it}://")).unwrap_or_default();
             let port = url.get("port").map(|it| format!(":{}", plain(it))).unwrap_or_default();
             let path = url
@@ -30,10 +40,11 @@ fn url(url: &Value) -> String {
     );
     let (path, query) = whole.split_once('?').unwrap_or((&whole, ""));
     let segment = |segment: &str| {
-        let variable = segment
+        let (name, ending) = segment.split_at(segment.find('.').unwrap_or(segment.len()));
+        let variable = name
             .strip_prefix(':')
             .and_then(|name| items(&url["variable"]).iter().find(|it| it["key"] == name));
-        variable.map_or_else(|| segment.to_owned(), |it| plain(&it["value"]))
+        variable.map_or_else(|| segment.to_owned(), |it| plain(&it["value"]) + ending)
     };
     let path = path.split('/').map(segment).collect::<Vec<_>>().join("/");
     if query.is_empty() { path } else { format!("{path}?{query}") }
@@ -46,8 +57,10 @@ fn file_name(source: &Value) -> String {
 }
 
 impl Runner {
-    pub(super) fn exchange(&mut self, request: &Value, auth: &Value) -> Result<Exchange, String> {
-        let url = self.filled_url(url(request.get("url").unwrap_or(request)).trim())?;
+    pub(super) fn exchange(&mut self, item: &Value, auth: &Value) -> Result<Exchange, String> {
+        let request = &item["request"];
+        let query = self.pairs(&request["url"]["query"])?;
+        let url = self.filled_url(url(request.get("url").unwrap_or(request), &query).trim())?;
         let mut exchange = Exchange::new(&url)
             .ok_or("it has no valid http:// or https:// URL; give it one, or delete it")?;
         exchange.method = request["method"].as_str().unwrap_or("GET").to_ascii_uppercase();
@@ -60,7 +73,11 @@ impl Runner {
             );
         }
         self.authorize(&mut exchange, auth)?;
-        if let Some((payload, media_type)) = self.body(&request["body"])? {
+        let is_pruned = WITHOUT_A_BODY.contains(&&*exchange.method)
+            && item["protocolProfileBehavior"]["disableBodyPruning"] != true;
+        if let Some((payload, media_type)) =
+            self.body(if is_pruned { &Value::Null } else { &request["body"] })?
+        {
             exchange.body = Some(payload);
             if header(&exchange.headers, "content-type").is_none() {
                 exchange.headers.push(("content-type".to_owned(), media_type.to_owned()));
@@ -121,7 +138,10 @@ impl Runner {
                 return Ok(None);
             }
             "raw" => {
-                let text = self.filled(content)?;
+                let mut text = self.filled(content)?;
+                if body["options"]["raw"]["language"] == "json" {
+                    text = JSON_COMMENT.replace_all(&text, "$1").into_owned();
+                }
                 let media_type = match body["options"]["raw"]["language"].as_str() {
                     Some("json") => JSON,
                     Some("xml") => "application/xml",

@@ -37,6 +37,10 @@ static HEADER: LazyLock<Regex> = LazyLock::new(|| {
         r#"^(pm\.response\.headers\.get|postman\.getResponseHeader|pm\.cookies\.get)\(["']([^"']+)["']\)$"#,
     )
 });
+static DEFAULT: LazyLock<Regex> = LazyLock::new(|| {
+    pattern(r#"\s*(?:\|\||\?\?)\s*(?:\{\s*\}|\[\s*\]|"[^"]*"|'[^']*'|null|undefined|[0-9]+)"#)
+});
+static GROUP: LazyLock<Regex> = LazyLock::new(|| pattern(r"^\(((?:[^()]|\(\))*)\)"));
 static LITERAL: LazyLock<Regex> =
     LazyLock::new(|| pattern(r#"^(?:"([^"\\]*)"|'([^'\\]*)'|(-?[0-9.]+|true|false))$"#));
 
@@ -71,7 +75,12 @@ impl Script {
             rest = &rest[whole.end..];
             let (value, group) = (expression(rest), |name| found.name(name).map(|it| it.as_str()));
             if let Some(name) = group("name") {
-                script.sets.push((name.to_owned(), script.source(value)));
+                // Another branch of the script is for a request that has failed.
+                let is_saved =
+                    script.sets.iter().any(|it| it.0 == name && matches!(it.1, Source::Response(_)));
+                let source =
+                    Some(script.source(value)).filter(|it| !is_saved || matches!(it, Source::Response(_)));
+                script.sets.extend(source.map(|it| (name.to_owned(), it)));
             } else if let Some(local) = group("local") {
                 script.locals.insert(local.to_owned(), script.source(value));
             } else if let Some(fields) = group("fields") {
@@ -92,7 +101,10 @@ impl Script {
     }
 
     fn source(&self, expression: &str) -> Source {
-        let expression = expression.trim().trim_end_matches(".toString()");
+        // A default or a guard is for a reply that lacks the value.
+        let expression = DEFAULT.replace_all(expression, "");
+        let expression = GROUP.replace(expression.rsplit("&&").next().unwrap_or_default().trim(), "$1");
+        let expression = expression.trim_end_matches(".toString()");
         if let Some(found) = LITERAL.captures(expression) {
             Source::Literal(found.extract::<1>().1[0].to_owned())
         } else if let Some(found) = HEADER.captures(expression) {

@@ -11,13 +11,17 @@ use url::Url;
 #[non_exhaustive]
 pub struct Selection {
     /// Keep the requests to this host; repeatable. The first becomes the target, and the others get load at their
-    /// recorded URLs [default: the busiest host of the first request's site]
+    /// recorded URLs [default: the host of the first request's site that is written to most]
     #[arg(long = "host", value_name = "HOST", conflicts_with_all = ["file", "openapi"])]
     pub hosts: Vec<String>,
 
     /// Keep a HAR file's images, scripts, style sheets and fonts
     #[arg(long, conflicts_with_all = ["file", "openapi", "curl"])]
     pub assets: bool,
+
+    /// Those of this host that lead to the simulated system, the first to the target.
+    #[arg(skip)]
+    ports: Vec<u16>,
 }
 
 pub(super) fn origin(url: &Url) -> String {
@@ -54,6 +58,25 @@ fn busiest<'a>(urls: impl Iterator<Item = &'a Url>) -> Option<String> {
 }
 
 impl Selection {
+    pub(in crate::import) fn of_ports(ports: &[u16]) -> Self {
+        Self { ports: ports.to_vec(), ..Self::default() }
+    }
+
+    /// The place of its port among those that lead to the system.
+    fn port_of(&self, url: &Url) -> Option<usize> {
+        self.ports
+            .iter()
+            .position(|it| site(url) == ["localhost"] && url.port_or_known_default() == Some(*it))
+    }
+
+    /// The origin of the target's port, if it is written to, or if the system file says where the other ports lead.
+    fn by_its_port(&self, exchanges: &[Exchange]) -> Option<String> {
+        let own = || exchanges.iter().filter(|it| self.port_of(&it.url) == Some(0));
+        let has_others = exchanges.iter().any(|it| self.port_of(&it.url) > Some(0));
+        let found = busiest(own().filter(|it| has_others || it.method != "GET").map(|it| &it.url));
+        found.or_else(|| has_others.then(|| format!("http://localhost:{}", self.ports[0])))
+    }
+
     /// Removes the requests to other hosts, and returns the origin that the target stands for.
     pub(super) fn retain(
         &self,
@@ -70,21 +93,22 @@ impl Selection {
         let target = match self.hosts.first() {
             Some(wanted) => busiest(urls().filter(|url| is_named(url, wanted))),
             None => {
-                // Where one server has the pages and another the API, a replay is about the one that is written to.
-                let writes = exchanges.iter().filter(|it| purpose == Purpose::Replay && it.method != "GET");
+                // Where one server has the pages and another the API, a flow is about the one that is written to.
+                let writes = exchanges.iter().filter(|it| it.method != "GET");
                 let is_own = |url: &&Url| site(url) == site(first);
                 // A recording may begin on any page. Elsewhere than on localhost, a write may be a beacon.
                 let is_local = |url: &&Url| site(url) == ["localhost"];
                 let written = writes.map(|it| &it.url);
                 let by_writes =
                     busiest(written.clone().filter(is_own)).or_else(|| busiest(written.filter(is_local)));
-                by_writes.or_else(|| busiest(urls().filter(is_own)))
+                self.by_its_port(exchanges).or(by_writes).or_else(|| busiest(urls().filter(is_own)))
             }
         };
         let mut others: BTreeMap<String, usize> = BTreeMap::new();
         exchanges.retain(|Exchange { url, .. }| {
-            let is_kept =
-                Some(origin(url)) == target || self.hosts.iter().skip(1).any(|wanted| is_named(url, wanted));
+            let is_kept = Some(origin(url)) == target
+                || self.port_of(url) > Some(0)
+                || self.hosts.iter().skip(1).any(|wanted| is_named(url, wanted));
             if !is_kept {
                 *others.entry(origin(url)).or_default() += 1;
             }

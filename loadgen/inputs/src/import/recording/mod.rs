@@ -3,28 +3,31 @@
 //! | file | holds |
 //! |---|---|
 //! | `hosts` | which hosts of a recording get load |
-//! | `sequence` | redirects that were followed, and pauses |
+//! | `sequence` | pauses |
 //! | `values` | a request's values, as secrets, extractions or plain text |
-//! | `origins` | values that an earlier response gave |
+//! | `origins`, `replies` | values that an earlier response gave |
+//! | `made_up` | values that the client has drawn |
 //! | `pages` | patterns for those that stand anywhere in a page |
-//! | `users` | who sent each request of a replay |
+//! | `users` | who sent each request |
 //! | `operation` | what a request does, where its path does not tell |
 //! | `multipart` | the parts of a recorded body |
 
 mod hosts;
+mod made_up;
 mod multipart;
 mod operation;
 mod origins;
 mod pages;
+mod replies;
 mod sequence;
 mod users;
 mod values;
 
 pub use hosts::Selection;
-pub(super) use multipart::is_garbled;
+pub(super) use multipart::{is_garbled, is_text};
 
 use super::ImportError;
-use super::draft::{Draft, Extraction, Part, Provenance, Purpose, Step};
+use super::draft::{Draft, Extraction, Message, Part, Provenance, Purpose, Step};
 use super::secrets::Secrets;
 use origins::Origins;
 use std::collections::BTreeMap;
@@ -43,6 +46,7 @@ pub(super) struct Exchange {
     pub(super) credentials: Option<(String, String)>,
     pub(super) body: Option<Payload>,
     pub(super) follows_redirects: bool,
+    pub(super) message: Option<Message>,
     pub(super) response: Option<Response>,
     /// From its start to the end of its response.
     pub(super) span_ms: Option<Range<i64>>,
@@ -98,6 +102,7 @@ impl Exchange {
             credentials,
             body: None,
             follows_redirects: false,
+            message: None,
             response: None,
             span_ms: None,
             comments: Vec::new(),
@@ -117,6 +122,8 @@ pub(super) struct Recording {
     pub(super) purpose: Purpose,
     /// A request without cookies really had none.
     pub(super) shows_cookies: bool,
+    /// It is one curl command for a load, which needs no cookie jar.
+    pub(super) stands_alone: bool,
     pub(super) exchanges: Vec<Exchange>,
     pub(super) secrets: Secrets,
     pub(super) flags: Vec<String>,
@@ -126,32 +133,30 @@ pub(super) struct Recording {
 impl Recording {
     /// One request, or a flow of several. `source` says what was read.
     pub(super) fn draft(self, source: &str, selection: &Selection) -> Result<Draft, ImportError> {
-        let Self { purpose, shows_cookies, mut exchanges, mut secrets, flags, mut left_out } = self;
+        let Self { purpose, shows_cookies, stands_alone, mut exchanges, mut secrets, flags, mut left_out } =
+            self;
         let Some(target) = selection.retain(&mut exchanges, &mut left_out, purpose)? else {
             return Err(ImportError::Empty(left_out));
         };
-        // A replay follows no redirect: its location may have an id, or name the recorded host.
-        if purpose == Purpose::Load {
-            exchanges = sequence::join_redirects(exchanges);
-        }
         if exchanges.len() > REQUESTS_MAX {
             let reason = format!("more than {REQUESTS_MAX} requests; record a shorter visit");
             return Err(ImportError::Invalid(reason));
         }
-        let (mut origins, mut users) = (Origins::new(purpose), users::Users::default());
+        let (mut origins, mut users) = (Origins::default(), users::Users::default());
         let mut steps: Vec<Step> = Vec::new();
         for exchange in &mut exchanges {
             let user = if shows_cookies { users.identify(exchange) } else { 0 };
-            if purpose == Purpose::Replay {
+            if !stands_alone {
                 users::decode_basic(exchange);
             }
+            let (secrets, earlier) = (&mut secrets, &mut steps[..]);
             let mut values =
-                values::Values { purpose, secrets: &mut secrets, origins: &mut origins, earlier: &mut steps };
-            let step = Step { user, ..values.step(exchange, &target) };
+                values::Values { purpose, stands_alone, exchange, secrets, origins: &mut origins, earlier };
+            let step = Step { user, ..values.step(&target) };
             origins.learn(steps.len(), exchange);
             steps.push(step);
         }
-        left_out.extend(origins.omission());
+        left_out.extend(origins.omissions(&steps));
         for (step, pair) in steps.iter_mut().zip(exchanges.windows(2)) {
             step.think_ms = sequence::think_ms(&pair[0], &pair[1]).unwrap_or(0);
         }
@@ -162,7 +167,7 @@ impl Recording {
             let path = step.path.to_string().replace("${", "{");
             step.name = format!("{} {}", step.method, path.split('?').next().unwrap_or_default());
             let mut words = operation::operation(exchange);
-            words.retain(|word| purpose == Purpose::Replay && !secrets.knows(word));
+            words.retain(|word| !secrets.knows(word));
             step.name.extend((!words.is_empty()).then(|| format!(" ({})", words.join(" "))));
         }
         let source = match secrets.has_variable(&target) {
@@ -176,7 +181,19 @@ impl Recording {
             origin: Some(target).filter(|target| !secrets.has_variable(target)),
             ..Provenance::default()
         };
-        let is_flow = steps.len() > 1;
-        Ok(Draft { source, base: String::new(), flags, steps, is_flow, variables, left_out, provenance })
+        let (is_flow, values) = (!stands_alone, origins.made_up.draws());
+        let base = String::new();
+        Ok(Draft {
+            source,
+            base,
+            flags,
+            steps,
+            is_flow,
+            is_recorded: is_flow,
+            values,
+            variables,
+            left_out,
+            provenance,
+        })
     }
 }

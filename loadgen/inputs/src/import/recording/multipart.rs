@@ -53,11 +53,14 @@ fn split(
     sections.map(part).collect::<Option<Vec<_>>>().filter(|parts| !parts.is_empty())
 }
 
+pub(in crate::import) fn is_text(content_type: &str) -> bool {
+    TEXT_TYPES.iter().any(|part| content_type.to_ascii_lowercase().contains(part))
+}
+
 /// Whether binary data was recorded as text, as Firefox does with a character for each byte. In UTF-8 it would be other
 /// bytes.
 pub(in crate::import) fn is_garbled(text: &str, content_type: Option<&str>) -> bool {
-    let is_text =
-        content_type.is_none_or(|it| TEXT_TYPES.iter().any(|part| it.to_ascii_lowercase().contains(part)));
+    let is_text = content_type.is_none_or(is_text);
     let is_binary = |letter: char| letter == '\u{fffd}' || letter.is_control() && !"\t\r\n".contains(letter);
     !text.is_ascii() && (!is_text || text.contains(is_binary))
 }

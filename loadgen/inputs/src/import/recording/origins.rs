@@ -3,42 +3,40 @@
 //! A long value that no request had sent before is taken to come from the first response that has it. A short one, such
 //! as `7`, only if it is an id and the names on both sides agree.
 
-use super::pages::{self, Pages, is_token};
-use super::{Exchange, Response};
-use crate::import::draft::{Extraction, Names, Purpose, Step, identifier, pointer_step};
+use super::Exchange;
+use super::made_up::{MadeUp, is_a_uuid};
+use super::pages::{Pages, is_token};
+use super::replies::{Found, password_fields};
+use crate::import::draft::{Extraction, Names, Step, identifier};
 use crate::import::nouns::{id_of, noun};
 use crate::import::secrets::{is_distinct, is_secret};
 use crate::import::text::Text;
-use regex::Regex;
-use serde_json::Value;
+use data_encoding::BASE64;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::LazyLock;
+use std::ops::Bound;
 
-/// The most values that are remembered of one response.
-const VALUES_MAX: usize = 2_000;
 /// The most places that are remembered for one value.
 const PLACES_MAX: usize = 64;
 /// After a noun, it stands for an item's number within its parent.
-const NUMBER: &str = "number";
-const LENGTH_MAX: usize = 8_192;
-const PAGES: [&str; 5] = [".html", ".php", ".aspx", ".jsp", ".cgi"];
-
-static TAG: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"<(?:input|meta)\s[^<>]*>").expect("a valid pattern"));
-static ATTRIBUTE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r#"\s(name|value|content)=(["'])([^"']*)["']"#).expect("a valid pattern"));
+pub(super) const NUMBER: &str = "number";
+pub(super) const LENGTH_MAX: usize = 8_192;
+/// A shorter value is linked only where it stands alone.
+const DRAWN_MIN: usize = 12;
+const UNLINKED_MAX: usize = 5;
+/// Where logins answer with a bearer token.
+const BEARER: &str = r#""(?:access_token|accessToken|access|token|jwt|auth_token|key)"\s*:\s*"([^"]+)""#;
 
 /// Where a response had a value.
 #[derive(Debug)]
-struct Origin {
-    step: usize,
-    extraction: Extraction,
+pub(super) struct Origin {
+    pub(super) step: usize,
+    pub(super) extraction: Extraction,
     /// What the response calls it.
-    key: String,
+    pub(super) key: String,
     /// What it is the id of, if it is one: `order`.
-    nouns: Vec<String>,
+    pub(super) nouns: Vec<String>,
     /// Its name in the scenario, once a request uses it.
-    name: Option<String>,
+    pub(super) name: Option<String>,
 }
 
 #[derive(Debug, Default)]
@@ -51,9 +49,13 @@ pub(super) struct Origins {
     /// The names of the fields that a page has declared as passwords.
     passwords: BTreeSet<String>,
     names: Names,
-    /// Of a replay, where nobody adds a missing link by hand.
-    pages: Option<Pages>,
-    /// Of a replay: the nouns in the path of the request at hand, which tell what a bare `id` is of.
+    pages: Pages,
+    pub(super) made_up: MadeUp,
+    /// The steps with a token that an earlier response had where no pattern finds it.
+    unlinked: BTreeSet<usize>,
+    /// The step whose request had a password, if no response was recorded and its token is not linked yet.
+    blind_login: Option<usize>,
+    /// The nouns in the path of the request at hand, which tell what a bare `id` is of.
     subjects: Vec<String>,
 }
 
@@ -73,28 +75,53 @@ fn is_a_booking_code(segment: &str) -> bool {
         && segment.contains(char::is_alphabetic)
 }
 
-/// `Display.html` or `ModifyAll.php`, but not `QWERTZUP.html`.
-fn is_a_fixed_page(segment: &str) -> bool {
-    let is_a_word = |name: &str| {
-        name.chars().all(char::is_alphabetic) && name.matches(char::is_uppercase).count() * 3 <= name.len()
-    };
-    PAGES.iter().any(|it| segment.strip_suffix(it).is_some_and(is_a_word))
-}
-
-fn password_fields(page: &str) -> impl Iterator<Item = String> {
-    let tags = TAG.find_iter(page).take(VALUES_MAX).map(|tag| tag.as_str());
-    let hidden = tags.filter(|tag| tag.replace(['"', '\''], "").contains("type=password"));
-    hidden.filter_map(|tag| Some(ATTRIBUTE.captures_iter(tag).find(|it| &it[1] == "name")?[3].to_owned()))
-}
-
 impl Origins {
-    pub(super) fn new(purpose: Purpose) -> Self {
-        Self { pages: (purpose == Purpose::Replay).then(Pages::default), ..Self::default() }
+    pub(super) fn omissions(&self, steps: &[Step]) -> Vec<String> {
+        let note = "some links from pages, which are too large to search; record a shorter visit";
+        let unlinked = self.unlinked.iter().take(UNLINKED_MAX).map(|step| {
+            let (number, method) = (step + 1, &steps[*step].method);
+            format!("the link of a token in step {number}, a {method}, to the reply that gave it; add an `extract` there")
+        });
+        unlinked.chain(self.pages.is_exhausted().then(|| note.to_owned())).collect()
     }
 
-    pub(super) fn omission(&self) -> Option<String> {
-        let note = "some links from pages, which are too large to search; record a shorter visit";
-        self.pages.as_ref().is_some_and(Pages::is_exhausted).then(|| note.to_owned())
+    /// Whether no request and no response has had it by its name.
+    pub(super) fn is_new(&self, value: &str) -> bool {
+        !self.sent.contains(value) && !self.by_value.contains_key(value)
+    }
+
+    /// Without responses, a bearer token that is first sent after a login is taken to come from that.
+    pub(super) fn find_bearer(&mut self, value: &str, steps: &mut [Step]) -> Option<Text> {
+        if let Some(step) = self.blind_login.take().filter(|_| self.is_new(value) && is_token(value)) {
+            let (extraction, key) = (Extraction::Pattern(BEARER.to_owned()), "access_token".to_owned());
+            self.by_value.insert(
+                value.to_owned(),
+                vec![Origin { step, extraction, key, nouns: Vec::new(), name: None }],
+            );
+        }
+        self.known("token", value, steps)
+    }
+
+    /// The length of the drawn value that a text begins with, and its placeholder.
+    pub(super) fn find_at(&mut self, text: &str, steps: &mut [Step]) -> Option<(usize, Text)> {
+        let is_whole =
+            |value: &str| text.strip_prefix(value).is_some_and(|it| !it.starts_with(char::is_alphanumeric));
+        let head = text.get(..DRAWN_MIN)?;
+        let alike = self.by_value.range::<str, _>((Bound::Included(head), Bound::Unbounded)).map(|it| it.0);
+        let alike = alike.take_while(|it| it.starts_with(head)).take(PLACES_MAX);
+        let longest = alike.filter(|it| is_whole(it) && is_drawn_id(it) && !it.contains(':')).last().cloned();
+        if let Some(found) = longest.and_then(|it| Some((it.len(), self.known("id", &it, steps)?))) {
+            return Some(found);
+        }
+        let word = text
+            .get(..36)
+            .filter(|it| is_a_uuid(it))
+            .or_else(|| text.split(|it: char| !it.is_ascii_alphanumeric()).next());
+        // Most long words are names, and those have few digits.
+        let word = word.filter(|it| is_token(it) && it.matches(char::is_numeric).count() > 2)?;
+        let found = self.made_up.get(word).or_else(|| self.search("id", ["", word], steps));
+        self.sent.extend(found.is_none().then(|| word.to_owned()));
+        Some((word.len(), found?))
     }
 
     pub(super) fn is_a_password(&self, field: &str) -> bool {
@@ -105,12 +132,18 @@ impl Origins {
     pub(super) fn find(&mut self, name: &str, value: &str, steps: &mut [Step]) -> Option<Text> {
         let is_drawn = is_token(value)
             || is_secret(name) && is_distinct(value) && !name.to_ascii_lowercase().contains("pass");
-        let found = self.known(name, value, steps).or_else(|| {
+        let found = self.made_up.get(value).or_else(|| self.known(name, value, steps)).or_else(|| {
             // A script decodes a cookie before it copies it to a header, which changes the padding of Base64.
             let bare = value.strip_suffix('=')?.trim_end_matches('=');
             Some(self.known(name, bare, steps)?.then(&value[bare.len()..]))
         });
         let found = found.or_else(|| is_drawn.then(|| self.search(name, ["", value], steps))?);
+        let found = found.or_else(|| {
+            let plain =
+                String::from_utf8(BASE64.decode(value.as_bytes()).ok()?).ok().filter(|it| is_drawn_id(it))?;
+            let link = self.known(name, &plain, steps)?;
+            Some(Text::placeholder(format!("base64:{}", link.placeholders().next()?)))
+        });
         let found = found.or_else(|| {
             // A script has the backslash at the end of a token twice.
             let bare = value.strip_suffix('\\').filter(|it| is_token(it))?;
@@ -126,7 +159,9 @@ impl Origins {
         if found.is_none() {
             let may_be_linked = is_opaque(value) || is_secret(name) || is_a_booking_code(value);
             self.sent.extend(may_be_linked.then(|| value.to_owned()));
-            self.pages.iter_mut().filter(|_| !is_secret(name)).for_each(|pages| pages.note_label(value));
+            if !is_secret(name) {
+                self.pages.note_label(value);
+            }
         }
         found
     }
@@ -141,7 +176,7 @@ impl Origins {
     /// The same for a path segment, which is named after the one `before` it, as `orders_id`.
     pub(super) fn find_segment(&mut self, before: &str, value: &str, steps: &mut [Step]) -> Option<Text> {
         let name = format!("{before}_id");
-        self.subjects.extend(self.pages.as_ref().map(|_| noun(value)));
+        self.subjects.push(noun(value));
         // An item that has a number besides its id has that in its path, though the first item's are equal.
         if !is_opaque(value)
             && let Some(number) = self.known(&format!("{}{NUMBER}", noun(before)), value, steps)
@@ -155,11 +190,11 @@ impl Origins {
         }
         // What a page has shown before the first write is the fixed code of a product.
         let first_write = steps.iter().position(|it| it.method != "GET").unwrap_or(steps.len());
-        let is_new = || self.pages.as_ref().is_some_and(|it| !it.has_before(first_write, value));
+        let is_new = || !self.pages.has_before(first_write, value);
         let is_id =
             value.parse::<u64>().is_ok() || is_drawn_id(value) || is_a_booking_code(value) && is_new();
         let is_named = before.contains(char::is_alphabetic) && !is_drawn_id(before);
-        let found = self.known(&name, value, steps);
+        let found = self.made_up.get(value).or_else(|| self.known(&name, value, steps));
         let found = found.or_else(|| {
             (is_id && is_named).then(|| self.search(&name, [&format!("{before}/"), value], steps))?
         });
@@ -170,9 +205,14 @@ impl Origins {
 
     /// Looks for a value in the text of earlier responses.
     fn search(&mut self, name: &str, [prefix, value]: [&str; 2], steps: &mut [Step]) -> Option<Text> {
-        let pages =
-            self.pages.as_mut().filter(|_| value.len() <= LENGTH_MAX && !self.sent.contains(value))?;
-        let (step, extraction) = pages.find(prefix, value)?;
+        (value.len() <= LENGTH_MAX && !self.sent.contains(value)).then_some(())?;
+        let found = self.pages.find(prefix, value);
+        let is_missed = found.is_none()
+            && prefix.is_empty()
+            && !self.pages.is_exhausted()
+            && self.pages.has_before(steps.len(), value);
+        self.unlinked.extend(is_missed.then_some(steps.len()));
+        let (step, extraction) = found?;
         let origin =
             Origin { step, extraction, key: name.to_owned(), nouns: Vec::from_iter(id_of(name)), name: None };
         self.by_value.entry(value.to_owned()).or_default().push(origin);
@@ -182,8 +222,7 @@ impl Origins {
     /// Looks among the values that responses had under a name.
     fn known(&mut self, name: &str, value: &str, steps: &mut [Step]) -> Option<Text> {
         // A reference may be named after its kind alone, as in `"category": 3`.
-        let wanted =
-            id_of(name).or_else(|| self.pages.as_ref().map(|_| noun(name))).filter(|noun| !noun.is_empty());
+        let wanted = id_of(name).or_else(|| Some(noun(name))).filter(|noun| !noun.is_empty());
         let fits = |origin: &&mut Origin| {
             let is_generated = value.contains(|it: char| it.is_ascii_digit())
                 || is_secret(&origin.key)
@@ -208,8 +247,13 @@ impl Origins {
     /// Remembers the values of a step's response.
     pub(super) fn learn(&mut self, step: usize, exchange: &Exchange) {
         self.subjects.clear();
-        let Some(response) = &exchange.response else { return };
-        self.pages.iter_mut().for_each(|pages| pages.learn(step, response));
+        let Some(response) = &exchange.response else {
+            let is_a_login = exchange.body.as_ref().is_some_and(super::Payload::has_password);
+            let is_anonymous = super::header(&exchange.headers, "authorization").is_none();
+            self.blind_login = (is_a_login && is_anonymous).then_some(step).or(self.blind_login);
+            return;
+        };
+        self.pages.learn(step, response);
         let mut segments = exchange.url.path().trim_end_matches(".json").rsplit('/');
         let resource = segments.clone().find(|it| it.bytes().any(|it| it.is_ascii_alphabetic()));
         // Some databases give the id of a deleted row to the next one.
@@ -241,111 +285,6 @@ impl Origins {
                 let is_new =
                     !places.iter().any(|known| known.key == origin.key && known.nouns == origin.nouns);
                 places.extend((is_new && places.len() < PLACES_MAX).then_some(origin));
-            }
-        }
-    }
-}
-
-/// The values of one response.
-struct Found {
-    step: usize,
-    /// The last noun of the request's path.
-    resource: String,
-    all: Vec<(String, Origin)>,
-}
-
-impl Found {
-    fn add(&mut self, value: &str, [parent, key]: [&str; 2], extraction: Extraction) {
-        let nouns = match id_of(key) {
-            Some(own) if !own.is_empty() => vec![own],
-            Some(_) if ["", "data", "items", "result", "results"].contains(&parent) => {
-                vec![self.resource.clone()]
-            }
-            Some(_) => vec![noun(parent)],
-            None if parent.is_empty() && [NUMBER, "iid"].contains(&key) => {
-                vec![format!("{}{NUMBER}", self.resource)]
-            }
-            None => Vec::new(),
-        };
-        let origin = Origin { step: self.step, extraction, key: key.to_owned(), nouns, name: None };
-        self.all.push((value.to_owned(), origin));
-    }
-
-    /// `keys` are those of the object around the value, and of the value.
-    fn json(&mut self, value: &Value, pointer: &str, keys: [&str; 2]) {
-        if self.all.len() >= VALUES_MAX || pointer.len() > LENGTH_MAX {
-            return;
-        }
-        match value {
-            Value::Object(all) => {
-                for (key, field) in all {
-                    let pointer = pointer.to_owned() + &pointer_step(key);
-                    self.json(field, &pointer, [keys[1], key]);
-                }
-            }
-            Value::Array(all) => {
-                all.iter().enumerate().for_each(|(n, item)| self.json(item, &format!("{pointer}/{n}"), keys));
-            }
-            Value::String(text) => self.add(text, keys, Extraction::Pointer(pointer.to_owned())),
-            Value::Number(number) => {
-                self.add(&number.to_string(), keys, Extraction::Pointer(pointer.to_owned()))
-            }
-            Value::Bool(_) | Value::Null => {}
-        }
-    }
-
-    /// `<input name="csrf" value="…">` and `<meta name="csrf-token" content="…">`.
-    fn html(&mut self, body: &str) {
-        // Each form of a page may have a token of its own, under the same name.
-        let mut counts = BTreeMap::<String, usize>::new();
-        for tag in TAG.find_iter(body).take(VALUES_MAX) {
-            let attributes: Vec<_> = ATTRIBUTE.captures_iter(tag.as_str()).collect();
-            let position = |is_name| attributes.iter().position(|found| (&found[1] == "name") == is_name);
-            let (Some(name_at), Some(value_at)) = (position(true), position(false)) else { continue };
-            let (name, value) = (&attributes[name_at], &attributes[value_at]);
-            let named = regex::escape(name[0].trim_start());
-            let captured = format!("{0}={1}([^{1}]*){1}", &value[1], &value[2]);
-            let pattern = match name_at < value_at {
-                true => format!(r"{named}[^>]*?\s{captured}"),
-                false => format!(r"{captured}[^>]*?\s{named}"),
-            };
-            let count = counts.entry(pattern.clone()).or_default();
-            let pattern = pages::after(*count, &pattern.replace("([^", "(?:[^"), &pattern);
-            *count += 1;
-            let text = quick_xml::escape::unescape(&value[3]).unwrap_or(value[3].into());
-            self.add(&text, ["", &name[3]], Extraction::Pattern(pattern));
-        }
-    }
-
-    fn headers(&mut self, response: &Response) {
-        for (name, value) in &response.headers {
-            let name = name.to_ascii_lowercase();
-            let header = |pattern| Extraction::Header { name: name.clone(), pattern };
-            if name == "set-cookie" {
-                // Firefox joins the headers of one name with line breaks.
-                let cookies = value.lines().filter_map(|line| line.split(';').next()?.split_once('='));
-                for (cookie, value) in cookies {
-                    if value.ends_with("%3D") {
-                        let unpadded = header(Some(format!("^{}=([^;%]+)", regex::escape(cookie))));
-                        self.add(value.trim_end_matches("%3D"), ["", cookie], unpadded);
-                    }
-                    self.add(
-                        value,
-                        ["", cookie],
-                        header(Some(format!("^{}=([^;]+)", regex::escape(cookie)))),
-                    );
-                }
-            } else if name == "location" {
-                let path = value.split(['?', '#']).next().unwrap_or_default().trim_end_matches('/');
-                if let [id, collection, ..] = path.rsplit('/').collect::<Vec<_>>()[..]
-                    // Most redirects lead to a page with a fixed name.
-                    && (response.status < 300
-                        || !is_a_fixed_page(id) && id.contains(|it: char| it.is_ascii_digit() || it.is_ascii_uppercase()))
-                {
-                    self.add(id, [collection, "id"], header(Some(r"([^/?#]+)/?(?:[?#]|$)".to_owned())));
-                }
-            } else if name == "etag" || is_secret(&name) && name.parse::<http::HeaderName>().is_ok() {
-                self.add(value, ["", &name], header(None));
             }
         }
     }

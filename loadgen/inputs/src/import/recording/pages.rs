@@ -82,6 +82,9 @@ impl Pages {
                 |at: &usize| !text[at + wanted.len()..].starts_with(|it: char| it.is_alphanumeric());
             let Some(at) = memmem::find_iter(text.as_bytes(), &wanted).find(is_whole) else { continue };
             let before = if prefix.is_empty() { context(&text[..at]) } else { escape(prefix) };
+            // A match that begins earlier would swallow the prefix, as in `/disk/disk/7`.
+            let is_doubled = !prefix.is_empty() && text[..at].ends_with(prefix);
+            let before = before.repeat(1 + usize::from(is_doubled));
             let plain = format!("{before}({class}+)");
             // A row is better known by its name than by its position, which depends on the other rows.
             let shown = labels.iter().filter(|label| !prefix.is_empty() && text.contains(*label));
@@ -93,9 +96,13 @@ impl Pages {
                 self.searched += PATTERN_BYTES + text.len();
                 position(pattern, text, value) == Some(0)
             });
-            let pattern = pattern.or_else(|| {
-                Some(after(position(&plain, text, value)?, &format!("{before}{class}+"), &plain))
-            });
+            let counted = |shape: String| {
+                let plain = format!("{before}({shape})");
+                Some(after(position(&plain, text, value)?, &format!("{before}{shape}"), &plain))
+            };
+            // A token in a path ends at a slash, which tokens of other kinds may have.
+            let in_a_path = || (value.len() >= 16).then(|| counted("[-A-Za-z0-9_]{16,}".to_owned()))?;
+            let pattern = pattern.or_else(|| counted(format!("{class}+"))).or_else(in_a_path);
             match pattern {
                 Some(_) if *is_location => {
                     return Some((*step, Extraction::Header { name: "location".to_owned(), pattern }));

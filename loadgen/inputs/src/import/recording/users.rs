@@ -1,4 +1,4 @@
-//! Who sent each request of a replay. Tokens are linked like any other value, but each user needs a cookie jar.
+//! Who sent each request. Tokens are linked like any other value, but each user needs a cookie jar.
 
 use super::{Exchange, Recording, header};
 use crate::SiteCookies;
@@ -6,9 +6,8 @@ use data_encoding::BASE64;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// Where logins answer with a bearer token.
-const TOKENS: [&str; 7] =
-    ["/access_token", "/accessToken", "/access", "/token", "/jwt", "/data/access_token", "/data/token"];
+/// What logins call a bearer token.
+const TOKENS: [&str; 6] = ["access_token", "accessToken", "access", "token", "jwt", "auth_token"];
 
 /// A session is at least this long, and a cookie that a test makes up is seldom.
 const SESSION_MIN: usize = 16;
@@ -93,6 +92,12 @@ pub(super) fn decode_basic(exchange: &mut Exchange) {
     }
 }
 
+/// The outermost one.
+fn token_in(reply: &Value) -> Option<&str> {
+    let own = TOKENS.iter().find_map(|name| reply[name].as_str());
+    own.or_else(|| reply.as_object()?.values().find_map(token_in))
+}
+
 impl Recording {
     /// Chrome exports no `authorization` and no cookies by default. The token of the latest login is the best guess.
     pub(in crate::import) fn restore_bearer_tokens(&mut self) {
@@ -111,10 +116,21 @@ impl Recording {
             headers.extend(lacking.map(|token| ("authorization".to_owned(), format!("Bearer {token}"))));
             if body.as_ref().is_some_and(super::Payload::has_password) {
                 let json: Value = serde_json::from_str(&response.body).unwrap_or_default();
-                token = TOKENS.iter().find_map(|at| json.pointer(at)?.as_str()).map(str::to_owned).or(token);
+                token = token_in(&json).map(str::to_owned).or(token);
             }
         }
-        let note = "the header authorization, which was not exported; the login's token is sent instead";
-        self.left_out.extend(token.map(|_| note.to_owned()));
+        let has_a_login =
+            self.exchanges.iter().any(|it| it.body.as_ref().is_some_and(super::Payload::has_password));
+        let has_cookies =
+            |it: &Exchange| it.response.iter().any(|it| header(&it.headers, "set-cookie").is_some());
+        let note = match token {
+            Some(_) => "the header authorization, which was not exported; the login's token is sent instead",
+            None if has_a_login && !self.exchanges.iter().any(has_cookies) => {
+                "all cookies, which were not exported. If a step is refused, export with sensitive data, or use \
+                 `seedstorm record`"
+            }
+            None => return,
+        };
+        self.left_out.push(note.to_owned());
     }
 }

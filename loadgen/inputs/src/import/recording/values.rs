@@ -3,11 +3,14 @@
 use super::origins::Origins;
 use super::pages::is_token;
 use super::{Exchange, Payload, header, hosts, multipart};
+use crate::has_only_errors;
 use crate::import::draft::{Body, FORM, Part, Purpose, Step};
+use crate::import::nouns::id_of;
 use crate::import::secrets::{Secrets, holds_secret, is_secret};
 use crate::import::text::Text;
 use percent_encoding::percent_decode_str;
 use regex::Regex;
+use serde::de::IgnoredAny;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::LazyLock;
@@ -41,6 +44,11 @@ static WORD: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|[A-Za-z0-9]{16,}").expect("a valid pattern")
 });
 
+/// An escape, which stands between two words, or a word.
+static WORD_START: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"%[0-9A-Fa-f]{2}|\\u[0-9A-Fa-f]{4}|([A-Za-z0-9]+)").expect("a valid pattern")
+});
+
 pub(super) fn decoded(text: &str) -> String {
     percent_decode_str(text).decode_utf8_lossy().into_owned()
 }
@@ -51,9 +59,9 @@ fn form_decoded(text: &str) -> String {
 }
 
 /// An `origin` or a `referer` without its query. One of the `target` becomes a path, which a replay completes.
-fn referrer<'a>(url: &'a str, target: &str) -> &'a str {
-    let url = url.split('?').next().unwrap_or(url);
-    match url.strip_prefix(target) {
+fn referrer<'a>(url: &'a str, target: Option<&str>) -> &'a str {
+    let url = url.split(['?', '#']).next().unwrap_or(url);
+    match target.and_then(|it| url.strip_prefix(it)) {
         Some("") => "/",
         Some(path) if path.starts_with('/') => path,
         _ => url,
@@ -66,6 +74,8 @@ fn is_a_grant(before: &str, segment: &str) -> bool {
 
 pub(super) struct Values<'a> {
     pub(super) purpose: Purpose,
+    pub(super) stands_alone: bool,
+    pub(super) exchange: &'a Exchange,
     pub(super) secrets: &'a mut Secrets,
     pub(super) origins: &'a mut Origins,
     pub(super) earlier: &'a mut [Step],
@@ -73,7 +83,9 @@ pub(super) struct Values<'a> {
 
 impl Values<'_> {
     /// `target` is the origin that needs no whole URL.
-    pub(super) fn step(&mut self, exchange: &Exchange, target: &str) -> Step {
+    pub(super) fn step(&mut self, target: &str) -> Step {
+        let exchange = self.exchange;
+        let is_local = hosts::origin(&exchange.url) == target;
         let status = exchange.response.as_ref().map(|response| response.status);
         let mut step = Step {
             comments: exchange.comments.clone(),
@@ -85,16 +97,28 @@ impl Values<'_> {
                 .filter(|status| (300..600).contains(status) && *status != 304)
                 .into_iter()
                 .collect(),
-            follows_redirects: match self.purpose {
-                Purpose::Load => exchange.follows_redirects.then_some(true),
-                Purpose::Replay => status.map(|_| false),
+            // A recorded redirect is a step of its own: its location may have an id, or name the recorded host.
+            follows_redirects: match status {
+                None => (exchange.follows_redirects && self.purpose == Purpose::Load).then_some(true),
+                // A step that expects a redirect does not follow it anyway.
+                Some(301..=303 | 307 | 308) => None,
+                Some(_) => exchange.message.is_none().then_some(false),
             },
+            allows_errors: exchange
+                .response
+                .as_ref()
+                .is_some_and(|it| it.status < 300 && has_only_errors(&it.body)),
+            message: exchange.message.clone(),
             ..Step::default()
         };
         for (name, value) in &exchange.headers {
-            let value = match (self.purpose, name.to_ascii_lowercase().as_str()) {
-                (Purpose::Replay, "cookie") if value.contains('=') => self.cookies(value),
-                (Purpose::Replay, "origin" | "referer") => self.without_grants(referrer(value, target)),
+            let value = match name.to_ascii_lowercase().as_str() {
+                "cookie" if value.contains('=') && (status.is_some() || self.purpose == Purpose::Replay) => {
+                    self.cookies(value)
+                }
+                "origin" | "referer" if !self.stands_alone => {
+                    self.without_grants(referrer(value, Some(target).filter(|_| is_local)))
+                }
                 _ => self.header(name, value.trim()),
             };
             if !step.add_header(name, value) {
@@ -112,8 +136,17 @@ impl Values<'_> {
             step.basic_auth =
                 Some((user, self.secret("password", "the password of Basic authentication", password)));
         }
+        self.with_its_body(step)
+    }
+
+    fn with_its_body(&mut self, mut step: Step) -> Step {
+        let exchange = self.exchange;
         let content_type = header(&exchange.headers, "content-type").unwrap_or_default();
         step.body = exchange.body.as_ref().map(|payload| self.body(payload, content_type));
+        // Its id may have been drawn.
+        for (_, id) in step.message.iter_mut().flat_map(|it| &mut it.answer) {
+            *id = self.origins.made_up.get(id.to_string().trim_matches('"')).unwrap_or(id.clone());
+        }
         let names = match &step.body {
             Some(Body::Multipart(parts)) => parts.iter().map(|part| &part.name).collect(),
             Some(Body::Form(fields)) => fields.keys().collect(),
@@ -140,7 +173,7 @@ impl Values<'_> {
 
     fn cookies(&mut self, all: &str) -> Text {
         let cookie = |(name, value): (&str, &str)| {
-            let text = match is_token(value) {
+            let text = match is_token(value) || self.purpose == Purpose::Load && value.len() >= 8 {
                 true => self.secret(name, &format!("the cookie {name}"), value),
                 false => self.nested(name, value),
             };
@@ -160,37 +193,64 @@ impl Values<'_> {
     /// What stands for the value of a field; `None` if it stays as it is.
     fn field(&mut self, name: &str, value: &str) -> Option<Text> {
         let name = if self.origins.is_a_password(name) && !is_secret(name) { "password" } else { name };
-        self.origins.find(name, value, self.earlier).or_else(|| {
-            // A replay's secrets are masked in all output, where an ordinary `key` has to stay readable.
-            let is_hidden =
-                if self.purpose == Purpose::Load { is_secret(name) } else { holds_secret(name, value) };
-            // Of OAuth, or of a link in a mail.
-            let is_a_program = value.contains(|it: char| it.is_whitespace() || "(){}<>;".contains(it));
-            let is_hidden = is_hidden || name == "code" && value.len() >= CODE_MIN && !is_a_program;
-            let is_repeated = self.secrets.knows(value) && REPETITIONS.iter().any(|word| name.contains(word));
-            ((is_hidden || is_repeated) && !value.is_empty())
-                .then(|| self.secrets.hide(name, &format!("the value of {name}"), value))
-        })
+        let is_new = self.origins.is_new(value);
+        let found = self.origins.find(name, value, self.earlier);
+        found.or_else(|| is_new.then(|| self.origins.made_up.add(name, value, self.exchange))?).or_else(
+            || {
+                // A replay's secrets are masked in all output, where an ordinary `key` has to stay readable.
+                let is_hidden =
+                    if self.purpose == Purpose::Load { is_secret(name) } else { holds_secret(name, value) };
+                // Of OAuth, or of a link in a mail.
+                let is_a_program = value.contains(|it: char| it.is_whitespace() || "(){}<>;".contains(it));
+                let is_hidden = is_hidden || name == "code" && value.len() >= CODE_MIN && !is_a_program;
+                let is_repeated =
+                    self.secrets.knows(value) && REPETITIONS.iter().any(|word| name.contains(word));
+                ((is_hidden || is_repeated) && !value.is_empty())
+                    .then(|| self.secrets.hide(name, &format!("the value of {name}"), value))
+            },
+        )
     }
 
     /// The same, looking inside a value that is JSON, a URL or other text with named values.
     fn nested(&mut self, name: &str, value: &str) -> Text {
-        self.field(name, value).unwrap_or_else(|| self.other(value))
+        if let Some(found) = self.field(name, value) {
+            found
+        } else if value.starts_with(['{', '[']) && serde_json::from_str::<IgnoredAny>(value).is_ok() {
+            // Each level doubles the escapes, so there are few.
+            self.json(value)
+        } else if value.contains(',') && value.split(',').all(|it| it.parse::<u64>().is_ok()) {
+            Text::join(value.split(',').map(|it| self.field(name, it).unwrap_or_else(|| it.into())), ",")
+        } else if value.starts_with('/') && !value.contains(['?', ' ']) {
+            self.segments(value, false)
+        } else {
+            self.other(value)
+        }
+    }
+
+    /// Those of a path, or of a link in a value.
+    fn segments(&mut self, path: &str, is_the_request: bool) -> Text {
+        let (mut text, mut before) = (Text::default(), "");
+        for segment in path.split('/').skip(1) {
+            let value = decoded(segment);
+            let names_a_new_row = is_the_request
+                && self.exchange.method == "PUT"
+                && path.trim_end_matches('/').ends_with(segment);
+            let is_new = names_a_new_row && self.origins.is_new(&value);
+            let id = self.origins.find_segment(before, &value, self.earlier);
+            let id = id.or_else(|| is_new.then(|| self.origins.made_up.add("id", &value, self.exchange))?);
+            let id = id.or_else(|| {
+                is_a_grant(before, segment).then(|| self.secrets.hide(before, "a token in a path", &value))
+            });
+            text = text.then("/").then(id.unwrap_or_else(|| self.other(segment)));
+            before = segment;
+        }
+        text
     }
 
     fn path(&mut self, Exchange { url, .. }: &Exchange, target: &str) -> Text {
         let origin = hosts::origin(url);
-        let mut path = Text::from(if origin == target { "" } else { &origin });
-        let mut before = "";
-        for segment in url.path().split('/').skip(1) {
-            let id = self.origins.find_segment(before, &decoded(segment), self.earlier);
-            let is_hidden = is_a_grant(before, segment);
-            let id = id.or_else(|| {
-                is_hidden.then(|| self.secrets.hide(before, "a token in a path", &decoded(segment)))
-            });
-            path = path.then("/").then(id.unwrap_or_else(|| self.other(segment)));
-            before = segment;
-        }
+        let mut path =
+            Text::from(if origin == target { "" } else { &origin }).then(self.segments(url.path(), true));
         if let Some(query) = url.query() {
             path = path.then("?").then(self.pairs(query));
         }
@@ -233,8 +293,20 @@ impl Values<'_> {
             Some((scheme, secret)) => {
                 let variable = if scheme.eq_ignore_ascii_case("bearer") { "token" } else { &lower };
                 let place = format!("the header {lower}, after {scheme}");
-                let secret = self.secret(variable, &place, secret.trim());
+                let of_a_login = self.origins.find_bearer(secret.trim(), self.earlier);
+                let secret = of_a_login.unwrap_or_else(|| self.secret(variable, &place, secret.trim()));
                 Text::from(scheme).then(" ").then(secret)
+            }
+            // A browser cannot set `authorization` for a socket.
+            None if lower == "sec-websocket-protocol" => {
+                let item = |it: &str| {
+                    if is_token(it) && it.len() > 24 {
+                        self.secret("token", "a subprotocol", it)
+                    } else {
+                        it.into()
+                    }
+                };
+                Text::join(value.split(',').map(str::trim).map(item), ", ")
             }
             None => self.nested(&lower, value),
         }
@@ -293,7 +365,8 @@ impl Values<'_> {
             let replacement = match (string, token.as_str()) {
                 (Some(name), _) if found.get(2).is_some() => {
                     key = name.chars().take(KEY_MAX).collect::<String>().into();
-                    None
+                    let linked = Some(self.linked(&name)).filter(|new| *new != name.into());
+                    linked.map(|new| new.in_json().then(&found[2]))
                 }
                 (Some(value), _) => Some(self.nested(&key, &value))
                     .filter(|new| *new != value.into())
@@ -317,21 +390,34 @@ impl Values<'_> {
         out.then(&text[end..])
     }
 
-    /// Text of no known format, with the values that have the names of secrets hidden.
+    /// Any text, with the drawn values in it linked wherever they stand.
+    fn linked(&mut self, text: &str) -> Text {
+        let (mut out, mut end) = (Text::default(), 0);
+        for start in WORD_START.captures_iter(text).filter_map(|it| it.get(1)).map(|it| it.start()) {
+            if let Some((length, link)) =
+                (start >= end).then(|| self.origins.find_at(&text[start..], self.earlier)).flatten()
+            {
+                out = out.then(&text[end..start]).then(link);
+                end = start + length;
+            }
+        }
+        out.then(&text[end..])
+    }
+
+    /// Text of no known format, with its drawn values linked, and those that have the names of secrets hidden.
     fn other(&mut self, text: &str) -> Text {
         let (mut out, mut end) = (Text::default(), 0);
         for found in NAMED.captures_iter(text) {
             let mut groups = found.iter().skip(1).flatten();
             let (Some(name), Some(value)) = (groups.next(), groups.next()) else { continue };
-            let is_linkable = self.purpose == Purpose::Replay && is_token(value.as_str());
-            if (is_linkable || is_secret(name.as_str()))
+            if (is_token(value.as_str()) || is_secret(name.as_str()) || id_of(name.as_str()).is_some())
                 && !value.as_str().trim().is_empty()
                 && let Some(replacement) = self.field(name.as_str(), value.as_str())
             {
-                out = out.then(&text[end..value.start()]).then(replacement);
+                out = out.then(self.linked(&text[end..value.start()])).then(replacement);
                 end = value.end();
             }
         }
-        out.then(&text[end..])
+        out.then(self.linked(&text[end..]))
     }
 }

@@ -18,8 +18,8 @@ const DOCUMENTS: &str = "/openapi.json /api/openapi.json /api/v1/openapi.json /v
     /openapi.yaml /api-docs/v1/swagger.yaml /v1/__api__";
 const PATIENCE: Duration = Duration::from_secs(10);
 const LONGEST_SUITE: Duration = Duration::from_secs(900);
-const NO_FLOW: &str = "the workload has no steps, so only service is checked, and no data. Record a visit in your \
-    browser's developer tools, save it as a HAR file, and name that as `scenario`";
+const NO_FLOW: &str = "the workload has no steps, so only service is checked, and no data. Record a visit with \
+    `seedstorm record`";
 
 type Traffic = Vec<(u64, bool, Vec<u8>)>;
 

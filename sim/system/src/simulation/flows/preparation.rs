@@ -200,6 +200,11 @@ impl SimulatedLab<'_> {
         self.context.show(&format!(
             "\nOf {count} steps, {writes} change data and {reads} show it. The data is in {names}."
         ));
+        for step in rehearsal.unshown() {
+            self.context.show(&format!(
+                "No later read shows what `{step}` writes, so its damage may only be warned of."
+            ));
+        }
     }
 
     /// Each step that may be tried has its time in the plan, so that the runs of all trials share their beginnings.

@@ -4,6 +4,7 @@ mod agents;
 mod findings;
 mod habits;
 mod real;
+mod record;
 mod sweep;
 
 use crate::Sandbox;

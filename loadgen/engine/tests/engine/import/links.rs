@@ -1,0 +1,220 @@
+//! A value is linked wherever a later request holds it, and a draft is what a system file would run.
+
+use super::har::entry;
+use super::replay::{har, read, replay, send};
+use super::{seeded, text};
+use crate::server::Server;
+use proptest::prelude::*;
+use proptest::sample::select;
+use seedstorm_load::import::{Selection, from_curl, from_har, from_postman};
+use seedstorm_load::{Script, SiteCookies};
+use serde_json::{Value, json};
+
+/// `@` stands for the value.
+const REPLIES: [&str; 5] = [
+    "201\n\n{\"id\": \"@\"}",
+    "201\n\n{\"data\": {\"list\": [{\"ref\": \"@\"}]}}",
+    "201\n\n{\"link\": \"/items/items/@/\"}",
+    "303\nlocation: /back?code=@&state=1",
+    "200\n\n<a href=\"/edit?item=@\">edit</a>",
+];
+const REQUESTS: [&str; 13] = [
+    "GET /items/items/@/log",
+    "GET /Items(@)",
+    "POST /items/@:cancel",
+    "GET /items?ids=0,@,1",
+    "GET /items?filter=id%20eq%20%27@%27",
+    "GET /items?where=%7B%22id%22%3A%7B%22in%22%3A%5B%22@%22%5D%7D%7D",
+    "GET /items\nx-item: kind=7; @",
+    "POST /items\n\n{\"counts\": {\"@\": 2}}",
+    "POST /items\n\n{\"link\": \"http://shop.example/items/@?a=b\"}",
+    "POST /items\n\n{\"text\": \"{\\\"of\\\": \\\"@\\\"}\"}",
+    "POST /items\n\n{\"query\": \"{ item(of: \\\"@\\\") { name } }\"}",
+    "POST /items\ncontent-type: application/x-www-form-urlencoded\n\nnext=%2Fitems%2F@",
+    "POST /items\ncontent-type: text/xml\n\n<a of='x'>see @</a>",
+];
+
+fn draft(entries: &[Value]) -> String {
+    text(&from_har(&har(entries), &Selection::default()).expect("a draft"))
+}
+
+/// As a system file reads the recording, and as it reads its draft.
+fn both(entries: &[Value]) -> [Script; 2] {
+    [har(entries), draft(entries)].map(|it| read(&it, &[]).expect("a scenario"))
+}
+
+#[test]
+fn a_drawn_value_is_found_again_in_every_place() {
+    let shapes = [
+        "[0-9]{3}[0-9a-f]{5}(-[0-9a-f]{4}){3}-[0-9a-f]{11}a",
+        "[0-9]{3}[0-9a-f]{20}a",
+        "a1b2c3[A-Za-z0-9]{26}",
+    ];
+    let values = select(shapes.to_vec())
+        .prop_flat_map(|shape| [shape, shape])
+        .prop_filter("two", |[old, new]| old != new);
+    let result = seeded(150).run(
+        &(select(REPLIES.to_vec()), select(REQUESTS.to_vec()), values),
+        |(reply, request, [old, new])| {
+            let entries = [
+                entry(0, "POST /things", &reply.replace('@', &old)),
+                entry(0, &request.replace('@', &old), "200"),
+            ];
+            for script in both(&entries) {
+                let sent = format!("{:?}", replay(&script, &[reply.replace('@', &new).leak()])[1]);
+                prop_assert!(sent.contains(&new) && !sent.contains(&old), "{sent}\n{}", draft(&entries));
+            }
+            Ok(())
+        },
+    );
+    result.expect("it holds");
+}
+
+#[test]
+fn an_id_in_base64_is_encoded_again() {
+    let reply = "201\n\n{\"id\": \"order-12345678\"}";
+    for script in both(&[entry(0, "POST /a", reply), entry(0, "GET /b?after=b3JkZXItMTIzNDU2Nzg%3D", "200")])
+    {
+        assert!(format!("{:?}", replay(&script, &["201\n\n{\"id\": \"new\"}"])[1]).contains("/b?after=bmV3"));
+    }
+}
+
+#[test]
+fn a_short_id_is_linked_by_its_name_inside_other_values() {
+    for request in [
+        "GET /a?filter=%7B%22order_id%22%3A7%2C%22page%22%3A7%7D",
+        "GET /a?order_ids=3,7&page=7",
+        "POST /a\n\n{\"of\": \"/orders/7\", \"page\": 7}",
+    ] {
+        let text = draft(&[entry(0, "POST /orders", "201\n\n{\"id\": 7}"), entry(0, request, "200")]);
+        let line = text.lines().rfind(|it| it.contains("page")).expect("a request");
+        assert_eq!(
+            (line.matches("${").count(), line.replace("%7", "").matches('7').count()),
+            (1, 1),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn what_the_client_has_made_up_is_drawn_once_for_each_user() {
+    let [key, id, fixed] = ["1", "2", "3"].map(|it| format!("{it}c1e0b52-3f4a-4d1b-9a57-0e6f2d8c4b19"));
+    let order =
+        format!("POST /orders\nidempotency-key: {key}\n\n{{\"id\": \"{id}\", \"shop_id\": \"{fixed}\"}}");
+    let entries = [
+        entry(0, &order, &format!("201\n\n{{\"id\": \"{id}\"}}")),
+        entry(0, &format!("GET /orders/{id}"), "200"),
+    ];
+    for script in both(&entries) {
+        let sent = Vec::from_iter(replay(&script, &[]).iter().map(|it| format!("{it:?}")));
+        let drawn = &sent[1].split_once("/orders/").expect("a path").1[..36];
+        assert!(sent[0].contains(drawn) && sent[0].contains(&fixed), "{sent:?}");
+        assert!(drawn != id && !sent[0].contains(&key), "{sent:?}");
+    }
+}
+
+#[test]
+fn a_reply_with_only_errors_fails_unless_the_recorded_one_was_such() {
+    let (data, errors) =
+        (r#"{"data": {"a": 1}, "errors": [{}]}"#, r#"{"data": {"a": null}, "errors": [{"message": "no"}]}"#);
+    let of_a_call = r#"[{"jsonrpc": "2.0", "id": 1, "error": {"code": 5}}]"#;
+    for (recorded, now, works) in
+        [(data, errors, false), (data, of_a_call, false), (data, data, true), (errors, errors, true)]
+    {
+        let server = Server::answering(move |_| http::Response::new(now.into()));
+        for script in both(&[entry(0, "POST /graphql\n\n{}", &format!("200\n\n{recorded}"))]) {
+            assert_eq!(send(&script, &server.url("/")).is_ok(), works, "{recorded} {now}");
+        }
+    }
+}
+
+#[test]
+fn messages_on_a_socket_are_steps_in_the_order_of_time() {
+    let said = [
+        ("send", r#"{"type":"connection_init"}"#),
+        ("receive", "{}"),
+        ("send", r#"{"type":"ping"}"#),
+        ("send", r#"{"id":5,"add":1}"#),
+        ("receive", r#"{"news":1}"#),
+        ("receive", r#"{"id":5}"#),
+        ("send", r#"{"text":"ping Bob about the login","token":"a"}"#),
+    ];
+    let mut socket = entry(0, "GET wss://shop.example/live\nupgrade: websocket", "101");
+    let message = |(place, (kind, data))| json!({"type": kind, "data": data, "opcode": 1, "time": 1_896_087_600 + 2 * place});
+    socket["_webSocketMessages"] = (0..).zip(said).map(message).collect();
+    let file: Value = toml::from_str(&draft(&[socket, entry(3, "GET /list", "200")])).expect("a table");
+    let steps = &file["flow"][0]["step"];
+    assert_eq!(
+        (&steps[0]["opening"], &steps[1]["path"], &steps[2]["json"]["/id"]),
+        (&json!(true), &json!("/list"), &json!(5))
+    );
+    assert_eq!((&steps[3]["headers"]["prefer"], &steps[4]), (&json!("respond-async"), &Value::Null));
+}
+
+#[test]
+fn the_habits_of_exports_change_nothing_that_is_sent() {
+    let mut of_the_page = entry(0, "POST /a\ncontent-encoding: gzip\n\n{}", "200");
+    let of_the_worker = of_the_page.clone();
+    of_the_page["response"]["_fetchedViaServiceWorker"] = true.into();
+    let mut form = entry(2, "POST /c\ncontent-type: multipart/form-data; boundary=x", "200");
+    form["request"]["postData"] = json!({"params": [{"name": "f", "fileName": "a.png", "contentType": "image/png", "value": "iVBORw0KGgo="}]});
+    let text = draft(&[
+        of_the_page,
+        of_the_worker,
+        entry(1, "PUT /b\ncontent-type: image/png\n\niVBORw0KGgo=", "200"),
+        form,
+    ]);
+    let count = |words| text.matches(words).count();
+    assert_eq!(["path = \"/a\"", "gzip", "base64 = \"iVBORw0KGgo=\""].map(count), [1, 0, 2], "{text}");
+}
+
+#[test]
+fn every_form_of_a_date_removes_a_cookie() {
+    for date in [
+        "Thu, 01 Jan 1970 00:00:00 UTC",
+        "Thursday, 01-Jan-70 00:00:00 GMT",
+        "Thu Jan  1 00:00:00 1970",
+        "1 january 1999 0:0:0",
+    ] {
+        let mut jar = SiteCookies::default();
+        jar.set(&format!("a=1; Expires={date}"), "/", None);
+        jar.set(&format!("b=1; Expires={}", date.replace("19", "20").replace("-70", "-69")), "/", None);
+        assert_eq!(Vec::from_iter(jar.all()), [("b", "1")], "{date}");
+    }
+}
+
+#[test]
+fn a_token_that_is_pasted_after_a_login_comes_from_that() {
+    let commands = "curl localhost/login -d password=a\ncurl localhost/a -H 'Authorization: Bearer 9f3c1a7be2d84c60a15b7e90'";
+    let script =
+        read(&text(&from_curl(commands, &Selection::default()).expect("a draft")), &[("PASSWORD", "a")]);
+    let sent = replay(&script.expect("a scenario"), &["200\n\n{\"user\": {\"token\": \"fresh\"}}"]);
+    assert!(format!("{:?}", sent[1]).contains("Bearer fresh"), "{sent:?}");
+}
+
+#[test]
+fn a_collection_saves_and_sends_what_its_runner_would() {
+    for script in [
+        "var user = JSON.parse(responseBody).user || {}; pm.globals.set('t', user.token);",
+        "const all = pm.response.json(); pm.globals.set('t', (all.user ?? {}).token || '');",
+        "const all = pm.response.json(); if (ok) { pm.globals.set('t', all.user && all.user.token) } else { pm.globals.set('t', '') }",
+    ] {
+        let raw = json!({"mode": "raw", "raw": "{/* a */\"b\": \"//c\"// d\n}", "options": {"raw": {"language": "json"}}});
+        let url = json!({"host": ["localhost"], "path": [":id.json"], "variable": [{"key": "id", "value": "{{t}}"}], "query": [{"key": "q", "value": "a&#b"}]});
+        let items = json!({"item": [
+            {"request": {"method": "POST", "url": "localhost/a", "body": raw}, "event": [{"listen": "test", "script": {"exec": script}}]},
+            {"request": {"method": "GET", "url": url, "body": raw}},
+        ]});
+        let file = super::table(&from_postman(&items.to_string(), &Selection::default()).expect("a draft"));
+        let steps = &file["flow"][0]["step"];
+        assert_eq!(
+            [&steps[0]["body"], &steps[0]["extract"]["t_value"]],
+            ["{\"b\": \"//c\"\n}", "/user/token"],
+            "{script}"
+        );
+        assert_eq!(
+            (&steps[1]["path"], &steps[1]["body"]),
+            (&json!("/${t_value}.json?q=a%26%23b"), &Value::Null)
+        );
+    }
+}

@@ -1,0 +1,150 @@
+//! A visit under way: the simulation on its thread, the clients outside, and what has passed between them.
+
+use super::sockets::{self, Clients};
+use anyhow::Context;
+use seedstorm_console::{CancelToken, eprintln, println};
+use seedstorm_load::Capture;
+use seedstorm_runner::Waiting;
+use seedstorm_system::SystemScenario;
+use seedstorm_system::relay::{Input, Output};
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::net::TcpListener;
+use std::process::{Child, Command};
+use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::thread;
+use std::time::{Duration, UNIX_EPOCH};
+
+/// Between two looks at Ctrl-C and at the command.
+const GLANCE: Duration = Duration::from_millis(50);
+const MOST_BYTES: usize = 1 << 30;
+/// A longer segment of a path may be a token.
+const LONGEST_SEGMENT: usize = 15;
+
+/// A port of this host that is listened on.
+struct Port {
+    number: u16,
+    /// Among those of the system.
+    place: usize,
+    server: String,
+    listeners: Vec<TcpListener>,
+}
+
+fn open_ports(scenario: &SystemScenario, own: Option<u16>) -> anyhow::Result<Vec<Port>> {
+    let mut all = Vec::new();
+    for (place, (usual, machine, address)) in
+        scenario.published().map_err(anyhow::Error::msg)?.into_iter().enumerate()
+    {
+        let server = format!("{machine}:{}", address.port());
+        let listeners = match place {
+            0 => sockets::listen_for_the_target(own.unwrap_or(usual))?,
+            _ => match sockets::listen(usual) {
+                Ok(listeners) => listeners,
+                Err(error) => {
+                    eprintln!(
+                        "warning: {server} is not served, since port {usual} of this host cannot be used: {error}"
+                    );
+                    continue;
+                }
+            },
+        };
+        all.push(Port { number: listeners[0].local_addr()?.port(), place, server, listeners });
+    }
+    Ok(all)
+}
+
+/// `POST /orders`, if these bytes begin a request that may write.
+fn request_line(bytes: &[u8]) -> Option<String> {
+    let line = str::from_utf8(bytes.split(|it| *it == b'\r').next()?).ok()?.strip_suffix(" HTTP/1.1")?;
+    let (method, path) =
+        line.split_once(' ').filter(|it| ["POST", "PUT", "PATCH", "DELETE"].contains(&it.0))?;
+    let is_a_token = |it: &str| it.len() > LONGEST_SEGMENT && it.contains(char::is_numeric);
+    let segments = path.split('?').next()?.split('/').map(|it| if is_a_token(it) { "…" } else { it });
+    Some(format!("{method} {}", Vec::from_iter(segments).join("/").replace(char::is_control, " ")))
+}
+
+fn begin(ports: &[Port], command: &[OsString]) -> anyhow::Result<Option<Child>> {
+    for Port { number, server, .. } in ports {
+        println!("http://localhost:{number} is {server}");
+    }
+    let [program, arguments @ ..] = command else {
+        println!(
+            "\nOpen it in a private window. Log in, create, change and delete a few things, and look at their lists."
+        );
+        println!("End with Ctrl-C.\n");
+        return Ok(None);
+    };
+    let child = Command::new(program)
+        .args(arguments)
+        .env("SEEDSTORM_URL", format!("http://localhost:{}", ports[0].number))
+        .spawn();
+    child.map(Some).with_context(|| format!("cannot run {}", program.display()))
+}
+
+/// Until Ctrl-C, or until the `command` ends. Gives what has passed, and why the visit has ended badly if it has.
+pub(super) fn serve(
+    scenario: &SystemScenario,
+    port: Option<u16>,
+    command: &[OsString],
+) -> anyhow::Result<(Capture, Option<String>)> {
+    let mut ports = open_ports(scenario, port)?;
+    let ((inputs, inbox), (outbox, outputs)) = (channel(), channel());
+    let (own, now_ms) = (scenario.clone(), UNIX_EPOCH.elapsed()?.as_millis() as u64);
+    let simulation = thread::Builder::new().spawn(move || own.serve(now_ms, inbox, outbox))?;
+    let (cancel, clients) = (CancelToken::on_ctrl_c(), Clients::default());
+    let (mut capture, mut boot) = (
+        Capture::new(ports.iter().map(|it| it.number).collect()),
+        Some(Waiting::new("the system is starting")),
+    );
+    let (mut child, mut writes, mut total) = (None::<Child>, BTreeMap::new(), 0);
+    let ending = loop {
+        match outputs.recv_timeout(GLANCE) {
+            Ok(Output::Ready) => {
+                boot = None;
+                for Port { listeners, place, .. } in &mut ports {
+                    listeners.drain(..).for_each(|it| clients.accept(it, *place, inputs.clone()));
+                }
+                child = begin(&ports, command)?;
+            }
+            Ok(Output::Passed { connection, is_from_client, bytes, date_ms }) => {
+                if is_from_client {
+                    writes.extend(request_line(&bytes).map(|line| (connection, line)));
+                } else {
+                    clients.send(connection, &bytes);
+                    let status = bytes.get(9..12).filter(|it| bytes.starts_with(b"HTTP/") && *it != b"100");
+                    if let Some((status, line)) =
+                        status.and_then(|it| Some((it, writes.remove(&connection)?)))
+                    {
+                        println!("  {line} ⇒ {}", status.escape_ascii());
+                    }
+                }
+                total += bytes.len();
+                capture.add((connection, clients.port(connection)), is_from_client, bytes, date_ms);
+            }
+            Ok(Output::Closed(connection)) => clients.close(connection..=connection),
+            Err(RecvTimeoutError::Timeout) => {}
+            Err(RecvTimeoutError::Disconnected) => break None,
+        }
+        match child.as_mut().map(Child::try_wait).transpose()?.flatten() {
+            _ if cancel.is_cancelled() => break None,
+            Some(status) => break (!status.success()).then(|| format!("the command has failed ({status})")),
+            None if total > MOST_BYTES => {
+                break Some(format!("the visit has passed {} MiB", MOST_BYTES >> 20));
+            }
+            None => {}
+        }
+    };
+    clients.close(..);
+    // A start cannot be cut short, and nothing has been recorded.
+    anyhow::ensure!(
+        boot.take().is_none() || !cancel.is_cancelled(),
+        "interrupted before the system had started"
+    );
+    drop(inputs.send(Input::Stop));
+    let ended = simulation.join().unwrap_or(Err("Seedstorm itself has panicked".to_owned()));
+    if let Some(mut child) = child {
+        // It has ended already, unless the system has ended first.
+        drop((child.kill(), child.wait()));
+    }
+    Ok((capture, ended.err().map(|why| format!("the system has stopped: {why}")).or(ending)))
+}

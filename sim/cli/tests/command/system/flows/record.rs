@@ -1,0 +1,99 @@
+//! `seedstorm record`, with a real browser and with scripts.
+
+use crate::{Outcome, Sandbox};
+use std::net::TcpListener;
+
+const BOARD: &str = "command = ['/usr/bin/python3', '-S', '-B', 'board.py']\nready.tcp = 8080";
+const PASSWORD: &str = "my-real-Passw0rd";
+const LOGIN: &str = r#"curl -sf -c jar "$SEEDSTORM_URL/login" --json '{"password": "my-real-Passw0rd"}'"#;
+/// It reaches no other host.
+const BROWSER: &str = "chromium --headless --no-sandbox --disable-gpu --user-data-dir=profile --no-proxy-server \
+    --disable-background-networking '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost' --dump-dom \
+    \"$SEEDSTORM_URL\" >/dev/null 2>&1";
+
+fn board(machine: &str, workload: &str) -> Sandbox {
+    let sandbox = Sandbox::new();
+    sandbox.write("board.py", include_str!("board.py"));
+    let flow = "kind = 'flows'\nprotocol = 'http'\nmachines = 'web'\nport = 8080";
+    let file = format!(
+        "faults.kinds = ['races']\n[[machine]]\nname = 'web'\n{BOARD}\n{machine}\n[workload]\n{flow}\n{workload}"
+    );
+    sandbox.write("seedstorm.toml", file);
+    sandbox
+}
+
+impl Sandbox {
+    /// Both streams.
+    #[track_caller]
+    fn record(&self, script: &str, code: i32) -> String {
+        let mut command = self.command(&["record", "--port", "0", "--", "/bin/sh", "-c", script]);
+        let outcome =
+            Outcome::of(command.env("PATH", std::env::var_os("PATH").unwrap()).env("HOME", self.path("")));
+        outcome.stderr.clone() + &outcome.exits_with(code)
+    }
+}
+
+#[test]
+fn the_visit_of_a_browser_repeats_and_its_race_on_a_websocket_is_found() {
+    let sandbox = board("", "");
+    let (screen, visit) = (sandbox.record(BROWSER, 0), sandbox.read("visit.toml"));
+    assert!(screen.contains("POST /cards ⇒ 201") && screen.contains("Every step repeats"), "{screen}");
+    assert!(!(screen + &visit + &sandbox.read("seedstorm.toml")).contains(PASSWORD), "{visit}");
+    assert_eq!(["websocket = true", "opening = true"].map(|it| visit.matches(it).count()), [3, 2], "{visit}");
+    let screen = sandbox.line("test --jobs 1 --no-shrink --fail-fast --seed-wall-limit 1h", 1);
+    assert!(screen.contains("`cards.votes` at 1"), "{screen}");
+    assert!(sandbox.record("true", 2).contains("--force replaces it"));
+}
+
+#[test]
+fn a_password_that_the_system_insists_on_is_kept_out_of_the_visit() {
+    let sandbox = board("env.HASH = '348284d602f77b2f3482f2a7b5fad81e083da3e1'", "");
+    let screen = sandbox.record(&format!("{LOGIN} && curl -sf $SEEDSTORM_URL/cards"), 0);
+    assert!(screen.contains("next: . ./visit.secrets && seedstorm test"), "{screen}");
+    assert!(!(screen + &sandbox.read("visit.toml") + &sandbox.read("seedstorm.toml")).contains(PASSWORD));
+    assert_eq!(sandbox.read("visit.secrets"), format!("export PASSWORD={PASSWORD}\n"));
+    assert!(sandbox.run(&["test", "--dry-run"]).stderr.contains("PASSWORD"));
+}
+
+#[test]
+fn a_key_that_a_later_reply_shows_gets_a_stand_in_and_the_system_file_is_no_visit() {
+    let (sandbox, key) = (board("", ""), "sk_live_51Habc9XyZ");
+    let send = format!(r#"curl -s "$SEEDSTORM_URL/login" --json '{{"api_key": "{key}"}}'"#);
+    let screen = sandbox.record(&format!("{send} && curl -sf $SEEDSTORM_URL/echo -H 'x-api-key: {key}'"), 0);
+    assert!(!sandbox.read("visit.toml").contains(key) && !sandbox.path("visit.secrets").exists(), "{screen}");
+    sandbox.run(&["record", "--force", "--out", "./seedstorm.toml"]).assert_error("another file");
+}
+
+#[test]
+fn a_visit_spans_ports_and_machines() {
+    let other = seedstorm_load::reserve_address().unwrap().rsplit_once(':').unwrap().1.to_owned();
+    let sandbox = board(
+        &format!("[[machine]]\nname = 'other'\n{BOARD}"),
+        &format!("ports = {{ {other} = 'other:8080' }}"),
+    );
+    let login = LOGIN.replace("$SEEDSTORM_URL", &format!("http://localhost:{other}"));
+    let add = format!("printf '\\211\\377\\0\\1' | curl -sf -b jar localhost:{other}/cards --data-binary @-");
+    let screen = sandbox.record(&format!("curl -sf $SEEDSTORM_URL/cards && {login} && {add}"), 0);
+    assert!(
+        sandbox.read("visit.toml").contains(&format!("path = \"http://localhost:{other}/cards\"")),
+        "{screen}"
+    );
+    assert!(
+        screen.contains("/data/board.db on other") && screen.contains("No later read shows what `POST"),
+        "{screen}"
+    );
+}
+
+#[test]
+fn a_system_that_dies_leaves_what_was_recorded_and_a_port_that_is_taken_is_named() {
+    let sandbox = board("", "scenario = 'missing.har'");
+    let taken = TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = taken.local_addr().unwrap().port().to_string();
+    sandbox.run(&["record", "--port", &port]).assert_error(&format!("port {port} of this host is taken"));
+    let screen = sandbox.record(&format!("{LOGIN}; curl -s $SEEDSTORM_URL/exit -d x; exec sleep 600"), 2);
+    assert!(screen.contains("the system has stopped") && screen.contains("the board gives up"), "{screen}");
+    assert!(
+        sandbox.read("visit.toml").contains("/login")
+            && sandbox.read("seedstorm.toml").contains("visit.toml")
+    );
+}
