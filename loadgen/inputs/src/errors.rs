@@ -27,14 +27,9 @@ fn is_an_error(reply: &Value) -> bool {
 
 /// Whether a body has errors and no data. So has a batch if all of its replies have.
 pub fn has_only_errors(body: &str) -> bool {
-    ["\"error", "\"ok\"", "\"success\""].iter().any(|it| body.contains(it))
+    body.contains("\"error")
         && match serde_json::from_str(body).unwrap_or_default() {
             Value::Array(batch) => batch.iter().all(is_an_error),
-            reply => {
-                is_an_error(&reply)
-                    || reply["type"] == "error"
-                    || reply["ok"] == false
-                    || reply["success"] == false
-            }
+            reply => is_an_error(&reply),
         }
 }

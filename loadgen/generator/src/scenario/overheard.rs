@@ -86,6 +86,8 @@ pub(super) fn traffic(
             )));
         }
     }
+    // The times of a suite only give the order.
+    entries.iter_mut().for_each(|it| it["_isTimed"] = capture.is_some().into());
     let ports = capture.map(|it| it.ports.clone()).unwrap_or_default();
     Ok(Traffic { incomplete: all.len() - entries.len(), entries, foreign, ports })
 }

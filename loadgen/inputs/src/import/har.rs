@@ -168,7 +168,7 @@ fn settle(recording: &mut Recording) {
 
 /// Whether it is an overheard read that has waited for one of the writes which began at these times.
 fn was_woken(entry: &Value, writes_ms: &BTreeSet<i64>) -> bool {
-    let start = start_ms(entry).filter(|_| entry["_hasEnded"] == true && entry["request"]["method"] == "GET");
+    let start = start_ms(entry).filter(|_| entry["_isTimed"] == true && entry["request"]["method"] == "GET");
     let next = start.and_then(|start| Some(writes_ms.range(start + WOKEN_MS..).next()? - start));
     next.is_some_and(|it| it <= number(&entry["time"]) as i64)
 }

@@ -32,11 +32,15 @@ fn words(message: &Value) -> Vec<String> {
 
 /// A greeting says what it is at its beginning, where a write may have any word further on.
 fn is_a_greeting(message: &Value) -> bool {
-    words(message).iter().take(FIRST_WORDS).any(|it| GREETINGS.contains(&&**it))
+    let words = words(message);
+    // graphql-ws calls every operation `subscribe`.
+    words.iter().take(FIRST_WORDS).any(|it| GREETINGS.contains(&&**it))
+        && !words.contains(&"mutation".to_owned())
 }
 
 fn is_a_heartbeat(message: &Value) -> bool {
-    Some(words(message)).is_some_and(|all| all.len() <= 3 && all.iter().any(|it| HEARTBEATS.contains(&&**it)))
+    let mut strings = data(message).split('"');
+    words(message).len() <= 3 && strings.any(|it| HEARTBEATS.contains(&&*it.to_lowercase()))
 }
 
 fn time_ms(message: &Value) -> i64 {
@@ -77,7 +81,9 @@ pub(super) fn messages(entry: &Value) -> Option<Vec<Exchange>> {
     }
     for (place, sent) in all.iter().enumerate().filter(|it| it.1["type"] == "send") {
         let is_short = data(sent).len() < SHORT && words(sent).is_empty();
-        if is_a_heartbeat(sent) || is_short && (!is_opening || counts[data(sent)] > 1) {
+        if is_a_heartbeat(sent)
+            || data(sent).len() == 1 && is_short && (!is_opening || counts[data(sent)] > 1)
+        {
             continue;
         }
         is_opening &= is_short || is_a_greeting(sent);

@@ -95,11 +95,11 @@ impl Damage {
     /// How the line of the evidence begins by which a `[[known]]` entry can set a whole cause aside.
     pub const LABEL: &str = "Damaged: ";
 
-    /// That line. It names the function, or else the step, so that it fits no other defect with the same damage.
+    /// That line. It names the function and its file, or else the step, so that it fits no other defect with the same damage.
     pub fn label(&self) -> String {
         let place = match self.line().filter(|it| !it.function.is_empty()) {
             _ if self.is_minor() => String::new(),
-            Some(line) => format!(", in {}", line.function),
+            Some(line) => format!(", in {} of {}", line.function, line.file),
             None => format!(", after `{}`", self.step),
         };
         format!("{}{}{place}.", Self::LABEL, self.what)

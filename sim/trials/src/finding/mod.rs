@@ -216,7 +216,7 @@ impl Wording<'_> {
         let tables = Vec::from_iter(BTreeSet::from_iter(damage.changes.iter().map(|it| it.place.1.as_str())));
         let tables = clip(&tables.join(", "), 2 * WIDTH);
         let (checker, gist) = alarm.words(checker(self.kind), &tables);
-        let gist = unmasked(&(self.hide)(&format!("`{}` {gist}", self.name(step))));
+        let gist = (self.hide)(&format!("`{}` {}", self.name(step), unmasked(&gist)));
         let mut sentence = format!("after {cause}, {gist}");
         let changes = self.by_weight(&damage.changes, seen);
         if matches!(

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 /// Parts of the names under which only a client gives a value.
 const OF_A_CLIENT: [&str; 6] =
-    ["idempoten", "requestid", "mutationid", "correlation", "dedup", "repeatability"];
+    ["idempoten", "clientrequestid", "mutationid", "correlation", "dedup", "repeatability"];
 /// The names of a new row's own id, if the reply is a 201. Under any other, a UUID that no reply has given may be that of a fixed row.
 const OF_A_NEW_ROW: [&str; 5] = ["id", "uuid", "guid", "uid", "clientid"];
 
@@ -34,7 +34,8 @@ impl MadeUp {
         let is_new = OF_A_NEW_ROW.contains(&&*letters)
             && name != "client_id"
             && exchange.response.as_ref().is_some_and(|it| it.status == 201);
-        let is_drawn = OF_A_CLIENT.iter().any(|it| letters.contains(it)) && is_token(value)
+        let is_drawn = OF_A_CLIENT.iter().any(|it| letters.contains(it) || letters == "xrequestid")
+            && is_token(value)
             || is_new && is_a_uuid(value);
         (is_drawn && exchange.method != "GET").then_some(())?;
         let draw =
