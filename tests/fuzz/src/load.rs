@@ -92,5 +92,8 @@ fn draft(bytes: &[u8], import: fn(&str, &Selection) -> Result<Draft, ImportError
     let Ok(draft) = import(&String::from_utf8_lossy(bytes), &Selection::default()) else { return };
     let text = draft.to_toml("seedstorm load");
     let table: toml::Table = text.parse().unwrap_or_else(|error| panic!("{error}\n{text}"));
-    assert!(table.keys().all(|key| ["headers", "request", "flow"].contains(&key.as_str())), "{text}");
+    assert!(
+        table.keys().all(|key| ["recording", "headers", "request", "flow"].contains(&key.as_str())),
+        "{text}"
+    );
 }
