@@ -5,4 +5,4 @@ pub use crate::browsing::{
 };
 pub use crate::measurement::cpu::Meter;
 pub use crate::run::consistency::{reasons, together};
-pub use crate::scenario::{Capture, Extractor, walk};
+pub use crate::scenario::{Capture, Extractor, Recorded, walk};

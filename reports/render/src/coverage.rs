@@ -24,7 +24,7 @@ impl Grid {
 
     /// For the verdict: `133 of 155 trials ran, on 14 of 14 steps, which is the whole sweep`.
     pub(crate) fn clause(&self) -> String {
-        let ([run, all], steps) = (self.progress(), self.steps.len() as u64);
+        let ([run, all], steps) = (self.progress(), self.steps.len() as u64 + self.untried_writes);
         let trials = match (run == all, all) {
             (true, 1) => "the one trial".to_owned(),
             (true, _) => format!("all {} trials", count(all as u64)),
@@ -40,7 +40,12 @@ impl Grid {
             0 => ", which is the whole sweep".to_owned(),
             rest => format!(", and {rest} of the sweep did not"),
         };
-        format!("{trials} ran, on {steps}{sweep}")
+        let unjudged = match self.cells.iter().filter(|it| it.is_unjudged && !it.outcome.was_tried()).count()
+        {
+            0 => String::new(),
+            count => format!(", and {count} more could not be judged"),
+        };
+        format!("{trials} ran, on {steps}{sweep}{unjudged}")
     }
 
     pub(crate) fn of_kind<'a>(&'a self, kind: &'a str) -> impl Iterator<Item = &'a Cell> + Clone {

@@ -47,6 +47,14 @@ impl CancelToken {
             .clone()
     }
 
+    /// A terminal that is closed cancels it too. A shell may pass that signal on, so a second one changes nothing.
+    #[must_use]
+    pub fn and_on_hangup(self) -> Self {
+        #[cfg(unix)]
+        let _heard = signal_hook::flag::register(signal_hook::consts::SIGHUP, self.0.clone());
+        self
+    }
+
     /// A signal came.
     fn hear(&self) {
         if self.is_cancelled() {

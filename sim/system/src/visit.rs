@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use toml::de::{DeTable, DeValue};
 
+/// Names a file to which a dry run adds a line for each reply.
+pub const REPLIES: &str = "SEEDSTORM_REPLIES";
 pub(crate) const NO_FLOW: &str = "the file has no workload with kind = \"flows\", which says where a visit goes. Add one, with \
     protocol = \"http\", `machines` and `port`";
 /// Images come with these, so they are nobody's secret.

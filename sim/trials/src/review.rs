@@ -154,6 +154,17 @@ impl Rehearsal {
         others.filter_map(|(_, part)| Some((part.name.clone(), why(part)?))).collect()
     }
 
+    /// How many of those write, and are no login and no repetition of a step that is on trial.
+    pub fn untried_writes(&self) -> u64 {
+        let tried = self.tried();
+        let counts = |(step, part): &(usize, &Part)| {
+            !tried.contains(step)
+                && (part.may_write() && (part.is_unanswered || tried.len() >= MOST_SUBJECTS)
+                    || !part.is_safe && part.failure.is_some())
+        };
+        self.parts.iter().enumerate().filter(counts).count() as u64
+    }
+
     fn omissions(&self) -> Vec<String> {
         let is_a_read = |it: &&Part| it.effect == Effect::None && !it.is_safe;
         let reads = self

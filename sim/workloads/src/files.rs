@@ -1,6 +1,7 @@
 //! The keys of a workload that name files: its certificates, its gRPC descriptors and its load scenario.
 
 use crate::Workload;
+use crate::flows::MissingLinks;
 use crate::listed::Listed;
 use crate::protocol::{Engine, basic_login, in_keys};
 use crate::spec::{CertificatesSpec, Kind, Mistake, Protocol, Text, TlsSpec, WorkloadSpec};
@@ -91,17 +92,24 @@ impl Workload {
         let imported = client.proto_files().iter().filter(|path| Some(*path) != options.protoset.as_ref());
         self.files.extend(imported.cloned());
         self.settings.engine = Some(Engine { client, is_encrypted, server_name: table.server_name }.into());
-        spec.scenario.as_ref().map_or(Ok(()), |name| self.read_scenario(spec, beside(directory, name)))
+        spec.scenario
+            .as_ref()
+            .map_or(Ok(()), |name| self.read_scenario(spec, beside(directory, name), &MissingLinks::new()))
     }
 
     /// Its requests and flows join the workload's `requests`.
-    fn read_scenario(&mut self, spec: &WorkloadSpec, path: PathBuf) -> Result<(), Mistake> {
+    pub(crate) fn read_scenario(
+        &mut self,
+        spec: &WorkloadSpec,
+        path: PathBuf,
+        links: &MissingLinks,
+    ) -> Result<(), Mistake> {
         let refuse = |cause: &str| Err(Mistake::at("scenario", cause));
         if ![Protocol::Http, Protocol::Grpc].contains(&self.settings.protocol) {
             return refuse("a scenario needs protocol = \"http\" or \"grpc\"");
         }
         let ports = Vec::from_iter(self.ports.iter().map(|it| it.published));
-        let script = Script::read_for(&path, &ports, &spec.variables(), &self.plain_headers(spec)?)
+        let script = Script::read_for(&path, (&ports, links), &spec.variables(), &self.plain_headers(spec)?)
             .map_err(|it| Mistake::at("scenario", it))?;
         if let Some(name) = script.unset_variables().first() {
             return refuse(&format!("the scenario uses {name}; add env.{name} = \"${{env:{name}}}\" here"));

@@ -4,7 +4,7 @@ use crate::Workload;
 use crate::spec::{Mistake, Protocol, WorkloadSpec};
 use seedstorm_load::Script;
 pub use seedstorm_load::connection::Failure;
-pub use seedstorm_load::walk::{Blank, Edit, Reply, Step, Walk};
+pub use seedstorm_load::walk::{Blank, Edit, MissingLinks, Replayed, Reply, Step, Walk};
 use std::num::NonZeroU16;
 
 const MOST_STEPS: usize = 2000;
@@ -104,6 +104,18 @@ impl Workload {
     /// What its `scenario` has become.
     pub fn script(&self) -> Option<&Script> {
         self.script.as_ref()
+    }
+
+    /// The same with its `scenario` imported again, and these links added. `spec` is its own.
+    ///
+    /// # Errors
+    /// If the file can no longer be read.
+    pub fn with_links(&self, spec: &WorkloadSpec, links: &MissingLinks) -> Result<Self, Mistake> {
+        let mut workload = self.with_values_of(spec)?;
+        // The scenario is the last of its files.
+        let path = workload.files.pop().unwrap_or_default();
+        workload.listed.clear();
+        workload.read_scenario(spec, path, links).map(|()| workload)
     }
 
     /// The same with steps. `spec` is its own.

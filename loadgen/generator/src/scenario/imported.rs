@@ -2,7 +2,7 @@
 
 use super::{Scenario, overheard};
 use crate::LoadError;
-use seedstorm_load_inputs::import::{Replay, is_importable, read_input};
+use seedstorm_load_inputs::import::{MissingLinks, Replay, is_importable, read_input};
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::path::Path;
@@ -15,13 +15,17 @@ fn invalid(name: &str, reason: impl Display) -> LoadError {
 
 impl Scenario {
     /// Reads a scenario file, or anything that can be imported.
-    pub(super) fn read_any(path: &Path, ports: &[u16], variables: &Variables) -> Result<Self, LoadError> {
+    pub(super) fn read_any(
+        path: &Path,
+        (ports, links): (&[u16], &MissingLinks),
+        variables: &Variables,
+    ) -> Result<Self, LoadError> {
         let name = path.display().to_string();
         let is_named =
             |endings: &[&str]| path.extension().is_some_and(|own| endings.iter().any(|it| own == *it));
         match read_input(path) {
             Ok(text) if is_importable(&text) || is_named(&["har", "json"]) => {
-                Self::import(&name, &text, (path.parent(), ports), variables)
+                Self::import(&name, &text, (path.parent(), ports, links), variables)
             }
             Err(error) if !is_named(&["toml"]) => {
                 Err(LoadError::Scenario(format!("cannot read {name}: {error:#}")))
@@ -34,18 +38,18 @@ impl Scenario {
     pub(super) fn import(
         name: &str,
         text: &str,
-        (folder, ports): (Option<&Path>, &[u16]),
+        (folder, ports, links): (Option<&Path>, &[u16], &MissingLinks),
         variables: &Variables,
     ) -> Result<Self, LoadError> {
         let replay =
-            Replay::of_text(text, (folder, ports), variables).map_err(|error| invalid(name, error))?;
+            Replay::of_text(text, (folder, ports, links), variables).map_err(|error| invalid(name, error))?;
         Self::of_replay(name, replay, folder, variables)
     }
 
     pub(super) fn of_traffic(traffic: &[(u64, bool, Vec<u8>)]) -> Result<Self, LoadError> {
         let name = "the recorded traffic";
         let replay = overheard::traffic(traffic, None)
-            .and_then(Replay::of_traffic)
+            .and_then(|it| Replay::of_traffic(it, &MissingLinks::new()))
             .map_err(|error| invalid(name, error))?;
         Self::of_replay(name, replay, None, &Variables::new())
     }

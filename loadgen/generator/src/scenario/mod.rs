@@ -49,7 +49,7 @@ pub use builder::{Request, ScenarioBuilder};
 pub use extraction::Extractor;
 pub use flow::Logins;
 pub(crate) use mix::Mix;
-pub use overheard::Capture;
+pub use overheard::{Capture, Recorded};
 pub use script::{Script, ScriptRun, Setback, Visitor};
 pub(crate) use session::Session;
 pub use source::ScenarioSource;

@@ -3,7 +3,7 @@
 use crate::LoadError;
 use crate::connection::{Answer, Overheard, overhear};
 use data_encoding::BASE64;
-use seedstorm_load_inputs::import::{ImportError, Replay, Traffic, is_asset_type};
+use seedstorm_load_inputs::import::{ImportError, MissingLinks, Recheck, Replay, Traffic, is_asset_type};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::time::{Duration, UNIX_EPOCH};
@@ -19,6 +19,16 @@ pub struct Capture {
     /// Of each chunk, its port and its Unix time in milliseconds.
     places: Vec<(u16, u64)>,
     ports: Vec<u16>,
+}
+
+/// The visit that a [`Capture`] holds.
+pub struct Recorded {
+    /// As a scenario file.
+    pub text: String,
+    /// What each of its variables stands for.
+    pub secrets: BTreeMap<String, String>,
+    /// What a replay can tell about it.
+    pub recheck: Recheck,
 }
 
 impl Capture {
@@ -47,16 +57,16 @@ impl Capture {
         scripts.map(|it| String::from_utf8_lossy(&it.decoded().unwrap_or_default()).into_owned()).collect()
     }
 
-    /// As a scenario file, and the secret that each of its variables stands for.
+    /// With the `links` that a replay has shown.
     ///
     /// # Errors
     /// If it has no request that is kept, or is too large.
-    pub fn visit(&self) -> Result<(String, BTreeMap<String, String>), LoadError> {
-        let replay = traffic(&self.chunks, Some(self)).and_then(Replay::of_traffic);
+    pub fn visit(&self, links: &MissingLinks) -> Result<Recorded, LoadError> {
+        let replay = traffic(&self.chunks, Some(self)).and_then(|it| Replay::of_traffic(it, links));
         let Replay { text, mut provenance } =
             replay.map_err(|error| LoadError::Scenario(error.to_string()))?;
         provenance.values.retain(|name, _| text.contains(&format!("${{env:{name}}}")));
-        Ok((text, provenance.values))
+        Ok(Recorded { text, secrets: provenance.values, recheck: provenance.recheck })
     }
 }
 

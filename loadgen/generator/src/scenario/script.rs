@@ -11,6 +11,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use http::{HeaderMap, HeaderValue, header};
 use parking_lot::Mutex;
+use seedstorm_load_inputs::import::{MissingLinks, Recheck};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -81,18 +82,19 @@ impl Script {
         variables: &BTreeMap<String, String>,
         headers: &HeaderMap,
     ) -> Result<Self, LoadError> {
-        Self::read_for(path, &[], variables, headers)
+        Self::read_for(path, (&[], &MissingLinks::new()), variables, headers)
     }
 
-    /// As [`Script::read`], for a system to which these ports of this host lead, the first to its target.
+    /// As [`Script::read`], for a system to which these ports of this host lead, the first to its target. A recording
+    /// also gets the links that a replay has shown.
     #[doc(hidden)]
     pub fn read_for(
         path: &Path,
-        ports: &[u16],
+        known: (&[u16], &MissingLinks),
         variables: &BTreeMap<String, String>,
         headers: &HeaderMap,
     ) -> Result<Self, LoadError> {
-        Ok(Self::new(Scenario::read_any(path, ports, variables)?, headers))
+        Ok(Self::new(Scenario::read_any(path, known, variables)?, headers))
     }
 
     /// As [`Script::read`], for a recording or a document that is in no file. Errors call it `name`.
@@ -103,7 +105,7 @@ impl Script {
         variables: &BTreeMap<String, String>,
         headers: &HeaderMap,
     ) -> Result<Self, LoadError> {
-        Ok(Self::new(Scenario::import(name, text, (None, &[]), variables)?, headers))
+        Ok(Self::new(Scenario::import(name, text, (None, &[], &MissingLinks::new()), variables)?, headers))
     }
 
     /// One flow from chunks of HTTP/1.1 in the order in which they were written, each with the id of its connection and
@@ -133,6 +135,12 @@ impl Script {
     #[doc(hidden)]
     pub fn omissions(&self) -> Vec<String> {
         self.0.provenance.omissions.clone()
+    }
+
+    /// What a replay can tell about what was imported.
+    #[doc(hidden)]
+    pub fn recheck(&self) -> &Recheck {
+        &self.0.provenance.recheck
     }
 
     /// The Unix time of a recording's first request.

@@ -10,6 +10,7 @@ use crate::connection::{Answer, Failure, Network};
 use crate::measurement::Outcome;
 use futures::FutureExt;
 use futures::future::BoxFuture;
+pub use seedstorm_load_inputs::import::{MissingLinks, Replayed};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::time::{Duration, Instant};

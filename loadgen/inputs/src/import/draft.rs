@@ -41,6 +41,8 @@ pub struct Provenance {
     pub recorded_at_ms: Option<u64>,
     /// Whether the requests were made up from an API's description.
     pub is_generated: bool,
+    /// What a replay can tell about the draft.
+    pub recheck: super::Recheck,
 }
 
 /// Without the secrets.

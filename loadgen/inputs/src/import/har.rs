@@ -106,7 +106,9 @@ pub(super) fn recording(
         } else if was_woken(entry, &writes_ms) {
             *skipped.entry(WAITING).or_default() += 1;
             continue;
-        } else if let Some(messages) = websocket::messages(entry) {
+        } else if let Some(messages) =
+            websocket::messages(entry, skipped.entry("heartbeats on WebSockets").or_default())
+        {
             recording.exchanges.extend(messages);
             continue;
         }
@@ -144,7 +146,9 @@ pub(super) fn recording(
         }
     }
     settle(&mut recording);
-    recording.left_out.extend(skipped.into_iter().map(|(reason, count)| format!("{reason} ({count})")));
+    recording.left_out.extend(
+        skipped.into_iter().filter(|it| it.1 > 0).map(|(reason, count)| format!("{reason} ({count})")),
+    );
     if let Some(first) = without_a_reply.first() {
         recording.left_out.push(format!(
             "the ids and tokens in replies whose bodies were not recorded ({}), from entry {first} on",

@@ -15,6 +15,7 @@
 //! | `traffic` | such requests, from what a browser or a test suite was seen to send |
 //! | `websocket` | the messages on a socket, as such requests |
 //! | `replay` | any of these as one flow that runs unedited |
+//! | `recheck` | what only a replay shows of a recording |
 //! | `source` | reads files, within limits |
 
 mod curl;
@@ -24,6 +25,7 @@ mod har;
 mod nouns;
 mod openapi;
 mod postman;
+mod recheck;
 mod recording;
 mod replay;
 mod secrets;
@@ -38,6 +40,7 @@ pub use error::ImportError;
 pub use har::{from_har, is_asset_type};
 pub use openapi::from_openapi;
 pub use postman::from_postman;
+pub use recheck::{MissingLinks, Recheck, Replayed};
 pub use recording::Selection;
 pub use replay::{Replay, is_importable};
 pub use source::{read_beside, read_input};

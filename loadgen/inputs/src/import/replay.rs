@@ -3,7 +3,7 @@
 use super::draft::{Body, Provenance, Purpose, one_line};
 use super::secrets::is_secret;
 use super::source::read_beside;
-use super::{Draft, ImportError, Selection, Traffic, curl, har, openapi, postman, traffic};
+use super::{Draft, ImportError, MissingLinks, Selection, Traffic, curl, har, openapi, postman, traffic};
 use serde::de::IgnoredAny;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -71,10 +71,10 @@ impl Replay {
     /// The files that the text names are in `folder`. `ports` of this host lead to the system, the first to its target.
     pub fn of_text(
         text: &str,
-        (folder, ports): (Option<&Path>, &[u16]),
+        (folder, ports, links): (Option<&Path>, &[u16], &MissingLinks),
         variables: &BTreeMap<String, String>,
     ) -> Result<Self, ImportError> {
-        let (text, all) = (text.trim_start_matches('\u{feff}'), Selection::of_ports(ports));
+        let (text, all) = (text.trim_start_matches('\u{feff}'), Selection::of_a_replay(ports, links));
         let mut read = |name: &str| match folder {
             Some(folder) => read_beside(folder, name).map_err(|error| format!("{error:#}")),
             None => Err("a served document's other files are not fetched; download them all".to_owned()),
@@ -89,8 +89,8 @@ impl Replay {
     }
 
     /// From what a browser or a test suite has sent.
-    pub fn of_traffic(traffic: Traffic) -> Result<Self, ImportError> {
-        Ok(Self::new(traffic::draft(traffic)?, None, &BTreeMap::new()))
+    pub fn of_traffic(traffic: Traffic, links: &MissingLinks) -> Result<Self, ImportError> {
+        Ok(Self::new(traffic::draft(traffic, links)?, None, &BTreeMap::new()))
     }
 
     fn new(mut draft: Draft, folder: Option<&Path>, variables: &BTreeMap<String, String>) -> Self {

@@ -2,7 +2,7 @@
 
 use super::draft::Purpose;
 use super::recording::REQUESTS_MAX;
-use super::{Draft, ImportError, Selection, har};
+use super::{Draft, ImportError, MissingLinks, Selection, har};
 use serde_json::Value;
 
 /// What was overheard on the connections to an application.
@@ -18,7 +18,10 @@ pub struct Traffic {
     pub ports: Vec<u16>,
 }
 
-pub(super) fn draft(Traffic { entries, incomplete, foreign, ports }: Traffic) -> Result<Draft, ImportError> {
+pub(super) fn draft(
+    Traffic { entries, incomplete, foreign, ports }: Traffic,
+    links: &MissingLinks,
+) -> Result<Draft, ImportError> {
     let mut recording = har::recording(&entries, &Selection::default(), Purpose::Replay)?;
     recording.shows_cookies = true;
     recording.exchanges.iter_mut().filter(|_| ports.is_empty()).for_each(|it| it.span_ms = None);
@@ -34,5 +37,8 @@ pub(super) fn draft(Traffic { entries, incomplete, foreign, ports }: Traffic) ->
         .left_out
         .extend(classes.iter().filter(|it| it.1 > 0).map(|(what, count)| format!("{what} ({count})")));
     recording.exchanges.truncate(REQUESTS_MAX);
-    recording.draft(if ports.is_empty() { "a test suite" } else { "a visit" }, &Selection::of_ports(&ports))
+    recording.draft(
+        if ports.is_empty() { "a test suite" } else { "a visit" },
+        &Selection::of_a_replay(&ports, links),
+    )
 }

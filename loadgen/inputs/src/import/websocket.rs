@@ -59,8 +59,8 @@ fn answer<'a>(sent: &Value, later: &'a [Value]) -> Option<(&'a Value, Option<(&'
     own.map(|it| (it, id.clone())).or_else(|| Some((next()?, None)))
 }
 
-/// `None` unless the entry is of a WebSocket on which the client has said something.
-pub(super) fn messages(entry: &Value) -> Option<Vec<Exchange>> {
+/// `None` unless the entry is of a WebSocket on which the client has said something. `heartbeats` counts those.
+pub(super) fn messages(entry: &Value, heartbeats: &mut usize) -> Option<Vec<Exchange>> {
     let (all, url) = (items(&entry["_webSocketMessages"]), text(&entry["request"]["url"]));
     let url = url.strip_prefix("ws").map_or(url.to_owned(), |rest| format!("http{rest}"));
     let mut handshake = headers(&entry["request"]);
@@ -84,6 +84,7 @@ pub(super) fn messages(entry: &Value) -> Option<Vec<Exchange>> {
         if is_a_heartbeat(sent)
             || data(sent).len() == 1 && is_short && (!is_opening || counts[data(sent)] > 1)
         {
+            *heartbeats += 1;
             continue;
         }
         is_opening &= is_short || is_a_greeting(sent);

@@ -17,6 +17,8 @@ pub struct Grid {
     pub cells: Vec<Cell>,
     /// The steps that may write and are not on trial, each with a clause that says why.
     pub left_out: BTreeMap<String, String>,
+    /// How many of those write, and are no login and no repetition of a step that is on trial.
+    pub untried_writes: u64,
 }
 
 /// One trial.
@@ -35,6 +37,9 @@ pub struct Cell {
     /// A clause that explains that, where it needs one.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub why: String,
+    /// It was not possible although it has run, since its reference runs allow no verdict.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_unjudged: bool,
     /// How many of its aims were tried, and how many it has.
     pub aims: [u64; 2],
     /// If not, it is less likely to find anything, and comes after the sweep.
@@ -108,6 +113,7 @@ impl Grid {
         let all = own.aims[1].max(cell.aims[1]);
         own.aims = [(own.aims[0] + cell.aims[0]).min(all), all];
         own.is_of_the_sweep |= cell.is_of_the_sweep;
+        own.is_unjudged |= cell.is_unjudged;
         own.seeds.extend(cell.seeds);
         if cell.outcome > own.outcome || cell.outcome == own.outcome && own.why.is_empty() {
             (own.outcome, own.why) = (cell.outcome, cell.why);

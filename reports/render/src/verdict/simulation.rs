@@ -42,7 +42,7 @@ pub(super) fn judge_simulation(simulation: &SimulationReport, interrupted: bool,
         None if record.requires_the_sweep && simulation.shard.is_none() => {
             add("no sweep has run, which --require-sweep asks for".to_owned(), HalfVerdict::Vacuous)
         }
-        Some(grid) if grid.steps.is_empty() => {
+        Some(grid) if grid.steps.is_empty() && grid.untried_writes == 0 => {
             add("no step of the flow writes, so none was tried".to_owned(), HalfVerdict::Vacuous)
         }
         Some(grid) if grid.tried_steps() == 0 => {

@@ -92,6 +92,9 @@ impl Scope<'_> {
             );
             return Err(Mistake::at("max_latency", cause));
         }
+        for machine in workload.ports().iter().filter_map(|it| it.machine.as_ref()) {
+            self.find("ports", machine)?;
+        }
         let listens = |index: &usize| match machines[*index].ready.as_ref().map(|probe| &probe.question) {
             Some(Question::Tcp { port, .. } | Question::Http { port, .. }) => Some(*port) == workload.port(),
             _ => false,

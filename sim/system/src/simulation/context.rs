@@ -108,6 +108,7 @@ pub(super) struct Tally {
     pub(super) rehearsed: (std::time::Duration, usize),
     /// The steps that may write and are not on trial, if the campaign has trials.
     pub(super) left_out: Option<Vec<(String, String)>>,
+    pub(super) untried_writes: u64,
     /// This run's trial, what that has masked, and the aim at which it has failed.
     pub(super) trial: Option<reports::record::Cell>,
     pub(super) masks: BTreeSet<String>,

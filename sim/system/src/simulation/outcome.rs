@@ -193,7 +193,8 @@ impl SystemScenario {
         }
         if let Some(left_out) = tally.left_out.take().filter(|_| self.search.target.is_survey(plan.seed)) {
             let survey = Survey { subjects: tally.subjects.clone(), ..Survey::default() };
-            coverage.grid(Grid { left_out: left_out.into_iter().collect(), ..self.search.grid(&survey) });
+            let (left_out, untried_writes) = (left_out.into_iter().collect(), tally.untried_writes);
+            coverage.grid(Grid { left_out, untried_writes, ..self.search.grid(&survey) });
         }
         let own = tally.trial.take().map(|it| Cell { seeds: [plan.seed].into(), ..it });
         coverage.grid(Grid { cells: Vec::from_iter(own), ..Grid::default() });

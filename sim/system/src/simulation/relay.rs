@@ -213,7 +213,8 @@ impl SystemScenario {
     #[doc(hidden)]
     pub fn serve(&self, now_ms: u64, inbox: Receiver<Input>, outbox: Sender<Output>) -> Result<(), String> {
         let servers = Vec::from_iter(self.published()?.into_iter().map(|it| it.2));
-        let mut plan = self.system.calm(0);
+        // A replay has the seed 0, and would hide a missing link if it drew the same values.
+        let mut plan = self.system.calm(u32::MAX.into());
         plan.knobs.extend(date_in_digits(now_ms).map(|date| (START_DATE.to_owned(), date)));
         let (taken, delivered, date_ms, pace, ending) = Default::default();
         let (inbox, began) = (inbox.into(), (wall_time(), now_ms));

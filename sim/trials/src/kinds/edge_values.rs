@@ -53,8 +53,8 @@ fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
             Flaw::Stuck(format!("work in the background no longer gets done: `{shape}`"))
         }
         (.., Some((step, answer))) => Flaw::ServerError(format!("`{}` then gets {}", rehearsal.name(*step), answer.words)),
-        // A WebSocket has no status, so to close it is how a server refuses a message.
-        _ if odd.status.is_none() && odd.words.contains("WebSocket") => return Ok(Vec::new()),
+        // A WebSocket has no status, so to close it is how a server refuses a message. 1011 is its 500.
+        _ if odd.status.is_none() && odd.words.contains("closed the WebSocket") && !odd.words.contains("code 1011") => return Ok(Vec::new()),
         _ if odd.status.is_none_or(|status| status >= 500) => Flaw::ServerError(odd.words.clone()),
         _ => return Ok(Vec::new()),
     };

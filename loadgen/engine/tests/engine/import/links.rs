@@ -152,6 +152,34 @@ fn messages_on_a_socket_are_steps_in_the_order_of_time() {
 }
 
 #[test]
+fn the_secret_in_a_line_of_a_frame_is_hidden_and_heartbeats_are_named() {
+    let mut socket = entry(0, "GET wss://shop.example/live\nupgrade: websocket", "101");
+    let sent = ["CONNECT\nlogin:ann\npasscode:hunter-22\n\n", r#"{"type":"ping"}"#];
+    socket["_webSocketMessages"] =
+        sent.iter().map(|it| json!({"type": "send", "data": it, "time": 1})).collect();
+    let text = draft(&[socket]);
+    assert!(text.contains("${env:PASSCODE}") && !text.contains("hunter"), "{text}");
+    assert!(text.contains("heartbeats on WebSockets (1)"), "{text}");
+}
+
+#[test]
+fn a_replay_shows_a_link_only_where_its_reply_lacks_the_value() {
+    let list = |names: [&str; 2], took| json!({"names": names, "took": took}).to_string();
+    let recorded = format!("200\n\n{}", list(["apple", "pear"], 12));
+    let entries = [entry(0, "GET /a", &recorded), entry(1, "GET /b?of=pear&limit=12", "200")];
+    let script = read(&har(&entries), &[]).expect("a scenario");
+    for (reply, works, missing) in [
+        (list(["pear", "apple"], 13), true, vec![]),
+        (list(["apple", "plum"], 12), true, vec!["pear"]),
+        (list(["apple", "pear"], 13), false, vec!["12"]),
+    ] {
+        let replies = [Some([String::new(), reply]), works.then(Default::default)];
+        let found = script.recheck().missing_links(&replies);
+        assert_eq!(Vec::from_iter(found.iter().map(|it| &*it.1)), missing);
+    }
+}
+
+#[test]
 fn the_habits_of_exports_change_nothing_that_is_sent() {
     let mut of_the_page = entry(0, "POST /a\ncontent-encoding: gzip\n\n{}", "200");
     let of_the_worker = of_the_page.clone();

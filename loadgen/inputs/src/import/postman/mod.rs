@@ -19,6 +19,9 @@ use seedstorm_openapi::{VALUES_MAX, has_too_many_values, items};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
+/// Of the requests that lack the same thing.
+const MOST_NAMED: usize = 10;
+
 /// Drafts a flow from the text of a Postman collection. No script is run.
 ///
 /// # Errors
@@ -48,11 +51,10 @@ pub(super) fn draft(
     let mut runner = Runner { recording, environment: environment.clone(), ..Runner::default() };
     runner.visit(root, &Value::Null).map_err(ImportError::Invalid)?;
     let Runner { mut recording, omitted, .. } = runner;
-    recording.left_out.extend(
-        omitted
-            .into_iter()
-            .map(|(what, names)| one_line(&format!("{what} ({})", Vec::from_iter(names).join(", ")))),
-    );
+    recording.left_out.extend(omitted.into_iter().map(|(what, names)| match names.len() {
+        count if count > MOST_NAMED => one_line(&format!("{what} ({count} requests)")),
+        _ => one_line(&format!("{what} ({})", Vec::from_iter(names).join(", "))),
+    }));
     let mut draft = recording.draft("a Postman collection", selection)?;
     // A script shrugs off a missing value, whereas an extraction fails its step.
     let mut used = BTreeSet::new();

@@ -2,6 +2,7 @@
 
 use super::Exchange;
 use crate::import::ImportError;
+use crate::import::MissingLinks;
 use crate::import::draft::Purpose;
 use std::collections::BTreeMap;
 use url::Url;
@@ -22,6 +23,10 @@ pub struct Selection {
     /// Those of this host that lead to the simulated system, the first to the target.
     #[arg(skip)]
     ports: Vec<u16>,
+
+    /// Those that a replay has shown.
+    #[arg(skip)]
+    pub(super) links: MissingLinks,
 }
 
 pub(super) fn origin(url: &Url) -> String {
@@ -58,8 +63,8 @@ fn busiest<'a>(urls: impl Iterator<Item = &'a Url>) -> Option<String> {
 }
 
 impl Selection {
-    pub(in crate::import) fn of_ports(ports: &[u16]) -> Self {
-        Self { ports: ports.to_vec(), ..Self::default() }
+    pub(in crate::import) fn of_a_replay(ports: &[u16], links: &MissingLinks) -> Self {
+        Self { ports: ports.to_vec(), links: links.clone(), ..Self::default() }
     }
 
     /// The place of its port among those that lead to the system.

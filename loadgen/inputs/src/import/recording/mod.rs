@@ -28,6 +28,7 @@ pub(super) use multipart::{is_garbled, is_text};
 
 use super::ImportError;
 use super::draft::{Draft, Extraction, Message, Part, Provenance, Purpose, Step};
+use super::recheck::{self, Recheck};
 use super::secrets::Secrets;
 use origins::Origins;
 use std::collections::BTreeMap;
@@ -116,6 +117,11 @@ pub(super) fn header<'a>(headers: &'a [(String, String)], name: &str) -> Option<
     headers.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, value)| value.as_str())
 }
 
+fn outlines(exchanges: &[Exchange]) -> BTreeMap<usize, BTreeMap<String, bool>> {
+    let writes = exchanges.iter().enumerate().filter(|it| it.1.method != "GET");
+    writes.filter_map(|(step, it)| Some((step, recheck::outline(&it.response.as_ref()?.body)?))).collect()
+}
+
 /// What a reader of a format has found.
 #[derive(Debug, Default)]
 pub(super) struct Recording {
@@ -142,7 +148,7 @@ impl Recording {
             let reason = format!("more than {REQUESTS_MAX} requests; record a shorter visit");
             return Err(ImportError::Invalid(reason));
         }
-        let (mut origins, mut users) = (Origins::default(), users::Users::default());
+        let (mut origins, mut users) = (Origins::new(&selection.links), users::Users::default());
         let mut steps: Vec<Step> = Vec::new();
         for exchange in &mut exchanges {
             let user = if shows_cookies { users.identify(exchange) } else { 0 };
@@ -179,6 +185,10 @@ impl Recording {
             secrets: secrets.values().into_values().collect(),
             recorded_at_ms: exchanges.first().and_then(|it| it.span_ms.as_ref()?.start.try_into().ok()),
             origin: Some(target).filter(|target| !secrets.has_variable(target)),
+            recheck: Recheck {
+                leads: std::mem::take(&mut origins.leads.all),
+                outlines: outlines(&exchanges),
+            },
             ..Provenance::default()
         };
         let (is_flow, values) = (!stands_alone, origins.made_up.draws());

@@ -9,6 +9,7 @@ use super::pages::{Pages, is_token};
 use super::replies::{Found, password_fields};
 use crate::import::draft::{Extraction, Names, Step, identifier};
 use crate::import::nouns::{id_of, noun};
+use crate::import::recheck::{Giver, MissingLinks, TELLING};
 use crate::import::secrets::{is_distinct, is_secret};
 use crate::import::text::Text;
 use data_encoding::BASE64;
@@ -39,8 +40,20 @@ pub(super) struct Origin {
     pub(super) name: Option<String>,
 }
 
+/// The values that no rule links.
+#[derive(Debug, Default)]
+pub(super) struct Leads {
+    /// Those that a reply had before any request, each with a step that sends it.
+    pub(super) all: BTreeMap<(usize, String), Giver>,
+    /// That reply, or `None` for a value that the user has typed.
+    givers: BTreeMap<String, Option<Giver>>,
+    /// Those that a replay has shown to be drawn.
+    proven: MissingLinks,
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Origins {
+    pub(super) leads: Leads,
     by_value: BTreeMap<String, Vec<Origin>>,
     /// A response that has one of these only echoes it.
     sent: BTreeSet<String>,
@@ -76,13 +89,47 @@ fn is_a_booking_code(segment: &str) -> bool {
 }
 
 impl Origins {
+    pub(super) fn new(proven: &MissingLinks) -> Self {
+        Origins { leads: Leads { proven: proven.clone(), ..Leads::default() }, ..Origins::default() }
+    }
+
     pub(super) fn omissions(&self, steps: &[Step]) -> Vec<String> {
         let note = "some links from pages, which are too large to search; record a shorter visit";
         let unlinked = self.unlinked.iter().take(UNLINKED_MAX).map(|step| {
             let (number, method) = (step + 1, &steps[*step].method);
             format!("the link of a token in step {number}, a {method}, to the reply that gave it; add an `extract` there")
         });
-        unlinked.chain(self.pages.is_exhausted().then(|| note.to_owned())).collect()
+        let rest = Vec::from_iter(self.unlinked.iter().skip(UNLINKED_MAX).map(|step| (step + 1).to_string()));
+        let rest =
+            (!rest.is_empty()).then(|| format!("such links in these further steps: {}", rest.join(", ")));
+        unlinked.chain(rest).chain(self.pages.is_exhausted().then(|| note.to_owned())).collect()
+    }
+
+    /// For a value that no rule links: its placeholder if a replay has shown that it is drawn. If not, it is a lead for one.
+    fn follow(&mut self, name: &str, [prefix, value]: [&str; 2], steps: &mut [Step]) -> Option<Text> {
+        (!value.is_empty() && value.len() <= LENGTH_MAX).then_some(())?;
+        let lead = (steps.len(), value.to_owned());
+        if self.leads.proven.contains(&lead) {
+            let found = self.link(name, value, steps, |_| true).or_else(|| {
+                let (step, extraction) =
+                    self.pages.find(prefix, value).or_else(|| self.pages.find("", value))?;
+                let origin = Origin { step, extraction, key: name.to_owned(), nouns: Vec::new(), name: None };
+                self.by_value.entry(value.to_owned()).or_default().push(origin);
+                self.link(name, value, steps, |_| true)
+            });
+            self.unlinked.extend(found.is_none().then_some(steps.len()));
+            return found;
+        }
+        let (known, pages) = (self.by_value.get(value).and_then(|it| it.first()), &mut self.pages);
+        let giver = self.leads.givers.entry(value.to_owned()).or_insert_with(|| match known {
+            Some(Origin { step, extraction: Extraction::Pointer(pointer), .. }) => {
+                Some(Giver { step: *step, pointer: Some(pointer.clone()) })
+            }
+            _ => (value.len() >= TELLING)
+                .then(|| Some(Giver { step: pages.first_with(value)?, pointer: None }))?,
+        });
+        self.leads.all.extend(giver.clone().map(|giver| (lead, giver)));
+        None
     }
 
     /// Whether no request and no response has had it by its name.
@@ -156,6 +203,7 @@ impl Origins {
                 .iter()
                 .find_map(|ending| self.search(name, [&format!("{kind}{ending}"), value], steps))
         });
+        let found = found.or_else(|| self.follow(name, ["", value], steps));
         if found.is_none() {
             let may_be_linked = is_opaque(value) || is_secret(name) || is_a_booking_code(value);
             self.sent.extend(may_be_linked.then(|| value.to_owned()));
@@ -199,6 +247,7 @@ impl Origins {
             (is_id && is_named).then(|| self.search(&name, [&format!("{before}/"), value], steps))?
         });
         let found = found.or_else(|| is_token(value).then(|| self.search(&name, ["", value], steps))?);
+        let found = found.or_else(|| self.follow(&name, [&format!("{before}/"), value], steps));
         self.sent.extend((found.is_none() && is_opaque(value)).then(|| value.to_owned()));
         found
     }
@@ -223,19 +272,32 @@ impl Origins {
     fn known(&mut self, name: &str, value: &str, steps: &mut [Step]) -> Option<Text> {
         // A reference may be named after its kind alone, as in `"category": 3`.
         let wanted = id_of(name).or_else(|| Some(noun(name))).filter(|noun| !noun.is_empty());
-        let fits = |origin: &&mut Origin| {
+        let subjects = self.subjects.clone();
+        let fits = |origin: &Origin| {
             let is_generated = value.contains(|it: char| it.is_ascii_digit())
                 || is_secret(&origin.key)
                 || is_token(value)
                 || !origin.nouns.is_empty();
             is_opaque(value) && is_generated
                 || is_secret(name) && origin.key == name
-                || name == "id" && origin.nouns.iter().any(|noun| self.subjects.contains(noun))
+                || name == "id" && origin.nouns.iter().any(|noun| subjects.contains(noun))
                 || wanted.as_ref().is_some_and(|noun| origin.nouns.contains(noun))
         };
-        let origin = self.by_value.get_mut(value)?.iter_mut().find(fits)?;
+        self.link(name, value, steps, fits)
+    }
+
+    /// The placeholder for the first place of a value that `fits`.
+    fn link(
+        &mut self,
+        name: &str,
+        value: &str,
+        steps: &mut [Step],
+        fits: impl Fn(&Origin) -> bool,
+    ) -> Option<Text> {
+        let origin = self.by_value.get_mut(value)?.iter_mut().find(|it| fits(it))?;
+        let has_a_noun = id_of(name).map_or(!noun(name).is_empty(), |it| !it.is_empty());
         let name = origin.name.get_or_insert_with(|| {
-            let name = identifier(if origin.key == "id" && wanted.is_some() { name } else { &origin.key });
+            let name = identifier(if origin.key == "id" && has_a_noun { name } else { &origin.key });
             let name = name.to_ascii_lowercase();
             let is_reserved = name.is_empty() || seedstorm_template::is_word(&name);
             self.names.unique(&if is_reserved { format!("{name}_value") } else { name }, "_")

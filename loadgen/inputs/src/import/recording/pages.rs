@@ -4,12 +4,15 @@
 
 use super::{Response, header};
 use crate::import::draft::Extraction;
+use crate::import::recheck::has_word;
 use memchr::memmem;
 use regex::{Regex, escape};
 use std::collections::VecDeque;
 
 /// The bytes that are searched for one recording. Each new value is looked for in all earlier responses.
 const SEARCHED_MAX: usize = 4 << 30;
+/// The same for the values that no rule links, of which nearly all are constants.
+const SKIMMED_MAX: usize = 256 << 20;
 /// What trying a pattern counts as.
 const PATTERN_BYTES: usize = 256 << 10;
 /// How many of the texts that the user has typed last may label a link.
@@ -43,6 +46,7 @@ pub(super) struct Pages {
     all: Vec<Page>,
     labels: VecDeque<String>,
     searched: usize,
+    skimmed: usize,
 }
 
 impl Pages {
@@ -68,6 +72,15 @@ impl Pages {
 
     pub(super) fn has_before(&self, step: usize, value: &str) -> bool {
         self.all.iter().take_while(|page| page.step < step).any(|page| page.text.contains(value))
+    }
+
+    /// The step of the first response that has a value as a word.
+    pub(super) fn first_with(&mut self, value: &str) -> Option<usize> {
+        let mut pages = self
+            .all
+            .iter()
+            .take_while(|page| (self.skimmed += page.text.len(), self.skimmed < SKIMMED_MAX).1);
+        pages.find(|page| has_word(&page.text, value)).map(|page| page.step)
     }
 
     /// The first response with `value` right after `prefix`, and how to extract it. An empty prefix stands for any.

@@ -30,11 +30,12 @@ const REPETITIONS: [&str; 5] = ["confirm", "repeat", "retype", "again", "verif"]
 static JSON_TOKEN: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"(?s)("(?:[^"\\]|\\.)*")(\s*:)?|[^\s",:\[\]{}]+|[\[\]{}]"#).expect("a valid pattern")
 });
-/// A named value in any other text: `<a>1<`, `a="1"`, `"a": "1"`, `a: '1'` or `a=1`.
+/// A named value in any other text: `<a>1<`, `a="1"`, `"a": "1"`, `a: '1'`, `a=1`, or a line `a:1` as STOMP has them.
 static NAMED: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = concat!(
         r"<([\w:.-]+)(?:\s[^<>=]+=[^<>]*)?>([^<]+)",
-        r#"|([\w.\[\]-]+)"?(?:\s*[:=]\s*(?:"([^"]*)"|'([^']*)')|=([^\s&;"'?<]+))"#
+        r#"|([\w.\[\]-]+)"?(?:\s*[:=]\s*(?:"([^"]*)"|'([^']*)')|=([^\s&;"'?<]+))"#,
+        r#"|\n([\w-]+):([^\s="'<]+)(?mR:$)"#
     );
     Regex::new(pattern).expect("a valid pattern")
 });

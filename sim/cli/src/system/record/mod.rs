@@ -3,23 +3,25 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `session` | the visit under way |
+//! | `replay` | the visit on a fresh system |
 //! | `sockets` | the connections of this host's clients |
 
+mod replay;
 mod session;
 mod sockets;
 
 use super::locate::system_file;
 use anyhow::{Context, anyhow, bail, ensure};
+use replay::Replay;
 use seedstorm_console::{eprintln, print, println, read_text};
+use seedstorm_load::Recorded;
 use seedstorm_system::{FILE_NAME, System, SystemScenario, visit};
-use serde_json::Value;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs::{self, Permissions};
 use std::io::Write;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
 use tempfile::NamedTempFile;
 
 /// A shorter password may stand in a file by chance.
@@ -55,15 +57,9 @@ fn replace(path: &Path, text: &str, mode: Option<u32>) -> std::io::Result<()> {
     Ok(new.persist(path).map(drop)?)
 }
 
-/// How many steps do not repeat, or `None` if the dry run has failed in another way. It shows each reply.
-fn replay(file: &Path, variables: &BTreeMap<&String, &String>) -> anyhow::Result<Option<usize>> {
-    let mut command = Command::new(std::env::current_exe()?);
-    command.args(["test", "--dry-run", "--json", "--"]).arg(file).envs(variables).stderr(Stdio::inherit());
-    let ended = command.output().context("cannot start the replay")?;
-    let answer: Value = serde_json::from_slice(&ended.stdout).unwrap_or_default();
-    let lines = answer["requests"].as_array().into_iter().flatten().filter_map(Value::as_str);
-    let failed = lines.filter(|it| !it.starts_with("ok ")).count();
-    Ok((failed > 0 || ended.status.success()).then_some(failed))
+fn left_out(draft: &str) {
+    let all = draft.lines().filter_map(|it| it.strip_prefix("# Left out: "));
+    all.filter(|it| !it.starts_with("static assets")).for_each(|it| println!("left out: {it}"));
 }
 
 impl Record {
@@ -96,8 +92,8 @@ impl Record {
         });
         let scenario = SystemScenario::new(system?);
         let (capture, trouble) = session::serve(&scenario, self.port, &self.command)?;
-        let (draft, secrets) = capture
-            .visit()
+        let Recorded { text: mut draft, secrets, recheck } = capture
+            .visit(&Default::default())
             .map_err(|error| anyhow!(trouble.clone().unwrap_or(format!("nothing was recorded: {error}"))))?;
         let stack = text.lines().filter(|it| !it.trim_start().starts_with('#')).collect::<String>()
             + &capture.scripts();
@@ -111,59 +107,92 @@ impl Record {
             draft.matches("\n[[flow.step]]").count(),
             file.display()
         );
-        let left_out = draft.lines().filter_map(|it| it.strip_prefix("# Left out: "));
-        left_out.filter(|it| !it.starts_with("static assets")).for_each(|it| println!("left out: {it}"));
         if let Some(trouble) = trouble {
+            left_out(&draft);
             bail!("{trouble}\nThe visit has all that was recorded until then.");
         }
-        let (failed, source) = self.try_it((&file, &secrets_file), &draft, defaults, &own)?;
+        let (mut replay, mut passed) = self.try_it(&file, &draft, &defaults, &own)?;
+        let links = recheck.missing_links(&replay.replies);
+        if !links.is_empty() {
+            eprintln!(
+                "\nSome steps send values that their replies no longer have. Trying again with those linked."
+            );
+            let linked = capture.visit(&links)?.text;
+            let second = match passed.is_empty() {
+                true => self.try_it(&file, &linked, &defaults, &own)?,
+                false => {
+                    self.write(&file, &linked, &defaults, &passed)?;
+                    (Replay::of(&file, &own)?, passed.clone())
+                }
+            };
+            if !replay.is_better_than(&second.0) {
+                (draft, (replay, passed)) = (linked, second);
+            }
+            self.write(&file, &draft, &defaults, &passed)?;
+        }
+        left_out(&draft);
+        let source = if passed.is_empty() { String::new() } else { keep_secrets(&secrets_file, &own)? };
+        self.conclude(&file, (&replay, &recheck.unlike(&replay.replies)), &source)
+    }
+
+    /// `unlike` are the steps that are answered in another way, and `source` begins each command line.
+    fn conclude(
+        &self,
+        file: &Path,
+        (replay, unlike): (&Replay, &[usize]),
+        source: &str,
+    ) -> anyhow::Result<u8> {
         let named = if file == Path::new(FILE_NAME) {
             String::new()
         } else {
             format!(" {}", shlex::try_quote(&file.to_string_lossy())?)
         };
-        match failed {
-            Some(0) => println!("\nEvery step repeats.\nnext: {source}seedstorm test{named} --for 10m"),
-            _ => println!(
+        if replay.failed != Some(0) {
+            println!(
                 "\nThe visit does not repeat as it is. In {}, mend or delete the first step that has FAILED.\nnext: {source}seedstorm test{named} --dry-run",
-                path.display()
-            ),
+                file.with_file_name("").join(&self.out).display()
+            );
+            return Ok(2);
         }
-        Ok(if failed == Some(0) { 0 } else { 2 })
+        println!();
+        for name in unlike.iter().filter_map(|step| replay.names.get(*step)) {
+            println!(
+                "`{name}` gets another kind of reply than it did in the visit, so it may have been refused."
+            );
+        }
+        let steps = if unlike.is_empty() { "Every step" } else { "Every other step" };
+        println!("{steps} repeats.\nnext: {source}seedstorm test{named} --for 10m");
+        Ok(0)
     }
 
-    /// Replays the visit with stand-ins, and if that fails with the user's `own` secrets. Gives what [`replay`] does, and
-    /// the beginning of a command line that has the secrets which it needs.
-    fn try_it(
+    /// Replays the visit with stand-ins, and if that fails with the user's `own` secrets. Gives the better replay, and the
+    /// variables that it takes from the shell.
+    fn try_it<'a>(
         &self,
-        (file, secrets_file): (&Path, &Path),
+        file: &Path,
         draft: &str,
-        defaults: BTreeMap<&String, String>,
-        own: &BTreeMap<&String, &String>,
-    ) -> anyhow::Result<(Option<usize>, String)> {
-        let failed = replay(file, &BTreeMap::new())?;
-        if failed == Some(0) || own.is_empty() {
-            return Ok((failed, String::new()));
+        defaults: &BTreeMap<&String, String>,
+        own: &BTreeMap<&'a String, &String>,
+    ) -> anyhow::Result<(Replay, Vec<&'a String>)> {
+        self.write(file, draft, defaults, &[])?;
+        let first = Replay::of(file, &BTreeMap::new())?;
+        if first.failed == Some(0) || own.is_empty() {
+            return Ok((first, Vec::new()));
         }
         eprintln!(
             "\nThat was with stand-ins for the secrets that you have sent. Trying again with those themselves."
         );
-        let (mut public, before) = (defaults.clone(), read_text(file)?);
-        public.retain(|name, _| !own.contains_key(name));
-        self.write(file, draft, &public, &Vec::from_iter(own.keys().copied()))?;
-        let changed = read_text(file)?;
-        match replay(file, own)? {
-            Some(now) if failed.is_none_or(|it| now < it) => {
-                Ok((Some(now), keep_secrets(secrets_file, own)?))
-            }
-            _ => {
-                // The user may have edited it meanwhile.
-                if read_text(file)? == changed {
-                    replace(file, &before, None)?;
-                }
-                self.write(file, draft, &defaults, &[]).map(|()| (failed, String::new()))
-            }
+        let (passed, before) = (Vec::from_iter(own.keys().copied()), read_text(file)?);
+        self.write(file, draft, defaults, &passed)?;
+        let (changed, second) = (read_text(file)?, Replay::of(file, own)?);
+        if second.is_better_than(&first) {
+            return Ok((second, passed));
         }
+        // The user may have edited it meanwhile.
+        if read_text(file)? == changed {
+            replace(file, &before, None)?;
+        }
+        self.write(file, draft, defaults, &[]).map(|()| (first, Vec::new()))
     }
 
     /// The visit, and its name in the system `file`. The variables that are `passed` come from the shell.
@@ -177,8 +206,10 @@ impl Record {
         let with_default = |text: String, (name, value): (&&String, &String)| {
             text.replace(&format!("${{env:{name}}}"), &format!("${{env:{name}:-{value}}}"))
         };
-        let (path, draft) =
-            (file.with_file_name("").join(&self.out), defaults.iter().fold(draft.to_owned(), with_default));
+        let (path, draft) = (
+            file.with_file_name("").join(&self.out),
+            defaults.iter().filter(|it| !passed.contains(it.0)).fold(draft.to_owned(), with_default),
+        );
         if let Err(error) = replace(&path, &draft, None) {
             print!("{draft}");
             bail!(

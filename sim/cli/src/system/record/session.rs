@@ -2,6 +2,7 @@
 
 use super::sockets::{self, Clients};
 use anyhow::Context;
+use rustix::process::{Pid, Signal, kill_process};
 use seedstorm_console::{CancelToken, eprintln, println};
 use seedstorm_load::Capture;
 use seedstorm_runner::Waiting;
@@ -17,6 +18,8 @@ use std::time::{Duration, UNIX_EPOCH};
 
 /// Between two looks at Ctrl-C and at the command.
 const GLANCE: Duration = Duration::from_millis(50);
+/// So many are the time in which a command may end by itself.
+const LAST_GLANCES: usize = 100;
 const MOST_BYTES: usize = 1 << 30;
 /// A longer segment of a path may be a token.
 const LONGEST_SEGMENT: usize = 15;
@@ -81,6 +84,15 @@ fn begin(ports: &[Port], command: &[OsString]) -> anyhow::Result<Option<Child>> 
     child.map(Some).with_context(|| format!("cannot run {}", program.display()))
 }
 
+/// A suite that still runs is asked first, so that it closes its browsers.
+fn end(mut child: Child) {
+    let mut runs = || child.try_wait().is_ok_and(|it| it.is_none()).then(|| Pid::from_child(&child));
+    if runs().is_some_and(|id| kill_process(id, Signal::TERM).is_ok()) {
+        (0..LAST_GLANCES).take_while(|_| runs().is_some()).for_each(|_| thread::sleep(GLANCE));
+    }
+    drop((child.kill(), child.wait()));
+}
+
 /// Until Ctrl-C, or until the `command` ends. Gives what has passed, and why the visit has ended badly if it has.
 pub(super) fn serve(
     scenario: &SystemScenario,
@@ -91,7 +103,7 @@ pub(super) fn serve(
     let ((inputs, inbox), (outbox, outputs)) = (channel(), channel());
     let (own, now_ms) = (scenario.clone(), UNIX_EPOCH.elapsed()?.as_millis() as u64);
     let simulation = thread::Builder::new().spawn(move || own.serve(now_ms, inbox, outbox))?;
-    let (cancel, clients) = (CancelToken::on_ctrl_c(), Clients::default());
+    let (cancel, clients) = (CancelToken::on_ctrl_c().and_on_hangup(), Clients::default());
     let (mut capture, mut boot) = (
         Capture::new(ports.iter().map(|it| it.number).collect()),
         Some(Waiting::new("the system is starting")),
@@ -142,9 +154,6 @@ pub(super) fn serve(
     );
     drop(inputs.send(Input::Stop));
     let ended = simulation.join().unwrap_or(Err("Seedstorm itself has panicked".to_owned()));
-    if let Some(mut child) = child {
-        // It has ended already, unless the system has ended first.
-        drop((child.kill(), child.wait()));
-    }
+    child.into_iter().for_each(end);
     Ok((capture, ended.err().map(|why| format!("the system has stopped: {why}")).or(ending)))
 }

@@ -3,13 +3,14 @@
 //!
 //! | module | what it holds |
 //! |---|---|
-//! | `origin`, `preparation` | where the steps come from, their rehearsal, and the way to the step on trial |
+//! | `origin`, `links`, `preparation` | where the steps come from, the links that a replay shows, their rehearsal, and the way to the step on trial |
 //! | `lab`, `stores` | what a trial can do to the system, and how its stores are reached |
 //! | `stacks`, `repository` | the stack at a statement, and where its files are |
 //! | `trial` | one `flow_trial`, and its findings in the run's record |
 //! | `reproducer` | the same scene for real processes |
 
 mod lab;
+mod links;
 mod origin;
 mod preparation;
 mod repository;

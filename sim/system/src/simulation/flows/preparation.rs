@@ -58,6 +58,16 @@ impl Context {
         Ok(lab.workload)
     }
 
+    pub(super) fn lab<'a>(&'a self, load: &'a Load, workload: Arc<Workload>) -> SimulatedLab<'a> {
+        let Some(run) = self.new_run(load, workload.clone()) else {
+            unreachable!("flows have built-in clients")
+        };
+        run.follow(self.notes().roster.members.clone());
+        let machines = self.system.machines.iter().map(|it| it.name.clone()).collect();
+        let (stores, moment) = Default::default();
+        SimulatedLab { context: self, load, workload, run, machines, stores, moment }
+    }
+
     async fn rehearse<'a>(
         &'a self,
         load: &'a Load,
@@ -69,19 +79,14 @@ impl Context {
         };
         self.client_machine(load, 1);
         let workload = self.with_steps(load, workload).await.map_err(mistake)?;
+        let workload = self.with_all_links(load, workload).await.map_err(mistake)?;
         for script in workload.script().into_iter() {
             self.notes().outputs.add_secrets(&self.system, &script.secrets());
             let secrets = self.notes().outputs.secrets(&self.system).clone();
             self.hide(&secrets);
             script.omissions().into_iter().for_each(|clause| self.omit(secrets.hide(&as_a_clause(&clause))));
         }
-        let Some(run) = self.new_run(load, workload.clone()) else {
-            unreachable!("flows have built-in clients")
-        };
-        run.follow(self.notes().roster.members.clone());
-        let machines = self.system.machines.iter().map(|it| it.name.clone()).collect();
-        let (stores, moment) = Default::default();
-        let lab = SimulatedLab { context: self, load, workload, run, machines, stores, moment };
+        let lab = self.lab(load, workload);
         // A plan of `--faults` has neither knob, and its campaign has no trials.
         let is_searched = [ON_TRIAL, LULL_CALLS].iter().any(|knob| self.knobs.contains_key(knob.name));
         let leave_out = |steps: Vec<(String, String)>| {
@@ -110,7 +115,8 @@ impl Context {
             Some(rehearsal) => rehearsal,
             None => {
                 seedstorm_trials::rehearse(&lab, |step, reply| {
-                    self.show_reply(&lab.steps()[step].name, reply)
+                    self.show_reply(&lab.steps()[step].name, reply);
+                    super::links::keep((step, &lab.hide(&lab.steps()[step].name)), reply);
                 })
                 .await
             }
@@ -123,6 +129,7 @@ impl Context {
         let ignored = load.spec.ignore.iter().map(|name| format!("the workload ignores {name}"));
         omissions.into_iter().chain(ignored).for_each(|clause| self.omit(clause));
         leave_out(rehearsal.left_out());
+        self.shared.tally.lock().untried_writes += rehearsal.untried_writes();
         self.shared.tally.lock().subjects.extend(rehearsal.subjects(load.index));
         Ok((lab, rehearsal))
     }

@@ -132,6 +132,7 @@ impl SimulatedLab<'_> {
             Ending::Passed(1..) => return Ok(true),
             Ending::Passed(0) => lack(spec).into(),
             Ending::Unchecked(why) => {
+                context.shared.tally.lock().trial.iter_mut().for_each(|it| it.is_unjudged = true);
                 context.omit(match setting.starts_anew {
                     true => format!("no two instances were started at once: {why}"),
                     false => format!("`{name}` is unchecked: {why}"),

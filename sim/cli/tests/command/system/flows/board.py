@@ -4,6 +4,7 @@ import base64
 import hashlib
 import json
 import os
+import random
 import secrets
 import sqlite3
 import threading
@@ -57,6 +58,12 @@ class Handler(BaseHTTPRequestHandler):
                 return self.answer({}, 401)
             sql("INSERT INTO sessions VALUES (?)", session := secrets.token_hex(16))
             return self.answer({}, more=b"set-cookie: sid=%s\r\n" % session.encode())
+        if self.path == "/notes":
+            sql("INSERT INTO notes VALUES (?)", word := "".join(random.sample("bcdfghjklmnpqrstvwxz", 6)))
+            return self.answer({"ref": word}, 201)
+        if self.path == "/pins":
+            ((word,),) = sql("SELECT * FROM notes")
+            return self.answer({"ok": body.decode() == word[::-1]})
         if not self.is_known() or body != b"\x89\xff\x00\x01":
             return self.answer({}, 403)
         sql("INSERT INTO cards VALUES (?, 0)", card := str(uuid.uuid4()))
@@ -65,6 +72,8 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
         if self.path == "/":
             return self.answer(PAGE, kind=b"text/html")
+        if self.path.startswith("/notes/"):
+            return self.answer({}, 200 if sql("SELECT 1 FROM notes WHERE word = ?", self.path[7:]) else 404)
         if self.path == "/echo":
             return self.answer({"key": self.headers["x-api-key"]})
         if self.path.startswith("/done.png"):
@@ -99,4 +108,5 @@ class Handler(BaseHTTPRequestHandler):
 
 sql("CREATE TABLE IF NOT EXISTS sessions (id)")
 sql("CREATE TABLE IF NOT EXISTS cards (id, votes)")
+sql("CREATE TABLE IF NOT EXISTS notes (word)")
 ThreadingHTTPServer(("", 8080), Handler).serve_forever()

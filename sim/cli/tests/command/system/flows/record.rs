@@ -1,6 +1,7 @@
 //! `seedstorm record`, with a real browser and with scripts.
 
 use crate::{Outcome, Sandbox};
+use serde_json::json;
 use std::net::TcpListener;
 
 const BOARD: &str = "command = ['/usr/bin/python3', '-S', '-B', 'board.py']\nready.tcp = 8080";
@@ -96,4 +97,44 @@ fn a_system_that_dies_leaves_what_was_recorded_and_a_port_that_is_taken_is_named
         sandbox.read("visit.toml").contains("/login")
             && sandbox.read("seedstorm.toml").contains("visit.toml")
     );
+}
+
+#[test]
+fn a_replay_mends_a_missing_link_and_names_a_write_that_is_refused() {
+    let sandbox = board("", "");
+    let script = r#"word=$(curl -sf $SEEDSTORM_URL/notes -d x | cut -d'"' -f4) && curl -sf $SEEDSTORM_URL/notes/$word &&
+        curl -sf $SEEDSTORM_URL/pins -d $(python3 -c "print('$word'[::-1])")"#;
+    let screen = sandbox.record(script, 0);
+    assert!(sandbox.read("visit.toml").contains("path = \"/notes/${ref}\""), "{screen}");
+    assert!(screen.contains("`POST /pins` gets another kind of reply"), "{screen}");
+}
+
+#[test]
+fn a_har_file_gets_the_links_that_its_replay_shows() {
+    let sandbox = board("", "scenario = 'visit.har'");
+    let entry = |method, path, body| {
+        let request = json!({"method": method, "url": format!("http://localhost:8080{path}")});
+        json!({"request": request, "response": {"status": 200, "content": {"text": body}}})
+    };
+    for body in [r#"{"ref": "bcdfgh"}"#, r#"{"ref": "7"}"#] {
+        let read = format!("/notes/{}", body.split('"').nth(3).unwrap());
+        let entries = [entry("POST", "/notes".to_owned(), body), entry("GET", read, "{}")];
+        sandbox.write("visit.har", json!({"log": {"entries": entries}}).to_string());
+        assert!(sandbox.line("test --dry-run", 0).contains("ok       GET /notes/{ref} ⇒ 200"));
+    }
+    assert!(sandbox.line("test --jobs 1 --seeds 2", 0).contains("the one step that writes"));
+}
+
+#[test]
+fn a_closed_terminal_keeps_the_visit_and_lets_the_suite_clean_up() {
+    let sandbox = board("", "");
+    let script =
+        format!("trap 'touch closed; exit' TERM; {LOGIN}; kill -HUP $PPID; while :; do sleep 0.1; done");
+    let screen = sandbox.record(&script, 0);
+    assert!(sandbox.read("visit.toml").contains("/login") && sandbox.path("closed").exists(), "{screen}");
+}
+
+#[test]
+fn a_port_that_leads_to_no_machine_is_a_mistake_in_the_file() {
+    board("", "ports = { 80 = 'wbe:80' }").run(&["test", "--dry-run"]).assert_error("wbe");
 }

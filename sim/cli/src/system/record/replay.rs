@@ -1,0 +1,43 @@
+//! The visit on a fresh system, as a dry run that shows each reply.
+
+use anyhow::Context;
+use seedstorm_load::walk::Replayed;
+use seedstorm_system::visit::REPLIES;
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use tempfile::NamedTempFile;
+
+pub(super) struct Replay {
+    /// How many steps do not repeat, or `None` if the dry run has failed in another way.
+    pub(super) failed: Option<usize>,
+    /// Both by step.
+    pub(super) names: Vec<String>,
+    pub(super) replies: Vec<Replayed>,
+}
+
+impl Replay {
+    pub(super) fn of(file: &Path, variables: &BTreeMap<&String, &String>) -> anyhow::Result<Self> {
+        let (mut command, kept) = (Command::new(std::env::current_exe()?), NamedTempFile::new()?);
+        command
+            .args(["test", "--dry-run", "--json", "--"])
+            .arg(file)
+            .envs(variables)
+            .env(REPLIES, kept.path());
+        let ended = command.stderr(Stdio::inherit()).output().context("cannot start the replay")?;
+        let answer: Value = serde_json::from_slice(&ended.stdout).unwrap_or_default();
+        let lines = answer["requests"].as_array().into_iter().flatten().filter_map(Value::as_str);
+        let failed = lines.filter(|it| !it.starts_with("ok ")).count();
+        // Of a dry run that has begun again, the second round counts.
+        let text = std::fs::read_to_string(kept.path())?;
+        let steps: BTreeMap<usize, (String, Replayed)> =
+            text.lines().filter_map(|it| serde_json::from_str::<(usize, _)>(it).ok()).collect();
+        let (names, replies) = steps.into_values().unzip();
+        Ok(Replay { failed: (failed > 0 || ended.status.success()).then_some(failed), names, replies })
+    }
+
+    pub(super) fn is_better_than(&self, other: &Replay) -> bool {
+        self.failed.is_some_and(|own| other.failed.is_none_or(|it| own < it))
+    }
+}
