@@ -143,7 +143,7 @@ impl Stack {
                 "Under races and faults, each step that writes must end as some run without them does."
             }
             None => {
-                "It uses the OpenAPI document that the application serves. Without one, no data is checked."
+                "Without a `scenario`, it uses the OpenAPI document that the application serves, or else checks no data."
             }
         });
         tables += "[[workload]]\nkind = \"flows\"\nprotocol = \"http\"\n";

@@ -61,9 +61,24 @@ impl System {
         recorded: &BTreeMap<String, Option<String>>,
         pins: Pins,
     ) -> Result<Self, FileError> {
-        let (text, images) = (read_small(path)?, Images::new(pins));
-        let system = Self::parse_with(path, &text, recorded, &images)?;
-        if images.begin_to_fetch() { Self::parse_with(path, &text, recorded, &images) } else { Ok(system) }
+        Self::parse_and_fetch(path, &read_small(path)?, recorded, &Images::new(pins))
+    }
+
+    /// As [`System::read`], without the steps of its flow, which may be missing or broken.
+    #[doc(hidden)]
+    pub fn read_without_its_visit(path: &Path) -> Result<Self, FileError> {
+        let text = crate::visit::without_a_visit(&read_small(path)?);
+        Self::parse_and_fetch(path, &text, &BTreeMap::new(), &Images::new(Pins::new()))
+    }
+
+    fn parse_and_fetch(
+        path: &Path,
+        text: &str,
+        recorded: &BTreeMap<String, Option<String>>,
+        images: &Images,
+    ) -> Result<Self, FileError> {
+        let system = Self::parse_with(path, text, recorded, images)?;
+        if images.begin_to_fetch() { Self::parse_with(path, text, recorded, images) } else { Ok(system) }
     }
 
     /// Every `${env:NAME}` that the file has read, in the order of their names.

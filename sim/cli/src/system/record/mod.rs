@@ -84,9 +84,7 @@ impl Record {
         }
         NamedTempFile::new_in(path.with_file_name("."))
             .with_context(|| format!("cannot write {}", path.display()))?;
-        let system = System::parse(&file, &visit::without_a_visit(&text)).map_err(|error| match secrets_file
-            .exists()
-        {
+        let system = System::read_without_its_visit(&file).map_err(|error| match secrets_file.exists() {
             true => anyhow!("{error}\nIf a variable is missing, run `. {}` first.", secrets_file.display()),
             false => error.into(),
         });
