@@ -3,7 +3,7 @@
 use super::draft::{Body, FORM, Part, Purpose};
 use super::recording::{Exchange, Payload, Recording, Response, header, is_garbled, is_text};
 use super::text::component;
-use super::{Draft, ImportError, Selection, websocket};
+use super::{Draft, ImportError, Selection, socket_io, websocket};
 use chrono::{DateTime, FixedOffset};
 use data_encoding::BASE64_MIME;
 use seedstorm_openapi::{VALUES_MAX, has_too_many_values, items};
@@ -36,9 +36,23 @@ const WOKEN_MS: i64 = 250;
 const WAITING: &str = "subscriptions, long polls and tunnels";
 const ASSET_KINDS: [&str; 6] = ["image", "script", "stylesheet", "font", "media", "manifest"];
 const ASSET_TYPES: [&str; 7] = ["image/", "font", "audio/", "video/", "text/css", "javascript", "/wasm"];
-const ASSET_ENDINGS: [&str; 15] = [
-    "js", "mjs", "css", "map", "png", "jpg", "jpeg", "gif", "webp", "avif", "svg", "ico", "woff", "woff2",
+const ASSET_ENDINGS: [&str; 16] = [
+    "js",
+    "mjs",
+    "css",
+    "map",
+    "png",
+    "jpg",
+    "jpeg",
+    "gif",
+    "webp",
+    "avif",
+    "svg",
+    "ico",
+    "woff",
+    "woff2",
     "ttf",
+    "webmanifest",
 ];
 
 /// Drafts a flow from the text of a HAR file.
@@ -89,7 +103,8 @@ pub(super) fn recording(
     selection: &Selection,
     purpose: Purpose,
 ) -> Result<Recording, ImportError> {
-    let mut recording = Recording { purpose, ..Recording::default() };
+    let (entries, mut recording) =
+        (&*socket_io::joined(entries), Recording { purpose, ..Recording::default() });
     let mut skipped: BTreeMap<&str, usize> = BTreeMap::new();
     let mut without_a_reply = Vec::new();
     // Converters and editors write requests only, with no response or with an empty one.

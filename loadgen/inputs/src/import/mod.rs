@@ -13,7 +13,7 @@
 //! | `curl`, `har` | such requests, from command lines and from a browser's archive |
 //! | `postman` | such requests, from a collection |
 //! | `traffic` | such requests, from what a browser or a test suite was seen to send |
-//! | `websocket` | the messages on a socket, as such requests |
+//! | `websocket`, `socket_io` | the messages on a socket, as such requests; those of a session that began with polls |
 //! | `replay` | any of these as one flow that runs unedited |
 //! | `recheck` | what only a replay shows of a recording |
 //! | `source` | reads files, within limits |
@@ -29,6 +29,7 @@ mod recheck;
 mod recording;
 mod replay;
 mod secrets;
+mod socket_io;
 mod source;
 mod text;
 mod traffic;

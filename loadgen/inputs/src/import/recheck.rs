@@ -9,8 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A shorter value may be in a reply by chance.
 pub(super) const TELLING: usize = 4;
 
-/// The location and the body of a reply, or `None` if its step has failed.
-pub type Replayed = Option<[String; 2]>;
+/// Whether a step has worked, and the location and the body of its reply unless that is an error. A step may have failed
+/// only for a value that was not found in its reply.
+pub type Replayed = (bool, Option<[String; 2]>);
 
 /// Each step, with a value of its request that has to come from an earlier reply.
 pub type MissingLinks = BTreeSet<(usize, String)>;
@@ -57,14 +58,16 @@ impl Recheck {
     /// The values that their replies no longer have. A short one or a number counts only if its step has failed too.
     pub fn missing_links(&self, replies: &[Replayed]) -> MissingLinks {
         let is_missing = |((taker, value), giver): &(&(usize, String), &Giver)| {
-            let Some(Some([location, body])) = replies.get(giver.step) else { return false };
+            let Some((_, Some([location, body]))) = replies.get(giver.step) else { return false };
             let json = serde_json::from_str::<Value>(body).unwrap_or_default();
             let now = giver.pointer.as_ref().and_then(|it| json.pointer(it)).map(super::text::plain);
             // An item may only have moved in its list.
             let has_moved =
                 value.len() >= TELLING && [location, body].iter().any(|text| has_word(text, value));
             let is_a_word = value.len() >= TELLING && value.parse::<f64>().is_err();
-            now.as_ref() != Some(value) && !has_moved && (is_a_word || replies.get(*taker) == Some(&None))
+            now.as_ref() != Some(value)
+                && !has_moved
+                && (is_a_word || replies.get(*taker).is_some_and(|it| !it.0))
         };
         self.leads.iter().filter(is_missing).map(|(link, _)| link.clone()).collect()
     }
@@ -72,7 +75,7 @@ impl Recheck {
     /// The writes whose replies are of another kind than the recorded ones, as a refusal with a 200 is.
     pub fn unlike(&self, replies: &[Replayed]) -> Vec<usize> {
         let is_unlike = |(step, then): &(&usize, &Outline)| {
-            let now = replies.get(**step).and_then(|it| outline(&it.as_ref()?[1]));
+            let now = replies.get(**step).and_then(|it| outline(&it.1.as_ref()?[1]));
             let lacks = |one: &Outline, other: &Outline| other.keys().any(|key| !one.contains_key(key));
             now.is_some_and(|now| {
                 lacks(&now, then) && lacks(then, &now)

@@ -87,7 +87,8 @@ pub(super) fn messages(entry: &Value, heartbeats: &mut usize) -> Option<Vec<Exch
             *heartbeats += 1;
             continue;
         }
-        is_opening &= is_short || is_a_greeting(sent);
+        // A page sends its first words before it has a socket, and its user nothing.
+        is_opening &= is_short || sent["_isPolled"] == true || is_a_greeting(sent);
         let (answer, id) = answer(sent, &all[place + 1..]).unzip();
         let id = id.flatten().map(|(at, id)| (at.to_owned(), id.to_string().into()));
         let mut exchange = new(time_ms(sent), answer, Message { is_opening, answer: id })?;
@@ -96,7 +97,5 @@ pub(super) fn messages(entry: &Value, heartbeats: &mut usize) -> Option<Vec<Exch
         exchange.body = Some(bytes.map_or_else(|| Payload::Text(data(sent).to_owned()), Payload::Bytes));
         exchanges.push(Exchange { method: "POST".to_owned(), ..exchange });
     }
-    // Socket.IO upgrades a session of polls so, which no other socket can join.
-    let is_an_upgrade = all.iter().any(|it| data(it) == "2probe");
-    Some(exchanges).filter(|all| !is_an_upgrade && all.iter().any(|it| it.body.is_some()))
+    Some(exchanges).filter(|all| all.iter().any(|it| it.body.is_some()))
 }

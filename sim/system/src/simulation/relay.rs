@@ -22,6 +22,8 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 /// Simulated time between two looks at the connections outside.
 const TICK: Duration = Duration::from_millis(2);
+/// A program may print its error only after its reply.
+const LOGGING_MS: u64 = 100;
 const CHUNK: usize = 64 << 10;
 
 /// What happens outside. The first number is that of a connection.
@@ -54,6 +56,8 @@ pub enum Output {
     },
     /// The system has closed this connection, or has refused it.
     Closed(u64),
+    /// A machine has answered with a 5xx, and these are its last lines.
+    Log(String),
 }
 
 /// It outlives an [attempt](seedstorm::guest::spins), and the next one gets the same inputs at the same times.
@@ -64,6 +68,8 @@ struct Relay {
     /// By connection, how many bytes its client has got.
     delivered: Mutex<BTreeMap<u64, usize>>,
     date_ms: AtomicU64,
+    /// The server that has last answered with a 5xx, and when.
+    failure: Mutex<Option<(SocketAddr, u64)>>,
     /// A moment of the wall clock, and the simulated date that may be reached by then.
     pace: OnceLock<(Instant, u64)>,
     began: (Instant, u64),
@@ -131,6 +137,9 @@ impl Relay {
                     let earlier = self.delivered.lock().get(&connection).copied().unwrap_or(0);
                     if count > earlier {
                         self.delivered.lock().insert(connection, count);
+                        if buffer.starts_with(b"HTTP/1.") && buffer[..length].get(9) == Some(&b'5') {
+                            *self.failure.lock() = Some((server, self.date_ms.load(Relaxed)));
+                        }
                         self.pass(connection, false, &buffer[length.saturating_sub(count - earlier)..length]);
                     }
                 }
@@ -141,6 +150,13 @@ impl Relay {
             }
         }
         self.tell(Output::Closed(connection));
+    }
+
+    fn tell_the_log(&self, context: &Context, date_ms: u64) {
+        let failure = self.failure.lock().take_if(|it| it.1 + LOGGING_MS <= date_ms);
+        let machine =
+            failure.and_then(|(server, _)| context.system.machines.iter().find(|it| it.host == server.ip()));
+        machine.inspect(|it| self.tell(Output::Log(context.notes().last_lines(&it.name))));
     }
 
     /// From the moment that the system is up until the input ends.
@@ -171,9 +187,10 @@ impl Relay {
                         drop(open.get(&connection).map(|it| it.unbounded_send(bytes)))
                     }
                     Input::End(connection) => drop(open.remove(&connection)),
-                    Input::Stop => return,
+                    Input::Stop => return self.tell_the_log(context, u64::MAX),
                 }
             }
+            self.tell_the_log(context, world.date_ms());
             let carry = async {
                 while carriers.next().await.is_some() {}
                 std::future::pending().await
@@ -216,9 +233,10 @@ impl SystemScenario {
         // A replay has the seed 0, and would hide a missing link if it drew the same values.
         let mut plan = self.system.calm(u32::MAX.into());
         plan.knobs.extend(date_in_digits(now_ms).map(|date| (START_DATE.to_owned(), date)));
-        let (taken, delivered, date_ms, pace, ending) = Default::default();
+        let (taken, delivered, date_ms, failure, pace, ending) = Default::default();
         let (inbox, began) = (inbox.into(), (wall_time(), now_ms));
-        let relay = Arc::new(Relay { inbox, outbox, taken, delivered, date_ms, pace, began, ending });
+        let relay =
+            Arc::new(Relay { inbox, outbox, taken, delivered, date_ms, failure, pace, began, ending });
         let own = relay.clone();
         let play = move |context: Context, scenario: SystemScenario| async move {
             context.shared.is_served.get_or_init(|| ());

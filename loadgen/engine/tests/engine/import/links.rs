@@ -173,9 +173,47 @@ fn a_replay_shows_a_link_only_where_its_reply_lacks_the_value() {
         (list(["apple", "plum"], 12), true, vec!["pear"]),
         (list(["apple", "pear"], 13), false, vec!["12"]),
     ] {
-        let replies = [Some([String::new(), reply]), works.then(Default::default)];
+        let replies = [(true, Some([String::new(), reply])), (works, None)];
         let found = script.recheck().missing_links(&replies);
         assert_eq!(Vec::from_iter(found.iter().map(|it| &*it.1)), missing);
+    }
+}
+
+#[test]
+fn a_session_of_socket_io_that_began_with_polls_is_one_socket() {
+    for (version, hello) in [(4, "40\u{1e}42[\"é\"]"), (3, "2:407:42[\"é\"]")] {
+        let path = format!("/socket.io/?EIO={version}&transport=");
+        let mut socket =
+            entry(2, &format!("GET wss://shop.example{path}websocket&sid=a1\nupgrade: websocket"), "101");
+        let sent = ["2probe", "5", r#"42["add",1]"#]
+            .map(|it| json!({"type": "send", "data": it, "time": 1_896_087_605}));
+        socket["_webSocketMessages"] = sent.into();
+        let opening = entry(0, &format!("GET {path}polling"), "200\n\n0{\"sid\":\"a1\"}");
+        let poll = entry(1, &format!("POST {path}polling&sid=a1\n\n{hello}"), "200\n\nok");
+        let file: Value = toml::from_str(&draft(&[opening, poll, socket])).expect("a table");
+        let steps = file["flow"][0]["step"].as_array().expect("steps");
+        assert!(steps.iter().all(|it| it["path"] == format!("{path}websocket")), "{steps:?}");
+        let said = Vec::from_iter(steps.iter().map(|it| (it["body"].as_str(), it["opening"] == true)));
+        assert_eq!(
+            said,
+            [(None, true), (Some("40"), true), (Some("42[\"é\"]"), true), (Some("42[\"add\",1]"), false)]
+        );
+    }
+}
+
+#[test]
+fn no_link_rests_on_another_drawn_segment() {
+    for (old, new) in [("KRQGS", "VX7QE"), ("M0AGH", "VXCQE"), ("1234", "99")] {
+        let path = |code, secret, number| format!("/order/{code}/{secret}/{number}/pay");
+        let (old, new) = (path(old, "m5xwyke717jcev0w", "pay/1"), path(new, "a1b2c3d4e5f6g7h8", "pay/2"));
+        let entries = [
+            entry(0, "POST /confirm", &format!("302\nlocation: {old}")),
+            entry(1, &format!("GET {old}"), "200"),
+        ];
+        for script in both(&entries) {
+            let sent = replay(&script, &[format!("302\nlocation: {new}").leak()]);
+            assert!(format!("{:?}", sent[1]).contains(&new), "{}", draft(&entries));
+        }
     }
 }
 

@@ -80,11 +80,10 @@ fn is_drawn_id(segment: &str) -> bool {
     is_token(segment) || is_opaque(segment) && segment.contains(|it: char| it.is_ascii_digit())
 }
 
-/// As shops and airlines number their orders: `M0AGH`. Without a digit, it is more often a constant such as `EURUSD`.
+/// As shops and airlines number their orders: `M0AGH`.
 fn is_a_booking_code(segment: &str) -> bool {
     (5..16).contains(&segment.len())
         && segment.bytes().all(|it| it.is_ascii_uppercase() || it.is_ascii_digit())
-        && segment.contains(char::is_numeric)
         && segment.contains(char::is_alphabetic)
 }
 
@@ -238,7 +237,11 @@ impl Origins {
         }
         // What a page has shown before the first write is the fixed code of a product.
         let first_write = steps.iter().position(|it| it.method != "GET").unwrap_or(steps.len());
-        let is_new = || !self.pages.has_before(first_write, value);
+        // Without a digit, it is more often a constant such as `EURUSD`.
+        let is_new = || {
+            !self.pages.has_before(first_write, value)
+                && (value.contains(char::is_numeric) || self.pages.is_first_in_a_location(value))
+        };
         let is_id =
             value.parse::<u64>().is_ok() || is_drawn_id(value) || is_a_booking_code(value) && is_new();
         let is_named = before.contains(char::is_alphabetic) && !is_drawn_id(before);
@@ -302,6 +305,7 @@ impl Origins {
             let is_reserved = name.is_empty() || seedstorm_template::is_word(&name);
             self.names.unique(&if is_reserved { format!("{name}_value") } else { name }, "_")
         });
+        self.pages.drawn.insert(value.to_owned());
         steps[origin.step].extract.insert(name.clone(), origin.extraction.clone());
         Some(Text::placeholder(&*name))
     }

@@ -7,7 +7,7 @@ use crate::import::draft::Extraction;
 use crate::import::recheck::has_word;
 use memchr::memmem;
 use regex::{Regex, escape};
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 /// The bytes that are searched for one recording. Each new value is looked for in all earlier responses.
 const SEARCHED_MAX: usize = 4 << 30;
@@ -45,6 +45,8 @@ struct Page {
 pub(super) struct Pages {
     all: Vec<Page>,
     labels: VecDeque<String>,
+    /// The values that are linked. A replay has others in their places, so no pattern may rest on one.
+    pub(super) drawn: BTreeSet<String>,
     searched: usize,
     skimmed: usize,
 }
@@ -74,6 +76,22 @@ impl Pages {
         self.all.iter().take_while(|page| page.step < step).any(|page| page.text.contains(value))
     }
 
+    /// Whether a value is first seen in where a reply leads to.
+    pub(super) fn is_first_in_a_location(&self, value: &str) -> bool {
+        self.all.iter().find(|page| has_word(&page.text, value)).is_some_and(|page| page.is_location)
+    }
+
+    /// A pattern for the end of a text, if that is a path whose last segments are drawn.
+    fn past_drawn_segments(&self, mut text: &str) -> Option<String> {
+        let mut count = 0;
+        while let Some((_, last)) =
+            text.strip_suffix('/').and_then(|it| it.rsplit_once('/')).filter(|it| self.drawn.contains(it.1))
+        {
+            (text, count) = (&text[..text.len() - last.len() - 1], count + 1);
+        }
+        (count > 0).then(|| context(text) + &"[^/]+/".repeat(count))
+    }
+
     /// The step of the first response that has a value as a word.
     pub(super) fn first_with(&mut self, value: &str) -> Option<usize> {
         let mut pages = self
@@ -94,7 +112,8 @@ impl Pages {
             let is_whole =
                 |at: &usize| !text[at + wanted.len()..].starts_with(|it: char| it.is_alphanumeric());
             let Some(at) = memmem::find_iter(text.as_bytes(), &wanted).find(is_whole) else { continue };
-            let before = if prefix.is_empty() { context(&text[..at]) } else { escape(prefix) };
+            let usual = || if prefix.is_empty() { context(&text[..at]) } else { escape(prefix) };
+            let before = self.past_drawn_segments(&text[..at + prefix.len()]).unwrap_or_else(usual);
             // A match that begins earlier would swallow the prefix, as in `/disk/disk/7`.
             let is_doubled = !prefix.is_empty() && text[..at].ends_with(prefix);
             let before = before.repeat(1 + usize::from(is_doubled));

@@ -20,6 +20,8 @@ use std::time::{Duration, UNIX_EPOCH};
 const GLANCE: Duration = Duration::from_millis(50);
 /// So many are the time in which a command may end by itself.
 const LAST_GLANCES: usize = 100;
+/// For so many server errors, the last lines of their machine are shown.
+const MOST_LOGS: usize = 3;
 const MOST_BYTES: usize = 1 << 30;
 /// A longer segment of a path may be a token.
 const LONGEST_SEGMENT: usize = 15;
@@ -56,14 +58,27 @@ fn open_ports(scenario: &SystemScenario, own: Option<u16>) -> anyhow::Result<Vec
     Ok(all)
 }
 
-/// `POST /orders`, if these bytes begin a request that may write.
+/// `POST /orders`, if these bytes begin a request.
 fn request_line(bytes: &[u8]) -> Option<String> {
     let line = str::from_utf8(bytes.split(|it| *it == b'\r').next()?).ok()?.strip_suffix(" HTTP/1.1")?;
-    let (method, path) =
-        line.split_once(' ').filter(|it| ["POST", "PUT", "PATCH", "DELETE"].contains(&it.0))?;
-    let is_a_token = |it: &str| it.len() > LONGEST_SEGMENT && it.contains(char::is_numeric);
-    let segments = path.split('?').next()?.split('/').map(|it| if is_a_token(it) { "…" } else { it });
-    Some(format!("{method} {}", Vec::from_iter(segments).join("/").replace(char::is_control, " ")))
+    let (method, path) = line.split_once(' ')?;
+    // An escape has digits, and stands between words.
+    let is_a_token = |segment: &str| {
+        segment.split('%').any(|it| it.len() > LONGEST_SEGMENT && it[2..].contains(char::is_numeric))
+    };
+    let segments =
+        path.split('?').next()?.split('/').map(|it| if !it.is_ascii() || is_a_token(it) { "…" } else { it });
+    Some(format!("{method} {}", Vec::from_iter(segments).join("/")).replace(char::is_control, " "))
+}
+
+/// Prints the request that these bytes begin to answer, if it may write or has got a server error.
+fn show(reply: &[u8], request: impl FnOnce() -> Option<String>) {
+    let status = reply.get(9..12).filter(|it| reply.starts_with(b"HTTP/") && *it != b"100");
+    if let Some((status, line)) = status.and_then(|it| Some((it, request()?)))
+        && (status[0] == b'5' || !["GET ", "HEAD ", "OPTIONS "].iter().any(|it| line.starts_with(it)))
+    {
+        println!("  {line} ⇒ {}", status.escape_ascii());
+    }
 }
 
 fn begin(ports: &[Port], command: &[OsString]) -> anyhow::Result<Option<Child>> {
@@ -108,7 +123,7 @@ pub(super) fn serve(
         Capture::new(ports.iter().map(|it| it.number).collect()),
         Some(Waiting::new("the system is starting")),
     );
-    let (mut child, mut writes, mut total) = (None::<Child>, BTreeMap::new(), 0);
+    let (mut child, mut requests, mut total, mut logs) = (None::<Child>, BTreeMap::new(), 0, 0..MOST_LOGS);
     let ending = loop {
         match outputs.recv_timeout(GLANCE) {
             Ok(Output::Ready) => {
@@ -120,19 +135,15 @@ pub(super) fn serve(
             }
             Ok(Output::Passed { connection, is_from_client, bytes, date_ms }) => {
                 if is_from_client {
-                    writes.extend(request_line(&bytes).map(|line| (connection, line)));
+                    requests.extend(request_line(&bytes).map(|line| (connection, line)));
                 } else {
                     clients.send(connection, &bytes);
-                    let status = bytes.get(9..12).filter(|it| bytes.starts_with(b"HTTP/") && *it != b"100");
-                    if let Some((status, line)) =
-                        status.and_then(|it| Some((it, writes.remove(&connection)?)))
-                    {
-                        println!("  {line} ⇒ {}", status.escape_ascii());
-                    }
+                    show(&bytes, || requests.remove(&connection));
                 }
                 total += bytes.len();
                 capture.add((connection, clients.port(connection)), is_from_client, bytes, date_ms);
             }
+            Ok(Output::Log(text)) => logs.next().into_iter().for_each(|_| println!("{text}\n")),
             Ok(Output::Closed(connection)) => clients.close(connection..=connection),
             Err(RecvTimeoutError::Timeout) => {}
             Err(RecvTimeoutError::Disconnected) => break None,
@@ -154,6 +165,8 @@ pub(super) fn serve(
     );
     drop(inputs.send(Input::Stop));
     let ended = simulation.join().unwrap_or(Err("Seedstorm itself has panicked".to_owned()));
+    let last = outputs.try_iter().filter_map(|it| if let Output::Log(text) = it { Some(text) } else { None });
+    last.zip(logs).for_each(|(text, _)| println!("{text}"));
     child.into_iter().for_each(end);
     Ok((capture, ended.err().map(|why| format!("the system has stopped: {why}")).or(ending)))
 }

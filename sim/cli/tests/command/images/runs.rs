@@ -158,3 +158,12 @@ fn a_shell_has_the_user_and_the_programs_of_the_image() {
     assert_eq!(shell("id -u").exits_with(0), "70\n");
     shell("ls").shows(127, &["app has no program \"ls\": its image lacks it"]);
 }
+
+#[test]
+fn record_fetches_the_image_that_it_boots() {
+    let (sandbox, registry) = (Sandbox::new(), Registry::new());
+    registry.push("1", &Image::of_version("1"));
+    let flow = "[workload]\nkind = 'flows'\nprotocol = 'http'\nport = 8080";
+    sandbox.use_image(&registry.name("1"), &format!("ready.log = 'seen'\n{flow}"));
+    sandbox.outcome("record --port 0 -- /bin/true").shows(2, &["is app:8080"]);
+}

@@ -10,8 +10,11 @@ use std::io::Write;
 use std::sync::Arc;
 
 fn replayed(reply: Option<&Reply>) -> Replayed {
-    let reply = reply.filter(|it| it.failure.is_none())?;
-    Some([reply.location.clone().unwrap_or_default(), String::from_utf8_lossy(&reply.body).into_owned()])
+    let texts = |it: &Reply| {
+        [it.location.clone().unwrap_or_default(), String::from_utf8_lossy(&it.body).into_owned()]
+    };
+    let is_no_error = |it: &&Reply| it.status.is_some_and(|status| status < 400);
+    (reply.is_some_and(|it| it.failure.is_none()), reply.filter(is_no_error).map(texts))
 }
 
 /// `seedstorm record` only links less if the line is lost.

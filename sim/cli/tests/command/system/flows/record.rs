@@ -135,6 +135,12 @@ fn a_closed_terminal_keeps_the_visit_and_lets_the_suite_clean_up() {
 }
 
 #[test]
+fn a_server_error_is_shown_with_the_last_lines_of_its_machine() {
+    let screen = board("", "").record("curl -sf $SEEDSTORM_URL/broken", 2);
+    assert!(screen.contains("GET /broken ⇒ 500") && screen.contains("the template is missing"), "{screen}");
+}
+
+#[test]
 fn a_port_that_leads_to_no_machine_is_a_mistake_in_the_file() {
     board("", "ports = { 80 = 'wbe:80' }").run(&["test", "--dry-run"]).assert_error("wbe");
 }
