@@ -12,12 +12,24 @@ pub(crate) const MOST_LINES: usize = 10;
 const ROW: usize = 90;
 
 /// By checker, the most telling first. A warning that has none is among the rest.
-const NEXT_STEPS: [(&str, &str); 15] = [
+const NEXT_STEPS: [(&str, &str); 27] = [
     ("no-flow", "Record a visit that writes, and then lists what it has written"),
     ("failing-requests", "Run `seedstorm test --dry-run`, and mend those steps"),
     ("outdated-case", "Make the case fit the system file, or delete it"),
     ("process-ends", "Read the program's last lines with --logs"),
     ("leak", "Release it when the request ends"),
+    ("slow-recovery", "Give each call and each wait for a connection a timeout"),
+    ("starvation", "Take only one connection or lock at a time"),
+    ("blocked-by-start", "Run migrations in a job, or give them a short `lock_timeout`"),
+    ("fails-later", "Renew what expires, and check a connection before it is used"),
+    ("stalled-bystander", "Hold no connection or lock during that call"),
+    ("too-many-retries", "Retry in one layer only, a few times, and within a deadline"),
+    ("stampede", "Let one request fill the cache, while the others wait for it"),
+    ("n-plus-one", "Fetch those rows with one statement, such as a join"),
+    ("no-timeout", "Give that call a timeout"),
+    ("overwhelmed", "Limit how many run at once, and answer the rest with 503"),
+    ("dropped-request", "At SIGTERM, finish the open requests before the program ends"),
+    ("costlier-step", "Compare its statements with those of the baseline"),
     ("failed-job", "Retry the job when a server has been away"),
     ("queue-gap", "Use a queue that takes a job and notes that at once"),
     ("unsynced-commit", "Set `PRAGMA synchronous = EXTRA`"),
@@ -60,7 +72,11 @@ impl SimulationReport {
     /// `None` unless it has trials, or if all was asked for. A warning that fails the campaign is never left out.
     pub(crate) fn digest(&self) -> Option<Digest> {
         let record = self.record();
-        if record.grid.is_empty() || record.shows_all_notes || record.denies_warnings {
+        if record.grid.is_empty()
+            || record.shows_all_notes
+            || record.denies_warnings
+            || record.warnings.iter().any(|it| record.denies(it))
+        {
             return None;
         }
         let (warnings, remarks) = (self.warnings(), self.remarks());

@@ -118,7 +118,7 @@ fn beside_causes(simulation: &SimulationReport) -> Vec<Located<'_>> {
         found.push(Located::error(first.map_or("kept-case", |it| &it.judge), &text, Some(place)));
     }
     for seen in simulation.warnings() {
-        let (signature, is_warning) = (&seen.warning.signature, !record.denies_warnings);
+        let (signature, is_warning) = (&seen.warning.signature, !record.denies(&seen.warning));
         let error = Located::error(&signature.checker, &seen.text(), None);
         found.push(Located { is_warning, signature: Some(signature.to_string()), seed: seen.seed, ..error });
     }

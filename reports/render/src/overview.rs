@@ -62,7 +62,10 @@ pub(crate) fn overview(simulation: &SimulationReport) -> Vec<Item> {
     }
     for seen in if simulation.digest().is_some() { Vec::new() } else { simulation.warnings() } {
         let (text, replay) = (format!("warning {}", seen.text()), seen.seed.map(|seed| seed.replay.clone()));
-        items.push(Item { replay, ..item(text, record.denies_warnings.then_some(HalfVerdict::Violated)) });
+        items.push(Item {
+            replay,
+            ..item(text, record.denies(&seen.warning).then_some(HalfVerdict::Violated))
+        });
     }
     items.iter_mut().for_each(|item| drop(item.replay.take_if(|command| command.is_empty())));
     items

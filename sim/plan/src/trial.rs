@@ -40,6 +40,18 @@ pub enum TrialKind {
     ColdCache,
     /// Before it, the replicas of the application start on empty stores at the same moment.
     JointStart,
+    /// More copies of it arrive at once than it has connections or threads.
+    Crowd,
+    /// One of its outages or lost replies is repeated more often than a pool is large.
+    Again,
+    /// A server that it calls never answers, or stays away.
+    SlowDependency,
+    /// It is held while its machine is stopped in order, or while another instance starts.
+    Deploy,
+    /// An hour, a day and a month pass before it.
+    Later,
+    /// It is repeated to make ten times the data, and the statements of the reads are counted.
+    MoreData,
 }
 
 #[doc(hidden)]
@@ -47,11 +59,14 @@ impl TrialKind {
     /// Whoever leaves out this kind of fault does not want the trial either.
     pub fn like(self) -> Option<Kind> {
         match self {
-            Self::Outage | Self::JobOutage => Some(Kind::ResetConnections),
+            Self::Outage | Self::JobOutage | Self::Again => Some(Kind::ResetConnections),
             Self::LostReply => Some(Kind::LostReply),
             Self::Crash | Self::JobCrash => Some(Kind::Crash),
             Self::PowerLoss => Some(Kind::PowerLoss),
             Self::Lag => Some(Kind::Clog),
+            Self::SlowDependency => Some(Kind::HungConnection),
+            Self::Deploy => Some(Kind::Terminate),
+            Self::Later => Some(Kind::TimePasses),
             _ => None,
         }
     }
@@ -79,6 +94,12 @@ impl TrialKind {
             Self::SecondUser => "a race with a second user",
             Self::Interleaving => "two visits that take turns",
             Self::JointStart => "two instances that start at once",
+            Self::Crowd => "a crowd",
+            Self::Again => "the same fault again and again",
+            Self::SlowDependency => "a slow dependency",
+            Self::Deploy => "a deploy",
+            Self::Later => "a long wait",
+            Self::MoreData => "ten times the data",
             Self::Brink => "a race at the limit of what it may do",
             Self::ColdCache => return format!("a race with {} on a cold cache", other.unwrap_or("a read")),
         }

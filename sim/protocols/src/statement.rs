@@ -116,6 +116,9 @@ pub(crate) struct Session {
     pub(crate) has_written: bool,
     transaction: u64,
     pub(crate) pushed: Vec<Pushed>,
+    /// The statements that do work, and the rows of results, since they were last taken.
+    pub(crate) statements: u64,
+    pub(crate) rows: u64,
     /// Of the current write.
     statement: Option<Statement>,
 }
@@ -125,6 +128,7 @@ impl Session {
         let writes = !command.writes.is_empty();
         let is_first_write = writes && !self.has_written;
         self.has_written |= writes;
+        self.statements += u64::from(command.control.is_none());
         let is_alone = !self.is_in_transaction && !self.is_autocommit_off;
         let transaction = self.transaction;
         let commits =

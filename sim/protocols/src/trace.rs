@@ -62,6 +62,19 @@ pub enum Cause {
     Unknown,
 }
 
+/// What has passed over a connection from one event up to its next.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct Traffic {
+    /// Without those that only begin or end a transaction.
+    pub statements: u64,
+    /// Those that PostgreSQL has returned.
+    pub rows: u64,
+    /// The client's writes that follow a reply.
+    pub round_trips: u64,
+    /// In both directions.
+    pub bytes: u64,
+}
+
 /// A statement, a call, a delivery, or a change of a file.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Event {
@@ -87,6 +100,9 @@ pub struct Event {
     pub error: Option<ServerError>,
     /// A fault has kept it from arriving.
     pub is_lost: bool,
+    /// What it has cost.
+    #[serde(default)]
+    pub traffic: Traffic,
 }
 
 impl Event {
@@ -151,6 +167,8 @@ pub struct Trace {
     last_asked: BTreeMap<usize, (u64, u64)>,
     /// By machine, the place of its last delivery since a request was sent.
     deliveries: BTreeMap<usize, usize>,
+    /// By connection, the place of its last statement.
+    last_sent: BTreeMap<u64, usize>,
     open_requests: usize,
     is_listening: bool,
 }
@@ -159,6 +177,7 @@ impl Trace {
     /// Begins a new list of events, and gives the one so far.
     pub fn take(&mut self) -> Vec<Event> {
         self.is_listening = true;
+        self.last_sent.clear();
         self.deliveries.clear();
         std::mem::take(&mut self.events)
     }
@@ -198,6 +217,22 @@ impl Trace {
 
     /// True if the client's write has become the last event.
     pub fn hear_write(&mut self, write: &Write<'_>) -> bool {
+        let begins_a_trip = write.dialed.is_some()
+            && self.dialogues.get(&write.connection).is_none_or(|it| !it.0.awaits_a_reply());
+        let is_an_event = self.decode(write);
+        self.last_sent.extend(is_an_event.then(|| (write.connection, self.events.len() - 1)));
+        let [statements, rows] =
+            self.dialogues.get_mut(&write.connection).map_or([0; 2], |it| it.0.take_counts());
+        if let Some(Event { traffic, .. }) = self.last_on(write.connection) {
+            traffic.statements += statements;
+            traffic.rows += rows;
+            traffic.round_trips += u64::from(begins_a_trip);
+            traffic.bytes += write.bytes.len() as u64;
+        }
+        is_an_event
+    }
+
+    fn decode(&mut self, write: &Write<'_>) -> bool {
         let Write { at_ns, connection, machines: [from, to], is_external, bytes, .. } = *write;
         let (dialogue, listener) = self.dialogues.entry(connection).or_default();
         let Some(dialed) = &write.dialed else {
@@ -283,7 +318,7 @@ impl Trace {
     }
 
     fn last_on(&mut self, connection: u64) -> Option<&mut Event> {
-        self.events.iter_mut().rfind(|it| it.connection == connection && it.act == Act::Send)
+        self.events.get_mut(*self.last_sent.get(&connection)?)
     }
 
     fn event(&self, (actor, at_ns): (usize, u64), act: Act, peer: Peer, statement: Statement) -> Event {
@@ -292,7 +327,7 @@ impl Trace {
             None if self.open_requests > 0 => Cause::Request,
             None => Cause::Unknown,
         };
-        let (connection, is_external, idempotency_key, error, is_lost) = Default::default();
+        let (connection, is_external, idempotency_key, error, is_lost, traffic) = Default::default();
         Event {
             at_ns,
             actor,
@@ -305,6 +340,7 @@ impl Trace {
             idempotency_key,
             error,
             is_lost,
+            traffic,
         }
     }
 

@@ -48,7 +48,8 @@ impl MergeCommand {
         let before = self.baseline.as_deref().map(read).transpose()?;
         let score = self.score.as_deref().map(read_score).transpose()?;
         let (report, is_copied) = self.merged()?;
-        let report = report.with_score(score);
+        let mut report = report.with_score(score);
+        report.compare_costs(before.as_ref());
         let has_all = finish_after(&report, &self.out, before.as_ref(), !is_copied);
         Ok(Verdict::of(&report).exit_code_after(!has_all))
     }

@@ -68,6 +68,9 @@ pub struct Sample {
 /// The frames of the application, the innermost first, each with whether it is in a package that was installed.
 pub type Stack = Vec<(Frame, bool)>;
 
+/// By machine, how many things its programs hold of each kind that can run out, such as `connections`.
+pub type Stocks = BTreeMap<(usize, String), u64>;
+
 /// A running system that can be copied, overheard and broken.
 #[allow(async_fn_in_trait, reason = "a simulation has one thread, so no future needs to be `Send`")]
 pub trait Lab {
@@ -96,6 +99,8 @@ pub trait Lab {
     fn date_ms(&self) -> u64;
     /// The system calls of all machines so far.
     fn calls(&self) -> u64;
+    /// The syncs of files on all machines that are not external, so far.
+    fn syncs(&self) -> u64;
 
     /// Plays in a copy of the system, which is then dropped. `None` if a program has ended there, or the copy has.
     ///
@@ -125,6 +130,12 @@ pub trait Lab {
     /// Holds all that these machines send, unless they serve the user, and lets go of what was held so far. `None` stands
     /// for all of the application.
     fn mute(&self, machines: Option<&[usize]>);
+    /// Lets go of the statements and calls that this has held. From now on it holds all further ones, or none.
+    fn hold_calls(&self, holds: bool);
+    /// When the trap has kept a call from a server that is silent or absent.
+    fn attempts(&self) -> Vec<u64>;
+    /// Those of the application.
+    fn stocks(&self) -> Stocks;
     /// The last callback before the trap was sprung.
     fn callback(&self) -> Option<Call>;
     /// The first call to an external machine of each shape.
@@ -138,6 +149,8 @@ pub trait Lab {
     fn start_afresh(&self);
     /// Lets time pass at once.
     fn let_pass(&self, time: Duration);
+    /// If time passes right now, children wake before their parents. A parent would take them for dead otherwise.
+    fn spare_watchdogs(&self);
     /// Kills the machine that is about to do this.
     fn kill(&self, event: &Event);
     /// All machines lose power. An external one does only if it shares a volume with them, and starts again at once.
@@ -151,6 +164,8 @@ pub trait Lab {
     async fn start_anew(&self, may_overtake: bool) -> Result<(), Self::Halt>;
     /// Stops the application in an orderly way, and leaves it down. Its stores may be restarted too.
     async fn stop(&self, with_stores: bool) -> Result<(), Self::Halt>;
+    /// The same for one machine.
+    async fn stop_one(&self, machine: usize);
     /// By machine, how often its program was started.
     fn starts(&self) -> BTreeMap<usize, u64>;
 

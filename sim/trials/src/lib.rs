@@ -6,7 +6,7 @@
 //! | module | what it holds |
 //! |---|---|
 //! | `lab` | what trials need of a simulation: forks, taps and faults |
-//! | `experiments`, `rehearsal`, `review`, `subjects`, `jobs` | the visit without faults: what each step does and causes, what is wrong with the steps, and which are tried |
+//! | `experiments`, `rehearsal`, `review`, `subjects`, `jobs`, `traffic` | the visit without faults: what each step does and causes, what is wrong with the steps, and which are tried |
 //! | `scene`, `player`, `observation` | one course of events, playing it, and what was seen |
 //! | `setting`, `prelude`, `fields` | the state from which the scenes start, the requests that lead there, and the fields of their bodies |
 //! | `kinds` | one file and one row for each kind of trial |
@@ -32,12 +32,13 @@ mod setting;
 mod spec;
 mod state;
 mod subjects;
+mod traffic;
 mod trial;
 
 pub use experiments::{rehearse, rehearse_aside};
 pub use finding::{Finding, unmasked};
-pub use kinds::{Column, Wish, checker, columns, may_find_nothing, title, wishes};
-pub use lab::{Asset, Call, Dumped, Lab, Sample, Stack, Whereabouts};
+pub use kinds::{Column, Wish, checker, columns, is_of_service, may_find_nothing, title, wishes};
+pub use lab::{Asset, Call, Dumped, Lab, Sample, Stack, Stocks, Whereabouts};
 pub use player::Users;
 pub use player::user::{go_on, pause_after};
 pub use recipe::Recipe;

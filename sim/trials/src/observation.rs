@@ -6,7 +6,7 @@ use seedstorm_load::walk::Reply;
 use seedstorm_protocols::pattern::without_numbers;
 use seedstorm_protocols::trace::Event;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What has come of a request. It has no `Debug`: what was sent may be secret.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -128,6 +128,28 @@ impl Refusal {
     }
 }
 
+/// What was seen of the application's service.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Service {
+    /// How many requests of the lead have succeeded.
+    pub(crate) accepted: usize,
+    /// One for each copy of the request. After a wait it is the last of several tries, and the first is kept too.
+    pub(crate) copies: Vec<Answer>,
+    pub(crate) first_tries: Vec<Answer>,
+    /// How many copies have met the fault.
+    pub(crate) hits: usize,
+    /// When the server of the aim was called in vain.
+    pub(crate) attempts: Vec<u64>,
+    /// The reads that were sent during the fault.
+    pub(crate) bystanders: Vec<(usize, Answer)>,
+    /// The steps that were not served after it.
+    pub(crate) unserved: Vec<(usize, Answer)>,
+    /// By how much the [stocks](crate::Stocks) have grown.
+    pub(crate) growth: Vec<((usize, String), u64)>,
+    /// For each request, how often it has sent each shape.
+    pub(crate) counts: Vec<BTreeMap<String, usize>>,
+}
+
 /// All that was seen of one scene.
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Observation {
@@ -161,4 +183,6 @@ pub(crate) struct Observation {
     pub(crate) has_a_start: bool,
     /// A machine whose program keeps ending, although its supervisor starts it again.
     pub(crate) crash_loop: Option<String>,
+    #[serde(default)]
+    pub(crate) service: Service,
 }

@@ -105,7 +105,8 @@ fn fault_for_real(setting: &Setting, scene: &Scene, seen: &Observation) -> Optio
     let can_be_found =
         seen.caught.is_none_or(|place| ![Act::Lock, Act::Callback].contains(&seen.events[place].act))
             && scene.aim.as_ref().is_none_or(|it| it.then.is_none());
-    (can_be_found && setting.prelude.lost.is_empty() && !setting.starts_anew).then_some(())?;
+    (can_be_found && setting.prelude.lost.is_empty() && !setting.starts_anew && scene.copies == 0)
+        .then_some(())?;
     Some(match (scene.fault, &scene.aim) {
         (Some(Fault::Hold), _) => "race",
         (Some(Fault::Outage), _) => "outage",

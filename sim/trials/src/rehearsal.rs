@@ -84,6 +84,9 @@ pub(crate) struct Part {
     pub(crate) is_a_callback: bool,
     /// The system calls of all machines.
     pub(crate) cost: u64,
+    /// The syncs of all machines until its reply.
+    #[serde(default)]
+    pub(crate) syncs: u64,
     /// The events until its reply, and in the pause after that.
     pub(crate) own: Vec<Event>,
     pub(crate) late: Vec<Event>,

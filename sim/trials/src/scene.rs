@@ -2,6 +2,7 @@
 
 use crate::lab::Asset;
 use seedstorm_load::walk::Edit;
+use seedstorm_protocols::pattern::is_random;
 use seedstorm_protocols::trace::Event;
 use serde::{Deserialize, Serialize};
 
@@ -35,6 +36,18 @@ impl From<usize> for Request {
 }
 
 impl Request {
+    /// One of many. If it has fresh values, each copy has its own.
+    pub(crate) fn copy(&self, number: usize) -> Self {
+        let numbered = |(old, new): &(String, String)| {
+            let changed = old.bytes().zip(new.bytes()).position(|(one, other)| one != other);
+            let (head, rest) = new.split_at(changed.map_or(new.len(), |it| it + 1));
+            // A drawn value may have a fixed length.
+            let rest = rest.get(3..).filter(|_| is_random(old)).unwrap_or(rest);
+            (old.clone(), format!("{head}{number:03}{rest}"))
+        };
+        Request { replacements: self.replacements.iter().map(numbered).collect(), ..self.clone() }
+    }
+
     /// How it differs from its step.
     pub fn edit(&self) -> Edit {
         Edit {
@@ -112,6 +125,20 @@ pub enum Fault {
     Repeat,
     /// Its aim is held while the callback that has led to it comes once more.
     Overlap,
+    /// Its copies are sent at once, and held so that they overlap.
+    Crowd,
+    /// From its aim on, that server answers nothing. What it was asked meanwhile stays unanswered for good.
+    Silence,
+    /// From its aim on, that server is away.
+    Absence,
+    /// Its aim is held while that machine is asked to end.
+    Stop,
+    /// Its aim is held while another instance starts.
+    Start,
+    /// Time passes before each of its copies.
+    Time,
+    /// Nothing goes wrong, and the statements of each request are counted.
+    MoreData,
 }
 
 /// What is sent, what goes wrong, and how closely the end is looked at.
@@ -134,6 +161,16 @@ pub struct Scene {
     pub(crate) rereads: Vec<usize>,
     /// The first request is acknowledged whatever happens to its jobs, so it has to be done exactly once.
     pub(crate) is_once: bool,
+    /// In a scene of service: how often the request is sent. It is 0 in any other.
+    pub(crate) copies: usize,
+    /// What is sent before that, without faults.
+    pub(crate) lead: Order,
+    /// The reads that have to be served beside it, or after it.
+    pub(crate) bystanders: Vec<usize>,
+    /// The seconds that pass before each copy.
+    pub(crate) waits_s: Vec<u64>,
+    /// It is the control of another scene: all is the same, but for the fault.
+    pub(crate) is_spared: bool,
 }
 
 impl Scene {
@@ -147,6 +184,10 @@ impl Scene {
 
     pub(crate) fn at(&self, depth: Depth) -> Self {
         Scene { depth, ..self.clone() }
+    }
+
+    pub(crate) fn spared(&self) -> Self {
+        Scene { is_spared: true, ..self.clone() }
     }
 
     pub(crate) fn is_a_race(&self) -> bool {
@@ -168,6 +209,7 @@ pub(crate) enum Variation {
     /// Another seed, and a longer wait for a lock.
     Reseeded(u64),
     /// The first request is held at its aim, with no other meanwhile. Without an aim, the clocks leap while it runs.
+    /// A wait passes in many hops.
     Slow,
     /// The application is restarted first, and seeds its random generators from this number.
     RestartedBefore(u64),

@@ -60,6 +60,12 @@ pub struct Subject {
     pub(crate) updates_what_it_reads: bool,
     /// It is the first on trial, and the application has replicas.
     pub(crate) is_first_on_replicas: bool,
+    /// It or a read that is tried with it calls any server, one that is no database, or one in a new way.
+    pub(crate) calls_with_its_reads: bool,
+    pub(crate) has_a_dependency: bool,
+    pub(crate) is_novel: bool,
+    /// It adds rows that a read asks for.
+    pub(crate) fills_a_list: bool,
 }
 
 /// Requests on one route are the same action if they change the same things with the same statements.
@@ -70,7 +76,7 @@ pub fn fingerprint(value: &impl Serialize) -> u64 {
     xxhash_rust::xxh3::xxh3_64(&serde_json::to_vec(value).unwrap_or_default())
 }
 
-fn route(part: &Part) -> &str {
+pub(crate) fn route(part: &Part) -> &str {
     let numbered = part.name.rsplit_once(" #").filter(|(_, number)| number.parse::<u32>().is_ok());
     numbered.map_or(&part.name, |(route, _)| route)
 }
@@ -196,8 +202,12 @@ impl Rehearsal {
         let signed_in = self.second_user.as_ref().and_then(|it| it.steps.last()).filter(|it| **it < step);
         let is_read =
             |table: &str| part.own.iter().flat_map(|it| &it.statement.reads).any(|it| it == bare(table));
-        let mut changes = self.data_changes(part);
+        let (mut changes, with) = (self.data_changes(part), self.tried_with(step));
         Subject {
+            calls_with_its_reads: with.iter().any(|it| self.calls(it.0).next().is_some()),
+            has_a_dependency: with.iter().any(|it| self.dependencies(it.0).next().is_some()),
+            is_novel: with.iter().any(|it| it.1),
+            fills_a_list: self.writes(step) && !self.lists_of(step).is_empty(),
             partners: [names(&close), names(&distant)].concat(),
             distant: names(&distant),
             caching: names(&Vec::from_iter(close.iter().chain(&distant).filter(fills_a_cache).copied())),

@@ -11,7 +11,7 @@ use crate::recipe::Recipe;
 use crate::scene::{Depth, Fault, Scene};
 use crate::setting::Setting;
 use crate::spec::TrialSpec;
-use reports::record::Damage;
+use reports::record::{Damage, Source};
 use seedstorm_plan::TrialKind;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -56,10 +56,17 @@ pub(crate) async fn answer<L: Lab, T>(
         }
         let played = lab.fork(async { Box::pin(player.play(&scene)).await.ok() }).await;
         let Some(seen) = played.map_err(Ending::NoFork)?.flatten() else {
-            // A system may need something on its disks that no set-up puts there.
-            return Err(match is_a_reference && player.setting.starts_anew {
-                true => Ending::Unchecked("the system does not start again from empty disks".into()),
-                false => Ending::Trouble(scene, None),
+            return Err(match scene.fault {
+                // A system may need something on its disks that no set-up puts there.
+                None if player.setting.starts_anew => {
+                    Ending::Unchecked("the system does not start again from empty disks".into())
+                }
+                // A program may rightly give up if it has missed a month of heartbeats, or cannot get a lock.
+                Some(Fault::Time) => Ending::Unchecked("a program ends when the clocks leap".into()),
+                Some(Fault::Start) => {
+                    Ending::Unchecked("an instance does not start while it holds a lock".into())
+                }
+                _ => Ending::Trouble(scene, None),
             });
         };
         if is_a_reference && !seen.has_a_start {
@@ -171,7 +178,7 @@ impl<'a, L: Lab> Trial<'a, L> {
             Ok((scenes, memory)) => (self.memory = memory, scenes).1,
             Err(ending) => return Ok(ending),
         };
-        let mut stacks = BTreeMap::<String, Option<_>>::new();
+        let mut stacks = BTreeMap::new();
         for named @ (at, own) in &scenes {
             self.judged.push(own.clone());
             let alarms = match answer(&self.player, &mut self.observations, |seen| {
@@ -194,21 +201,7 @@ impl<'a, L: Lab> Trial<'a, L> {
                 else {
                     continue;
                 };
-                if let Some(damage) = &mut finding.damage {
-                    let (seen, is_open) = ((&self.player, &self.observations), finding.request.is_none());
-                    // A scout needs a stack only to tell two defects apart whose signature names no step.
-                    if !spec.is_scouting {
-                        damage.sources = Box::pin(wording.sources(seen, &alarm)).await;
-                    } else if is_open && !damage.is_minor() {
-                        if !stacks.contains_key(&damage.what) {
-                            stacks.insert(
-                                damage.what.clone(),
-                                Box::pin(wording.first_stack(seen, &alarm)).await,
-                            );
-                        }
-                        damage.sources.extend(stacks[&damage.what].clone());
-                    }
-                }
+                self.add_its_lines(&wording, (&alarm, &mut finding), &mut stacks).await;
                 let sources = finding.damage.as_ref().map(|it| it.sources.clone()).unwrap_or_default();
                 if weigh(finding) {
                     let seen = self.player.play(&alarm.scene).await?;
@@ -224,6 +217,36 @@ impl<'a, L: Lab> Trial<'a, L> {
             }
         }
         Ok(Ending::Passed(self.aims()))
+    }
+
+    /// `stacks` has those that a scout has taken, by what is damaged.
+    async fn add_its_lines(
+        &self,
+        wording: &Wording<'_>,
+        (alarm, finding): (&Alarm, &mut Finding),
+        stacks: &mut BTreeMap<String, Option<Source>>,
+    ) {
+        let (seen, is_open) =
+            ((&self.player, &self.observations), finding.request.is_none() && alarm.scene.copies == 0);
+        match &mut finding.damage {
+            Some(damage) if !self.spec.is_scouting => {
+                damage.sources = Box::pin(wording.sources(seen, alarm)).await
+            }
+            // A scout needs a stack only to tell two defects apart whose signature names no step.
+            Some(damage) if is_open && !damage.is_minor() => {
+                if !stacks.contains_key(&damage.what) {
+                    stacks.insert(damage.what.clone(), Box::pin(wording.first_stack(seen, alarm)).await);
+                }
+                damage.sources.extend(stacks[&damage.what].clone());
+            }
+            None if finding.checker == kinds::N_PLUS_ONE => {
+                let sources = Box::pin(wording.sources(seen, alarm)).await;
+                finding
+                    .sentence
+                    .extend(sources.iter().flat_map(|it| &it.frames).next().map(|it| format!(", at {it}")));
+            }
+            _ => {}
+        }
     }
 
     /// How many of its aims it has taken.

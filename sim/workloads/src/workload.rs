@@ -365,6 +365,9 @@ fn refuse_misfits(spec: &WorkloadSpec) -> Result<(), Mistake> {
         _ if !spec.ignore.is_empty() => Err(Mistake::at("ignore", "`ignore` is for kind = \"flows\"")),
         _ if !spec.ports.is_empty() => Err(Mistake::at("ports", "`ports` is for kind = \"flows\"")),
         _ if !spec.promises.is_empty() => Err(Mistake::at("promises", "`promises` is for kind = \"flows\"")),
+        _ if spec.max_statement_growth.is_some() => {
+            Err(Mistake::at("max_statement_growth", "`max_statement_growth` is for kind = \"flows\""))
+        }
         _ if !spec.callbacks.is_empty() => {
             Err(Mistake::at("callbacks", "`callbacks` is for kind = \"flows\""))
         }

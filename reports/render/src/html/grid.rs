@@ -1,11 +1,11 @@
-//! What was covered of a flow: a row for each step, and a column for each kind of trial.
+//! What was covered of a flow: a row for each step, and a column for each kind of trial. And what each step costs.
 
 use super::parts::{Tone, badge, prose};
 use super::violations::linked;
 use crate::coverage::quoted;
-use crate::format::capital;
+use crate::format::{capital, count};
 use crate::model::SimulationReport;
-use crate::record::{Cell, Grid, Outcome};
+use crate::record::{Cell, Cost, Grid, Outcome, StepCost};
 use maud::{Markup, html};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -44,6 +44,25 @@ pub(super) fn section(simulation: &SimulationReport) -> Markup {
                     @for sentence in grid.left_out_sentences(usize::MAX) { p.remark { (prose(&sentence)) } }
                     (impossible(&grid))
                 }
+            }
+            (costs(&grid))
+        }
+    }
+}
+
+fn costs(grid: &Grid) -> Markup {
+    html! {
+        @if grid.costs.iter().any(|it| it.cost != Cost::default()) {
+            section id="costs" {
+                h2 { "What each step costs" }
+                p.lead { "The application's calls to its servers until it replies, without faults. Rows are those that PostgreSQL returns. SQLite's statements are not counted." }
+                div.panel { div.scroll { table {
+                    thead { tr { th scope="col" { "Step" } @for name in Cost::NAMES { th.number scope="col" { (capital(name)) } } } }
+                    tbody { @for StepCost { step, cost } in &grid.costs { tr {
+                        th.text scope="row" { (step) }
+                        @for value in cost.counts() { td.number { (count(value)) } }
+                    } } }
+                } } }
             }
         }
     }

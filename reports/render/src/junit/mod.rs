@@ -133,7 +133,7 @@ fn beside_seeds(simulation: &SimulationReport) -> Vec<TestCase> {
         cases.push(TestCase::new(format!("kept case {}", kept.file), status));
     }
     for seen in simulation.warnings() {
-        let status = match record.denies_warnings {
+        let status = match record.denies(&seen.warning) {
             true => non_success(NonSuccessKind::Failure, &seen.text(), "Warning"),
             false => skipped(&seen.text()),
         };

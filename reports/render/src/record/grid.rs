@@ -19,6 +19,11 @@ pub struct Grid {
     pub left_out: BTreeMap<String, String>,
     /// How many of those write, and are no login and no repetition of a step that is on trial.
     pub untried_writes: u64,
+    /// Of each step that works.
+    pub costs: Vec<super::StepCost>,
+    /// The workload's key of this name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub max_statement_growth: Option<u64>,
 }
 
 /// One trial.

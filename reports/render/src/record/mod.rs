@@ -7,7 +7,7 @@
 //! | `run` | the record of one run, and its verdict |
 //! | `signature`, `offer` | what tells one cause from another, and its `[[known]]` entry |
 //! | `clues` | what a story needs to know of a finding |
-//! | `damage`, `grid` | what a trial of a flow has found, and which trials have run |
+//! | `damage`, `grid`, `costs` | what a trial of a flow has found, which trials have run, and what each step costs |
 //! | `traffic` | offered and delivered load |
 //! | `campaign` | what belongs to no seed: kept cases, and how strict the campaign is |
 //! | `search` | the techniques of a seed, and what each has had in a campaign |
@@ -16,6 +16,7 @@
 mod campaign;
 mod clues;
 mod compat;
+mod costs;
 mod damage;
 mod grid;
 mod offer;
@@ -29,6 +30,7 @@ mod traffic;
 pub use campaign::{CampaignRecord, CaseOutcome, KeptCase};
 pub use clues::Clues;
 pub use compat::LAST_WORDS;
+pub use costs::{Cost, StepCost};
 pub use damage::{Damage, Difference, Frame, Source, Statement};
 pub use grid::{Cell, Grid, Outcome};
 pub use offer::{Offer, quoted};

@@ -63,7 +63,12 @@ pub(super) fn judge_simulation(simulation: &SimulationReport, interrupted: bool,
             add(format!("{} {words}", plural(number, "kept case")), own);
         }
     }
-    match (simulation.warnings().len() as u64, record.denies_warnings) {
+    let denied =
+        record.warnings.iter().filter(|it| !record.denies_warnings && record.denies(it)).count() as u64;
+    if denied > 0 {
+        add(format!("{} beyond `max_statement_growth`", plural(denied, "step")), HalfVerdict::Violated);
+    }
+    match ((simulation.warnings().len() as u64).saturating_sub(denied), record.denies_warnings) {
         (0, _) => {}
         (number, false) => add(plural(number, "warning"), HalfVerdict::Held),
         (number, true) => {

@@ -36,6 +36,20 @@ pub enum Resource {
     Memory,
 }
 
+impl Resource {
+    /// In the plural.
+    pub fn name(self) -> &'static str {
+        match self {
+            Resource::Descriptors => "descriptors",
+            Resource::Connections => "connections",
+            Resource::Threads => "threads",
+            Resource::Zombies => "zombies",
+            Resource::TemporaryFiles => "temporary files",
+            Resource::Memory => "memory",
+        }
+    }
+}
+
 /// How much of it there is.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Stock {
@@ -106,6 +120,12 @@ pub fn take(world: &World, machine: MachineId) -> BTreeMap<Resource, Stock> {
         (Resource::Memory, memory, system.hardware.memory_bytes.checked_sub(memory)),
     ];
     all.into_iter().map(|(resource, amount, room)| (resource, Stock { amount, room })).collect()
+}
+
+/// If time passes at this very moment, the timeouts of processes with children end a little later than the others. A
+/// supervisor such as gunicorn's would otherwise miss the heartbeats of all that time, and kill its workers.
+pub fn wake_children_first(world: &World, machine: MachineId) {
+    system_of(world, machine).inspect(|system| system.leap_ns.set(Some(world.now_ns())));
 }
 
 /// How many run.

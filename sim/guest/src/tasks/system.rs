@@ -83,6 +83,8 @@ pub(crate) struct System {
     pub(crate) threads: RefCell<BTreeMap<i32, Rc<Thread>>>,
     /// The thread that runs, or ran last.
     pub(crate) running: Cell<i32>,
+    /// See [`crate::census::wake_children_first`].
+    pub(crate) leap_ns: Cell<Option<u64>>,
     pub(crate) futexes: Futexes,
     /// Named pipes that are open.
     pub(crate) fifos: Rc<RefCell<BTreeMap<FifoId, Weak<Pipe>>>>,
@@ -147,6 +149,7 @@ impl System {
             processes: RefCell::default(),
             threads: RefCell::default(),
             running: Cell::new(0),
+            leap_ns: Cell::new(None),
             futexes: Futexes::default(),
             fifos,
             segments: RefCell::default(),

@@ -18,6 +18,9 @@ use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use syscalls::Sysno;
 
+/// See [`crate::census::wake_children_first`].
+const HEAD_START_NS: u64 = 20_000_000;
+
 /// What becomes of a waiting system call when a signal handler runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Restart {
@@ -203,7 +206,17 @@ impl Thread {
         if let Some(deadline) = deadline {
             crate::timeouts::note(self.system.machine, || self.system.clock.peek_left_ns(deadline));
         }
-        let mut timeout = pin!(self.system.clock.reach(deadline));
+        let mut timeout = pin!(async {
+            self.system.clock.reach(deadline).await;
+            let has_leapt = self
+                .system
+                .leap_ns
+                .get()
+                .is_some_and(|at_ns| self.system.world.now_ns() - at_ns < HEAD_START_NS);
+            if has_leapt && !self.process.children().is_empty() {
+                Box::pin(self.system.clock.sleep(HEAD_START_NS)).await;
+            }
+        });
         poll_fn(|cx| match attempt(cx.waker()) {
             Ok(None) if self.has_signal() => {
                 Poll::Ready(Err(Stop::Interrupted { restarts: restart == Restart::IfAsked }))

@@ -66,6 +66,11 @@ impl Dialogue {
         self.session.login.as_ref()
     }
 
+    /// The statements and the rows since the last call.
+    pub(crate) fn take_counts(&mut self) -> [u64; 2] {
+        [&mut self.session.statements, &mut self.session.rows].map(std::mem::take)
+    }
+
     pub(crate) fn protocol(&self) -> Option<Protocol> {
         self.decoder.as_ref().map(|(protocol, _)| *protocol)
     }

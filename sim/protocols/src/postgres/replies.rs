@@ -82,7 +82,9 @@ impl Postgres {
         match tag {
             b'R' => return Ok(self.authentication(said, fields)),
             b'E' | b'N' => return Ok(problem(said, tag == b'E', fields)),
-            b't' | b'T' | b'D' | b'd' | b'C' if said.session.is_some() => {}
+            b't' | b'T' | b'D' | b'd' | b'C' if said.session.is_some() => {
+                said.session.iter_mut().for_each(|it| it.rows += u64::from(tag == b'D'));
+            }
             b't' => statement.into_iter().for_each(|statement| statement.types = fields.list(4).to_vec()),
             b'T' => *statement.map_or(&mut reply.columns, |it| &mut it.columns) = columns(fields),
             b'D' => row(&mut reply.rows, statement.map_or(&reply.columns, |it| &it.columns), step, fields),

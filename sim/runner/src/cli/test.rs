@@ -79,6 +79,7 @@ impl<const FILE: bool> Test<FILE> {
         self.kept.add_to(&mut report, cases);
         self.warnings.add_to(&mut report);
         self.trials.add_to(&mut report);
+        report.compare_costs(baseline.as_ref());
         let measured = measurement.map(|it| it.finish(&mut report, &out)).transpose();
         let is_written = finish_after(&report, &out, baseline.as_ref(), measured.is_err());
         measured?;

@@ -66,9 +66,13 @@ pub(super) fn may_hold_locks(system: &System) -> bool {
         .any(|it| it.client.is_some() && matches!(it.workload.kind, Promise::Mutex | Promise::Lease))
 }
 
-/// Built-in clients log in once, so they could not go on with a token that has expired.
+/// Built-in clients log in once, so they could not go on with a token that has expired. A flow logs in in each lap.
 pub(super) fn would_expire_a_token(system: &System) -> bool {
-    system.faults.is_plain && system.loads.iter().any(|load| load.workload.extracts_in_its_setup())
+    system.faults.is_plain
+        && system
+            .loads
+            .iter()
+            .any(|it| it.workload.kind != Promise::Flows && it.workload.extracts_in_its_setup())
 }
 
 /// It may hold its clocks against times that it has from elsewhere.

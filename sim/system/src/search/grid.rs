@@ -33,6 +33,7 @@ impl Search {
             application: system.application.clone(),
             steps: survey.subjects.iter().map(|it| system.row(it.load, &it.name)).collect(),
             kinds: columns().iter().map(|it| title(it.kind).to_owned()).collect(),
+            max_statement_growth: system.flows().filter_map(|it| it.spec.max_statement_growth).min(),
             ..Grid::default()
         };
         self.cells(survey).into_iter().for_each(|cell| grid.add(cell));

@@ -46,7 +46,7 @@ fn findings(survey: &Plan) -> String {
         visits: if number < 10 { 40 } else { 0 },
         late_visits: if number < 10 { 20 } else { 0 },
         last_ms: 5000,
-        after_fault_ms: (number == 11).then_some(400),
+        after_fault_ms: if number == 11 { Some(400) } else { (number < 10).then_some(0) },
         is_stray: false,
     };
     let sites = [("db", "db-1"), ("app", "app")]
@@ -188,6 +188,31 @@ fn lengths_reach_from_milliseconds_to_minutes_and_to_both_sides_of_a_timeout() {
     assert!(steps.iter().any(|step| goes_back(step, 70_000)));
     let bounded = drawn(&with("longest = '9s'"), 0..500).into_iter().flat_map(|seed| seed.steps);
     assert_eq!(bounded.filter(|step| step.for_ms > 9000 || goes_back(step, 9000)).count(), 0);
+}
+
+#[test]
+fn restarts_and_operations_soon_meet_a_clock_that_goes_back_by_minutes() {
+    let file = with("") + &MAINTENANCE.replace("external = true", "");
+    for first in FIRST_SEEDS {
+        let is_large = |step: &Step| matches!(step.action, Action::ClockJump { ms, .. } if ms < -30_000);
+        let seeds = drawn(&file, first..first + 1000).into_iter().filter(|it| it.steps.iter().any(is_large));
+        let met = BTreeSet::from_iter(seeds.flat_map(|it| it.steps).map(|it| it.kind()));
+        assert!(
+            met.is_superset(&[Kind::Operation, Kind::Terminate, Kind::Crash, Kind::PowerLoss].into()),
+            "{met:?}"
+        );
+    }
+}
+
+#[test]
+fn an_operation_with_steps_is_hit_at_its_changes_of_the_disk_also_where_serving_comes() {
+    let file =
+        with("") + &MAINTENANCE.replace("[[operation]]\nname = 'tidy'\nmachine = 'db'\ncommand = 'tidy'", "");
+    let seeds = drawn(&file, 0..100).into_iter().filter(|it| it.origin.technique == "operation_sites");
+    let seeds = seeds.filter(|it| it.steps.iter().any(|it| it.action.operation() == Some("remove")));
+    let paths =
+        BTreeSet::from_iter(seeds.flat_map(|it| it.steps).filter_map(|it| Some(it.when?.site()?.object)));
+    assert!(paths.contains("/app/11") && paths.contains("/app/0"), "{paths:?}");
 }
 
 #[test]

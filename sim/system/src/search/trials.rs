@@ -14,7 +14,7 @@ use seedstorm::plan::shortcuts::AIMS;
 use seedstorm::plan::{Kind, Knob, Past, TrialKind, WorldKnobs};
 use seedstorm::scenario::{Agenda, Item};
 pub(crate) use seedstorm_trials::Subject;
-use seedstorm_trials::{Aims, Wish, fingerprint, may_find_nothing, wishes};
+use seedstorm_trials::{Aims, Wish, fingerprint, is_of_service, may_find_nothing, wishes};
 
 /// The time that a step which may be tried has in a plan.
 pub(crate) const STEP_MS: u64 = 2500;
@@ -28,7 +28,7 @@ pub(crate) const ON_TRIAL: Knob = Knob {
 const FAMILY: u64 = 10 * Past::FAMILY;
 /// A flow with so many steps that may write has a whole family of first trials, about so many for each.
 const LONG_FLOW: u64 = 12;
-const TRIALS_OF_A_STEP: u64 = 20;
+const TRIALS_OF_A_STEP: u64 = 28;
 const MOST_STEPS: u64 = 200;
 /// With fewer steps to try, all their aims together take little longer than the boots of a campaign.
 const MANY_STEPS: usize = 8;
@@ -162,7 +162,8 @@ impl Target {
 
 impl Search {
     /// All first trials with their turns: the sweep, and then the other aims. Each technique comes as often as it weighs.
-    /// In a long flow, each request has each kind of trial before any step has a rival, a job or a prelude.
+    /// In a long flow, each request has each kind of trial before any step has a rival, a job or a prelude. Those
+    /// of service come last, since damage to data weighs more.
     fn first_trials<'a>(&self, survey: &'a Survey) -> Vec<(&'static Technique, u64, Wished<'a>)> {
         let mut all = Vec::new();
         for technique in self.techniques().filter(|it| it.class == Class::Flows) {
@@ -172,7 +173,7 @@ impl Search {
                 let has_to_wait =
                     it.aims == Some(Aims::Likeliest) && (it.other.is_some() || may_find_nothing(it.how));
                 let place = turn.checked_sub(swept).unwrap_or(turn) * 1000 / technique.weights[0];
-                ((turn >= swept, has_to_wait, place), (technique, turn, it))
+                ((turn >= swept, is_of_service(it.how), has_to_wait, place), (technique, turn, it))
             }));
         }
         all.sort_by_key(|(key, _)| *key);

@@ -109,6 +109,7 @@ pub(super) struct Tally {
     /// The steps that may write and are not on trial, if the campaign has trials.
     pub(super) left_out: Option<Vec<(String, String)>>,
     pub(super) untried_writes: u64,
+    pub(super) costs: Vec<reports::record::StepCost>,
     /// This run's trial, what that has masked, and the aim at which it has failed.
     pub(super) trial: Option<reports::record::Cell>,
     pub(super) masks: BTreeSet<String>,

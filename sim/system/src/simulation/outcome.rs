@@ -194,7 +194,12 @@ impl SystemScenario {
         if let Some(left_out) = tally.left_out.take().filter(|_| self.search.target.is_survey(plan.seed)) {
             let survey = Survey { subjects: tally.subjects.clone(), ..Survey::default() };
             let (left_out, untried_writes) = (left_out.into_iter().collect(), tally.untried_writes);
-            coverage.grid(Grid { left_out, untried_writes, ..self.search.grid(&survey) });
+            coverage.grid(Grid {
+                left_out,
+                untried_writes,
+                costs: std::mem::take(&mut tally.costs),
+                ..self.search.grid(&survey)
+            });
         }
         let own = tally.trial.take().map(|it| Cell { seeds: [plan.seed].into(), ..it });
         coverage.grid(Grid { cells: Vec::from_iter(own), ..Grid::default() });

@@ -35,6 +35,12 @@ pub(super) struct Wiretap {
     locked_out: Option<(usize, i32)>,
     /// The server that is away, and until when.
     outage: Option<(Peer, u64)>,
+    /// The server that answers nothing.
+    silence: Option<Peer>,
+    /// When the machine of the aim has called that, or the server that is away.
+    pub(super) attempts: Vec<u64>,
+    /// While all calls are held, the connections that have had one.
+    held_calls: Option<BTreeSet<u64>>,
     /// The connection whose next reply is lost.
     loses_its_reply: Option<u64>,
     /// The machines whose writes are held unless they serve the user, and the connections that are held for that.
@@ -98,11 +104,34 @@ pub(super) fn remove(world: &World) {
 }
 
 impl Wiretap {
-    /// Ends an outage or a hold.
+    /// A new trap has caught nothing yet.
+    pub(super) fn set_trap(&mut self, trap: Option<(Aim, Fault)>) {
+        if trap.is_some() {
+            (self.caught, self.attempts) = (None, Vec::new());
+        }
+        self.trap = trap;
+    }
+
+    pub(super) fn hold_calls(&mut self, world: &World, holds: bool) {
+        let held = std::mem::replace(&mut self.held_calls, holds.then(BTreeSet::new));
+        held.into_iter().flatten().for_each(|connection| world.let_go(connection));
+    }
+
+    /// Notes a call in vain, unless another machine makes it than the one of the aim.
+    fn note_an_attempt(&mut self, write: &Write<'_>) {
+        let aimed = self.caught.and_then(|it| self.trace.events.get(it));
+        self.attempts.extend(aimed.filter(|it| it.actor == write.machines[0]).map(|_| write.at_ns));
+    }
+
+    /// Ends an outage, a silence or a hold.
     pub(super) fn release(&mut self, world: &World) {
-        (self.outage, self.hold, self.locked_out) = (None, None, None);
-        let holds =
-            |it: &&(Aim, Fault)| matches!(it.1, Fault::Hold | Fault::Delay | Fault::Stall | Fault::Overlap);
+        (self.outage, self.silence, self.hold, self.locked_out) = (None, None, None, None);
+        let holds = |it: &&(Aim, Fault)| {
+            matches!(
+                it.1,
+                Fault::Hold | Fault::Delay | Fault::Stall | Fault::Overlap | Fault::Stop | Fault::Start
+            )
+        };
         if let Some((place, _)) = self.caught.zip(self.trap.as_ref().filter(holds)) {
             world.let_go(self.trace.events[place].connection);
         }
@@ -144,6 +173,9 @@ impl Wiretap {
             .outage
             .as_ref()
             .is_some_and(|(away, until_ns)| Some(away) == server.as_ref() && write.at_ns < *until_ns);
+        if is_away {
+            self.note_an_attempt(write);
+        }
         if is_away || server.is_none() && self.loses_its_reply == Some(write.connection) {
             return Fate::Break;
         }
@@ -162,17 +194,31 @@ impl Wiretap {
             self.attend_the_sample();
         }
         match is_an_event.then(|| self.spring()).flatten() {
+            fault
+                if fault == Some(Fault::Silence)
+                    || is_an_event && server.is_some() && server == self.silence =>
+            {
+                self.silence = server;
+                self.note_an_attempt(write);
+                Fate::Hold
+            }
+            None if is_an_event && self.held_calls.is_some() => {
+                self.held_calls.get_or_insert_default().insert(write.connection);
+                Fate::Hold
+            }
             None if server.is_some() && !serves && self.muted.0.contains(&from) => {
                 self.muted.1.insert(write.connection);
                 Fate::Hold
             }
-            None | Some(Fault::Repeat) => Fate::Pass,
+            None | Some(Fault::Repeat | Fault::MoreData) => Fate::Pass,
             Some(Fault::LostReply) => {
                 self.loses_its_reply = Some(write.connection);
                 Fate::Pass
             }
-            Some(Fault::Outage) => {
-                self.outage = server.map(|it| (it, write.at_ns + OUTAGE_NS));
+            Some(fault @ (Fault::Outage | Fault::Absence)) => {
+                let until_ns = if fault == Fault::Outage { write.at_ns + OUTAGE_NS } else { u64::MAX };
+                self.outage = server.map(|it| (it, until_ns));
+                self.note_an_attempt(write);
                 Fate::Break
             }
             Some(_) => Fate::Hold,

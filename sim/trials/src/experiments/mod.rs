@@ -80,9 +80,9 @@ async fn visit(
     (all.said_at_start, all.fronts) =
         lab.with_trace(|trace| (Some(trace.said_at_start.clone()), trace.shared_machines.clone()));
     for (number, step) in lab.steps().iter().enumerate() {
-        let (calls_before, before) = (lab.calls(), walk.clone());
+        let (calls_before, syncs_before, before) = (lab.calls(), lab.syncs(), walk.clone());
         let mut reply = go_on(lab, number, &mut walk).await;
-        let own = lab.with_trace(|trace| trace.take());
+        let (own, syncs) = (lab.with_trace(|trace| trace.take()), lab.syncs().saturating_sub(syncs_before));
         let has_only_errors = reply.as_ref().is_some_and(has_only_errors);
         if let Some(reply) = reply.as_mut().filter(|_| has_only_errors) {
             reply.failure.get_or_insert((Failure::Unexpected, "its reply has only `errors`".into()));
@@ -116,6 +116,7 @@ async fn visit(
             sets_a_cookie: before.cookies() != walk.cookies(),
             is_a_callback: lab.callbacks().contains(&step.name),
             cost,
+            syncs,
             changes,
             late_changes: watch.changes(lab, &late, true).await,
             own,

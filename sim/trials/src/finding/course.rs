@@ -197,6 +197,8 @@ impl Wording<'_> {
                 Some(Fault::Outage) => "loses its server before",
                 Some(Fault::LostReply) => "gets no reply to",
                 Some(Fault::Kill) => "is killed before",
+                Some(Fault::Stop) => "is asked to end while it is held before",
+                Some(Fault::Start) => "is held, while another instance starts, before",
                 Some(Fault::Repeat) => "sends this, and later once more:",
                 Some(Fault::Overlap) => "gets the callback once more, while it is held before",
                 Some(Fault::Delay) => "is held for some seconds before",

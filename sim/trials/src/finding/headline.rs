@@ -104,6 +104,8 @@ impl Wording<'_> {
             (_, Some(Fault::Outage), _) => format!("An outage of {server} {during}"),
             (_, Some(Fault::LostReply), _) => format!("A lost reply from {server} {during}"),
             (_, Some(Fault::Kill), _) => format!("A crash of {actor} {during}"),
+            (_, Some(Fault::Stop), _) => format!("An orderly stop of {actor} {during}"),
+            (_, Some(Fault::Start), _) => format!("The start of another instance {during}"),
             (_, Some(Fault::PowerLoss(_)), _) => format!("A power loss right after the reply to {own}"),
             (_, Some(Fault::Lag), _) => format!("A replica that lags after {own}"),
             (_, _, [first, second]) => format!("{second}, while the job of {first} runs,"),

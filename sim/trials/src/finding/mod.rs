@@ -5,11 +5,13 @@
 //! | `weight` | what matters most in the damage, how bad that is, and the usual fix |
 //! | `headline` | the damage in one sentence |
 //! | `rows`, `course` | the rows that differ; the statements, and the story |
+//! | `service` | an application that serves worse, or no longer |
 //! | `sources` | the lines of the application that send the deciding statements |
 
 mod course;
 mod headline;
 mod rows;
+mod service;
 mod sources;
 mod weight;
 
@@ -139,6 +141,7 @@ impl Alarm {
             Flaw::NotYetThere => {
                 (checker, "is acknowledged, and the user's next step is refused".into())
             }
+            Flaw::Broken { headline: words, .. } | Flaw::Degraded { sentence: words, .. } => (checker, words.clone()),
             Flaw::Stuck(what) => ("recovery", format!("leaves the system stuck: {what}")),
             // A hold that loses a job has outlasted a timeout, and has raced with nothing.
             Flaw::NotOnce(NEVER_FINISHED) if checker == "serializability" => ("atomicity", NEVER_FINISHED.into()),
@@ -204,6 +207,10 @@ impl Wording<'_> {
     }
 
     pub(crate) fn finding(&self, at: &str, alarm: &Alarm, seen: &Observation) -> Finding {
+        self.of_service(at, alarm, seen).unwrap_or_else(|| self.of_a_state(at, alarm, seen))
+    }
+
+    fn of_a_state(&self, at: &str, alarm: &Alarm, seen: &Observation) -> Finding {
         let (Alarm { scene, flaw, damage }, step) = (alarm, self.setting.step);
         let other = scene.requests.iter().find(|it| it.step != step).map(|it| self.name(it.step));
         let cause = match self.kind {

@@ -233,9 +233,15 @@ impl Wording<'_> {
     }
 
     /// Other steps that can be sent now, if possible with a statement unlike any of the scene. One may be refused before that.
-    fn strangers(&self, seen: &Observation, like: &Event, writes: bool) -> Vec<(Scene, &Event)> {
-        let (rehearsal, step) = (&self.setting.rehearsal, self.setting.step);
-        let is_given = |name: &usize| rehearsal.parts[..step].iter().any(|it| it.gives.contains(name));
+    fn strangers(
+        &self,
+        (step, seen): (usize, &Observation),
+        like: &Event,
+        writes: bool,
+    ) -> Vec<(Scene, &Event)> {
+        let rehearsal = &self.setting.rehearsal;
+        let is_given =
+            |name: &usize| rehearsal.parts[..self.setting.step].iter().any(|it| it.gives.contains(name));
         let is_new = |it: &Event| seen.events.iter().all(|own| own.shape() != it.shape());
         let fits = |it: &&Event| match it.act {
             _ if it.actor != like.actor || it.peer != like.peer && it.file().is_none() => false,
@@ -331,9 +337,10 @@ impl Wording<'_> {
         {
             return Vec::new();
         }
+        let step = if alarm.scene.copies > 0 { alarm.scene.requests[0].step } else { self.setting.step };
         // Reads and writes may have helpers of their own.
         for writes in [false, true] {
-            for (scene, event) in self.strangers(seen, &seen.events[wanted[0].1], writes) {
+            for (scene, event) in self.strangers((step, seen), &seen.events[wanted[0].1], writes) {
                 let stack = take(player, &scene, (0, event), provokes).await;
                 stranger.extend(stack.iter().cloned());
                 if !stack.is_empty() {

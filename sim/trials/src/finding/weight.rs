@@ -238,6 +238,12 @@ impl Wording<'_> {
             (_, Flaw::Stuck(_)) => {
                 "give each call a timeout, and give back connections and locks on every path."
             }
+            _ if scene.fault == Some(Fault::Stop) => {
+                "at SIGTERM, finish the open requests and what they have left in memory, and only then close the pools."
+            }
+            _ if scene.fault == Some(Fault::Start) => {
+                "let a start take over only the work and the locks whose lease has ended."
+            }
             (TrialKind::Lag, _) => "read from the primary after a write, or wait until the replica has it.",
             (TrialKind::PowerLoss, _) => "answer only when the write is committed and synced to the disk.",
             (TrialKind::ColdCache, _) => {

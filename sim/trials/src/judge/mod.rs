@@ -12,6 +12,7 @@
 //! | `repair`, `chance` | whether a retry or time repairs the damage, and whether it is only noise |
 //! | `jobs` | whether an acknowledged step is done once, whatever has happened to its jobs |
 //! | `start` | whether replicas that start at once leave what they do in turn |
+//! | `service` | whether the application has stopped serving |
 //! | `grounds` | the stored rows behind the damage, which spare `repair` and `chance` their restarts |
 
 mod batches;
@@ -23,10 +24,12 @@ mod listings;
 mod references;
 mod repair;
 mod replies;
+mod service;
 mod start;
 
 pub(crate) use jobs::NEVER_FINISHED;
 pub(crate) use references::{Damage, Observations, Seen};
+pub(crate) use service::{MANY_COPIES, seconds};
 
 use crate::lab::Asset;
 use crate::observation::Observation;
@@ -74,7 +77,19 @@ pub(crate) enum Flaw {
     NotOnce(&'static str),
     /// Two users have both got what one whole visit after the other refuses.
     PastTheCheck,
+    /// The application no longer serves: what is damaged, a sentence about that, and the usual fix.
+    Broken {
+        what: String,
+        headline: String,
+        fix: &'static str,
+    },
     // The others are warnings.
+    /// It serves worse for a while. Those with the same checker and subject are one.
+    Degraded {
+        checker: &'static str,
+        subject: String,
+        sentence: String,
+    },
     /// The reads say that a job has failed.
     FailedJob,
     /// A job is lost before its worker has noted that it has taken it.
@@ -110,6 +125,7 @@ impl Flaw {
                 | Flaw::Stuck(_)
                 | Flaw::NotOnce(_)
                 | Flaw::PastTheCheck
+                | Flaw::Broken { .. }
         )
     }
 }
@@ -233,6 +249,12 @@ impl<'a> Judge<'a> {
         Ok(Some(alarm))
     }
 
+    /// Whether the reads after a scene are those of its requests without any fault.
+    pub(crate) fn has_the_usual_state(&mut self, scene: &Scene) -> Asked<bool> {
+        let (seen, orders) = (self.see(&scene.at(Depth::Shown))?, [scene.requests.clone()]);
+        Ok(self.damage(seen, (&orders, Depth::Shown), &is_shown)?.changes.is_empty())
+    }
+
     /// For a scene without a fault, whose reads must be those of one of the `orders`.
     pub(crate) fn judge_against(&mut self, scene: &Scene, orders: &[Order]) -> Asked<Option<Alarm>> {
         let scene = scene.at(Depth::Shown);
@@ -286,7 +308,7 @@ impl<'a> Judge<'a> {
         }
         let mut shown = self.damage(seen, (orders, Depth::Shown), &is_shown)?;
         let restart = match scene.fault {
-            Some(Fault::Kill) => Some(Variation::Restart),
+            Some(Fault::Kill | Fault::Stop | Fault::Start) => Some(Variation::Restart),
             Some(Fault::PowerLoss(_)) => Some(Variation::FullRestart),
             _ => None,
         };

@@ -6,6 +6,8 @@ mod aims;
 mod prediction;
 mod tail;
 
+pub(crate) use more_data::N_PLUS_ONE;
+
 use crate::jobs::Jobs;
 use crate::judge::{Alarm, Asked, Judge};
 use crate::scene::Scene;
@@ -43,6 +45,12 @@ table! {
     Brink => brink,
     ColdCache => cold_cache,
     JointStart => joint_start,
+    Crowd => crowd,
+    Again => again,
+    SlowDependency => slow_dependency,
+    Deploy => deploy,
+    Later => later,
+    MoreData => more_data,
 }
 
 /// One scene of a trial.
@@ -73,6 +81,8 @@ pub(crate) struct Kind {
     pub(crate) is_patient: bool,
     /// See [`crate::Setting::starts_anew`].
     pub(crate) starts_anew: bool,
+    /// See [`is_of_service`].
+    is_of_service: bool,
     /// A second user signs in first.
     pub(crate) has_two_users: bool,
     pub(crate) prelude: Option<Planner>,
@@ -93,6 +103,7 @@ const USUAL: Kind = Kind {
     is_likely: |_, _| true,
     is_patient: false,
     starts_anew: false,
+    is_of_service: false,
     has_two_users: false,
     prelude: None,
     scenes: |_, _| Ok(Vec::new()),
@@ -102,6 +113,15 @@ const USUAL: Kind = Kind {
 /// The same for a kind that is about what follows a request.
 const OF_JOBS: Kind =
     Kind { is_likely: |step, _| step.jobs == Jobs::Heard, is_patient: true, judge: callback::judge, ..USUAL };
+
+/// The same for a kind that asks whether the application keeps serving. Steps that call their servers alike mostly fare alike.
+const OF_SERVICE: Kind = Kind {
+    technique: "pools",
+    checker: "recovery",
+    is_likely: |step, _| step.is_novel,
+    is_of_service: true,
+    ..USUAL
+};
 
 /// A trial of a step.
 #[derive(Clone, Copy)]
@@ -156,6 +176,11 @@ pub fn title(kind: TrialKind) -> &'static str {
 /// Whether only a trial of this kind can tell if its step has what it needs, such as a job or a limit.
 pub fn may_find_nothing(kind: TrialKind) -> bool {
     row(kind).is_some_and(|it| it.is_patient || it.starts_anew || it.has_two_users || it.prelude.is_some())
+}
+
+/// Whether it asks if the application keeps serving, and not which state it leaves.
+pub fn is_of_service(kind: TrialKind) -> bool {
+    row(kind).is_some_and(|it| it.is_of_service)
 }
 
 /// What a failure of this kind is called.

@@ -4,16 +4,20 @@
 //! |---|---|
 //! | `user` | sending single steps |
 //! | `jobs` | waiting for what follows a request, and the faults that need that time |
+//! | `strain`, `later` | scenes that ask whether the application keeps serving |
 //! | `stored`, `reads` | the state at the end: what the stores hold, and what the application shows |
 
 mod jobs;
+mod later;
 mod reads;
 mod stored;
+mod strain;
 pub(crate) mod user;
 
 pub(crate) use jobs::{A_MINUTE, AN_HOUR};
 pub(crate) use reads::{MOST_READS, name_of_a_read};
 pub(crate) use stored::{CALLS, covers, effect_of, is_promised};
+pub(crate) use strain::{AFTERMATH, RECOVERY, WARM};
 
 use crate::lab::{Asset, Lab};
 use crate::observation::{Answer, Observation};
@@ -106,6 +110,9 @@ impl<'a, L: Lab> Player<'a, L> {
     }
 
     pub(crate) async fn play(&self, scene: &Scene) -> Result<Observation, L::Halt> {
+        if scene.copies > 0 {
+            return Box::pin(self.strain(scene)).await;
+        }
         let (lab, mut seen, first_starts) = (self.lab, Observation::default(), self.lab.starts());
         let mut walk = self.prepare(scene).await?;
         let (began, starts) = (Instant::now(), lab.starts());
@@ -134,7 +141,7 @@ impl<'a, L: Lab> Player<'a, L> {
         if self.setting.is_patient && scene.is_a_race() {
             self.await_jobs(scene, self.leaps(), &mut seen).await?;
         }
-        (seen.events, seen.caught) = (lab.with_trace(|trace| trace.events.clone()), lab.caught());
+        self.keep_the_events(&mut seen);
         lab.set_trap(None);
         if !has_no_jobs {
             self.end_the_turns(scene).await;
@@ -258,6 +265,9 @@ impl<'a, L: Lab> Player<'a, L> {
         let (lab, mut all) = (self.lab, Vec::new());
         match (scene.fault, &scene.requests[..]) {
             (Some(Fault::Hold), [first, second]) => all.extend(self.race([first, second], scene, seen).await),
+            (Some(Fault::Stop | Fault::Start), _) => {
+                all.push(Box::pin(self.send_during_a_deploy(scene, seen)).await)
+            }
             (Some(Fault::Lag), requests) => {
                 let (catch_up, mut walk) =
                     ((scene.variation != Variation::NoLag).then(|| lab.lag_replicas()), walk.clone());

@@ -26,10 +26,8 @@ pub(super) fn draw(draw: &mut Draw<'_>) -> Option<Draft> {
     let peers = target.machines().into_iter().filter(|other| clues::are_peers(machine, other));
     let (node, peers) = (&machine.name, Vec::from_iter(peers.map(|it| it.name.clone())));
     let (small, longest_ms) = (small(draw, node, &peers), system.faults.longest.as_millis() as u64);
-    let draft = match shape {
-        _ if draw.is_companion || !draw.allows(Kind::ClockOffset) && !draw.allows(Kind::ClockJump) => {
-            return Some(small);
-        }
+    match shape {
+        _ if !draw.allows(Kind::ClockOffset) && !draw.allows(Kind::ClockJump) => Some(small),
         Shape::Large if !clues::trusts_another_clock(system) && !system.faults.at_start => {
             // A program that waits for its clock to catch up is found out only by a step beyond its time to recover.
             let recovery_ms = system.faults.recovery.as_millis() as u64;
@@ -46,19 +44,29 @@ pub(super) fn draw(draw: &mut Draw<'_>) -> Option<Draft> {
                 .chain(&target.own)
                 .chain(clients);
             let all = all.map(|name| Action::ClockJump { node: name.clone(), ms });
-            small.then(0, Draft::of(all.map(|action| Step::new(0, 1000, action))))
+            let large = Draft::of(all.map(|action| Step::new(0, 1000, action)));
+            // A companion has to come while the fault that it joins is at work.
+            Some(if draw.is_companion {
+                large
+            } else {
+                Draft { company: Company::None, ..small.then(0, large) }
+            })
         }
-        Shape::AtAStart if system.faults.mix.survives(Kind::Crash) && draw.allows(Kind::ClockOffset) => {
+        // The system may not be able to spare a further machine.
+        Shape::AtAStart
+            if !draw.is_companion
+                && system.faults.mix.survives(Kind::Crash)
+                && draw.allows(Kind::ClockOffset) =>
+        {
             let (down_ms, ms) =
                 (draw.magnitude(50, 800), -draw.magnitude(1000, 20_000).min(longest_ms).cast_signed());
             let for_ms = down_ms + draw.settling_ms() + draw.magnitude(1000, 4000);
             let behind = peers.into_iter().map(|node| Step::new(0, for_ms, Action::ClockOffset { node, ms }));
-            Draft::of([Step::new(0, down_ms, Action::Crash { nodes: vec![node.clone()] })])
-                .beside(0, Draft::of(behind))
+            let stop = Draft::of([Step::new(0, down_ms, Action::Crash { nodes: vec![node.clone()] })]);
+            Some(Draft { company: Company::None, ..stop.beside(0, Draft::of(behind)) })
         }
-        _ => return Some(small),
-    };
-    Some(Draft { company: Company::None, ..draft })
+        _ => Some(small),
+    }
 }
 
 /// Most of them go back, and come in the middle of a request, where a duration is being measured.

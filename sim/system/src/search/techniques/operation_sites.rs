@@ -11,16 +11,29 @@ const DEEDS: [Deed; 6] = [Deed::Rename, Deed::Sync, Deed::Call, Deed::Change, De
 pub(super) fn draw(draw: &mut Draw<'_>) -> Option<Draft> {
     let order =
         Some(Step::from(draw.survey.fault.as_ref()?)).filter(|it| it.kind().has(Property::Operated))?;
-    if draw.target.operation_of(&order).is_none_or(|it| it.has_steps) {
-        return recovery_sites::draw(draw);
-    }
+    let Some(operation) = draw.target.operation_of(&order) else { return recovery_sites::draw(draw) };
     // It may commit where the workload does.
     let sites = draw.sites(|site| {
         let ms = site.after_fault_ms.filter(|ms| site.visits == 0 || *ms <= order.for_ms)?;
-        Some((site.visits > 0, DEEDS.iter().position(|it| *it == site.call.deed), ms))
+        // The steps of an operation stop and start machines, whose first words on the network are many and alike.
+        let can_wait = operation.has_steps && !site.is_on_disk();
+        Some((can_wait, site.visits > 0, DEEDS.iter().position(|it| *it == site.call.deed), ms))
     });
-    let most = sites.len().div_ceil(4).clamp(1, 4);
+    let most = sites.len().div_ceil(4).clamp(1, if operation.has_steps { 2 } else { 4 });
     let Batch { aims, company, .. } = draw.batch(&PASSES, &[(sites, most)])?;
+    // It may not be possible to repeat it, so all of its faults wait in one try.
+    if operation.has_steps {
+        let mut draft = Draft { company, ..Draft::of([Step::new(0, 1, order.action.clone())]) };
+        for (site, step) in aims {
+            // The workload would set off a fault at a site that serving reaches before the operation gets there.
+            let at_ms = if site.visits > 0 { draw.rng.below(order.for_ms.max(1)) } else { 0 };
+            let span_ms = draft.span_ms.max(site.after_fault_ms?.max(order.for_ms))
+                + step.for_ms
+                + draw.survey.return_ms / 2;
+            draft = draft.beside(at_ms, Draft::of([step])).lasting(span_ms + TAIL_MS);
+        }
+        return Some(draft);
+    }
     // A stop ends the command, so each site has a try of its own. The next one meets what was left behind.
     let once = Draft::of([Step::new(0, 1, order.action.clone())]);
     let mut draft = Draft { company, ..Draft::default() };

@@ -11,11 +11,12 @@ use flate2::Compression;
 use flate2::bufread::{DeflateDecoder, DeflateEncoder};
 use rt::net::TcpStream;
 use rt::time::{sleep, timeout};
+use seedstorm::guest::census::{self, Resource};
 use seedstorm::plan::WorldKnobs;
 use seedstorm::stage::Memo;
 use seedstorm_protocols::trace::{Event, Trace};
 use seedstorm_trials::{
-    Aim, Asset, Call, Dumped, Fault, Lab, Request, Sample, Stack, Whereabouts, fingerprint,
+    Aim, Asset, Call, Dumped, Fault, Lab, Request, Sample, Stack, Stocks, Whereabouts, fingerprint,
 };
 use seedstorm_workloads::flows::{Reply, Step, Walk};
 use seedstorm_workloads::journal::{self, Journal};
@@ -127,6 +128,11 @@ impl Lab for SimulatedLab<'_> {
         seedstorm::guest::inspect::usage().iter().map(|machine| machine.calls).sum()
     }
 
+    fn syncs(&self) -> u64 {
+        let of = |index| self.context.stage.world().disk_counters(self.context.machine(index)).syncs;
+        self.own_machines(true).into_iter().map(of).sum()
+    }
+
     async fn fork<T: Serialize + DeserializeOwned>(
         &self,
         play: impl Future<Output = T>,
@@ -197,7 +203,7 @@ impl Lab for SimulatedLab<'_> {
 
     fn set_trap(&self, trap: Option<(Aim, Fault)>) {
         let tap = &mut *self.context.shared.wiretap.lock();
-        tap.trap = trap;
+        tap.set_trap(trap);
         // A scene sets its trap when its events begin.
         tap.sample.iter_mut().for_each(|it| it.1 = true);
         tap.attend_the_sample();
@@ -214,6 +220,23 @@ impl Lab for SimulatedLab<'_> {
     fn mute(&self, machines: Option<&[usize]>) {
         let machines = machines.map_or_else(|| self.own_machines(false), <[usize]>::to_vec);
         self.context.shared.wiretap.lock().mute(self.context.stage.world(), machines);
+    }
+
+    fn hold_calls(&self, holds: bool) {
+        self.context.shared.wiretap.lock().hold_calls(self.context.stage.world(), holds);
+    }
+
+    fn attempts(&self) -> Vec<u64> {
+        self.context.shared.wiretap.lock().attempts.clone()
+    }
+
+    fn stocks(&self) -> Stocks {
+        let of = |index: usize| {
+            let all = census::take(self.context.stage.world(), self.context.machine(index)).into_iter();
+            all.filter(|it| it.0 != Resource::Memory)
+                .map(move |(it, stock)| ((index, it.name().to_owned()), stock.amount))
+        };
+        self.own_machines(false).into_iter().flat_map(of).collect()
     }
 
     fn callback(&self) -> Option<Call> {
@@ -253,6 +276,12 @@ impl Lab for SimulatedLab<'_> {
     fn let_pass(&self, time: Duration) {
         let world = self.context.stage.world();
         world.mend(world.let_time_pass(time));
+    }
+
+    fn spare_watchdogs(&self) {
+        for index in 0..self.machines.len() {
+            census::wake_children_first(self.context.stage.world(), self.context.machine(index));
+        }
     }
 
     fn kill(&self, event: &Event) {
@@ -341,6 +370,14 @@ impl Lab for SimulatedLab<'_> {
         application.iter().for_each(|it| _ = context.stage.world().crash(context.machine(*it)));
         context.shared.held_down.lock().clear();
         Ok(())
+    }
+
+    async fn stop_one(&self, machine: usize) {
+        let context = self.context;
+        context.shared.held_down.lock().insert(machine);
+        context.restart(&[machine], Duration::ZERO, || ()).await;
+        context.stage.world().crash(context.machine(machine));
+        context.shared.held_down.lock().remove(&machine);
     }
 
     fn starts(&self) -> BTreeMap<usize, u64> {

@@ -9,6 +9,7 @@ use crate::simulation::operator::Order;
 use crate::simulation::wiretap;
 use crate::system::Load;
 use futures::{FutureExt, StreamExt};
+use reports::record::StepCost;
 use rt::time::{Instant, sleep, sleep_until};
 use seedstorm::plan::TrialKind;
 use seedstorm::plan::model::Action;
@@ -130,6 +131,8 @@ impl Context {
         omissions.into_iter().chain(ignored).for_each(|clause| self.omit(clause));
         leave_out(rehearsal.left_out());
         self.shared.tally.lock().untried_writes += rehearsal.untried_writes();
+        let named = |it: StepCost| StepCost { step: self.system.row(load.index, &it.step), ..it };
+        self.shared.tally.lock().costs.extend(rehearsal.costs().into_iter().map(named));
         self.shared.tally.lock().subjects.extend(rehearsal.subjects(load.index));
         Ok((lab, rehearsal))
     }

@@ -7,8 +7,8 @@ use seedstorm::plan::TrialKind;
 use seedstorm::plan::shortcuts::AIMS;
 use seedstorm::scenario::Suspicion;
 use seedstorm_trials::{
-    Ending, Finding, Lab, Setting, Trial, TrialSpec, Users, checker, columns, fingerprint, may_find_nothing,
-    unmasked,
+    Ending, Finding, Lab, Setting, Trial, TrialSpec, Users, checker, columns, fingerprint, is_of_service,
+    may_find_nothing, unmasked,
 };
 use seedstorm_workloads::flows::Walk;
 use std::path::Path;
@@ -18,7 +18,10 @@ const RECORDINGS: &str = "SEEDSTORM_RECORD_TRIALS";
 
 /// Why a trial has had nothing to try.
 fn lack(spec: &TrialSpec) -> &'static str {
-    match columns().into_iter().find(|it| it.kind == spec.kind && may_find_nothing(it.kind)) {
+    match columns()
+        .into_iter()
+        .find(|it| it.kind == spec.kind && (may_find_nothing(it.kind) || is_of_service(it.kind)))
+    {
         _ if spec.kind == TrialKind::SecondUser => "the step is refused for a second user",
         _ if spec.other.is_some() => "the other step does not work so early",
         column => column.map_or("the step has nothing to aim at", |it| it.lack),

@@ -65,17 +65,6 @@ fn calls_so_far() -> u64 {
     usage().iter().map(|machine| machine.calls).sum()
 }
 
-fn name(resource: Resource) -> &'static str {
-    match resource {
-        Resource::Descriptors => "descriptors",
-        Resource::Connections => "connections",
-        Resource::Threads => "threads",
-        Resource::Zombies => "zombies",
-        Resource::TemporaryFiles => "temporary files",
-        Resource::Memory => "memory",
-    }
-}
-
 impl<'a> Pursuit<'a> {
     pub(super) async fn new(mut repeater: Repeater<'a>, sent_bytes: Arc<AtomicU64>) -> Self {
         let (first, (leaks, settled, may_write)) = (repeater.census().await, Default::default());
@@ -238,7 +227,7 @@ impl<'a> Pursuit<'a> {
             is_at_its_limit.then(|| context.notes().last_lines(&context.system.machines[key.1].name)),
         );
         self.settled.extend(&trail.leads);
-        let (what, request) = (name(key.0).to_owned(), lead.request);
+        let (what, request) = (key.0.name().to_owned(), lead.request);
         self.leaks.push(Leak { machine: key.1, what, request, function, evidence, is_at_its_limit });
     }
 
@@ -270,7 +259,7 @@ impl<'a> Pursuit<'a> {
         format!(
             "{} leaks {} with {cause}, from {} to {} in {} repetitions. {outlook}",
             machines[key.1].name,
-            name(key.0),
+            key.0.name(),
             amount(trail.first(key)),
             amount(stock.amount),
             trail.repetitions()

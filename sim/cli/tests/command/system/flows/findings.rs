@@ -18,7 +18,10 @@ fn line_of(words: &str) -> u32 {
 
 #[test]
 fn each_defect_is_one_cause_at_its_line_and_its_entry_sets_it_aside() {
-    let (sandbox, file) = (Sandbox::new(), format!("faults.without = ['durability', 'edge_values']\n{FILE}"));
+    let (sandbox, file) = (
+        Sandbox::new(),
+        format!("faults.without = ['durability', 'edge_values', 'pools', 'lifetimes', 'more_data']\n{FILE}"),
+    );
     sandbox.write("seedstorm.toml", &file);
     sandbox.write("till.py", TILL);
     sandbox.write("visit.toml", include_str!("../../../../../../tests/flows/lines/visit.toml"));

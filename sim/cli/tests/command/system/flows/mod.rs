@@ -5,6 +5,7 @@ mod findings;
 mod habits;
 mod real;
 mod record;
+mod service;
 mod sweep;
 
 use crate::Sandbox;

@@ -4,7 +4,7 @@ use crate::{Outcome, Sandbox};
 use reports::model::SeedVerdict;
 use reports::record::Outcome as Tried;
 
-const FILE: &str = "faults.without = ['interruptions', 'durability', 'edge_values']\n\
+const FILE: &str = "faults.without = ['interruptions', 'durability', 'edge_values', 'pools', 'lifetimes', 'more_data']\n\
     [[machine]]\nname = 'api'\ncommand = ['/usr/bin/python3', '-S', '-B', 'counters.py']\nready.tcp = 8080\nenv.RACY = '-'\n\
     [workload]\nkind = 'flows'\nprotocol = 'http'\nmachines = 'api'\nport = 8080\nscenario = 'visit.toml'\n";
 

@@ -1,0 +1,98 @@
+"""A kiosk with a pool of two connections to its partner. BUG turns on one defect of its service."""
+
+import contextlib
+import http.client
+import json
+import os
+import signal
+import sqlite3
+import sys
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+BUG = os.environ.get("BUG")
+pool, busy, tokens = threading.Semaphore(2), set(), []
+
+
+@contextlib.contextmanager
+def connection():
+    if not pool.acquire(timeout=None if BUG == "nested" else 2):
+        raise TimeoutError
+    try:
+        yield
+    except OSError:
+        if BUG != "leak":
+            pool.release()
+        raise
+    pool.release()
+
+
+def call(path):
+    for attempt in range(20 if BUG == "retries" else 1, 0, -1):
+        link = http.client.HTTPConnection("partner", 8080, timeout=None if BUG == "patient" else 1)
+        try:
+            link.request("GET", path)
+            return json.load(link.getresponse())
+        except OSError:
+            if attempt == 1:
+                raise
+        finally:
+            link.close()
+
+
+def price():
+    if not tokens or BUG != "stale":
+        tokens[:] = [call("/token")]
+    with connection() if BUG == "nested" else contextlib.nullcontext():
+        if not call(f"/price?{tokens[0]}"):
+            raise ConnectionError
+
+
+def sql(text):
+    with contextlib.closing(sqlite3.connect("/data/kiosk.db", isolation_level=None, timeout=20)) as db:
+        return db.execute(text).fetchall()
+
+
+class Handler(BaseHTTPRequestHandler):
+    def log_message(self, *_):
+        pass
+
+    def serve(self):
+        if self.path == "/token":
+            return int(time.time())
+        if self.path.startswith("/price"):
+            return time.time() < int(self.path[7:] or 2**40) + 3000
+        if self.command == "POST":
+            with connection():
+                call("/price")
+                price()
+            return sql("INSERT INTO orders VALUES (1)")
+        orders = sql("SELECT * FROM orders")
+        for _ in orders if BUG == "each" else [0]:
+            call("/price")
+        return orders
+
+    def do_GET(self):
+        busy.add(self)
+        try:
+            status, body = 200, json.dumps(self.serve()).encode()
+        except OSError:
+            status, body = 503, b""
+        self.wfile.write(b"HTTP/1.1 %d X\r\ncontent-length: %d\r\n\r\n%s" % (status, len(body), body))
+        busy.discard(self)
+
+    do_POST = do_GET
+
+
+def stop(*_):
+    while busy and BUG != "hasty":
+        time.sleep(0.1)
+    os._exit(0)
+
+
+signal.signal(signal.SIGTERM, stop)
+if len(sys.argv) == 1:
+    sql("CREATE TABLE IF NOT EXISTS orders (amount)")
+ThreadingHTTPServer.request_queue_size = 128
+ThreadingHTTPServer(("", 8080), Handler).serve_forever()

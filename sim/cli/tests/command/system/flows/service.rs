@@ -1,0 +1,96 @@
+//! Crowds, repeated faults, slow dependencies, deploys, time and costs, on a kiosk with a small pool.
+
+use crate::Sandbox;
+
+const SERVER: &str = "ready.tcp = 8080\ncommand = ['/usr/bin/python3', '-S', '-B', 'kiosk.py'";
+const VISIT: &str =
+    "[[flow]]\n[[flow.step]]\nmethod = 'POST'\npath = '/orders'\n[[flow.step]]\npath = '/orders'";
+const TEST: &str = "test --jobs 1 --no-shrink --fail-fast --all-notes --seed-wall-limit 1h --out out";
+
+fn file(bug: &str, without: &str) -> String {
+    format!(
+        "faults.without = ['races', 'interruptions', 'durability', 'edge_values', {without}]\n\
+         [[machine]]\nname = 'partner'\nexternal = true\n{SERVER}, 'partner']\n\
+         [[machine]]\nname = 'api'\nenv.BUG = '{bug}'\n{SERVER}]\n\
+         [workload]\nkind = 'flows'\nprotocol = 'http'\nmachines = 'api'\nport = 8080\nscenario = 'visit.toml'\n"
+    )
+}
+
+fn kiosk(bug: &str, without: &str) -> Sandbox {
+    let sandbox = Sandbox::new();
+    sandbox.write("kiosk.py", include_str!("kiosk.py"));
+    sandbox.write("visit.toml", VISIT);
+    sandbox.write("seedstorm.toml", file(bug, without));
+    sandbox
+}
+
+#[track_caller]
+fn assert_shows(sandbox: &Sandbox, (line, code): (&str, i32), words: &str) {
+    let screen = Vec::from_iter(sandbox.line(line, code).split_whitespace()).join(" ");
+    assert!(screen.contains(words), "{words}: {screen}");
+}
+
+#[test]
+fn a_correct_service_passes_without_a_warning() {
+    let sandbox = kiosk("none", "");
+    assert_shows(&sandbox, (TEST, 0), "All 6 trials ran");
+    assert!(
+        sandbox.seeds().iter().all(|it| it.record().warnings.is_empty()),
+        "{}",
+        sandbox.read("out/report.json")
+    );
+}
+
+#[test]
+fn what_does_not_recover_by_itself_fails_and_its_case_sees_the_fix() {
+    for (bug, without, words) in [
+        ("nested", "'lifetimes'", "After 24 `POST /orders` at once, `POST /orders` gets no answer until"),
+        (
+            "leak",
+            "'lifetimes'",
+            "After 2 outages of `partner` during `POST /orders`, `POST /orders` gets 503 until",
+        ),
+        ("patient", "'lifetimes'", "After `partner` has left 2 calls of `POST /orders` unanswered"),
+        ("stale", "'pools'", "After an hour, `POST /orders` gets 503 until the application is restarted"),
+    ] {
+        let sandbox = kiosk(bug, without);
+        assert_shows(&sandbox, (TEST, 1), words);
+        let seed = sandbox.seeds().iter().find(|it| !it.violations.is_empty()).unwrap().seed;
+        sandbox.write("seedstorm.toml", file("none", without));
+        sandbox.line(&format!("replay out/failures/seed-{seed}/case.toml"), 0);
+    }
+}
+
+#[test]
+fn what_only_degrades_is_a_warning_with_its_figures() {
+    for (bug, without, words) in [
+        ("retries", "'lifetimes'", "`POST /orders` calls it 20 times for one request"),
+        ("hasty", "'pools'", "if `api` is asked to end during `POST /orders`, that request gets no answer"),
+        (
+            "each",
+            "'pools', 'lifetimes'",
+            "`GET /orders` makes 10 statements after 10 `POST /orders`, and 1 after one",
+        ),
+    ] {
+        assert_shows(&kiosk(bug, without), (TEST, 0), words);
+    }
+}
+
+#[test]
+fn a_step_that_costs_more_than_in_the_baseline_fails_beyond_its_limit() {
+    let (without, line) = ("'pools', 'lifetimes'", format!("{TEST} --baseline before.json"));
+    let sandbox = kiosk("none", without);
+    sandbox.write(
+        "visit.toml",
+        VISIT.replace(
+            "[[flow]]",
+            &format!("[[flow]]{}", "\n[[flow.step]]\nmethod = 'POST'\npath = '/orders'".repeat(4)),
+        ),
+    );
+    sandbox.line(TEST, 0);
+    sandbox.write("before.json", sandbox.read("out/report.json"));
+    sandbox.write("seedstorm.toml", file("each", without));
+    assert_shows(&sandbox, (&line, 0), "`GET /orders` makes 5 statements, and made 1");
+    sandbox.write("seedstorm.toml", file("each", without) + "max_statement_growth = 100");
+    assert_shows(&sandbox, (&line, 1), "1 step beyond `max_statement_growth`");
+}

@@ -1,0 +1,84 @@
+//! An outage or a lost reply of a request is repeated more often than a pool is large, without a restart.
+
+use super::{Aimed, Kind, OF_SERVICE, once};
+use crate::judge::{Alarm, Asked, Judge};
+use crate::player::WARM;
+use crate::rehearsal::Rehearsal;
+use crate::scene::{Aim, Depth, Fault, Scene};
+use crate::spec::TrialSpec;
+use crate::traffic::is_in_another_transaction;
+use seedstorm_protocols::trace::{Event, Peer};
+use std::collections::BTreeSet;
+
+/// Of one request. The first of them are the likeliest.
+const MOST_AIMS: usize = 4;
+const MOST_LIKELY: usize = 2;
+/// Less growth than this may be a pool that fills.
+const FEWEST: u64 = 8;
+
+pub(super) const KIND: Kind = Kind {
+    title: "again and again",
+    lack: "the step and its reads call no server",
+    turns: |step| once(!step.is_login && step.calls_with_its_reads, 0),
+    scenes,
+    judge,
+    ..OF_SERVICE
+};
+
+/// The last statement of each transaction, first those at which a request holds most. Each server has one before any has two.
+fn aims(rehearsal: &Rehearsal, step: usize) -> Vec<(usize, Fault)> {
+    let (events, mut transactions, mut shapes) = (&rehearsal.parts[step].own, BTreeSet::new(), BTreeSet::new());
+    let key = |it: &Event| (it.connection, it.statement.transaction);
+    let mut all = Vec::from_iter(rehearsal.calls(step).rev().filter(|it| transactions.insert(key(it.1)) && shapes.insert(it.1.shape())));
+    let is_alone = |event: &Event| events.iter().filter(|it| key(it) == key(event)).count() == 1;
+    all.sort_by_key(|(place, it)| (!is_in_another_transaction(events, *place), is_alone(it), it.statement.writes.is_empty()));
+    let mut servers = BTreeSet::new();
+    let (first, later): (Vec<_>, Vec<_>) = all.into_iter().partition(|it| servers.insert(&it.1.peer));
+    let commit = events.iter().rposition(|it| it.statement.commits && !is_alone(it) && !it.is_external);
+    let outages = first.into_iter().chain(later).map(|it| (it.0, Fault::Outage));
+    outages.take(MOST_AIMS).chain(commit.map(|it| (it, Fault::LostReply))).collect()
+}
+
+fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
+    let (rehearsal, mut all) = (judge.rehearsal(), Vec::new());
+    for Aimed { at, scene, is_likely } in judge.strains(spec, Fault::Outage)? {
+        let step = scene.requests[0].step;
+        for (rank, (place, fault)) in aims(rehearsal, step).into_iter().enumerate() {
+            let aim = Aim::at(&rehearsal.parts[step].own, place);
+            let at = format!("{at}: {}{}", if fault == Fault::LostReply { "no reply to " } else { "" }, aim.words());
+            let scene = Scene { aim: Some(aim), fault: Some(fault), ..scene.clone() };
+            all.push(Aimed { at, scene, is_likely: is_likely && rank < MOST_LIKELY });
+        }
+    }
+    Ok(all)
+}
+
+fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
+    let (seen, name, machines) = (judge.see(scene)?, judge.name_of(scene), &judge.setting.machines);
+    let Some(Peer::Server(server, _)) = seen.caught.map(|it| &seen.events[it].peer) else { return Ok(Vec::new()) };
+    let hits = seen.service.hits;
+    let faults = match (scene.fault, hits) {
+        (Some(Fault::LostReply), 1) => "a lost reply from".to_owned(),
+        (Some(Fault::LostReply), _) => format!("{hits} lost replies from"),
+        (_, 1) => "an outage of".to_owned(),
+        _ => format!("{hits} outages of"),
+    };
+    let occasion = format!("{faults} `{}` during `{name}`", machines[*server]);
+    let fix = "give back connections and locks on every path, also if the rollback fails.";
+    if let Some(alarm) = judge.breakdown(scene, occasion.clone(), fix)? {
+        return Ok(vec![alarm]);
+    }
+    let least = FEWEST.max(hits.saturating_sub(WARM) as u64 * 2 / 3);
+    for (key, _) in seen.service.growth.iter().filter(|it| it.1 >= least) {
+        // After a long rest, and beside the same requests without the fault.
+        let growth = |scene: &Scene| Ok(judge.see(scene)?.service.growth.iter().find(|it| it.0 == *key).map_or(0, |it| it.1));
+        let rested = scene.at(Depth::Shown);
+        let lost = growth(&rested)?.saturating_sub(growth(&rested.spared())?);
+        if lost >= least {
+            let (machine, what) = (&machines[key.0], &key.1);
+            let sentence = format!("after {occasion}, `{machine}` keeps {lost} more {what}, about one for each");
+            return Ok(vec![Alarm::degraded(scene, "leak", &format!("{what} in {name}"), sentence)]);
+        }
+    }
+    Ok(Vec::new())
+}

@@ -1,0 +1,88 @@
+//! A request is held while its machine is stopped in order, or while another instance starts.
+
+use super::{Aimed, Kind, OF_SERVICE, once};
+use crate::judge::{Alarm, Asked, Judge, seconds};
+use crate::observation::{Answer, Observation};
+use crate::scene::{Aim, Depth, Fault, Scene};
+use crate::spec::TrialSpec;
+use seedstorm_protocols::trace::{Act, Event};
+
+/// A migration with a short `lock_timeout` keeps others waiting for less.
+const BLOCKED_NS: u64 = 3_000_000_000;
+/// Of the transactions of a step and of its job.
+const MOST_COMMITS: usize = 2;
+
+pub(super) const KIND: Kind = Kind {
+    title: "deploy",
+    lack: "the step was not heard to write before its reply",
+    technique: "lifetimes",
+    checker: "atomicity",
+    turns: |step| once(step.can_be_interrupted(), 0),
+    scenes,
+    judge,
+    ..OF_SERVICE
+};
+
+fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
+    let (rehearsal, own) = (judge.rehearsal(), judge.setting.own());
+    let has_a_job = rehearsal.has_jobs(own.step) && rehearsal.newcomer().is_some();
+    let seen = judge.reference(std::slice::from_ref(&own), if has_a_job { Depth::Shown } else { judge.memory.depth })?;
+    let (events, is_likely) = (&seen.events, rehearsal.tried_with(own.step).contains(&(own.step, true)));
+    let is_work = |it: &Event| rehearsal.is_news(it) && (it.act == Act::Send && it.statement.does_work || rehearsal.is_in_a_data_file(it));
+    // A proxy only passes the request on.
+    let is_passed_on = |it: &Event| !it.is_external && it.file().is_none() && rehearsal.protocol_of(&it.peer).is_none();
+    let first = events.iter().position(|it| is_work(it) && !is_passed_on(it) && it.at_ns < seen.answers[0].at_ns);
+    let holds_a_lock = |(place, commit): &(usize, &Event)| {
+        let is_with_it = |it: &Event| (it.connection, it.statement.transaction) == (commit.connection, commit.statement.transaction);
+        commit.statement.ends_its_transaction && events[..*place].iter().any(|it| is_with_it(it) && is_work(it))
+    };
+    let commits = events.iter().enumerate().filter(holds_a_lock).filter(|_| rehearsal.newcomer().is_some());
+    let aimed = |(place, fault): (usize, Fault)| {
+        let (aim, words) = (after_a_landmark(judge, events, place), if fault == Fault::Stop { "a stop" } else { "a start" });
+        let (at, bystanders) = (format!("{words} before {}", aim.words()), rehearsal.bystanders(own.step, |_| true));
+        let scene = Scene { requests: vec![own.clone()], fault: Some(fault), aim: Some(aim), bystanders, ..Scene::default() };
+        Aimed { at, scene, is_likely }
+    };
+    let starts = commits.rev().take(MOST_COMMITS).map(|it| (it.0, Fault::Start));
+    Ok(first.map(|it| (it, Fault::Stop)).into_iter().chain(starts).map(aimed).collect())
+}
+
+/// A poller commits too, so a commit goes by the statement before it.
+fn after_a_landmark(judge: &Judge<'_>, events: &[Event], place: usize) -> Aim {
+    let is_a_landmark = |it: &Event| it.connection == events[place].connection && judge.rehearsal().is_news(it);
+    match events[..=place].iter().rposition(is_a_landmark).filter(|it| *it < place) {
+        Some(last) => Aim { then: Some(events[place].shape().to_owned()), ..Aim::at(events, last) },
+        None => Aim::at(events, place),
+    }
+}
+
+fn slowest(seen: &Observation) -> Option<&(usize, Answer)> {
+    let blocked = seen.service.bystanders.iter().filter(|it| !it.1.is_served() || it.1.took_ns() >= BLOCKED_NS);
+    blocked.max_by_key(|it| it.1.took_ns())
+}
+
+fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
+    let (scene, name, mut alarms) = (scene.at(judge.memory.depth), judge.name_of(scene), Vec::new());
+    let seen = judge.see(&scene)?;
+    let Some(machine) = seen.caught.map(|it| &judge.setting.machines[seen.events[it].actor]) else { return Ok(alarms) };
+    let answer = &seen.answers[0];
+    let is_dropped = scene.fault == Some(Fault::Stop) && !answer.is_served() && answer.status != Some(503);
+    if is_dropped && judge.see(&scene.spared())?.answers[0].is_served() {
+        let sentence = format!("if `{machine}` is asked to end during `{name}`, that request gets {}", answer.gist());
+        alarms.push(Alarm::degraded(&scene, "dropped-request", machine, sentence));
+    }
+    if let Some((read, answer)) = slowest(&seen)
+        && slowest(&*judge.see(&scene.spared())?).is_none()
+    {
+        let effect = if answer.is_served() { format!("takes {}", seconds(answer.took_ns())) } else { format!("gets {}", answer.gist()) };
+        let read = judge.rehearsal().name(*read);
+        let sentence = format!("if an instance starts while `{name}` is in a transaction, `{read}` on another {effect}");
+        alarms.push(Alarm::degraded(&scene, "blocked-by-start", "", sentence));
+    }
+    // A request that is cut off leaves what a kill does, and that has its own trial.
+    let damage = if answer.status.is_some() { judge.judge(&scene)?.filter(|it| it.flaw.fails()) } else { None };
+    if damage.is_some() && judge.has_the_usual_state(&scene.spared())? {
+        alarms.extend(damage);
+    }
+    Ok(alarms)
+}

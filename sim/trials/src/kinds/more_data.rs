@@ -1,0 +1,58 @@
+//! A step that adds rows is repeated, and the statements of the reads are counted before and after.
+
+use super::{Aimed, Kind, OF_SERVICE, once};
+use crate::judge::{Alarm, Asked, Judge};
+use crate::scene::{Aim, Fault, Request, Scene};
+use crate::spec::TrialSpec;
+
+pub(crate) const N_PLUS_ONE: &str = "n-plus-one";
+const TIMES: usize = 10;
+/// A shape that comes so often more has come for each row of a page at least.
+const FEWEST: usize = 4;
+const MOST_READS: usize = 12;
+
+pub(super) const KIND: Kind = Kind {
+    title: "more data",
+    lack: "the step adds no rows that a read was heard to ask for, or it works only once",
+    technique: "more_data",
+    turns: |step| once(step.fills_a_list, 0),
+    is_likely: |step, _| !step.can_wait,
+    scenes,
+    judge,
+    ..OF_SERVICE
+};
+
+fn scenes(judge: &mut Judge<'_>, _: &TrialSpec) -> Asked<Vec<Aimed>> {
+    let own = judge.setting.own();
+    let fresh = judge.fresh(&own)?.unwrap_or(own.clone());
+    let reads = judge.rehearsal().lists_of(own.step).into_iter().take(MOST_READS);
+    let scene = Scene {
+        requests: reads.map(|it| Request { is_unhurried: true, ..it.into() }).collect(),
+        lead: (0..TIMES).map(|it| fresh.copy(it)).collect(),
+        copies: 1,
+        fault: Some(Fault::MoreData),
+        ..Scene::default()
+    };
+    let has_grown = judge.see(&scene)?.service.accepted > FEWEST;
+    Ok(Vec::from_iter(has_grown.then(|| Aimed { at: "ten times the data".to_owned(), scene, is_likely: true })))
+}
+
+fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
+    let (seen, rehearsal, mut alarms) = (judge.see(scene)?, judge.rehearsal(), Vec::new());
+    for (place, counts) in seen.service.counts.iter().enumerate().filter(|it| it.1.values().any(|it| *it > FEWEST)) {
+        let first = judge.see(&Scene { lead: scene.lead[..1].to_vec(), ..scene.clone() })?.get();
+        let (few, read) = (&first.service.counts[place], &scene.requests[place]);
+        let growth = |(shape, count): &(&String, &usize)| count.saturating_sub(few.get(*shape).copied().unwrap_or(0));
+        let works = [first, &seen].iter().all(|it| it.service.copies[place].is_success);
+        let Some((shape, _)) = counts.iter().filter(|it| works && growth(it) >= FEWEST).max_by_key(growth) else { continue };
+        let [now, before] = [counts, few].map(|it| it.values().sum::<usize>());
+        let (name, step, times) = (rehearsal.name(read.step), rehearsal.name(judge.setting.step), seen.service.accepted);
+        let sentence = format!("`{name}` makes {now} statements after {times} `{step}`, and {before} after one. For each row it sends `{shape}`");
+        // The first may be sent from another line.
+        let aim = Aim { shape: shape.clone(), nth: counts[shape], then: None };
+        let alone = Scene { requests: vec![read.clone()], aim: Some(aim), ..scene.clone() };
+        judge.see(&alone)?;
+        alarms.push(Alarm::degraded(&alone, N_PLUS_ONE, name, sentence));
+    }
+    Ok(alarms)
+}

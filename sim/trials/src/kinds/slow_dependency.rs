@@ -1,0 +1,99 @@
+//! A server that a request calls never answers, or is away for good.
+//!
+//! A database is left out. Its timeouts are the server's own, and that never gets a statement which is held.
+
+use super::{Aimed, Kind, OF_SERVICE, once};
+use crate::judge::{Alarm, Asked, Judge, seconds};
+use crate::observation::Observation;
+use crate::player::AFTERMATH;
+use crate::scene::{Aim, Fault, Scene};
+use crate::spec::TrialSpec;
+use crate::traffic::is_in_another_transaction;
+use seedstorm_protocols::trace::Peer;
+use std::collections::BTreeSet;
+
+/// Two layers that each try three times make nine.
+const MANY_ATTEMPTS: usize = 8;
+/// A bystander that waits for so long is hardly served, and one that waits for a second has waited for the server.
+const STALL_NS: [u64; 2] = [10_000_000_000, 1_000_000_000];
+
+pub(super) const KIND: Kind = Kind {
+    title: "slow dependency",
+    lack: "the step and its reads call no server but a database",
+    turns: |step| once(!step.is_login && step.has_a_dependency, 0),
+    scenes,
+    judge,
+    ..OF_SERVICE
+};
+
+fn scenes(judge: &mut Judge<'_>, spec: &TrialSpec) -> Asked<Vec<Aimed>> {
+    let (rehearsal, mut all) = (judge.rehearsal(), Vec::new());
+    for Aimed { at, scene, is_likely } in judge.strains(spec, Fault::Silence)? {
+        let (step, mut known) = (scene.requests[0].step, BTreeSet::new());
+        let is_a_store = |peer| rehearsal.protocol_of(peer).is_some();
+        // Each route of a service may have a client of its own.
+        for (place, call) in rehearsal.dependencies(step).filter(|it| known.insert((&it.1.peer, (!is_a_store(&it.1.peer)).then(|| it.1.shape())))) {
+            let aim = Aim::at(&rehearsal.parts[step].own, place);
+            let bystanders = rehearsal.bystanders(step, |it| rehearsal.parts[it].own.iter().all(|it| it.peer != call.peer));
+            let scene = Scene { aim: Some(aim.clone()), bystanders, ..scene.clone() };
+            let alone = Scene { copies: 1, ..scene.clone() };
+            let absence = (!is_a_store(&call.peer)).then(|| ("away at", Scene { fault: Some(Fault::Absence), ..alone.clone() }));
+            for (words, scene) in [("no answers to", scene), ("no answer to", alone)].into_iter().chain(absence) {
+                all.push(Aimed { at: format!("{at}: {words} {}", aim.words()), scene, is_likely });
+            }
+        }
+    }
+    Ok(all)
+}
+
+fn judge(judge: &mut Judge<'_>, scene: &Scene) -> Asked<Vec<Alarm>> {
+    let (seen, name) = (judge.see(scene)?, judge.name_of(scene));
+    let Some(peer @ Peer::Server(server, _)) = seen.caught.map(|it| &seen.events[it].peer) else { return Ok(Vec::new()) };
+    let (server, is_a_store) = (&judge.setting.machines[*server], judge.rehearsal().protocol_of(peer).is_some());
+    if scene.copies > 1 {
+        let occasion = format!("`{server}` has left {} calls of `{name}` unanswered", seen.service.hits);
+        // Few clients of a cache have a timeout unless they are told to, so that is only a warning.
+        let broken = if is_a_store { None } else { judge.breakdown(scene, occasion, "give the call a timeout, and give back what it holds when that is up.")? };
+        return Ok(Vec::from_iter(if broken.is_some() { broken } else { stall(judge, (scene, &seen), server)? }));
+    }
+    let (answer, attempts) = (&seen.service.copies[0], &seen.service.attempts);
+    let state = if scene.fault == Some(Fault::Absence) { "is away" } else { "does not answer" };
+    let (before, after) = attempts.split_at(attempts.partition_point(|it| *it <= answer.at_ns));
+    let goes_on = !answer.is_success && after.last().is_some_and(|it| it - answer.at_ns > AFTERMATH.as_nanos() as u64 / 2);
+    let (checker, words) = match () {
+        () if !is_a_store && goes_on && (answer.has_timed_out || after.len() >= MANY_ATTEMPTS) => {
+            let [before, after] = [before.len(), after.len()];
+            ("too-many-retries", format!("calls it {before} times, and {after} more in the {} s after its client has gone", AFTERMATH.as_secs()))
+        }
+        () if !is_a_store && before.len() >= MANY_ATTEMPTS => ("too-many-retries", format!("calls it {} times for one request", before.len())),
+        () if answer.has_timed_out => ("no-timeout", format!("has not given up after {}", seconds(answer.took_ns()))),
+        () => return Ok(Vec::new()),
+    };
+    let calm = judge.see(&scene.spared())?;
+    let usual = calm.events.iter().filter(|it| it.peer == *peer).count();
+    let is_the_fault = calm.service.copies[0].is_served() && (checker == "no-timeout" || attempts.len() >= 2 * usual);
+    let sentence = format!("while `{server}` {state}, `{name}` {words}");
+    Ok(Vec::from_iter(is_the_fault.then(|| Alarm::degraded(scene, checker, server, sentence))))
+}
+
+/// A read that does not need the server waits for it. Any request may have to wait for a thread, so a short wait counts
+/// only behind a single request, or behind an open transaction.
+fn stall(judge: &Judge<'_>, (scene, seen): (&Scene, &Observation), server: &str) -> Asked<Option<Alarm>> {
+    let (rehearsal, step, hits) = (judge.rehearsal(), scene.requests[0].step, seen.service.hits);
+    let own = &rehearsal.parts[step].own;
+    let is_aimed_at = |place: &usize| scene.aim.as_ref() == Some(&Aim::at(own, *place));
+    let holds = (0..own.len()).find(is_aimed_at).is_some_and(|it| is_in_another_transaction(own, it));
+    let least_ns = STALL_NS[usize::from(holds || hits == 1)];
+    // Whoever never gives up has a warning for that.
+    let gives_up = seen.service.copies.first().is_some_and(|it| !it.has_timed_out);
+    let worst = seen.service.bystanders.iter().filter(|it| gives_up && (!it.1.is_served() || it.1.took_ns() >= least_ns));
+    let Some((read, answer)) = worst.max_by_key(|it| it.1.took_ns()) else { return Ok(None) };
+    if judge.see(&scene.spared())?.service.bystanders.iter().any(|it| !it.1.is_served() || 2 * it.1.took_ns() >= answer.took_ns().max(least_ns)) {
+        return Ok(None);
+    }
+    let effect = if answer.is_served() { format!("takes {}", seconds(answer.took_ns())) } else { format!("gets {}", answer.gist()) };
+    let (name, read, how) = (judge.name_of(scene), rehearsal.name(*read), if holds { " inside a transaction" } else { "" });
+    let waiting = if hits == 1 { format!("one `{name}` waits") } else { format!("{hits} `{name}` wait") };
+    let sentence = format!("while {waiting} for `{server}`{how}, `{read}` {effect}, although it does not need that");
+    Ok(Some(Alarm::degraded(scene, "stalled-bystander", server, sentence)))
+}

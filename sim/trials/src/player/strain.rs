@@ -1,0 +1,261 @@
+//! Scenes that ask whether the application keeps serving. They look at answers and their times, and at no state.
+
+use super::user::{ask, insist, is_unserved, until};
+use super::{AN_HOUR, Player, QUIET, Sent};
+use crate::lab::Lab;
+use crate::observation::{Answer, Observation, Service};
+use crate::scene::{Depth, Fault, Request, Scene, Variation};
+use futures::future::{join, join_all};
+use rt::time::{Instant, sleep, timeout};
+use seedstorm_load::walk::Walk;
+use seedstorm_protocols::trace::Act;
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// A circuit breaker may stay open for a minute.
+pub(crate) const RECOVERY: Duration = Duration::from_secs(90);
+/// Between two copies, so that no backlog of a listener overflows.
+const STAGGER: Duration = Duration::from_millis(2);
+/// The calls of a crowd are held at first, and then go in step. Together that is shorter than the usual timeouts.
+const GATHERING: Duration = Duration::from_millis(150);
+const TICK: Duration = Duration::from_millis(5);
+const TICKS: usize = 60;
+const BREATH: Duration = Duration::from_millis(100);
+/// After so many repetitions, what is made at its first use is there.
+pub(crate) const WARM: usize = 2;
+/// For so long after a request has failed, its further calls are counted.
+pub(crate) const AFTERMATH: Duration = Duration::from_secs(40);
+/// Idle connections and threads mostly end within this time.
+const IDLING: Duration = Duration::from_secs(130);
+/// A request is held for so long after its machine was asked to end, or at most after another has begun to start.
+const STOPPING: Duration = Duration::from_secs(1);
+const STARTING: Duration = Duration::from_secs(8);
+const MOST_BYSTANDERS: usize = 3;
+
+impl<L: Lab> Player<'_, L> {
+    pub(super) async fn strain(&self, scene: &Scene) -> Result<Observation, L::Halt> {
+        let (lab, starts, mut seen, mut walk) =
+            (self.lab, self.lab.starts(), Observation::default(), self.walk.clone());
+        for request in &scene.lead {
+            let answer;
+            (answer, walk) = self.submit(request, walk).await;
+            seen.service.accepted += usize::from(answer.is_success);
+            self.settle(Depth::Stored).await;
+        }
+        self.arm(scene);
+        match scene.fault {
+            Some(Fault::Time) => self.wait_and_send(scene, &mut walk, &mut seen).await?,
+            Some(Fault::MoreData) => self.count_statements(scene, &walk, &mut seen).await,
+            Some(Fault::Crowd) => self.send_a_crowd(scene, &walk, &mut seen).await,
+            Some(Fault::Silence | Fault::Absence) => self.send_in_vain(scene, &walk, &mut seen).await,
+            _ => self.send_again_and_again(scene, &walk, &mut seen).await,
+        }
+        lab.set_trap(None);
+        lab.release();
+        if scene.copies > 1 {
+            self.await_recovery(scene, walk, &mut seen.service).await?;
+        }
+        // A page may be long, and only time changes what a reply says.
+        let all = seen.service.copies.iter_mut().filter(|_| scene.fault != Some(Fault::Time));
+        all.for_each(|it| it.cells.clear());
+        seen.answers.extend(seen.service.copies.first().cloned());
+        Ok(Observation { at_ns: lab.now_ns(), has_a_start: lab.starts() != starts, ..seen })
+    }
+
+    /// The aim counts from here.
+    fn arm(&self, scene: &Scene) {
+        self.lab.with_trace(|trace| trace.take());
+        self.lab.set_trap(scene.aim.clone().zip(scene.fault).filter(|_| !scene.is_spared));
+    }
+
+    pub(super) fn keep_the_events(&self, seen: &mut Observation) {
+        (seen.events, seen.caught) = (self.lab.with_trace(|trace| trace.events.clone()), self.lab.caught());
+    }
+
+    async fn send_a_copy(&self, scene: &Scene, number: usize, walk: &Walk) -> Answer {
+        ask(self.lab, &scene.requests[0].copy(number), &mut walk.clone()).await
+    }
+
+    /// Without its fault, the copies come one after the other.
+    async fn send_a_crowd(&self, scene: &Scene, walk: &Walk, seen: &mut Observation) {
+        let lab = self.lab;
+        if scene.is_spared {
+            for number in 0..scene.copies {
+                seen.service.copies.push(self.send_a_copy(scene, number, walk).await);
+            }
+            return self.keep_the_events(seen);
+        }
+        let copy = async |number: usize| {
+            sleep(STAGGER * number as u32).await;
+            self.send_a_copy(scene, number, walk).await
+        };
+        let conduct = async {
+            lab.hold_calls(true);
+            sleep(GATHERING + STAGGER * scene.copies as u32).await;
+            let released_ns = lab.now_ns();
+            for tick in (0..TICKS).rev() {
+                lab.hold_calls(tick > 0);
+                sleep(TICK).await;
+            }
+            released_ns
+        };
+        (seen.service.copies, seen.released_ns) = join(join_all((0..scene.copies).map(copy)), conduct).await;
+        self.keep_the_events(seen);
+    }
+
+    async fn send_again_and_again(&self, scene: &Scene, walk: &Walk, seen: &mut Observation) {
+        let (lab, mut before) = (self.lab, None);
+        for number in 0..scene.copies {
+            before = before.or_else(|| (number == WARM).then(|| lab.stocks()));
+            self.arm(scene);
+            let answer = self.send_a_copy(scene, number, walk).await;
+            if number == 0 {
+                self.keep_the_events(seen);
+            }
+            seen.service.hits += usize::from(!scene.is_spared && lab.caught().is_some());
+            lab.release();
+            sleep(BREATH).await;
+            let is_stuck = answer.has_timed_out;
+            seen.service.copies.push(answer);
+            if is_stuck {
+                break;
+            }
+        }
+        lab.set_trap(None);
+        sleep(if scene.depth == Depth::Shown { IDLING } else { QUIET }).await;
+        let grown = |(key, now): (_, u64)| {
+            let earlier = before.as_ref()?.get(&key)?;
+            Some((key, now.checked_sub(*earlier).filter(|it| *it > 0)?))
+        };
+        seen.service.growth = lab.stocks().into_iter().filter_map(grown).collect();
+    }
+
+    /// Copies come until one no longer reaches the server, so that a bystander waits for no more than one of them.
+    async fn send_in_vain(&self, scene: &Scene, walk: &Walk, seen: &mut Observation) {
+        let (lab, sent, is_full) = (self.lab, Cell::new(0), Cell::new(false));
+        let copy = async |number: usize| {
+            until(|| sent.get() > number || is_full.get()).await;
+            if sent.get() > number { Some(self.send_a_copy(scene, number, walk).await) } else { None }
+        };
+        let bystanders = async {
+            while sent.get() < scene.copies && (scene.is_spared || lab.attempts().len() >= sent.get()) {
+                sent.set(sent.get() + 1);
+                let _ = timeout(QUIET, until(|| scene.is_spared || lab.attempts().len() >= sent.get())).await;
+            }
+            is_full.set(true);
+            (lab.now_ns(), lab.attempts().len(), self.ask_bystanders(scene, walk).await)
+        };
+        let (copies, hits, others);
+        (copies, (seen.released_ns, hits, others)) =
+            join(join_all((0..scene.copies).map(copy)), bystanders).await;
+        let copies = Vec::from_iter(copies.into_iter().flatten());
+        if scene.copies == 1 && !copies[0].is_success {
+            sleep(AFTERMATH).await;
+        }
+        self.keep_the_events(seen);
+        seen.service =
+            Service { copies, hits, bystanders: others, attempts: lab.attempts(), ..Service::default() };
+    }
+
+    async fn ask_bystanders(&self, scene: &Scene, walk: &Walk) -> Vec<(usize, Answer)> {
+        let sendable =
+            scene.bystanders.iter().filter(|it| walk.values_for(&self.lab.steps()[**it]).is_some());
+        let one = async |step: &usize| {
+            let answer =
+                ask(self.lab, &Request { is_unhurried: true, ..(*step).into() }, &mut walk.clone()).await;
+            (*step, Answer { cells: Default::default(), ..answer })
+        };
+        join_all(sendable.take(MOST_BYSTANDERS).map(one)).await
+    }
+
+    /// Notes which of the step and its bystanders are not served again.
+    async fn await_recovery(
+        &self,
+        scene: &Scene,
+        mut walk: Walk,
+        service: &mut Service,
+    ) -> Result<(), L::Halt> {
+        let lab = self.lab;
+        if scene.variation == Variation::Restart {
+            self.restart(false).await?;
+        } else if scene.depth == Depth::Aged {
+            self.pass(AN_HOUR).await;
+            self.settle(Depth::Shown).await;
+        }
+        if (scene.variation == Variation::Restart || scene.depth == Depth::Aged)
+            && self.is_probe_refused(&walk).await
+        {
+            self.log_in(&mut walk).await;
+        }
+        let deadline = Instant::now() + RECOVERY.max(lab.recovery());
+        let reads = scene.bystanders.iter().filter(|it| walk.values_for(&lab.steps()[**it]).is_some());
+        let reads = reads.take(1).map(|it| Request { is_unhurried: true, ..(*it).into() });
+        for request in [scene.requests[0].copy(scene.copies)].into_iter().chain(reads) {
+            let reply = insist(lab, &request, &mut walk.clone(), deadline).await;
+            if reply.as_ref().is_some_and(|it| is_unserved(it) && it.status != Some(429)) {
+                service.unserved.push((request.step, Answer::of(reply, [lab.now_ns(); 2])));
+            }
+        }
+        Ok(())
+    }
+
+    async fn count_statements(&self, scene: &Scene, walk: &Walk, seen: &mut Observation) {
+        for request in &scene.requests {
+            self.arm(scene);
+            seen.service.copies.push(ask(self.lab, request, &mut walk.clone()).await);
+            self.keep_the_events(seen);
+            let mut counts = BTreeMap::new();
+            for event in seen.events.iter().filter(|it| it.act == Act::Send && self.rehearsal.is_news(it)) {
+                *counts.entry(event.shape().to_owned()).or_default() +=
+                    usize::from(event.statement.does_work);
+            }
+            seen.service.counts.push(counts);
+        }
+    }
+
+    /// The request is held at its aim while its machine is asked to end, or while another instance starts.
+    pub(super) async fn send_during_a_deploy(&self, scene: &Scene, seen: &mut Observation) -> Sent {
+        let (lab, newcomer) =
+            (self.lab, self.rehearsal.newcomer().filter(|_| scene.fault == Some(Fault::Start)));
+        if let Some(newcomer) = newcomer {
+            lab.set_trap(None);
+            lab.stop_one(newcomer).await;
+            lab.with_trace(|trace| trace.take());
+            lab.set_trap(scene.aim.clone().zip(scene.fault));
+        }
+        let has_started = Cell::new(false);
+        let deploy = async |actor: usize| match newcomer {
+            _ if scene.is_spared => {}
+            // Whoever cannot start is noticed when the scene starts what is down.
+            Some(_) => has_started.set(lab.start(true).await.is_ok()),
+            None => lab.stop_one(actor).await,
+        };
+        let hold = async {
+            let _ =
+                timeout(if newcomer.is_some() { STARTING } else { STOPPING }, until(|| has_started.get()))
+                    .await;
+            sleep(if newcomer.is_some() { QUIET } else { Duration::ZERO }).await;
+            lab.release();
+            has_started.set(true);
+        };
+        let bystanders = async {
+            let mut all = Vec::new();
+            while newcomer.is_some() && !has_started.get() {
+                sleep(QUIET).await;
+                all.extend(self.ask_bystanders(scene, &self.walk).await);
+            }
+            all
+        };
+        let meanwhile = async {
+            let _ = timeout(STARTING, until(|| lab.caught().is_some())).await;
+            let actor = lab.caught().map(|place| lab.with_trace(|trace| trace.events[place].actor));
+            let Some(actor) = actor else { return (lab.set_trap(None), Vec::new()).1 };
+            join(join(deploy(actor), hold), bystanders).await.1
+        };
+        let sent;
+        (sent, seen.service.bystanders) =
+            join(self.submit(&scene.requests[0], self.walk.clone()), meanwhile).await;
+        sent
+    }
+}

@@ -1,0 +1,147 @@
+//! What the rehearsal has heard of the calls of each step: what they cost, and what the trials of service aim at. Pure.
+
+use crate::rehearsal::{Effect, Part, Rehearsal, Touch, bare};
+use crate::subjects::route;
+use reports::record::{Cost, StepCost};
+use seedstorm_protocols::Protocol;
+use seedstorm_protocols::pattern::without_numbers;
+use seedstorm_protocols::trace::{Act, Event, Peer, Traffic};
+use std::collections::BTreeSet;
+
+/// Each server that a step calls, with whether it does so inside a transaction on another connection.
+type Ways<'r> = BTreeSet<(&'r Peer, bool)>;
+
+/// Whether another connection has a transaction open at this place.
+pub(crate) fn is_in_another_transaction(events: &[Event], place: usize) -> bool {
+    let is_around = |earlier: &Event| {
+        let is_with_it = |it: &Event| {
+            (it.connection, it.statement.transaction) == (earlier.connection, earlier.statement.transaction)
+        };
+        earlier.act == Act::Send
+            && earlier.connection != events[place].connection
+            && events[place..].iter().any(is_with_it)
+    };
+    events[..place].iter().any(is_around)
+}
+
+impl Rehearsal {
+    /// The places of the statements and calls that a step makes before its reply.
+    pub(crate) fn calls(&self, step: usize) -> impl DoubleEndedIterator<Item = (usize, &Event)> {
+        let is_a_call = |it: &Event| {
+            it.act == Act::Send && self.is_news(it) && (it.statement.does_work || it.statement.is_opaque)
+        };
+        self.parts[step].own.iter().enumerate().filter(move |it| is_a_call(it.1))
+    }
+
+    fn ways(&self, step: usize) -> Ways<'_> {
+        let events = &self.parts[step].own;
+        self.calls(step).map(|(place, it)| (&it.peer, is_in_another_transaction(events, place))).collect()
+    }
+
+    /// `None` unless it is a store.
+    pub(crate) fn protocol_of(&self, peer: &Peer) -> Option<Protocol> {
+        let is_it = |machine, listener| *peer == Peer::Server(machine, listener);
+        self.stores
+            .accounts
+            .iter()
+            .find(|it| is_it(it.machine, it.listener.clone()))
+            .map(|it| it.login.protocol)
+    }
+
+    pub(crate) fn is_sql(&self, peer: &Peer) -> bool {
+        matches!(self.protocol_of(peer), Some(Protocol::Postgres | Protocol::Mysql))
+    }
+
+    /// Its calls to servers that are known to be no databases.
+    pub(crate) fn dependencies(&self, step: usize) -> impl Iterator<Item = (usize, &Event)> {
+        self.calls(step).filter(|(_, it)| match self.protocol_of(&it.peer) {
+            Some(protocol) => protocol == Protocol::Resp,
+            None => it.is_external || !it.statement.is_opaque,
+        })
+    }
+
+    /// The method and the path without its ids. Where one path serves many operations, a name tells them apart.
+    fn route(&self, step: usize) -> (&str, String) {
+        let part = &self.parts[step];
+        let path = without_numbers(part.path.split('?').next().unwrap_or_default());
+        (&part.method, if part.is_safe { path } else { route(part).to_owned() })
+    }
+
+    /// Whether it is the first read of its route that works, and can be sent at any time.
+    fn is_a_plain_read(&self, step: usize) -> bool {
+        let is_plain = |step: usize| {
+            let part = &self.parts[step];
+            part.shows
+                && part.effect != Effect::Writes
+                && part.failure.is_none()
+                && !part.redirects()
+                && !part.is_like_a_refusal
+        };
+        is_plain(step) && !(0..step).any(|it| is_plain(it) && self.route(it) == self.route(step))
+    }
+
+    /// A step on trial, and the reads up to the next one. The first also has those before it. Each comes with whether it
+    /// calls a server in a way in which no earlier one does.
+    pub(crate) fn tried_with(&self, step: usize) -> Vec<(usize, bool)> {
+        let tried = self.tried();
+        let first = if tried.first() == Some(&step) { 0 } else { step };
+        let end = tried.iter().copied().find(|it| *it > step).unwrap_or(self.parts.len());
+        let counts = |it: &usize| tried.contains(it) && self.writes(*it) || self.is_a_plain_read(*it);
+        let mut known = BTreeSet::new();
+        let all = (0..end).filter(counts).map(|it| (it, known.insert((self.writes(it), self.ways(it)))));
+        all.filter(|it| it.0 >= first).collect()
+    }
+
+    /// The other reads that are `wanted`, first those that call a server and come before the step.
+    pub(crate) fn bystanders(&self, step: usize, wanted: impl Fn(usize) -> bool) -> Vec<usize> {
+        let mut all = Vec::from_iter(
+            (0..self.parts.len()).filter(|it| *it != step && self.is_a_plain_read(*it) && wanted(*it)),
+        );
+        all.sort_by_key(|it| (self.calls(*it).next().is_none(), *it > step));
+        all
+    }
+
+    /// The reads that can be sent right after a step, and ask a service or for a table to which it adds.
+    pub(crate) fn lists_of(&self, step: usize) -> Vec<usize> {
+        let added = self.data_changes(&self.parts[step]).filter(|it| it.1 == Touch::Added);
+        let tables = BTreeSet::from_iter(added.map(|it| bare(it.0.name())));
+        let is_given = |name: &usize| self.parts[..=step].iter().any(|it| it.gives.contains(name));
+        // The first read of a route may have found no rows, and so may have asked for fewer tables.
+        let asks = |read: usize| {
+            let alike = (read..self.parts.len()).filter(|it| self.route(*it) == self.route(read));
+            let is_about_them = |it: &Event| {
+                self.protocol_of(&it.peer).is_none()
+                    || it.statement.reads.iter().any(|it| tables.contains(bare(it)))
+            };
+            alike.flat_map(|it| self.calls(it)).any(|it| is_about_them(it.1))
+        };
+        self.bystanders(step, |it| {
+            !tables.is_empty() && self.parts[it].needs.iter().all(is_given) && asks(it)
+        })
+    }
+
+    /// Of each step that works, until its reply. What pollers send meanwhile is left out.
+    pub fn costs(&self) -> Vec<StepCost> {
+        let of = |part: &Part| {
+            let key = |it: &Event| (it.connection, it.statement.transaction);
+            let own = BTreeSet::from_iter(part.own.iter().filter(|it| self.is_news(it)).map(key));
+            let sum = |count: fn(Traffic) -> u64| {
+                part.own.iter().filter(|it| own.contains(&key(it))).map(|it| count(it.traffic)).sum()
+            };
+            let cost = Cost {
+                statements: sum(|it| it.statements),
+                rows: sum(|it| it.rows),
+                round_trips: sum(|it| it.round_trips),
+                syncs: part.syncs,
+                bytes: sum(|it| it.bytes),
+            };
+            StepCost { step: part.name.clone(), cost }
+        };
+        self.parts.iter().filter(|it| it.status.is_some() && it.failure.is_none()).map(of).collect()
+    }
+
+    /// The instance that starts in a deploy. Requests go to the first.
+    pub(crate) fn newcomer(&self) -> Option<usize> {
+        self.fronts.iter().skip(1).next_back().copied()
+    }
+}
